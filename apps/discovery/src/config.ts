@@ -100,12 +100,12 @@ function build(read: FlagReader<DiscoveryFlag>, problems: ConfigProblems): Disco
     clientTls: readClientTls(read, problems),
     ...readLogConfig(read, errors),
   };
-  errors.push(...faultsOf(config));
+  errors.push(...validate(config));
   return config;
 }
 
 /** Checks the constraints that the flag types do not express. */
-function faultsOf(config: DiscoveryConfig): string[] {
+function validate(config: DiscoveryConfig): string[] {
   const errors: string[] = [];
   const { listenClientUrls, listenMetricsUrls, advertiseUrl, backend } = config;
   if (listenClientUrls.length === 0) errors.push('--listen-client-urls must list at least one URL');

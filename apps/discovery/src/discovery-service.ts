@@ -33,7 +33,7 @@ export class DiscoveryService {
   #retry: NodeJS.Timeout | null = null;
   #readiness: NodeJS.Timeout | null = null;
   /** Whether the warning about an unavailable registry has been logged. */
-  #isWaiting = false;
+  #hasWarned = false;
   #isStopping = false;
 
   private constructor(
@@ -93,7 +93,7 @@ export class DiscoveryService {
         ? openBackend(config, limits, telemetry)
         : await openLocal(config, limits, fatal);
     const service = new DiscoveryService(config, telemetry, store, tracer);
-    if (store instanceof LocalStore) service.#sweepOf(store);
+    if (store instanceof LocalStore) service.#startSweep(store);
     await service.#createTokens();
     await service.#listen();
     return service;
@@ -108,23 +108,23 @@ export class DiscoveryService {
       const bound = await this.#metricsListener.listen(url);
       logListening(this.#telemetry, 'metrics', bound.url);
     }
-    void this.#tellReady();
+    void this.#logWhenReady();
   }
 
   /** Logs readiness once the registry is available. Until then, requests and `/health` fail. */
-  async #tellReady(): Promise<void> {
+  async #logWhenReady(): Promise<void> {
     const { backend, dataDir } = this.#config;
     if (!(await this.#store.isHealthy().catch(() => false))) {
       if (this.#isStopping) return;
-      if (!this.#isWaiting) {
+      if (!this.#hasWarned) {
         const advice = 'check --backend; clusters cannot bootstrap until the backend is available';
         this.#telemetry.log('warn', 'registry is unavailable', {
           registry: backend.join(','),
           advice,
         });
       }
-      this.#isWaiting = true;
-      this.#readiness = setTimeout(() => void this.#tellReady(), RETRY_MS);
+      this.#hasWarned = true;
+      this.#readiness = setTimeout(() => void this.#logWhenReady(), RETRY_MS);
       return;
     }
     this.#telemetry.log('info', 'ready to serve client requests', {
@@ -156,7 +156,7 @@ export class DiscoveryService {
     }
   }
 
-  #sweepOf(store: LocalStore): void {
+  #startSweep(store: LocalStore): void {
     this.#sweep = setInterval(() => {
       store.sweep().then(
         (count) => {

@@ -18,11 +18,11 @@ runService<DiscoveryConfig>({
   stopMsMax: STOP_MS_MAX,
   catalogue: DISCOVERY_CATALOGUE,
   refresh: () => service?.refreshGauges(),
-  async start(config, life, tracer) {
-    life.telemetry.watchEventLoop();
-    const fatal = (message: string): void => life.fatal(message);
-    const started = await DiscoveryService.start(config, life.telemetry, fatal, tracer);
+  async start(config, lifecycle, tracer) {
+    lifecycle.telemetry.watchEventLoop();
+    const fatal = (message: string): void => lifecycle.fatal(message);
+    const started = await DiscoveryService.start(config, lifecycle.telemetry, fatal, tracer);
     service = started;
-    life.atStop(() => started.stop());
+    lifecycle.onShutdown(() => started.stop());
   },
 });

@@ -18,8 +18,8 @@ import type { Router } from '@conclave/router';
 
 const STATUS = '/etcdserverpb.Maintenance/Status';
 const ALARM = '/etcdserverpb.Maintenance/Alarm';
-const ASK_MS = 2_000;
-const ANSWER_MS = 1_500;
+const POLL_INTERVAL_MS = 2_000;
+const POLL_TIMEOUT_MS = 1_500;
 
 const NAMES: Readonly<Record<number, AlarmName>> = {
   [AlarmType.NOSPACE]: 'NOSPACE',
@@ -39,8 +39,8 @@ export class ClusterView implements NodeView {
 
   /** Starts polling, with the first request immediately. */
   start(): void {
-    this.#ask();
-    this.#timer = setInterval(() => this.#ask(), ASK_MS);
+    this.#poll();
+    this.#timer = setInterval(() => this.#poll(), POLL_INTERVAL_MS);
     this.#timer.unref();
   }
 
@@ -49,39 +49,39 @@ export class ClusterView implements NodeView {
     this.#timer = null;
   }
 
-  #ask(): void {
+  #poll(): void {
     if (!this.#router.hasLeader) return;
     const status = StatusRequest.encode(StatusRequest.create());
-    callOnce(this.#router, STATUS, status, ANSWER_MS, (code, _text, bytes) => {
-      if (code === Status.OK && bytes !== null) this.#learnStatus(bytes);
+    callOnce(this.#router, STATUS, status, POLL_TIMEOUT_MS, (code, _text, bytes) => {
+      if (code === Status.OK && bytes !== null) this.#applyStatus(bytes);
     });
   }
 
   /**
    * Listing alarms goes through the Raft log, as in etcd, so do it only if Status reports an error.
    */
-  #askAlarms(): void {
+  #pollAlarms(): void {
     const alarms = AlarmRequest.encode(AlarmRequest.create());
-    callOnce(this.#router, ALARM, alarms, ANSWER_MS, (code, _text, bytes) => {
-      if (code === Status.OK && bytes !== null) this.#learnAlarms(bytes);
+    callOnce(this.#router, ALARM, alarms, POLL_TIMEOUT_MS, (code, _text, bytes) => {
+      if (code === Status.OK && bytes !== null) this.#applyAlarms(bytes);
     });
   }
 
-  #learnStatus(bytes: Uint8Array): void {
-    const status = decoded(() => StatusResponse.decode(bytes));
+  #applyStatus(bytes: Uint8Array): void {
+    const status = tryDecode(() => StatusResponse.decode(bytes));
     if (status === null || status.version === '') return;
     if (status.header !== null) this.#clusterId = hexId(status.header.clusterId);
     if (status.errors.length === 0) this.#alarms = [];
-    else this.#askAlarms();
+    else this.#pollAlarms();
     // A member's storage version equals the cluster version.
     const cluster = status.storageVersion === '' ? null : status.storageVersion;
     this.#versions = { server: status.version, cluster, storage: cluster };
   }
 
-  #learnAlarms(bytes: Uint8Array): void {
-    const answer = decoded(() => AlarmResponse.decode(bytes));
-    if (answer === null) return;
-    this.#alarms = answer.alarms.map((a) => NAMES[a.alarm] ?? 'UNKNOWN');
+  #applyAlarms(bytes: Uint8Array): void {
+    const response = tryDecode(() => AlarmResponse.decode(bytes));
+    if (response === null) return;
+    this.#alarms = response.alarms.map((a) => NAMES[a.alarm] ?? 'UNKNOWN');
   }
 
   clusterId(): string | null {
@@ -105,7 +105,7 @@ export class ClusterView implements NodeView {
   }
 }
 
-function decoded<T>(decode: () => T): T | null {
+function tryDecode<T>(decode: () => T): T | null {
   try {
     return decode();
   } catch (error) {

@@ -19,7 +19,7 @@ import {
   readTlsFiles,
   serviceUsage,
 } from '@conclave/process';
-import { type DiscoveryFlags, asksDiscovery, discoveryFaults } from './discovery.js';
+import { type DiscoveryFlags, usesDiscovery, discoveryErrors } from './discovery.js';
 import { GATEWAY_FLAGS, type GatewayFlag } from './flag-table.js';
 
 export interface GatewayConfig extends EndpointConfig, LogConfig {
@@ -70,7 +70,7 @@ function build(read: FlagReader<GatewayFlag>, problems: ConfigProblems): Gateway
     user: read.text('discovery-user'),
     ...readDialFiles(read, 'discovery-'),
   });
-  const byDiscovery = asksDiscovery(discovery);
+  const byDiscovery = usesDiscovery(discovery);
   const isAnyServer = read.bool('insecure-skip-tls-verify');
   const { errors } = problems;
   const config: GatewayConfig = {
@@ -89,18 +89,18 @@ function build(read: FlagReader<GatewayFlag>, problems: ConfigProblems): Gateway
     ...readLogConfig(read, errors),
     feed: feedOptions(read, errors),
   };
-  errors.push(...faultsOf(config));
+  errors.push(...validate(config));
   return config;
 }
 
 /** Checks the constraints that the flag types do not express. */
-function faultsOf(config: GatewayConfig): string[] {
+function validate(config: GatewayConfig): string[] {
   const errors: string[] = [];
   const { endpoints, listenClientUrls, listenMetricsUrls } = config;
-  if (endpoints.length === 0 && !asksDiscovery(config.discovery)) {
+  if (endpoints.length === 0 && !usesDiscovery(config.discovery)) {
     errors.push('--endpoints must list at least one member');
   }
-  errors.push(...discoveryFaults(config.discovery));
+  errors.push(...discoveryErrors(config.discovery));
   if (listenClientUrls.length === 0) errors.push('--listen-client-urls must list at least one URL');
   for (const url of endpoints) {
     const target = dialTarget(url, '/link');

@@ -25,11 +25,11 @@ export interface DiscoveryFlags extends DialFiles {
   readonly user: string;
 }
 
-export function asksDiscovery(flags: DiscoveryFlags): boolean {
+export function usesDiscovery(flags: DiscoveryFlags): boolean {
   return flags.url !== '' || flags.token !== '' || flags.endpoints.length > 0;
 }
 
-export function discoveryFaults(flags: DiscoveryFlags): string[] {
+export function discoveryErrors(flags: DiscoveryFlags): string[] {
   const errors: string[] = [];
   if ((flags.token === '') !== (flags.endpoints.length === 0)) {
     errors.push('both --discovery-token and --discovery-endpoints must be set');

@@ -18,7 +18,7 @@ import { Gateway } from './gateway.js';
 const IDENTITY = { clusterId: 7n, memberId: 1n, incarnation: 9n, feature: 1, name: 'm1' };
 
 /** Serves Range, Status and Alarm, and responds to other methods with an empty message. */
-function answer(call: ServerCall, alarms: readonly AlarmType[]): void {
+function respond(call: ServerCall, alarms: readonly AlarmType[]): void {
   const header = ResponseHeader.create({ clusterId: 7n, memberId: 1n, revision: 5 });
   if (call.headers.method === '/etcdserverpb.KV/Range') {
     call.send(RangeResponse.encode(RangeResponse.create({ header })));
@@ -53,7 +53,7 @@ class Member {
           message() {},
           halfClosed: () => {
             this.methods.push(call.headers.method);
-            answer(call, this.alarms);
+            respond(call, this.alarms);
           },
           cancelled() {},
           drained() {},

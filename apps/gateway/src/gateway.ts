@@ -20,7 +20,7 @@ import { tokenClient } from './discovery.js';
 const CLOSE_SESSIONS_MS = 500;
 
 /** IDs use the system's entropy for all 64 bits. Jitter needs only a seeded generator. */
-function chance(): { uint64(): bigint; fraction(): number } {
+function createRandom(): { uint64(): bigint; fraction(): number } {
   const jitter = new Random(randomBytes(4).readUInt32LE());
   return {
     uint64: () => randomBytes(8).readBigUInt64LE(),
@@ -32,7 +32,7 @@ export class Gateway {
   readonly #config: GatewayConfig;
   readonly #telemetry: Telemetry;
   readonly #core: GatewayCore;
-  readonly #edge: ClientEdge;
+  readonly #endpoints: ClientEdge;
   readonly #view: ClusterView;
   readonly #beat: Beat;
   #feed: Feed | null = null;
@@ -48,7 +48,7 @@ export class Gateway {
     const ports = {
       clock: SYSTEM_CLOCK,
       scheduler: SYSTEM_SCHEDULER,
-      random: chance(),
+      random: createRandom(),
       probe: telemetry,
     };
     const { clientTls, peerTls, peerTlsAnyServer: anyServer } = config;
@@ -68,7 +68,7 @@ export class Gateway {
             found: (urls) => core.links.suggest(urls),
             isLinked: () => core.links.size > 0,
           });
-    this.#edge = new ClientEdge(
+    this.#endpoints = new ClientEdge(
       {
         limits: config.limits,
         cors: config.cors,
@@ -100,12 +100,12 @@ export class Gateway {
   ): Promise<Gateway> {
     const gateway = new Gateway(config, telemetry, tracer);
     for (const url of config.listenClientUrls) {
-      const bound = await gateway.#edge.listen(url);
+      const bound = await gateway.#endpoints.listen(url);
       gateway.#clientUrls.push(bound.url);
       logListening(telemetry, 'grpc+http', bound.url);
     }
     for (const url of config.listenMetricsUrls) {
-      const bound = await gateway.#edge.listen(url, 'metrics');
+      const bound = await gateway.#endpoints.listen(url, 'metrics');
       logListening(telemetry, 'metrics', bound.url);
     }
     gateway.#isListening = true;
@@ -146,7 +146,7 @@ export class Gateway {
   async stop(): Promise<void> {
     await this.#feed?.stop();
     return new Promise((resolve) => {
-      this.#edge.shutdown(this.#config.shutdownGraceMs, () => {
+      this.#endpoints.shutdown(this.#config.shutdownGraceMs, () => {
         this.#view.stop();
         let isOver = false;
         const end = (): void => {

@@ -14,8 +14,8 @@ runService<GatewayConfig>({
   show: (what) => (what === 'version' ? versionText() : usage()),
   stopMsMax: STOP_MS_MAX,
   catalogue: GATEWAY_CATALOGUE,
-  async start(config, life, tracer) {
-    const gateway = await Gateway.start(config, life.telemetry, tracer);
-    life.atStop(() => gateway.stop());
+  async start(config, lifecycle, tracer) {
+    const gateway = await Gateway.start(config, lifecycle.telemetry, tracer);
+    lifecycle.onShutdown(() => gateway.stop());
   },
 });

@@ -13,12 +13,12 @@ import { Gauges } from './monitoring/gauges.js';
 import { heartbeat } from './heartbeat.js';
 import type { NodeContext } from './node-context.js';
 import { nodeView } from './monitoring/node-view.js';
-import { askHashes } from './peers/peer-hash.js';
+import { fetchHashes } from './peers/peer-hash.js';
 import { fetchCluster } from './peers/peer-http.js';
 import { LinkNetwork } from './peers/peer-network.js';
 import { processView } from './monitoring/process-view.js';
-import { DEPTH_DEFAULT, Top } from './monitoring/top.js';
-import { Traffic } from './monitoring/traffic.js';
+import { DEPTH_DEFAULT, TopReporter } from './monitoring/top.js';
+import { TrafficCounter } from './monitoring/traffic.js';
 
 /** How long another member may take to hash its state for a corruption check. */
 const HASH_TIMEOUT_MS = 60_000;
@@ -29,8 +29,8 @@ export interface MemberParts {
   /** Drives all periodic work. It has not been started. */
   readonly heartbeat: Pulse;
   readonly view: NodeView;
-  readonly traffic: Traffic;
-  readonly top: Top;
+  readonly traffic: TrafficCounter;
+  readonly top: TopReporter;
   /** Returns the current metrics, optionally only those whose names have one of the prefixes. */
   readonly exposition: (prefixes?: readonly string[]) => string;
 }
@@ -39,7 +39,7 @@ export function assembleMember(context: NodeContext): MemberParts {
   const { config, telemetry: probe, tracer, opened, peerTls: tls } = context;
   const version = config.versionOverride || ETCD_VERSION;
   const beats = new SharedBeats();
-  const traffic = new Traffic(clock, DEPTH_DEFAULT, config.debugTop);
+  const traffic = new TrafficCounter(clock, DEPTH_DEFAULT, config.debugTop);
   const backups = createBackups(context, () => member);
   // `Member` creates the network in its constructor.
   let network!: LinkNetwork;
@@ -62,11 +62,16 @@ export function assembleMember(context: NodeContext): MemberParts {
       }),
       backupFiles: backups?.directory,
     },
-    context.hooks.seams,
+    context.hooks.failpoints,
   );
   const view = nodeView(member.replica, version);
   const gauges = new Gauges(probe, member.replica, view, config);
-  const top = new Top({ store: opened.machine.store, watches: member.watches, clock, traffic });
+  const top = new TopReporter({
+    store: opened.machine.store,
+    watches: member.watches,
+    clock,
+    traffic,
+  });
   const exposition = (prefixes: readonly string[] = []): string => {
     gauges.collect();
     return probe.exposition(prefixes);
@@ -98,7 +103,7 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process
     aboutPeers: new FileBlobStore(join(opened.home.path, 'member', 'peers')),
     trailFile: new RollingFiles(join(opened.home.path, 'member'), 'trail'),
     known: opened.known,
-    told: opened.told,
+    told: opened.initialMembers,
     seeds: opened.seeds,
     askMembers: (urls, done) => {
       fetchCluster(urls, tls).then(
@@ -109,7 +114,7 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process
     askHashes: (revision, done) => {
       const others = opened.machine.members.filter(({ id }) => id !== opened.memberId);
       const request = { clusterId: opened.clusterId, revision, timeoutMs: HASH_TIMEOUT_MS, tls };
-      void askHashes(others, request, probe).then(done);
+      void fetchHashes(others, request, probe).then(done);
     },
     sha256,
     newBackupId: () => randomBytes(8).toString('hex'),

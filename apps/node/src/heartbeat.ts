@@ -1,6 +1,6 @@
 import type { Clock, Probe } from '@conclave/base';
 import { Pulse, type PulseMember } from '@conclave/member';
-import { StallReport } from './monitoring/stall-report.js';
+import { StallReporter } from './monitoring/stall-report.js';
 
 /**
  * Creates the timer that drives the member. The timer only schedules an immediate, because Node
@@ -12,16 +12,16 @@ export function heartbeat(
   heartbeatMs: number,
   { clock, probe }: { readonly clock: Clock; readonly probe: Probe },
 ): Pulse {
-  const stalls = new StallReport(heartbeatMs, probe);
+  const stalls = new StallReporter(heartbeatMs, probe);
   const after = (ms: number, task: () => void): (() => void) => {
     let immediate: NodeJS.Immediate | null = null;
-    const ask = (): void => void (immediate = setImmediate(task));
-    const timer = ms > 0 ? setTimeout(ask, ms) : null;
-    if (timer === null) ask();
+    const schedule = (): void => void (immediate = setImmediate(task));
+    const timer = ms > 0 ? setTimeout(schedule, ms) : null;
+    if (timer === null) schedule();
     return () => {
       if (immediate !== null) clearImmediate(immediate);
       else if (timer !== null) clearTimeout(timer);
     };
   };
-  return new Pulse(member, { clock, after }, (lateMs, nowMs) => stalls.turn(lateMs, nowMs));
+  return new Pulse(member, { clock, after }, (lateMs, nowMs) => stalls.record(lateMs, nowMs));
 }

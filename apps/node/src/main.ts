@@ -2,7 +2,7 @@
 import { isMainThread } from 'node:worker_threads';
 import { runBackupWorker } from '@conclave/backup';
 import type { Tracer } from '@conclave/base';
-import { type Life, runService, versionText } from '@conclave/process';
+import { type ProcessLifecycle, runService, versionText } from '@conclave/process';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { NODE_CATALOGUE } from '@conclave/telemetry';
 import { loadConfig, usage } from './config/load-config.js';
@@ -27,28 +27,32 @@ declare const CONCLAVE_TELEMETRY: boolean;
 /** The process exits after this time even if shutdown has not finished. */
 const STOP_MS_MAX = 5_000;
 
-function removed(life: Life, lastWordsMs: number): void {
-  if (!life.endSoon(0, lastWordsMs)) return;
-  life.telemetry.log('error', 'the member has been permanently removed from the cluster', {
+function removed(lifecycle: ProcessLifecycle, delayMs: number): void {
+  if (!lifecycle.scheduleExit(0, delayMs)) return;
+  lifecycle.telemetry.log('error', 'the member has been permanently removed from the cluster', {
     advice:
       'the member is shutting down; delete its data directory before adding it to a cluster again',
   });
 }
 
-async function start(config: NodeConfig, life: Life, tracer: Tracer | null): Promise<void> {
-  const { telemetry } = life;
-  const seams = CONCLAVE_FAILPOINTS ? await openFailpoints(process.env) : null;
+async function start(
+  config: NodeConfig,
+  lifecycle: ProcessLifecycle,
+  tracer: Tracer | null,
+): Promise<void> {
+  const { telemetry } = lifecycle;
+  const failpoints = CONCLAVE_FAILPOINTS ? await openFailpoints(process.env) : null;
   if (!CONCLAVE_FAILPOINTS && process.env['GOFAIL_HTTP']) {
     telemetry.log('warn', 'ignoring GOFAIL_HTTP because this build does not include failpoints');
   }
   await makeSelfSigned(config.selfSigned, telemetry);
   const node = await ConclaveNode.start(config, telemetry, tracer, {
-    fatal: (message) => life.fatal(message),
-    removed: (ms) => removed(life, ms),
-    seams,
+    fatal: (message) => lifecycle.fatal(message),
+    removed: (ms) => removed(lifecycle, ms),
+    failpoints,
     featureSupported: CONCLAVE_FEATURE_MAX ?? FEATURE_SUPPORTED,
   });
-  life.atStop(() => node.stop());
+  lifecycle.onShutdown(() => node.stop());
 }
 
 if (isMainThread) {

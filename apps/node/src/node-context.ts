@@ -3,7 +3,7 @@ import type { Tracer } from '@conclave/base';
 import type { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
 import type { NodeConfig } from './config/node-config.js';
-import type { Seams } from './failpoints/seams.js';
+import type { FailpointHooks } from './failpoints/hooks.js';
 import type { OpenedNode } from './bootstrap/open-member.js';
 
 /** What a member needs from its process and its build. */
@@ -13,7 +13,7 @@ export interface NodeHooks {
   /** The member was removed from the cluster. Exits after `delayMs`. */
   readonly removed: (delayMs: number) => void;
   /** Null unless this is a build with failpoints. */
-  readonly seams: Seams | null;
+  readonly failpoints: FailpointHooks | null;
   /** The highest feature number that this build supports. */
   readonly featureSupported: number;
 }

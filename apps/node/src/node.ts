@@ -55,7 +55,7 @@ export class ConclaveNode {
     const { fatal, featureSupported } = hooks;
     const ports = { probe, scheduler: SYSTEM_SCHEDULER, fatal, featureSupported, peerTls };
     const opened = await openMember(config, ports);
-    hooks.seams?.member(opened);
+    hooks.failpoints?.member(opened);
     if (config.initialCorruptCheck && !opened.born) {
       await checkInitialHash(opened, requestTimeoutMs(config), probe, peerTls);
     }

@@ -26,7 +26,7 @@ export function welcomeText(options: WelcomeOptions): string {
   // With TLS, the example commands would also need certificate flags.
   if (protocol === 'http:') {
     const where = port === DEFAULT_PORT ? '' : ` --endpoints ${host}`;
-    const tool = `${toolOf(options)}${where}`;
+    const tool = `${cliCommand(options)}${where}`;
     lines.push('Try it in another terminal:');
     lines.push(`  ${tool} put greeting hello`, `  ${tool} get greeting`);
   }
@@ -37,10 +37,13 @@ export function welcomeText(options: WelcomeOptions): string {
  * Returns a command that starts `conclavectl` in another terminal. The directory that npx adds to
  * `PATH` does not count.
  */
-function toolOf({ script, searchPath }: WelcomeOptions): string {
-  const places = searchPath.split(path.delimiter).filter((place) => path.isAbsolute(place));
-  const isFound = places.some(
-    (place) => !place.includes('node_modules') && fs.existsSync(path.join(place, 'conclavectl')),
+function cliCommand({ script, searchPath }: WelcomeOptions): string {
+  const directories = searchPath
+    .split(path.delimiter)
+    .filter((directory) => path.isAbsolute(directory));
+  const isFound = directories.some(
+    (directory) =>
+      !directory.includes('node_modules') && fs.existsSync(path.join(directory, 'conclavectl')),
   );
   return isFound ? 'conclavectl' : path.join(path.dirname(script), 'conclavectl.js');
 }

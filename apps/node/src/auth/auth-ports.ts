@@ -18,14 +18,14 @@ export function authPorts(
 ): AuthPorts {
   return {
     passwords: new BcryptPasswords({ cost: bcryptCost }, probe),
-    jwt: jwtOf(token),
+    jwt: jwtPorts(token),
     randomBytes: (length) => randomBytes(length),
     wallMs: () => clock.wallMs(),
   };
 }
 
 /** Returns null for simple tokens. */
-function jwtOf(token: TokenConfig): AuthPorts['jwt'] {
+function jwtPorts(token: TokenConfig): AuthPorts['jwt'] {
   switch (token.type) {
     case 'simple':
       return null;

@@ -24,19 +24,24 @@ const CURVES: Readonly<Record<string, string>> = {
 export function openJwtKeys({ algorithm, publicKeyFile, privateKeyFile }: JwtConfig): JwtKeys {
   const hash = algorithm === 'EdDSA' ? null : `sha${algorithm.slice(2)}`;
   if (algorithm.startsWith('HS')) return secretKeys(algorithm, hash ?? '', read(privateKeyFile));
-  const own = privateKeyFile === '' ? null : keyIn(privateKeyFile, createPrivateKey, algorithm);
-  const given = publicKeyFile === '' ? null : keyIn(publicKeyFile, createPublicKey, algorithm);
-  const shown = own === null ? given : createPublicKey(own);
-  if (shown === null) throw new Error('--auth-token: auth: missing key data');
-  if (given !== null && !given.equals(shown)) {
+  const privateKey =
+    privateKeyFile === '' ? null : readKey(privateKeyFile, createPrivateKey, algorithm);
+  const publicKey =
+    publicKeyFile === '' ? null : readKey(publicKeyFile, createPublicKey, algorithm);
+  const verifyKey = privateKey === null ? publicKey : createPublicKey(privateKey);
+  if (verifyKey === null) throw new Error('--auth-token: auth: missing key data');
+  if (publicKey !== null && !publicKey.equals(verifyKey)) {
     const files = `${publicKeyFile}, ${privateKeyFile}`;
     throw new Error(`--auth-token: auth: public and private keys don't match (${files})`);
   }
   return {
     algorithm,
-    sign: (text) => (own === null ? null : sign(hash, text, { key: own, ...formOf(algorithm) })),
+    sign: (text) =>
+      privateKey === null
+        ? null
+        : sign(hash, text, { key: privateKey, ...signingOptions(algorithm) }),
     verify: (text, signature) => {
-      return verify(hash, text, { key: shown, ...formOf(algorithm) }, signature);
+      return verify(hash, text, { key: verifyKey, ...signingOptions(algorithm) }, signature);
     },
   };
 }
@@ -44,25 +49,25 @@ export function openJwtKeys({ algorithm, publicKeyFile, privateKeyFile }: JwtCon
 function secretKeys(algorithm: string, hash: string, secret: Buffer): JwtKeys {
   if (secret.length === 0)
     throw new Error('--auth-token: auth: missing key data (the key file is empty)');
-  const made = (text: Uint8Array): Buffer => createHmac(hash, secret).update(text).digest();
+  const hmac = (text: Uint8Array): Buffer => createHmac(hash, secret).update(text).digest();
   return {
     algorithm,
-    sign: made,
+    sign: hmac,
     verify: (text, signature) => {
-      const own = made(text);
-      return own.length === signature.length && timingSafeEqual(own, signature);
+      const privateKey = hmac(text);
+      return privateKey.length === signature.length && timingSafeEqual(privateKey, signature);
     },
   };
 }
 
-function formOf(algorithm: string): SigningOptions {
+function signingOptions(algorithm: string): SigningOptions {
   if (algorithm.startsWith('ES')) return { dsaEncoding: 'ieee-p1363' };
   if (!algorithm.startsWith('PS')) return {};
   const { RSA_PKCS1_PSS_PADDING: padding, RSA_PSS_SALTLEN_DIGEST: saltLength } = constants;
   return { padding, saltLength };
 }
 
-function keyIn(file: string, make: (pem: Buffer) => KeyObject, algorithm: string): KeyObject {
+function readKey(file: string, make: (pem: Buffer) => KeyObject, algorithm: string): KeyObject {
   const pem = read(file);
   let key: KeyObject;
   try {
@@ -74,11 +79,12 @@ function keyIn(file: string, make: (pem: Buffer) => KeyObject, algorithm: string
   }
   const { asymmetricKeyType: type, asymmetricKeyDetails: details } = key;
   const curve = CURVES[algorithm];
-  const fits =
+  const matchesAlgorithm =
     curve === undefined
       ? type === (algorithm === 'EdDSA' ? 'ed25519' : 'rsa')
       : details?.namedCurve === curve;
-  if (!fits) throw new Error(`--auth-token: the key in ${file} cannot be used with ${algorithm}`);
+  if (!matchesAlgorithm)
+    throw new Error(`--auth-token: the key in ${file} cannot be used with ${algorithm}`);
   return key;
 }
 

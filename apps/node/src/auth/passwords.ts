@@ -27,14 +27,14 @@ export interface PasswordOptions {
 
 /** bcrypt ignores any further bytes. */
 const PASSWORD_BYTES_MAX = 72;
-const KNOWN_MAX = 1_024;
+const CACHE_ENTRIES_MAX = 1_024;
 
 type HashDone = Parameters<Passwords['hash']>[1];
 type VerifyDone = Parameters<Passwords['verify']>[2];
 
 interface Job {
   /** Completes the job from the cache, if the password was verified while it was queued. */
-  answerKnown(): boolean;
+  completeFromCache(): boolean;
   work(bcrypt: Bcrypt): Promise<void>;
   refuse(refusal: PasswordRefusal): void;
 }
@@ -48,7 +48,7 @@ export class BcryptPasswords implements Passwords {
   #waiting: Job[] = [];
   #running = 0;
   /** Maps a bcrypt hash to the HMAC of its password. */
-  readonly #known = new Map<string, Buffer>();
+  readonly #verified = new Map<string, Buffer>();
   readonly #key = randomBytes(32);
 
   constructor(options: PasswordOptions, probe: Probe, load = loadBcrypt) {
@@ -62,8 +62,8 @@ export class BcryptPasswords implements Passwords {
   hash(password: string, done: HashDone): () => void {
     const refuse = (refusal: PasswordRefusal): void => done(refusal, '');
     if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) return later(() => refuse('too-long'));
-    return this.#ask({
-      answerKnown: () => false,
+    return this.#enqueue({
+      completeFromCache: () => false,
       work: async (bcrypt) => done(null, await bcrypt.hash(password, this.#cost)),
       refuse,
     });
@@ -71,27 +71,27 @@ export class BcryptPasswords implements Passwords {
 
   verify(password: string, hash: string, done: VerifyDone): () => void {
     const digest = createHmac('sha256', this.#key).update(password).digest();
-    const isKnown = (): boolean => {
-      const kept = this.#known.get(hash);
-      return kept !== undefined && timingSafeEqual(kept, digest);
+    const isCached = (): boolean => {
+      const cached = this.#verified.get(hash);
+      return cached !== undefined && timingSafeEqual(cached, digest);
     };
-    if (isKnown()) return later(() => done(null, true));
-    return this.#ask({
-      answerKnown: () => {
-        if (!isKnown()) return false;
+    if (isCached()) return later(() => done(null, true));
+    return this.#enqueue({
+      completeFromCache: () => {
+        if (!isCached()) return false;
         done(null, true);
         return true;
       },
       work: async (bcrypt) => {
-        const isRight = await bcrypt.compare(password, hash);
-        if (isRight) this.#keep(hash, digest);
-        done(null, isRight);
+        const isMatch = await bcrypt.compare(password, hash);
+        if (isMatch) this.#cache(hash, digest);
+        done(null, isMatch);
       },
       refuse: (refusal) => done(refusal, false),
     });
   }
 
-  #ask(job: Job): () => void {
+  #enqueue(job: Job): () => void {
     if (this.#waiting.length >= this.#waitingMax) return later(() => job.refuse('busy'));
     this.#waiting.push(job);
     setImmediate(() => this.#next());
@@ -100,7 +100,7 @@ export class BcryptPasswords implements Passwords {
 
   #next(): void {
     for (let job = this.#waiting[0]; job !== undefined; job = this.#waiting[0]) {
-      if (job.answerKnown()) this.#waiting.shift();
+      if (job.completeFromCache()) this.#waiting.shift();
       else if (this.#running >= this.#parallel) return;
       else {
         this.#waiting.shift();
@@ -124,9 +124,9 @@ export class BcryptPasswords implements Passwords {
     this.#next();
   }
 
-  #keep(hash: string, digest: Buffer): void {
-    if (this.#known.size >= KNOWN_MAX) this.#known.clear();
-    this.#known.set(hash, digest);
+  #cache(hash: string, digest: Buffer): void {
+    if (this.#verified.size >= CACHE_ENTRIES_MAX) this.#verified.clear();
+    this.#verified.set(hash, digest);
   }
 }
 

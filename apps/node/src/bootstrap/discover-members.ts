@@ -34,30 +34,34 @@ const DNS: SrvPorts = {
  * Returns the initial members. Like etcd, it waits indefinitely while the discovery service is
  * unavailable or some members have not registered.
  */
-export async function foundingMembers(
+export async function discoverInitialMembers(
   config: NodeConfig,
   probe: Probe,
 ): Promise<readonly InitialMember[]> {
   const { bootstrap } = config;
   // A token is only for a new cluster. A joining member can still find the cluster through DNS.
-  const asksToken = config.initialClusterState === 'new';
+  const usesToken = config.initialClusterState === 'new';
   switch (bootstrap.type) {
     case 'static':
       return config.initialCluster;
     case 'srv':
-      return bySrv(config, bootstrap, probe);
+      return discoverBySrv(config, bootstrap, probe);
     case 'v2': {
-      if (!asksToken) return config.initialCluster;
+      if (!usesToken) return config.initialCluster;
       const { url, proxy } = bootstrap;
-      return byToken(config, new V2TokenClient({ ...DEFAULT_V2_CLIENT, url, proxy }), probe);
+      return discoverByToken(
+        config,
+        new V2TokenClient({ ...DEFAULT_V2_CLIENT, url, proxy }),
+        probe,
+      );
     }
     case 'v3':
-      if (!asksToken) return config.initialCluster;
-      return byToken(config, v3Client(bootstrap), probe);
+      if (!usesToken) return config.initialCluster;
+      return discoverByToken(config, v3Client(bootstrap), probe);
   }
 }
 
-async function byToken(
+async function discoverByToken(
   config: NodeConfig,
   client: TokenClient,
   probe: Probe,
@@ -71,11 +75,11 @@ async function byToken(
   const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
   try {
     const text = await joinCluster(client, { id, value }, { probe, sleep });
-    const members = parsed(text);
+    const members = parseDiscoveredCluster(text);
     probe.log('info', 'discovered the cluster', { 'initial-cluster': text });
     return members;
   } catch (error) {
-    if (error instanceof DiscoveryError) advise(error, config, probe);
+    if (error instanceof DiscoveryError) logAdvice(error, config, probe);
     throw new Error(`failed to join discovery cluster (${(error as Error).message})`, {
       cause: error,
     });
@@ -85,7 +89,7 @@ async function byToken(
 }
 
 /** Logs advice for the error, with etcd's messages where etcd has them. */
-function advise(error: DiscoveryError, config: NodeConfig, probe: Probe): void {
+function logAdvice(error: DiscoveryError, config: NodeConfig, probe: Probe): void {
   const token = { 'discovery-token': config.initialClusterToken };
   if (error.code === 'duplicate-id') {
     probe.log('warn', 'member has been registered with discovery service', {
@@ -134,7 +138,7 @@ function v3Client(discovery: V3Discovery): TokenClient {
   return new V3TokenClient(discovery.token, client);
 }
 
-async function bySrv(
+async function discoverBySrv(
   config: NodeConfig,
   { domain, serviceName }: { domain: string; serviceName: string },
   probe: Probe,
@@ -152,7 +156,7 @@ async function bySrv(
   if (cluster === '') {
     throw new Error(`error setting up initial cluster: ${faults.join('; ') || 'no SRV records'}`);
   }
-  const members = parsed(cluster);
+  const members = parseDiscoveredCluster(cluster);
   if (!members.some((member) => member.name === config.name)) {
     const text = `cannot find local etcd member "${config.name}" in SRV records`;
     throw new Error(`error setting up initial cluster: ${text}`);
@@ -161,10 +165,10 @@ async function bySrv(
   return members;
 }
 
-function parsed(text: string): InitialMember[] {
-  const faults: string[] = [];
-  const members = parseInitialCluster(text, faults);
-  if (faults.length > 0)
-    throw new Error(`discovery returned an invalid cluster ${text}: ${faults.join('; ')}`);
+function parseDiscoveredCluster(text: string): InitialMember[] {
+  const errors: string[] = [];
+  const members = parseInitialCluster(text, errors);
+  if (errors.length > 0)
+    throw new Error(`discovery returned an invalid cluster ${text}: ${errors.join('; ')}`);
   return members;
 }

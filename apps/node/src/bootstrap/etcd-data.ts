@@ -10,14 +10,14 @@ import { holdsEtcd } from '@conclave/storage';
 import { DEFAULT_FLAGS } from '../config/flag-table.js';
 import type { NodeConfig } from '../config/node-config.js';
 
-type Flags = Pick<
+type MigrationFlags = Pick<
   NodeConfig,
   'dataDir' | 'walDir' | 'name' | 'initialCluster' | 'initialClusterToken' | 'advertisePeerURLs'
 >;
 
 const DEFAULT_URL = DEFAULT_FLAGS.text('initial-advertise-peer-urls');
 
-export async function convertOrRejectEtcdData(config: Flags, probe: Probe): Promise<void> {
+export async function convertOrRejectEtcdData(config: MigrationFlags, probe: Probe): Promise<void> {
   const conversion = await convertRestoredDirectory(config, () =>
     probe.log('info', 'converting a data directory restored by etcdutl', {
       'data-dir': config.dataDir,
@@ -36,18 +36,18 @@ export async function convertOrRejectEtcdData(config: Flags, probe: Probe): Prom
   throw new ConclaveError(
     'foreign',
     `data directory ${config.dataDir} contains etcd data; to convert a copy of it, run ` +
-      `\`${migrateCommand(config)}\`, then start with --data-dir ${shellWord(movedTo(config))}${walDir}`,
+      `\`${migrateCommand(config)}\`, then start with --data-dir ${shellWord(convertedDataDir(config))}${walDir}`,
   );
 }
 
 /** Returns the command, quoted for a shell. Flags that have their default value are omitted. */
-export function migrateCommand(config: Flags): string {
+export function migrateCommand(config: MigrationFlags): string {
   const { dataDir, walDir, name, initialCluster, initialClusterToken, advertisePeerURLs } = config;
   const cluster = initialCluster.flatMap((m) => m.peerURLs.map((url) => `${m.name}=${url}`)).join();
   const flags: readonly (readonly [flag: string, value: string, fallback: string])[] = [
     ['from-data-dir', path.resolve(dataDir), ''],
     ['wal-dir', walDir === null ? '' : path.resolve(walDir), ''],
-    ['data-dir', movedTo(config), ''],
+    ['data-dir', convertedDataDir(config), ''],
     ['name', name, DEFAULT_FLAGS.text('name')],
     ['initial-cluster', cluster, `${name}=${DEFAULT_URL}`],
     ['initial-cluster-token', initialClusterToken, DEFAULT_FLAGS.text('initial-cluster-token')],
@@ -58,6 +58,6 @@ export function migrateCommand(config: Flags): string {
   return `conclavectl migrate ${words.join(' ')}`;
 }
 
-function movedTo({ dataDir }: Flags): string {
+function convertedDataDir({ dataDir }: MigrationFlags): string {
   return `${path.resolve(dataDir)}.conclave`;
 }

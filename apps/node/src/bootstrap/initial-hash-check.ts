@@ -3,7 +3,7 @@ import type { OpenedMember } from '@conclave/member';
 import type { Tls } from '@conclave/sockets';
 import type { HashResult } from '@conclave/mvcc';
 import { differing } from '@conclave/replica';
-import { askHashes } from '../peers/peer-hash.js';
+import { fetchHashes } from '../peers/peer-hash.js';
 
 /**
  * Compares the state hash of a restarting member with the running members, before it serves or
@@ -27,27 +27,27 @@ export async function checkInitialHash(
     );
     return;
   }
-  const own = await new Promise<HashResult>((done) => machine.store.hashKv(0, done));
-  if (!own.ok) throw new Error(`${hexId(memberId)} failed to fetch hash (${own.code})`);
+  const localHash = await new Promise<HashResult>((done) => machine.store.hashKv(0, done));
+  if (!localHash.ok) throw new Error(`${hexId(memberId)} failed to fetch hash (${localHash.code})`);
   const others = machine.members.filter(({ id }) => id !== memberId);
-  const question = { clusterId, revision: own.hashRevision, timeoutMs, tls };
-  const hashes = await askHashes(others, question, probe);
-  const told = new Map([[memberId, own.hash]]);
+  const request = { clusterId, revision: localHash.hashRevision, timeoutMs, tls };
+  const hashes = await fetchHashes(others, request, probe);
+  const hashByMember = new Map([[memberId, localHash.hash]]);
   for (const { memberId: id, answer } of hashes) {
-    if (answer === null || answer.compactRevision !== own.compactRevision) continue;
-    told.set(id, answer.hash);
-    if (answer.hash === own.hash) continue;
+    if (answer === null || answer.compactRevision !== localHash.compactRevision) continue;
+    hashByMember.set(id, answer.hash);
+    if (answer.hash === localHash.hash) continue;
     probe.log('warn', 'found different hash values from remote peer', {
       ...local,
-      'local-member-revision': own.hashRevision,
-      'local-member-compact-revision': own.compactRevision,
-      'local-member-hash': own.hash,
+      'local-member-revision': localHash.hashRevision,
+      'local-member-compact-revision': localHash.compactRevision,
+      'local-member-hash': localHash.hash,
       'remote-peer-id': hexId(id),
       'remote-peer-hash': answer.hash,
     });
   }
-  const wrong = differing(told, machine.members.length);
-  if (wrong.includes(memberId) || wrong.includes(0n)) {
+  const mismatched = differing(hashByMember, machine.members.length);
+  if (mismatched.includes(memberId) || mismatched.includes(0n)) {
     throw new Error(
       `checkInitialHashKV failed: ${hexId(memberId)} found data inconsistency with peers; if the others agree ` +
         'with each other, remove this member and add it again with an empty data directory',
@@ -55,7 +55,7 @@ export async function checkInitialHash(
   }
   probe.log('info', 'initial corruption checking passed; no corruption', {
     ...local,
-    'number-of-peers-checked': told.size - 1,
+    'number-of-peers-checked': hashByMember.size - 1,
     'number-of-peers': others.length,
   });
 }

@@ -18,19 +18,19 @@ import {
 } from '@conclave/member';
 import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
 import { MemberDirectory, clusterId, holdsMember, memberId } from '@conclave/storage';
-import { foundingMembers } from './discover-members.js';
+import { discoverInitialMembers } from './discover-members.js';
 import type { InitialMember } from '../config/initial-cluster.js';
 import type { NodeConfig } from '../config/node-config.js';
 import { convertOrRejectEtcdData } from './etcd-data.js';
 import { fetchCluster } from '../peers/peer-http.js';
-import { findAt } from './peer-url-match.js';
+import { findByPeerUrls } from './peer-url-match.js';
 
 export interface OpenedNode extends OpenedMember {
   readonly home: MemberDirectory;
   /** The members that are known before the log is applied. Empty after a restart. */
   readonly known: readonly KnownPeer[];
   /** The initial cluster, from the flags or from discovery. */
-  readonly told: readonly InitialMember[];
+  readonly initialMembers: readonly InitialMember[];
   /**
    * The peer URLs of the other initial members, which can be queried for the current membership.
    */
@@ -47,7 +47,7 @@ export interface OpenPorts {
   readonly peerTls?: Tls | null;
 }
 
-interface Birth {
+interface BootstrapPlan {
   readonly identity: Identity;
   readonly beginning: Beginning;
   readonly known: readonly KnownPeer[];
@@ -67,20 +67,21 @@ export async function openMember(given: NodeConfig, ports: OpenPorts): Promise<O
         'set --data-dir to the directory of a surviving member, or omit the flag to start an empty cluster',
     );
   }
-  const told = identity === null ? await foundingMembers(given, ports.probe) : given.initialCluster;
-  const config = { ...given, initialCluster: told };
-  if (given.forceNewCluster) refuseSwapped(home, config, []);
-  const birth = identity === null ? await birthOf(config, ports) : null;
-  const member = await opened(home, birth, config, ports);
-  if (birth === null) refuseSwapped(home, config, member.machine.members);
-  const others = told.filter((m) => m.name !== config.name);
+  const initialMembers =
+    identity === null ? await discoverInitialMembers(given, ports.probe) : given.initialCluster;
+  const config = { ...given, initialCluster: initialMembers };
+  if (given.forceNewCluster) rejectSwappedDirectory(home, config, []);
+  const plan = identity === null ? await planBootstrap(config, ports) : null;
+  const member = await openMemberData(home, plan, config, ports);
+  if (plan === null) rejectSwappedDirectory(home, config, member.machine.members);
+  const others = initialMembers.filter((m) => m.name !== config.name);
   const seeds = others.flatMap((m) => m.peerURLs);
-  return { ...member, home, known: birth?.known ?? [], told, seeds };
+  return { ...member, home, known: plan?.known ?? [], initialMembers, seeds };
 }
 
-function opened(
+function openMemberData(
   home: MemberDirectory,
-  birth: Birth | null,
+  plan: BootstrapPlan | null,
   config: NodeConfig,
   ports: OpenPorts,
 ): Promise<OpenedMember> {
@@ -92,7 +93,7 @@ function opened(
     forceNewCluster: config.forceNewCluster,
   };
   return new Promise((resolve, reject) => {
-    openData(home, birth, options, ports, (failure, member) => {
+    openData(home, plan, options, ports, (failure, member) => {
       if (member === null) reject(failure);
       else resolve(member);
     });
@@ -104,51 +105,53 @@ function opened(
  * addresses.
  */
 async function checkAdvertised(config: NodeConfig): Promise<void> {
-  const { name, advertisePeerURLs: told } = config;
+  const { name, advertisePeerURLs: advertised } = config;
   const self = config.initialCluster.find((m) => m.name === name);
-  if (self === undefined || (await findAt(told, [self])) !== undefined) return;
-  const named = self.peerURLs.filter((url) => !told.includes(url));
+  if (self === undefined || (await findByPeerUrls(advertised, [self])) !== undefined) return;
+  const missing = self.peerURLs.filter((url) => !advertised.includes(url));
   throw new Error(
-    named.length > 0
-      ? `--initial-cluster has ${name}=${named.join(',')} but missing from ` +
-          `--initial-advertise-peer-urls=${told.join(',')}`
-      : `--initial-advertise-peer-urls has ${told.join(',')} but missing from ` +
+    missing.length > 0
+      ? `--initial-cluster has ${name}=${missing.join(',')} but missing from ` +
+          `--initial-advertise-peer-urls=${advertised.join(',')}`
+      : `--initial-advertise-peer-urls has ${advertised.join(',')} but missing from ` +
           `--initial-cluster=${name}=${self.peerURLs.join(',')}`,
   );
 }
 
-function refuseSwapped(
+function rejectSwappedDirectory(
   home: MemberDirectory,
   config: NodeConfig,
   members: readonly MemberRecord[],
 ): void {
   const { identity } = home;
   if (identity === null) return;
-  const idOf = idBy(config);
+  const idOf = memberIdFunction(config);
   const expected = swappedFor(identity, config, members, idOf);
   if (expected === null) return;
   home.expect(clusterId(foundersOf(config, idOf).map((m) => m.id)), expected);
 }
 
-function idBy({ initialClusterToken }: NodeConfig): (peerURLs: readonly string[]) => bigint {
+function memberIdFunction({
+  initialClusterToken,
+}: NodeConfig): (peerURLs: readonly string[]) => bigint {
   return (peerURLs) => memberId(peerURLs, initialClusterToken);
 }
 
-async function birthOf(
+async function planBootstrap(
   config: NodeConfig,
   { featureSupported, peerTls: tls = null }: OpenPorts,
-): Promise<Birth> {
+): Promise<BootstrapPlan> {
   const incarnation = randomBytes(8).readBigUInt64BE() | 1n;
   if (config.initialClusterState === 'existing') {
     const { known, ...ids } = await join(config, featureSupported, tls);
     return { identity: { ...ids, incarnation }, beginning: JOINING, known };
   }
-  const founders = foundersOf(config, idBy(config));
-  const self = founders.find((m) => m.name === config.name);
+  const initialMembers = foundersOf(config, memberIdFunction(config));
+  const self = initialMembers.find((m) => m.name === config.name);
   if (!self) throw new Error(`couldn't find local name "${config.name}"`);
-  const ids = { clusterId: clusterId(founders.map((m) => m.id)), memberId: self.id };
+  const ids = { clusterId: clusterId(initialMembers.map((m) => m.id)), memberId: self.id };
   const identity = { ...ids, incarnation };
-  return { identity, beginning: foundedWith(founders), known: founders };
+  return { identity, beginning: foundedWith(initialMembers), known: initialMembers };
 }
 
 /**
@@ -181,7 +184,7 @@ async function join(
     );
   }
   const own = [...config.advertisePeerURLs].sort().join();
-  const self = await findAt(config.advertisePeerURLs, members);
+  const self = await findByPeerUrls(config.advertisePeerURLs, members);
   if (!self)
     throw new Error(
       `no member of the cluster has the peer URLs ${own}; --initial-advertise-peer-urls must match the URLs given to \`conclavectl member add\``,

@@ -1,4 +1,4 @@
-import { findAt } from './peer-url-match.js';
+import { findByPeerUrls } from './peer-url-match.js';
 
 const HOSTS: Readonly<Record<string, readonly string[]>> = {
   'etcd-0.etcd': ['10.0.0.1', 'fd00::1'],
@@ -12,7 +12,7 @@ const resolve = (host: string): Promise<readonly string[]> => {
   return found === undefined ? Promise.reject(new Error('ENOTFOUND')) : Promise.resolve(found);
 };
 const same = async (a: readonly string[], b: readonly string[]): Promise<boolean> => {
-  return (await findAt(a, [{ peerURLs: b }], resolve, 0)) !== undefined;
+  return (await findByPeerUrls(a, [{ peerURLs: b }], resolve, 0)) !== undefined;
 };
 
 test.each([
@@ -36,12 +36,12 @@ test('ignores the order of URLs and matches each URL only once', async () => {
 });
 
 test('retries a name that does not resolve yet', async () => {
-  let asked = 0;
+  let attempts = 0;
   const late = (host: string): Promise<readonly string[]> => {
-    return host === 'late' && asked++ === 0
+    return host === 'late' && attempts++ === 0
       ? Promise.reject(new Error('EAI_AGAIN'))
       : resolve('10.0.0.1');
   };
   const member = { peerURLs: ['http://10.0.0.1:1'] };
-  expect(await findAt(['http://late:1'], [member], late)).toBe(member);
+  expect(await findByPeerUrls(['http://late:1'], [member], late)).toBe(member);
 });

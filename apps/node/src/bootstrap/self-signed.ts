@@ -3,33 +3,36 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Probe } from '@conclave/base';
 import { makeCertificate, readCertificate, writePair } from '@conclave/certs';
-import type { SelfSigned } from '../config/tls-config.js';
+import type { SelfSignedSpec } from '../config/tls-config.js';
 
 /** Keeps a certificate that has not expired, because clients may have pinned it. */
-export async function makeSelfSigned(wanted: readonly SelfSigned[], probe: Probe): Promise<void> {
-  for (const own of wanted) {
-    if (isValid(own)) continue;
-    const made = await makeCertificate(
+export async function makeSelfSigned(
+  certificates: readonly SelfSignedSpec[],
+  probe: Probe,
+): Promise<void> {
+  for (const spec of certificates) {
+    if (isValid(spec)) continue;
+    const generated = await makeCertificate(
       {
         subject: { commonName: '', organization: 'conclave' },
-        hosts: [...new Set(own.urls.flatMap(hostOf))],
+        hosts: [...new Set(spec.urls.flatMap(hostOf))],
         isServer: true,
         isClient: true,
-        days: own.years * 365,
+        days: spec.years * 365,
       },
       null,
     );
-    mkdirSync(dirname(own.certFile), { recursive: true, mode: 0o700 });
-    writePair(own, made);
-    const { validTo } = readCertificate(made.certificate);
+    mkdirSync(dirname(spec.certFile), { recursive: true, mode: 0o700 });
+    writePair(spec, generated);
+    const { validTo } = readCertificate(generated.certificate);
     probe.log('warn', 'automatically generate certificates', {
-      'cert-file': own.certFile,
+      'cert-file': spec.certFile,
       'certificate-validity-bound-not-after': validTo.toISOString(),
     });
   }
 }
 
-function isValid({ certFile, keyFile }: SelfSigned): boolean {
+function isValid({ certFile, keyFile }: SelfSignedSpec): boolean {
   if (!existsSync(certFile) || !existsSync(keyFile)) return false;
   return readCertificate(readFileSync(certFile, 'utf8')).validTo.getTime() > Date.now();
 }

@@ -33,15 +33,15 @@ const OPTIONS = new Set(['pub-key', 'priv-key', 'sign-method', 'ttl']);
 
 export function readAuthConfig(read: NodeFlags, problems: ConfigProblems): AuthConfig {
   const cost = read.number('bcrypt-cost');
-  const isCost = cost >= BCRYPT_COSTS[0] && cost <= BCRYPT_COSTS[1];
-  if (!isCost) {
+  const isValidCost = cost >= BCRYPT_COSTS[0] && cost <= BCRYPT_COSTS[1];
+  if (!isValidCost) {
     problems.warnings.push(
       `use default bcrypt cost ${BCRYPT_COST} instead of the invalid given cost ${cost}`,
     );
   }
   return {
     token: readToken(read.text('auth-token'), read.number('auth-token-ttl'), problems),
-    bcryptCost: isCost ? cost : BCRYPT_COST,
+    bcryptCost: isValidCost ? cost : BCRYPT_COST,
   };
 }
 

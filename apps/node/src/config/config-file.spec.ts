@@ -22,7 +22,7 @@ function config(content: string | Uint8Array): NodeConfig {
   return run(content).config;
 }
 
-function fault(content: string | Uint8Array): string {
+function loadError(content: string | Uint8Array): string {
   const loaded = load(content);
   if (loaded.type !== 'error') throw new Error('expected an error');
   return loaded.text;
@@ -90,7 +90,7 @@ test('warns about an unknown key and suggests the closest one', () => {
 });
 
 test('accepts the sample file of etcd 3.4 and 3.5, including its proxy fallback', () => {
-  const { config: taken, warnings } = run(`
+  const { config: loaded, warnings } = run(`
 name: 'default'
 wal-dir:
 discovery-fallback: 'proxy'
@@ -105,18 +105,18 @@ cipher-suites: [
 ]
 tls-max-version: 'TLS1.3'
 `);
-  expect(taken).toMatchObject({ autoCompaction: { periodMs: 3_600_000 } });
+  expect(loaded).toMatchObject({ autoCompaction: { periodMs: 3_600_000 } });
   expect(warnings).toEqual([expect.stringContaining('--discovery-fallback proxy has no effect')]);
 });
 
 test('warns if listen-client-urls is set without advertise-client-urls', () => {
-  const { config: taken, warnings } = run('listen-client-urls: http://127.0.0.1:1\n');
-  expect(taken.advertiseClientURLs).toEqual(['http://localhost:2379']);
+  const { config: loaded, warnings } = run('listen-client-urls: http://127.0.0.1:1\n');
+  expect(loaded.advertiseClientURLs).toEqual(['http://localhost:2379']);
   expect(warnings).toEqual([expect.stringContaining('advertising http://localhost:2379')]);
 });
 
 test('reads the client and peer TLS sections', () => {
-  const { config: taken, warnings } = run(`
+  const { config: loaded, warnings } = run(`
 client-transport-security: { cert-file: /c, key-file: /k, client-cert-auth: true, trusted-ca-file: /t }
 peer-transport-security:
   cert-file: /pc
@@ -128,7 +128,7 @@ listen-peer-urls: https://127.0.0.1:2
 advertise-client-urls: https://127.0.0.1:1
 `);
   expect(warnings).toEqual([]);
-  expect(taken).toMatchObject({
+  expect(loaded).toMatchObject({
     clientTls: { certFile: '/c', keyFile: '/k', clientCertAuth: true, trustedCaFile: '/t' },
     peerTls: { certFile: '/pc', keyFile: '/pk', allowedCommonNames: ['member'] },
     peerSkipClientSan: true,
@@ -141,7 +141,7 @@ test('accepts UTF-16 and CRLF, and rejects invalid UTF-8', () => {
     dataDir: '/Zürich',
     maxTxnOps: 5,
   });
-  expect(fault(Buffer.from(text, 'latin1'))).toBe(
+  expect(loadError(Buffer.from(text, 'latin1'))).toBe(
     'cannot read the config file: line 1 contains the byte 0xfc, which is not valid UTF-8; ' +
       'save the file as UTF-8',
   );
@@ -156,7 +156,7 @@ test.each([
   ['pre-vote: maybe\n', 'config file: pre-vote: "maybe": parse error'],
   ['discovery-config: x\n', 'config file: discovery-config must be a mapping'],
 ])('rejects %j with a specific error', (text, message) => {
-  expect(fault(text)).toContain(message);
+  expect(loadError(text)).toContain(message);
 });
 
 test('a missing file is an error', () => {

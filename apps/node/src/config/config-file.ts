@@ -19,7 +19,7 @@ import { DEFAULT_FLAGS, FLAG_TABLE, type NodeFlag } from './flag-table.js';
 import { ALIASES, OBSOLETE } from './old-flags.js';
 
 /** Maps the keys in sections to flags. */
-const IN_SECTIONS: ReadonlyMap<string, NodeFlag['name']> = new Map([
+const SECTION_KEYS: ReadonlyMap<string, NodeFlag['name']> = new Map([
   ['client-transport-security.cert-file', 'cert-file'],
   ['client-transport-security.key-file', 'key-file'],
   ['client-transport-security.client-cert-file', 'client-cert-file'],
@@ -58,7 +58,7 @@ const IN_SECTIONS: ReadonlyMap<string, NodeFlag['name']> = new Map([
 const KNOWN_KEYS = [
   ...FLAG_TABLE.flags.map(({ name }) => name),
   ...ALIASES.keys(),
-  ...IN_SECTIONS.keys(),
+  ...SECTION_KEYS.keys(),
 ];
 
 /** The booleans of YAML 1.1 other than `true` and `false`. */
@@ -73,7 +73,7 @@ const BOOLEANS: ReadonlyMap<string, string> = new Map([
 
 type Mapping = Readonly<Record<string, unknown>>;
 
-export function settingsOfFile(bytes: Uint8Array): SettingsResult {
+export function parseConfigFile(bytes: Uint8Array): SettingsResult {
   const file = fileText(bytes);
   if (!file.ok) return fail(`cannot read the config file: ${file.reason}`);
   const warnings: string[] = [];
@@ -83,12 +83,12 @@ export function settingsOfFile(bytes: Uint8Array): SettingsResult {
     return fail('the config file must contain a mapping of flag names to values');
   const settings = new Map<string, string>();
   const errors: string[] = [];
-  for (const [key, value] of leavesOf(document)) {
-    const name = IN_SECTIONS.get(key) ?? key;
+  for (const [key, value] of flattenSections(document)) {
+    const name = SECTION_KEYS.get(key) ?? key;
     const flag = findFlag(FLAG_TABLE, name);
     if (flag !== undefined) {
-      const fault = readValue(settings, flag, value);
-      if (fault !== null) errors.push(`config file: ${key}: ${fault}`);
+      const problem = readValue(settings, flag, value);
+      if (problem !== null) errors.push(`config file: ${key}: ${problem}`);
     } else if (isSection(key)) {
       if (value !== null) errors.push(`config file: ${key} must be a mapping`);
     } else if (OBSOLETE.has(name)) {
@@ -100,7 +100,7 @@ export function settingsOfFile(bytes: Uint8Array): SettingsResult {
     }
   }
   if (settings.size === 0) warnings.push('config file: no settings found; using the defaults');
-  tellClientUrls(settings, warnings);
+  defaultAdvertiseClientUrls(settings, warnings);
   if (errors.length === 0) return { type: 'read', settings, warnings };
   return withLogFormat(configError(errors.join('\n'), 1), settings.get('log-format'));
 }
@@ -109,7 +109,7 @@ export function settingsOfFile(bytes: Uint8Array): SettingsResult {
  * On the command line, `--listen-client-urls` requires `--advertise-client-urls`. In a file, etcd
  * does not require it.
  */
-function tellClientUrls(settings: Map<string, string>, warnings: string[]): void {
+function defaultAdvertiseClientUrls(settings: Map<string, string>, warnings: string[]): void {
   const name = 'advertise-client-urls';
   if (!settings.has('listen-client-urls') || settings.has(name)) return;
   const advertised = DEFAULT_FLAGS.text(name);
@@ -129,8 +129,8 @@ function parseYaml(text: string, warnings: string[]): Mapping | string | null {
   const documents = parseAllDocuments(text, { merge: true, uniqueKeys: false });
   const first = documents[0];
   if (first === undefined) return {};
-  const fault = first.errors[0];
-  if (fault !== undefined) return (fault.message.split('\n')[0] as string).replace(/:$/, '');
+  const problem = first.errors[0];
+  if (problem !== undefined) return (problem.message.split('\n')[0] as string).replace(/:$/, '');
   if (documents.length > 1) {
     warnings.push('config file: ignoring all YAML documents after the first');
   }
@@ -147,15 +147,15 @@ function isMapping(value: unknown): value is Mapping {
 }
 
 function isSection(path: string): boolean {
-  for (const key of IN_SECTIONS.keys()) if (key.startsWith(`${path}.`)) return true;
+  for (const key of SECTION_KEYS.keys()) if (key.startsWith(`${path}.`)) return true;
   return false;
 }
 
 /** Yields each lowercased key with its value. A key in a section becomes `section.key`. */
-function* leavesOf(mapping: Mapping, above = ''): Generator<readonly [string, unknown]> {
+function* flattenSections(mapping: Mapping, above = ''): Generator<readonly [string, unknown]> {
   for (const [key, value] of Object.entries(mapping)) {
     const path = above + key.toLowerCase();
-    if (isMapping(value) && isSection(path)) yield* leavesOf(value, `${path}.`);
+    if (isMapping(value) && isSection(path)) yield* flattenSections(value, `${path}.`);
     else yield [path, value];
   }
 }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SETTINGS_DEFAULT } from '@conclave/member';
 import { parseDurationMs } from '@conclave/process';
-import { settingsOfFile } from './config-file.js';
+import { parseConfigFile } from './config-file.js';
 import { DEFAULT_FLAGS } from './flag-table.js';
 import { loadConfig } from './load-config.js';
 import type { NodeConfig } from './node-config.js';
@@ -13,7 +13,7 @@ function config(args: string[], environment: Record<string, string> = {}): NodeC
   return loaded.config;
 }
 
-function fault(args: string[], environment: Record<string, string> = {}): [number, string] {
+function loadError(args: string[], environment: Record<string, string> = {}): [number, string] {
   const loaded = loadConfig(args, environment);
   if (loaded.type !== 'error') throw new Error('expected an error');
   return [loaded.exitCode, loaded.text];
@@ -32,9 +32,9 @@ describe('values with units', () => {
     ['grpc-keepalive-timeout', '20 seconds', 'such as 500ms, 30s'],
   ])('%s: %s names the fix as a flag, a variable and a file entry', (name, value, fix) => {
     const variable = `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
-    expect(fault([`--${name}`, value])).toEqual([2, expect.stringContaining(fix)]);
-    expect(fault([], { [variable]: value })).toEqual([1, expect.stringContaining(fix)]);
-    expect(settingsOfFile(Buffer.from(`${name}: ${value}\n`))).toMatchObject({
+    expect(loadError([`--${name}`, value])).toEqual([2, expect.stringContaining(fix)]);
+    expect(loadError([], { [variable]: value })).toEqual([1, expect.stringContaining(fix)]);
+    expect(parseConfigFile(Buffer.from(`${name}: ${value}\n`))).toMatchObject({
       text: expect.stringContaining(fix) as string,
     });
   });
@@ -62,7 +62,7 @@ describe('JSON logs', () => {
 
   test('an error in a config file has the log format of that file', () => {
     const file = Buffer.from('pre-vote: maybe\nlog-format: json\n');
-    expect(settingsOfFile(file)).toMatchObject({ type: 'error', logFormat: 'json' });
+    expect(parseConfigFile(file)).toMatchObject({ type: 'error', logFormat: 'json' });
   });
 
   test('the welcome requires the console format or a run without settings', () => {
@@ -139,11 +139,11 @@ describe('flags', () => {
   test('a boolean flag takes no separate value', () => {
     expect(config(['--pre-vote=false']).preVote).toBe(false);
     expect(config(['--pre-vote']).preVote).toBe(true);
-    expect(fault(['--pre-vote', 'false'])[0]).toBe(1);
+    expect(loadError(['--pre-vote', 'false'])[0]).toBe(1);
   });
 
   test('an unknown flag exits with code 2 and suggests the closest flag', () => {
-    expect(fault(['--listen-cleint-urls', 'x'])).toEqual([
+    expect(loadError(['--listen-cleint-urls', 'x'])).toEqual([
       2,
       'flag provided but not defined: -listen-cleint-urls (did you mean --listen-client-urls?)\n' +
         "See 'conclave-node --help'.",
@@ -216,7 +216,7 @@ describe('flags', () => {
     ],
     [['--experimental-enable-v2v3', 'v2'], 1, '--experimental-enable-v2v3 is not supported yet'],
   ])('%j exits with code %i and an explanation', (args, code, text) => {
-    const [exitCode, message] = fault(args);
+    const [exitCode, message] = loadError(args);
     expect(message).toContain(text);
     expect(exitCode).toBe(code);
   });
@@ -226,7 +226,7 @@ describe('flags', () => {
   });
 
   test('reports all errors at once', () => {
-    const [, text] = fault([
+    const [, text] = loadError([
       '--listen-link-urls',
       'http://a:1',
       '--discovery',
@@ -245,7 +245,7 @@ describe('environment', () => {
   });
 
   test('rejects a flag that is also set by its variable', () => {
-    const [code, text] = fault(['--name', 'y'], { ETCD_NAME: 'x' });
+    const [code, text] = loadError(['--name', 'y'], { ETCD_NAME: 'x' });
     expect(code).toBe(1);
     expect(text).toContain(
       'conflicting environment variable "ETCD_NAME" is shadowed by corresponding command-line flag',
@@ -253,7 +253,7 @@ describe('environment', () => {
   });
 
   test('rejects a value that ends with a carriage return', () => {
-    const [code, text] = fault([], { ETCD_DATA_DIR: '/var/lib/etcd\r' });
+    const [code, text] = loadError([], { ETCD_DATA_DIR: '/var/lib/etcd\r' });
     expect(code).toBe(1);
     expect(text).toContain(
       'invalid value "/var/lib/etcd\\r" for ETCD_DATA_DIR: the value ends with a carri',
@@ -295,7 +295,7 @@ describe('change feed', () => {
   });
 
   test('rejects an invalid stream name at start-up', () => {
-    const [code, text] = fault(['--feed-nats', 'a:4222', '--feed-stream', 'a.b']);
+    const [code, text] = loadError(['--feed-nats', 'a:4222', '--feed-stream', 'a.b']);
     expect(code).toBe(1);
     expect(text).toContain('--feed-stream: must contain only letters, digits, _ and -');
   });

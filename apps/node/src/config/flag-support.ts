@@ -13,7 +13,7 @@ const OLD_VALUES: readonly (readonly [flag: NodeFlag['name'], value: string, why
 export function checkSupport(settings: Settings, { errors, warnings }: ConfigProblems): void {
   for (const [name, value] of settings) {
     const flag = FLAG_TABLE.flags.find((candidate) => candidate.name === name);
-    if (flag === undefined || flag.support === 'built' || isFallback(flag, value)) continue;
+    if (flag === undefined || flag.support === 'built' || isDefault(flag, value)) continue;
     if (flag.support === 'ignored') warnings.push(`--${name} has no effect: ${flag.help}`);
     else errors.push(`--${name} is not supported yet`);
   }
@@ -26,7 +26,7 @@ export function checkSupport(settings: Settings, { errors, warnings }: ConfigPro
   }
 }
 
-function isFallback(flag: Flag, value: string): boolean {
+function isDefault(flag: Flag, value: string): boolean {
   if (value === flag.fallback) return true;
   if (flag.type !== 'duration') return false;
   return parseDurationMs(value) === parseDurationMs(flag.fallback);

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { peerUrlFault } from './initial-cluster.js';
+import { peerUrlError } from './initial-cluster.js';
 import { loadConfig } from './load-config.js';
 
 test.each([
@@ -17,8 +17,8 @@ test.each([
   ['http://10.0.0.1:2380/x', 'URL must not contain a path: http://10.0.0.1:2380/x'],
   ['https://10.0.0.1:2380', null],
   ['unixs://', 'unixs:// does not include a socket path'],
-])('validates the peer URL %s: %p', (url, fault) => {
-  expect(peerUrlFault(url)).toBe(fault);
+])('validates the peer URL %s: %p', (url, error) => {
+  expect(peerUrlError(url)).toBe(error);
 });
 
 describe('invalid bootstrap flags', () => {

@@ -27,8 +27,8 @@ export function parseInitialCluster(text: string, errors: string[]): InitialMemb
       );
       continue;
     }
-    const fault = peerUrlFault(url);
-    if (fault !== null) errors.push(`error setting up initial cluster: ${fault}`);
+    const error = peerUrlError(url);
+    if (error !== null) errors.push(`error setting up initial cluster: ${error}`);
     if (seen.has(url)) {
       errors.push(`error setting up initial cluster: initial cluster ${text} has duplicate url`);
     }
@@ -41,7 +41,7 @@ export function parseInitialCluster(text: string, errors: string[]): InitialMemb
 }
 
 /** Returns etcd's error message if other members could not connect to the URL. */
-export function peerUrlFault(url: string): string | null {
+export function peerUrlError(url: string): string | null {
   const [, scheme = '', rest = ''] = /^([a-z][a-z\d+.-]*):\/\/(.*)$/is.exec(url) ?? [];
   switch (scheme.toLowerCase()) {
     case 'unix':

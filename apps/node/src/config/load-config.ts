@@ -10,7 +10,7 @@ import {
   readServerSettings,
   withLogFormat,
 } from '@conclave/process';
-import { settingsOfFile } from './config-file.js';
+import { parseConfigFile } from './config-file.js';
 import { FLAG_GROUPS, FLAG_TABLE } from './flag-table.js';
 import { type NodeConfig, buildConfig } from './node-config.js';
 
@@ -44,7 +44,7 @@ function configFilePath(args: readonly string[], environment: Environment): stri
 
 function readFile(file: string): SettingsResult {
   try {
-    return settingsOfFile(readFileSync(file));
+    return parseConfigFile(readFileSync(file));
   } catch (error) {
     return configError(`cannot read the config file: ${(error as Error).message}`, 1);
   }

@@ -80,18 +80,18 @@ const PROGRESS_MS_MIN = 100;
 export function buildConfig(settings: Settings, problems: ConfigProblems): NodeConfig {
   const { errors, warnings } = problems;
   /** Errors in the flags that apply only at bootstrap. */
-  const founding: string[] = [];
+  const bootstrapErrors: string[] = [];
   const read = new FlagReader(FLAG_TABLE.flags, settings);
   checkSupport(settings, problems);
   const name = read.text('name');
   const advertisePeerURLs = read.urls('initial-advertise-peer-urls');
-  const bootstrap = readBootstrap(read, founding);
+  const bootstrap = readBootstrap(read, bootstrapErrors);
   const isStatic = bootstrap.type === 'static';
   const initialText =
     isStatic && read.isSet('initial-cluster')
       ? read.text('initial-cluster')
       : advertisePeerURLs.map((url) => `${name}=${url}`).join(',');
-  const initialCluster = parseInitialCluster(initialText, founding);
+  const initialCluster = parseInitialCluster(initialText, bootstrapErrors);
   const quota = read.number('quota-backend-bytes');
   const gates = featureGates(read, problems);
   if (gates.has('CompactHashCheck') && read.durationMs('compact-hash-check-time') <= 0) {
@@ -122,7 +122,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     advertiseClientURLs: read.urls('advertise-client-urls'),
     initialCluster,
     initialClusterState: read.text('initial-cluster-state') as 'new' | 'existing',
-    initialClusterToken: tokenOf(bootstrap) ?? read.text('initial-cluster-token'),
+    initialClusterToken: discoveryToken(bootstrap) ?? read.text('initial-cluster-token'),
     bootstrap,
     forceNewCluster: read.bool('force-new-cluster'),
     strictReconfigCheck: read.bool('strict-reconfig-check'),
@@ -156,8 +156,8 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     versionOverride: read.text('version-override'),
     feed: feedOptions(read, errors),
   });
-  checkLocalName(name, initialCluster, founding);
-  if (!holdsMember(config.dataDir)) errors.push(...founding);
+  checkLocalName(name, initialCluster, bootstrapErrors);
+  if (!holdsMember(config.dataDir)) errors.push(...bootstrapErrors);
   checkConfig(read, config, errors);
   return config;
 }
@@ -179,7 +179,7 @@ function tracingFlags(read: NodeFlags): TracingFlags {
 }
 
 /** Returns the discovery token, or null if none is used. */
-function tokenOf(bootstrap: Bootstrap): string | null {
+function discoveryToken(bootstrap: Bootstrap): string | null {
   if (bootstrap.type === 'v2') return bootstrap.url;
   return bootstrap.type === 'v3' ? bootstrap.token : null;
 }

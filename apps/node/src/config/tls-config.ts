@@ -18,11 +18,11 @@ export interface TlsConfig {
   /** Do not check that a peer certificate matches the address that the peer connects from. */
   readonly peerSkipClientSan: boolean;
   /** The certificates to generate before listening. */
-  readonly selfSigned: readonly SelfSigned[];
+  readonly selfSigned: readonly SelfSignedSpec[];
 }
 
 /** A self-signed certificate, which is generated unless a valid one exists. */
-export interface SelfSigned {
+export interface SelfSignedSpec {
   readonly certFile: string;
   readonly keyFile: string;
   /** The listen URLs, whose hosts become the subject alternative names. */
@@ -35,16 +35,16 @@ export function readTlsConfig(
   dataDir: string,
   problems: ConfigProblems,
 ): TlsConfig {
-  const selfSigned: SelfSigned[] = [];
+  const selfSigned: SelfSignedSpec[] = [];
   const filesOf = (kind: 'client' | 'peer'): TlsFiles | null => {
     const isAuto = read.bool(kind === 'client' ? 'auto-tls' : 'peer-auto-tls');
-    const place = join(dataDir, 'fixtures', kind);
-    const pair = { certFile: join(place, 'cert.pem'), keyFile: join(place, 'key.pem') };
-    const own = isAuto ? pair : null;
+    const directory = join(dataDir, 'fixtures', kind);
+    const pair = { certFile: join(directory, 'cert.pem'), keyFile: join(directory, 'key.pem') };
+    const defaultPair = isAuto ? pair : null;
     const files =
       kind === 'client'
-        ? readClientTls(read, problems, own)
-        : readTlsFiles(read, 'peer-', problems.errors, own);
+        ? readClientTls(read, problems, defaultPair)
+        : readTlsFiles(read, 'peer-', problems.errors, defaultPair);
     if (isAuto && files?.certFile !== pair.certFile) {
       problems.warnings.push(`ignoring ${kind} auto TLS since certs given`);
     } else if (isAuto) {

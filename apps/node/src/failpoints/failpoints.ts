@@ -31,16 +31,16 @@ export class Failpoints {
 
   /** Sets `name=terms;name=terms`. If any of them is invalid, none is set. */
   enableAll(text: string): boolean {
-    const wanted = new Map<string, Terms>();
+    const parsed = new Map<string, Terms>();
     for (const one of text.split(';')) {
       if (one === '') continue;
       const at = one.indexOf('=');
       const name = one.slice(0, Math.max(at, 0));
       const terms = Terms.parse(name, one.slice(at + 1), this.#ports);
       if (terms === null || !this.#terms.has(name)) return false;
-      wanted.set(name, terms);
+      parsed.set(name, terms);
     }
-    for (const [name, terms] of wanted) this.#terms.set(name, terms);
+    for (const [name, terms] of parsed) this.#terms.set(name, terms);
     return true;
   }
 

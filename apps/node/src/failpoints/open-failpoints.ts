@@ -1,6 +1,6 @@
 import { writeSync } from 'node:fs';
 import { Failpoints } from './failpoints.js';
-import { type Seams, failpointSeams } from './seams.js';
+import { type FailpointHooks, failpointHooks } from './hooks.js';
 import { serveFailpoints } from './server.js';
 
 /** The exit code of a Go process that panics. */
@@ -10,7 +10,7 @@ const PANIC_EXIT_CODE = 2;
  * Reads GOFAIL_FAILPOINTS (`name=terms;...`) and listens on GOFAIL_HTTP (`host:port`), as gofail
  * does. Throws if either is invalid.
  */
-export async function openFailpoints(environment: NodeJS.ProcessEnv): Promise<Seams> {
+export async function openFailpoints(environment: NodeJS.ProcessEnv): Promise<FailpointHooks> {
   const failpoints = new Failpoints({
     random: () => Math.random(),
     sleep: blockFor,
@@ -21,7 +21,7 @@ export async function openFailpoints(environment: NodeJS.ProcessEnv): Promise<Se
   if (!failpoints.enableAll(set)) throw new Error(`fail to parse failpoint: ${set}`);
   const address = environment['GOFAIL_HTTP'] ?? '';
   if (address !== '') await serveFailpoints(failpoints, address);
-  return failpointSeams(failpoints);
+  return failpointHooks(failpoints);
 }
 
 /** Blocks the event loop, and therefore the whole member. */

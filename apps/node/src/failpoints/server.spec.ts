@@ -21,7 +21,7 @@ beforeEach(async () => {
 
 afterEach(() => new Promise((done) => server.close(done)));
 
-async function ask(method: string, path: string, body?: string): Promise<[number, string]> {
+async function send(method: string, path: string, body?: string): Promise<[number, string]> {
   const { port } = server.address() as AddressInfo;
   const response = await fetch(`http://127.0.0.1:${port}${path}`, {
     method,
@@ -32,37 +32,40 @@ async function ask(method: string, path: string, body?: string): Promise<[number
 }
 
 test('sets, shows, counts and deletes a failpoint with the responses of gofail', async () => {
-  expect(await ask('GET', '/beforeCommit')).toEqual([
+  expect(await send('GET', '/beforeCommit')).toEqual([
     404,
     'failed to GET: failpoint: failpoint is disabled\n',
   ]);
-  expect(await ask('PUT', '/beforeCommit', '2*return(5)')).toEqual([204, '']);
-  expect(await ask('GET', '/beforeCommit')).toEqual([200, '2*return(5)\n']);
+  expect(await send('PUT', '/beforeCommit', '2*return(5)')).toEqual([204, '']);
+  expect(await send('GET', '/beforeCommit')).toEqual([200, '2*return(5)\n']);
   for (let i = 0; i < 3; i++) failpoints.hit('beforeCommit');
-  expect(await ask('GET', '/beforeCommit/count')).toEqual([200, '2']);
-  expect(await ask('DELETE', '/beforeCommit')).toEqual([204, '']);
-  expect(await ask('DELETE', '/beforeCommit')).toEqual([
+  expect(await send('GET', '/beforeCommit/count')).toEqual([200, '2']);
+  expect(await send('DELETE', '/beforeCommit')).toEqual([204, '']);
+  expect(await send('DELETE', '/beforeCommit')).toEqual([
     400,
     'failed to delete failpoint failpoint: failpoint is disabled\n',
   ]);
-  expect(await ask('POST', '/beforeCommit')).toEqual([405, 'Method not allowed\n']);
+  expect(await send('POST', '/beforeCommit')).toEqual([405, 'Method not allowed\n']);
 });
 
 test('rejects an unknown name or invalid terms without changing anything', async () => {
-  expect(await ask('PUT', '/nowhere', 'panic')).toEqual([400, 'failed to set failpoint nowhere\n']);
-  expect(await ask('PUT', '/beforeCommit', 'jump')).toEqual([
+  expect(await send('PUT', '/nowhere', 'panic')).toEqual([
+    400,
+    'failed to set failpoint nowhere\n',
+  ]);
+  expect(await send('PUT', '/beforeCommit', 'jump')).toEqual([
     400,
     'failed to set failpoint beforeCommit\n',
   ]);
-  expect((await ask('PUT', '/failpoints', 'beforeCommit=off;nowhere=off'))[0]).toBe(400);
-  expect((await ask('GET', '/beforeCommit'))[0]).toBe(404);
+  expect((await send('PUT', '/failpoints', 'beforeCommit=off;nowhere=off'))[0]).toBe(400);
+  expect((await send('GET', '/beforeCommit'))[0]).toBe(404);
 });
 
 test('lists every failpoint once, sorted, with its terms', async () => {
-  expect((await ask('PUT', '/failpoints', 'walBeforeSync=sleep(1);raftBeforeSave=off'))[0]).toBe(
+  expect((await send('PUT', '/failpoints', 'walBeforeSync=sleep(1);raftBeforeSave=off'))[0]).toBe(
     204,
   );
-  const lines = (await ask('GET', '/'))[1].trimEnd().split('\n');
+  const lines = (await send('GET', '/'))[1].trimEnd().split('\n');
   expect(lines).toHaveLength(FAILPOINT_NAMES.length);
   expect(lines).toEqual([...lines].sort());
   expect(lines).toContain('walBeforeSync=sleep(1)');

@@ -16,7 +16,7 @@ export function serveFailpoints(failpoints: Failpoints, address: string): Promis
   }
   const host = address.slice(0, at).replace(/^\[|\]$/g, '');
   const server = createServer((request, response) => {
-    readBody(request, (body) => answer(failpoints, request, response, body));
+    readBody(request, (body) => handleRequest(failpoints, request, response, body));
   });
   return new Promise((resolve, reject) => {
     server.once('error', reject);
@@ -39,7 +39,7 @@ function readBody(request: IncomingMessage, done: (body: string) => void): void 
   request.on('error', () => undefined);
 }
 
-function answer(
+function handleRequest(
   failpoints: Failpoints,
   request: IncomingMessage,
   response: ServerResponse,
@@ -59,9 +59,9 @@ function answer(
       return;
     }
     case 'DELETE': {
-      const fault = failpoints.disable(name);
-      if (fault === null) response.writeHead(204).end();
-      else send(400, `failed to delete failpoint ${fault}\n`);
+      const error = failpoints.disable(name);
+      if (error === null) response.writeHead(204).end();
+      else send(400, `failed to delete failpoint ${error}\n`);
       return;
     }
     case 'GET':

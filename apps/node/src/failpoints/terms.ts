@@ -66,7 +66,7 @@ export class Terms {
     for (let rest = text; ;) {
       const found = TERM.exec(rest);
       if (found === null) return null;
-      const [whole, modifiers = '', action, value] = found;
+      const [matched, modifiers = '', action, value] = found;
       const parsed = parseValue(value);
       if (parsed === undefined) return null;
       chain.push({
@@ -74,7 +74,7 @@ export class Terms {
         action: action as Action,
         value: parsed,
       });
-      rest = rest.slice(whole.length);
+      rest = rest.slice(matched.length);
       if (rest === '') return new Terms(name, text, chain, ports);
       if (!rest.startsWith('->')) return null;
       rest = rest.slice(2);

@@ -6,14 +6,14 @@
 import type { Probe } from '@conclave/base';
 
 const SAMPLE_MS = 1_000;
-const QUIET_MS = 10_000;
+const LOG_INTERVAL_MS = 10_000;
 /** A delay of this many heartbeat intervals starts to risk an election. */
 const HEARTBEATS = 2;
 
-export class StallReport {
+export class StallReporter {
   readonly #thresholdMs: number;
   readonly #probe: Probe;
-  #toldMs = Number.NEGATIVE_INFINITY;
+  #loggedMs = Number.NEGATIVE_INFINITY;
   #worstMs = 0;
   #times = 0;
   #sampledMs = Number.NEGATIVE_INFINITY;
@@ -28,7 +28,7 @@ export class StallReport {
    * Records a tick that ran `lateMs` late. Call it on every tick, because it also logs pending
    * summaries.
    */
-  turn(lateMs: number, nowMs: number): void {
+  record(lateMs: number, nowMs: number): void {
     this.#sampleMs = Math.max(this.#sampleMs, lateMs);
     if (nowMs - this.#sampledMs >= SAMPLE_MS) {
       this.#probe.observe('conclave_event_loop_delay_seconds', this.#sampleMs / 1_000);
@@ -39,10 +39,10 @@ export class StallReport {
       this.#times++;
       this.#worstMs = Math.max(this.#worstMs, lateMs);
     }
-    if (this.#times === 0 || nowMs - this.#toldMs < QUIET_MS) return;
+    if (this.#times === 0 || nowMs - this.#loggedMs < LOG_INTERVAL_MS) return;
     const took = `${this.#worstMs.toFixed(0)}ms`;
     this.#probe.log('warn', 'event loop was blocked', { took, times: this.#times });
-    this.#toldMs = nowMs;
+    this.#loggedMs = nowMs;
     this.#worstMs = 0;
     this.#times = 0;
   }

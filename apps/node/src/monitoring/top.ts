@@ -11,10 +11,10 @@ import { type ByteString, type Clock, decodeUtf8, fromByteString } from '@concla
 import type { HttpExtension } from '@conclave/client-endpoints';
 import type { KvStore, PrefixSizes } from '@conclave/mvcc';
 import type { RangeWatchers, WatchRoom, WatchersByRange } from '@conclave/watch';
-import type { Traffic } from './traffic.js';
+import type { TrafficCounter } from './traffic.js';
 
 const PATH = '/debug/top';
-const KEPT_MS = 10_000;
+const SIZES_CACHE_MS = 10_000;
 /** The number of path segments in a prefix. */
 export const DEPTH_DEFAULT = 2;
 const DEPTH_MAX = 8;
@@ -22,13 +22,13 @@ const LIMIT_DEFAULT = 20;
 const LIMIT_MAX = 1_000;
 /** The maximum number of requests that wait for a scan. */
 const WAITERS_MAX = 64;
-const REFUSAL = `${PATH} is disabled because it exposes key names; start the member with --enable-debug-top`;
+const DISABLED_MESSAGE = `${PATH} is disabled because it exposes key names; start the member with --enable-debug-top`;
 
 export interface TopPorts {
   readonly store: Pick<KvStore, 'survey'>;
   readonly watches: Pick<WatchRoom, 'survey'>;
   readonly clock: Clock;
-  readonly traffic: Pick<Traffic, 'clients' | 'prefixes' | 'look'>;
+  readonly traffic: Pick<TrafficCounter, 'clients' | 'prefixes' | 'markRead'>;
 }
 
 interface Sizes extends PrefixSizes {
@@ -36,82 +36,82 @@ interface Sizes extends PrefixSizes {
   readonly tookMs: number;
 }
 
-export class Top {
+export class TopReporter {
   readonly #traffic: TopPorts['traffic'];
-  readonly #sizes: SharedWalk<Sizes>;
-  readonly #watches: SharedWalk<WatchersByRange>;
+  readonly #sizes: SharedScan<Sizes>;
+  readonly #watches: SharedScan<WatchersByRange>;
 
   constructor({ store, watches, clock, traffic }: TopPorts) {
     this.#traffic = traffic;
-    this.#sizes = new SharedWalk(clock, KEPT_MS, (depth, done) => {
+    this.#sizes = new SharedScan(clock, SIZES_CACHE_MS, (depth, done) => {
       const startMs = clock.monotonicMs();
       store.survey(depth, (sizes) => {
         done({ ...sizes, depth, tookMs: clock.monotonicMs() - startMs });
       });
     });
-    this.#watches = new SharedWalk(clock, 0, (_depth, done) => watches.survey(done));
+    this.#watches = new SharedScan(clock, 0, (_depth, done) => watches.survey(done));
   }
 
   /**
    * `depth` is the number of path segments in a prefix, and `limit` the number of rows in each
    * list. The result is null if too many requests are waiting.
    */
-  get(depth: number, limit: number, answer: (top: TopAnswer | null) => void): void {
-    const countedMs = Math.round(this.#traffic.look());
+  get(depth: number, limit: number, reply: (top: TopAnswer | null) => void): void {
+    const countedMs = Math.round(this.#traffic.markRead());
     this.#sizes.get(depth, (sizes) => {
-      if (sizes === null) return answer(null);
+      if (sizes === null) return reply(null);
       // Count watches last, so that the counters are current when the response is sent.
       this.#watches.get(0, (watches) => {
-        if (watches === null) return answer(null);
+        if (watches === null) return reply(null);
         const json = `${JSON.stringify(asJson(sizes, watches, this.#traffic, limit))}\n`;
-        answer({ json, countedMs });
+        reply({ json, countedMs });
       });
     });
   }
 }
 
 /** The result is null if too many requests are waiting. */
-type Answer<Found> = (found: Found | null) => void;
+type ScanCallback<Result> = (result: Result | null) => void;
 
-type Walk<Found> = (depth: number, done: (found: Found) => void) => void;
+type Scan<Result> = (depth: number, done: (result: Result) => void) => void;
 
 /**
  * Runs one scan at a time, shares its result among all waiting requests, and caches it for
  * `cacheMs`.
  */
-class SharedWalk<Found> {
+class SharedScan<Result> {
   readonly #clock: Clock;
-  readonly #keptMs: number;
-  readonly #walk: Walk<Found>;
-  #kept: { readonly depth: number; readonly atMs: number; readonly found: Found } | null = null;
-  #isWalking = false;
-  #waiters: { readonly depth: number; readonly answer: Answer<Found> }[] = [];
+  readonly #cacheMs: number;
+  readonly #scan: Scan<Result>;
+  #cached: { readonly depth: number; readonly atMs: number; readonly result: Result } | null = null;
+  #isScanning = false;
+  #waiters: { readonly depth: number; readonly reply: ScanCallback<Result> }[] = [];
 
-  constructor(clock: Clock, keptMs: number, walk: Walk<Found>) {
+  constructor(clock: Clock, cacheMs: number, scan: Scan<Result>) {
     this.#clock = clock;
-    this.#keptMs = keptMs;
-    this.#walk = walk;
+    this.#cacheMs = cacheMs;
+    this.#scan = scan;
   }
 
-  get(depth: number, answer: Answer<Found>): void {
-    const kept = this.#kept;
-    const isKept = kept !== null && this.#clock.monotonicMs() - kept.atMs < this.#keptMs;
-    if (isKept && kept.depth === depth) return answer(kept.found);
-    if (this.#waiters.length >= WAITERS_MAX) return answer(null);
-    this.#waiters.push({ depth, answer });
-    if (!this.#isWalking) this.#run(depth);
+  get(depth: number, reply: ScanCallback<Result>): void {
+    const cached = this.#cached;
+    const isFresh = cached !== null && this.#clock.monotonicMs() - cached.atMs < this.#cacheMs;
+    if (isFresh && cached.depth === depth) return reply(cached.result);
+    if (this.#waiters.length >= WAITERS_MAX) return reply(null);
+    this.#waiters.push({ depth, reply });
+    if (!this.#isScanning) this.#run(depth);
   }
 
   #run(depth: number): void {
-    this.#isWalking = true;
-    this.#walk(depth, (found) => {
-      if (this.#keptMs > 0) this.#kept = { depth, atMs: this.#clock.monotonicMs(), found };
-      this.#isWalking = false;
+    this.#isScanning = true;
+    this.#scan(depth, (result) => {
+      if (this.#cacheMs > 0) this.#cached = { depth, atMs: this.#clock.monotonicMs(), result };
+      this.#isScanning = false;
       const ready = this.#waiters.filter((waiter) => waiter.depth === depth);
       this.#waiters = this.#waiters.filter((waiter) => waiter.depth !== depth);
-      for (const { answer } of ready) answer(found);
+      for (const { reply } of ready) reply(result);
       const next = this.#waiters[0];
-      if (next !== undefined && !this.#isWalking) this.#run(next.depth);
+      if (next !== undefined && !this.#isScanning) this.#run(next.depth);
     });
   }
 }
@@ -119,7 +119,7 @@ class SharedWalk<Found> {
 /**
  * Serves `/debug/top`. If `top` is null, it responds with 403 and names the flag that enables it.
  */
-export function topPage(top: Top | null): HttpExtension {
+export function topPage(top: TopReporter | null): HttpExtension {
   return (request, response, path) => {
     if (path !== PATH) return false;
     const send = (status: number, body: object | string): void => {
@@ -130,20 +130,20 @@ export function topPage(top: Top | null): HttpExtension {
       response.end(text);
     };
     if (request.method !== 'GET') send(405, { error: 'method not allowed; use GET' });
-    else if (top === null) send(403, { error: REFUSAL });
+    else if (top === null) send(403, { error: DISABLED_MESSAGE });
     else {
       const query = new URLSearchParams((request.url ?? '').split('?')[1] ?? '');
-      const depth = numberOf(query.get('depth'), DEPTH_DEFAULT, DEPTH_MAX);
-      const limit = numberOf(query.get('limit'), LIMIT_DEFAULT, LIMIT_MAX);
+      const depth = parseQueryNumber(query.get('depth'), DEPTH_DEFAULT, DEPTH_MAX);
+      const limit = parseQueryNumber(query.get('limit'), LIMIT_DEFAULT, LIMIT_MAX);
       if (depth === null || limit === null) {
         send(400, {
           error: `depth must be between 1 and ${DEPTH_MAX}, and limit between 1 and ${LIMIT_MAX}`,
         });
         return true;
       }
-      top.get(depth, limit, (answer) => {
-        if (answer === null) send(429, { error: 'too many pending requests; try again later' });
-        else send(200, answer.json);
+      top.get(depth, limit, (reply) => {
+        if (reply === null) send(429, { error: 'too many pending requests; try again later' });
+        else send(200, reply.json);
       });
     }
     return true;
@@ -151,7 +151,7 @@ export function topPage(top: Top | null): HttpExtension {
 }
 
 /** Returns null unless `text` is an integer from 1 to `max`. */
-function numberOf(text: string | null, fallback: number, max: number): number | null {
+function parseQueryNumber(text: string | null, fallback: number, max: number): number | null {
   if (text === null) return fallback;
   const value = /^\d{1,6}$/.test(text) ? Number(text) : 0;
   return value >= 1 && value <= max ? value : null;

@@ -6,7 +6,7 @@ import {
   peerAt,
 } from '@conclave/base';
 import { KvService, PutRequest, TxnRequest } from '@conclave/wire';
-import { Traffic } from './traffic.js';
+import { TrafficCounter } from './traffic.js';
 
 const PERIOD_MS = 5_000;
 let nowMs = 0;
@@ -21,9 +21,14 @@ const handler: CallHandler = {
   }),
 };
 
-function ask(traffic: Traffic, address: string, method: string, request: Uint8Array): void {
-  const head = { method, metadata: new Map(), timeoutMs: null, peer: peerAt(address) };
-  const call = { headers: head, send: () => true, end() {}, pauseInput() {}, resumeInput() {} };
+function sendCall(
+  traffic: TrafficCounter,
+  address: string,
+  method: string,
+  request: Uint8Array,
+): void {
+  const headers = { method, metadata: new Map(), timeoutMs: null, peer: peerAt(address) };
+  const call = { headers, send: () => true, end() {}, pauseInput() {}, resumeInput() {} };
   traffic
     .counted(handler)
     .open(call as ServerCall)
@@ -38,16 +43,16 @@ beforeEach(() => {
 });
 
 test('reports rates per second by host, gateway and prefix', () => {
-  const traffic = new Traffic(clock, 2, true);
+  const traffic = new TrafficCounter(clock, 2, true);
   for (let i = 0; i < 10; i++) {
     // Each connection from the host has a different port.
-    ask(traffic, `10.0.0.1:${40_000 + i}`, KvService.put.path, putBytes(`app/a/${i}`));
+    sendCall(traffic, `10.0.0.1:${40_000 + i}`, KvService.put.path, putBytes(`app/a/${i}`));
   }
   const requestPut = put('app/b/x');
   const txn = TxnRequest.create({ success: [{ request: { $case: 'requestPut', requestPut } }] });
-  ask(traffic, 'gateway g1 10.0.0.2:1', KvService.txn.path, TxnRequest.encode(txn));
-  ask(traffic, 'member 8e 10.0.0.3:1', KvService.put.path, putBytes('app/a/1'));
-  ask(traffic, 'edge', KvService.put.path, putBytes('app/a/1'));
+  sendCall(traffic, 'gateway g1 10.0.0.2:1', KvService.txn.path, TxnRequest.encode(txn));
+  sendCall(traffic, 'member 8e 10.0.0.3:1', KvService.put.path, putBytes('app/a/1'));
+  sendCall(traffic, 'edge', KvService.put.path, putBytes('app/a/1'));
   nowMs += PERIOD_MS;
   expect(traffic.clients(5)).toEqual([
     { client: '10.0.0.1', calls: 2, requestBytes: 18, answerBytes: 20 },
@@ -63,21 +68,23 @@ test('reports rates per second by host, gateway and prefix', () => {
 });
 
 test('includes the current period, with the same weight as the last one', () => {
-  const traffic = new Traffic(clock, 2, true);
-  for (let i = 0; i < 10; i++) ask(traffic, '10.0.0.1:1', KvService.put.path, putBytes('app/a/1'));
+  const traffic = new TrafficCounter(clock, 2, true);
+  for (let i = 0; i < 10; i++)
+    sendCall(traffic, '10.0.0.1:1', KvService.put.path, putBytes('app/a/1'));
   nowMs += PERIOD_MS;
-  for (let i = 0; i < 20; i++) ask(traffic, '10.0.0.1:1', KvService.put.path, putBytes('app/a/1'));
+  for (let i = 0; i < 20; i++)
+    sendCall(traffic, '10.0.0.1:1', KvService.put.path, putBytes('app/a/1'));
   nowMs += 1_000;
   expect(traffic.clients(5)).toEqual([expect.objectContaining({ client: '10.0.0.1', calls: 5 })]);
   expect(traffic.prefixes(5)).toEqual([{ prefix: 'app/a/', reads: 0, writes: 5 }]);
 });
 
 test('passes on malformed requests, and sums the names over the limit', () => {
-  const traffic = new Traffic(clock, 2, true);
-  ask(traffic, '10.0.0.1:1', KvService.put.path, Uint8Array.of(0xff));
+  const traffic = new TrafficCounter(clock, 2, true);
+  sendCall(traffic, '10.0.0.1:1', KvService.put.path, Uint8Array.of(0xff));
   expect(traffic.clients(5)).toHaveLength(1);
   for (let i = 0; i < 3_000; i++) {
-    ask(traffic, `host-${i}:1`, KvService.put.path, putBytes(`app/${i}/x`));
+    sendCall(traffic, `host-${i}:1`, KvService.put.path, putBytes(`app/${i}/x`));
   }
   expect(traffic.clients(10_000)).toHaveLength(1_001);
   expect(traffic.clients(1)).toEqual([expect.objectContaining({ client: '(others)' })]);
@@ -85,28 +92,28 @@ test('passes on malformed requests, and sums the names over the limit', () => {
 });
 
 test('without the flag, counts from the first read until a minute after the last', () => {
-  const traffic = new Traffic(clock, 2, false);
+  const traffic = new TrafficCounter(clock, 2, false);
   const isCounted = (): boolean => {
-    ask(traffic, '10.0.0.1:1', KvService.put.path, putBytes('app/a/1'));
+    sendCall(traffic, '10.0.0.1:1', KvService.put.path, putBytes('app/a/1'));
     nowMs += PERIOD_MS;
     return traffic.clients(5).length === 1;
   };
   expect(isCounted()).toBe(false);
-  expect(traffic.look()).toBe(0);
+  expect(traffic.markRead()).toBe(0);
   expect(isCounted()).toBe(true);
   nowMs += 45_000;
-  expect(traffic.look()).toBe(50_000);
+  expect(traffic.markRead()).toBe(50_000);
   nowMs += 50_000;
   expect(isCounted()).toBe(true);
   nowMs += 10_000;
   // The first call after that minute stops the counting.
   isCounted();
   expect(isCounted()).toBe(false);
-  expect(traffic.look()).toBe(0);
+  expect(traffic.markRead()).toBe(0);
 });
 
 test('counts unary calls on the unary interface, but only while the statistics are read', () => {
-  const traffic = new Traffic(clock, 1, false);
+  const traffic = new TrafficCounter(clock, 1, false);
   const inner: UnaryHandler = {
     handle(responder, callId, message) {
       const call = { callId, requestBytes: message.length, isFinished: true, cancel() {} };
@@ -115,16 +122,16 @@ test('counts unary calls on the unary interface, but only while the statistics a
     },
     flush() {},
   };
-  const head = { method: KvService.put.path, metadata: new Map(), timeoutMs: null };
+  const headers = { method: KvService.put.path, metadata: new Map(), timeoutMs: null };
   const counted = traffic.counted({ ...handler, unary: () => inner });
-  const unary = counted.unary?.({ ...head, peer: peerAt('10.0.0.1:5') });
+  const unary = counted.unary?.({ ...headers, peer: peerAt('10.0.0.1:5') });
   const send = (request: Uint8Array): void => {
     unary?.handle({ onResponse() {}, onError() {} }, 1, request, null, null);
     unary?.flush();
   };
   const requests = [putBytes('app/a'), putBytes(`app/${'long'.repeat(50)}`)];
   send(putBytes('before/a'));
-  traffic.look();
+  traffic.markRead();
   requests.forEach(send);
   const requestBytes = requests.reduce((sum, { length }) => sum + length, 0);
   expect(traffic.clients(9)).toEqual([

@@ -23,7 +23,7 @@ const { range, put, deleteRange, txn } = KvService;
 /** Protobuf field 1, length-delimited. */
 const KEY_FIELD_TAG = 0x0a;
 const PERIOD_MS = 5_000;
-const LOOKING_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 const NAMES_MAX = 1_000;
 const OTHERS = '(others)';
 /** The addresses of other members and of this member's own client endpoints. */
@@ -43,31 +43,31 @@ export interface PrefixTraffic {
   readonly writes: number;
 }
 
-interface ClientTally {
+interface ClientCounters {
   calls: number;
   requestBytes: number;
   answerBytes: number;
 }
 
-interface PrefixTally {
+interface PrefixCounters {
   reads: number;
   writes: number;
 }
 
-const noCalls = (): ClientTally => ({ calls: 0, requestBytes: 0, answerBytes: 0 });
-const noKeys = (): PrefixTally => ({ reads: 0, writes: 0 });
+const noCalls = (): ClientCounters => ({ calls: 0, requestBytes: 0, answerBytes: 0 });
+const noKeys = (): PrefixCounters => ({ reads: 0, writes: 0 });
 
 class Period {
   readonly fromMs: number;
-  readonly clients = new Map<string, ClientTally>();
-  readonly prefixes = new Map<ByteString, PrefixTally>();
+  readonly clients = new Map<string, ClientCounters>();
+  readonly prefixes = new Map<ByteString, PrefixCounters>();
 
   constructor(fromMs: number) {
     this.fromMs = fromMs;
   }
 }
 
-export class Traffic {
+export class TrafficCounter {
   readonly #clock: Clock;
   readonly #depth: number;
   readonly #isAlways: boolean;
@@ -75,7 +75,7 @@ export class Traffic {
   #sinceMs: number;
   /** Counting stops at this time unless the statistics are read again. */
   #untilMs = Number.NEGATIVE_INFINITY;
-  #now: Period;
+  #current: Period;
   /** The last complete period. */
   #last: Period | null = null;
 
@@ -86,19 +86,19 @@ export class Traffic {
     this.#isAlways = isAlways;
     this.#isCounting = isAlways;
     this.#sinceMs = clock.monotonicMs();
-    this.#now = new Period(this.#sinceMs);
+    this.#current = new Period(this.#sinceMs);
   }
 
   /** Starts or extends counting, and returns for how many milliseconds it has been running. */
-  look(): number {
+  markRead(): number {
     const nowMs = this.#clock.monotonicMs();
     if (!this.#isAlways && (!this.#isCounting || nowMs >= this.#untilMs)) {
       this.#isCounting = true;
       this.#sinceMs = nowMs;
-      this.#now = new Period(nowMs);
+      this.#current = new Period(nowMs);
       this.#last = null;
     }
-    this.#untilMs = nowMs + LOOKING_MS;
+    this.#untilMs = nowMs + IDLE_TIMEOUT_MS;
     return nowMs - this.#sinceMs;
   }
 
@@ -123,35 +123,35 @@ export class Traffic {
 
   /** Returns the busiest clients first. */
   clients(limit: number): readonly ClientTraffic[] {
-    const { periods, seconds } = this.#told();
-    const sums = new Map<string, ClientTally>();
-    for (const [client, tally] of periods.flatMap((period) => [...period.clients])) {
-      const sum = tallyOf(sums, client, noCalls);
-      sum.calls += tally.calls;
-      sum.requestBytes += tally.requestBytes;
-      sum.answerBytes += tally.answerBytes;
+    const { periods, seconds } = this.#window();
+    const sums = new Map<string, ClientCounters>();
+    for (const [client, counters] of periods.flatMap((period) => [...period.clients])) {
+      const sum = countersFor(sums, client, noCalls);
+      sum.calls += counters.calls;
+      sum.requestBytes += counters.requestBytes;
+      sum.answerBytes += counters.answerBytes;
     }
-    const rows = [...sums].map(([client, tally]) => ({
+    const rows = [...sums].map(([client, counters]) => ({
       client,
-      calls: rate(tally.calls, seconds),
-      requestBytes: rate(tally.requestBytes, seconds),
-      answerBytes: rate(tally.answerBytes, seconds),
+      calls: rate(counters.calls, seconds),
+      requestBytes: rate(counters.requestBytes, seconds),
+      answerBytes: rate(counters.answerBytes, seconds),
     }));
     return rows.sort((a, b) => b.calls - a.calls).slice(0, limit);
   }
 
   prefixes(limit: number): readonly PrefixTraffic[] {
-    const { periods, seconds } = this.#told();
-    const sums = new Map<ByteString, PrefixTally>();
-    for (const [prefix, tally] of periods.flatMap((period) => [...period.prefixes])) {
-      const sum = tallyOf(sums, prefix, noKeys);
-      sum.reads += tally.reads;
-      sum.writes += tally.writes;
+    const { periods, seconds } = this.#window();
+    const sums = new Map<ByteString, PrefixCounters>();
+    for (const [prefix, counters] of periods.flatMap((period) => [...period.prefixes])) {
+      const sum = countersFor(sums, prefix, noKeys);
+      sum.reads += counters.reads;
+      sum.writes += counters.writes;
     }
-    const rows = [...sums].map(([prefix, tally]) => ({
+    const rows = [...sums].map(([prefix, counters]) => ({
       prefix,
-      reads: rate(tally.reads, seconds),
-      writes: rate(tally.writes, seconds),
+      reads: rate(counters.reads, seconds),
+      writes: rate(counters.writes, seconds),
     }));
     return rows.sort((a, b) => b.reads + b.writes - a.reads - a.writes).slice(0, limit);
   }
@@ -195,32 +195,32 @@ export class Traffic {
   }
 
   #key(bytes: Uint8Array, isWrite: boolean, lo = 0, hi = bytes.length): void {
-    const { prefixes } = this.#now;
+    const { prefixes } = this.#current;
     const prefix = prefixOf(toByteString(bytes, lo, hi), this.#depth);
-    const tally = tallyOf(prefixes, prefix, noKeys);
-    if (isWrite) tally.writes++;
-    else tally.reads++;
+    const counters = countersFor(prefixes, prefix, noKeys);
+    if (isWrite) counters.writes++;
+    else counters.reads++;
   }
 
   /** Returns the client's counters in the period that `advance` last selected. */
-  client(name: string): ClientTally {
-    return tallyOf(this.#now.clients, name, noCalls);
+  client(name: string): ClientCounters {
+    return countersFor(this.#current.clients, name, noCalls);
   }
 
   /** Starts a new period if the current one has ended, and returns the current period. */
   advance(): Period {
     const nowMs = this.#clock.monotonicMs();
-    const age = nowMs - this.#now.fromMs;
-    if (age < PERIOD_MS) return this.#now;
+    const age = nowMs - this.#current.fromMs;
+    if (age < PERIOD_MS) return this.#current;
     if (nowMs >= this.#untilMs) this.#isCounting = this.#isAlways;
     // After a pause, the last complete period was empty.
-    this.#last = age < 2 * PERIOD_MS ? this.#now : new Period(nowMs - PERIOD_MS);
-    this.#now = new Period(nowMs);
-    return this.#now;
+    this.#last = age < 2 * PERIOD_MS ? this.#current : new Period(nowMs - PERIOD_MS);
+    this.#current = new Period(nowMs);
+    return this.#current;
   }
 
   /** Returns the last complete period, if there is one, and the current period. */
-  #told(): { readonly periods: readonly Period[]; readonly seconds: number } {
+  #window(): { readonly periods: readonly Period[]; readonly seconds: number } {
     const now = this.advance();
     const first = this.#last ?? now;
     const seconds = Math.max(1, (this.#clock.monotonicMs() - first.fromMs) / 1_000);
@@ -232,18 +232,18 @@ export class Traffic {
  * Identifies a client by its host, because ports change with each connection, and a gateway by its
  * name.
  */
-function clientAt(address: string): string {
+function clientName(address: string): string {
   if (address.startsWith('gateway ')) return address.split(' ', 2).join(' ');
   return address.replace(/:\d+$/, '');
 }
 
-function tallyOf<T>(tallies: Map<string, T>, name: string, none: () => T): T {
-  const known = tallies.get(name);
+function countersFor<T>(byName: Map<string, T>, name: string, none: () => T): T {
+  const known = byName.get(name);
   if (known !== undefined) return known;
-  if (tallies.size >= NAMES_MAX && name !== OTHERS) return tallyOf(tallies, OTHERS, none);
-  const tally = none();
-  tallies.set(name, tally);
-  return tally;
+  if (byName.size >= NAMES_MAX && name !== OTHERS) return countersFor(byName, OTHERS, none);
+  const counters = none();
+  byName.set(name, counters);
+  return counters;
 }
 
 /** Rounds to one decimal place. */
@@ -253,13 +253,13 @@ function rate(count: number, seconds: number): number {
 
 class TrafficObserver implements CallObserver {
   readonly headers: RequestHeaders;
-  readonly #traffic: Traffic;
+  readonly #traffic: TrafficCounter;
   /** If true, the clock is read once per batch of calls instead of once per message. */
   readonly #isBatched: boolean;
   #isInBatch = false;
   #client = '';
 
-  constructor(traffic: Traffic, headers: RequestHeaders, isBatched: boolean) {
+  constructor(traffic: TrafficCounter, headers: RequestHeaders, isBatched: boolean) {
     this.#traffic = traffic;
     this.headers = headers;
     this.#isBatched = isBatched;
@@ -272,25 +272,25 @@ class TrafficObserver implements CallObserver {
   started(): null {
     if (!this.#isInBatch) this.#traffic.advance();
     this.#isInBatch = this.#isBatched;
-    this.#client ||= clientAt(this.headers.peer.address);
-    this.#tally().calls++;
+    this.#client ||= clientName(this.headers.peer.address);
+    this.#counters().calls++;
     return null;
   }
 
   received(message: Uint8Array): void {
-    this.#tally().requestBytes += message.length;
+    this.#counters().requestBytes += message.length;
     this.#traffic.countKeys(this.headers.method, message);
   }
 
   sent(_messages: number, bytes: number): void {
-    this.#tally().answerBytes += bytes;
+    this.#counters().answerBytes += bytes;
   }
 
   flushed(): void {
     this.#isInBatch = false;
   }
 
-  #tally(): ClientTally {
+  #counters(): ClientCounters {
     if (!this.#isBatched) this.#traffic.advance();
     return this.#traffic.client(this.#client);
   }

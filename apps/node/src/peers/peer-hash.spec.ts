@@ -2,8 +2,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { NO_PROBE } from '@conclave/base';
 import type { HashResult, Store } from '@conclave/mvcc';
-import { askHashes, peerHashHttp } from './peer-hash.js';
-import { askPeer } from './peer-request.js';
+import { fetchHashes, peerHashHttp } from './peer-hash.js';
+import { requestPeer } from './peer-request.js';
 
 const CLUSTER = 0xabcn;
 
@@ -37,20 +37,20 @@ afterAll(() => {
 });
 
 test('serves hashes and errors in the format of etcd', async () => {
-  const question = { body: '{"revision":7}', timeoutMs: 10_000 };
-  const { status, headers, body } = await askPeer(url, question);
+  const request = { body: '{"revision":7}', timeoutMs: 10_000 };
+  const { status, headers, body } = await requestPeer(url, request);
   expect(status).toBe(200);
   expect(headers['x-etcd-cluster-id']).toBe('abc');
   expect(body).toBe('{"header":{"revision":9},"hash":107,"compact_revision":4,"hash_revision":7}');
-  for (const [asked, expected] of [
+  for (const [requestBody, expected] of [
     ['{"revision":3}', '400 mvcc: required revision has been compacted'],
     ['{"revision":10}', '400 mvcc: required revision is a future revision'],
     ['{"revision":"x"}', '400 error unmarshalling request'],
     ['', '400 error unmarshalling request'],
     ['x'.repeat(100_000), '400 error unmarshalling request'],
   ] as const) {
-    const answer = await askPeer(url, { body: asked, timeoutMs: 10_000 });
-    expect(`${answer.status} ${answer.body.trim()}`).toBe(expected);
+    const response = await requestPeer(url, { body: requestBody, timeoutMs: 10_000 });
+    expect(`${response.status} ${response.body.trim()}`).toBe(expected);
   }
 });
 
@@ -60,12 +60,12 @@ test('tries the next URL, and returns null for a member that does not respond', 
     { id: 2n, peerURLs: ['http://127.0.0.1:1'] },
     { id: 3n, peerURLs: [] },
   ];
-  const ask = (clusterId: bigint, revision: number) =>
-    askHashes(members, { clusterId, revision, timeoutMs: 10_000 }, NO_PROBE);
+  const fetchAll = (clusterId: bigint, revision: number) =>
+    fetchHashes(members, { clusterId, revision, timeoutMs: 10_000 }, NO_PROBE);
   const nothing = [2n, 3n].map((memberId) => ({ memberId, answer: null }));
   const answer = { hash: 107, compactRevision: 4, revision: 9 };
   // The client appends a path, which this server ignores.
-  expect(await ask(CLUSTER, 7)).toEqual([{ memberId: 1n, answer }, ...nothing]);
-  expect(await ask(CLUSTER, 3)).toEqual([{ memberId: 1n, answer: null }, ...nothing]);
-  expect(await ask(1n, 7)).toEqual([{ memberId: 1n, answer: null }, ...nothing]);
+  expect(await fetchAll(CLUSTER, 7)).toEqual([{ memberId: 1n, answer }, ...nothing]);
+  expect(await fetchAll(CLUSTER, 3)).toEqual([{ memberId: 1n, answer: null }, ...nothing]);
+  expect(await fetchAll(1n, 7)).toEqual([{ memberId: 1n, answer: null }, ...nothing]);
 });

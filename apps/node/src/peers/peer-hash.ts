@@ -9,13 +9,13 @@ import type { HashResult, Store } from '@conclave/mvcc';
 import type { MemberHash, StateHash } from '@conclave/replica';
 import type { MemberRecord } from '@conclave/statemachine';
 import { EtcdError } from '@conclave/wire';
-import { askPeer } from './peer-request.js';
+import { requestPeer } from './peer-request.js';
 
 export const PEER_HASH_PATH = '/members/hashkv';
 const CLUSTER_ID_HEADER = 'x-etcd-cluster-id';
-const QUESTION_BYTES_MAX = 4_096;
+const REQUEST_BYTES_MAX = 4_096;
 /** etcd sends the store's own message here, without the `etcdserver: ` prefix. */
-const REFUSALS: Readonly<Record<string, string>> = {
+const ERROR_MESSAGES: Readonly<Record<string, string>> = {
   compacted: EtcdError.COMPACTED.replace('etcdserver: ', ''),
   'future-revision': EtcdError.FUTURE_REVISION.replace('etcdserver: ', ''),
 };
@@ -32,27 +32,27 @@ export function peerHashHttp(clusterId: () => bigint, store: () => Store): Http1
       });
       response.end(body);
     };
-    const told = String(request.headers[CLUSTER_ID_HEADER] ?? '');
-    if (told !== '' && told !== clusterId().toString(16)) {
+    const requestClusterId = String(request.headers[CLUSTER_ID_HEADER] ?? '');
+    if (requestClusterId !== '' && requestClusterId !== clusterId().toString(16)) {
       request.resume();
       send(412, 'cluster ID mismatch\n');
       return;
     }
-    readQuestion(request, (revision) => {
+    readRevision(request, (revision) => {
       if (revision === null) return send(400, 'error unmarshalling request\n');
       store().hashKv(revision, (result) => {
-        if (result.ok) send(200, answerJson(result));
-        else send(400, `${REFUSALS[result.code] ?? result.code}\n`);
+        if (result.ok) send(200, responseJson(result));
+        else send(400, `${ERROR_MESSAGES[result.code] ?? result.code}\n`);
       });
     });
   };
 }
 
-function readQuestion(request: IncomingMessage, done: (revision: Revision | null) => void): void {
+function readRevision(request: IncomingMessage, done: (revision: Revision | null) => void): void {
   let body = '';
   request.setEncoding('utf8');
   request.on('data', (text: string) => {
-    if (body.length <= QUESTION_BYTES_MAX) body += text;
+    if (body.length <= REQUEST_BYTES_MAX) body += text;
   });
   request.on('end', () => {
     try {
@@ -64,7 +64,7 @@ function readQuestion(request: IncomingMessage, done: (revision: Revision | null
   });
 }
 
-function answerJson(result: Extract<HashResult, { ok: true }>): string {
+function responseJson(result: Extract<HashResult, { ok: true }>): string {
   return JSON.stringify({
     header: { revision: result.revision },
     hash: result.hash,
@@ -73,7 +73,7 @@ function answerJson(result: Extract<HashResult, { ok: true }>): string {
   });
 }
 
-export interface HashQuestion {
+export interface PeerHashRequest {
   readonly clusterId: bigint;
   readonly revision: Revision;
   readonly timeoutMs: number;
@@ -84,21 +84,21 @@ export interface HashQuestion {
  * Queries all members in parallel, trying each member's URLs in order. Never rejects: the result
  * for a member that does not respond is null.
  */
-export function askHashes(
+export function fetchHashes(
   members: readonly Pick<MemberRecord, 'id' | 'peerURLs'>[],
-  question: HashQuestion,
+  request: PeerHashRequest,
   probe: Probe,
 ): Promise<MemberHash[]> {
   return Promise.all(
     members.map(async ({ id, peerURLs }) => {
       for (const url of peerURLs) {
         try {
-          return { memberId: id, answer: await askHash(url, question) };
+          return { memberId: id, answer: await fetchHash(url, request) };
         } catch (error) {
           probe.log('warn', 'failed hash kv request', {
             'remote-peer-id': hexId(id),
             'remote-peer-endpoint': url,
-            'requested-revision': question.revision,
+            'requested-revision': request.revision,
             error: (error as Error).message,
           });
         }
@@ -108,9 +108,9 @@ export function askHashes(
   );
 }
 
-async function askHash(url: string, question: HashQuestion): Promise<StateHash> {
-  const { clusterId, revision, timeoutMs, tls = null } = question;
-  const { status, body } = await askPeer(url, {
+async function fetchHash(url: string, request: PeerHashRequest): Promise<StateHash> {
+  const { clusterId, revision, timeoutMs, tls = null } = request;
+  const { status, body } = await requestPeer(url, {
     path: PEER_HASH_PATH,
     headers: {
       'Content-Type': 'application/json',
@@ -121,7 +121,7 @@ async function askHash(url: string, question: HashQuestion): Promise<StateHash> 
     tls,
   });
   if (status !== 200) throw new Error(body.trim() || `unexpected HTTP status ${status}`);
-  const told = JSON.parse(body) as {
+  const parsed = JSON.parse(body) as {
     header?: { revision?: unknown };
     hash?: unknown;
     compact_revision?: unknown;
@@ -131,8 +131,8 @@ async function askHash(url: string, question: HashQuestion): Promise<StateHash> 
     return (value ?? 0) as number;
   };
   return {
-    hash: number(told.hash),
-    compactRevision: number(told.compact_revision),
-    revision: number(told.header?.revision),
+    hash: number(parsed.hash),
+    compactRevision: number(parsed.compact_revision),
+    revision: number(parsed.header?.revision),
   };
 }

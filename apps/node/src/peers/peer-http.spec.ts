@@ -43,17 +43,17 @@ test('serves the member list, the version and the downgrade status', async () =>
   );
   const server = createServer(handler);
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
-  const ask = async (path: string, method = 'GET'): Promise<string> => {
+  const send = async (path: string, method = 'GET'): Promise<string> => {
     const { port } = server.address() as AddressInfo;
-    const answer = await fetch(`http://127.0.0.1:${port}${path}`, { method });
-    return `${answer.status} ${await answer.text()}`;
+    const response = await fetch(`http://127.0.0.1:${port}${path}`, { method });
+    return `${response.status} ${await response.text()}`;
   };
   try {
-    expect(await ask('/members')).toBe('200 []\n');
-    expect(await ask('/version')).toBe('200 {"etcdserver":"3.6.9"}');
-    expect(await ask('/downgrade/enabled')).toBe('200 false');
-    expect(await ask('/downgrade/enabled', 'POST')).toBe('405 Method Not Allowed\n');
-    expect(await ask('/nothing', 'POST')).toBe('404 404 page not found\n');
+    expect(await send('/members')).toBe('200 []\n');
+    expect(await send('/version')).toBe('200 {"etcdserver":"3.6.9"}');
+    expect(await send('/downgrade/enabled')).toBe('200 false');
+    expect(await send('/downgrade/enabled', 'POST')).toBe('405 Method Not Allowed\n');
+    expect(await send('/nothing', 'POST')).toBe('404 404 page not found\n');
   } finally {
     server.closeAllConnections();
     server.close();

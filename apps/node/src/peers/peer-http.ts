@@ -2,7 +2,7 @@ import type { Http1Handler, Tls } from '@conclave/sockets';
 import type { KnownPeer, RemoteCluster } from '@conclave/member';
 import type { Machine, MemberRecord } from '@conclave/statemachine';
 import { PEER_HASH_PATH, peerHashHttp } from './peer-hash.js';
-import { askPeer } from './peer-request.js';
+import { requestPeer } from './peer-request.js';
 
 const FETCH_MS = 5_000;
 const CLUSTER_ID_HEADER = 'x-etcd-cluster-id';
@@ -73,19 +73,19 @@ export async function fetchCluster(
   urls: readonly string[],
   tls: Tls | null = null,
 ): Promise<JoinedCluster> {
-  const faults: string[] = [];
+  const errors: string[] = [];
   for (const url of urls) {
     try {
       return await fetchFrom(url, tls);
     } catch (error) {
-      faults.push(`${url}: ${(error as Error).message}`);
+      errors.push(`${url}: ${(error as Error).message}`);
     }
   }
-  throw new Error(`cannot fetch cluster info from peer urls: ${faults.join('; ')}`);
+  throw new Error(`cannot fetch cluster info from peer urls: ${errors.join('; ')}`);
 }
 
 async function fetchFrom(url: string, tls: Tls | null): Promise<JoinedCluster> {
-  const { status, headers, body } = await askPeer(url, {
+  const { status, headers, body } = await requestPeer(url, {
     path: '/members',
     timeoutMs: FETCH_MS,
     tls,
@@ -93,8 +93,8 @@ async function fetchFrom(url: string, tls: Tls | null): Promise<JoinedCluster> {
   const id = String(headers[CLUSTER_ID_HEADER] ?? '');
   if (status !== 200 || !/^[\da-f]{1,16}$/.test(id))
     throw new Error(`unexpected response (HTTP status ${status})`);
-  const told = String(headers[FEATURE_HEADER] ?? '');
-  const feature = /^\d{1,9}$/.test(told) ? Number(told) : 0;
+  const header = String(headers[FEATURE_HEADER] ?? '');
+  const feature = /^\d{1,9}$/.test(header) ? Number(header) : 0;
   return { clusterId: BigInt(`0x${id}`), members: parseMembers(body), feature };
 }
 

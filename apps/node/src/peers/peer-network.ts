@@ -15,7 +15,7 @@ import type { PeerNetwork, PeerSide } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
 import { tracedHandler } from '@conclave/telemetry';
 import type { RaftMessage } from '@conclave/wire';
-import type { Traffic } from '../monitoring/traffic.js';
+import type { TrafficCounter } from '../monitoring/traffic.js';
 
 export interface PeerNetworkPorts {
   readonly clock: Clock;
@@ -26,7 +26,7 @@ export interface PeerNetworkPorts {
   readonly tls: Tls | null;
   readonly startBeat: SharedBeats['start'];
   /** Counts the requests from gateways. */
-  readonly traffic: Traffic;
+  readonly traffic: TrafficCounter;
 }
 
 /** All WebSocket links of a member: to other members and from gateways. */

@@ -8,14 +8,14 @@ import { dial, parseDialUrl, type Tls } from '@conclave/sockets';
 
 const BODY_BYTES_MAX = 1024 * 1024;
 
-export interface PeerAnswer {
+export interface PeerHttpResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
 }
 
 /** etcd's peer routes take a JSON body even with GET. */
-export interface PeerQuestion {
+export interface PeerHttpRequest {
   /** Appended to the path of the URL. */
   readonly path?: string;
   readonly headers?: Readonly<Record<string, string>>;
@@ -26,23 +26,23 @@ export interface PeerQuestion {
 }
 
 /** Sends a GET request to a peer port. The timeout covers the entire response. */
-export function askPeer(url: string, question: PeerQuestion): Promise<PeerAnswer> {
+export function requestPeer(url: string, init: PeerHttpRequest): Promise<PeerHttpResponse> {
   return new Promise((settle, fail) => {
-    let asked: ClientRequest | null = null;
+    let outgoing: ClientRequest | null = null;
     const timer = setTimeout(
-      () => asked?.destroy(new Error('request timed out')),
-      question.timeoutMs,
+      () => outgoing?.destroy(new Error('request timed out')),
+      init.timeoutMs,
     );
     const reject = (error: Error): void => {
       clearTimeout(timer);
       fail(error);
     };
-    const took = (response: IncomingMessage): void => {
+    const onResponse = (response: IncomingMessage): void => {
       let body = '';
       response.setEncoding('utf8');
       response.on('data', (text: string) => {
         body += text;
-        if (body.length > BODY_BYTES_MAX) asked?.destroy(new Error('the response is too large'));
+        if (body.length > BODY_BYTES_MAX) outgoing?.destroy(new Error('the response is too large'));
       });
       response.on('error', reject);
       response.on('end', () => {
@@ -51,16 +51,16 @@ export function askPeer(url: string, question: PeerQuestion): Promise<PeerAnswer
       });
     };
     try {
-      const { headers = {}, body = '', path = '', tls = null } = question;
+      const { headers = {}, body = '', path = '', tls = null } = init;
       const to = parseDialUrl(url);
       if (!to.ok) throw new Error(to.text);
       const length = body === '' ? {} : { 'Content-Length': Buffer.byteLength(body) };
       const socket = dial(to, tls);
       const options = { headers: { ...headers, ...length }, createConnection: () => socket };
-      const own = 'path' in to.at ? '' : new URL(url).pathname.replace(/\/$/, '');
-      asked = request(`http://${to.authority}${own}${path}`, options, took);
-      asked.on('error', reject);
-      asked.end(body);
+      const basePath = 'path' in to.at ? '' : new URL(url).pathname.replace(/\/$/, '');
+      outgoing = request(`http://${to.authority}${basePath}${path}`, options, onResponse);
+      outgoing.on('error', reject);
+      outgoing.end(body);
     } catch (error) {
       // The URL is invalid, so no request was started.
       reject(error as Error);

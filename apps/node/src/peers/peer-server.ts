@@ -47,8 +47,10 @@ export class PeerServer {
 }
 
 /** Until the first entry is applied, the members are known only from the flags or from other members. */
-function peerHosts({ machine, known, told }: OpenedNode): string[] {
-  const urls = [...machine.members, ...known, ...told].flatMap(({ peerURLs }) => peerURLs);
+function peerHosts({ machine, known, initialMembers }: OpenedNode): string[] {
+  const urls = [...machine.members, ...known, ...initialMembers].flatMap(
+    ({ peerURLs }) => peerURLs,
+  );
   return urls.flatMap((url) => {
     const target = parseDialUrl(url);
     return target.ok && target.tlsHost !== null ? [target.tlsHost] : [];

@@ -28,10 +28,10 @@ function savedBackups(): Backups {
       bytes,
       offset: 0,
       sha256: createHash('sha256').update(FILE.subarray(0, bytes)).digest(),
-      read(next: (failure: null, piece: Uint8Array | null) => void): void {
-        const piece = FILE.subarray(this.offset, Math.min(bytes, this.offset + 100_000));
-        this.offset += piece.length;
-        next(null, piece.length === 0 ? null : piece);
+      read(next: (failure: null, chunk: Uint8Array | null) => void): void {
+        const chunk = FILE.subarray(this.offset, Math.min(bytes, this.offset + 100_000));
+        this.offset += chunk.length;
+        next(null, chunk.length === 0 ? null : chunk);
       },
     };
     done(null, reading);
@@ -55,12 +55,12 @@ function directory(retention = 24): BackupDirectory {
   );
 }
 
-function asked<T>(ask: (done: BackupFilesDone<T>) => void): Promise<BackupFilesResult<T>> {
-  return new Promise((resolve) => ask(resolve));
+function call<T>(method: (done: BackupFilesDone<T>) => void): Promise<BackupFilesResult<T>> {
+  return new Promise((resolve) => method(resolve));
 }
 
 async function listed(files: BackupDirectory): Promise<BackupsResponse> {
-  const result = await asked<BackupsResponse>((done) => files.list(done));
+  const result = await call<BackupsResponse>((done) => files.list(done));
   if (!result.ok) throw new Error(result.text);
   return result.value;
 }
@@ -73,7 +73,7 @@ async function settled(files: BackupDirectory): Promise<BackupsResponse> {
   }
 }
 
-async function nameOf(files: BackupDirectory): Promise<string> {
+async function takeBackup(files: BackupDirectory): Promise<string> {
   await files.takeNow('took one');
   const [newest] = (await listed(files)).backups;
   return newest?.name ?? '';
@@ -82,8 +82,8 @@ async function nameOf(files: BackupDirectory): Promise<string> {
 test('reports a requested backup as in progress, then lists it, and rejects a concurrent one', async () => {
   const files = directory();
   expect((await listed(files)).backups).toEqual([]);
-  const begun = asked<BackupsResponse>((done) => files.take(done));
-  expect(await asked((done) => files.take(done))).toMatchObject({ ok: false, code: 'busy' });
+  const begun = call<BackupsResponse>((done) => files.take(done));
+  expect(await call((done) => files.take(done))).toMatchObject({ ok: false, code: 'busy' });
   expect(await begun).toMatchObject({ ok: true, value: { taking: { startedMs: WALL_MS } } });
   const { backups, intervalMs, fault } = await settled(files);
   expect([intervalMs, fault]).toEqual([60_000, '']);
@@ -107,7 +107,7 @@ test('lists the newest backup first and deletes those beyond the retention limit
 test('reports the last error until a backup succeeds', async () => {
   const files = directory();
   fs.writeFileSync(files.path, 'no directory');
-  await asked((done) => files.take(done));
+  await call((done) => files.take(done));
   fs.rmSync(files.path);
   expect(await settled(files)).toMatchObject({ faultMs: WALL_MS, fault: /ENOTDIR|EEXIST/ });
   await files.takeNow('took one');
@@ -116,8 +116,8 @@ test('reports the last error until a backup succeeds', async () => {
 
 test('verification reports the number of versions or the damage', async () => {
   const files = directory();
-  const name = await nameOf(files);
-  const check = (): Promise<unknown> => asked((done) => files.check(name, done));
+  const name = await takeBackup(files);
+  const check = (): Promise<unknown> => call((done) => files.check(name, done));
   expect(await check()).toMatchObject({ value: { checking: { name, totalBytes: FILE.length } } });
   const [sound] = (await settled(files)).backups;
   expect(sound?.check).toEqual({ timeMs: WALL_MS, fault: '', versions: 11 });
@@ -131,24 +131,24 @@ test('verification reports the number of versions or the damage', async () => {
 
 test('the chunks of a download add up to the file', async () => {
   const files = directory();
-  const name = await nameOf(files);
-  const pieces: Uint8Array[] = [];
+  const name = await takeBackup(files);
+  const chunks: Uint8Array[] = [];
   for (let offset = 0; ;) {
-    const piece = await asked<{ bytes: Uint8Array; totalBytes: number }>((done) =>
+    const chunk = await call<{ bytes: Uint8Array; totalBytes: number }>((done) =>
       files.read(name, offset, done),
     );
-    if (!piece.ok) throw new Error(piece.text);
-    expect(piece.value.totalBytes).toBe(FILE.length);
-    if (piece.value.bytes.length === 0) break;
-    pieces.push(piece.value.bytes);
-    offset += piece.value.bytes.length;
+    if (!chunk.ok) throw new Error(chunk.text);
+    expect(chunk.value.totalBytes).toBe(FILE.length);
+    if (chunk.value.bytes.length === 0) break;
+    chunks.push(chunk.value.bytes);
+    offset += chunk.value.bytes.length;
   }
-  expect(Buffer.concat(pieces).equals(FILE)).toBe(true);
+  expect(Buffer.concat(chunks).equals(FILE)).toBe(true);
 });
 
 test('rejects any name that is not a backup of this cluster in this directory', async () => {
   const files = directory();
-  const name = await nameOf(files);
+  const name = await takeBackup(files);
   const link = name.replace('0012', '0099');
   const folder = name.replace('0012', '0098');
   const foreign = name.replace('c0de', 'beef');
@@ -159,8 +159,8 @@ test('rejects any name that is not a backup of this cluster in this directory', 
   const names = ['', '.', '../secret', `x/../${name}`, `${name}\n`, link, folder, foreign];
   for (const bad of names) {
     const refused = { ok: false, code: 'missing', text: expect.stringContaining('not found') };
-    expect(await asked((done) => files.read(bad, 0, done))).toEqual(refused);
-    expect(await asked((done) => files.check(bad, done))).toEqual(refused);
+    expect(await call((done) => files.read(bad, 0, done))).toEqual(refused);
+    expect(await call((done) => files.check(bad, done))).toEqual(refused);
   }
   expect((await listed(files)).backups.map((backup) => backup.name)).toEqual([name]);
 });

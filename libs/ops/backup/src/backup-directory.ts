@@ -44,7 +44,7 @@ const RESERVE_BYTES = 256 * 1024 * 1024;
 /** A `.part` file that has not been modified for this long is deleted. */
 const ABANDONED_MS = 3_600_000;
 const SUFFIX = '.backup';
-const PIECE_BYTES = 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 /** The maximum number of concurrent chunk reads. */
 const READS_MAX = 4;
 /** A listing contains at most this many of the newest backups. */
@@ -53,7 +53,7 @@ const LISTED_MAX = 1_000;
 const OPEN_FLAGS = fs.constants.O_RDONLY | (fs.constants.O_NOFOLLOW ?? 0);
 
 /** An error that is returned to the client with its code. */
-class Refusal extends Error {
+class BackupRequestError extends Error {
   constructor(
     readonly code: 'busy' | 'missing',
     text: string,
@@ -66,19 +66,19 @@ export class BackupDirectory implements BackupFiles {
   readonly #options: BackupDirectoryOptions;
   readonly #ports: BackupDirectoryPorts;
   readonly #prefix: string;
-  readonly #nameForm: RegExp;
+  readonly #namePattern: RegExp;
   /** The last verification result of each existing file, by name. */
   readonly #checks = new Map<string, BackupCheck>();
   #taking: BackupWork | null = null;
   #checking: BackupWork | null = null;
-  #fault = { text: '', atMs: 0 };
+  #lastError = { text: '', atMs: 0 };
   #reads = 0;
 
   constructor(options: BackupDirectoryOptions, ports: BackupDirectoryPorts) {
     this.#options = options;
     this.#ports = ports;
     this.#prefix = `conclave-${ports.clusterId}-`;
-    this.#nameForm = new RegExp(`^${this.#prefix}(\\d{16})-(\\d{8})T(\\d{6})Z\\${SUFFIX}$`);
+    this.#namePattern = new RegExp(`^${this.#prefix}(\\d{16})-(\\d{8})T(\\d{6})Z\\${SUFFIX}$`);
   }
 
   get path(): string {
@@ -90,14 +90,18 @@ export class BackupDirectory implements BackupFiles {
   }
 
   list(done: BackupFilesDone<BackupsResponse>): void {
-    answer(this.#listed(), done);
+    respond(this.#list(), done);
   }
 
   take(done: BackupFilesDone<BackupsResponse>): void {
-    if (this.isTaking) return refuse(done, new Refusal('busy', 'a backup is already in progress'));
+    if (this.isTaking)
+      return respondWithError(
+        done,
+        new BackupRequestError('busy', 'a backup is already in progress'),
+      );
     this.takeNow('saved backup').catch((error: unknown) => {
-      this.failed(error);
-      const fields = { directory: this.path, error: textOf(error) };
+      this.recordFailure(error);
+      const fields = { directory: this.path, error: errorMessage(error) };
       this.#ports.probe.log('error', 'backup failed', fields);
     });
     this.list(done);
@@ -106,35 +110,35 @@ export class BackupDirectory implements BackupFiles {
   check(name: string, done: BackupFilesDone<BackupsResponse>): void {
     const checking = this.#checking;
     if (checking !== null) {
-      return refuse(
+      return respondWithError(
         done,
-        new Refusal('busy', `verification of ${checking.name} is already in progress`),
+        new BackupRequestError('busy', `verification of ${checking.name} is already in progress`),
       );
     }
     const work = BackupWork.create({ name, startedMs: this.#ports.clock.wallMs() });
     this.#checking = work;
-    const begun = this.#sizeOf(name).then(
+    const started = this.#sizeOf(name).then(
       (bytes) => {
         work.totalBytes = bytes;
-        void this.#readThrough(work).finally(() => (this.#checking = null));
-        return this.#listed();
+        void this.#verify(work).finally(() => (this.#checking = null));
+        return this.#list();
       },
       (error: unknown) => {
         this.#checking = null;
         throw error;
       },
     );
-    answer(begun, done);
+    respond(started, done);
   }
 
   read(name: string, offset: number, done: BackupFilesDone<BackupPiece>): void {
     if (this.#reads >= READS_MAX) {
       const text = `too many concurrent backup reads (limit ${READS_MAX}); try again later`;
-      return refuse(done, new Refusal('busy', text));
+      return respondWithError(done, new BackupRequestError('busy', text));
     }
     this.#reads++;
-    const piece = this.#piece(name, offset).finally(() => this.#reads--);
-    answer(piece, done);
+    const chunk = this.#readChunk(name, offset).finally(() => this.#reads--);
+    respond(chunk, done);
   }
 
   /**
@@ -153,25 +157,25 @@ export class BackupDirectory implements BackupFiles {
   /**
    * Takes a backup and logs `message` on success. The caller must check that none is in progress.
    */
-  async takeNow(what: string): Promise<void> {
+  async takeNow(message: string): Promise<void> {
     const work = BackupWork.create({ startedMs: this.#ports.clock.wallMs() });
     this.#taking = work;
     try {
       await makeDirectory(this.path);
-      await this.#take(work, what);
-      this.#fault = { text: '', atMs: 0 };
+      await this.#take(work, message);
+      this.#lastError = { text: '', atMs: 0 };
     } finally {
       this.#taking = null;
     }
   }
 
   /** Records a failed backup. Listings report the error until the next success. */
-  failed(error: unknown): void {
-    this.#fault = { text: textOf(error), atMs: this.#ports.clock.wallMs() };
+  recordFailure(error: unknown): void {
+    this.#lastError = { text: errorMessage(error), atMs: this.#ports.clock.wallMs() };
     this.#ports.probe.count('conclave_backups_total', 1, { result: 'failure' });
   }
 
-  async #take(work: BackupWork, what: string): Promise<void> {
+  async #take(work: BackupWork, message: string): Promise<void> {
     const { clock, probe } = this.#ports;
     const backups = this.#ports.backups();
     const startMs = clock.monotonicMs();
@@ -181,7 +185,7 @@ export class BackupDirectory implements BackupFiles {
     const file = path.join(this.path, `${name}${SUFFIX}`);
     const part = `${file}.part`;
     try {
-      await this.#refuseFull(reading.bytes);
+      await this.#checkFreeSpace(reading.bytes);
       await writeBackup(part, reading, (bytes) => {
         work.doneBytes = bytes;
         work.totalBytes = reading.bytes;
@@ -201,7 +205,7 @@ export class BackupDirectory implements BackupFiles {
     probe.gauge('conclave_backup_last_success_seconds', Math.floor(clock.wallMs() / 1_000));
     probe.gauge('conclave_backup_last_size_bytes', reading.bytes);
     probe.observe('conclave_backup_duration_seconds', seconds);
-    probe.log('info', what, {
+    probe.log('info', message, {
       file,
       revision: head.revision,
       bytes: reading.bytes,
@@ -210,7 +214,7 @@ export class BackupDirectory implements BackupFiles {
     });
   }
 
-  async #refuseFull(bytes: number): Promise<void> {
+  async #checkFreeSpace(bytes: number): Promise<void> {
     const { bavail, bsize } = await fs.promises.statfs(this.path);
     const free = bavail * bsize;
     if (free - bytes >= RESERVE_BYTES) return;
@@ -231,10 +235,10 @@ export class BackupDirectory implements BackupFiles {
    */
   async #removeOld(newest: string): Promise<number> {
     const files = await this.#files();
-    const kept = new Set([newest, ...files.slice(-this.#options.retention)]);
+    const retained = new Set([newest, ...files.slice(-this.#options.retention)]);
     // If the clock or the revision went back, the newest backup may not sort last. It is retained
     // anyway.
-    const old = files.filter((file) => !kept.has(file));
+    const old = files.filter((file) => !retained.has(file));
     const partSuffix = `${SUFFIX}.part`;
     for (const entry of await fs.promises.readdir(this.path)) {
       if (!entry.startsWith(this.#prefix) || !entry.endsWith(partSuffix)) continue;
@@ -245,7 +249,7 @@ export class BackupDirectory implements BackupFiles {
     return old.length;
   }
 
-  async #listed(): Promise<BackupsResponse> {
+  async #list(): Promise<BackupsResponse> {
     // Read these before the directory, so that a backup that has just finished appears in one or
     // the other.
     const [taking, checking] = [this.#taking, this.#checking];
@@ -257,7 +261,7 @@ export class BackupDirectory implements BackupFiles {
     for (const name of this.#checks.keys()) if (!names.includes(name)) this.#checks.delete(name);
     const backups: Backup[] = [];
     for (const name of names.reverse().slice(0, LISTED_MAX)) {
-      const backup = await this.#described(name);
+      const backup = await this.#describe(name);
       if (backup !== null) backups.push(backup);
     }
     const { intervalMs, retention } = this.#options;
@@ -268,14 +272,14 @@ export class BackupDirectory implements BackupFiles {
       retention,
       taking,
       checking,
-      fault: this.#fault.text,
-      faultMs: this.#fault.atMs,
+      fault: this.#lastError.text,
+      faultMs: this.#lastError.atMs,
     });
   }
 
   /** Returns null if the file is not a backup or has just been deleted. */
-  async #described(name: string): Promise<Backup | null> {
-    const [, revision, day, time] = this.#nameForm.exec(name) ?? [];
+  async #describe(name: string): Promise<Backup | null> {
+    const [, revision, day, time] = this.#namePattern.exec(name) ?? [];
     if (revision === undefined || day === undefined || time === undefined) return null;
     const bytes = await this.#sizeOf(name).catch(() => null);
     if (bytes === null) return null;
@@ -289,27 +293,27 @@ export class BackupDirectory implements BackupFiles {
     });
   }
 
-  async #readThrough(work: BackupWork): Promise<void> {
+  async #verify(work: BackupWork): Promise<void> {
     const { clock, probe } = this.#ports;
     const file = path.join(this.path, work.name);
     const check = BackupCheck.create({});
     try {
       check.versions = await this.#ports.verify(file, (bytes) => void (work.doneBytes = bytes));
     } catch (error) {
-      check.fault = textOf(error);
+      check.fault = errorMessage(error);
       probe.log('error', 'backup verification failed', { file, error: check.fault });
     }
     check.timeMs = clock.wallMs();
     this.#checks.set(work.name, check);
   }
 
-  async #piece(name: string, offset: number): Promise<BackupPiece> {
+  async #readChunk(name: string, offset: number): Promise<BackupPiece> {
     await this.#sizeOf(name);
     const handle = await fs.promises.open(this.#fileOf(name), OPEN_FLAGS);
     try {
       const { size } = await handle.stat();
       const from = Math.min(offset, size);
-      const bytes = new Uint8Array(Math.min(PIECE_BYTES, size - from));
+      const bytes = new Uint8Array(Math.min(CHUNK_BYTES, size - from));
       const { bytesRead } = await handle.read(bytes, 0, bytes.length, from);
       return BackupPiece.create({ bytes: bytes.subarray(0, bytesRead), totalBytes: size });
     } finally {
@@ -326,32 +330,39 @@ export class BackupDirectory implements BackupFiles {
   }
 
   #fileOf(name: string): string {
-    if (!this.#nameForm.test(name)) throw missing(name);
+    if (!this.#namePattern.test(name)) throw missing(name);
     return path.join(this.path, name);
   }
 }
 
-function missing(name: string): Refusal {
-  return new Refusal('missing', `backup ${JSON.stringify(name.slice(0, 200))} not found`);
+function missing(name: string): BackupRequestError {
+  return new BackupRequestError(
+    'missing',
+    `backup ${JSON.stringify(name.slice(0, 200))} not found`,
+  );
 }
 
 function isMissing(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'ENOENT';
 }
 
-function textOf(error: unknown): string {
+function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-function answer<T>(result: Promise<T>, done: BackupFilesDone<T>): void {
+function respond<T>(result: Promise<T>, done: BackupFilesDone<T>): void {
   result.then(
     (value) => done({ ok: true, value }),
-    (error: unknown) => refuse(done, error),
+    (error: unknown) => respondWithError(done, error),
   );
 }
 
-function refuse<T>(done: BackupFilesDone<T>, error: unknown): void {
-  done({ ok: false, code: error instanceof Refusal ? error.code : 'failed', text: textOf(error) });
+function respondWithError<T>(done: BackupFilesDone<T>, error: unknown): void {
+  done({
+    ok: false,
+    code: error instanceof BackupRequestError ? error.code : 'failed',
+    text: errorMessage(error),
+  });
 }
 
 /** Formats a time as `20260102T030405Z`. */

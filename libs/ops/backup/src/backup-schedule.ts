@@ -8,7 +8,7 @@ export interface BackupSchedulePorts {
   isLeader(): boolean;
 }
 
-const LOOK_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 const RETRY_MS = 60_000;
 
 /**
@@ -22,7 +22,7 @@ const RETRY_MS = 60_000;
 export class BackupSchedule {
   readonly #intervalMs: number;
   readonly #ports: BackupSchedulePorts;
-  #nextLookMs = 0;
+  #nextCheckMs = 0;
   #notBeforeMs = 0;
   #running = false;
 
@@ -34,18 +34,18 @@ export class BackupSchedule {
   /** Called on every tick of the member. Checks at most once a second. */
   tick(nowMs: number): void {
     const { directory } = this.#ports;
-    if (this.#running || nowMs < this.#nextLookMs) return;
-    this.#nextLookMs = nowMs + LOOK_MS;
+    if (this.#running || nowMs < this.#nextCheckMs) return;
+    this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS;
     if (nowMs < this.#notBeforeMs || directory.isTaking || !this.#ports.isLeader()) return;
     this.#running = true;
-    this.#turn()
+    this.#takeIfDue()
       .catch((error: unknown) => this.#failed(error))
       .finally(() => {
         this.#running = false;
       });
   }
 
-  async #turn(): Promise<void> {
+  async #takeIfDue(): Promise<void> {
     const { directory, clock } = this.#ports;
     const ageMs = await directory.ageMs(this.#intervalMs);
     if (ageMs < this.#intervalMs) {
@@ -58,11 +58,11 @@ export class BackupSchedule {
   #failed(error: unknown): void {
     const { clock, probe, directory } = this.#ports;
     this.#notBeforeMs = clock.monotonicMs() + Math.min(this.#intervalMs, RETRY_MS);
-    directory.failed(error);
+    directory.recordFailure(error);
     const fields: LogFields = {
       directory: directory.path,
       error: error instanceof Error ? error.message : String(error),
-      ...(isOfDisk(error) ? { advice: DISK_ADVICE } : {}),
+      ...(isFileSystemError(error) ? { advice: DISK_ADVICE } : {}),
     };
     probe.log('error', 'scheduled backup failed', fields);
   }
@@ -73,6 +73,6 @@ const DISK_ADVICE =
   'retried within a minute';
 
 /** File system errors get advice, because their messages do not say what to do. */
-function isOfDisk(error: unknown): boolean {
+function isFileSystemError(error: unknown): boolean {
   return error instanceof Error && 'syscall' in error;
 }

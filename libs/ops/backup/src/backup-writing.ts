@@ -49,7 +49,7 @@ export async function readBack(part: string, { bytes, sha256 }: BackupReading): 
   const { size } = await fs.promises.stat(part);
   const sha = createHash('sha256');
   const stream = fs.createReadStream(part, { end: bytes - 1, highWaterMark: READ_BYTES });
-  for await (const piece of stream) sha.update(piece as Buffer);
+  for await (const chunk of stream) sha.update(chunk as Buffer);
   if (size !== bytes + sha256.length || !sha.digest().equals(sha256)) {
     throw new Error(
       `${part} differs from the data that was written to it; check the disk for errors`,

@@ -2,7 +2,7 @@ import { METRIC_CATALOGUE, counter, gauge, histogram } from '@conclave/base';
 import { MetricRegistry } from '@conclave/telemetry';
 import { AggregationTemporality } from '@opentelemetry/sdk-metrics';
 import { MetricSource, unitOf } from './metric-source.js';
-import { ExportWatch, watched } from './watched-exporter.js';
+import { ExportMonitor, monitorExports } from './export-monitor.js';
 
 function registry(): MetricRegistry {
   return new MetricRegistry([
@@ -115,7 +115,7 @@ test.each([
 test('counts every export, and logs once when exports fail and once when they recover', () => {
   const lines: string[] = [];
   const counts: Record<string, number> = {};
-  const watch = new ExportWatch(
+  const watch = new ExportMonitor(
     {
       count: (_name, by = 1, labels = {}) => {
         const result = labels['result'] as string;
@@ -128,16 +128,16 @@ test('counts every export, and logs once when exports fail and once when they re
     'traces',
   );
   const results = [1, 1, 0, 0, 1];
-  let told = 0;
-  const exporter = watched(
+  let callbacks = 0;
+  const exporter = monitorExports(
     {
       export: (_batch: number, done: (result: { code: number }) => void) =>
         done({ code: results.shift() as number }),
     },
     watch,
   );
-  for (let i = 0; i < 5; i++) exporter.export(i, () => void told++);
-  expect(told).toBe(5);
+  for (let i = 0; i < 5; i++) exporter.export(i, () => void callbacks++);
+  expect(callbacks).toBe(5);
   expect(lines).toEqual([
     'warn OTLP export failed; ',
     'info OTLP export recovere',

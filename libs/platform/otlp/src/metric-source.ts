@@ -21,7 +21,7 @@ const SCOPE = { name: 'conclave', version: '' };
 export class MetricSource implements MetricProducer {
   readonly #read: () => readonly MetricReading[];
   readonly #wallMs: () => number;
-  readonly #sinceLast: SinceLast | null;
+  readonly #deltas: DeltaTracker | null;
   /** The start of the interval that sums and buckets cover. */
   #startTime: HrTime;
 
@@ -32,15 +32,15 @@ export class MetricSource implements MetricProducer {
   ) {
     this.#read = read;
     this.#wallMs = wallMs;
-    this.#sinceLast = temporality === 'delta' ? new SinceLast() : null;
+    this.#deltas = temporality === 'delta' ? new DeltaTracker() : null;
     this.#startTime = hrTime(wallMs());
   }
 
   collect(): Promise<CollectionResult> {
     const endTime = hrTime(this.#wallMs());
-    const readings = this.#sinceLast?.of(this.#read()) ?? this.#read();
+    const readings = this.#deltas?.of(this.#read()) ?? this.#read();
     const metrics = readings.map((reading) => this.#metric(reading, endTime));
-    if (this.#sinceLast !== null) this.#startTime = endTime;
+    if (this.#deltas !== null) this.#startTime = endTime;
     const scopeMetrics = [{ scope: SCOPE, metrics }];
     return Promise.resolve({
       resourceMetrics: { resource: emptyResource(), scopeMetrics },
@@ -49,7 +49,7 @@ export class MetricSource implements MetricProducer {
   }
 
   #metric({ spec, points }: MetricReading, endTime: HrTime): MetricData {
-    const isDelta = this.#sinceLast !== null && spec.type !== 'gauge';
+    const isDelta = this.#deltas !== null && spec.type !== 'gauge';
     const base = {
       descriptor: {
         name: spec.name,
@@ -82,7 +82,7 @@ export class MetricSource implements MetricProducer {
 }
 
 /** Computes how much counters and histograms have grown since the previous reading. */
-class SinceLast {
+class DeltaTracker {
   #last = new Map<string, MetricPoint>();
 
   of(readings: readonly MetricReading[]): MetricReading[] {

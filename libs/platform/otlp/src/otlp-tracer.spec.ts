@@ -9,13 +9,13 @@ const TRACE = 'a'.repeat(32);
 const SPAN = 'b'.repeat(16);
 const PARENT = `00-${TRACE}-${SPAN}-01`;
 
-interface Opened {
+interface TracerFixture {
   readonly of: OtlpTracer;
   /** The spans that have ended. */
   readonly spans: readonly RecordedSpan[];
 }
 
-function tracer(sampling: Sampling, chance = 0): Opened {
+function tracer(sampling: Sampling, random = 0): TracerFixture {
   const spans: RecordedSpan[] = [];
   let nowMs = 1_000_000;
   let draws = 0;
@@ -24,10 +24,10 @@ function tracer(sampling: Sampling, chance = 0): Opened {
     ids: new TraceIds(() => (++draws * 0.377) % 1),
     ended: (span: RecordedSpan) => void spans.push(span),
   };
-  return { of: new OtlpTracer(sink, sampling, () => chance), spans };
+  return { of: new OtlpTracer(sink, sampling, () => random), spans };
 }
 
-function head(metadata: Record<string, string>): RequestHeaders {
+function headers(metadata: Record<string, string>): RequestHeaders {
   const method = '/etcdserverpb.KV/Put';
   return {
     method,
@@ -39,7 +39,7 @@ function head(metadata: Record<string, string>): RequestHeaders {
 
 test('continues the trace of a sampled caller', () => {
   const { of, spans } = tracer({ parentBased: true, ratio: 0 });
-  const span = of.call(head({ traceparent: PARENT, tracestate: 'a=1' }), true);
+  const span = of.call(headers({ traceparent: PARENT, tracestate: 'a=1' }), true);
   expect(span?.traceparent).toMatch(new RegExp(`^00-${TRACE}-[0-9a-f]{16}-01$`));
   span?.child('propose').end('no leader');
   span?.mark('reply');
@@ -58,9 +58,9 @@ test('continues the trace of a sampled caller', () => {
 test('names the span of an HTTP request by its route', () => {
   const { of, spans } = tracer({ parentBased: true, ratio: 0 });
   const http = { method: 'POST', route: '/v3/kv/put' };
-  of.call({ ...head({ traceparent: PARENT }), http }, false)?.end();
+  of.call({ ...headers({ traceparent: PARENT }), http }, false)?.end();
   of.call(
-    { ...head({ traceparent: PARENT }), method: '', http: { method: 'GET', route: '/new' } },
+    { ...headers({ traceparent: PARENT }), method: '', http: { method: 'GET', route: '/new' } },
     false,
   )?.end();
   const [put, page] = spans;
@@ -75,7 +75,7 @@ test('names the span of an HTTP request by its route', () => {
 });
 
 test('a root span gets a new trace ID', () => {
-  const begun = tracer({ parentBased: true, ratio: 1 }).of.call(head({}), true);
+  const begun = tracer({ parentBased: true, ratio: 1 }).of.call(headers({}), true);
   expect(parseTraceparent(begun?.traceparent ?? '')).toMatchObject({ sampled: true });
 });
 
@@ -90,7 +90,7 @@ test.each([0, 1 - 2 ** -53])(
 
 test('ignores changes to a span that has ended', () => {
   const { of, spans } = tracer({ parentBased: true, ratio: 0 });
-  const span = of.call(head({ traceparent: PARENT }), true);
+  const span = of.call(headers({ traceparent: PARENT }), true);
   span?.end();
   span?.mark('late');
   span?.end('late');
@@ -99,26 +99,26 @@ test('ignores changes to a span that has ended', () => {
 });
 
 test('parent-based sampling follows the caller, and applies the ratio to other requests', () => {
-  const unsampled = head({ traceparent: `00-${TRACE}-${SPAN}-00` });
+  const unsampled = headers({ traceparent: `00-${TRACE}-${SPAN}-00` });
   const half = { parentBased: true, ratio: 0.5 };
   expect(tracer(half, 0).of.call(unsampled, true)).toBeNull();
-  expect(tracer(half, 0.4).of.call(head({}), true)).not.toBeNull();
-  expect(tracer(half, 0.5).of.call(head({}), true)).toBeNull();
-  expect(tracer(half, 0.4).of.call(head({}), false)).toBeNull();
-  expect(tracer({ parentBased: true, ratio: 0 }, 0).of.call(head({}), true)).toBeNull();
+  expect(tracer(half, 0.4).of.call(headers({}), true)).not.toBeNull();
+  expect(tracer(half, 0.5).of.call(headers({}), true)).toBeNull();
+  expect(tracer(half, 0.4).of.call(headers({}), false)).toBeNull();
+  expect(tracer({ parentBased: true, ratio: 0 }, 0).of.call(headers({}), true)).toBeNull();
 });
 
 test('ratio sampling uses the trace ID, so that all processes agree', () => {
   const { of } = tracer({ parentBased: false, ratio: 0.5 });
   const low = `00-${'1'.repeat(32)}-${SPAN}-00`;
   const high = `00-${'e'.repeat(32)}-${SPAN}-01`;
-  expect(of.call(head({ traceparent: low }), false)).not.toBeNull();
-  expect(of.call(head({ traceparent: high }), false)).toBeNull();
+  expect(of.call(headers({ traceparent: low }), false)).not.toBeNull();
+  expect(of.call(headers({ traceparent: high }), false)).toBeNull();
 });
 
 test('resumes the context of a log entry only if it is valid and sampled', () => {
   const { of, spans } = tracer({ parentBased: true, ratio: 0 });
-  const bytes = of.call(head({ traceparent: PARENT }), true)?.contextBytes() as Uint8Array;
+  const bytes = of.call(headers({ traceparent: PARENT }), true)?.contextBytes() as Uint8Array;
   expect(bytes).toHaveLength(TRACE_CONTEXT_BYTES);
   of.resume(bytes, 'apply')?.end();
   expect(spans[0]).toMatchObject({ traceId: TRACE, name: 'apply', hasRemoteParent: true });

@@ -16,24 +16,24 @@ const STATE_CHARS_MAX = 512;
 export class OtlpTracer implements Tracer {
   readonly #sink: SpanSink;
   readonly #sampling: Sampling;
-  readonly #chance: () => number;
+  readonly #random: () => number;
 
   /** `random` returns a number in [0, 1). */
-  constructor(sink: SpanSink, sampling: Sampling, chance: () => number) {
+  constructor(sink: SpanSink, sampling: Sampling, random: () => number) {
     this.#sink = sink;
     this.#sampling = sampling;
-    this.#chance = chance;
+    this.#random = random;
   }
 
-  call(head: RequestHeaders, begins: boolean): TraceSpan | null {
-    const text = head.metadata.get(TraceMetadata.PARENT);
+  call(headers: RequestHeaders, begins: boolean): TraceSpan | null {
+    const text = headers.metadata.get(TraceMetadata.PARENT);
     const parent = text === undefined ? null : parseTraceparent(text);
     if (parent === null) {
-      if (!begins || !mayBegin(this.#sampling, this.#chance())) return null;
-      return this.#serve(head, null);
+      if (!begins || !mayBegin(this.#sampling, this.#random())) return null;
+      return this.#serve(headers, null);
     }
     if (!isSampled(this.#sampling, parent)) return null;
-    return this.#serve(head, remote(parent, head.metadata.get(TraceMetadata.STATE)));
+    return this.#serve(headers, remote(parent, headers.metadata.get(TraceMetadata.STATE)));
   }
 
   resume(context: Uint8Array, name: string): TraceSpan | null {
@@ -42,8 +42,8 @@ export class OtlpTracer implements Tracer {
     return new RecordedSpan(this.#sink, name, remote(parent, undefined));
   }
 
-  #serve(head: RequestHeaders, parent: SpanParent | null): TraceSpan {
-    const { method, http, peer } = head;
+  #serve(headers: RequestHeaders, parent: SpanParent | null): TraceSpan {
+    const { method, http, peer } = headers;
     const attributes: Record<string, TraceValue> = { 'conclave.peer': peer.address };
     if (method !== '') {
       const slash = method.lastIndexOf('/');
@@ -61,11 +61,11 @@ export class OtlpTracer implements Tracer {
 }
 
 function remote({ traceId, spanId }: TraceContext, state: string | undefined): SpanParent {
-  return { traceId, spanId, sampled: true, isRemote: true, state: readable(state) };
+  return { traceId, spanId, sampled: true, isRemote: true, state: validTraceState(state) };
 }
 
 /** Returns the valid entries of a W3C `tracestate`. */
-function readable(state: string | undefined): string {
+function validTraceState(state: string | undefined): string {
   if (state === undefined || state === '' || state.length > STATE_CHARS_MAX) return '';
   return createTraceState(state).serialize();
 }

@@ -5,7 +5,7 @@ import { NO_TRACING_FLAGS, type OtlpSettings, otlpSettings } from './settings.js
 const SELF = { name: 'n1', version: '1' };
 
 /** Returns the reported service name. The SDK reads `process.env` directly. */
-async function nameTold(given: Record<string, string>, flag: string | null = null) {
+async function reportedName(given: Record<string, string>, flag: string | null = null) {
   const env = { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'http://127.0.0.1:4318', ...given };
   Object.assign(process.env, env);
   try {
@@ -21,8 +21,8 @@ async function nameTold(given: Record<string, string>, flag: string | null = nul
 
 test('the service name comes from the flag, the variable, the attributes or the program, in that order', async () => {
   const attributes = { OTEL_RESOURCE_ATTRIBUTES: 'service.name=the%20store,zone=a' };
-  expect(await nameTold({})).toBe('conclave-node');
-  expect(await nameTold(attributes)).toBe('the store');
-  expect(await nameTold({ ...attributes, OTEL_SERVICE_NAME: 'mine' })).toBe('mine');
-  expect(await nameTold({ ...attributes, OTEL_SERVICE_NAME: 'mine' }, 'flag')).toBe('flag');
+  expect(await reportedName({})).toBe('conclave-node');
+  expect(await reportedName(attributes)).toBe('the store');
+  expect(await reportedName({ ...attributes, OTEL_SERVICE_NAME: 'mine' })).toBe('mine');
+  expect(await reportedName({ ...attributes, OTEL_SERVICE_NAME: 'mine' }, 'flag')).toBe('flag');
 });

@@ -20,10 +20,10 @@ import { OtlpTracer } from './otlp-tracer.js';
 import type { SpanSink } from './recorded-span.js';
 import type { OtlpSettings, Sampling, Signal, Temporality } from './settings.js';
 import { type SpanBatch, SpanBatches } from './span-batches.js';
-import { requestHead, spanJson } from './span-json.js';
+import { requestPrefix, spanJson } from './span-json.js';
 import type { OtlpPorts, OtlpProcess } from './ports.js';
 import { TraceIds } from './trace-ids.js';
-import { ExportWatch, watched } from './watched-exporter.js';
+import { ExportMonitor, monitorExports } from './export-monitor.js';
 
 const INTERVAL_MS = 60_000;
 const TIMEOUT_MS = 30_000;
@@ -80,7 +80,7 @@ function openTraces(
   ports: OtlpPorts,
 ): { tracer: Tracer; shutdown: () => Promise<void> } {
   const exporter = spanExporter(url);
-  const watch = new ExportWatch(ports.probe, 'traces');
+  const watch = new ExportMonitor(ports.probe, 'traces');
   const spansMax = positive('OTEL_BSP_MAX_QUEUE_SIZE', SPANS_MAX);
   const limits = {
     spansMax,
@@ -89,7 +89,7 @@ function openTraces(
     timeoutMs: positive('OTEL_BSP_EXPORT_TIMEOUT', TIMEOUT_MS),
   };
   const batches = new SpanBatches(limits, {
-    head: () => requestHead(resource.attributes, 'conclave'),
+    prefix: () => requestPrefix(resource.attributes, 'conclave'),
     send: (batch, done) => {
       exporter.export(batch, (result) => {
         watch.ended(result);
@@ -106,7 +106,7 @@ function openTraces(
     nowMs: wallClock(),
     ids: new TraceIds(Math.random),
     ended: (span) => {
-      if (batches.takes()) batches.add(spanJson(span));
+      if (batches.admit()) batches.add(spanJson(span));
     },
   };
   const shutdown = async (): Promise<void> => {
@@ -162,7 +162,7 @@ function openMetrics(
   const intervalMs = positive('OTEL_METRIC_EXPORT_INTERVAL', INTERVAL_MS);
   const timeoutMs = positive('OTEL_METRIC_EXPORT_TIMEOUT', TIMEOUT_MS);
   const reader = new PeriodicExportingMetricReader({
-    exporter: watched(exporter, new ExportWatch(ports.probe, 'metrics')),
+    exporter: monitorExports(exporter, new ExportMonitor(ports.probe, 'metrics')),
     exportIntervalMillis: intervalMs,
     exportTimeoutMillis: Math.min(timeoutMs, intervalMs),
     metricProducers: [new MetricSource(ports.readings, Date.now, temporality)],

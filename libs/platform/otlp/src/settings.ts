@@ -126,7 +126,7 @@ function tracesTarget(env: Environment, flags: TracingFlags, warnings: string[])
   const url = httpUrl(address.includes('://') ? address : `http://${address}`);
   if (url === null)
     throw new Error(`--distributed-tracing-address: ${address} is not a valid host:port`);
-  return { url: pathAdded(portOfHttp(url, warnings), 'v1/traces') };
+  return { url: appendPath(withHttpPort(url, warnings), 'v1/traces') };
 }
 
 /** Returns the endpoint from the standard variables, or null if it is not a valid URL. */
@@ -145,9 +145,9 @@ function targetOf(env: Environment, signal: SignalName, warnings: string[]): Sig
     return null;
   }
   // A signal-specific URL is used as it is, unless it was meant for gRPC and so has no path.
-  const isWhole = isOwn && !(url.port === GRPC_PORT && url.pathname === '/');
-  const target = portOfHttp(url, warnings);
-  return { url: isWhole ? target.href : pathAdded(target, `v1/${signal.toLowerCase()}`) };
+  const isComplete = isOwn && !(url.port === GRPC_PORT && url.pathname === '/');
+  const target = withHttpPort(url, warnings);
+  return { url: isComplete ? target.href : appendPath(target, `v1/${signal.toLowerCase()}`) };
 }
 
 function httpUrl(text: string): URL | null {
@@ -160,7 +160,7 @@ function httpUrl(text: string): URL | null {
 }
 
 /** Replaces OTLP's gRPC port with its HTTP port, which the same collectors also serve. */
-function portOfHttp(url: URL, warnings: string[]): URL {
+function withHttpPort(url: URL, warnings: string[]): URL {
   if (url.port !== GRPC_PORT) return url;
   const other = new URL(url);
   other.port = HTTP_PORT;
@@ -170,10 +170,10 @@ function portOfHttp(url: URL, warnings: string[]): URL {
   return other;
 }
 
-function pathAdded(url: URL, path: string): string {
-  const whole = new URL(url);
-  whole.pathname = `${url.pathname.replace(/\/$/, '')}/${path}`;
-  return whole.href;
+function appendPath(url: URL, path: string): string {
+  const extended = new URL(url);
+  extended.pathname = `${url.pathname.replace(/\/$/, '')}/${path}`;
+  return extended.href;
 }
 
 function temporalityOf(env: Environment, warnings: string[]): Temporality {

@@ -1,6 +1,6 @@
 import { VirtualClock } from '@conclave/testkit';
 import { type BatchLimits, type SpanBatch, SpanBatches } from './span-batches.js';
-import { requestHead } from './span-json.js';
+import { requestPrefix } from './span-json.js';
 
 const LIMITS: BatchLimits = { spansMax: 6, batchSpansMax: 2, delayMs: 5_000, timeoutMs: 30_000 };
 
@@ -9,7 +9,7 @@ class Exporter {
   readonly sent: { readonly names: readonly string[]; readonly done: () => void }[] = [];
   readonly clock = new VirtualClock();
   /** The buffer of each body. */
-  readonly rooms: unknown[] = [];
+  readonly buffers: unknown[] = [];
   dropped = 0;
   readonly batches: SpanBatches;
 
@@ -17,9 +17,9 @@ class Exporter {
     this.batches = new SpanBatches(
       { ...LIMITS, ...limits },
       {
-        head: () => requestHead({}, 'test'),
+        prefix: () => requestPrefix({}, 'test'),
         send: (batch, done) => {
-          this.rooms.push(batch.body.buffer);
+          this.buffers.push(batch.body.buffer);
           this.sent.push({ names: namesOf(batch), done: () => done(OK) });
         },
         after: (ms, task) => this.clock.after(ms, task),
@@ -30,7 +30,7 @@ class Exporter {
 
   add(...names: string[]): void {
     for (const name of names) {
-      if (this.batches.takes()) this.batches.add(JSON.stringify({ name }));
+      if (this.batches.admit()) this.batches.add(JSON.stringify({ name }));
     }
   }
 
@@ -105,9 +105,9 @@ test('reuses the buffer of a completed request, but not of an abandoned one', ()
   exporter.sent[1]?.done();
   exporter.add('g', 'h');
   exporter.sent[2]?.done();
-  const rooms = exporter.rooms.slice(0, 4);
-  expect(new Set(rooms).size).toBe(3);
-  expect(rooms[3]).toBe(rooms[1]);
+  const buffers = exporter.buffers.slice(0, 4);
+  expect(new Set(buffers).size).toBe(3);
+  expect(buffers[3]).toBe(buffers[1]);
   expect(exporter.names).toEqual([
     ['a', 'b'],
     ['c', 'd'],

@@ -6,8 +6,8 @@
  * further ones are dropped and counted; a body has at most `batchSpansMax` spans.
  */
 import { assertLt } from '@conclave/base';
-import { REQUEST_TAIL } from './span-json.js';
-import { EXPORT_SUCCESS, type ExportResult } from './watched-exporter.js';
+import { REQUEST_SUFFIX } from './span-json.js';
+import { EXPORT_SUCCESS, type ExportResult } from './export-monitor.js';
 
 /** The body of one request. It is borrowed until the request's callback is called. */
 export interface SpanBatch {
@@ -27,7 +27,7 @@ export interface BatchLimits {
 
 export interface BatchPorts {
   /** Returns the text that precedes the spans in a body. Called once, for the first span. */
-  head(): string;
+  prefix(): string;
   send(batch: SpanBatch, done: (result: ExportResult) => void): void;
   /**
    * Runs `task` later, and returns a function that cancels it. It must not keep the process alive.
@@ -47,13 +47,13 @@ export class SpanBatches {
   readonly #full: SpanBatch[] = [];
   /** The buffer of a body that was sent. Reusing it avoids growing a new one. */
   #spare: Buffer | null = null;
-  #head: string | null = null;
+  #prefix: string | null = null;
   /** The body that is being filled. */
   #body: Buffer | null = null;
   #at = 0;
   #spans = 0;
   /** The number of spans in `#full` and `#body`. */
-  #waiting = 0;
+  #queued = 0;
   #stopTimer: (() => void) | null = null;
   /** Numbers the requests, so that a late response to an abandoned one is ignored. */
   #requests = 0;
@@ -70,20 +70,20 @@ export class SpanBatches {
    * Call this before serializing a span. If the queue is full, it counts the span as dropped and
    * returns false.
    */
-  takes(): boolean {
-    if (!this.#closed && this.#waiting < this.#limits.spansMax) return true;
+  admit(): boolean {
+    if (!this.#closed && this.#queued < this.#limits.spansMax) return true;
     this.#ports.dropped(1);
     return false;
   }
 
   /** Adds an ASCII span. `admit` must have returned true. */
   add(span: string): void {
-    assertLt(this.#waiting, this.#limits.spansMax, 'the span was admitted');
-    const body = this.#room(span.length);
+    assertLt(this.#queued, this.#limits.spansMax, 'the span was admitted');
+    const body = this.#reserve(span.length);
     if (this.#spans > 0) body[this.#at++] = COMMA;
     this.#at += body.write(span, this.#at, 'latin1');
     this.#spans++;
-    this.#waiting++;
+    this.#queued++;
     if (this.#spans >= this.#limits.batchSpansMax) {
       this.#seal();
       this.#next();
@@ -99,16 +99,16 @@ export class SpanBatches {
   }
 
   /** Returns the current body, with space for a span of `length` bytes and the closing text. */
-  #room(length: number): Buffer {
+  #reserve(length: number): Buffer {
     if (this.#body === null) {
-      this.#head ??= this.#ports.head();
-      this.#body = this.#spare ?? Buffer.allocUnsafeSlow(BODY_BYTES + this.#head.length);
+      this.#prefix ??= this.#ports.prefix();
+      this.#body = this.#spare ?? Buffer.allocUnsafeSlow(BODY_BYTES + this.#prefix.length);
       this.#spare = null;
-      this.#at = this.#body.write(this.#head, 0, 'latin1');
+      this.#at = this.#body.write(this.#prefix, 0, 'latin1');
     }
-    const wanted = this.#at + 1 + length + REQUEST_TAIL.length;
-    if (wanted <= this.#body.length) return this.#body;
-    const grown = Buffer.allocUnsafeSlow(2 * wanted);
+    const required = this.#at + 1 + length + REQUEST_SUFFIX.length;
+    if (required <= this.#body.length) return this.#body;
+    const grown = Buffer.allocUnsafeSlow(2 * required);
     this.#body.copy(grown, 0, 0, this.#at);
     this.#body = grown;
     return grown;
@@ -118,7 +118,7 @@ export class SpanBatches {
     this.#stopTimer?.();
     this.#stopTimer = null;
     if (this.#body === null) return;
-    this.#at += this.#body.write(REQUEST_TAIL, this.#at, 'latin1');
+    this.#at += this.#body.write(REQUEST_SUFFIX, this.#at, 'latin1');
     this.#full.push({ body: this.#body.subarray(0, this.#at), spans: this.#spans });
     this.#body = null;
     this.#spans = 0;
@@ -141,16 +141,16 @@ export class SpanBatches {
       return;
     }
     this.#sending = true;
-    this.#waiting -= batch.spans;
+    this.#queued -= batch.spans;
     const request = ++this.#requests;
-    const ended = (isTaken: boolean): void => {
+    const ended = (succeeded: boolean): void => {
       if (!this.#sending || request !== this.#requests) return;
       this.#sending = false;
-      giveUp();
-      if (isTaken) this.#reuse(batch.body);
+      cancelTimeout();
+      if (succeeded) this.#reuse(batch.body);
       this.#next();
     };
-    const giveUp = this.#ports.after(this.#limits.timeoutMs, () => ended(false));
+    const cancelTimeout = this.#ports.after(this.#limits.timeoutMs, () => ended(false));
     // After a failure, the transport may still be reading the buffer.
     this.#ports.send(batch, ({ code }) => ended(code === EXPORT_SUCCESS));
   }

@@ -1,6 +1,6 @@
 import type { TraceValue } from '@conclave/base';
 import { RecordedSpan, SpanKind, type SpanParent } from './recorded-span.js';
-import { REQUEST_TAIL, requestHead, spanJson } from './span-json.js';
+import { REQUEST_SUFFIX, requestPrefix, spanJson } from './span-json.js';
 import { TraceIds } from './trace-ids.js';
 
 const TRACE = 'a'.repeat(32);
@@ -93,9 +93,9 @@ test('serializes a non-finite number as a string', () => {
 });
 
 test('the prefix, spans and suffix form one request', () => {
-  const head = requestHead({ 'service.name': 'n"1', none: undefined }, 'conclave');
+  const head = requestPrefix({ 'service.name': 'n"1', none: undefined }, 'conclave');
   const spans = ['a', 'b'].map((name) => shown(name, null).text);
-  const request = JSON.parse(head + spans.join(',') + REQUEST_TAIL) as object;
+  const request = JSON.parse(head + spans.join(',') + REQUEST_SUFFIX) as object;
   expect(request).toMatchObject({
     resourceSpans: [
       {

@@ -23,7 +23,7 @@ const PLAIN = /^[ !#-[\]-~]*$/;
 type Attributes = Readonly<Record<string, unknown>>;
 
 /** Returns the text that precedes the first span of a request. It describes the resource. */
-export function requestHead(resource: Attributes, scope: string): string {
+export function requestPrefix(resource: Attributes, scope: string): string {
   return (
     `{"resourceSpans":[{"resource":{"attributes":[${attributesJson(resource)}]},` +
     `"scopeSpans":[{"scope":{"name":${text(scope)}},"spans":[`
@@ -31,7 +31,7 @@ export function requestHead(resource: Attributes, scope: string): string {
 }
 
 /** The text that follows the last span. */
-export const REQUEST_TAIL = ']}]}]}';
+export const REQUEST_SUFFIX = ']}]}]}';
 
 /** Serializes a span that has ended, in about a microsecond. */
 export function spanJson(span: RecordedSpan): string {

@@ -10,12 +10,12 @@ const WORD_BYTES = 4;
 const WORDS = 2 ** 32;
 
 export class TraceIds {
-  readonly #chance: () => number;
+  readonly #random: () => number;
   readonly #bytes = Buffer.alloc(TRACE_ID_BYTES);
 
   /** `random` returns a number in [0, 1). */
-  constructor(chance: () => number) {
-    this.#chance = chance;
+  constructor(random: () => number) {
+    this.#random = random;
   }
 
   /** 32 hex digits, not all zero. */
@@ -32,10 +32,10 @@ export class TraceIds {
     assertLe(length, this.#bytes.length, 'the ID fits the buffer');
     const last = length - WORD_BYTES;
     for (let at = 0; at < last; at += WORD_BYTES) {
-      this.#bytes.writeUInt32BE(Math.floor(this.#chance() * WORDS), at);
+      this.#bytes.writeUInt32BE(Math.floor(this.#random() * WORDS), at);
     }
     // The last word is at least 1, because an all-zero ID is invalid.
-    this.#bytes.writeUInt32BE(1 + Math.floor(this.#chance() * (WORDS - 1)), last);
+    this.#bytes.writeUInt32BE(1 + Math.floor(this.#random() * (WORDS - 1)), last);
     return this.#bytes.toString('hex', 0, length);
   }
 }

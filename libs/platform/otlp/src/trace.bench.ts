@@ -5,7 +5,7 @@ import { tracedHandler } from '@conclave/telemetry';
 import { OtlpTracer } from './otlp-tracer.js';
 import type { RecordedSpan } from './recorded-span.js';
 import { SpanBatches } from './span-batches.js';
-import { requestHead, spanJson } from './span-json.js';
+import { requestPrefix, spanJson } from './span-json.js';
 import { TraceIds } from './trace-ids.js';
 
 const ROUNDS = 5;
@@ -20,7 +20,7 @@ function tracer(ratio: number, ended: (span: RecordedSpan) => void): OtlpTracer 
 const batches = new SpanBatches(
   { spansMax: 2_048, batchSpansMax: 512, delayMs: 5_000, timeoutMs: 30_000 },
   {
-    head: () => requestHead({ 'service.name': 'bench' }, 'bench'),
+    prefix: () => requestPrefix({ 'service.name': 'bench' }, 'bench'),
     send: (_batch, done) => done({ code: 0 }),
     after: () => () => undefined,
     dropped: () => undefined,
@@ -73,7 +73,7 @@ const outer = tracedHandler(
 );
 const recorded = tracer(1, () => undefined);
 const written = tracer(1, (span) => {
-  if (batches.takes()) batches.add(spanJson(span));
+  if (batches.admit()) batches.add(spanJson(span));
 });
 measure('a call without a tracer', 3e6, () => void inner.open(CALL));
 measure('a call that is not sampled', 3e6, () => void outer.open(CALL));

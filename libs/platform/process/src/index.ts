@@ -29,7 +29,7 @@ export {
   readLogConfig,
   withLogFormat,
 } from './config/log-flags.js';
-export type { Life } from './lifecycle.js';
+export type { ProcessLifecycle } from './lifecycle.js';
 export { runService } from './run-service.js';
 export {
   type Environment,

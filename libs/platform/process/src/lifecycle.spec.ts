@@ -1,10 +1,10 @@
 import { Telemetry } from '@conclave/telemetry';
 import type { ConfigResult } from './config/config-result.js';
-import { type Life, type ProcessPort, runProgram } from './lifecycle.js';
+import { type ProcessLifecycle, type ProcessPort, runProgram } from './lifecycle.js';
 import { DatagramSocket } from './testing/datagram-socket.js';
 
 /** Records the actions of a process in order. `signal` emits an event. */
-class Fake implements ProcessPort {
+class FakeProcess implements ProcessPort {
   readonly argv = ['node', 'main.js', '--flag'];
   readonly env: Record<string, string> = {};
   readonly pid: number;
@@ -42,21 +42,21 @@ class Fake implements ProcessPort {
   }
 
   /** Resolves when the process has exited. */
-  async over(): Promise<void> {
+  async exited(): Promise<void> {
     const isOver = (): boolean => this.done.some((line) => /^(kill|exit)/.test(line));
-    for (let turns = 0; turns < 1_000 && !isOver(); turns++) await turn();
+    for (let iterations = 0; iterations < 1_000 && !isOver(); iterations++) await nextIteration();
     expect(isOver()).toBe(true);
   }
 }
 
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 const RUN: ConfigResult<string> = { type: 'run', config: 'c', warnings: ['a warning'] };
 
 /** Runs a program on `port`, and records its log lines among the actions. */
 function program(
-  port: Fake,
-  start: (life: Life) => Promise<void>,
+  port: FakeProcess,
+  start: (lifecycle: ProcessLifecycle) => Promise<void>,
   loaded: ConfigResult<string> = RUN,
 ): void {
   runProgram<string>(
@@ -85,13 +85,13 @@ function program(
             }),
           },
         }),
-      start: (_config, life) => start(life),
+      start: (_config, lifecycle) => start(lifecycle),
     },
     port,
   );
 }
 
-function note(port: Fake, bytes: Uint8Array): void {
+function note(port: FakeProcess, bytes: Uint8Array): void {
   for (const line of new TextDecoder().decode(bytes).trim().split('\n')) {
     const { msg, code } = JSON.parse(line) as { msg: string; code?: string };
     port.done.push(code === undefined ? msg : `${msg} (${code})`);
@@ -99,11 +99,11 @@ function note(port: Fake, bytes: Uint8Array): void {
 }
 
 /** Registers two shutdown handlers. */
-function twoParts(port: Fake): (life: Life) => Promise<void> {
-  return (life) => {
+function twoParts(port: FakeProcess): (lifecycle: ProcessLifecycle) => Promise<void> {
+  return (lifecycle) => {
     for (const part of ['first', 'second']) {
-      life.atStop(async () => {
-        await turn();
+      lifecycle.onShutdown(async () => {
+        await nextIteration();
         port.done.push(`${part} stopped`);
       });
     }
@@ -112,13 +112,13 @@ function twoParts(port: Fake): (life: Life) => Promise<void> {
 }
 
 test('a signal runs the shutdown handlers in reverse order and is then raised again', async () => {
-  const port = new Fake();
+  const port = new FakeProcess();
   program(port, twoParts(port));
-  await turn();
+  await nextIteration();
   port.signal('SIGTERM');
   port.signal('SIGTERM');
   port.signal('SIGINT');
-  await port.over();
+  await port.exited();
   expect(port.done).toEqual([
     'a warning',
     'received signal; shutting down',
@@ -130,65 +130,65 @@ test('a signal runs the shutdown handlers in reverse order and is then raised ag
 });
 
 test('notifies the service manager only once the program is serving', async () => {
-  const port = new Fake();
+  const port = new FakeProcess();
   port.env['NOTIFY_SOCKET'] = `@conclave-life-${process.pid}`;
   const manager = new DatagramSocket(port.env['NOTIFY_SOCKET']);
   let serve: () => void = () => undefined;
   program(port, () => new Promise((resolve) => (serve = resolve)));
-  await turn();
+  await nextIteration();
   expect(manager.receive()).toBeNull();
   serve();
-  await turn();
+  await nextIteration();
   expect(manager.receive()).toBe('READY=1');
   manager.close();
 });
 
 test('PID 1 exits with code 0, because an unhandled signal would not terminate it', async () => {
-  const port = new Fake(1);
+  const port = new FakeProcess(1);
   program(port, twoParts(port));
   port.signal('SIGINT');
-  await port.over();
+  await port.exited();
   expect(port.done.at(-1)).toBe('exit 0');
 });
 
 test('a start-up failure is logged with its code and exits with 1', async () => {
-  const port = new Fake();
+  const port = new FakeProcess();
   program(port, () => Promise.reject(Object.assign(new Error('disk is full'), { code: 'full' })));
-  await port.over();
+  await port.exited();
   expect(port.done).toEqual(['a warning', 'cannot start: disk is full (full)', 'exit 1']);
 });
 
 test('an uncaught exception during shutdown is logged once and exits with 1', async () => {
-  const port = new Fake();
+  const port = new FakeProcess();
   let end: () => void = () => undefined;
-  program(port, (life) => {
-    life.atStop(() => new Promise((resolve) => (end = resolve)));
+  program(port, (lifecycle) => {
+    lifecycle.onShutdown(() => new Promise((resolve) => (end = resolve)));
     return Promise.resolve();
   });
-  await turn();
+  await nextIteration();
   port.signal('SIGTERM');
   port.signal('uncaughtException', new Error('a bug'));
   port.signal('uncaughtException', new Error('another'));
-  const told = port.done.filter((line) => line.startsWith('internal error'));
-  expect([told, port.done.at(-1)]).toEqual([['internal error: a bug'], 'exit 1']);
+  const errors = port.done.filter((line) => line.startsWith('internal error'));
+  expect([errors, port.done.at(-1)]).toEqual([['internal error: a bug'], 'exit 1']);
   end();
 });
 
 test('a scheduled exit ignores signals and further exit requests', async () => {
   jest.useFakeTimers({ doNotFake: ['setImmediate'] });
   try {
-    const port = new Fake();
-    const answers: boolean[] = [];
-    program(port, (life) => {
-      answers.push(life.endSoon(0, 1_000), life.endSoon(3, 10));
+    const port = new FakeProcess();
+    const results: boolean[] = [];
+    program(port, (lifecycle) => {
+      results.push(lifecycle.scheduleExit(0, 1_000), lifecycle.scheduleExit(3, 10));
       return Promise.resolve();
     });
-    await turn();
+    await nextIteration();
     port.signal('SIGTERM');
     jest.advanceTimersByTime(999);
     expect(port.done).toEqual(['a warning']);
     jest.advanceTimersByTime(1);
-    expect([port.done.at(-1), answers]).toEqual(['exit 0', [true, false]]);
+    expect([port.done.at(-1), results]).toEqual(['exit 0', [true, false]]);
   } finally {
     jest.useRealTimers();
   }
@@ -197,12 +197,12 @@ test('a scheduled exit ignores signals and further exit requests', async () => {
 test('a shutdown that times out is logged and exits with 1', async () => {
   jest.useFakeTimers({ doNotFake: ['setImmediate'] });
   try {
-    const port = new Fake();
-    program(port, (life) => {
-      life.atStop(() => new Promise(() => undefined));
+    const port = new FakeProcess();
+    program(port, (lifecycle) => {
+      lifecycle.onShutdown(() => new Promise(() => undefined));
       return Promise.resolve();
     });
-    await turn();
+    await nextIteration();
     port.signal('SIGTERM');
     jest.advanceTimersByTime(4_499);
     expect(port.done.at(-1)).not.toBe('exit 1');
@@ -215,7 +215,7 @@ test('a shutdown that times out is logged and exits with 1', async () => {
 });
 
 test('a configuration error sets the exit code and starts nothing', () => {
-  const port = new Fake();
+  const port = new FakeProcess();
   program(port, () => Promise.reject(new Error('never')), {
     type: 'error',
     text: 'expected configuration error',

@@ -10,7 +10,7 @@
 import { writeSync } from 'node:fs';
 import { type LogFormat, Logger, type Telemetry } from '@conclave/telemetry';
 import type { ConfigResult } from './config/config-result.js';
-import { tellReady } from './service-manager.js';
+import { notifyReady } from './service-manager.js';
 
 /** The parts that differ between programs. */
 export interface Program<Config> {
@@ -21,20 +21,20 @@ export interface Program<Config> {
   /** Throws if a log output cannot be opened. */
   telemetry(config: Config): Telemetry;
   /** Resolves when the program is serving. The service manager is then notified. */
-  start(config: Config, life: Life): Promise<void>;
+  start(config: Config, lifecycle: ProcessLifecycle): Promise<void>;
   /** If shutdown takes longer, the process exits with code 1. */
   readonly stopMsMax: number;
 }
 
 /** Lets a running program control its process. */
-export interface Life {
+export interface ProcessLifecycle {
   readonly telemetry: Telemetry;
   /** Registers a shutdown handler. Handlers run in reverse order of registration. */
-  atStop(stop: () => Promise<void>): void;
+  onShutdown(stop: () => Promise<void>): void;
   /** Logs the message and exits with code 1. */
   fatal(message: string, cause?: unknown): void;
   /** Exits with `code` after `ms`. Returns false if the process is already exiting. */
-  endSoon(code: number, ms: number): boolean;
+  scheduleExit(code: number, ms: number): boolean;
 }
 
 /** The part of `process` that is used here. Tests pass a fake. */
@@ -101,24 +101,24 @@ async function run<Config>(
     port.exit(1);
     return;
   }
-  const life = new RunningProcess(telemetry, program.stopMsMax, port);
+  const lifecycle = new RunningProcess(telemetry, program.stopMsMax, port);
   for (const warning of warnings) telemetry.log('warn', warning);
   try {
-    await program.start(config, life);
-    tellReady(port.env, telemetry);
+    await program.start(config, lifecycle);
+    notifyReady(port.env, telemetry);
   } catch (error) {
-    life.cannotStart(error as Error & { readonly code?: unknown });
+    lifecycle.failStartup(error as Error & { readonly code?: unknown });
   }
 }
 
-class RunningProcess implements Life {
+class RunningProcess implements ProcessLifecycle {
   readonly telemetry: Telemetry;
   readonly #stopMsMax: number;
   readonly #port: ProcessPort;
-  readonly #stops: (() => Promise<void>)[] = [];
+  readonly #shutdownHandlers: (() => Promise<void>)[] = [];
   /** Further signals are ignored. */
-  #isEnding = false;
-  #isBroken = false;
+  #isExiting = false;
+  #hasFailed = false;
 
   constructor(telemetry: Telemetry, stopMsMax: number, port: ProcessPort) {
     this.telemetry = telemetry;
@@ -138,31 +138,31 @@ class RunningProcess implements Life {
     port.on('SIGTERM', (signal) => void this.#stop(signal));
   }
 
-  atStop(stop: () => Promise<void>): void {
-    this.#stops.push(stop);
+  onShutdown(stop: () => Promise<void>): void {
+    this.#shutdownHandlers.push(stop);
   }
 
   fatal(message: string, cause?: unknown): void {
     const stack = cause instanceof Error && cause.stack ? { stack: cause.stack } : {};
-    this.#broken(message, stack);
+    this.#fail(message, stack);
   }
 
-  cannotStart(error: Error & { readonly code?: unknown }): void {
+  failStartup(error: Error & { readonly code?: unknown }): void {
     const code = typeof error.code === 'string' ? { code: error.code } : {};
-    this.#broken(`cannot start: ${error.message}`, code);
+    this.#fail(`cannot start: ${error.message}`, code);
   }
 
-  #broken(message: string, fields: Record<string, string>): void {
-    if (this.#isBroken) return;
-    this.#isBroken = true;
-    this.#isEnding = true;
+  #fail(message: string, fields: Record<string, string>): void {
+    if (this.#hasFailed) return;
+    this.#hasFailed = true;
+    this.#isExiting = true;
     this.telemetry.log('fatal', message, fields);
     this.#exit(1);
   }
 
-  endSoon(code: number, ms: number): boolean {
-    if (this.#isEnding) return false;
-    this.#isEnding = true;
+  scheduleExit(code: number, ms: number): boolean {
+    if (this.#isExiting) return false;
+    this.#isExiting = true;
     setTimeout(() => this.#exit(code), ms);
     return true;
   }
@@ -173,8 +173,8 @@ class RunningProcess implements Life {
   }
 
   async #stop(signal: NodeJS.Signals): Promise<void> {
-    if (this.#isEnding) return;
-    this.#isEnding = true;
+    if (this.#isExiting) return;
+    this.#isExiting = true;
     this.telemetry.log('info', 'received signal; shutting down', { signal });
     const late = setTimeout(() => {
       const text = `graceful shutdown timed out after ${this.#stopMsMax} ms; exiting`;
@@ -182,7 +182,7 @@ class RunningProcess implements Life {
       this.#exit(1);
     }, this.#stopMsMax);
     late.unref();
-    for (const stop of this.#stops.reverse()) await stop();
+    for (const stop of this.#shutdownHandlers.reverse()) await stop();
     await this.#flushed();
     clearTimeout(late);
     const port = this.#port;

@@ -3,7 +3,7 @@ import type { MetricSpec, Tracer } from '@conclave/base';
 import { NO_TRACING_FLAGS, type TracingFlags, otlpSettings, startOtlp } from '@conclave/otlp';
 import { SilentTelemetry, Telemetry } from '@conclave/telemetry';
 import type { LogConfig } from './config/log-flags.js';
-import { type Life, type Program, runProgram } from './lifecycle.js';
+import { type ProcessLifecycle, type Program, runProgram } from './lifecycle.js';
 import { CONCLAVE_VERSION } from './version.js';
 
 export interface Service<Config> extends Omit<
@@ -21,7 +21,7 @@ export interface Service<Config> extends Omit<
   /** Updates gauges before they are exported. */
   refresh?(): void;
   /** Resolves when the service is serving. */
-  start(config: Config, life: Life, tracer: Tracer | null): Promise<void>;
+  start(config: Config, lifecycle: ProcessLifecycle, tracer: Tracer | null): Promise<void>;
 }
 
 /** How long shutdown waits for the collector to accept the last traces and metrics. */
@@ -39,9 +39,9 @@ export function runService<Config extends LogConfig>(service: Service<Config>): 
         log: { level: logLevel, format: logFormat, outputs: logOutputs, rotation: logRotation },
         catalogue: service.catalogue,
       }),
-    async start(config, life) {
-      const { telemetry } = life;
-      if (service.isSilent) return service.start(config, life, null);
+    async start(config, lifecycle) {
+      const { telemetry } = lifecycle;
+      if (service.isSilent) return service.start(config, lifecycle, null);
       const flags = service.tracingOf?.(config) ?? NO_TRACING_FLAGS;
       const self = { name: service.nameOf(config), version: CONCLAVE_VERSION };
       const otlp = await startOtlp(otlpSettings(process.env, flags, service.program), self, {
@@ -51,8 +51,8 @@ export function runService<Config extends LogConfig>(service: Service<Config>): 
           return telemetry.readings();
         },
       });
-      life.atStop(() => otlp.close(OTLP_FLUSH_MS));
-      await service.start(config, life, otlp.tracer);
+      lifecycle.onShutdown(() => otlp.close(OTLP_FLUSH_MS));
+      await service.start(config, lifecycle, otlp.tracer);
     },
   });
 }

@@ -2,7 +2,7 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NO_PROBE, type Probe } from '@conclave/base';
-import { tellReady } from './service-manager.js';
+import { notifyReady } from './service-manager.js';
 import { DatagramSocket } from './testing/datagram-socket.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-notify-'));
@@ -20,7 +20,7 @@ test.each([join(folder, 'notify'), `@conclave-notify-${process.pid}`])(
   (path) => {
     const socket = new DatagramSocket(path);
     const { probe: to, lines } = probe();
-    tellReady({ NOTIFY_SOCKET: path }, to);
+    notifyReady({ NOTIFY_SOCKET: path }, to);
     expect(socket.receive()).toBe('READY=1');
     expect(socket.receive()).toBeNull();
     expect(lines).toEqual(['info successfully notified init daemon {}']);
@@ -30,8 +30,8 @@ test.each([join(folder, 'notify'), `@conclave-notify-${process.pid}`])(
 
 test('does nothing without NOTIFY_SOCKET', () => {
   const { probe: to, lines } = probe();
-  tellReady({}, to);
-  tellReady({ NOTIFY_SOCKET: '' }, to);
+  notifyReady({}, to);
+  notifyReady({ NOTIFY_SOCKET: '' }, to);
   expect(lines).toEqual([]);
 });
 
@@ -39,7 +39,7 @@ test.each([join(folder, 'none'), 'vsock:2:1234', `/${'x'.repeat(200)}`])(
   'logs one error if the socket %s cannot be used',
   (path) => {
     const { probe: to, lines } = probe();
-    tellReady({ NOTIFY_SOCKET: path }, to);
+    notifyReady({ NOTIFY_SOCKET: path }, to);
     expect(lines).toEqual([expect.stringContaining('failed to notify systemd for readiness')]);
     expect(lines[0]).toContain(path);
   },

@@ -6,7 +6,7 @@ import { closeSync, writeSync } from 'node:fs';
 import type { Probe } from '@conclave/base';
 import { connectUnixSocket } from '@conclave/telemetry';
 
-export function tellReady(env: Readonly<Record<string, string | undefined>>, probe: Probe): void {
+export function notifyReady(env: Readonly<Record<string, string | undefined>>, probe: Probe): void {
   const path = env['NOTIFY_SOCKET'];
   if (path === undefined || path === '') return;
   try {

@@ -10,14 +10,14 @@ import {
  * Metrics that only a member has. A gateway would report 0 for them, and `etcd_server_has_leader 0`
  * triggers an alert.
  */
-const OF_MEMBERS = new RegExp(
+const MEMBER_ONLY = new RegExp(
   '^etcd_(?:debugging|disk|mvcc|snap|lease|cluster)_' +
     '|^etcd_server_(?!health|client_requests|version|go_version)' +
     '|^etcd_network_(?!client_grpc_)' +
     '|^conclave_(?:backups?|cluster|gateway|recent|supported)_',
 );
-const OF_GATEWAYS = /^conclave_router_/;
-const OF_ALL = new Set<string>([
+const GATEWAY_ONLY = /^conclave_router_/;
+const COMMON = new Set<string>([
   ...PROCESS_METRICS.map(({ name }) => name),
   'conclave_event_loop_delay_seconds',
   'conclave_otlp_exports_total',
@@ -27,16 +27,16 @@ const OF_ALL = new Set<string>([
 
 /** Includes etcd metrics that always stay at 0, because dashboards and tests expect them. */
 export const NODE_CATALOGUE: readonly MetricSpec[] = Object.freeze(
-  METRIC_CATALOGUE.filter(({ name }) => !OF_GATEWAYS.test(name)),
+  METRIC_CATALOGUE.filter(({ name }) => !GATEWAY_ONLY.test(name)),
 );
 
 export const GATEWAY_CATALOGUE: readonly MetricSpec[] = Object.freeze(
-  METRIC_CATALOGUE.filter(({ name }) => !OF_MEMBERS.test(name)),
+  METRIC_CATALOGUE.filter(({ name }) => !MEMBER_ONLY.test(name)),
 );
 
 /** The metrics that every server has. */
 export const PROCESS_CATALOGUE: readonly MetricSpec[] = Object.freeze(
-  METRIC_CATALOGUE.filter(({ name }) => OF_ALL.has(name)),
+  METRIC_CATALOGUE.filter(({ name }) => COMMON.has(name)),
 );
 
 export const DISCOVERY_CATALOGUE: readonly MetricSpec[] = Object.freeze([

@@ -1,6 +1,6 @@
 export { DISCOVERY_CATALOGUE, GATEWAY_CATALOGUE, NODE_CATALOGUE } from './catalogue.js';
 export type { LogFormat } from './logging/log-format.js';
-export { logRotationOf } from './logging/log-output.js';
+export { resolveLogRotation } from './logging/log-output.js';
 export { LOG_ROTATION_DEFAULT, type LogRotation } from './logging/log-rotation.js';
 export { Logger } from './logging/logger.js';
 export { type MetricPoint, type MetricReading, MetricRegistry } from './metrics/registry.js';

@@ -37,7 +37,7 @@ export interface TelemetryOptions {
   readonly strict?: boolean;
 }
 
-const FAULTS_MAX = 100;
+const REPORTED_NAMES_MAX = 100;
 const LAG_SAMPLE_MS = 1000;
 const LAG_RESOLUTION_MS = 20;
 const NS_PER_S = 1e9;
@@ -49,7 +49,7 @@ export class Telemetry implements Probe {
   readonly #process: ProcessMetrics;
   readonly #recent: RecentMetrics;
   readonly #strict: boolean;
-  readonly #faults = new Set<string>();
+  readonly #reportedNames = new Set<string>();
   #beforeReading: (() => void)[] = [];
   #lag: IntervalHistogram | null = null;
   #lagTimer: NodeJS.Timeout | null = null;
@@ -81,14 +81,14 @@ export class Telemetry implements Probe {
       return series;
     } catch (error) {
       if (this.#strict || !(error instanceof AssertionError)) throw error;
-      this.#reportFault(name, error.message);
+      this.#reportInvalidMetric(name, error.message);
       return null;
     }
   }
 
-  #reportFault(name: string, why: string): void {
-    if (this.#faults.has(name) || this.#faults.size >= FAULTS_MAX) return;
-    this.#faults.add(name);
+  #reportInvalidMetric(name: string, why: string): void {
+    if (this.#reportedNames.has(name) || this.#reportedNames.size >= REPORTED_NAMES_MAX) return;
+    this.#reportedNames.add(name);
     this.log('error', 'metric is not in the catalogue', { metric: name, error: why });
   }
 
@@ -133,9 +133,9 @@ export class Telemetry implements Probe {
   }
 
   /** Returns the body of `/metrics`, optionally limited to the given name prefixes. */
-  exposition(wanted: readonly string[] = []): string {
+  exposition(prefixes: readonly string[] = []): string {
     this.#collect();
-    return this.#registry.text(wanted);
+    return this.#registry.text(prefixes);
   }
 
   /** Returns the current value of every metric, for the OTLP exporter. */

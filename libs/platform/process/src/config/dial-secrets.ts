@@ -41,7 +41,7 @@ export function readDialSecrets(given: DialFiles, prefix: string): DialSecrets |
   if (files.length === 0) return null;
   const tls: { ca?: Buffer; cert?: Buffer; key?: Buffer } = {};
   for (const [name, flag, file] of files) {
-    const bytes = readable(flag, file);
+    const bytes = readFlagFile(flag, file);
     try {
       // `createSecureContext` accepts a bundle without certificates, and then trusts no server.
       if (name !== 'key') new X509Certificate(bytes);
@@ -58,7 +58,7 @@ export function readDialSecrets(given: DialFiles, prefix: string): DialSecrets |
   return tls;
 }
 
-function readable(flag: string, file: string): Buffer {
+function readFlagFile(flag: string, file: string): Buffer {
   try {
     return readFileSync(file);
   } catch (error) {

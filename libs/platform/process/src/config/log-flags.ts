@@ -1,6 +1,6 @@
 /** The logging flags of every server. */
 import type { LogLevel } from '@conclave/base';
-import { LOG_ROTATION_DEFAULT, type LogRotation, logRotationOf } from '@conclave/telemetry';
+import { LOG_ROTATION_DEFAULT, type LogRotation, resolveLogRotation } from '@conclave/telemetry';
 import type { ConfigError } from './config-result.js';
 import type { FlagSubset } from '../flags/flag-reader.js';
 import type { FlagsOf } from '../flags/flag-table.js';
@@ -55,8 +55,8 @@ export function logFormatArgument(args: readonly string[]): string | undefined {
 }
 
 /** Marks a configuration error to be printed as a JSON log line if `format` is `json`. */
-export function withLogFormat(fault: ConfigError, format: string | undefined): ConfigError {
-  return format === 'json' ? { ...fault, logFormat: format } : fault;
+export function withLogFormat(error: ConfigError, format: string | undefined): ConfigError {
+  return format === 'json' ? { ...error, logFormat: format } : error;
 }
 
 export function readLogConfig(
@@ -75,6 +75,6 @@ export function readLogConfig(
     logLevel: level === 'dpanic' || level === 'panic' ? 'fatal' : (level as LogLevel),
     logFormat: read.text('log-format') as 'json' | 'console',
     logOutputs: outputs,
-    logRotation: logRotationOf(rotation, errors),
+    logRotation: resolveLogRotation(rotation, errors),
   };
 }

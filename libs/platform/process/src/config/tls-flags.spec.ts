@@ -26,7 +26,7 @@ function reader(settings: Record<string, string>, flags: readonly Flag[] = ALL):
   return new FlagReader(flags, new Map(Object.entries(settings)));
 }
 
-function faultsOf(settings: Record<string, string>): string[] {
+function errorsFor(settings: Record<string, string>): string[] {
   const errors: string[] = [];
   const read = reader(settings);
   readClientTls(read, { errors, warnings: [] });
@@ -93,7 +93,7 @@ test.each([
     'cipher suites cannot be configured when only TLS1.3 is enabled',
   ],
 ])('rejects %j with the message of etcd', (settings, text) => {
-  expect(faultsOf(settings as Record<string, string>)).toEqual([expect.stringContaining(text)]);
+  expect(errorsFor(settings as Record<string, string>)).toEqual([expect.stringContaining(text)]);
 });
 
 test('a cipher suite that Node lacks is a warning if another one remains, and otherwise an error', () => {
@@ -101,7 +101,7 @@ test('a cipher suite that Node lacks is a warning if another one remains, and ot
   const problems = { errors: [] as string[], warnings: [] as string[] };
   readClientTls(reader({ 'cipher-suites': `${legacy},TLS_RSA_WITH_AES_128_GCM_SHA256` }), problems);
   expect(problems).toEqual({ errors: [], warnings: [expect.stringContaining(legacy)] });
-  expect(faultsOf({ 'cipher-suites': legacy })).toEqual([
+  expect(errorsFor({ 'cipher-suites': legacy })).toEqual([
     expect.stringContaining(`supports none of ${legacy}`),
   ]);
 });

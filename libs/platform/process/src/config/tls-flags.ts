@@ -121,16 +121,16 @@ type Pair = Pick<TlsFiles, 'certFile' | 'keyFile'>;
 export function readClientTls(
   flags: FlagReader,
   problems: ConfigProblems,
-  own: Pair | null = null,
+  defaultPair: Pair | null = null,
 ): TlsFiles | null {
   const read = flags as FlagReader<TlsFlag>;
   checkCiphers(read, problems);
-  const files = readTlsFiles(read, '', problems.errors, own);
+  const files = readTlsFiles(read, '', problems.errors, defaultPair);
   const http = read.urls('listen-client-http-urls');
   const metrics = read.urls('listen-metrics-urls').filter(isSecure);
   if (files?.clientCertAuth === true && files.trustedCaFile === '') {
-    const judges = 'client certificates are verified against the default CAs of Node.js';
-    problems.warnings.push(`--client-cert-auth without --trusted-ca-file: ${judges}`);
+    const consequence = 'client certificates are verified against the default CAs of Node.js';
+    problems.warnings.push(`--client-cert-auth without --trusted-ca-file: ${consequence}`);
   }
   checkListeners(
     [...read.urls('listen-client-urls'), ...http, ...metrics],
@@ -149,7 +149,7 @@ export function readTlsFiles(
   flags: FlagReader,
   prefix: '' | 'peer-',
   errors: string[],
-  own: Pair | null = null,
+  defaultPair: Pair | null = null,
 ): TlsFiles | null {
   const read = flags as FlagReader<TlsFlag>;
   const given = {
@@ -157,7 +157,7 @@ export function readTlsFiles(
     keyFile: read.text(`${prefix}key-file`),
   };
   const files: TlsFiles = Object.freeze({
-    ...(given.certFile === '' && given.keyFile === '' ? (own ?? given) : given),
+    ...(given.certFile === '' && given.keyFile === '' ? (defaultPair ?? given) : given),
     clientCertFile: read.text(`${prefix}client-cert-file`),
     clientKeyFile: read.text(`${prefix}client-key-file`),
     trustedCaFile: read.text(`${prefix}trusted-ca-file`),
@@ -182,8 +182,8 @@ export function readTlsFiles(
     const names = `cn=${allowedCommonNames.join()}, hostname=${allowedHostnames.join()}`;
     errors.push(`AllowedCN and AllowedHostname are mutually exclusive (${names})`);
   }
-  const isNothing = own === null && certFile === '' && keyFile === '' && trustedCaFile === '';
-  return isNothing ? null : files;
+  const isUnset = defaultPair === null && certFile === '' && keyFile === '' && trustedCaFile === '';
+  return isUnset ? null : files;
 }
 
 /** Validates the TLS versions and cipher suites. */
@@ -200,8 +200,8 @@ function checkCiphers(read: FlagReader<TlsFlag>, { errors, warnings }: ConfigPro
     errors.push(`min version (${min}) is greater than max version (${max})`);
   }
   const suites = read.list('cipher-suites');
-  const fault = cipherFault(suites);
-  if (fault !== null) errors.push(fault);
+  const error = cipherFault(suites);
+  if (error !== null) errors.push(error);
   else warnings.push(...cipherWarnings(suites));
   if (min === 'TLS1.3' && suites.length > 0) {
     errors.push('cipher suites cannot be configured when only TLS1.3 is enabled');
@@ -232,14 +232,14 @@ export function checkListeners(
       );
       continue;
     }
-    const isPlain = 'scheme is http or unix while';
+    const reason = 'scheme is http or unix while';
     if (certFile !== '') {
-      const text = `${isPlain} key and cert files are present; ignoring key and cert files`;
+      const text = `${reason} key and cert files are present; ignoring key and cert files`;
       problems.warnings.push(`${text} (${kind} url ${url})`);
     }
     if (clientCertAuth) {
       const flag = kind === 'client' ? '--client-cert-auth' : '--peer-client-cert-auth';
-      const text = `${isPlain} ${flag} is enabled; ignoring client cert auth for this URL`;
+      const text = `${reason} ${flag} is enabled; ignoring client cert auth for this URL`;
       problems.warnings.push(`${text} (${kind} url ${url})`);
     }
   }

@@ -21,7 +21,7 @@ export type CheckedValue =
   | { readonly ok: false; readonly reason: string };
 
 /** Bounds the cost of the edit distance. A longer name is not a typo. */
-const GIVEN_MAX = 64;
+const TYPO_CHARS_MAX = 64;
 
 const TRUE = new Set(['1', 't', 'T', 'true', 'TRUE', 'True']);
 const FALSE = new Set(['0', 'f', 'F', 'false', 'FALSE', 'False']);
@@ -87,8 +87,8 @@ export function checkValue(flag: Flag, text: string): CheckedValue {
     case 'urls': {
       if (text === '') return good('');
       for (const url of text.split(',')) {
-        const fault = urlFault(url);
-        if (fault) return bad(fault);
+        const error = urlFault(url);
+        if (error) return bad(error);
       }
       return good(text);
     }
@@ -142,7 +142,7 @@ export function nearest(given: string, names: Iterable<string>): string | null {
   let best: string | null = null;
   let least = Number.POSITIVE_INFINITY;
   for (const name of names) {
-    const distance = editDistance(given.slice(0, GIVEN_MAX), name);
+    const distance = editDistance(given.slice(0, TYPO_CHARS_MAX), name);
     if (distance < least) [least, best] = [distance, name];
   }
   return best !== null && least <= Math.max(1, Math.floor(best.length / 3)) ? best : null;

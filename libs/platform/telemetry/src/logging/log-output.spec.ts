@@ -53,7 +53,7 @@ describe('rotation', () => {
     const file = new RotatingFile(join(folder, 'a.log'), rotation, () => START_MS);
     for (const text of ['12345', '6789\n', 'abcdef\n', 'g\n']) await write(file, text);
     file.close();
-    await file.tidied;
+    await file.cleanedUp;
     expect(readdirSync(folder).sort()).toEqual(['a-2026-01-31T08-30-00.007.log', 'a.log']);
     expect(readFileSync(join(folder, 'a-2026-01-31T08-30-00.007.log'), 'utf8')).toBe('123456789\n');
     expect(readFileSync(join(folder, 'a.log'), 'utf8')).toBe('abcdef\ng\n');
@@ -62,7 +62,7 @@ describe('rotation', () => {
   test('creates missing directories, and throws if that is impossible', async () => {
     const file = new RotatingFile(join(folder, 'a', 'b', 'c.log'), rotation);
     file.close();
-    await file.tidied;
+    await file.cleanedUp;
     expect(readdirSync(join(folder, 'a', 'b'))).toEqual(['c.log']);
     expect(() => new RotatingFile('/proc/conclave/a.log', rotation)).toThrow('ENOENT');
   });
@@ -72,7 +72,7 @@ describe('rotation', () => {
     const file = openOutput(join(folder, 'a.log'), rotation) as RotatingFile;
     await write(file, 'abc\n');
     file.close();
-    await file.tidied;
+    await file.cleanedUp;
     expect(readFileSync(join(folder, 'a.log'), 'utf8')).toBe('abc\n');
     expect(readdirSync(folder)).toHaveLength(2);
   });
@@ -84,7 +84,7 @@ describe('rotation', () => {
     const file = new RotatingFile(join(folder, 'a.log'), settings, () => nowMs);
     for (const text of ['line one\n', 'line two\n', 'line three\n', 'line four\n', 'line five\n']) {
       await write(file, text);
-      await file.tidied;
+      await file.cleanedUp;
       nowMs += 1_000;
     }
     file.close();
@@ -99,7 +99,7 @@ describe('rotation', () => {
     writeFileSync(join(folder, 'a-2026-01-31T08-00-00.000.log'), 'new');
     const settings = { ...rotation, ageMsMax: 86_400_000 };
     const file = new RotatingFile(join(folder, 'a.log'), settings, () => START_MS);
-    await file.tidied;
+    await file.cleanedUp;
     file.close();
     expect(readdirSync(folder).sort()).toEqual(['a-2026-01-31T08-00-00.000.log', 'a.log']);
   });

@@ -26,25 +26,25 @@ export function isLogFile(output: string): boolean {
  * Returns the rotation settings, or null if rotation is disabled or invalid. The error messages are
  * etcd's.
  */
-export function logRotationOf(
+export function resolveLogRotation(
   flags: {
     readonly isOn: boolean;
     readonly json: string;
     readonly outputs: readonly string[];
   },
-  faults: string[],
+  errors: string[],
 ): LogRotation | null {
   const { isOn, json, outputs } = flags;
   if (!isOn) return null;
   const files = outputs.filter(isLogFile).length;
   if (files > 1 || (files === 0 && outputs.length <= 1)) {
-    faults.push(
+    errors.push(
       '--log-outputs requires a single file path when --log-rotate-config-json is defined',
     );
   }
   const rotation = readLogRotation(json);
   if (typeof rotation !== 'string') return rotation;
-  faults.push(rotation);
+  errors.push(rotation);
   return null;
 }
 
@@ -73,7 +73,7 @@ export function openOutput(output: string, rotation: LogRotation | null = null):
 export function openJournal(socket: string): SinkFile {
   const fd = connectUnixSocket(socket, 'stream');
   writeSync(fd, `${path.basename(process.argv[1] ?? 'conclave', '.js')}\n\n6\n1\n0\n0\n0\n`);
-  return { ...fileOf(fd, true), head: (level) => PRIORITIES[level] };
+  return { ...fileOf(fd, true), prefix: (level) => PRIORITIES[level] };
 }
 
 function fileOf(fd: number, isOurs: boolean): SinkFile {

@@ -77,7 +77,7 @@ export class RotatingFile implements SinkFile {
   /** The file is rotated only at a line boundary. */
   #isAtLineStart = true;
   /** Serializes the compression and deletion of old files. */
-  #tidied: Promise<void>;
+  #cleanedUp: Promise<void>;
 
   /** Throws if the file cannot be opened. */
   constructor(file: string, rotation: LogRotation, wallMs: () => number = Date.now) {
@@ -88,12 +88,12 @@ export class RotatingFile implements SinkFile {
     this.#fd = openSync(file, 'a', 0o600);
     const stat = fstatSync(this.#fd);
     this.#bytes = stat.isFile() ? stat.size : Number.NEGATIVE_INFINITY;
-    this.#tidied = this.#tidy();
+    this.#cleanedUp = this.#cleanUp();
   }
 
   /** Resolves when old files have been compressed and deleted. */
-  get tidied(): Promise<void> {
-    return this.#tidied;
+  get cleanedUp(): Promise<void> {
+    return this.#cleanedUp;
   }
 
   write(
@@ -131,7 +131,7 @@ export class RotatingFile implements SinkFile {
   #rotate(done: () => void): void {
     const finish = (): void => {
       this.#bytes = 0;
-      this.#tidied = this.#tidied.then(() => this.#tidy());
+      this.#cleanedUp = this.#cleanedUp.then(() => this.#cleanUp());
       done();
     };
     rename(this.#path, this.#backupName(), (renameError) => {
@@ -153,7 +153,7 @@ export class RotatingFile implements SinkFile {
     return path.join(dir, `${name}-${stamp}${ext}`);
   }
 
-  async #tidy(): Promise<void> {
+  async #cleanUp(): Promise<void> {
     const { ageMsMax, backupsMax, compress } = this.#rotation;
     try {
       const backups = await this.#backups();

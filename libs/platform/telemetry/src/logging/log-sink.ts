@@ -11,7 +11,7 @@ import { encodeUtf8, type LogLevel } from '@conclave/base';
 /** The destination of a sink. */
 export interface SinkFile {
   /** Returns a prefix for lines of this level. */
-  head?(level: LogLevel): string;
+  prefix?(level: LogLevel): string;
   write(
     bytes: Uint8Array,
     done: (error: NodeJS.ErrnoException | null, written: number) => void,
@@ -23,7 +23,7 @@ export interface SinkFile {
 const BUFFER_CHARS_MAX = 1024 * 1024;
 const RETRY_MS = 20;
 /** After one of these errors, the lines are dropped but later writes are still attempted. */
-const PASSING: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT', 'EIO']);
+const TRANSIENT_ERRORS: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT', 'EIO']);
 /** How long `flushSync` waits for the write in flight. */
 const LAST_WAIT_MS = 10;
 
@@ -48,7 +48,7 @@ export class LogSink {
   /** Queues a line, or counts it as dropped. */
   line(line: string, level: LogLevel = 'info'): void {
     if (this.#isDead) return;
-    const text = `${this.#file.head?.(level) ?? ''}${line}`;
+    const text = `${this.#file.prefix?.(level) ?? ''}${line}`;
     if (this.#chars + text.length > this.#charsMax) {
       this.#lose(1);
       return;
@@ -85,7 +85,7 @@ export class LogSink {
         setTimeout(() => this.#write(bytes), RETRY_MS).unref();
         return;
       }
-      if (error !== null && PASSING.has(error.code)) this.#lose(linesIn(bytes));
+      if (error !== null && TRANSIENT_ERRORS.has(error.code)) this.#lose(linesIn(bytes));
       else if (error !== null) this.#die();
       if (error === null && written < bytes.length) {
         this.#write(bytes.subarray(written));

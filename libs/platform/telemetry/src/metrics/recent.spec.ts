@@ -26,7 +26,7 @@ class Member {
     }
   }
 
-  told(name: string): number {
+  value(name: string): number {
     const line = this.telemetry.exposition([name]).split('\n').at(-2) ?? '';
     return Number(line.split(' ')[1]);
   }
@@ -38,28 +38,28 @@ test('ignores a few long stalls, and forgets many after ten minutes', () => {
   const member = new Member();
   member.pass(1, () => member.late(0.01, 60));
   member.late(0.3, 5);
-  expect(member.told(DELAY)).toBe(0.008);
+  expect(member.value(DELAY)).toBe(0.008);
   member.late(0.3, 1);
-  expect(member.told(DELAY)).toBe(0.256);
+  expect(member.value(DELAY)).toBe(0.256);
   member.pass(8, () => member.late(0.01, 30));
-  expect(member.told(DELAY)).toBe(0.256);
+  expect(member.value(DELAY)).toBe(0.256);
   member.pass(2, () => member.late(0.01, 30));
-  expect(member.told(DELAY)).toBe(0.008);
+  expect(member.value(DELAY)).toBe(0.008);
 });
 
 test('ignores the slowest 1% of many observations', () => {
   const member = new Member();
   member.late(0, 990);
   member.late(20, 10);
-  expect(member.told(DELAY)).toBe(0);
+  expect(member.value(DELAY)).toBe(0);
   member.late(20, 1);
-  expect(member.told(DELAY)).toBe(8.192);
+  expect(member.value(DELAY)).toBe(8.192);
 });
 
 test('reports nothing with fewer than 50 observations', () => {
   const member = new Member();
   member.late(0.3, 49);
-  expect(member.told(DELAY)).toBe(0);
+  expect(member.value(DELAY)).toBe(0);
 });
 
 test('counts the leader changes of the last hour', () => {
@@ -67,7 +67,7 @@ test('counts the leader changes of the last hour', () => {
   const change = (): void => member.telemetry.count('etcd_server_leader_changes_seen_total');
   member.pass(1, change);
   member.pass(58);
-  expect(member.told('conclave_recent_leader_changes')).toBe(1);
+  expect(member.value('conclave_recent_leader_changes')).toBe(1);
   member.pass(2);
-  expect(member.told('conclave_recent_leader_changes')).toBe(0);
+  expect(member.value('conclave_recent_leader_changes')).toBe(0);
 });

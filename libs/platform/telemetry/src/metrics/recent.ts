@@ -9,8 +9,8 @@ const EVERY_MS = 60_000;
 /**
  * The slowest one in this many observations, and at least `OUTLIERS_MIN`, are ignored as outliers.
  */
-const SPARED_OF = 100;
-const SPARED_MIN = 5;
+const OUTLIER_RATIO = 100;
+const OUTLIERS_MIN = 5;
 /** With fewer observations, the result would be dominated by start-up. */
 const OBSERVATIONS_MIN = 50;
 
@@ -28,7 +28,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   conclave_recent_wal_fsync_seconds: { from: 'etcd_disk_wal_fsync_duration_seconds', minutes: 10 },
 };
 
-interface Watched {
+interface RecentSource {
   readonly from: Series;
   readonly to: Series;
   readonly copiesMax: number;
@@ -37,12 +37,12 @@ interface Watched {
 }
 
 export class RecentMetrics {
-  readonly #watched: readonly Watched[];
+  readonly #sources: readonly RecentSource[];
   #copiedMs = Number.NEGATIVE_INFINITY;
 
   /** Skips metrics that are not in the registry. */
   constructor(registry: MetricRegistry) {
-    this.#watched = Object.entries(ROWS).flatMap(([name, { from, minutes }]) => {
+    this.#sources = Object.entries(ROWS).flatMap(([name, { from, minutes }]) => {
       const known = registry.has(name) && registry.has(from);
       const [source, to] = known ? [from, name].map((one) => registry.series(one, undefined)) : [];
       return source && to ? [{ from: source, to, copiesMax: minutes, copies: [] }] : [];
@@ -53,7 +53,7 @@ export class RecentMetrics {
   tick(nowMs: number): void {
     if (nowMs - this.#copiedMs < EVERY_MS) return;
     this.#copiedMs = nowMs;
-    for (const { from, copiesMax, copies } of this.#watched) {
+    for (const { from, copiesMax, copies } of this.#sources) {
       copies.push(countsOf(from));
       if (copies.length > copiesMax) copies.shift();
     }
@@ -61,7 +61,7 @@ export class RecentMetrics {
 
   /** Updates the gauges. */
   collect(): void {
-    for (const { from, to, copies } of this.#watched) {
+    for (const { from, to, copies } of this.#sources) {
       const [oldest = []] = copies;
       const counts = countsOf(from).map((count, i) => count - (oldest[i] ?? 0));
       to.set(from.bounds.length > 0 ? exceeded(counts, from.bounds) : (counts[0] ?? 0));
@@ -77,11 +77,11 @@ function countsOf(series: Series): readonly number[] {
 function exceeded(counts: readonly number[], bounds: readonly number[]): number {
   const total = counts.reduce((sum, count) => sum + count, 0);
   if (total < OBSERVATIONS_MIN) return 0;
-  const spared = Math.max(SPARED_MIN, total / SPARED_OF);
+  const outliers = Math.max(OUTLIERS_MIN, total / OUTLIER_RATIO);
   let above = 0;
   for (let i = bounds.length; i > 0; i--) {
     above += counts[i] ?? 0;
-    if (above > spared) return bounds[i - 1] ?? 0;
+    if (above > outliers) return bounds[i - 1] ?? 0;
   }
   return 0;
 }

@@ -226,12 +226,12 @@ export class MetricRegistry {
    * Renders Prometheus's text format 0.0.4, sorted by name. If `prefixes` is not empty, only
    * metrics whose samples can match one of them are included.
    */
-  text(wanted: readonly string[] = []): string {
+  text(prefixes: readonly string[] = []): string {
     let out = '';
     for (const [name, metric] of this.#metrics) {
       // A histogram's sample names have a suffix, so a prefix may be longer than the metric name.
-      const isMeant = (start: string): boolean => name.startsWith(start) || start.startsWith(name);
-      if (wanted.length === 0 || wanted.some(isMeant)) out += metric.text();
+      const matches = (start: string): boolean => name.startsWith(start) || start.startsWith(name);
+      if (prefixes.length === 0 || prefixes.some(matches)) out += metric.text();
     }
     return out;
   }

@@ -56,11 +56,11 @@ export function encodeProfile(profile: Profile): Buffer {
   };
   for (const type of profile.types) out.message(FIELD.sampleType, typeOf(type));
   const frames = new Numbering<string>();
-  const places: Frame[] = [];
+  const locations: Frame[] = [];
   for (const { stack, values } of profile.samples) {
     const ids = stack.map((frame) => {
       const id = frames.of(`${frame.name}\n${frame.file}\n${frame.line}`);
-      places[id] ??= frame;
+      locations[id] ??= frame;
       return id + 1;
     });
     out.message(FIELD.sample, new Message().packed(1, ids).packed(2, values));
@@ -74,7 +74,7 @@ export function encodeProfile(profile: Profile): Buffer {
     .number(8, 1)
     .number(9, 1);
   out.message(FIELD.mapping, named);
-  for (const [at, { name, file, line }] of places.entries()) {
+  for (const [at, { name, file, line }] of locations.entries()) {
     const id = at + 1;
     const where = new Message().number(1, id).number(2, line);
     out.message(FIELD.location, new Message().number(1, id).number(2, 1).message(4, where));

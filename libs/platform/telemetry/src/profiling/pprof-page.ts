@@ -26,14 +26,14 @@ export function pprofPage(): (
   return (request, response, path) => {
     if (!path.startsWith(ROOT) && path !== ROOT.slice(0, -1)) return false;
     const page = path.slice(ROOT.length);
-    answer(profiler, page, request, response).catch((error: unknown) => {
+    serve(profiler, page, request, response).catch((error: unknown) => {
       sendText(response, 500, `${(error as Error).message}\n`);
     });
     return true;
   };
 }
 
-async function answer(
+async function serve(
   profiler: Profiler,
   page: string,
   request: IncomingMessage,

@@ -12,7 +12,7 @@ export interface ExportResult {
 
 export const EXPORT_SUCCESS = 0;
 
-export class ExportWatch {
+export class ExportMonitor {
   readonly #probe: Probe;
   readonly #signal: 'traces' | 'metrics';
   #isDown = false;
@@ -51,11 +51,14 @@ interface Exporter<Batch> {
 }
 
 /** Patches `exporter` to report each result to `monitor`, and returns it. */
-export function watched<Batch, E extends Exporter<Batch>>(exporter: E, watch: ExportWatch): E {
+export function monitorExports<Batch, E extends Exporter<Batch>>(
+  exporter: E,
+  monitor: ExportMonitor,
+): E {
   const send = exporter.export.bind(exporter);
   exporter.export = (batch, done) => {
     send(batch, (result) => {
-      watch.ended(result);
+      monitor.ended(result);
       done(result);
     });
   };

@@ -15,11 +15,11 @@ import type { Failpoints } from './failpoints.js';
 import type { FailpointName } from './names.js';
 
 /** Each hook is called once, before the objects that it receives are used. */
-export interface Seams extends MemberSeams {
+export interface FailpointHooks extends MemberSeams {
   member(parts: OpenedMember): void;
 }
 
-export function failpointSeams(failpoints: Failpoints): Seams {
+export function failpointHooks(failpoints: Failpoints): FailpointHooks {
   const hit = (name: FailpointName): void => void failpoints.hit(name);
   const dropped = (id: bigint): boolean => isDropped(failpoints, id);
   return {
@@ -182,13 +182,13 @@ function onLinks(
 function onWatches(watches: WatchHub, hit: Hit): void {
   const open = watches.open.bind(watches);
   watches.open = (sink, header, rights) => {
-    const seamed: WatchSink = {
+    const wrapped: WatchSink = {
       send(response, events) {
         hit('beforeSendWatchResponse');
         return sink.send(response, events);
       },
     };
-    return open(seamed, header, rights);
+    return open(wrapped, header, rights);
   };
 }
 
