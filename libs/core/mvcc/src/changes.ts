@@ -1,6 +1,7 @@
 /** Queries for key changes between revisions. They use only the in-memory key index. */
 import type { ByteString, Revision } from '@conclave/base';
-import type { KeyRange, Store, Version } from './types.js';
+import type { Store } from './store.js';
+import type { KeyRange, Version } from './types.js';
 
 type Walked = Pick<Store, 'walk' | 'compactRevision'>;
 

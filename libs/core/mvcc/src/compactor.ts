@@ -14,7 +14,7 @@
  * compact revision, as etcd does since 3.5.5. Members compare these hashes to detect corruption.
  */
 import { type Revision, assert } from '@conclave/base';
-import { HashRead } from './hash-read.js';
+import { readHash } from './hash-read.js';
 import type { KeyHistory } from './key-history.js';
 import { VersionPacker, encodeNumber, indexRow, keysRow, metaRow, versionRow } from './rows.js';
 import type { State } from './state.js';
@@ -103,12 +103,12 @@ export class Compactor {
     }
     const before = job.before;
     job.phase = 'hashing';
-    new HashRead(this.#state, job.revision, before, (hash) => {
+    readHash(this.#state, job.revision, before, (hash) => {
       if (hash === null) return;
       this.#hashes.push({ revision: job.revision, hash, compactRevision: before });
       if (this.#hashes.length > hashesKept) this.#hashes.shift();
       job.phase = 'walk';
-    }).start();
+    });
   }
 
   #walk(job: Job): void {

@@ -4,7 +4,7 @@
  * A compare over a range must hold for every key in the range. For a missing key or an empty range,
  * the version, revisions and lease compare as 0, and a VALUE compare is always false.
  */
-import { EMPTY_BYTES, type Revision, compareBytes } from '@conclave/base';
+import { EMPTY_BYTES, type Revision, assert, compareBytes } from '@conclave/base';
 import { type Compare, CompareResult, CompareTarget } from '@conclave/wire';
 import type { KeyHistory } from './key-history.js';
 import type { KeyIndex } from './key-index.js';
@@ -52,44 +52,37 @@ export function holds(
     return ok;
   });
   if (found) return ok;
-  return !comparesValue(compare) && satisfies(compare.result, orderOfMissing(compare));
+  return !comparesValue(compare) && satisfies(compare.result, orderOf(compare, null, 0, recordOf));
 }
 
 /** Returns the sign of (stored value - compared value). A null `history` is a missing key. */
-function orderOf(compare: Compare, history: KeyHistory, at: number, recordOf: RecordOf): number {
+function orderOf(
+  compare: Compare,
+  history: KeyHistory | null,
+  at: number,
+  recordOf: RecordOf,
+): number {
   const union = compare.targetUnion;
   switch (compare.target) {
     case CompareTarget.VERSION:
-      return order(history.versionAt(at), union?.$case === 'version' ? union.version : 0);
+      return order(history?.versionAt(at) ?? 0, union?.$case === 'version' ? union.version : 0);
     case CompareTarget.CREATE:
       return order(
-        history.createAt(at),
+        history?.createAt(at) ?? 0,
         union?.$case === 'createRevision' ? union.createRevision : 0,
       );
     case CompareTarget.MOD:
-      return order(history.mainAt(at), union?.$case === 'modRevision' ? union.modRevision : 0);
+      return order(
+        history?.mainAt(at) ?? 0,
+        union?.$case === 'modRevision' ? union.modRevision : 0,
+      );
     case CompareTarget.VALUE: {
+      assert(history !== null, 'a missing key has no value to compare');
       const value = recordValue(recordOf(history.mainAt(at), history.subAt(at)));
       return compareBytes(value, union?.$case === 'value' ? union.value : EMPTY_BYTES);
     }
     case CompareTarget.LEASE:
-      return order(history.leaseAt(at), union?.$case === 'lease' ? union.lease : 0n);
-    default:
-      return 0;
-  }
-}
-
-function orderOfMissing(compare: Compare): number {
-  const union = compare.targetUnion;
-  switch (compare.target) {
-    case CompareTarget.VERSION:
-      return order(0, union?.$case === 'version' ? union.version : 0);
-    case CompareTarget.CREATE:
-      return order(0, union?.$case === 'createRevision' ? union.createRevision : 0);
-    case CompareTarget.MOD:
-      return order(0, union?.$case === 'modRevision' ? union.modRevision : 0);
-    case CompareTarget.LEASE:
-      return order(0n, union?.$case === 'lease' ? union.lease : 0n);
+      return order(history?.leaseAt(at) ?? 0n, union?.$case === 'lease' ? union.lease : 0n);
     default:
       return 0;
   }

@@ -7,12 +7,12 @@
  *   is live at R, it is included if it is its key's live value at C.
  *
  * The hash therefore does not depend on the progress of physical compaction. `KvHasher` hashes rows
- * that its caller supplies, and `HashRead` reads the rows from the store.
+ * that its caller supplies, and `readHash` reads the rows from the store.
  */
-import { type Revision, crc32c, encodeUtf8, toByteString } from '@conclave/base';
+import { type EngineRow, type Revision, crc32c, encodeUtf8, toByteString } from '@conclave/base';
 import type { Read } from './reads.js';
 import { recordKey } from './record.js';
-import { RevisionScan, type StoredRow } from './revision-scan.js';
+import { RevisionScan } from './revision-scan.js';
 import { rowIsTombstone, rowMain, rowSub } from './rows.js';
 import type { State } from './state.js';
 
@@ -31,31 +31,23 @@ export class HashFold implements Read {
   #hash = SEED;
   #anyAlive = false;
 
-  constructor(
-    state: State,
-    revision: Revision,
-    compactRevision: Revision,
-    replaced: () => void = () => undefined,
-  ) {
+  /** Blocks physical compaction until `end`. */
+  constructor(state: State, revision: Revision, compactRevision: Revision, replaced: () => void) {
     this.#state = state;
     this.#revision = revision;
     this.floor = compactRevision;
     this.#replaced = replaced;
+    state.reads.add(this);
   }
 
-  /** Blocks physical compaction until `end`. */
-  hold(): void {
-    this.#state.reads.add(this);
-  }
-
-  /** Call once, after `hold`. Rows may be added after `ready` is called. */
+  /** Call once. Rows may be added after `ready` is called. */
   begin(ready: () => void): void {
     if (this.floor < 0) ready();
     else this.#findAlive('', ready);
   }
 
   /** Adds stored versions up to the hashed revision. They must be in revision order. */
-  add(rows: readonly StoredRow[]): void {
+  add(rows: readonly EngineRow[]): void {
     let hash = this.#hash;
     for (const row of rows) {
       if (rowMain(row.key) <= this.floor && !this.#counts(row)) continue;
@@ -76,23 +68,17 @@ export class HashFold implements Read {
   }
 
   #findAlive(from: string, ready: () => void): void {
-    const { index, options, scheduler, records } = this.#state;
+    const { index, options, records } = this.#state;
     const next = index.walk(from, null, options.rangeSliceRows * WALK_FACTOR, (history) => {
       this.#anyAlive = history.aliveAt(this.#revision) >= 0;
       return !this.#anyAlive;
     });
-    if (next === null) {
-      ready();
-      return;
-    }
-    const epoch = records.epoch;
-    scheduler.yieldTo(() => {
-      if (epoch === records.epoch) this.#findAlive(next, ready);
-    });
+    if (next === null) ready();
+    else records.yieldTo(records.epoch, () => this.#findAlive(next, ready));
   }
 
   /** Reports whether a version at or below the compact revision is included. */
-  #counts(row: StoredRow): boolean {
+  #counts(row: EngineRow): boolean {
     if (rowIsTombstone(row.key)) return false;
     const history = this.#state.index.get(toByteString(recordKey(row.value)));
     if (history === undefined) return false;
@@ -102,35 +88,15 @@ export class HashFold implements Read {
   }
 }
 
-export class HashRead {
-  readonly #state: State;
-  readonly #revision: Revision;
-  readonly #fold: HashFold;
-  readonly #done: (hash: number | null) => void;
-
-  /** `done` receives null if a snapshot replaces the state during the read. */
-  constructor(
-    state: State,
-    revision: Revision,
-    compactRevision: Revision,
-    done: (hash: number | null) => void,
-  ) {
-    this.#state = state;
-    this.#revision = revision;
-    this.#done = done;
-    this.#fold = new HashFold(state, revision, compactRevision, () => done(null));
-  }
-
-  start(): void {
-    this.#fold.hold();
-    this.#fold.begin(() => {
-      new RevisionScan(
-        this.#state,
-        0,
-        this.#revision + 1,
-        (rows) => this.#fold.add(rows),
-        () => this.#done(this.#fold.end()),
-      ).step();
-    });
-  }
+/** Computes HashKV from the store's own rows. `done` receives null if the state is replaced. */
+export function readHash(
+  state: State,
+  revision: Revision,
+  compactRevision: Revision,
+  done: (hash: number | null) => void,
+): void {
+  const hasher = new HashFold(state, revision, compactRevision, () => done(null));
+  const add = (rows: readonly EngineRow[]): void => hasher.add(rows);
+  const end = (): void => done(hasher.end());
+  hasher.begin(() => new RevisionScan(state, 0, revision + 1, add, end).step());
 }

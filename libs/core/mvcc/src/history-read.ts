@@ -2,11 +2,11 @@
  * Reads past events in a set of key ranges for unsynced watchers. The result contains only complete
  * revisions, in order.
  */
-import { type ByteString, type Revision, toByteString } from '@conclave/base';
+import { type ByteString, type EngineRow, type Revision, toByteString } from '@conclave/base';
 import { RangeSet } from './key-range.js';
 import type { Read } from './reads.js';
 import { encodeDeleted, recordKey } from './record.js';
-import { RevisionScan, type StoredRow } from './revision-scan.js';
+import { RevisionScan } from './revision-scan.js';
 import { rowIsTombstone, rowMain, rowSub } from './rows.js';
 import type { State } from './state.js';
 import type { HistoryEvent, HistoryQuery, HistoryResult, Version } from './types.js';
@@ -62,7 +62,7 @@ export class HistoryRead implements Read {
     this.#scan.step();
   }
 
-  #add(rows: readonly StoredRow[]): void {
+  #add(rows: readonly EngineRow[]): void {
     for (const row of rows) {
       const key = toByteString(recordKey(row.value));
       if (!this.#ranges.has(key)) continue;
@@ -88,7 +88,7 @@ export class HistoryRead implements Read {
   }
 
   /** Returns null if compaction has dropped the version but not yet deleted its row. */
-  #event(row: StoredRow, key: ByteString): Filled | null {
+  #event(row: EngineRow, key: ByteString): Filled | null {
     const history = this.#state.index.get(key);
     const main = rowMain(row.key);
     const sub = rowSub(row.key);
@@ -112,7 +112,7 @@ export class HistoryRead implements Read {
 
   /** Fetches the previous values, one slice per event-loop iteration, and then completes. */
   #previous(from: number, next: Revision): void {
-    const { records, scheduler, options, reads } = this.#state;
+    const { records, options, reads } = this.#state;
     const to = Math.min(this.#events.length, from + options.rangeSliceRows);
     if (!this.#query.prevKv || from === to) {
       reads.remove(this);
@@ -126,9 +126,7 @@ export class HistoryRead implements Read {
       for (let i = 0; i < wanting.length; i++) {
         (wanting[i] as Filled).prevKv = found[i] as Uint8Array;
       }
-      scheduler.yieldTo(() => {
-        if (epoch === records.epoch) this.#previous(to, next);
-      });
+      records.yieldTo(epoch, () => this.#previous(to, next));
     });
   }
 }

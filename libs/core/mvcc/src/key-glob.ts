@@ -13,8 +13,7 @@
  * The pattern runs as a bit-parallel NFA with one bit per state, so a match takes one pass over the
  * key and never backtracks.
  */
-import type { ByteString } from '@conclave/base';
-import { prefixEnd } from './key-range.js';
+import { type ByteString, prefixEnd } from '@conclave/base';
 import type { KeyRange } from './types.js';
 
 const BYTES_MAX = 1_024;

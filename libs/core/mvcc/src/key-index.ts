@@ -17,6 +17,7 @@
 import { type ByteString, assert } from '@conclave/base';
 import { KeyHistory } from './key-history.js';
 import { KeyMap } from './key-map.js';
+import { lastAtOrBefore } from './key-range.js';
 
 const LEAF_MAX = 128;
 /** The histories that remain in the last leaf when a key that is not its last splits it. */
@@ -204,14 +205,7 @@ export class KeyIndex {
 
   /** Returns the leaf in which `key` belongs. */
   #leafOf(key: ByteString): number {
-    let lo = 0;
-    let hi = this.#lowest.length;
-    while (lo < hi) {
-      const mid = (lo + hi) >>> 1;
-      if ((this.#lowest[mid] as ByteString) <= key) lo = mid + 1;
-      else hi = mid;
-    }
-    return lo === 0 ? 0 : lo - 1;
+    return Math.max(0, lastAtOrBefore(this.#lowest, key));
   }
 }
 

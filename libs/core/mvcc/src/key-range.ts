@@ -17,14 +17,6 @@ export function keyRangeOf(key: Uint8Array, rangeEnd: Uint8Array): KeyRange | nu
   return end <= lo ? null : { key: lo, end };
 }
 
-export function prefixEnd(prefix: ByteString): ByteString | null {
-  for (let i = prefix.length - 1; i >= 0; i--) {
-    const c = prefix.charCodeAt(i);
-    if (c < 0xff) return prefix.slice(0, i) + String.fromCharCode(c + 1);
-  }
-  return null;
-}
-
 export function inRange(range: KeyRange, key: ByteString): boolean {
   return key >= range.key && (range.end === null || key < range.end);
 }
@@ -44,7 +36,7 @@ export class RangeSet {
   }
 
   has(key: ByteString): boolean {
-    const at = this.#before(key);
+    const at = lastAtOrBefore(this.#starts, key);
     if (at < 0) return false;
     const end = this.#ends[at] as ByteString | null;
     return end === null || key < end;
@@ -52,7 +44,7 @@ export class RangeSet {
 
   /** Reports whether the set contains every key of `range`, which must not be empty. */
   covers(range: KeyRange): boolean {
-    const at = this.#before(range.key);
+    const at = lastAtOrBefore(this.#starts, range.key);
     if (at < 0) return false;
     // Adjacent ranges were merged, so a single range must contain all of it.
     const end = this.#ends[at] as ByteString | null;
@@ -62,7 +54,11 @@ export class RangeSet {
   /** Returns the intersection of `range` with the set, in key order. */
   within(range: KeyRange): KeyRange[] {
     const parts: KeyRange[] = [];
-    for (let i = Math.max(0, this.#before(range.key)); i < this.#starts.length; i++) {
+    for (
+      let i = Math.max(0, lastAtOrBefore(this.#starts, range.key));
+      i < this.#starts.length;
+      i++
+    ) {
       const start = this.#starts[i] as ByteString;
       const end = this.#ends[i] as ByteString | null;
       if (range.end !== null && start >= range.end) break;
@@ -74,32 +70,26 @@ export class RangeSet {
     return parts;
   }
 
-  #before(key: ByteString): number {
-    let lo = 0;
-    let hi = this.#starts.length;
-    while (lo < hi) {
-      const mid = (lo + hi) >>> 1;
-      if ((this.#starts[mid] as ByteString) <= key) lo = mid + 1;
-      else hi = mid;
-    }
-    return lo - 1;
-  }
-
   #add(range: KeyRange): void {
     if (range.end !== null && range.end <= range.key) return;
     const last = this.#starts.length - 1;
-    if (last < 0) {
-      this.#push(range);
-      return;
-    }
-    const end = this.#ends[last] as ByteString | null;
+    const end = this.#ends[last];
     if (end === null) return;
-    if (range.key > end) this.#push(range);
-    else if (range.end === null || range.end > end) this.#ends[last] = range.end;
+    if (end === undefined || range.key > end) {
+      this.#starts.push(range.key);
+      this.#ends.push(range.end);
+    } else if (range.end === null || range.end > end) this.#ends[last] = range.end;
   }
+}
 
-  #push(range: KeyRange): void {
-    this.#starts.push(range.key);
-    this.#ends.push(range.end);
+/** Returns the position of the last of the sorted `keys` that is <= `key`, or -1. */
+export function lastAtOrBefore(keys: readonly ByteString[], key: ByteString): number {
+  let lo = 0;
+  let hi = keys.length;
+  while (lo < hi) {
+    const mid = (lo + hi) >>> 1;
+    if ((keys[mid] as ByteString) <= key) lo = mid + 1;
+    else hi = mid;
   }
+  return lo - 1;
 }

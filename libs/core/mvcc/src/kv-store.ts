@@ -14,68 +14,42 @@ import {
   type ByteString,
   type EngineOp,
   type EngineReader,
-  KeptAnswers,
-  NO_PROBE,
-  type Probe,
   type Revision,
-  type Scheduler,
   assert,
   assertDefined,
 } from '@conclave/base';
-import type {
-  DeleteRangeRequest,
-  ImportVersion,
-  PutRequest,
-  RangeRequest,
-  TxnRequest,
-} from '@conclave/wire';
-import { ChangedKeys } from './changed-keys.js';
+import type { ImportVersion, RangeRequest, TxnRequest } from '@conclave/wire';
+import { applyWrite } from './apply-write.js';
 import { type CompactionHash, Compactor } from './compactor.js';
 import { CopyIn, type CopyPlace, encodePlace } from './copy-in.js';
-import { HashFold, HashRead } from './hash-read.js';
+import { HashFold, readHash } from './hash-read.js';
 import { HistoryRead } from './history-read.js';
 import type { KeyGlob } from './key-glob.js';
-import { KeyIndex } from './key-index.js';
-import { keyRangeOf } from './key-range.js';
 import { type Loaded, Loader } from './loader.js';
-import { OpCounts } from './op-counts.js';
 import { PrefixSurvey, type PrefixSizes } from './prefix-survey.js';
 import { OutlineBuild, type OutlineEvents } from './outline-build.js';
 import type { TreeLevel } from './outline.js';
 import { Overlay } from './overlay.js';
-import { placesOf } from './prefetch.js';
+import { prefetchRecords } from './prefetch.js';
 import { isPlainGet, planRange } from './range-plan.js';
 import { RangeRead, rangeNow } from './range-read.js';
-import { Reads } from './reads.js';
+import type { Read } from './reads.js';
 import { RecordRead } from './record-read.js';
-import { Records } from './records.js';
-import { deleteBody, putBody } from './response.js';
 import { ReadTxn } from './read-txn.js';
 import { type Replayed, replay } from './replay.js';
 import { FORMAT, allRows, encodeNumber, metaRow } from './rows.js';
-import { Slab } from './slab.js';
-import { KV_OPTIONS, type KvOptions, type State } from './state.js';
-import { checkPath, needsMissingKey, needsMissingLease, takePath } from './txn-path.js';
+import { type KvOptions, type KvPorts, type State, createState } from './state.js';
+import type { Store } from './store.js';
 import type {
   HashResult,
   HistoryQuery,
   HistoryResult,
   MvccErrorCode,
   RangeResult,
-  Store,
   Version,
   WriteRequest,
   WriteResult,
 } from './types.js';
-import { WriteTxn } from './write-txn.js';
-
-export interface KvPorts {
-  readonly engine: EngineReader;
-  readonly scheduler: Scheduler;
-  readonly probe?: Probe;
-  /** Called if the engine fails or a row is missing. It must stop the process. Default: throws. */
-  readonly failed?: (message: string) => void;
-}
 
 export class KvStore implements Store {
   readonly #state: State;
@@ -85,34 +59,7 @@ export class KvStore implements Store {
   #copy: CopyIn | null = null;
 
   constructor(options: Partial<KvOptions>, ports: KvPorts) {
-    const all: KvOptions = Object.freeze({ ...KV_OPTIONS, ...options });
-    assert(all.rangeSliceRows >= 1 && all.rangeSliceRows <= 1_000, 'rangeSliceRows: 1 to 1,000');
-    assert(all.compactionBatchRows >= 1, 'compactionBatchRows: one at least');
-    const failed =
-      ports.failed ??
-      ((message: string): void => {
-        throw new Error(message);
-      });
-    const { engine, scheduler } = ports;
-    const answersBytes = all.cacheBytesMax / 4;
-    this.#state = {
-      options: all,
-      index: new KeyIndex(),
-      records: new Records(engine, all.cacheBytesMax - answersBytes, { scheduler, failed }),
-      answers: new KeptAnswers(answersBytes),
-      changed: new ChangedKeys(),
-      reads: new Reads(),
-      scheduler,
-      probe: ports.probe ?? NO_PROBE,
-      failed,
-      bodies: new Slab(),
-      recordBytes: new Slab(),
-      counts: new OpCounts(),
-      revision: 1,
-      compactRevision: -1,
-      keyCount: 0,
-      answersAs37: false,
-    };
+    this.#state = createState(options, ports);
     this.#compactor = new Compactor(this.#state);
   }
 
@@ -152,15 +99,13 @@ export class KvStore implements Store {
   load(done: (failure: string | null) => void): void {
     assert(!this.#loaded, 'load: once, and again after reset');
     new Loader(this.#state, (failure, loaded) => {
-      if (failure !== null || loaded === null) done(failure);
-      else if (loaded.copying !== null) {
+      if (failure !== null || loaded === null) return done(failure);
+      if (loaded.copying === null) this.#begin(loaded);
+      else {
         this.#state.records.reset(new Overlay(1));
         this.#copyFrom(loaded.copying);
-        done(null);
-      } else {
-        this.#begin(loaded);
-        done(null);
       }
+      done(null);
     }).start();
   }
 
@@ -262,8 +207,7 @@ export class KvStore implements Store {
 
   outline(level: TreeLevel, revision: Revision, events: OutlineEvents): () => void {
     const build = new OutlineBuild(this.#state, level, revision, events);
-    if (this.#loaded) build.restart();
-    else this.#state.reads.add(build);
+    this.#startRead(build);
     return () => build.cancel();
   }
 
@@ -289,42 +233,20 @@ export class KvStore implements Store {
     if (plan.point && this.#loaded && rangeNow(this.#state, plan, done)) return;
     const read = new RangeRead(this.#state, plan, done);
     read.takesLong = takesLong;
-    if (this.#loaded) read.restart();
-    else this.#state.reads.add(read);
+    this.#startRead(read);
   }
 
   readTxn(request: TxnRequest, done: (result: WriteResult) => void): void {
-    const read = new ReadTxn(this.#state, request, done);
-    if (this.#loaded) read.restart();
-    else this.#state.reads.add(read);
+    this.#startRead(new ReadTxn(this.#state, request, done));
   }
 
   prefetch(request: WriteRequest, ready: () => void): boolean {
-    const { records } = this.#state;
-    const places = placesOf(this.#state, request);
-    if (places.length === 0) return true;
-    let now = true;
-    let found = false;
-    records.fetch(places, (fetched) => {
-      for (let i = 0; i < places.length; i++) {
-        const { main, sub } = places[i] as Version;
-        records.pin(main, sub, fetched[i] as Uint8Array);
-      }
-      if (now) found = true;
-      else ready();
-    });
-    now = false;
-    return found;
+    return prefetchRecords(this.#state, request, ready);
   }
 
   write(request: WriteRequest, leaseExists: (id: bigint) => boolean): WriteResult {
     assert(this.#loaded, 'write: after load');
-    const { counts, records } = this.#state;
-    const before = counts.ops;
-    const result = this.#write(request, leaseExists);
-    if (counts.ops > before + 1) counts.txns++;
-    records.unpin();
-    return result;
+    return applyWrite(this.#state, request, leaseExists);
   }
 
   compact(
@@ -377,10 +299,10 @@ export class KvStore implements Store {
     if (at > current) done({ ok: false, code: 'future-revision' });
     else if (at > 0 && at < compactRevision) done({ ok: false, code: 'compacted' });
     else {
-      new HashRead(state, at, compactRevision, (hash) => {
+      readHash(state, at, compactRevision, (hash) => {
         if (hash === null) this.hashKv(revision, done);
         else done({ ok: true, hash, revision: current, hashRevision: at, compactRevision });
-      }).start();
+      });
     }
   }
 
@@ -402,9 +324,7 @@ export class KvStore implements Store {
    * compaction until its `end`. `replaced` is called if a snapshot is installed first.
    */
   hashFold(revision: Revision, replaced: () => void): HashFold {
-    const fold = new HashFold(this.#state, revision, this.#state.compactRevision, replaced);
-    fold.hold();
-    return fold;
+    return new HashFold(this.#state, revision, this.#state.compactRevision, replaced);
   }
 
   walk(...asked: Parameters<Store['walk']>): ByteString | null {
@@ -412,62 +332,17 @@ export class KvStore implements Store {
   }
 
   history(query: HistoryQuery, done: (result: HistoryResult) => void): void {
-    const read = new HistoryRead(this.#state, query, done);
-    if (this.#loaded) read.restart();
-    else this.#state.reads.add(read);
+    this.#startRead(new HistoryRead(this.#state, query, done));
   }
 
   record(version: Version, key: ByteString, done: (kv: Uint8Array | null) => void): void {
-    const read = new RecordRead(this.#state, version, key, done);
+    this.#startRead(new RecordRead(this.#state, version, key, done));
+  }
+
+  /** Starts a read now, or after `load` if the store is not loaded. */
+  #startRead(read: Read): void {
     if (this.#loaded) read.restart();
     else this.#state.reads.add(read);
-  }
-
-  #write(request: WriteRequest, leaseExists: (id: bigint) => boolean): WriteResult {
-    switch (request.type) {
-      case 'put':
-        return this.#put(request.request, leaseExists);
-      case 'delete-range':
-        return this.#deleteRange(request.request);
-      case 'txn':
-        return this.#txn(request.request, leaseExists);
-      case 'delete-keys': {
-        const txn = new WriteTxn(this.#state);
-        txn.deleteKeys(request.keys);
-        return this.#end(txn, deleteBody(0, 0, []));
-      }
-    }
-  }
-
-  #put(request: PutRequest, leaseExists: (id: bigint) => boolean): WriteResult {
-    const code = needsMissingLease(request, leaseExists) ?? needsMissingKey(this.#state, request);
-    if (code !== null) return { ok: false, code };
-    const txn = new WriteTxn(this.#state);
-    return this.#end(txn, putBody(0, txn.put(request)));
-  }
-
-  #deleteRange(request: DeleteRangeRequest): WriteResult {
-    const txn = new WriteTxn(this.#state);
-    const range = keyRangeOf(request.key, request.rangeEnd);
-    const deleted = txn.deleteRange(range, request.rangeEnd.length === 0, request.prevKv);
-    return this.#end(txn, deleteBody(0, deleted.count, deleted.previous));
-  }
-
-  #txn(request: TxnRequest, leaseExists: (id: bigint) => boolean): WriteResult {
-    const state = this.#state;
-    const path = takePath(state.index, request, state.revision, (main, sub) =>
-      state.records.now(main, sub),
-    );
-    const code = checkPath(state, path, leaseExists);
-    if (code !== null) return { ok: false, code };
-    const txn = new WriteTxn(state);
-    return this.#end(txn, txn.run(path, false));
-  }
-
-  #end(txn: WriteTxn, body: Uint8Array): WriteResult {
-    const revision = txn.revision;
-    this.#state.revision = revision;
-    return { ok: true, revision, body, events: txn.events, leaseMoves: txn.leaseMoves };
   }
 
   #noteCompaction(revision: Revision): void {

@@ -95,7 +95,7 @@ export class Loader {
     this.#state.records.engine.scan(from, hi, limit, (failure, rows) => {
       if (this.#state.records.epoch !== this.#epoch || this.#wrong !== null) return;
       if (failure !== null) {
-        this.#stop(failureText('load', failure));
+        this.#fail(failureText('load', failure));
         return;
       }
       const last = rows[rows.length - 1];
@@ -105,12 +105,6 @@ export class Loader {
       if (this.#wrong !== null) this.#fail(this.#wrong);
       else if (!more) then();
     });
-  }
-
-  /** Fails the load and makes any scan in flight ignore its result. */
-  #stop(message: string): void {
-    this.#wrong = message;
-    this.#fail(message);
   }
 
   #take(rows: readonly EngineRow[]): void {
@@ -149,7 +143,9 @@ export class Loader {
     });
   }
 
+  /** Fails the load. A scan in flight then ignores its result. */
   #fail(message: string): void {
+    this.#wrong = message;
     this.#done(message, null);
   }
 }

@@ -2,7 +2,7 @@
  * Compares outline windows with a model that filters, groups and slices all keys of a revision. The
  * data includes long runs of keys, small and large folders, and long runs of deleted keys.
  */
-import { type ByteString, Random, fromByteString } from '@conclave/base';
+import { type ByteString, Random, fromByteString, prefixEnd } from '@conclave/base';
 import { MemoryEngine, TaskQueue, seedOf } from '@conclave/testkit';
 import { DeleteRangeRequest, PutRequest } from '@conclave/wire';
 import {
@@ -14,7 +14,6 @@ import {
   RangeSet,
   type TreeLevel,
   type TreeRow,
-  prefixEnd,
 } from './index.js';
 
 const SEED = seedOf(process.env);

@@ -11,10 +11,9 @@
  * A window therefore costs its rows plus a bounded walk, and an outline of a million keys takes
  * about 300 kB. Later writes do not affect an outline. It is usable while `isValid` is true.
  */
-import { type ByteString, type Revision, assert, assertDefined } from '@conclave/base';
+import { type ByteString, type Revision, assert, assertDefined, prefixEnd } from '@conclave/base';
 import type { KeyGlob } from './key-glob.js';
 import type { KeyHistory } from './key-history.js';
-import { prefixEnd } from './key-range.js';
 import type { State } from './state.js';
 import type { KeyRange } from './types.js';
 

@@ -1,7 +1,7 @@
-import { Random, encodeUtf8, sortSliced, toByteString } from '@conclave/base';
+import { Random, encodeUtf8, prefixEnd, sortSliced, toByteString } from '@conclave/base';
 import { seedOf, TaskQueue } from '@conclave/testkit';
 import { KeyValue } from '@conclave/wire';
-import { RangeSet, inRange, keyRangeOf, prefixEnd } from './key-range.js';
+import { RangeSet, inRange, keyRangeOf } from './key-range.js';
 import { DeletedEvent } from './deleted-event.js';
 import { encodeDeleted, encodeRecord, encodeTombstone, recordKey, recordValue } from './record.js';
 import { RecordCache } from './record-cache.js';

@@ -23,8 +23,27 @@ import type { State } from './state.js';
 import { type Path, takePath } from './txn-path.js';
 import type { KeyRange, WriteRequest } from './types.js';
 
+/** Pins the records that a write needs in memory. See `Store.prefetch`. */
+export function prefetchRecords(state: State, request: WriteRequest, ready: () => void): boolean {
+  const { records } = state;
+  const places = placesOf(state, request);
+  if (places.length === 0) return true;
+  let now = true;
+  let found = false;
+  records.fetch(places, (fetched) => {
+    for (let i = 0; i < places.length; i++) {
+      const { main, sub } = places[i] as Place;
+      records.pin(main, sub, fetched[i] as Uint8Array);
+    }
+    if (now) found = true;
+    else ready();
+  });
+  now = false;
+  return found;
+}
+
 /** The result may contain duplicates. Does not allocate for a write that reads nothing. */
-export function placesOf(state: State, request: WriteRequest): readonly Place[] {
+function placesOf(state: State, request: WriteRequest): readonly Place[] {
   switch (request.type) {
     case 'put':
       return needsRecord(request.request) ? putPlaces(state, request.request) : NONE;

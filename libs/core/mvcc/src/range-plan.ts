@@ -13,12 +13,18 @@
  *
  * Ties remain in key order, even in a descending sort.
  */
-import { type ByteString, type Revision, compareBytes, fromByteString } from '@conclave/base';
+import {
+  type ByteString,
+  EMPTY_BYTES,
+  type Revision,
+  compareBytes,
+  fromByteString,
+} from '@conclave/base';
 import { type RangeRequest, SortOrder, SortTarget } from '@conclave/wire';
 import type { KeyHistory } from './key-history.js';
 import type { KeyGlob } from './key-glob.js';
 import { keyRangeOf } from './key-range.js';
-import { encodeKeyOnly } from './record.js';
+import { encodeRecord } from './record.js';
 import type { State } from './state.js';
 import type { KeyRange } from './types.js';
 
@@ -200,5 +206,5 @@ export function rowOrder(plan: RangePlan): (a: Row, b: Row) => number {
 export function keyOnly(state: State, { target }: RangePlan, row: Row): Uint8Array {
   const { key, create, main, version } = row;
   const lease = state.answersAs37 && target !== SortTarget.VALUE ? 0n : row.lease;
-  return encodeKeyOnly(state.bodies, fromByteString(key), create, main, version, lease);
+  return encodeRecord(state.bodies, fromByteString(key), create, main, version, EMPTY_BYTES, lease);
 }

@@ -49,12 +49,7 @@ export function rangeNow(
   const history = state.index.get(plan.range.key);
   const at = history === undefined ? -1 : history.aliveAt(revision);
   if (history === undefined || at < 0) {
-    done({
-      ok: true,
-      revision: state.revision,
-      body: rangeBody(state.bodies, 0, [], false, 0),
-      count: 0,
-    });
+    done({ ok: true, revision: state.revision, body: EMPTY_BYTES, count: 0 });
     return true;
   }
   const kvs: Uint8Array[] = [];
@@ -240,10 +235,7 @@ export class RangeRead implements Read {
   }
 
   #later(task: () => void): void {
-    const epoch = this.#epoch;
-    this.#state.scheduler.yieldTo(() => {
-      if (epoch === this.#state.records.epoch) task();
-    });
+    this.#state.records.yieldTo(this.#epoch, task);
   }
 
   #finish(more: boolean): void {

@@ -92,7 +92,8 @@ export class ReadTxn implements Read {
       return;
     }
     const request = (op.request as { requestRange: RangeRequest }).requestRange;
-    this.#state.counts.ranges++;
+    const { counts, records } = this.#state;
+    counts.ranges++;
     const plan = planRange(request) as RangePlan;
     const fixed = request.revision > 0 ? request.revision : this.#revision;
     const read = new RangeRead(
@@ -105,20 +106,12 @@ export class ReadTxn implements Read {
         }
         this.#responses.push(responseOp(ResponseField.range, result.body));
         if ((at + 1) % RANGES_A_TURN !== 0) this.#next(path, at + 1);
-        else this.#later(() => this.#next(path, at + 1));
+        else records.yieldTo(records.epoch, () => this.#next(path, at + 1));
       },
       fixed,
       this.#revision,
     );
     read.restart();
-  }
-
-  #later(task: () => void): void {
-    const { records, scheduler } = this.#state;
-    const epoch = records.epoch;
-    scheduler.yieldTo(() => {
-      if (epoch === records.epoch) task();
-    });
   }
 
   #finish(result: WriteResult): void {

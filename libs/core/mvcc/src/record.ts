@@ -76,17 +76,6 @@ export function encodeDeleted(tombstone: Uint8Array, mod: number): Uint8Array {
   return out;
 }
 
-export function encodeKeyOnly(
-  slab: Slab,
-  key: Uint8Array,
-  create: number,
-  mod: number,
-  version: number,
-  lease: bigint,
-): Uint8Array {
-  return encodeRecord(slab, key, create, mod, version, EMPTY_BYTES, lease);
-}
-
 /** Reads the length prefix at `at`, and returns it with the offset that follows it. */
 function lengthAt(record: Uint8Array, at: number): { length: number; at: number } {
   let length = 0;

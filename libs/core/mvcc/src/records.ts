@@ -92,6 +92,13 @@ export class Records {
     return Math.max(SLICE_ROWS_MIN, Math.floor(SLICE_BYTES / this.#meanBytes));
   }
 
+  /** Runs `task` in a later event-loop iteration, unless `epoch` has ended by then. */
+  yieldTo(epoch: number, task: () => void): void {
+    this.#ports.scheduler.yieldTo(() => {
+      if (epoch === this.#epoch) task();
+    });
+  }
+
   /** Returns the record if it is in memory, or null. The caller must not modify it. */
   peek(main: Revision, sub: number): Uint8Array | null {
     const written = this.overlay.record(main, sub);

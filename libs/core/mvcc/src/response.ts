@@ -7,7 +7,7 @@
  */
 import { EMPTY_BYTES, assert } from '@conclave/base';
 import type { Slab } from './slab.js';
-import { varintSize, writeVarint } from './varint.js';
+import { bytesFieldSize, varintSize, writeBytesField, writeVarint } from './varint.js';
 
 const HEADER = 0x0a;
 const HEADER_REVISION = 0x18;
@@ -34,15 +34,6 @@ function writeHeader(out: Uint8Array, at: number, revision: number): number {
   return writeVarint(out, at + 3, revision);
 }
 
-const bytesSize = (length: number): number => 1 + varintSize(length) + length;
-
-function writeBytes(out: Uint8Array, at: number, tag: number, bytes: Uint8Array): number {
-  out[at] = tag;
-  const start = writeVarint(out, at + 1, bytes.length);
-  out.set(bytes, start);
-  return start + bytes.length;
-}
-
 /** Encodes a RangeResponse, allocated from `slab`. */
 export function rangeBody(
   slab: Slab,
@@ -52,11 +43,12 @@ export function rangeBody(
   count: number,
 ): Uint8Array {
   let size = headerSize(revision) + (more ? 2 : 0) + (count > 0 ? 1 + varintSize(count) : 0);
-  for (let i = 0; i < kvs.length; i++) size += bytesSize((kvs[i] as Uint8Array).length);
+  for (let i = 0; i < kvs.length; i++) size += bytesFieldSize((kvs[i] as Uint8Array).length);
   if (size === 0) return EMPTY_BYTES;
   const out = slab.allocate(size);
   let at = writeHeader(out, 0, revision);
-  for (let i = 0; i < kvs.length; i++) at = writeBytes(out, at, RANGE_KVS, kvs[i] as Uint8Array);
+  for (let i = 0; i < kvs.length; i++)
+    at = writeBytesField(out, at, RANGE_KVS, kvs[i] as Uint8Array);
   at = writeRangeEnd(out, at, more, count);
   assert(at === size, 'rangeBody: as large as measured');
   return out;
@@ -75,11 +67,11 @@ export function writeRangeEnd(out: Uint8Array, at: number, more: boolean, count:
 
 /** Encodes a PutResponse. */
 export function putBody(revision: number, previous: Uint8Array | null): Uint8Array {
-  const size = headerSize(revision) + (previous === null ? 0 : bytesSize(previous.length));
+  const size = headerSize(revision) + (previous === null ? 0 : bytesFieldSize(previous.length));
   if (size === 0) return EMPTY_BYTES;
   const out = new Uint8Array(size);
   const at = writeHeader(out, 0, revision);
-  if (previous !== null) writeBytes(out, at, PUT_PREV_KV, previous);
+  if (previous !== null) writeBytesField(out, at, PUT_PREV_KV, previous);
   return out;
 }
 
@@ -90,7 +82,8 @@ export function deleteBody(
   previous: readonly Uint8Array[],
 ): Uint8Array {
   let size = headerSize(revision) + (deleted > 0 ? 1 + varintSize(deleted) : 0);
-  for (let i = 0; i < previous.length; i++) size += bytesSize((previous[i] as Uint8Array).length);
+  for (let i = 0; i < previous.length; i++)
+    size += bytesFieldSize((previous[i] as Uint8Array).length);
   if (size === 0) return EMPTY_BYTES;
   const out = new Uint8Array(size);
   let at = writeHeader(out, 0, revision);
@@ -99,15 +92,15 @@ export function deleteBody(
     at = writeVarint(out, at, deleted);
   }
   for (let i = 0; i < previous.length; i++) {
-    at = writeBytes(out, at, DELETE_PREV_KVS, previous[i] as Uint8Array);
+    at = writeBytesField(out, at, DELETE_PREV_KVS, previous[i] as Uint8Array);
   }
   return out;
 }
 
 /** Encodes a ResponseOp. */
 export function responseOp(field: ResponseField, body: Uint8Array): Uint8Array {
-  const out = new Uint8Array(bytesSize(body.length));
-  writeBytes(out, 0, (field << 3) | 2, body);
+  const out = new Uint8Array(bytesFieldSize(body.length));
+  writeBytesField(out, 0, (field << 3) | 2, body);
   return out;
 }
 
@@ -118,7 +111,8 @@ export function txnBody(
   responses: readonly Uint8Array[],
 ): Uint8Array {
   let size = (nested ? 2 : 0) + (succeeded ? 2 : 0);
-  for (let i = 0; i < responses.length; i++) size += bytesSize((responses[i] as Uint8Array).length);
+  for (let i = 0; i < responses.length; i++)
+    size += bytesFieldSize((responses[i] as Uint8Array).length);
   if (size === 0) return EMPTY_BYTES;
   const out = new Uint8Array(size);
   let at = 0;
@@ -131,7 +125,7 @@ export function txnBody(
     out[at++] = 1;
   }
   for (let i = 0; i < responses.length; i++) {
-    at = writeBytes(out, at, TXN_RESPONSES, responses[i] as Uint8Array);
+    at = writeBytesField(out, at, TXN_RESPONSES, responses[i] as Uint8Array);
   }
   return out;
 }

@@ -5,7 +5,7 @@
  * The caller must be registered in `reads`, so that compaction does not remove the rows. A batch
  * that finishes during the scan moves the boundary, so each page checks it again.
  */
-import type { Revision } from '@conclave/base';
+import type { EngineRow, Revision } from '@conclave/base';
 import { failureText } from './records.js';
 import { rowAfter, versionRowsFrom } from './rows.js';
 import type { State } from './state.js';
@@ -16,15 +16,10 @@ const PAGE_ROWS_FIRST = 16;
 /** Larger pages were measured to be no faster, and overshoot when large rows follow small ones. */
 const PAGE_ROWS_MAX = 128;
 
-export interface StoredRow {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-}
-
 export class RevisionScan {
   readonly #state: State;
   readonly #hi: Revision;
-  readonly #page: (rows: readonly StoredRow[]) => void;
+  readonly #page: (rows: readonly EngineRow[]) => void;
   readonly #end: () => void;
   readonly #epoch: number;
   /** The revision at which the next page starts. `#from` is the exact row key, if there is one. */
@@ -38,7 +33,7 @@ export class RevisionScan {
     state: State,
     lo: Revision,
     hi: Revision,
-    page: (rows: readonly StoredRow[]) => void,
+    page: (rows: readonly EngineRow[]) => void,
     end: () => void,
   ) {
     this.#state = state;
@@ -85,7 +80,7 @@ export class RevisionScan {
     });
   }
 
-  #adapt(rows: readonly StoredRow[]): void {
+  #adapt(rows: readonly EngineRow[]): void {
     let bytes = 0;
     for (const row of rows) bytes += row.key.length + row.value.length;
     const fitting = Math.ceil((PAGE_BYTES / Math.max(1, bytes)) * rows.length);
@@ -96,7 +91,7 @@ export class RevisionScan {
   /** Reads a page of complete revisions from the overlay. */
   #copy(): void {
     const { overlay } = this.#state.records;
-    const rows: StoredRow[] = [];
+    const rows: EngineRow[] = [];
     while (this.#next < this.#hi && rows.length < this.#state.options.rangeSliceRows) {
       for (const row of overlay.rows(this.#next)) rows.push(row);
       this.#next++;
@@ -108,9 +103,6 @@ export class RevisionScan {
   }
 
   #later(): void {
-    if (this.#stopped) return;
-    this.#state.scheduler.yieldTo(() => {
-      if (this.#epoch === this.#state.records.epoch) this.step();
-    });
+    if (!this.#stopped) this.#state.records.yieldTo(this.#epoch, () => this.step());
   }
 }

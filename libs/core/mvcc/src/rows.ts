@@ -30,15 +30,14 @@ export const FORMAT = 1;
 
 export type EnginePut = Extract<EngineOp, { type: 'put' }>;
 
-const VALUES = 0x76;
+/** The namespace byte of version rows. */
+export const VERSION_KIND = 0x76;
 const INDEX = 0x69;
 const KEYS = 0x6b;
 const META = 0x63;
 
 /** The namespace bytes that this package uses. */
-export const STORE_KINDS: readonly number[] = [VALUES, INDEX, KEYS, META];
-/** The namespace byte of version rows. */
-export const VERSION_KIND = VALUES;
+export const STORE_KINDS: readonly number[] = [VERSION_KIND, INDEX, KEYS, META];
 
 const UNDERSCORE = 0x5f;
 const TOMBSTONE_MARK = 0x74;
@@ -53,6 +52,14 @@ function writeU64(out: Uint8Array, at: number, n: number): void {
   out[at + 5] = n >>> 16;
   out[at + 6] = n >>> 8;
   out[at + 7] = n;
+}
+
+/** Returns a key of `size` bytes that starts with `kind` and `revision`. */
+function revisionRow(kind: number, revision: Revision, size: number): Uint8Array {
+  const out = new Uint8Array(size);
+  out[0] = kind;
+  writeU64(out, 1, revision);
+  return out;
 }
 
 function readU64(bytes: Uint8Array, at: number): number {
@@ -70,7 +77,7 @@ export function versionRow(
 ): Uint8Array {
   const size = tombstone ? 19 : 18;
   const out = slab === null ? new Uint8Array(size) : slab.cut(size);
-  out[0] = VALUES;
+  out[0] = VERSION_KIND;
   writeU64(out, 1, main);
   out[9] = UNDERSCORE;
   writeU64(out, 10, sub);
@@ -80,10 +87,7 @@ export function versionRow(
 
 /** Returns the lower bound of a revision's version rows. */
 export function versionRowsFrom(main: Revision): Uint8Array {
-  const out = new Uint8Array(9);
-  out[0] = VALUES;
-  writeU64(out, 1, main);
-  return out;
+  return revisionRow(VERSION_KIND, main, 9);
 }
 
 /** Returns the smallest key after `row`. */
@@ -94,7 +98,7 @@ export function rowAfter(row: Uint8Array): Uint8Array {
 }
 
 export function rowIsVersion(row: Uint8Array): boolean {
-  return row[0] === VALUES && row.length >= 18;
+  return row[0] === VERSION_KIND && row.length >= 18;
 }
 
 /** Validates the format of a version row key that came from another store. */
@@ -104,7 +108,7 @@ export function rowIsSoundVersion(row: Uint8Array): boolean {
 }
 
 export function rowMain(row: Uint8Array): Revision {
-  assert(row[0] === VALUES && row.length >= 18, 'a version row');
+  assert(rowIsVersion(row), 'a version row');
   return readU64(row, 1);
 }
 
@@ -117,17 +121,12 @@ export function rowIsTombstone(row: Uint8Array): boolean {
 }
 
 export function indexRow(main: Revision): Uint8Array {
-  const out = new Uint8Array(9);
-  out[0] = INDEX;
-  writeU64(out, 1, main);
-  return out;
+  return revisionRow(INDEX, main, 9);
 }
 
 /** Sorts between `indexRow(main)` and `indexRow(main + 1)`. A revision may span several rows. */
 export function copiedIndexRow(main: Revision, sub: number): Uint8Array {
-  const out = new Uint8Array(17);
-  out[0] = INDEX;
-  writeU64(out, 1, main);
+  const out = revisionRow(INDEX, main, 17);
   writeU64(out, 9, sub);
   return out;
 }
@@ -140,13 +139,8 @@ export function allRows(): readonly { readonly lo: Uint8Array; readonly hi: Uint
 }
 
 export function keysRow(revision: Revision, seq: number): Uint8Array {
-  const out = new Uint8Array(13);
-  out[0] = KEYS;
-  writeU64(out, 1, revision);
-  out[9] = seq >>> 24;
-  out[10] = seq >>> 16;
-  out[11] = seq >>> 8;
-  out[12] = seq;
+  const out = revisionRow(KEYS, revision, 13);
+  new DataView(out.buffer).setUint32(9, seq);
   return out;
 }
 
@@ -224,11 +218,6 @@ export class VersionPacker {
     this.#count = 0;
     if (this.#bytes.length > 1 << 20) this.#bytes = new Uint8Array(256);
     return row;
-  }
-
-  clear(): void {
-    this.#at = 1;
-    this.#count = 0;
   }
 
   #reserve(more: number): void {

@@ -1,11 +1,19 @@
 /** The store's options, and the state that its components share. */
-import type { KeptAnswers, Probe, Revision, Scheduler } from '@conclave/base';
-import type { ChangedKeys } from './changed-keys.js';
+import {
+  type EngineReader,
+  KeptAnswers,
+  NO_PROBE,
+  type Probe,
+  type Revision,
+  type Scheduler,
+  assert,
+} from '@conclave/base';
+import { ChangedKeys } from './changed-keys.js';
 import { KeyIndex } from './key-index.js';
-import type { OpCounts } from './op-counts.js';
-import type { Reads } from './reads.js';
-import type { Records } from './records.js';
-import type { Slab } from './slab.js';
+import { OpCounts } from './op-counts.js';
+import { Reads } from './reads.js';
+import { Records } from './records.js';
+import { Slab } from './slab.js';
 
 export interface KvOptions {
   /** Total size of the caches, excluding unwritten records. Default: 192 MiB. */
@@ -24,6 +32,14 @@ export const KV_OPTIONS: KvOptions = Object.freeze({
   rangeSliceRows: 1_000,
   hashesKept: 10,
 });
+
+export interface KvPorts {
+  readonly engine: EngineReader;
+  readonly scheduler: Scheduler;
+  readonly probe?: Probe;
+  /** Called if the engine fails or a row is missing. It must stop the process. Default: throws. */
+  readonly failed?: (message: string) => void;
+}
 
 export interface State {
   readonly options: KvOptions;
@@ -47,4 +63,36 @@ export interface State {
    * transaction reports a missing lease before a missing key.
    */
   answersAs37: boolean;
+}
+
+/** Returns the state of an empty store. */
+export function createState(options: Partial<KvOptions>, ports: KvPorts): State {
+  const all: KvOptions = Object.freeze({ ...KV_OPTIONS, ...options });
+  assert(all.rangeSliceRows >= 1 && all.rangeSliceRows <= 1_000, 'rangeSliceRows: 1 to 1,000');
+  assert(all.compactionBatchRows >= 1, 'compactionBatchRows: one at least');
+  const failed =
+    ports.failed ??
+    ((message: string): void => {
+      throw new Error(message);
+    });
+  const { engine, scheduler } = ports;
+  const answersBytes = all.cacheBytesMax / 4;
+  return {
+    options: all,
+    index: new KeyIndex(),
+    records: new Records(engine, all.cacheBytesMax - answersBytes, { scheduler, failed }),
+    answers: new KeptAnswers(answersBytes),
+    changed: new ChangedKeys(),
+    reads: new Reads(),
+    scheduler,
+    probe: ports.probe ?? NO_PROBE,
+    failed,
+    bodies: new Slab(),
+    recordBytes: new Slab(),
+    counts: new OpCounts(),
+    revision: 1,
+    compactRevision: -1,
+    keyCount: 0,
+    answersAs37: false,
+  };
 }

@@ -1,10 +1,5 @@
-import type { ByteString, EngineOp, LongMessage, Revision } from '@conclave/base';
-import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from '@conclave/wire';
-import type { CompactionHash } from './compactor.js';
-import type { KeyGlob } from './key-glob.js';
-import type { KeyHistory } from './key-history.js';
-import type { OutlineEvents } from './outline-build.js';
-import type { TreeLevel } from './outline.js';
+import type { ByteString, LongMessage, Revision } from '@conclave/base';
+import type { DeleteRangeRequest, PutRequest, TxnRequest } from '@conclave/wire';
 
 /** The data types of the store's requests, results and events. */
 
@@ -109,88 +104,6 @@ export interface HistoryQuery {
 export type HistoryResult =
   | { readonly ok: true; readonly events: readonly HistoryEvent[]; readonly next: Revision }
   | { readonly ok: false; readonly code: 'compacted'; readonly compactRevision: Revision };
-
-export interface Store {
-  /** 1 for a new store. */
-  readonly revision: Revision;
-  /** -1 if never compacted. */
-  readonly compactRevision: Revision;
-  readonly keyCount: number;
-  /**
-   * Returns the 4-byte little-endian `keyHash` of each key that changed after `revision`, or null
-   * if some of those changes are no longer recorded.
-   */
-  changedSince(revision: Revision): Uint8Array | null;
-
-  /**
-   * Serves a validated Range at a single revision. `done` runs synchronously if the result is small
-   * and in memory. Longer reads run in slices. If `glob` is set, keys that do not match are
-   * ignored. If `acceptsChunks` is set, a large body may be returned in chunks.
-   */
-  range(
-    request: RangeRequest,
-    done: (result: RangeResult) => void,
-    glob?: KeyGlob | null,
-    takesLong?: boolean,
-  ): void;
-
-  /** Builds an outline at `revision`, or at the current one if 0. Returns a cancel function. */
-  outline(level: TreeLevel, revision: Revision, events: OutlineEvents): () => void;
-
-  /** Serves a transaction that contains only ranges. It runs like `range`. */
-  readTxn(request: TxnRequest, done: (result: WriteResult) => void): void;
-
-  /**
-   * Loads the records that `write` needs. Returns true if they are already in memory. Otherwise
-   * calls `ready` when they are. No other write may be applied in between.
-   */
-  prefetch(request: WriteRequest, ready: () => void): boolean;
-
-  /** Applies a write at revision + 1. The result is deterministic. */
-  write(request: WriteRequest, leaseExists: (id: bigint) => boolean): WriteResult;
-
-  /** Sets the compact revision immediately. `compactionStep` does the physical work later. */
-  compact(
-    revision: Revision,
-  ): { readonly ok: true } | { readonly ok: false; readonly code: MvccErrorCode };
-  /** Does one step of physical compaction for the next `takeOps`. Returns false when done. */
-  compactionStep(): boolean;
-  /** The total number of versions that physical compaction has dropped. */
-  readonly droppedVersions: number;
-  /** Calls `done` when the physical compaction at `revision` is in a finished batch. */
-  whenCompacted(revision: Revision, done: () => void): void;
-
-  /**
-   * Returns the engine operations since the last call. Their versions are served from memory until
-   * `opsDone`. Only one batch may be in flight.
-   */
-  takeOps(): readonly EngineOp[];
-  opsDone(): void;
-  /** Estimated memory held by unfinished batches. */
-  readonly overlayBytes: number;
-
-  hashKv(revision: Revision, done: (result: HashResult) => void): void;
-  /** The hashes computed by recent compactions, oldest first. Members compare them. */
-  readonly compactionHashes: readonly CompactionHash[];
-
-  /**
-   * Reads the events in `ranges` for up to `limit` complete revisions starting at `lo`, in order.
-   * `next` is the revision to continue from, and exceeds `revision` once the reader has caught up.
-   * Fails with `compacted` if lo < compactRevision.
-   */
-  history(query: HistoryQuery, done: (result: HistoryResult) => void): void;
-
-  /** Walks the key index. See `KeyIndex.walk`. */
-  walk(
-    from: ByteString,
-    end: ByteString | null,
-    max: number,
-    visit: (history: KeyHistory) => boolean,
-  ): ByteString | null;
-
-  /** Reads the record of an event's `previous` version. The result is null if it is compacted. */
-  record(version: Version, key: ByteString, done: (kv: Uint8Array | null) => void): void;
-}
 
 /** The range `[key, end)`. A null `end` is unbounded. A single key k is [k, k + '\0'). */
 export interface KeyRange {

@@ -24,6 +24,24 @@ export function writeVarint(out: Uint8Array, at: number, n: number): number {
   return at;
 }
 
+/** Returns the size of a length-delimited field with a one-byte tag. */
+export function bytesFieldSize(length: number): number {
+  return 1 + varintSize(length) + length;
+}
+
+/** Writes a length-delimited field at `at` and returns the end offset. */
+export function writeBytesField(
+  out: Uint8Array,
+  at: number,
+  tag: number,
+  bytes: Uint8Array,
+): number {
+  out[at] = tag;
+  const start = writeVarint(out, at + 1, bytes.length);
+  out.set(bytes, start);
+  return start + bytes.length;
+}
+
 /** Returns the encoded size of a 64-bit ID. Negative IDs use two's complement. */
 export function idSize(id: bigint): number {
   let rest = BigInt.asUintN(64, id);

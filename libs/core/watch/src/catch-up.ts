@@ -6,8 +6,9 @@ import {
   assertLe,
   assertLt,
 } from '@conclave/base';
-import type { HistoryEvent, KeyRange, MvccEvent, Store } from '@conclave/mvcc';
+import { type HistoryEvent, type MvccEvent, RangeSet, type Store } from '@conclave/mvcc';
 import { EncodedEvent } from './encoded-event.js';
+import { keysOf } from './watch-range.js';
 import { WatcherIndex } from './watcher-index.js';
 import type { Watcher, WatcherState } from './watcher.js';
 
@@ -182,7 +183,8 @@ export class CatchUp {
     // The store's revision may be stale while it loads a snapshot.
     const revision = Math.max(this.#store.revision, this.#host.published);
     const epoch = this.#epoch;
-    const query = { lo, ranges: mergedRanges(members), limit: this.#rows, prevKv };
+    const ranges = new RangeSet(members.map(keysOf)).within({ key: '', end: null });
+    const query = { lo, ranges, limit: this.#rows, prevKv };
     this.#store.history(query, (result) => {
       if (epoch !== this.#epoch) return;
       if (result.ok) this.#deliver(result.events, lo, result.next, revision, prevKv);
@@ -258,21 +260,4 @@ export class CatchUp {
     const fitting = bytes === 0 ? grown : Math.ceil((SLICE_BYTES_AIM / bytes) * events.length);
     this.#rows = Math.max(1, Math.min(grown, fitting, this.#options.historyRowsMax));
   }
-}
-
-/** Returns the union of the watchers' ranges, sorted and merged. */
-export function mergedRanges(watchers: readonly Pick<Watcher, 'key' | 'end'>[]): KeyRange[] {
-  const ranges = watchers.map(({ key, end }) => ({ key, end: end === '' ? `${key}\0` : end }));
-  ranges.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
-  const merged: { key: string; end: string | null }[] = [];
-  let last: { key: string; end: string | null } | null = null;
-  for (const range of ranges) {
-    if (last === null || (last.end !== null && last.end < range.key)) {
-      last = { key: range.key, end: range.end };
-      merged.push(last);
-    } else if (last.end !== null && (range.end === null || range.end > last.end)) {
-      last.end = range.end;
-    }
-  }
-  return merged;
 }

@@ -1,5 +1,12 @@
 import { type Revision, assert } from '@conclave/base';
-import type { HistoryEvent, MvccEvent, Store } from '@conclave/mvcc';
+import {
+  type HistoryEvent,
+  type MvccEvent,
+  type Store,
+  bytesFieldSize,
+  writeBytesField,
+  writeVarint,
+} from '@conclave/mvcc';
 
 /**
  * An event encoded as field 11 of a WatchResponse. It is encoded on first use and shared by all
@@ -123,45 +130,17 @@ export class PreviousRecords {
 
 function encode(event: MvccEvent, previous: Uint8Array | null): Uint8Array {
   const isDelete = event.type === 'delete';
-  let size = (isDelete ? 2 : 0) + 1 + lengthSize(event.kv.length) + event.kv.length;
-  if (previous !== null) size += 1 + lengthSize(previous.length) + previous.length;
-  const out = new Uint8Array(1 + lengthSize(size) + size);
+  let size = (isDelete ? 2 : 0) + bytesFieldSize(event.kv.length);
+  if (previous !== null) size += bytesFieldSize(previous.length);
+  const out = new Uint8Array(bytesFieldSize(size));
   out[0] = TAG_EVENTS;
-  let at = putLength(size, out, 1);
+  let at = writeVarint(out, 1, size);
   if (isDelete) {
     out[at++] = TAG_TYPE;
     out[at++] = TYPE_DELETE;
   }
-  at = putBytes(TAG_KV, event.kv, out, at);
-  if (previous !== null) at = putBytes(TAG_PREV_KV, previous, out, at);
+  at = writeBytesField(out, at, TAG_KV, event.kv);
+  if (previous !== null) at = writeBytesField(out, at, TAG_PREV_KV, previous);
   assert(at === out.length, 'an event is as long as it was measured');
   return out;
-}
-
-function putBytes(tag: number, bytes: Uint8Array, out: Uint8Array, at: number): number {
-  out[at] = tag;
-  const start = putLength(bytes.length, out, at + 1);
-  out.set(bytes, start);
-  return start + bytes.length;
-}
-
-export function lengthSize(length: number): number {
-  return length < 0x80
-    ? 1
-    : length < 0x4000
-      ? 2
-      : length < 0x20_0000
-        ? 3
-        : length < 0x1000_0000
-          ? 4
-          : 5;
-}
-
-export function putLength(length: number, out: Uint8Array, at: number): number {
-  while (length >= 0x80) {
-    out[at++] = (length & 0x7f) | 0x80;
-    length >>>= 7;
-  }
-  out[at++] = length;
-  return at;
 }

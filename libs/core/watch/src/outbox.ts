@@ -86,10 +86,6 @@ export class Outbox implements PreviousWaiter, ManyResponses {
     return this.#bytes;
   }
 
-  get length(): number {
-    return this.#queue.length;
-  }
-
   sendControl(response: Uint8Array): void {
     this.#push({ control: response, events: null, bytes: ENTRY_BYTES + response.length });
   }

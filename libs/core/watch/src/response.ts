@@ -1,6 +1,7 @@
 import { type Revision, assert, assertLt } from '@conclave/base';
+import { bytesFieldSize, writeBytesField } from '@conclave/mvcc';
 import { WatchResponse } from '@conclave/wire';
-import { type EncodedEvent, lengthSize, putLength } from './encoded-event.js';
+import type { EncodedEvent } from './encoded-event.js';
 
 /**
  * Assembles WatchResponses from an encoded header and encoded events. Fields are in field number
@@ -21,8 +22,8 @@ export type ControlFields = Partial<Omit<WatchResponse, 'header' | 'events'>>;
 /** Encodes a response without events. `header` is an encoded ResponseHeader. */
 export function controlResponse(header: Uint8Array, fields: ControlFields): Uint8Array {
   const head = WatchResponse.encode(WatchResponse.create(fields));
-  const out = new Uint8Array(headerSize(header) + head.length);
-  out.set(head, putHeader(header, out));
+  const out = new Uint8Array(bytesFieldSize(header.length) + head.length);
+  out.set(head, writeBytesField(out, 0, TAG_HEADER, header));
   return out;
 }
 
@@ -65,10 +66,6 @@ export class EventsResponse {
     this.#fragment = fragment;
   }
 
-  get count(): number {
-    return this.#events.length;
-  }
-
   /** The number of events taken so far. */
   get taken(): number {
     return this.#at;
@@ -109,10 +106,10 @@ export class EventsResponse {
       WatchResponse.create({ watchId: this.#watchId, fragment: this.#fragment && !isLast }),
     );
     const front = isLast || this.#fragment ? whole : header(this.#revisionAt(last - 1));
-    let size = headerSize(front) + head.length;
+    let size = bytesFieldSize(front.length) + head.length;
     for (let i = this.#at; i < last; i++) size += this.#bytes(i).length;
     const out = new Uint8Array(size);
-    let at = putHeader(front, out);
+    let at = writeBytesField(out, 0, TAG_HEADER, front);
     out.set(head, at);
     at += head.length;
     for (; this.#at < last; this.#at++) {
@@ -127,7 +124,7 @@ export class EventsResponse {
   /** Returns the end of the fragment that starts at `#at`. */
   #cut(header: Uint8Array, bytesMax: number): number {
     const fields = { watchId: this.#watchId, fragment: this.#at > 0 };
-    const base = headerSize(header) + WatchResponse.sizeOf(WatchResponse.create(fields));
+    const base = bytesFieldSize(header.length) + WatchResponse.sizeOf(WatchResponse.create(fields));
     let whole = base;
     for (let i = this.#at; i < this.#events.length; i++) whole += this.#bytes(i).length;
     if (this.#at === 0 && whole < bytesMax) return this.#events.length;
@@ -144,7 +141,7 @@ export class EventsResponse {
   /** Returns the end of the last revision that fits, or of the first revision if none does. */
   #cutBetweenRevisions(header: Uint8Array, bytesMax: number): number {
     const fields = WatchResponse.create({ watchId: this.#watchId });
-    let size = headerSize(header) + WatchResponse.sizeOf(fields);
+    let size = bytesFieldSize(header.length) + WatchResponse.sizeOf(fields);
     let last = this.#at;
     for (let i = this.#at; i < this.#events.length; i++) {
       if (i > this.#at && this.#revisionAt(i) !== this.#revisionAt(i - 1)) last = i;
@@ -166,18 +163,7 @@ export class EventsResponse {
 
 /** Wraps an encoded ResponseHeader as field 1 of a response. */
 export function headerField(header: Uint8Array): Uint8Array {
-  const out = new Uint8Array(headerSize(header));
-  putHeader(header, out);
+  const out = new Uint8Array(bytesFieldSize(header.length));
+  writeBytesField(out, 0, TAG_HEADER, header);
   return out;
-}
-
-function headerSize(header: Uint8Array): number {
-  return 1 + lengthSize(header.length) + header.length;
-}
-
-function putHeader(header: Uint8Array, out: Uint8Array): number {
-  out[0] = TAG_HEADER;
-  const at = putLength(header.length, out, 1);
-  out.set(header, at);
-  return at + header.length;
 }

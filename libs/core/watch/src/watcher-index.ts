@@ -12,14 +12,9 @@ import type { Watcher } from './watcher.js';
 export class WatcherIndex {
   readonly #keys = new Map<ByteString, Watcher>();
   readonly #ranges = new IntervalTree<Watcher>();
-  #size = 0;
   /** The arguments of the running `collect`. */
   #event: EncodedEvent | null = null;
   #touched: Watcher[] | null = null;
-
-  get size(): number {
-    return this.#size;
-  }
 
   add(watcher: Watcher): void {
     assert(watcher.index === null, 'a watcher is in one index at most');
@@ -29,7 +24,6 @@ export class WatcherIndex {
     watcher.after = first;
     if (first !== null) first.before = watcher;
     this.#setFirst(watcher, watcher);
-    this.#size++;
   }
 
   remove(watcher: Watcher): void {
@@ -41,7 +35,6 @@ export class WatcherIndex {
     watcher.index = null;
     watcher.before = null;
     watcher.after = null;
-    this.#size--;
   }
 
   /**

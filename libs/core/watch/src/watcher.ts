@@ -1,7 +1,8 @@
 import type { ByteString, Revision } from '@conclave/base';
+import type { KeyGlob } from '@conclave/mvcc';
 import type { EncodedEvent } from './encoded-event.js';
-import type { Stream } from './stream.js';
-import type { WatcherIndex } from './watcher-index.js';
+import type { Outbox } from './outbox.js';
+import type { WatchRange } from './watch-range.js';
 
 /**
  * A watcher's options and position. Its state is one of:
@@ -16,11 +17,8 @@ import type { WatcherIndex } from './watcher-index.js';
 export type WatcherState = 'synced' | 'lagging' | 'compacted' | 'gone';
 
 /** The validated options of a create request. */
-export interface WatcherWish {
+export interface WatcherWish extends WatchRange {
   readonly id: number;
-  readonly key: ByteString;
-  /** Exclusive. Null means unbounded, and '' selects only `key`. */
-  readonly end: ByteString | null;
   readonly prevKv: boolean;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
@@ -28,8 +26,22 @@ export interface WatcherWish {
   readonly deletes: boolean;
 }
 
+/** A watcher's stream, as the dispatcher uses it. `ServerWatchStream` documents the members. */
+export interface WatcherStream {
+  readonly glob: KeyGlob | null;
+  readonly outbox: Outbox;
+  readonly parked: Set<Watcher>;
+  readonly size: number;
+  lagging: number;
+  compacted: number;
+  sendEvents(watcher: Watcher, revision: Revision, events: readonly EncodedEvent[]): void;
+  sendAlike(watcher: Watcher, revision: Revision, encoded: EncodedEvent): boolean;
+  sendCompacted(watcher: Watcher, compactRevision: Revision): void;
+  holdProgress(watcher: Watcher): void;
+}
+
 export class Watcher {
-  readonly stream: Stream;
+  readonly stream: WatcherStream;
   readonly id: number;
   readonly key: ByteString;
   readonly end: ByteString | null;
@@ -51,7 +63,7 @@ export class Watcher {
   idle = true;
 
   /** The synced index or that of a history read. Owned by `WatcherIndex`, like the links below. */
-  index: WatcherIndex | null = null;
+  index: { remove(watcher: Watcher): void } | null = null;
   before: Watcher | null = null;
   after: Watcher | null = null;
   /** The bucket in which it waits for a history read. Owned by `UnsyncedWatchers`. */
@@ -59,7 +71,7 @@ export class Watcher {
   /** The events collected for the delivery in progress. Filled by `WatcherIndex.collect`. */
   batch: EncodedEvent[] | null = null;
 
-  constructor(stream: Stream, wish: WatcherWish) {
+  constructor(stream: WatcherStream, wish: WatcherWish) {
     this.stream = stream;
     this.id = wish.id;
     this.key = wish.key;
