@@ -22,7 +22,7 @@ import {
 import type { AuthChange } from './auth-change.js';
 import { decodeBase64 } from './base64.js';
 import { sortedNames } from './names.js';
-import { type AuthErrorCode, type Caller, ROOT } from './types.js';
+import { type AuthErrorCode, type Caller, type KeySelection, ROOT } from './types.js';
 import { ALL_RIGHTS, type KeyRights } from './walker.js';
 
 export interface UserRecord {
@@ -395,6 +395,6 @@ function isSelection({ key, rangeEnd }: Permission): boolean {
   return key.length > 0 && keyRangeOf(key, rangeEnd) !== null;
 }
 
-function isSameRange(a: Omit<Permission, 'permType'>, b: Omit<Permission, 'permType'>): boolean {
+function isSameRange(a: KeySelection, b: KeySelection): boolean {
   return equalBytes(a.key, b.key) && equalBytes(a.rangeEnd, b.rangeEnd);
 }

@@ -1,17 +1,9 @@
 /** Users, roles, tokens and permission checks. See README.md. */
 export type { AuthChange } from './auth-change.js';
-export {
-  type AuthChanges,
-  type AuthState,
-  AuthStore,
-  FIRST_AUTH_REVISION,
-  type RoleRecord,
-  type UserRecord,
-} from './auth-store.js';
+export { AuthStore, FIRST_AUTH_REVISION, type RoleRecord, type UserRecord } from './auth-store.js';
 export { decodeBase64, encodeBase64 } from './base64.js';
 export { hasInvertedRange, withoutInvertedRanges } from './inverted-ranges.js';
 export { type JwtClaims, type JwtKeys, readJwt, signJwt } from './jwt.js';
-export { sortedNames } from './names.js';
-export { type TokenOptions, Tokens, type ValidToken } from './tokens.js';
+export { Tokens, type ValidToken } from './tokens.js';
 export { type AuthErrorCode, type Caller, type KeyRequest, NOBODY, ROOT } from './types.js';
 export { type KeyRights, type KeysOfLease, allows, coversLease } from './walker.js';

@@ -8,12 +8,7 @@
  */
 import { compareBytes } from '@conclave/base';
 import type { RequestOp, TxnRequest } from '@conclave/wire';
-import type { KeyRequest } from './types.js';
-
-interface Selection {
-  readonly key: Uint8Array;
-  readonly rangeEnd: Uint8Array;
-}
+import type { KeyRequest, KeySelection } from './types.js';
 
 export function hasInvertedRange(keyRequest: KeyRequest): boolean {
   return withoutInvertedRanges(keyRequest) !== keyRequest;
@@ -27,7 +22,7 @@ export function withoutInvertedRanges<T extends KeyRequest>(keyRequest: T): T {
   return request === keyRequest.request ? keyRequest : { ...keyRequest, request };
 }
 
-function rewriteRange<T extends Selection>(selection: T): T {
+function rewriteRange<T extends KeySelection>(selection: T): T {
   const { key, rangeEnd } = selection;
   // An empty end selects one key, and "\0" selects all keys from the key on.
   const isSpecial = rangeEnd.length === 0 || (rangeEnd.length === 1 && rangeEnd[0] === 0);

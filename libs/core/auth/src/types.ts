@@ -38,3 +38,9 @@ export const NOBODY: Caller = Object.freeze({ username: '', revision: 0 });
 export type KeyRequest =
   | { readonly type: 'range'; readonly request: RangeRequest }
   | Exclude<WriteRequest, { readonly type: 'delete-keys' }>;
+
+/** The `key` and `range_end` of a request or a permission. */
+export interface KeySelection {
+  readonly key: Uint8Array;
+  readonly rangeEnd: Uint8Array;
+}

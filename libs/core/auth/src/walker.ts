@@ -12,7 +12,7 @@
 import { type ByteString, toByteString, unreachable } from '@conclave/base';
 import { RangeSet, keyRangeOf } from '@conclave/mvcc';
 import type { PutRequest, RequestOp, TxnRequest } from '@conclave/wire';
-import type { KeyRequest } from './types.js';
+import type { KeyRequest, KeySelection } from './types.js';
 
 /** The keys that a user may read and write. */
 export interface KeyRights {
@@ -50,12 +50,7 @@ export function coversLease(set: RangeSet, lease: bigint, keysOf: KeysOfLease): 
   return true;
 }
 
-interface Selection {
-  readonly key: Uint8Array;
-  readonly rangeEnd: Uint8Array;
-}
-
-function covers(set: RangeSet, { key, rangeEnd }: Selection): boolean {
+function covers(set: RangeSet, { key, rangeEnd }: KeySelection): boolean {
   if (rangeEnd.length === 0) return set.has(toByteString(key));
   const range = keyRangeOf(key, rangeEnd);
   if (range !== null) return set.covers(range);

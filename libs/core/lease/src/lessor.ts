@@ -6,10 +6,12 @@ import {
   assertDefined,
   assertLe,
 } from '@conclave/base';
+import { LeaseExpiryQueue } from './lease-expiry.js';
+import { Lease, LeaseSight, compareDeadlines, compareIds } from './lease.js';
 import type { Checkpoint, GrantResult, LeaseView, Leases, Renewal } from './types.js';
 
 /**
- * The lessor holds a member's leases and, on the primary, decides when each one expires.
+ * The lessor holds a member's leases. On the primary, it also tracks deadlines (lease-expiry.ts).
  *
  * Replicated state changes only at apply time: the ID, TTL, attached keys and the remaining TTL at
  * the last checkpoint. Deadlines are local to the primary (the Raft leader), use the caller's
@@ -28,16 +30,11 @@ import type { Checkpoint, GrantResult, LeaseView, Leases, Renewal } from './type
  * an acknowledged renewal.
  *
  * Invariants:
- * - Leases are in the heap exactly while this member is primary. Until a lease has been reported,
+ * - Leases are in the queue exactly while this member is primary. Until a lease has been reported,
  *   it is due no later than its deadline.
  * - A checkpoint is between 1 and the TTL, or 0 for none.
  * - A key is attached to at most one lease. The store ensures this through `move`.
  */
-
-/** `promote` spreads deadlines at this many leases or more. It is etcd's revoke rate per second. */
-const SPREAD_LEASES_MIN = 1_000;
-/** Maximum deadlines per second after spreading: three quarters of the revoke rate. */
-const SPREAD_PER_SECOND_MAX = 750;
 
 /** Bounds a scan in which most leases need no checkpoint, as happens after spreading. */
 const LOOKS_PER_CHECKPOINT = 4;
@@ -55,64 +52,12 @@ export interface LessorOptions {
 /** etcd's maximum lease TTL. */
 export const MAX_TTL_SECONDS = 9_000_000_000;
 
-class Lease implements HeapItem {
-  readonly id: bigint;
-  readonly ttl: number;
-  /** When the lease expires. Valid only on the primary. */
-  deadlineMs = 0;
-  /** When `expired` next examines the lease: a current or earlier deadline, or the next retry. */
-  dueMs = 0;
-  slot = -1;
-  /** Replicated. See `LeaseView`. */
-  checkpointed = 0;
-  /** The next scheduled checkpoint on the primary, or null if none was ever scheduled. */
-  nextCheckpoint: HeapItem | null = null;
-  /** Replicated. See `LeaseView`. */
-  freshIndex = 0;
-  /** True on the primary if a checkpoint was proposed since the last reset. */
-  proposed = false;
-  /** Allocated with the first key, because many leases have none. */
-  keys: Set<ByteString> | null = null;
-
-  constructor(id: bigint, ttl: number) {
-    this.id = id;
-    this.ttl = ttl;
-  }
-
-  sortedKeys(): ByteString[] {
-    return this.keys === null ? [] : [...this.keys].sort(compareKeys);
-  }
-}
-
-/** A view of a lease. `keys` is computed on access, from the lease's current keys. */
-class LeaseSight implements LeaseView {
-  readonly id: bigint;
-  readonly ttl: number;
-  readonly checkpointed: number;
-  readonly freshIndex: number;
-  readonly remaining: number;
-  readonly #lease: Lease;
-
-  constructor(lease: Lease, remaining: number) {
-    this.id = lease.id;
-    this.ttl = lease.ttl;
-    this.checkpointed = lease.checkpointed;
-    this.freshIndex = lease.freshIndex;
-    this.remaining = remaining;
-    this.#lease = lease;
-  }
-
-  get keys(): readonly ByteString[] {
-    return this.#lease.sortedKeys();
-  }
-}
-
 const NO_KEYS: readonly ByteString[] = Object.freeze([]);
 
 export class Lessor implements Leases {
   readonly #options: LessorOptions;
   readonly #leases = new Map<bigint, Lease>();
-  readonly #heap = new DeadlineHeap<Lease>();
+  readonly #expiry = new LeaseExpiryQueue();
   readonly #checkpoints = new DeadlineHeap<HeapItem>();
   /** The checkpoint interval. 0 disables checkpoints. */
   #checkpointMs = 0;
@@ -173,7 +118,7 @@ export class Lessor implements Leases {
     lease.freshIndex = index;
     this.#leases.set(id, lease);
     if (this.#primary) {
-      this.#extend(lease, nowMs + granted * 1_000);
+      this.#expiry.setDeadline(lease, nowMs + granted * 1_000);
       this.#scheduleCheckpoint(lease, nowMs);
     }
     return { ok: true, ttl: granted };
@@ -183,7 +128,7 @@ export class Lessor implements Leases {
     const lease = this.#leases.get(id);
     if (lease === undefined) return null;
     this.#leases.delete(id);
-    this.#heap.remove(lease);
+    this.#expiry.remove(lease);
     if (lease.nextCheckpoint !== null) this.#checkpoints.remove(lease.nextCheckpoint);
     return lease.sortedKeys();
   }
@@ -251,7 +196,6 @@ export class Lessor implements Leases {
     assertLe(0, extendMs, 'extendMs is not negative');
     assertLe(0, checkpointMs, 'checkpointMs is not negative');
     this.#primary = true;
-    this.#heap.clear();
     this.#checkpoints.clear();
     this.#checkpointMs = checkpointMs;
     const leases = [...this.#leases.values()];
@@ -260,11 +204,8 @@ export class Lessor implements Leases {
       lease.deadlineMs = nowMs + left * 1_000 + extendMs;
       lease.proposed = false;
     }
-    if (leases.length >= SPREAD_LEASES_MIN) spread(leases);
-    for (const lease of leases) {
-      this.#heap.schedule(lease, lease.deadlineMs);
-      this.#scheduleCheckpoint(lease, nowMs);
-    }
+    this.#expiry.rebuild(leases);
+    for (const lease of leases) this.#scheduleCheckpoint(lease, nowMs);
   }
 
   restart(nowMs: number): void {
@@ -273,7 +214,7 @@ export class Lessor implements Leases {
 
   demote(): void {
     this.#primary = false;
-    this.#heap.clear();
+    this.#expiry.clear();
     this.#checkpoints.clear();
   }
 
@@ -287,7 +228,7 @@ export class Lessor implements Leases {
     if (lease === undefined) return 'not-found';
     if (lease.deadlineMs <= Math.min(nowMs, this.#enforcedUntilMs)) return 'expired';
     if (needsReset(lease)) return 'checkpointed';
-    this.#extend(lease, nowMs + lease.ttl * 1_000);
+    this.#expiry.setDeadline(lease, nowMs + lease.ttl * 1_000);
     this.#scheduleCheckpoint(lease, nowMs);
     return lease.ttl;
   }
@@ -299,20 +240,7 @@ export class Lessor implements Leases {
   expired(nowMs: number, max: number, retryMs: number): readonly bigint[] {
     assertLe(1, retryMs, 'a retry comes later');
     if (!this.#primary) return [];
-    const ids: bigint[] = [];
-    const untilMs = Math.min(nowMs, this.#enforcedUntilMs);
-    while (ids.length < max) {
-      const lease = this.#heap.peek();
-      if (lease === undefined || lease.dueMs > untilMs) break;
-      if (lease.dueMs < lease.deadlineMs) {
-        this.#heap.schedule(lease, lease.deadlineMs);
-        continue;
-      }
-      assertLe(lease.deadlineMs, nowMs, 'only a lease past its deadline is reported');
-      ids.push(lease.id);
-      this.#heap.schedule(lease, nowMs + retryMs);
-    }
-    return ids;
+    return this.#expiry.expired(nowMs, Math.min(nowMs, this.#enforcedUntilMs), max, retryMs);
   }
 
   /** O(max log n). The scan is bounded, so an empty result does not mean that none are due. */
@@ -349,12 +277,6 @@ export class Lessor implements Leases {
     } else if (lease.nextCheckpoint !== null) this.#checkpoints.remove(lease.nextCheckpoint);
   }
 
-  /** A later deadline enters the heap lazily, because most leases are renewed again before it. */
-  #extend(lease: Lease, deadlineMs: number): void {
-    lease.deadlineMs = deadlineMs;
-    if (lease.slot < 0 || deadlineMs < lease.dueMs) this.#heap.schedule(lease, deadlineMs);
-  }
-
   #hold(lease: Lease, key: ByteString): void {
     lease.keys ??= new Set();
     lease.keys.add(key);
@@ -363,29 +285,4 @@ export class Lessor implements Leases {
 
 function needsReset(lease: Lease): boolean {
   return lease.checkpointed > 0 || lease.proposed;
-}
-
-/**
- * Delays deadlines, preserving their order, so that at most `SPREAD_PER_SECOND_MAX` fall in any one
- * second.
- */
-function spread(leases: Lease[]): void {
-  leases.sort(compareDeadlines);
-  for (let i = SPREAD_PER_SECOND_MAX; i < leases.length; i++) {
-    const lease = leases[i] as Lease;
-    const floor = (leases[i - SPREAD_PER_SECOND_MAX] as Lease).deadlineMs + 1_000;
-    if (lease.deadlineMs < floor) lease.deadlineMs = floor;
-  }
-}
-
-function compareIds(a: Lease, b: Lease): number {
-  return a.id < b.id ? -1 : a.id > b.id ? 1 : 0;
-}
-
-function compareDeadlines(a: Lease, b: Lease): number {
-  return a.deadlineMs - b.deadlineMs || compareIds(a, b);
-}
-
-function compareKeys(a: ByteString, b: ByteString): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }

@@ -2,15 +2,13 @@
  * The active alarms, each identified by a member ID and a type. As in etcd, any ID and type are
  * accepted, and an alarm stays active until an operator disarms it.
  */
-import type { EngineOp, EngineRow } from '@conclave/base';
+import { EMPTY_BYTES, type EngineOp, type EngineRow } from '@conclave/base';
 import { AlarmType } from '@conclave/wire';
 import { alarmKey, keyId } from './rows.js';
 import type { Alarm } from './types.js';
 
 /** At this many alarms, new ones are accepted only for actual members. This bounds memory. */
 export const ALARMS_MAX = 1_000;
-
-const NOTHING = new Uint8Array(0);
 
 export class Alarms {
   #list: readonly Alarm[] = [];
@@ -69,13 +67,13 @@ export class Alarms {
     for (const alarm of this.#dirty.values()) {
       const key = alarmKey(alarm.memberId, alarm.alarm);
       const raised = this.#find(alarm.memberId, alarm.alarm) !== undefined;
-      ops.push(raised ? { type: 'put', key, value: NOTHING } : { type: 'delete', key });
+      ops.push(raised ? { type: 'put', key, value: EMPTY_BYTES } : { type: 'delete', key });
     }
     this.#dirty.clear();
   }
 
   rows(): EngineRow[] {
-    return this.#list.map((a) => ({ key: alarmKey(a.memberId, a.alarm), value: NOTHING }));
+    return this.#list.map((a) => ({ key: alarmKey(a.memberId, a.alarm), value: EMPTY_BYTES }));
   }
 
   #find(memberId: bigint, type: number): Alarm | undefined {

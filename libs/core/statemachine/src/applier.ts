@@ -6,8 +6,7 @@
  * revoked or expires, its keys are deleted in one revision.
  */
 import { EMPTY_BYTES, type ByteString, type Probe, assert, unreachable } from '@conclave/base';
-import type { Lessor } from '@conclave/lease';
-import type { KvStore, WriteRequest } from '@conclave/mvcc';
+import type { WriteRequest } from '@conclave/mvcc';
 import {
   AlarmAction,
   type AlarmMember,
@@ -27,31 +26,18 @@ import {
   type RequestHeader,
   type V2Request,
 } from '@conclave/wire';
-import type { V2Store } from '@conclave/v2';
-import type { Alarms } from './alarms.js';
-import type { AuthApplier } from './auth-applier.js';
+import { AuthApplier } from './auth-applier.js';
 import type { AuthCommand, Command } from './command.js';
+import type { StateComponents } from './components.js';
 import type { DecodedEntry } from './decoded-entry.js';
 import { Feature } from './features.js';
-import type { Importer } from './importer.js';
-import type { LeaseRows } from './lease-rows.js';
-import type { Membership } from './membership.js';
-import type { Sessions } from './sessions.js';
 import { addsV2Keys, changeV2 } from './v2-command.js';
-import type { Outcome } from './state-machine.js';
-import type { Alarm, ApplyErrorCode, ApplyResult } from './types.js';
+import type { Alarm, ApplyErrorCode, ApplyResult, Outcome } from './types.js';
 
-export interface ApplierParts {
+const VERSION = /^\d+\.\d+\.\d+$/;
+
+export interface ApplierPorts {
   readonly probe: Probe;
-  readonly store: KvStore;
-  readonly leases: Lessor;
-  readonly leaseRows: LeaseRows;
-  readonly auth: AuthApplier;
-  readonly alarms: Alarms;
-  readonly membership: Membership;
-  readonly sessions: Sessions;
-  readonly importer: Importer;
-  readonly v2: V2Store;
   readonly setClusterVersion: (version: string) => void;
   /** The highest feature number that this build supports. */
   readonly featureSupported: number;
@@ -61,11 +47,15 @@ export interface ApplierParts {
 }
 
 export class Applier {
-  readonly #parts: ApplierParts;
+  readonly #parts: StateComponents;
+  readonly #ports: ApplierPorts;
+  readonly #auth: AuthApplier;
   readonly #leaseExists: (id: bigint) => boolean;
 
-  constructor(parts: ApplierParts) {
+  constructor(parts: StateComponents, ports: ApplierPorts) {
     this.#parts = parts;
+    this.#ports = ports;
+    this.#auth = new AuthApplier(parts);
     this.#leaseExists = (id) => parts.leases.exists(id);
   }
 
@@ -84,7 +74,7 @@ export class Applier {
     nowMs: number,
     outcome: Outcome,
   ): ApplyResult {
-    const refused = this.#barred(command) ?? this.#parts.auth.refusal(command, header);
+    const refused = this.#barred(command) ?? this.#auth.refusal(command, header);
     if (refused !== null) return this.#fail(refused);
     if (this.#parts.importer.bars(command)) return this.#fail('importing');
     switch (command.type) {
@@ -144,7 +134,7 @@ export class Applier {
   unsupportedFeature(command: Command): number | null {
     if (command.type !== 'feature') return null;
     const { feature } = command.request;
-    return feature > this.#parts.featureSupported && this.#mayRaise(feature) ? feature : null;
+    return feature > this.#ports.featureSupported && this.#mayRaise(feature) ? feature : null;
   }
 
   /** Returns the error of an alarm that blocks this request, or null. */
@@ -194,8 +184,8 @@ export class Applier {
     const result = leases.grant(request.ID, request.TTL, nowMs, index);
     if (!result.ok) return this.#fail(result.code);
     leaseRows.changed(request.ID);
-    this.#parts.probe.count('etcd_debugging_lease_granted_total');
-    this.#parts.probe.observe('etcd_debugging_lease_ttl_total', result.ttl);
+    this.#ports.probe.count('etcd_debugging_lease_granted_total');
+    this.#ports.probe.observe('etcd_debugging_lease_ttl_total', result.ttl);
     const response = LeaseGrantResponse.create({ ID: request.ID, TTL: result.ttl });
     return this.#ok(LeaseGrantResponse.encode(response));
   }
@@ -208,7 +198,7 @@ export class Applier {
     if (request.term !== entry.term) return this.#ok();
     const present = new Set(request.leaseID.filter(this.#leaseExists));
     if (present.size === 0) return this.#ok();
-    this.#parts.probe.count('etcd_debugging_server_lease_expired_total', present.size);
+    this.#ports.probe.count('etcd_debugging_server_lease_expired_total', present.size);
     return this.#revoke([...present], outcome);
   }
 
@@ -226,7 +216,7 @@ export class Applier {
   }
 
   #checkpointsInUse(): boolean {
-    return this.#parts.feature() >= Feature.LEASE_CHECKPOINT;
+    return this.#ports.feature() >= Feature.LEASE_CHECKPOINT;
   }
 
   /**
@@ -235,12 +225,12 @@ export class Applier {
    */
   #raiseFeature(feature: number): ApplyResult {
     if (!this.#mayRaise(feature)) return this.#fail('feature-not-supported');
-    assert(feature <= this.#parts.featureSupported, 'the feature is supported here');
-    const from = this.#parts.feature();
+    assert(feature <= this.#ports.featureSupported, 'the feature is supported here');
+    const from = this.#ports.feature();
     if (feature > from) {
       const text = 'updated cluster feature number';
-      this.#parts.probe.log('info', text, { from, to: feature });
-      this.#parts.raiseFeature(feature);
+      this.#ports.probe.log('info', text, { from, to: feature });
+      this.#ports.raiseFeature(feature);
       if (from < Feature.V2 && feature >= Feature.V2) this.#beginV2();
     }
     return this.#ok();
@@ -253,7 +243,7 @@ export class Applier {
   }
 
   #changeV2(request: V2Request): ApplyResult {
-    if (this.#parts.feature() < Feature.V2) return this.#fail('unknown-request');
+    if (this.#ports.feature() < Feature.V2) return this.#fail('unknown-request');
     const body = changeV2(this.#parts.v2, request);
     return body === null ? this.#fail('unknown-request') : this.#ok(body);
   }
@@ -271,7 +261,7 @@ export class Applier {
       assert(leases.revoke(id) !== null, 'a lease that is revoked is there');
       leaseRows.changed(id);
     }
-    this.#parts.probe.count('etcd_debugging_lease_revoked_total', ids.length);
+    this.#ports.probe.count('etcd_debugging_lease_revoked_total', ids.length);
     if (request === null) return this.#ok();
     const written = this.#write(request, outcome);
     assert(written.ok, 'keys of a lease can be deleted');
@@ -307,8 +297,8 @@ export class Applier {
 
   /** Below the feature number, the entry is unknown, as it is to older builds. */
   #changeAuth(command: AuthCommand): ApplyResult {
-    if (this.#parts.feature() < Feature.AUTH) return this.#fail('unknown-request');
-    return this.#from(this.#parts.auth.change(command));
+    if (this.#ports.feature() < Feature.AUTH) return this.#fail('unknown-request');
+    return this.#from(this.#auth.change(command));
   }
 
   #authenticate(
@@ -317,14 +307,14 @@ export class Applier {
     entry: Entry,
     nowMs: number,
   ): ApplyResult {
-    if (this.#parts.feature() < Feature.AUTH) return this.#fail('unknown-request');
-    const known = this.#parts.auth.authenticate(request, header, entry.index, nowMs);
+    if (this.#ports.feature() < Feature.AUTH) return this.#fail('unknown-request');
+    const known = this.#auth.authenticate(request, header, entry.index, nowMs);
     if (typeof known === 'string') return this.#fail(known);
     return this.#ok(AuthenticateResponse.encode(AuthenticateResponse.create(known)));
   }
 
   #import(request: ImportRequest, nowMs: number, outcome: Outcome): ApplyResult {
-    if (this.#parts.feature() < Feature.IMPORT) return this.#fail('unknown-request');
+    if (this.#ports.feature() < Feature.IMPORT) return this.#fail('unknown-request');
     const { importer, store } = this.#parts;
     const code = importer.apply(request, nowMs, outcome);
     if (code !== null) return this.#fail(code);
@@ -335,8 +325,8 @@ export class Applier {
   }
 
   #clusterVersion(version: string): ApplyResult {
-    if (!isVersion(version)) return this.#fail('unknown-request');
-    this.#parts.setClusterVersion(version);
+    if (!VERSION.test(version)) return this.#fail('unknown-request');
+    this.#ports.setClusterVersion(version);
     return this.#ok();
   }
 
@@ -359,18 +349,4 @@ export class Applier {
   #fail(code: ApplyErrorCode): ApplyResult {
     return { ok: false, code, revision: this.#parts.store.revision };
   }
-}
-
-/** Reports whether `text` has the form `major.minor.patch`. */
-function isVersion(text: string): boolean {
-  const parts = text.split('.');
-  return parts.length === 3 && parts.every((part) => part !== '' && isDigits(part));
-}
-
-function isDigits(text: string): boolean {
-  for (let i = 0; i < text.length; i++) {
-    const c = text.charCodeAt(i);
-    if (c < 0x30 || c > 0x39) return false;
-  }
-  return true;
 }

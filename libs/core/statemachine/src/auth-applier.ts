@@ -7,29 +7,21 @@
  */
 import {
   type AuthErrorCode,
-  type AuthStore,
   type Caller,
   type KeyRequest,
-  type Tokens,
   allows,
   coversLease,
 } from '@conclave/auth';
 import { type ByteString, unreachable } from '@conclave/base';
-import type { Lessor } from '@conclave/lease';
 import { AlarmAction, type InternalAuthenticateRequest, type RequestHeader } from '@conclave/wire';
 import type { AuthCommand, Command } from './command.js';
-
-export interface AuthParts {
-  readonly auth: AuthStore;
-  readonly tokens: Tokens;
-  readonly leases: Lessor;
-}
+import type { StateComponents } from './components.js';
 
 export class AuthApplier {
-  readonly #parts: AuthParts;
+  readonly #parts: StateComponents;
   readonly #keysOf: (lease: bigint) => Iterable<ByteString>;
 
-  constructor(parts: AuthParts) {
+  constructor(parts: StateComponents) {
     this.#parts = parts;
     this.#keysOf = (lease) => parts.leases.attached(lease);
   }

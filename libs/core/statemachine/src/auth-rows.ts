@@ -52,19 +52,27 @@ export function restoreAuth(row: EngineRow, auth: AuthStore): string | null {
 
 /** Returns an error message, or null. Throws DecodeError. */
 export function restoreUser(row: EngineRow, auth: AuthStore): string | null {
-  const { name, password, roles, options } = User.decode(row.value);
-  if (name.length === 0) return 'state: invalid user row';
-  const noPassword = options?.noPassword ?? false;
-  auth.restoreUser({ name: decodeUtf8(name), password: password.slice(), noPassword, roles });
+  const user = toUserRecord(User.decode(row.value));
+  if (user.name === '') return 'state: invalid user row';
+  auth.restoreUser(user);
   return null;
 }
 
 /** Returns an error message, or null. Throws DecodeError. */
 export function restoreRole(row: EngineRow, auth: AuthStore): string | null {
-  const { name, keyPermission } = Role.decode(row.value);
-  if (name.length === 0) return 'state: invalid role row';
-  auth.restoreRole({ name: decodeUtf8(name), permissions: keyPermission });
+  const role = toRoleRecord(Role.decode(row.value));
+  if (role.name === '') return 'state: invalid role row';
+  auth.restoreRole(role);
   return null;
+}
+
+export function toUserRecord({ name, password, roles, options }: User): UserRecord {
+  const noPassword = options?.noPassword ?? false;
+  return { name: decodeUtf8(name), password: password.slice(), noPassword, roles };
+}
+
+export function toRoleRecord({ name, keyPermission }: Role): RoleRecord {
+  return { name: decodeUtf8(name), permissions: keyPermission };
 }
 
 function encodeHead(auth: AuthStore): Uint8Array {

@@ -9,6 +9,7 @@ import {
   EMPTY_BYTES,
   type EngineReader,
   type EngineRow,
+  assertDefined,
   compareBytes,
   encodeUtf8,
   hexId,
@@ -25,7 +26,6 @@ import {
 } from '@conclave/wire';
 import { survivesRestore } from './restored-state.js';
 import {
-  AUTH_KEY,
   RowKind,
   type StateMeta,
   decodeNumbers,
@@ -79,7 +79,10 @@ export function readEtcdTables(
         // it, the restored cluster determines its version as a new cluster does.
         [EtcdBucket.cluster, []],
       ]);
-      readKinds(reader, 0, tables, (fault) => {
+      for (const { bucket } of TABLES) tables.set(bucket, []);
+      const kinds = TABLES.map(({ kind }) => kind);
+      const visit = addRow.bind(null, tables);
+      scanRows(reader, kinds, visit, (fault) => {
         for (const table of tables.values()) table.sort((a, b) => compareBytes(a.key, b.key));
         done(fault, fault === null ? tables : null);
       });
@@ -100,33 +103,22 @@ const TABLES: readonly {
     rows: ({ key }) => [textRow(hexId(keyId(key, 0, 1) ?? 0n), encodeUtf8('removed'))],
   },
   { kind: RowKind.ALARM, bucket: EtcdBucket.alarm, rows: alarmRows },
-  { kind: AUTH_KEY[0] as number, bucket: EtcdBucket.auth, rows: authRows },
+  { kind: RowKind.AUTH, bucket: EtcdBucket.auth, rows: authRows },
 ];
 
-function readKinds(
-  reader: EngineReader,
-  at: number,
-  tables: Map<ByteString, EngineRow[]>,
-  done: (failure: string | null) => void,
-): void {
-  const table = TABLES[at];
-  if (table === undefined) return done(null);
-  const rows: EngineRow[] = [];
-  tables.set(table.bucket, rows);
-  const visit = (row: EngineRow): string | null => {
-    try {
-      rows.push(...table.rows(row));
-      return null;
-    } catch (error) {
-      if (error instanceof DecodeError)
-        return `state: invalid row in bucket ${table.bucket}: ${error.message}`;
-      throw error;
-    }
-  };
-  scanRows(reader, table.kind, visit, (failure) => {
-    if (failure !== null) done(failure);
-    else readKinds(reader, at + 1, tables, done);
-  });
+/** Adds a row to the table for its kind. Returns an error message, or null. */
+function addRow(tables: Map<ByteString, EngineRow[]>, kind: number, row: EngineRow): string | null {
+  const table = assertDefined(
+    TABLES.find((one) => one.kind === kind),
+    'a scanned row has a table',
+  );
+  try {
+    tables.get(table.bucket)?.push(...table.rows(row));
+    return null;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return `state: invalid row in bucket ${table.bucket}: ${error.message}`;
+  }
 }
 
 function metaRows({ index, term, confState }: StateMeta): EngineRow[] {
@@ -189,7 +181,7 @@ function ofKind(bucket: ByteString, kind: number): RowRange & { readonly bucket:
 }
 
 function ownRows(): readonly RowRange[] {
-  const made = new Set([...STORE_KINDS, AUTH_KEY[0], ...ETCD_ROWS.map(({ lo }) => lo)]);
+  const made = new Set([...STORE_KINDS, RowKind.AUTH, ...ETCD_ROWS.map(({ lo }) => lo)]);
   const isOwn = (kind: number): boolean =>
     !made.has(kind) && survivesRestore({ key: new Uint8Array([kind]), value: EMPTY_BYTES });
   const ranges: { lo: number; hi: number }[] = [];

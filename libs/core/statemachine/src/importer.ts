@@ -10,14 +10,8 @@
  * Each step carries the import's ID, so the most recent import wins. Steps are idempotent. During
  * an import, leases do not expire and clients cannot change keys, leases or users.
  */
-import {
-  type AuthStore,
-  FIRST_AUTH_REVISION,
-  type RoleRecord,
-  type Tokens,
-  type UserRecord,
-} from '@conclave/auth';
-import { type EngineOp, type EngineRow, decodeUtf8 } from '@conclave/base';
+import { type AuthStore, FIRST_AUTH_REVISION, type Tokens } from '@conclave/auth';
+import type { EngineOp, EngineRow } from '@conclave/base';
 import { type Lessor, MAX_TTL_SECONDS } from '@conclave/lease';
 import type { KvStore } from '@conclave/mvcc';
 import {
@@ -27,12 +21,12 @@ import {
   type ImportUsers,
   type Lease,
 } from '@conclave/wire';
+import { toRoleRecord, toUserRecord } from './auth-rows.js';
 import type { Command } from './command.js';
 import { Feature } from './features.js';
 import type { LeaseRows } from './lease-rows.js';
 import { IMPORT_KEY } from './rows.js';
-import type { Outcome } from './state-machine.js';
-import type { ApplyErrorCode, ImportPhase } from './types.js';
+import type { ApplyErrorCode, ImportPhase, Outcome } from './types.js';
 
 export interface ImporterParts {
   readonly store: KvStore;
@@ -228,14 +222,8 @@ export class Importer {
   /** Fails without changes if a user's role is missing, or if auth is enabled without root. */
   #replaceUsers({ enabled, revision, users, roles }: ImportUsers): ApplyErrorCode | null {
     const { auth, tokens } = this.#parts;
-    const newRoles: RoleRecord[] = roles.map(({ name, keyPermission }) => {
-      return { name: decodeUtf8(name), permissions: keyPermission };
-    });
-    const newUsers: UserRecord[] = users.map(({ name, password, options, roles: held }) => {
-      const noPassword = options?.noPassword ?? false;
-      return { name: decodeUtf8(name), password: password.slice(), noPassword, roles: held };
-    });
-    const code = auth.replace({ enabled, revision, users: newUsers, roles: newRoles });
+    const records = { users: users.map(toUserRecord), roles: roles.map(toRoleRecord) };
+    const code = auth.replace({ enabled, revision, ...records });
     if (code === null) tokens.clear();
     return code;
   }

@@ -2,36 +2,18 @@
  * Loads the state from the engine: first the metadata, to check the format and feature number, then
  * this package's rows, the key index, and finally the keys attached to each lease.
  */
-import type { AuthStore } from '@conclave/auth';
 import type { EngineReader, EngineRow } from '@conclave/base';
-import type { Lessor } from '@conclave/lease';
-import type { KvStore } from '@conclave/mvcc';
-import type { V2Store } from '@conclave/v2';
 import { DecodeError } from '@conclave/wire';
-import type { Alarms } from './alarms.js';
 import { restoreAuth, restoreRole, restoreUser } from './auth-rows.js';
+import type { StateComponents } from './components.js';
 import { featureTooLow } from './features.js';
-import type { Importer } from './importer.js';
 import { restoreLease } from './lease-rows.js';
-import type { Membership } from './membership.js';
-import { ROW_KINDS, RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
-import type { Sessions } from './sessions.js';
+import { RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
 import { restoreV2Event, restoreV2Head, restoreV2Node } from './v2-rows.js';
-
-export interface LoadedParts {
-  readonly membership: Membership;
-  readonly alarms: Alarms;
-  readonly sessions: Sessions;
-  readonly leases: Lessor;
-  readonly store: KvStore;
-  readonly auth: AuthStore;
-  readonly importer: Importer;
-  readonly v2: V2Store;
-}
 
 export function loadState(
   reader: EngineReader,
-  parts: LoadedParts,
+  parts: StateComponents,
   featureSupported: number,
   done: (failure: string | null, meta: StateMeta | null) => void,
 ): void {
@@ -41,7 +23,9 @@ export function loadState(
     if (meta.feature > featureSupported) {
       return done(featureTooLow(meta.feature, featureSupported), null);
     }
-    loadKinds(reader, parts, meta, 0, (fault) => {
+    const visit = (kind: number, row: EngineRow): string | null =>
+      meta.format === null ? 'state: missing format version' : restoreRow(kind, row, parts);
+    scanRows(reader, Object.values(RowKind), visit, (fault) => {
       if (fault !== null) return done(fault, null);
       parts.auth.restored();
       parts.v2.restored();
@@ -54,26 +38,7 @@ export function loadState(
   });
 }
 
-function loadKinds(
-  reader: EngineReader,
-  parts: LoadedParts,
-  meta: StateMeta,
-  at: number,
-  done: (failure: string | null) => void,
-): void {
-  const kind = ROW_KINDS[at];
-  if (kind === undefined) return done(null);
-  const visit = (row: EngineRow): string | null => {
-    if (meta.format === null) return 'state: missing format version';
-    return restoreRow(kind, row, parts);
-  };
-  scanRows(reader, kind, visit, (failure) => {
-    if (failure !== null) done(failure);
-    else loadKinds(reader, parts, meta, at + 1, done);
-  });
-}
-
-function restoreRow(kind: number, row: EngineRow, parts: LoadedParts): string | null {
+function restoreRow(kind: number, row: EngineRow, parts: StateComponents): string | null {
   try {
     switch (kind) {
       case RowKind.MEMBER:
@@ -109,7 +74,7 @@ function restoreRow(kind: number, row: EngineRow, parts: LoadedParts): string | 
   }
 }
 
-function attachLeases(parts: LoadedParts): string | null {
+function attachLeases(parts: StateComponents): string | null {
   let fault: string | null = null;
   parts.store.leasedKeys((key, lease) => {
     if (!parts.leases.attach(key, lease))

@@ -11,7 +11,7 @@
  * Invariants: an ID is at most one of member, leaving and removed. Peer URLs are unique among
  * members. A cluster that has had a voter always has one.
  */
-import { type EngineOp, type EngineRow, assert } from '@conclave/base';
+import { EMPTY_BYTES, type EngineOp, type EngineRow, assert } from '@conclave/base';
 import {
   type ConfChange,
   ConfChangeTransition,
@@ -28,8 +28,6 @@ type Draft = {
   readonly leaving: Map<bigint, MemberRecord>;
   readonly removed: Set<bigint>;
 };
-
-const NOTHING = new Uint8Array(0);
 
 export class Membership {
   #members = new Map<bigint, MemberRecord>();
@@ -152,7 +150,7 @@ export class Membership {
         continue;
       }
       ops.push({ type: 'delete', key: memberKey(id) });
-      ops.push({ type: 'put', key: removedKey(id), value: NOTHING });
+      ops.push({ type: 'put', key: removedKey(id), value: EMPTY_BYTES });
     }
     this.#dirty.clear();
   }
@@ -165,7 +163,7 @@ export class Membership {
       value: encodeMember(m, this.#leaving.has(m.id)),
     }));
     const removed = [...this.#removed].sort((a, b) => (a < b ? -1 : 1));
-    return members.concat(removed.map((id) => ({ key: removedKey(id), value: NOTHING })));
+    return members.concat(removed.map((id) => ({ key: removedKey(id), value: EMPTY_BYTES })));
   }
 
   /** Makes `id` the only voter, even if it was a learner, and removes all other members. */

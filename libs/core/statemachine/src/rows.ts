@@ -27,56 +27,27 @@ import {
   type Term,
   encodeUtf8,
 } from '@conclave/base';
+import { rowAfter } from '@conclave/mvcc';
 import { type ConfState, DecodeError, type SnapshotMeta, decodeConfState } from '@conclave/wire';
 
 /** The format version of these rows. A state with another version is rejected. */
 export const STATE_FORMAT = 1;
 
-const META = 0x4d;
-const MEMBER = 0x6d;
-const REMOVED = 0x78;
-const ALARM = 0x61;
-const LEASE = 0x6c;
-const SESSION = 0x73;
-const AUTH = 0x41;
-const USER = 0x75;
-const ROLE = 0x72;
-const IMPORT = 0x49;
-const V2_HEAD = 0x56;
-const V2_NODE = 0x6e;
-const V2_EVENT = 0x68;
-
 /** The first key byte of each kind of row, in load order. */
-export const ROW_KINDS = [
-  META,
-  ALARM,
-  LEASE,
-  MEMBER,
-  SESSION,
-  REMOVED,
-  AUTH,
-  USER,
-  ROLE,
-  IMPORT,
-  V2_HEAD,
-  V2_NODE,
-  V2_EVENT,
-] as const;
-
 export const RowKind = {
-  META,
-  MEMBER,
-  REMOVED,
-  ALARM,
-  LEASE,
-  SESSION,
-  AUTH,
-  USER,
-  ROLE,
-  IMPORT,
-  V2_HEAD,
-  V2_NODE,
-  V2_EVENT,
+  META: 0x4d,
+  ALARM: 0x61,
+  LEASE: 0x6c,
+  MEMBER: 0x6d,
+  SESSION: 0x73,
+  REMOVED: 0x78,
+  AUTH: 0x41,
+  USER: 0x75,
+  ROLE: 0x72,
+  IMPORT: 0x49,
+  V2_HEAD: 0x56,
+  V2_NODE: 0x6e,
+  V2_EVENT: 0x68,
 } as const;
 
 export const MetaKey = {
@@ -101,39 +72,39 @@ function idKey(kind: number, ...ids: readonly bigint[]): Uint8Array {
 }
 
 export function memberKey(id: bigint): Uint8Array {
-  return idKey(MEMBER, id);
+  return idKey(RowKind.MEMBER, id);
 }
 
 export function removedKey(id: bigint): Uint8Array {
-  return idKey(REMOVED, id);
+  return idKey(RowKind.REMOVED, id);
 }
 
 export function alarmKey(memberId: bigint, alarm: number): Uint8Array {
-  return idKey(ALARM, memberId, BigInt(alarm));
+  return idKey(RowKind.ALARM, memberId, BigInt(alarm));
 }
 
 export function leaseKey(id: bigint): Uint8Array {
-  return idKey(LEASE, id);
+  return idKey(RowKind.LEASE, id);
 }
 
 export function sessionKey(id: bigint): Uint8Array {
-  return idKey(SESSION, id);
+  return idKey(RowKind.SESSION, id);
 }
 
 export function numberKey(kind: number, n: number): Uint8Array {
   return idKey(kind, BigInt(n));
 }
 
-export const AUTH_KEY = new Uint8Array([AUTH]);
-export const IMPORT_KEY = new Uint8Array([IMPORT]);
-export const V2_HEAD_KEY = new Uint8Array([V2_HEAD]);
+export const AUTH_KEY = new Uint8Array([RowKind.AUTH]);
+export const IMPORT_KEY = new Uint8Array([RowKind.IMPORT]);
+export const V2_HEAD_KEY = new Uint8Array([RowKind.V2_HEAD]);
 
 export function userKey(name: string): Uint8Array {
-  return nameKey(USER, name);
+  return nameKey(RowKind.USER, name);
 }
 
 export function roleKey(name: string): Uint8Array {
-  return nameKey(ROLE, name);
+  return nameKey(RowKind.ROLE, name);
 }
 
 /** Returns `kind` followed by the UTF-8 bytes of `name`. */
@@ -174,26 +145,26 @@ export function decodeNumbers(bytes: Uint8Array, count: number): readonly number
 
 const SCAN_ROWS = 1_000;
 
-/** Visits all rows of one kind. `visit` returns an error message to stop the scan, or null. */
+/** Visits all rows of each kind, in order. `visit` returns an error message to stop, or null. */
 export function scanRows(
   reader: EngineReader,
-  kind: number,
-  visit: (row: EngineRow) => string | null,
+  kinds: readonly number[],
+  visit: (kind: number, row: EngineRow) => string | null,
   done: (failure: string | null) => void,
 ): void {
+  const [kind, ...rest] = kinds;
+  if (kind === undefined) return done(null);
   const hi = new Uint8Array([kind + 1]);
   const step = (lo: Uint8Array): void => {
     reader.scan(lo, hi, SCAN_ROWS, (failure, rows) => {
       if (failure !== null) return done(`${failure.code}: ${failure.message}`);
       for (const row of rows) {
-        const fault = visit(row);
-        if (fault !== null) return done(fault);
+        const error = visit(kind, row);
+        if (error !== null) return done(error);
       }
       const last = rows[rows.length - 1];
-      if (last === undefined || rows.length < SCAN_ROWS) return done(null);
-      const next = new Uint8Array(last.key.length + 1);
-      next.set(last.key);
-      step(next);
+      if (last === undefined || rows.length < SCAN_ROWS) scanRows(reader, rest, visit, done);
+      else step(rowAfter(last.key));
     });
   };
   step(new Uint8Array([kind]));

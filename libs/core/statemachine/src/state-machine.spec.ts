@@ -1,5 +1,4 @@
-import { AssertionError, TRACE_CONTEXT_BYTES, encodeUtf8 } from '@conclave/base';
-import { prefixEnd } from '@conclave/mvcc';
+import { AssertionError, TRACE_CONTEXT_BYTES, encodeUtf8, prefixEnd } from '@conclave/base';
 import {
   AlarmAction,
   AlarmResponse,
@@ -15,7 +14,8 @@ import {
   TxnRequest,
 } from '@conclave/wire';
 import type { Applied } from './index.js';
-import { Feature, SESSION_LIMITS } from './index.js';
+import { Feature } from './index.js';
+import { SESSION_LIMITS } from './sessions.js';
 import { LogWriter, Member } from './testing/member.js';
 
 function codeOf(applied: Applied): string {

@@ -13,7 +13,7 @@
  * its index and term. After a configuration change, `confStateChanged` is called before the next
  * entry or batch.
  */
-import { AuthStore, Tokens } from '@conclave/auth';
+import type { AuthStore, Tokens } from '@conclave/auth';
 import {
   EMPTY_BYTES,
   type EngineOp,
@@ -21,8 +21,6 @@ import {
   type EngineRow,
   type Index,
   type Probe,
-  type Revision,
-  type Scheduler,
   type Term,
   assert,
   assertEq,
@@ -30,9 +28,9 @@ import {
   decodeUtf8,
   encodeUtf8,
 } from '@conclave/base';
-import { Lessor, MAX_TTL_SECONDS } from '@conclave/lease';
-import { KvStore, type KvOptions, type MvccEvent } from '@conclave/mvcc';
-import { V2Store } from '@conclave/v2';
+import type { Lessor } from '@conclave/lease';
+import { type KvOptions, type KvPorts, KvStore, type MvccEvent } from '@conclave/mvcc';
+import type { V2Store } from '@conclave/v2';
 import {
   type ConfChange,
   type ConfState,
@@ -43,19 +41,12 @@ import {
   decodeConfChange,
   encodeConfState,
 } from '@conclave/wire';
-import { Alarms } from './alarms.js';
 import { Applier } from './applier.js';
-import { AuthApplier } from './auth-applier.js';
-import { authRows, takeAuthOps } from './auth-rows.js';
+import { type ComponentOptions, StateComponents } from './components.js';
 import { FEATURE_SUPPORTED, Feature, featureTooLow } from './features.js';
 import { loadState } from './loader.js';
-import { Importer } from './importer.js';
-import { Membership } from './membership.js';
 import { type DecodedEntry, decodeEntryRequest, requireDecodable } from './decoded-entry.js';
-import { LeaseRows } from './lease-rows.js';
 import { EMPTY_CONF_STATE, MetaKey, STATE_FORMAT, encodeNumbers } from './rows.js';
-import { SESSION_LIMITS, type SessionLimits, Sessions } from './sessions.js';
-import { takeV2Ops, v2Rows } from './v2-rows.js';
 import { hashRows } from './state-hash.js';
 import type {
   Alarm,
@@ -65,30 +56,19 @@ import type {
   ImportPhase,
   Machine,
   MemberRecord,
+  Outcome,
 } from './types.js';
 
 /** Local settings. They do not affect apply results. */
-export interface StateMachineOptions {
+export interface StateMachineOptions extends ComponentOptions {
   readonly store: Partial<KvOptions>;
   /** Defaults to `FEATURE_SUPPORTED`. Tests lower it to simulate an older build. */
   readonly featureSupported?: number;
-  /** For tests only. It must be the same on every member. */
-  readonly sessions?: SessionLimits;
-  /** How long an unused simple token stays valid. Default: 300,000. */
-  readonly tokenTtlMs?: number;
 }
 
-export interface StateMachinePorts {
-  readonly engine: EngineReader;
-  readonly scheduler: Scheduler;
+export interface StateMachinePorts extends KvPorts {
   readonly probe: Probe;
-  /** Called if the engine fails or a row is missing. It must stop the process. Default: throws. */
-  readonly failed?: (message: string) => void;
 }
-
-/** etcd's default for --auth-token-ttl. */
-const TOKEN_TTL_MS = 300_000;
-const TOKENS_MAX = 100_000;
 
 /**
  * Transient errors that a session does not store, because the client retries them with the same
@@ -103,27 +83,16 @@ const ASKED_AGAIN: ReadonlySet<ApplyErrorCode> = new Set([
 const NO_HEADER = Object.freeze({ ID: 0n, username: '' });
 const NO_EVENTS: readonly MvccEvent[] = Object.freeze([]);
 
-/** The side effects of one entry, filled in by the applier. */
-export interface Outcome {
-  events: readonly MvccEvent[];
-  compacted: Revision | null;
-  restored: boolean;
-}
-
 export class StateMachine implements Machine {
   readonly store: KvStore;
   readonly leases: Lessor;
-  readonly auth = new AuthStore();
+  readonly auth: AuthStore;
   readonly tokens: Tokens;
-  readonly v2 = new V2Store();
+  readonly v2: V2Store;
   readonly featureSupported: number;
   readonly #failed: (message: string) => void;
   #engine: EngineReader;
-  readonly #membership = new Membership();
-  readonly #alarms = new Alarms();
-  readonly #sessions: Sessions;
-  readonly #leaseRows = new LeaseRows();
-  readonly #importer: Importer;
+  readonly #parts: StateComponents;
   readonly #applier: Applier;
   #appliedIndex: Index = 0;
   #appliedTerm: Term = 0;
@@ -144,30 +113,13 @@ export class StateMachine implements Machine {
     this.featureSupported = options.featureSupported ?? FEATURE_SUPPORTED;
     this.#failed = ports.failed ?? failLoudly;
     this.store = new KvStore(options.store, ports);
-    // This minimum must be the same on every member. The proposer applies the configured one.
-    this.leases = new Lessor({ minTtlSeconds: 1, maxTtlSeconds: MAX_TTL_SECONDS });
-    const ttlMs = options.tokenTtlMs ?? TOKEN_TTL_MS;
-    this.tokens = new Tokens({ ttlMs, tokensMax: TOKENS_MAX });
-    this.#sessions = new Sessions(options.sessions ?? SESSION_LIMITS);
-    this.#importer = new Importer({
-      store: this.store,
-      leases: this.leases,
-      leaseRows: this.#leaseRows,
-      auth: this.auth,
-      tokens: this.tokens,
-      feature: () => this.#feature,
-    });
-    this.#applier = new Applier({
+    this.#parts = new StateComponents(this.store, options, () => this.#feature);
+    this.leases = this.#parts.leases;
+    this.auth = this.#parts.auth;
+    this.tokens = this.#parts.tokens;
+    this.v2 = this.#parts.v2;
+    this.#applier = new Applier(this.#parts, {
       probe: ports.probe,
-      store: this.store,
-      leases: this.leases,
-      leaseRows: this.#leaseRows,
-      auth: new AuthApplier(this),
-      alarms: this.#alarms,
-      membership: this.#membership,
-      sessions: this.#sessions,
-      importer: this.#importer,
-      v2: this.v2,
       setClusterVersion: (version) => void (this.#clusterVersion = version),
       featureSupported: this.featureSupported,
       feature: () => this.#feature,
@@ -188,19 +140,19 @@ export class StateMachine implements Machine {
   }
 
   get members(): readonly MemberRecord[] {
-    return this.#membership.members;
+    return this.#parts.membership.members;
   }
 
   get leaving(): readonly MemberRecord[] {
-    return this.#membership.leaving;
+    return this.#parts.membership.leaving;
   }
 
   isRemoved(id: bigint): boolean {
-    return this.#membership.isRemoved(id);
+    return this.#parts.membership.isRemoved(id);
   }
 
   get alarms(): readonly Alarm[] {
-    return this.#alarms.list;
+    return this.#parts.alarms.list;
   }
 
   get feature(): number {
@@ -208,11 +160,11 @@ export class StateMachine implements Machine {
   }
 
   get importPhase(): ImportPhase {
-    return this.#importer.phase;
+    return this.#parts.importer.phase;
   }
 
   get importId(): string {
-    return this.#importer.id;
+    return this.#parts.importer.id;
   }
 
   get clusterVersion(): string {
@@ -229,17 +181,8 @@ export class StateMachine implements Machine {
    */
   load(done: (failure: string | null) => void): void {
     assert(!this.#loaded, 'a state is loaded once');
-    const parts = {
-      membership: this.#membership,
-      alarms: this.#alarms,
-      sessions: this.#sessions,
-      leases: this.leases,
-      store: this.store,
-      auth: this.auth,
-      importer: this.#importer,
-      v2: this.v2,
-    };
-    loadState(this.#engine, parts, this.featureSupported, (failure, meta) => {
+
+    loadState(this.#engine, this.#parts, this.featureSupported, (failure, meta) => {
       if (failure !== null || meta === null) return done(failure ?? 'state: cannot read metadata');
       this.#appliedIndex = meta.index;
       this.#appliedTerm = meta.term;
@@ -256,15 +199,7 @@ export class StateMachine implements Machine {
     this.#engine = engine;
     this.store.reset();
     this.store.attach(engine);
-    this.leases.reset();
-    this.#leaseRows.reset();
-    this.auth.reset();
-    this.#importer.reset();
-    this.tokens.clear();
-    this.v2.reset();
-    this.#membership.reset();
-    this.#alarms.reset();
-    this.#sessions.reset();
+    this.#parts.reset();
     this.#appliedIndex = 0;
     this.#appliedTerm = 0;
     this.#confState = EMPTY_CONF_STATE;
@@ -287,7 +222,7 @@ export class StateMachine implements Machine {
       this.#failed(featureTooLow(unsupported, this.featureSupported));
       return false;
     }
-    if (command.type === 'import') return this.#importer.prefetch(command.request, ready);
+    if (command.type === 'import') return this.#parts.importer.prefetch(command.request, ready);
     const needed = this.#applier.reads(command);
     return needed === null || this.store.prefetch(needed, ready);
   }
@@ -324,14 +259,9 @@ export class StateMachine implements Machine {
     assert(!this.#confChangePending, 'a configuration is kept with its applied index');
     const ops: EngineOp[] = [...this.store.takeOps()];
     if (this.#dirty) {
-      this.#leaseRows.takeOps(this.leases, ops);
-      this.#membership.takeOps(ops);
-      this.#alarms.takeOps(ops);
-      this.#sessions.takeOps(ops);
-      takeAuthOps(this.auth, ops);
-      this.#importer.takeOps(ops);
-      takeV2Ops(this.v2, ops);
-      this.#metaOps(ops);
+      this.#parts.takeOps(ops);
+      for (const row of this.#metaRows(this.#confStateDirty)) ops.push({ type: 'put', ...row });
+      this.#confStateDirty = false;
       this.#dirty = false;
     }
     this.#batchInFlight = ops.length > 0;
@@ -354,7 +284,7 @@ export class StateMachine implements Machine {
    */
   stateHash(done: (hash: string) => void): void {
     const { revision, compactRevision } = this.store;
-    const rows = hashRows(this.#allRows());
+    const rows = hashRows([...this.#metaRows(true), ...this.#parts.rows()]);
     this.store.hashKv(0, (result) => {
       const kv = result.ok ? result.hash.toString(16) : result.code;
       done(`${rows.toString(16)}-${kv}-${revision}-${compactRevision}`);
@@ -376,12 +306,12 @@ export class StateMachine implements Machine {
     const { session, sequence, lowestUnanswered } = decoded.header;
     const { revision } = this.store;
     if (session === 0n) return this.#applier.apply(decoded, entry, nowMs, outcome);
-    const admission = this.#sessions.admit(session, sequence, lowestUnanswered, entry.index);
+    const admission = this.#parts.sessions.admit(session, sequence, lowestUnanswered, entry.index);
     if (admission.type === 'answered') return admission.result;
     if (admission.type === 'refused') return { ok: false, code: admission.code, revision };
     const result = this.#applier.apply(decoded, entry, nowMs, outcome);
     if (result.ok || !ASKED_AGAIN.has(result.code))
-      this.#sessions.keep(session, sequence, entry.index, result);
+      this.#parts.sessions.keep(session, sequence, entry.index, result);
     return result;
   }
 
@@ -392,7 +322,7 @@ export class StateMachine implements Machine {
     const leaving = told.leaving && this.#feature >= Feature.JOINT_REMOVAL;
     const context = leaving === told.leaving ? told : { ...told, leaving };
     const header = { ID: context.requestID, username: '' };
-    const code = this.#membership.change(change, context);
+    const code = this.#parts.membership.change(change, context);
     if (code !== null) {
       const refused: ApplyResult = { ok: false, code, revision: this.store.revision };
       return this.#applied(header, '', refused, outcome, { change: null });
@@ -428,40 +358,16 @@ export class StateMachine implements Machine {
     return { ok: true, revision: this.store.revision, body: EMPTY_BYTES };
   }
 
-  #metaOps(ops: EngineOp[]): void {
-    const applied = encodeNumbers(this.#appliedIndex, this.#appliedTerm);
-    ops.push({ type: 'put', key: MetaKey.FORMAT, value: encodeNumbers(STATE_FORMAT) });
-    ops.push({ type: 'put', key: MetaKey.APPLIED, value: applied });
-    if (this.#confStateDirty) {
-      const value = encodeConfState(this.#confState);
-      ops.push({ type: 'put', key: MetaKey.CONF_STATE, value });
-      this.#confStateDirty = false;
-    }
-    const version = encodeUtf8(this.#clusterVersion);
-    ops.push({ type: 'put', key: MetaKey.CLUSTER_VERSION, value: version });
-    ops.push({ type: 'put', key: MetaKey.FEATURE, value: encodeNumbers(this.#feature) });
-  }
-
-  /** Returns all of this package's current rows in a fixed order. */
-  #allRows(): EngineRow[] {
-    const ops: EngineOp[] = [];
-    const confStateDirty = this.#confStateDirty;
-    this.#confStateDirty = true;
-    this.#metaOps(ops);
-    this.#confStateDirty = confStateDirty;
-    const meta = ops.map((op) => {
-      assert(op.type === 'put', 'meta rows are put');
-      return { key: op.key, value: op.value };
-    });
-    return meta.concat(
-      this.#leaseRows.rows(this.leases),
-      this.#membership.rows(),
-      this.#alarms.rows(),
-      this.#sessions.rows(),
-      authRows(this.auth),
-      this.#importer.rows(),
-      v2Rows(this.v2),
-    );
+  #metaRows(withConfState: boolean): EngineRow[] {
+    return [
+      { key: MetaKey.FORMAT, value: encodeNumbers(STATE_FORMAT) },
+      { key: MetaKey.APPLIED, value: encodeNumbers(this.#appliedIndex, this.#appliedTerm) },
+      ...(withConfState
+        ? [{ key: MetaKey.CONF_STATE, value: encodeConfState(this.#confState) }]
+        : []),
+      { key: MetaKey.CLUSTER_VERSION, value: encodeUtf8(this.#clusterVersion) },
+      { key: MetaKey.FEATURE, value: encodeNumbers(this.#feature) },
+    ];
   }
 }
 

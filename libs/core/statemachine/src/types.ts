@@ -47,6 +47,13 @@ export type ApplyResult =
   | { readonly ok: true; readonly revision: Revision; readonly body: null }
   | { readonly ok: false; readonly code: ApplyErrorCode; readonly revision: Revision };
 
+/** The side effects of one entry, filled in by the applier. */
+export interface Outcome {
+  events: readonly MvccEvent[];
+  compacted: Revision | null;
+  restored: boolean;
+}
+
 export interface Applied {
   readonly index: Index;
   /** The entry's RequestHeader.ID, or 0n for an empty entry. */

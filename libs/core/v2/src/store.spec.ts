@@ -1,13 +1,7 @@
 import { type Scheduler, decodeUtf8 } from '@conclave/base';
 import { V2Request } from '@conclave/wire';
-import {
-  EXPIRED_PER_ENTRY,
-  Listing,
-  V2Fault,
-  V2FaultCode,
-  V2Store,
-  v2RequestFault,
-} from './index.js';
+import { Listing, V2Fault, V2FaultCode, V2Store, v2RequestFault } from './index.js';
+import { EXPIRED_PER_ENTRY } from './store.js';
 
 const S = 1_000_000_000n;
 /** 2026-01-01T00:00:00Z */

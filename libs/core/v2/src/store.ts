@@ -108,13 +108,14 @@ export class V2Store {
     const isCompared = request.prevIndex !== 0 || request.prevValue !== '';
     if (method === 'POST') return this.#count('create', this.#create(request, true));
     if (method === 'DELETE') {
-      if (isCompared) return this.#count('compareAndDelete', this.#compareAndDelete(request));
-      return this.#count('delete', this.#delete(request));
+      if (isCompared)
+        return this.#count('compareAndDelete', this.#delete('compareAndDelete', request));
+      return this.#count('delete', this.#delete('delete', request));
     }
     if (method !== 'PUT') return null;
     if (prevExist === false) return this.#count('create', this.#create(request, false));
-    if (isCompared) return this.#count('compareAndSwap', this.#compareAndSwap(request));
-    if (prevExist === true) return this.#count('update', this.#update(request));
+    if (isCompared) return this.#count('compareAndSwap', this.#update('compareAndSwap', request));
+    if (prevExist === true) return this.#count('update', this.#update('update', request));
     return this.#count('sets', this.#set(request));
   }
 
@@ -202,26 +203,17 @@ export class V2Store {
     return this.#happened(change, time);
   }
 
-  #update(request: V2Request): V2Outcome {
+  #update(action: 'update' | 'compareAndSwap', request: V2Request): V2Outcome {
     const names = namesOf(request.path);
     if (names.length === 0) return ROOT_IS_READ_ONLY;
     const node = this.tree.find(names);
     if (node instanceof V2Fault) return { ok: false, fault: node };
     const path = joined(names);
-    if (node.isDir && request.val !== '') return failed(V2FaultCode.NOT_FILE, path);
-    return this.#write('update', node, path, request);
-  }
-
-  #compareAndSwap(request: V2Request): V2Outcome {
-    const names = namesOf(request.path);
-    if (names.length === 0) return ROOT_IS_READ_ONLY;
-    const node = this.tree.find(names);
-    if (node instanceof V2Fault) return { ok: false, fault: node };
-    const path = joined(names);
-    const fault = compareFault(node, path, request);
-    return fault === null
-      ? this.#write('compareAndSwap', node, path, request)
-      : { ok: false, fault };
+    if (action === 'compareAndSwap') {
+      const fault = compareFault(node, path, request);
+      if (fault !== null) return { ok: false, fault };
+    } else if (node.isDir && request.val !== '') return failed(V2FaultCode.NOT_FILE, path);
+    return this.#write(action, node, path, request);
   }
 
   /** Updates a node's value and expiry. For a directory, only the event gets the new index. */
@@ -247,27 +239,21 @@ export class V2Store {
     return this.#happened({ action, node: facts, previous, isRefresh, removed: null }, time);
   }
 
-  #delete({ path: asked, dir, recursive, time }: V2Request): V2Outcome {
-    const names = namesOf(asked);
-    if (names.length === 0) return ROOT_IS_READ_ONLY;
+  #delete(action: 'delete' | 'compareAndDelete', request: V2Request): V2Outcome {
+    const { dir, recursive, time } = request;
+    const names = namesOf(request.path);
+    if (names.length === 0 && action === 'delete') return ROOT_IS_READ_ONLY;
     const node = this.tree.find(names);
     if (node instanceof V2Fault) return { ok: false, fault: node };
     const path = joined(names);
-    if (node.children !== null && !recursive) {
+    if (action === 'compareAndDelete') {
+      const fault = compareFault(node, path, request);
+      if (fault !== null) return { ok: false, fault };
+    } else if (node.children !== null && !recursive) {
       if (!dir) return failed(V2FaultCode.NOT_FILE, path);
       if (node.children.size > 0) return failed(V2FaultCode.NOT_EMPTY, path);
     }
-    return this.#remove(node, path, 'delete', time);
-  }
-
-  #compareAndDelete(request: V2Request): V2Outcome {
-    const names = namesOf(request.path);
-    const node = this.tree.find(names);
-    if (node instanceof V2Fault) return { ok: false, fault: node };
-    const path = joined(names);
-    const fault = compareFault(node, path, request);
-    if (fault !== null) return { ok: false, fault };
-    return this.#remove(node, path, 'compareAndDelete', request.time);
+    return this.#remove(node, path, action, time);
   }
 
   #remove(

@@ -1,5 +1,5 @@
 /** Reads and writes etcd's database file format (bbolt). See README.md. */
-export { BoltCursor, leafRows } from './cursor.js';
+export { leafRows } from './cursor.js';
 export { BoltFile, pageSizes } from './file.js';
 export {
   type KeyRevision,
@@ -22,4 +22,4 @@ export {
   keyIn,
   rowBytes,
 } from './pages.js';
-export type { BoltBucket, BoltBytes, BoltRefusal, BoltResult, BoltRow } from './types.js';
+export type { BoltResult, BoltRow } from './types.js';

@@ -1,0 +1,84 @@
+/** The components of the state, and their rows. The store manages its own rows. */
+import { AuthStore, Tokens } from '@conclave/auth';
+import type { EngineOp, EngineRow } from '@conclave/base';
+import { Lessor, MAX_TTL_SECONDS } from '@conclave/lease';
+import type { KvStore } from '@conclave/mvcc';
+import { V2Store } from '@conclave/v2';
+import { Alarms } from './alarms.js';
+import { authRows, takeAuthOps } from './auth-rows.js';
+import { Importer } from './importer.js';
+import { Membership } from './membership.js';
+import { LeaseRows } from './lease-rows.js';
+import { type SessionLimits, Sessions } from './sessions.js';
+import { takeV2Ops, v2Rows } from './v2-rows.js';
+
+export interface ComponentOptions {
+  /** For tests only. It must be the same on every member. */
+  readonly sessions?: SessionLimits;
+  /** How long an unused simple token stays valid. Default: 300,000. */
+  readonly tokenTtlMs?: number;
+}
+
+/** etcd's default for --auth-token-ttl. */
+const TOKEN_TTL_MS = 300_000;
+const TOKENS_MAX = 100_000;
+
+export class StateComponents {
+  readonly store: KvStore;
+  /** The minimum TTL must be the same on every member. The proposer applies the configured one. */
+  readonly leases = new Lessor({ minTtlSeconds: 1, maxTtlSeconds: MAX_TTL_SECONDS });
+  readonly leaseRows = new LeaseRows();
+  readonly auth = new AuthStore();
+  readonly tokens: Tokens;
+  readonly v2 = new V2Store();
+  readonly membership = new Membership();
+  readonly alarms = new Alarms();
+  readonly sessions: Sessions;
+  readonly importer: Importer;
+
+  /** `feature` returns the cluster's feature number. */
+  constructor(store: KvStore, options: ComponentOptions, feature: () => number) {
+    this.store = store;
+    this.tokens = new Tokens({ ttlMs: options.tokenTtlMs ?? TOKEN_TTL_MS, tokensMax: TOKENS_MAX });
+    this.sessions = new Sessions(options.sessions);
+    const { leases, leaseRows, auth, tokens } = this;
+    this.importer = new Importer({ store, leases, leaseRows, auth, tokens, feature });
+  }
+
+  reset(): void {
+    this.leases.reset();
+    this.leaseRows.reset();
+    this.auth.reset();
+    this.importer.reset();
+    this.tokens.clear();
+    this.v2.reset();
+    this.membership.reset();
+    this.alarms.reset();
+    this.sessions.reset();
+  }
+
+  /** Appends the changes since the last call to `ops`. */
+  takeOps(ops: EngineOp[]): void {
+    this.leaseRows.takeOps(this.leases, ops);
+    this.membership.takeOps(ops);
+    this.alarms.takeOps(ops);
+    this.sessions.takeOps(ops);
+    takeAuthOps(this.auth, ops);
+    this.importer.takeOps(ops);
+    takeV2Ops(this.v2, ops);
+  }
+
+  /** Returns all current rows in a fixed order. */
+  rows(): EngineRow[] {
+    return this.leaseRows
+      .rows(this.leases)
+      .concat(
+        this.membership.rows(),
+        this.alarms.rows(),
+        this.sessions.rows(),
+        authRows(this.auth),
+        this.importer.rows(),
+        v2Rows(this.v2),
+      );
+  }
+}
