@@ -1,4 +1,4 @@
-import type { DiskDone, DiskFailure } from './log-disk.js';
+import type { DiskDone } from './log-disk.js';
 
 /**
  * The data directory apart from the log: small named files replaced atomically, and state directories.
@@ -12,5 +12,4 @@ export interface BlobStore {
   listSync(): readonly string[];
   /** Removes a file or a whole directory. */
   remove(name: string, done: DiskDone): void;
-  read(name: string, done: (failure: DiskFailure | null, bytes: Uint8Array | null) => void): void;
 }

@@ -28,7 +28,6 @@ export interface LogDisk {
   /** What reads show of `name` is durable on return. A process that was killed leaves writes that can be
    *  read and are not durable yet, so recovery syncs before it vouches for what it read. */
   syncSync(name: string): void;
-  truncateSync(name: string, bytes: number): void;
   removeSync(name: string): void;
 
   create(name: string, bytes: number, done: DiskDone): void;

@@ -11,16 +11,15 @@ function read(blobs: FileBlobStore, name: string): string | null {
   return found === null ? null : Buffer.from(found).toString();
 }
 
-test('replaces, reads, lists and removes blobs, including in a subdirectory', async () => {
+test('replaces, reads, lists and removes blobs', async () => {
   const blobs = new FileBlobStore(path.join(temporaryDirectory(), 'snap'));
   expect(read(blobs, 'a')).toBeNull();
   blobs.replaceSync('a', bytes('one'));
   expect(await outcome((done) => blobs.replace('a', bytes('two'), done))).toBe('ok');
-  expect(await outcome((done) => blobs.replace('d/b', bytes('three'), done))).toBe('ok');
-  expect([read(blobs, 'a'), read(blobs, 'd/b')]).toEqual(['two', 'three']);
+  expect(await outcome((done) => blobs.replace('d', bytes('three'), done))).toBe('ok');
+  expect([read(blobs, 'a'), read(blobs, 'd')]).toEqual(['two', 'three']);
   expect(blobs.listSync()).toEqual(['a', 'd']);
-  const later = await new Promise((resolve) => blobs.read('x', (...answer) => resolve(answer)));
-  expect(later).toEqual([null, null]);
+
   expect(await outcome((done) => blobs.remove('d', done))).toBe('ok');
   expect(blobs.listSync()).toEqual(['a']);
 });
@@ -40,7 +39,7 @@ test.each(['open', 'write', 'fsync', 'close', 'rename'])(
 
 test('rejects names that escape the directory', () => {
   const blobs = new FileBlobStore(temporaryDirectory());
-  for (const name of ['../a', '/etc/passwd', 'a/../b', '.hidden', 'a/b/c', '', 'a.0.tmp']) {
+  for (const name of ['../a', '/etc/passwd', 'a/../b', '.hidden', 'a/b', '', 'a.0.tmp']) {
     expect(() => blobs.readSync(name)).toThrow('a plain name');
   }
 });

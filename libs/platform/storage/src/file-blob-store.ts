@@ -1,14 +1,15 @@
 /**
  * Implements `BlobStore` as small files in a directory. A file is replaced atomically by write,
- * fsync, rename and an fsync of the directory. A name may include one subdirectory.
+ * fsync, rename and an fsync of the directory.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { type BlobStore, type DiskDone, type DiskFailure, assert } from '@conclave/base';
+import { type BlobStore, type DiskDone, assert } from '@conclave/base';
 import { diskError, diskFailure } from './disk-trouble.js';
 import {
   type FileSystem,
   NODE_FS,
+  syncAndClose,
   syncDirectory,
   syncDirectorySync,
   writeAll,
@@ -51,7 +52,6 @@ export class FileBlobStore implements BlobStore {
     const target = this.#path(name);
     const temporary = this.#temporary(target);
     try {
-      this.#parentSync(target);
       const fd = this.#system.openSync(temporary, FLAGS, 0o600);
       try {
         writeAllSync(this.#system, fd, bytes, 0);
@@ -60,7 +60,7 @@ export class FileBlobStore implements BlobStore {
         this.#system.closeSync(fd);
       }
       this.#system.renameSync(temporary, target);
-      syncDirectorySync(this.#system, path.dirname(target));
+      syncDirectorySync(this.#system, this.#directory);
     } catch (error) {
       throw diskError(error, `replace ${name}`);
     }
@@ -70,16 +70,14 @@ export class FileBlobStore implements BlobStore {
     const target = this.#path(name);
     const temporary = this.#temporary(target);
     const end = ending(`replace ${name}`, done);
-    this.#makeParent(target, (parentError) => {
-      if (parentError !== null) return end(parentError);
-      this.#system.open(temporary, FLAGS, 0o600, (openError, fd) => {
-        if (openError !== null) return end(openError);
-        this.#writeAndClose(fd, bytes, (error) => {
-          if (error !== null) return end(error);
-          this.#system.rename(temporary, target, (renameError) => {
-            if (renameError !== null) end(renameError);
-            else syncDirectory(this.#system, path.dirname(target), end);
-          });
+
+    this.#system.open(temporary, FLAGS, 0o600, (openError, fd) => {
+      if (openError !== null) return end(openError);
+      this.#writeAndClose(fd, bytes, (error) => {
+        if (error !== null) return end(error);
+        this.#system.rename(temporary, target, (renameError) => {
+          if (renameError !== null) end(renameError);
+          else syncDirectory(this.#system, this.#directory, end);
         });
       });
     });
@@ -97,44 +95,15 @@ export class FileBlobStore implements BlobStore {
     const end = ending(`remove ${name}`, done);
     this.#system.rm(target, { recursive: true, force: true }, (error) => {
       if (error !== null) end(error);
-      else syncDirectory(this.#system, path.dirname(target), end);
-    });
-  }
-
-  read(name: string, done: (failure: DiskFailure | null, bytes: Uint8Array | null) => void): void {
-    fs.readFile(this.#path(name), (error, bytes) => {
-      if (error?.code === 'ENOENT') done(null, null);
-      else if (error !== null) done(diskFailure(error, `read ${name}`), null);
-      else done(null, new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength));
+      else syncDirectory(this.#system, this.#directory, end);
     });
   }
 
   #writeAndClose(fd: number, bytes: Uint8Array, done: (error: unknown) => void): void {
     writeAll(this.#system, fd, [bytes], 0, (writeError) => {
-      if (writeError !== null) {
-        this.#system.close(fd, () => done(writeError));
-        return;
-      }
-      this.#system.fsync(fd, (syncError) => {
-        this.#system.close(fd, (closeError) => done(syncError ?? closeError ?? null));
-      });
+      if (writeError !== null) this.#system.close(fd, () => done(writeError));
+      else syncAndClose(this.#system, fd, done);
     });
-  }
-
-  #makeParent(target: string, done: (error: unknown) => void): void {
-    const parent = path.dirname(target);
-    if (parent === this.#directory) return done(null);
-    fs.mkdir(parent, { mode: 0o700 }, (error) => {
-      if (error === null) syncDirectory(this.#system, this.#directory, done);
-      else done(error.code === 'EEXIST' ? null : error);
-    });
-  }
-
-  #parentSync(target: string): void {
-    const parent = path.dirname(target);
-    if (parent === this.#directory || fs.existsSync(parent)) return;
-    fs.mkdirSync(parent, { mode: 0o700 });
-    syncDirectorySync(this.#system, this.#directory);
   }
 
   #temporary(target: string): string {
@@ -142,7 +111,7 @@ export class FileBlobStore implements BlobStore {
   }
 
   #path(name: string): string {
-    const plain = /^[A-Za-z0-9_-][\w.-]*(\/[A-Za-z0-9_-][\w.-]*)?$/.test(name);
+    const plain = /^[A-Za-z0-9_-][\w.-]*$/.test(name);
     assert(plain && !name.endsWith(TEMPORARY), 'a plain name below the directory');
     return path.join(this.#directory, name);
   }

@@ -134,12 +134,3 @@ test('calls back asynchronously even after a failure', async () => {
   disk.write('a', 0, [new Uint8Array(1)], (failure) => (answer = failure));
   expect(answer).toBeUndefined();
 });
-
-test('a read-only disk rejects writes', async () => {
-  const directory = temporaryDirectory();
-  new FileLogDisk(directory).createSync('a', 10);
-  const disk = FileLogDisk.readOnly(directory);
-  expect(disk.readSync('a', 0, 10)).toHaveLength(10);
-  expect(() => disk.writeSync('a', 0, [new Uint8Array(1)])).toThrow('EBADF');
-  expect(await outcome((done) => disk.close(done))).toBe('ok');
-});

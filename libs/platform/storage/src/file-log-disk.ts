@@ -1,10 +1,8 @@
 /**
- * Writes and syncs the Raft log's files. Implements `LogDisk`.
+ * Implements `LogDisk` on files. Every write is durable when it completes (log-sync.ts).
  *
- * Segments are preallocated with zeros, so an append changes no file metadata. On Linux they are
- * opened with O_DSYNC, so a single thread-pool call both writes and syncs. Elsewhere, fdatasync
- * follows each write. Preallocation syncs in small steps, so that it never delays an append with a
- * large flush.
+ * Segments are preallocated with zeros, so an append changes no file metadata. Preallocation syncs
+ * in small steps, so that it never delays an append with a large flush.
  *
  * The first asynchronous failure is permanent, and every later call returns it. The owner must then
  * stop the process. Files are never written through a symbolic link.
@@ -21,12 +19,12 @@ import {
   writeAll,
   writeAllSync,
 } from './file-system.js';
+import { DSYNC, writeDurably, writeDurablySync } from './log-sync.js';
 
 const FILL_STEP = 256 * 1024;
 const FILL_STEP_SYNC = 4 * 1024 * 1024;
 const FILE_MODE = 0o600;
 
-const DSYNC = process.platform === 'linux' ? fs.constants.O_DSYNC : 0;
 const OPEN_FLAGS = fs.constants.O_RDWR | (fs.constants.O_NOFOLLOW ?? 0) | DSYNC;
 const CREATE_FLAGS = OPEN_FLAGS | fs.constants.O_CREAT | fs.constants.O_EXCL;
 
@@ -42,18 +40,10 @@ export class FileLogDisk implements LogDisk {
   #closing: DiskDone | null = null;
   #closed = false;
 
-  readonly #openFlags: number;
-
   /** The directory must exist. Tests pass `system` to inject faults. */
-  constructor(directory: string, system: FileSystem = NODE_FS, openFlags = OPEN_FLAGS) {
+  constructor(directory: string, system: FileSystem = NODE_FS) {
     this.#directory = directory;
     this.#system = system;
-    this.#openFlags = openFlags;
-  }
-
-  /** Opens the log of a member that may be running. Every write fails. */
-  static readOnly(directory: string): FileLogDisk {
-    return new FileLogDisk(directory, NODE_FS, fs.constants.O_RDONLY);
   }
 
   list(): readonly string[] {
@@ -109,25 +99,13 @@ export class FileLogDisk implements LogDisk {
   }
 
   writeSync(name: string, offset: number, chunks: readonly Uint8Array[]): void {
-    this.#sync(`write ${name}`, () => {
-      let at = offset;
-      for (const chunk of chunks) {
-        writeAllSync(this.#system, this.#fd(name), chunk, at);
-        at += chunk.length;
-      }
-      if (DSYNC === 0) this.#system.fsyncSync(this.#fd(name));
-    });
+    this.#sync(`write ${name}`, () =>
+      writeDurablySync(this.#system, this.#fd(name), chunks, offset),
+    );
   }
 
   syncSync(name: string): void {
     this.#sync(`sync ${name}`, () => this.#system.fsyncSync(this.#fd(name)));
-  }
-
-  truncateSync(name: string, bytes: number): void {
-    this.#sync(`truncate ${name}`, () => {
-      this.#system.ftruncateSync(this.#fd(name), bytes);
-      this.#system.fsyncSync(this.#fd(name));
-    });
   }
 
   removeSync(name: string): void {
@@ -142,16 +120,10 @@ export class FileLogDisk implements LogDisk {
     const end = this.#begin(`create ${name}`, done);
     if (end === null) return;
     this.#system.open(this.#path(name), CREATE_FLAGS, FILE_MODE, (error, fd) => {
-      if (error !== null) {
-        end(error);
-        return;
-      }
+      if (error !== null) return end(error);
       this.#fds.set(name, fd);
       this.#fill(fd, 0, bytes, (fillError) => {
-        if (fillError !== null) {
-          end(fillError);
-          return;
-        }
+        if (fillError !== null) return end(fillError);
         this.#system.fsync(fd, (syncError) => {
           if (syncError !== null) end(syncError);
           else syncDirectory(this.#system, this.#directory, end);
@@ -172,13 +144,9 @@ export class FileLogDisk implements LogDisk {
       return;
     }
     this.#writing.add(name);
-    const written = (error: unknown): void => {
+    writeDurably(this.#system, fd, chunks, offset, (error) => {
       this.#writing.delete(name);
       end(error);
-    };
-    writeAll(this.#system, fd, chunks, offset, (error) => {
-      if (error !== null || DSYNC !== 0) written(error);
-      else this.#system.fdatasync(fd, written);
     });
   }
 
@@ -212,10 +180,7 @@ export class FileLogDisk implements LogDisk {
     const end = this.#begin(`remove ${name}`, done);
     if (end === null) return;
     this.#system.unlink(this.#path(name), (error) => {
-      if (error !== null) {
-        end(error);
-        return;
-      }
+      if (error !== null) return end(error);
       const fd = this.#fds.get(name);
       this.#fds.delete(name);
       const sync = (): void => syncDirectory(this.#system, this.#directory, end);
@@ -288,7 +253,7 @@ export class FileLogDisk implements LogDisk {
   #fd(name: string): number {
     const known = this.#fds.get(name);
     if (known !== undefined) return known;
-    const fd = this.#system.openSync(this.#path(name), this.#openFlags);
+    const fd = this.#system.openSync(this.#path(name), OPEN_FLAGS);
     this.#fds.set(name, fd);
     return fd;
   }

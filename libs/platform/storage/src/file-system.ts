@@ -12,7 +12,6 @@ export type FileSystem = Pick<
   | 'fsync'
   | 'fsyncSync'
   | 'fstatSync'
-  | 'ftruncateSync'
   | 'open'
   | 'openSync'
   | 'read'
@@ -51,13 +50,14 @@ export function syncDirectory(
     return;
   }
   system.open(directory, 'r', (openError, fd) => {
-    if (openError !== null) {
-      done(openError);
-      return;
-    }
-    system.fsync(fd, (syncError) => {
-      system.close(fd, (closeError) => done(syncError ?? closeError ?? null));
-    });
+    if (openError !== null) done(openError);
+    else syncAndClose(system, fd, done);
+  });
+}
+
+export function syncAndClose(system: FileSystem, fd: number, done: (error: unknown) => void): void {
+  system.fsync(fd, (syncError) => {
+    system.close(fd, (closeError) => done(syncError ?? closeError ?? null));
   });
 }
 

@@ -1,12 +1,5 @@
-export {
-  type BackupFileCode,
-  type BackupFileInfo,
-  type BackupFileOptions,
-  readBackupFile,
-  readBackupHead,
-} from './backup-file.js';
+export { readBackupFile, readBackupHead } from './backup-file.js';
 export { type CheckedBackup, checkBackup, checkDatabase } from './checked-backup.js';
-export { type StorageCode, storageError } from './disk-trouble.js';
 export { EtcdDatabase, type Progress } from './etcd-database.js';
 export { FileBlobStore } from './file-blob-store.js';
 export { FileLogDisk } from './file-log-disk.js';

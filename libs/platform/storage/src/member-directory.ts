@@ -84,7 +84,6 @@ export class MemberDirectory implements DataDirectory {
   #current: Current | null = null;
   #halfReceived: number | null = null;
   #disk: FileLogDisk | null = null;
-  #snapshots: FileBlobStore | null = null;
   /** Non-fatal problems to report to the operator. */
   readonly warnings: string[] = [];
 
@@ -149,11 +148,6 @@ export class MemberDirectory implements DataDirectory {
     return this.#disk;
   }
 
-  get snapshots(): FileBlobStore {
-    this.#snapshots ??= new FileBlobStore(path.join(this.#member, 'snap'));
-    return this.#snapshots;
-  }
-
   /** Throws `other-member` if the directory belongs to a different member or cluster. */
   expect(clusterId: bigint, memberId: bigint): void {
     const found = this.#identity;
@@ -179,7 +173,6 @@ export class MemberDirectory implements DataDirectory {
       fs.rmSync(path.join(this.#member, name), { recursive: true });
     }
     this.#disk = null;
-    this.#snapshots = null;
     fs.mkdirSync(path.join(this.#member, 'snap'), { mode: DIRECTORY_MODE });
     this.#recordLogPlace();
     clearLogPlace(this.#logPlace);

@@ -9,12 +9,8 @@
  * flight at a time. At most `OPERATIONS_MAX` operations use threads, and the rest are queued, with
  * writes and flushes ahead of reads. The first failure is permanent.
  */
-import * as fs from 'node:fs';
-import * as path from 'node:path';
-import { promisify } from 'node:util';
 import {
   BoundedQueue,
-  ConclaveError,
   type DiskDone,
   type DiskFailure,
   type Engine,
@@ -28,32 +24,18 @@ import {
   crc32c,
   toHex,
 } from '@conclave/base';
-import { diskFailure, storageError } from './disk-trouble.js';
-import { NODE_FS, syncDirectory } from './file-system.js';
-import { makeDirectory } from './make-directory.js';
-import { FORCE_LOWEST, type RocksDatabase, type RocksSession, openRocks } from './rocksdb.js';
+import { diskFailure } from './disk-trouble.js';
+import { openStateDatabase } from './open-database.js';
+import { FORCE_LOWEST, type RocksDatabase, type RocksSession } from './rocksdb.js';
 import { RowCursor } from './row-cursor.js';
 import { CRC_BYTES, RowSeal } from './row-seal.js';
-import { sealText, unsealText } from './sealed-text.js';
 import { TableSizes } from './table-sizes.js';
-import { mendTornManifest } from './torn-manifest.js';
 
-const STATE_FORMAT = 1;
-const FORMAT_FILE = 'CONCLAVE-FORMAT';
 const OPERATIONS_MAX = 5;
 const WAITING_MAX = 65_536;
 const ROWS_MAX = 1_000;
 /** Operations of a batch that are prepared per event-loop iteration. */
 const WRITE_SLICE_OPS = 8_192;
-
-const OPTIONS = {
-  // The binding has no compression, and a fixed shared block cache of 32 MiB.
-  maxBackgroundJobs: 4,
-  avoidFlushDuringShutdown: true,
-  tableBlockSize: 8192,
-  writeBufferSize: 64 * 1024 * 1024,
-  maxWriteBufferNumber: 3,
-};
 
 type GetDone = (failure: DiskFailure | null, values: readonly (Uint8Array | null)[]) => void;
 type ScanDone = (failure: DiskFailure | null, rows: readonly EngineRow[]) => void;
@@ -94,23 +76,7 @@ export class RocksEngine implements Engine {
     directory: string,
     mended: (what: string) => void = () => {},
   ): Promise<RocksEngine> {
-    await prepareDirectory(directory);
-    let database: RocksDatabase;
-    try {
-      database = await openRocks(directory, OPTIONS);
-    } catch (error) {
-      const named = openError(error, directory);
-      const isCorrupt = named instanceof ConclaveError && named.code === 'corrupt';
-      const what = isCorrupt ? mendTornManifest(directory) : null;
-      if (what === null) throw named;
-      mended(what);
-      try {
-        database = await openRocks(directory, OPTIONS);
-      } catch (again) {
-        throw openError(again, directory);
-      }
-    }
-    const engine = new RocksEngine(database, directory);
+    const engine = new RocksEngine(await openStateDatabase(directory, mended), directory);
     await engine.#sizes.measure();
     return engine;
   }
@@ -396,41 +362,4 @@ export class RocksEngine implements Engine {
 function rocksFailure(error: unknown, doing: string): DiskFailure {
   const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
   return diskFailure(cause, doing);
-}
-
-/**
- * Drops RocksDB's own write-ahead logs and old info logs, and checks the format. Asynchronous, because a
- * serving member opens a new state when it receives a snapshot.
- */
-async function prepareDirectory(directory: string): Promise<void> {
-  const { readdir, readFile, rm, writeFile, mkdir } = fs.promises;
-  const formatFile = path.join(directory, FORMAT_FILE);
-  await mkdir(directory, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
-    // Only start-up and offline commands can lack a parent directory.
-    if (error.code !== 'EEXIST') makeDirectory(directory);
-  });
-  const names = await readdir(directory);
-  if (names.includes(FORMAT_FILE)) {
-    unsealText(await readFile(formatFile), STATE_FORMAT, `state format ${formatFile}`);
-  } else if (names.includes('CURRENT')) {
-    throw storageError('missing', `state format ${formatFile} is missing`);
-  } else {
-    await writeFile(formatFile, sealText(STATE_FORMAT, {}), { mode: 0o600, flush: true });
-  }
-  for (const name of names) {
-    if (name.endsWith('.log') || name.startsWith('LOG.old')) await rm(path.join(directory, name));
-  }
-  await promisify(syncDirectory)(NODE_FS, directory);
-}
-
-function openError(error: unknown, directory: string): unknown {
-  const text = error instanceof Error ? error.message : String(error);
-  if (/lock/i.test(text) && /temporarily unavailable|No locks available/.test(text)) {
-    return storageError('locked', `state ${directory} is in use by another process`, error);
-  }
-  if (/Corruption|checksum|corrupt|No such file|magic|truncated/i.test(text)) {
-    return storageError('corrupt', `state ${directory} is corrupt: ${text}`, error);
-  }
-  if (error instanceof Error && error.name === 'ConclaveError') return error;
-  return storageError('disk', `state ${directory} cannot be opened: ${text}`, error);
 }

@@ -7,7 +7,6 @@ import { storageError } from './disk-trouble.js';
 export interface RocksOptions {
   readonly maxBackgroundJobs?: number;
   readonly avoidFlushDuringShutdown?: boolean;
-  readonly createIfMissing?: boolean;
   /** The block size of table files, in bytes. */
   readonly tableBlockSize?: number;
   readonly writeBufferSize?: number;

@@ -44,10 +44,6 @@ export class MemoryBlobStore implements BlobStore {
     this.#change(name, null, done);
   }
 
-  read(name: string, done: (failure: DiskFailure | null, bytes: Uint8Array | null) => void): void {
-    this.#later((failure) => done(failure, failure ? null : this.readSync(name)));
-  }
-
   /** What somebody who copies it now would get. */
   copy(): MemoryBlobStore {
     const copy = new MemoryBlobStore(this.#scheduler);
