@@ -23,7 +23,7 @@ import type { AuthChange } from './auth-change.js';
 import { decodeBase64 } from './base64.js';
 import { sortedNames } from './names.js';
 import { type AuthErrorCode, type Caller, type KeySelection, ROOT } from './types.js';
-import { ALL_RIGHTS, type KeyRights } from './walker.js';
+import { ALL_RIGHTS, type KeyRights } from './permission-check.js';
 
 export interface UserRecord {
   readonly name: string;

@@ -6,4 +6,4 @@ export { hasInvertedRange, withoutInvertedRanges } from './inverted-ranges.js';
 export { type JwtClaims, type JwtKeys, readJwt, signJwt } from './jwt.js';
 export { Tokens, type ValidToken } from './tokens.js';
 export { type AuthErrorCode, type Caller, type KeyRequest, NOBODY, ROOT } from './types.js';
-export { type KeyRights, type KeysOfLease, allows, coversLease } from './walker.js';
+export { type KeyRights, type KeysOfLease, allows, coversLease } from './permission-check.js';

@@ -1,16 +1,16 @@
 export { prefixEnd } from '@conclave/base';
-export { type KeyChange, changesBetween, changesOf } from './changes.js';
-export { compactionMark } from './compaction-mark.js';
-export type { HashFold } from './hash-read.js';
-export { KeyGlob } from './key-glob.js';
-export { RangeSet, inRange, keyRangeOf } from './key-range.js';
-export { bumpedRevisionRow, readCompactions } from './backup-rows.js';
-export { STORE_KINDS, VERSION_KIND, rowAfter } from './rows.js';
-export { type TakenCompactions, TakenVersions } from './taken-versions.js';
+export { type KeyChange, changesBetween, changesOf } from './key-index/key-changes.js';
+export { compactionMark } from './compaction/compaction-mark.js';
+export type { HashFold } from './read/hash-read.js';
+export { KeyGlob } from './ranges/key-glob.js';
+export { RangeSet, inRange, keyRangeOf } from './ranges/key-range.js';
+export { bumpedRevisionRow, readCompactions } from './migration/backup-rows.js';
+export { STORE_KINDS, VERSION_KIND, rowAfter } from './encoding/rows.js';
+export { type TakenCompactions, TakenVersions } from './migration/etcd-versions.js';
 export { KvStore } from './kv-store.js';
-export type { OutlineResult } from './outline-build.js';
-export type { Outline, TreeLevel, TreeRow } from './outline.js';
-export { type PrefixSizes, prefixOf } from './prefix-survey.js';
+export type { OutlineResult } from './browse/outline-build.js';
+export type { Outline, TreeLevel, TreeRow } from './browse/outline.js';
+export { type PrefixSizes, prefixOf } from './browse/prefix-survey.js';
 export { KV_OPTIONS, type KvOptions, type KvPorts } from './state.js';
 export type { Store } from './store.js';
 export type {
@@ -26,4 +26,4 @@ export type {
   WriteRequest,
   WriteResult,
 } from './types.js';
-export { VarintReader, bytesFieldSize, writeBytesField, writeVarint } from './varint.js';
+export { VarintReader, bytesFieldSize, writeBytesField, writeVarint } from './encoding/varint.js';

@@ -12,7 +12,7 @@ import { type EngineOp, type EngineReader, toByteString } from '@conclave/base';
 import { TaskQueue } from '@conclave/testkit';
 import { PutRequest, RangeRequest, TxnRequest } from '@conclave/wire';
 import { KvStore } from './index.js';
-import { KeyIndex } from './key-index.js';
+import { KeyIndex } from './key-index/key-index.js';
 
 const KEYS = Number(process.env['KEYS'] ?? 200_000);
 

@@ -8,12 +8,12 @@ import {
   type Scheduler,
   assert,
 } from '@conclave/base';
-import { ChangedKeys } from './changed-keys.js';
-import { KeyIndex } from './key-index.js';
+import { ChangedKeys } from './key-index/changed-keys.js';
+import { KeyIndex } from './key-index/key-index.js';
 import { OpCounts } from './op-counts.js';
-import { Reads } from './reads.js';
-import { Records } from './records.js';
-import { Slab } from './slab.js';
+import { Reads } from './read/active-reads.js';
+import { Records } from './records/record-store.js';
+import { Slab } from './encoding/slab.js';
 
 export interface KvOptions {
   /** Total size of the caches, excluding unwritten records. Default: 192 MiB. */

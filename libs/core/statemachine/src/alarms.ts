@@ -4,7 +4,7 @@
  */
 import { EMPTY_BYTES, type EngineOp, type EngineRow } from '@conclave/base';
 import { AlarmType } from '@conclave/wire';
-import { alarmKey, keyId } from './rows.js';
+import { alarmKey, keyId } from './persistence/rows.js';
 import type { Alarm } from './types.js';
 
 /** At this many alarms, new ones are accepted only for actual members. This bounds memory. */

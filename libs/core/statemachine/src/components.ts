@@ -5,12 +5,12 @@ import { Lessor, MAX_TTL_SECONDS } from '@conclave/lease';
 import type { KvStore } from '@conclave/mvcc';
 import { V2Store } from '@conclave/v2';
 import { Alarms } from './alarms.js';
-import { authRows, takeAuthOps } from './auth-rows.js';
-import { Importer } from './importer.js';
+import { authRows, takeAuthOps } from './persistence/auth-rows.js';
+import { Importer } from './apply/importer.js';
 import { Membership } from './membership.js';
-import { LeaseRows } from './lease-rows.js';
+import { LeaseRows } from './persistence/lease-rows.js';
 import { type SessionLimits, Sessions } from './sessions.js';
-import { takeV2Ops, v2Rows } from './v2-rows.js';
+import { takeV2Ops, v2Rows } from './persistence/v2-rows.js';
 
 export interface ComponentOptions {
   /** For tests only. It must be the same on every member. */

@@ -1,12 +1,12 @@
 /** Applies committed log entries to the replicated state. See README.md. */
-export { type Command, decodeCommand, operationOf } from './command.js';
-export { ETCD_ROWS, OWN_ROWS, type RowRange, readEtcdTables } from './etcd-rows.js';
+export { type Command, decodeCommand, operationOf } from './apply/command.js';
+export { ETCD_ROWS, OWN_ROWS, type RowRange, readEtcdTables } from './backup/to-etcd-buckets.js';
 export { FEATURE_SUPPORTED, Feature, featureTooLow } from './features.js';
-export { forgetOldCluster, restoredRows, survivesRestore } from './restored-state.js';
-export { STATE_FORMAT, readSnapshotHead } from './rows.js';
+export { forgetOldCluster, restoredRows, survivesRestore } from './backup/restored-state.js';
+export { STATE_FORMAT, readSnapshotHead } from './persistence/rows.js';
 export { StateMachine, type StateMachineOptions, type StateMachinePorts } from './state-machine.js';
-export { TAKEN_BUCKETS, takenAuthRow, takenRow } from './taken-rows.js';
-export { v2Rows } from './v2-rows.js';
+export { TAKEN_BUCKETS, takenAuthRow, takenRow } from './backup/from-etcd-buckets.js';
+export { v2Rows } from './persistence/v2-rows.js';
 export type {
   Alarm,
   Applied,

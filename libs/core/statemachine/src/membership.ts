@@ -20,7 +20,7 @@ import {
   MemberRow,
   type MembershipMember,
 } from '@conclave/wire';
-import { keyId, memberKey, removedKey } from './rows.js';
+import { keyId, memberKey, removedKey } from './persistence/rows.js';
 import type { ApplyErrorCode, MemberRecord } from './types.js';
 
 type Draft = {

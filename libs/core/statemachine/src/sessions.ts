@@ -27,7 +27,7 @@ import {
   assertLt,
 } from '@conclave/base';
 import { SessionAnswer, SessionRow } from '@conclave/wire';
-import { keyId, sessionKey } from './rows.js';
+import { keyId, sessionKey } from './persistence/rows.js';
 import type { ApplyErrorCode, ApplyResult } from './types.js';
 
 /** These limits affect apply results, so they must be the same on every member. */

@@ -41,13 +41,13 @@ import {
   decodeConfChange,
   encodeConfState,
 } from '@conclave/wire';
-import { Applier } from './applier.js';
+import { Applier } from './apply/applier.js';
 import { type ComponentOptions, StateComponents } from './components.js';
 import { FEATURE_SUPPORTED, Feature, featureTooLow } from './features.js';
-import { loadState } from './loader.js';
-import { type DecodedEntry, decodeEntryRequest, requireDecodable } from './decoded-entry.js';
-import { EMPTY_CONF_STATE, MetaKey, STATE_FORMAT, encodeNumbers } from './rows.js';
-import { hashRows } from './state-hash.js';
+import { loadState } from './persistence/load-state.js';
+import { type DecodedEntry, decodeEntryRequest, requireDecodable } from './apply/decoded-entry.js';
+import { EMPTY_CONF_STATE, MetaKey, STATE_FORMAT, encodeNumbers } from './persistence/rows.js';
+import { hashRows } from './persistence/state-hash.js';
 import type {
   Alarm,
   Applied,

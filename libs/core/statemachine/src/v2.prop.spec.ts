@@ -6,7 +6,7 @@ import { type EngineRow, Random, decodeUtf8 } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import { RequestField, V2Request, V2Response } from '@conclave/wire';
 import { Feature, restoredRows, survivesRestore, v2Rows } from './index.js';
-import { RowKind } from './rows.js';
+import { RowKind } from './persistence/rows.js';
 import { LogWriter, Member } from './testing/member.js';
 import { NaiveV2 } from './testing/naive-v2.js';
 import { withAuth } from './testing/random-auth.js';

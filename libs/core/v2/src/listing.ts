@@ -4,7 +4,7 @@
  * loop.
  */
 import { type Scheduler, encodeUtf8, sortSliced } from '@conclave/base';
-import { factsOf, nodeHead, nodeTail } from './event-text.js';
+import { factsOf, nodeHead, nodeTail } from './event-json.js';
 import type { V2Node } from './node.js';
 import { isHidden } from './path.js';
 

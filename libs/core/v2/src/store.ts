@@ -6,7 +6,7 @@
  */
 import { encodeUtf8 } from '@conclave/base';
 import { V2Counts, type V2Request } from '@conclave/wire';
-import { type Action, type NodeFacts, eventText, factsOf } from './event-text.js';
+import { type Action, type NodeFacts, eventText, factsOf } from './event-json.js';
 import { History, type HistoryChanges, type WaitQuery } from './history.js';
 import { V2Node } from './node.js';
 import { joined, namesOf } from './path.js';

@@ -4,7 +4,7 @@
  * watchers are counted in `other`.
  */
 import type { ByteString, Scheduler } from '@conclave/base';
-import type { Stream } from './stream.js';
+import type { Stream } from './server-watch-stream.js';
 import type { Watcher } from './watcher.js';
 
 const WATCHERS_A_SLICE = 4_096;

@@ -8,7 +8,7 @@ import { buildSync } from 'esbuild';
 import { Random, encodeUtf8 } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import { hasPrerequisite } from '@conclave/testkit/prerequisites';
-import { RocksEngine } from './rocks-engine.js';
+import { RocksEngine } from './rocksdb/rocks-engine.js';
 import { checkEntries, close, makeLog, openAt } from './testing/log-driver.js';
 import { outcome, temporaryDirectory } from './testing/temporary.js';
 

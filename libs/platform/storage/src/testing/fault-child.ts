@@ -8,7 +8,7 @@
  */
 import * as fs from 'node:fs';
 import { type EngineOp, encodeUtf8 } from '@conclave/base';
-import { RocksEngine } from '../rocks-engine.js';
+import { RocksEngine } from '../rocksdb/rocks-engine.js';
 import { dataOf, openAt } from './log-driver.js';
 
 function say(line: string): void {

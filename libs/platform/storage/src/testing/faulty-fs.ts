@@ -1,5 +1,5 @@
 /** Wraps node:fs so that chosen functions fail once or permanently, or make a short write. */
-import { type FileSystem, NODE_FS } from '../file-system.js';
+import { type FileSystem, NODE_FS } from '../files/file-system.js';
 
 export interface Fault {
   /** Function names, such as `writev` or `fsyncSync`. */

@@ -3,8 +3,8 @@ import * as path from 'node:path';
 import { encodeUtf8 } from '@conclave/base';
 import { type DurableLog, type OpenLogResult, createLogSync, openLog } from '@conclave/log';
 import { type Entry, EntryType } from '@conclave/wire';
-import { FileLogDisk } from '../file-log-disk.js';
-import { type FileSystem, NODE_FS } from '../file-system.js';
+import { FileLogDisk } from '../log/file-log-disk.js';
+import { type FileSystem, NODE_FS } from '../files/file-system.js';
 
 export const LOG_OPTIONS = {
   clusterId: 1n,

@@ -3,7 +3,7 @@
  * runs after that.
  */
 import type { Random } from '@conclave/base';
-import { type FileSystem, NODE_FS } from '../file-system.js';
+import { type FileSystem, NODE_FS } from '../files/file-system.js';
 
 const PAGE = 4096;
 

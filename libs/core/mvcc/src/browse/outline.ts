@@ -1,0 +1,227 @@
+/**
+ * One level of the key tree at one revision: the keys under a prefix, where keys that are equal up
+ * to the next delimiter form a folder. Any window of rows can be read without scanning from the
+ * start.
+ *
+ * An outline does not store rows. It stores what is needed to find them in the key index:
+ *
+ * - Marks: the first key and row number of every 64th row, or more often if rows are far apart.
+ * - Folders: the totals of large folders. Small folders are counted again on each read.
+ *
+ * A window therefore costs its rows plus a bounded walk, and an outline of a million keys takes
+ * about 300 kB. Later writes do not affect an outline. It is usable while `isValid` is true.
+ */
+import { type ByteString, type Revision, assert, assertDefined, prefixEnd } from '@conclave/base';
+import type { KeyGlob } from '../ranges/key-glob.js';
+import type { KeyHistory } from '../key-index/key-history.js';
+import type { State } from '../state.js';
+import type { KeyRange } from '../types.js';
+
+/** The rows, or the visited histories, after which a new mark is added. */
+export const MARK_ROWS = 64;
+export const MARK_VISITS = 256;
+/** The totals of a folder with more histories than this are stored. */
+export const FOLDER_VISITS = 64;
+/** New keys lie between the marks and slow down each window, so too many force a rebuild. */
+const NEW_KEYS_MAX = 100_000;
+
+/** Selects the keys of an outline. */
+export interface TreeLevel {
+  readonly prefix: ByteString;
+  /** If empty, keys are not grouped into folders. */
+  readonly delimiter: ByteString;
+  /** If set, keys that do not match are ignored. */
+  readonly glob: KeyGlob | null;
+  /** The ranges under the prefix to include. They must be sorted and disjoint. */
+  readonly parts: readonly KeyRange[];
+}
+
+export interface TreeRow {
+  /** The key, or the folder's prefix including the delimiter. */
+  readonly name: ByteString;
+  /** The number of keys in a folder, or 0 for a key. */
+  readonly keys: number;
+  /** The mod revision. For a folder, the highest of its keys. */
+  readonly main: Revision;
+  /** 0 for a folder. */
+  readonly create: Revision;
+  readonly version: number;
+}
+
+/** The result of an `OutlineBuild`. */
+export interface Gathered {
+  /** The first keys of the marked rows in ascending order. `numbers` has their row numbers. */
+  readonly marks: readonly ByteString[];
+  readonly numbers: readonly number[];
+  readonly folders: ReadonlyMap<ByteString, TreeRow>;
+  readonly rowCount: number;
+  readonly keyCount: number;
+}
+
+export class Outline {
+  readonly level: TreeLevel;
+  readonly revision: Revision;
+  readonly rowCount: number;
+  /** The number of keys, including those in folders. */
+  readonly keyCount: number;
+  readonly #state: State;
+  readonly #gathered: Gathered;
+  readonly #epoch: number;
+  readonly #indexSize: number;
+
+  constructor(state: State, level: TreeLevel, revision: Revision, gathered: Gathered) {
+    this.level = level;
+    this.revision = revision;
+    this.rowCount = gathered.rowCount;
+    this.keyCount = gathered.keyCount;
+    this.#state = state;
+    this.#gathered = gathered;
+    this.#epoch = state.records.epoch;
+    this.#indexSize = state.index.size;
+  }
+
+  /** False if the outline must be rebuilt or its revision was compacted. */
+  get isGood(): boolean {
+    const { records, index, compactRevision } = this.#state;
+    if (records.epoch !== this.#epoch || this.revision < compactRevision) return false;
+    return index.size - this.#indexSize <= NEW_KEYS_MAX;
+  }
+
+  /**
+   * Returns up to `limit` rows starting at `offset`. The outline must be valid, or must have been
+   * delivered by its build in this event-loop iteration, because a build blocks compaction.
+   */
+  window(offset: number, limit: number): TreeRow[] {
+    assert(this.#epoch === this.#state.records.epoch, 'window: of the state that there is');
+    const { numbers } = this.#gathered;
+    const rows: TreeRow[] = [];
+    const end = Math.min(this.rowCount, offset + limit);
+    if (offset >= end) return rows;
+    let mark = lastWhere(numbers.length, (i) => (numbers[i] as number) <= offset);
+    for (; rows.length < end - offset; mark++) {
+      this.#eachRow(mark, (row, number) => {
+        if (number >= offset) rows.push(row);
+        return number + 1 < end;
+      });
+    }
+    return rows;
+  }
+
+  /** Returns the number of the first row whose name is >= `name`. */
+  numberOf(name: ByteString): number {
+    const { marks } = this.#gathered;
+    const mark = lastWhere(marks.length, (i) => this.#nameAt(marks[i] as ByteString) <= name);
+    if (mark < 0) return 0;
+    let found = this.#endOf(mark);
+    this.#eachRow(mark, (row, number) => {
+      if (row.name < name) return true;
+      found = number;
+      return false;
+    });
+    return found;
+  }
+
+  #nameAt(key: ByteString): ByteString {
+    return folderOf(this.level, key) ?? key;
+  }
+
+  /** Returns the number of the first row after the rows of `mark`. */
+  #endOf(mark: number): number {
+    return this.#gathered.numbers[mark + 1] ?? this.rowCount;
+  }
+
+  /** Visits the rows of one mark. It stops at the last, because the next mark may be far away. */
+  #eachRow(mark: number, visit: (row: TreeRow, number: number) => boolean): void {
+    const { marks, numbers } = this.#gathered;
+    const end = this.#endOf(mark);
+    let from: ByteString | null = marks[mark] as ByteString;
+    for (let number = numbers[mark] as number; number < end; number++) {
+      const row = this.#rowFrom(assertDefined(from, 'a row is behind the one before'));
+      if (!visit(row, number)) return;
+      from = behind(row);
+    }
+  }
+
+  /** Returns the row of the first visible key >= `from`. Such a key must exist. */
+  #rowFrom(from: ByteString): TreeRow {
+    let row = null as TreeRow | null;
+    let first = from;
+    this.#each(from, null, (history, at) => {
+      first = history.key;
+      const folder = folderOf(this.level, first);
+      if (folder === null) row = keyRow(history, at);
+      else row = this.#gathered.folders.get(folder) ?? this.#counted(folder, first);
+      return false;
+    });
+    return assertDefined(row, 'an outline and the index agree');
+  }
+
+  #counted(name: ByteString, first: ByteString): TreeRow {
+    let keys = 0;
+    let main = 0;
+    this.#each(first, prefixEnd(name), (history, at) => {
+      keys++;
+      main = Math.max(main, history.mainAt(at));
+      return true;
+    });
+    return { name, keys, main, create: 0, version: 0 };
+  }
+
+  /** Visits each visible key in `[from, end)` with its entry, until `visit` returns false. */
+  #each(
+    from: ByteString,
+    end: ByteString | null,
+    visit: (history: KeyHistory, at: number) => boolean,
+  ): void {
+    const { parts, glob } = this.level;
+    let isOn = true;
+    const first = 1 + lastWhere(parts.length, (i) => isBefore(parts[i] as KeyRange, from));
+    for (let i = first; i < parts.length && isOn; i++) {
+      const part = parts[i] as KeyRange;
+      if (end !== null && part.key >= end) return;
+      const lo = part.key > from ? part.key : from;
+      const hi = end === null || (part.end !== null && part.end < end) ? part.end : end;
+      this.#state.index.walk(lo, hi, Number.MAX_SAFE_INTEGER, (history) => {
+        const at = history.aliveAt(this.revision);
+        if (at >= 0 && (glob === null || glob.matches(history.key))) isOn = visit(history, at);
+        return isOn;
+      });
+    }
+  }
+}
+
+/** Returns the key's folder including the delimiter, or null if it is not in a folder. */
+export function folderOf({ prefix, delimiter }: TreeLevel, key: ByteString): ByteString | null {
+  if (delimiter === '') return null;
+  const at = key.indexOf(delimiter, prefix.length);
+  return at < 0 ? null : key.slice(0, at + delimiter.length);
+}
+
+function keyRow(history: KeyHistory, at: number): TreeRow {
+  const [main, create] = [history.mainAt(at), history.createAt(at)];
+  return { name: history.key, keys: 0, main, create, version: history.versionAt(at) };
+}
+
+/** Returns the lowest key that can start the next row, or null if there is none. */
+function behind({ name, keys }: TreeRow): ByteString | null {
+  return keys === 0 ? `${name}\0` : prefixEnd(name);
+}
+
+function isBefore({ end }: KeyRange, key: ByteString): boolean {
+  return end !== null && end <= key;
+}
+
+/**
+ * Returns the last index below `count` for which `holds` is true, or -1. `holds` must be true for a
+ * prefix of the indexes.
+ */
+function lastWhere(count: number, holds: (i: number) => boolean): number {
+  let lo = 0;
+  let hi = count;
+  while (lo < hi) {
+    const mid = (lo + hi) >>> 1;
+    if (holds(mid)) lo = mid + 1;
+    else hi = mid;
+  }
+  return lo - 1;
+}

@@ -1,0 +1,144 @@
+/**
+ * Converts the versions in an etcd database, given in revision order, to this package's rows.
+ *
+ * Versions are copied unchanged, and the packed index rows are derived from them. Versions that
+ * survived a finished compaction go into its 'k' rows, and later ones go into 'i' rows. An
+ * unfinished compaction is recorded as scheduled, and the member resumes it at startup.
+ *
+ * A revision is never split across packed rows, so memory use grows with the largest revision.
+ */
+import {
+  type ByteString,
+  type EngineRow,
+  NUMBER_MAX,
+  type Revision,
+  assertLe,
+  toByteString,
+} from '@conclave/base';
+import { DecodeError, KeyValue } from '@conclave/wire';
+import {
+  FORMAT,
+  VERSION_KIND,
+  VersionPacker,
+  encodeNumber,
+  indexRow,
+  keysRow,
+  metaRow,
+  rowIsSoundVersion,
+  rowIsTombstone,
+  rowMain,
+  rowSub,
+} from '../encoding/rows.js';
+
+const PACKED_BYTES = 64 * 1024;
+
+/** etcd's scheduled and finished compact revisions. -1 means never compacted. */
+export interface TakenCompactions {
+  readonly scheduled: Revision;
+  readonly finished: Revision;
+}
+
+export class TakenVersions {
+  readonly #compactions: TakenCompactions;
+  readonly #leases: ReadonlySet<bigint>;
+  readonly #packedBytes: number;
+  /** Keys whose latest version so far refers to a missing lease. */
+  readonly #stranded = new Map<ByteString, bigint>();
+  readonly #packer = new VersionPacker();
+  #rows: EngineRow[] = [];
+  #main: Revision = 0;
+  #sub = -1;
+  #packedRows = 0;
+
+  /**
+   * `leases` holds the IDs of the existing leases. A packed row ends with the revision in which it
+   * reaches `packedBytes`.
+   */
+  constructor(
+    compactions: TakenCompactions,
+    leases: ReadonlySet<bigint>,
+    packedBytes = PACKED_BYTES,
+  ) {
+    this.#leases = leases;
+    assertLe(compactions.finished, compactions.scheduled, 'what is finished was scheduled');
+    this.#packedBytes = packedBytes;
+    this.#compactions = compactions;
+  }
+
+  /** The revision of the last version added. */
+  get revision(): Revision {
+    return this.#main;
+  }
+
+  /** Leases that live keys refer to but that do not exist. In etcd, such keys never expire. */
+  get missingLeases(): ReadonlySet<bigint> {
+    return new Set(this.#stranded.values());
+  }
+
+  /** Adds a version, given etcd's revision key and KeyValue. Returns an error message, or null. */
+  add(key: Uint8Array, record: Uint8Array): string | null {
+    const row = new Uint8Array(1 + key.length);
+    row[0] = VERSION_KIND;
+    row.set(key, 1);
+    if (!rowIsSoundVersion(row)) return 'a key version has no revision';
+    const [main, sub, tombstone] = [rowMain(row), rowSub(row), rowIsTombstone(row)];
+    if (!(main <= NUMBER_MAX && sub <= NUMBER_MAX)) return 'a revision is too large';
+    if (main < this.#main || (main === this.#main && sub <= this.#sub)) {
+      return `revision ${main} is out of order`;
+    }
+    const version = decodeVersion(record);
+    if (version === null) return `cannot decode the key at revision ${main}`;
+    if (main !== this.#main) this.#begin(main);
+    this.#sub = sub;
+    const { createRevision, lease } = version;
+    const name = toByteString(version.key);
+    if (lease !== 0n && !this.#leases.has(lease)) this.#stranded.set(name, lease);
+    else if (this.#stranded.size > 0) this.#stranded.delete(name);
+    this.#packer.add(name, main, sub, createRevision, version.version, lease, tombstone);
+    this.#rows.push({ key: row, value: record });
+    return null;
+  }
+
+  /** Returns the rows produced since the last call. */
+  take(): readonly EngineRow[] {
+    const rows = this.#rows;
+    this.#rows = [];
+    return rows;
+  }
+
+  /** Returns the remaining rows. Call it after the last version. */
+  end(): readonly EngineRow[] {
+    this.#pack();
+    const { scheduled, finished } = this.#compactions;
+    this.#rows.push({ key: metaRow('format'), value: encodeNumber(FORMAT) });
+    if (scheduled >= 0) {
+      this.#rows.push({ key: metaRow('scheduled'), value: encodeNumber(scheduled) });
+    }
+    if (finished >= 0) this.#rows.push({ key: metaRow('finished'), value: encodeNumber(finished) });
+    return this.take();
+  }
+
+  #begin(main: Revision): void {
+    const { finished } = this.#compactions;
+    const leavesCompacted = this.#main <= finished && main > finished;
+    if (leavesCompacted || this.#packer.byteLength >= this.#packedBytes) this.#pack();
+    this.#main = main;
+  }
+
+  #pack(): void {
+    if (this.#packer.count === 0) return;
+    const { finished } = this.#compactions;
+    const compacted = this.#main <= finished;
+    const key = compacted ? keysRow(finished, this.#packedRows++) : indexRow(this.#main);
+    this.#rows.push({ key, value: this.#packer.take() });
+  }
+}
+
+function decodeVersion(record: Uint8Array): KeyValue | null {
+  try {
+    return KeyValue.decode(record);
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * Replays revisions of another store. Each revision becomes one write, so it gets the same revision
+ * number. To keep create revisions and versions equal too, a revision that does not follow from the
+ * current state is rejected before it changes anything.
+ */
+import { type ByteString, EMPTY_BYTES, type Revision, toByteString } from '@conclave/base';
+import { type ImportVersion, type KeyValue, PutRequest } from '@conclave/wire';
+import type { State } from '../state.js';
+import type { LeaseMove, MvccEvent } from '../types.js';
+import { WriteTxn } from '../write/write-txn.js';
+
+export interface Replayed {
+  /** The events of all applied revisions, in order. */
+  readonly events: readonly MvccEvent[];
+  readonly leaseMoves: readonly LeaseMove[];
+  /** Why the next revision was rejected, or null if all were applied. */
+  readonly code: 'import-order' | 'lease-not-found' | null;
+}
+
+/** Skips revisions that the store already has. */
+export function replay(
+  state: State,
+  versions: readonly ImportVersion[],
+  leaseExists: (id: bigint) => boolean,
+): Replayed {
+  const events: MvccEvent[] = [];
+  const leaseMoves: LeaseMove[] = [];
+  let at = 0;
+  while (at < versions.length && mainOf(versions[at]) <= state.revision) at++;
+  while (at < versions.length) {
+    const next = wholeRevision(state, versions, at);
+    if (next === null) return { events, leaseMoves, code: 'import-order' };
+    for (const { lease } of next) {
+      if (lease !== 0n && !leaseExists(lease)) {
+        return { events, leaseMoves, code: 'lease-not-found' };
+      }
+    }
+    const txn = new WriteTxn(state);
+    for (const { key, value, lease, version } of next) {
+      if (version > 0) txn.put(PutRequest.create({ key, value, lease }));
+      else txn.deleteRange({ key: toByteString(key), end: null }, true, false);
+    }
+    state.revision = txn.revision;
+    for (const event of txn.events) events.push(event);
+    for (const move of txn.leaseMoves) leaseMoves.push(move);
+    at += next.length;
+  }
+  return { events, leaseMoves, code: null };
+}
+
+function mainOf(version: ImportVersion | undefined): Revision {
+  return version?.kv?.modRevision ?? 0;
+}
+
+/** A live key's state within the revision being validated. */
+interface Made {
+  readonly create: Revision;
+  readonly version: number;
+}
+
+/** Returns the versions of the store's next revision, starting at `at`, or null if invalid. */
+function wholeRevision(
+  state: State,
+  versions: readonly ImportVersion[],
+  at: number,
+): readonly KeyValue[] | null {
+  const main = state.revision + 1;
+  const made = new Map<ByteString, Made | null>();
+  const found: KeyValue[] = [];
+  for (let i = at; i < versions.length && mainOf(versions[i]) === main; i++) {
+    const { kv, sub } = versions[i] as ImportVersion;
+    if (kv === null || kv.key.length === 0 || sub !== found.length) return null;
+    const key = toByteString(kv.key);
+    const known = made.get(key);
+    const before = known === undefined ? presentOf(state, key) : known;
+    const after = kv.version === 0 ? null : { create: kv.createRevision, version: kv.version };
+    if (after === null ? before === null : !follows(after, before, main)) return null;
+    made.set(key, after);
+    found.push(after === null ? { ...kv, value: EMPTY_BYTES, lease: 0n } : kv);
+  }
+  return found.length === 0 ? null : found;
+}
+
+function follows(after: Made, before: Made | null, main: Revision): boolean {
+  if (before === null) return after.create === main && after.version === 1;
+  return after.create === before.create && after.version === before.version + 1;
+}
+
+function presentOf(state: State, key: ByteString): Made | null {
+  const history = state.index.get(key);
+  const at = history === undefined ? -1 : history.aliveAt(state.revision);
+  if (history === undefined || at < 0) return null;
+  return { create: history.createAt(at), version: history.versionAt(at) };
+}

@@ -1,0 +1,132 @@
+/**
+ * Reads past events in a set of key ranges for unsynced watchers. The result contains only complete
+ * revisions, in order.
+ */
+import { type ByteString, type EngineRow, type Revision, toByteString } from '@conclave/base';
+import { RangeSet } from '../ranges/key-range.js';
+import type { Read } from './active-reads.js';
+import { encodeDeleted, recordKey } from '../encoding/record.js';
+import { RevisionScan } from './revision-scan.js';
+import { rowIsTombstone, rowMain, rowSub } from '../encoding/rows.js';
+import type { State } from '../state.js';
+import type { HistoryEvent, HistoryQuery, HistoryResult, Version } from '../types.js';
+
+/** Above this size, a read ends at the last complete revision, even if `limit` allows more. */
+const BYTES_MAX = 4 * 1024 * 1024;
+
+type Filled = { -readonly [K in keyof HistoryEvent]: HistoryEvent[K] };
+
+export class HistoryRead implements Read {
+  floor: Revision = 0;
+  readonly #state: State;
+  readonly #query: HistoryQuery;
+  readonly #ranges: RangeSet;
+  readonly #done: (result: HistoryResult) => void;
+  #events: Filled[] = [];
+  #bytes = 0;
+  #scan: RevisionScan | null = null;
+  #compactRevision: Revision = -1;
+
+  constructor(state: State, query: HistoryQuery, done: (result: HistoryResult) => void) {
+    this.#state = state;
+    this.#query = query;
+    this.#ranges = new RangeSet(query.ranges);
+    this.#done = done;
+  }
+
+  restart(): void {
+    const { revision, compactRevision, reads } = this.#state;
+    const { lo, limit } = this.#query;
+    if (lo < compactRevision) {
+      this.#done({ ok: false, code: 'compacted', compactRevision });
+      return;
+    }
+    this.#events = [];
+    this.#bytes = 0;
+    this.#compactRevision = compactRevision;
+    // The previous values of the first revision's events are read at `lo - 1`.
+    this.floor = Math.max(lo - 1, compactRevision);
+    if (lo > revision) {
+      this.#done({ ok: true, events: this.#events, next: lo });
+      return;
+    }
+    const hi = Math.min(revision + 1, Math.max(lo, 0) + Math.max(limit, 1));
+    reads.add(this);
+    this.#scan = new RevisionScan(
+      this.#state,
+      lo,
+      hi,
+      (rows) => this.#add(rows),
+      () => this.#previous(0, hi),
+    );
+    this.#scan.step();
+  }
+
+  #add(rows: readonly EngineRow[]): void {
+    for (const row of rows) {
+      const key = toByteString(recordKey(row.value));
+      if (!this.#ranges.has(key)) continue;
+      const event = this.#event(row, key);
+      if (event === null) continue;
+      this.#events.push(event);
+      this.#bytes += event.kv.length;
+    }
+    if (this.#bytes > BYTES_MAX) this.#cutShort();
+  }
+
+  /**
+   * Leaves the last revision, which may be incomplete, for the next read. If it is the only
+   * revision, it is read to its end.
+   */
+  #cutShort(): void {
+    const last = (this.#events[this.#events.length - 1] as Filled).main;
+    const whole = this.#events.findIndex((event) => event.main === last);
+    if (whole === 0) return;
+    this.#events.length = whole;
+    this.#scan?.stop();
+    this.#previous(0, last);
+  }
+
+  /** Returns null if compaction has dropped the version but not yet deleted its row. */
+  #event(row: EngineRow, key: ByteString): Filled | null {
+    const history = this.#state.index.get(key);
+    const main = rowMain(row.key);
+    const sub = rowSub(row.key);
+    const at = history === undefined ? -1 : history.exact(main, sub);
+    if (history === undefined || at < 0) return null;
+    const tombstone = rowIsTombstone(row.key);
+    const create = history.createAt(at);
+    const none = create === main || main <= this.#compactRevision;
+    const before = none ? -1 : history.aliveAt(main - 1);
+    return {
+      type: tombstone ? 'delete' : 'put',
+      key,
+      main,
+      sub,
+      kv: tombstone ? encodeDeleted(row.value, main) : row.value,
+      create,
+      previous: before < 0 ? null : history.version(before),
+      prevKv: null,
+    };
+  }
+
+  /** Fetches the previous values, one slice per event-loop iteration, and then completes. */
+  #previous(from: number, next: Revision): void {
+    const { records, options, reads } = this.#state;
+    const to = Math.min(this.#events.length, from + options.rangeSliceRows);
+    if (!this.#query.prevKv || from === to) {
+      reads.remove(this);
+      this.#done({ ok: true, events: this.#events, next });
+      return;
+    }
+    const wanting = this.#events.slice(from, to).filter((event) => event.previous !== null);
+    const places = wanting.map((event) => event.previous as Version);
+    const epoch = records.epoch;
+    records.fetch(places, (found) => {
+      for (let i = 0; i < wanting.length; i++) {
+        (wanting[i] as Filled).prevKv = found[i] as Uint8Array;
+      }
+      records.yieldTo(epoch, () => this.#previous(to, next));
+    });
+  }
+}

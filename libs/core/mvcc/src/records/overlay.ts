@@ -1,0 +1,182 @@
+/**
+ * Buffers writes until they are in the engine. It holds the pending batch and the batch in flight,
+ * and serves reads of their versions.
+ *
+ * A batch contains version rows, then one index row for those versions, then compaction and
+ * metadata rows. A compaction's deletes therefore follow any puts of the same rows.
+ *
+ * Invariants: versions with main <= `engineMain` are in the engine, and all later ones are here.
+ * The buffered revisions are consecutive. At most one batch is in flight.
+ */
+import { type ByteString, type EngineOp, type Revision, assert, assertEq } from '@conclave/base';
+import {
+  type EnginePut,
+  VersionPacker,
+  indexRow,
+  rowIsTombstone,
+  versionRow,
+} from '../encoding/rows.js';
+import { Slab } from '../encoding/slab.js';
+import type { WrittenRecords } from './write-cache.js';
+
+/** Estimated memory per row in addition to its bytes. */
+const ROW_OVERHEAD_BYTES = 200;
+
+/**
+ * The version rows of one batch, ordered by (main, sub). `starts[i]` is the position in `rows` at
+ * which revision `first + i` starts.
+ */
+class Versions {
+  readonly first: Revision;
+  readonly rows: EnginePut[] = [];
+  readonly starts: number[] = [];
+
+  constructor(first: Revision) {
+    this.first = first;
+  }
+
+  /** The last revision, or `first - 1` if the batch is empty. */
+  get last(): Revision {
+    return this.first + this.starts.length - 1;
+  }
+
+  endOf(main: Revision): number {
+    return this.starts[main - this.first + 1] ?? this.rows.length;
+  }
+
+  row(main: Revision, sub: number): EnginePut | null {
+    const start = this.starts[main - this.first];
+    if (start === undefined || start + sub >= this.endOf(main)) return null;
+    return this.rows[start + sub] ?? null;
+  }
+
+  slice(main: Revision): EnginePut[] {
+    return this.rows.slice(this.starts[main - this.first], this.endOf(main));
+  }
+}
+
+export class Overlay {
+  readonly #packer = new VersionPacker();
+  #flight: Versions;
+  #pending: Versions;
+  #others: EngineOp[] = [];
+  #pendingBytes = 0;
+  #flightBytes = 0;
+  #inFlight = false;
+  #engineMain: Revision;
+  readonly #keys = new Slab();
+  #flightDones: (() => void)[] = [];
+  #pendingDones: (() => void)[] = [];
+
+  constructor(engineMain: Revision) {
+    this.#engineMain = engineMain;
+    this.#flight = new Versions(engineMain + 1);
+    this.#pending = new Versions(engineMain + 1);
+  }
+
+  /** Versions up to this revision are in the engine. */
+  get engineMain(): Revision {
+    return this.#engineMain;
+  }
+
+  get bytes(): number {
+    return this.#pendingBytes + this.#flightBytes;
+  }
+
+  /** True if nothing is pending or in flight. */
+  get isSettled(): boolean {
+    const isEmpty = this.#pending.rows.length === 0 && this.#others.length === 0;
+    return isEmpty && !this.#inFlight && this.#pendingDones.length === 0;
+  }
+
+  /** Returns the rows of a revision, ordered by sub revision. */
+  rows(main: Revision): readonly EnginePut[] {
+    return this.#versions(main).slice(main);
+  }
+
+  record(main: Revision, sub: number): Uint8Array | null {
+    if (main <= this.#engineMain) return null;
+    return this.#versions(main).row(main, sub)?.value ?? null;
+  }
+
+  /** Adds a version. Sub revisions count up from 0. A tombstone has `version` and `create` 0. */
+  add(
+    key: ByteString,
+    main: Revision,
+    sub: number,
+    create: Revision,
+    version: number,
+    lease: bigint,
+    record: Uint8Array,
+  ): void {
+    const tombstone = version === 0;
+    const pending = this.#pending;
+    const last = pending.last;
+    if (sub === 0) {
+      assertEq(main, last + 1, 'overlay: revisions have no gap');
+      pending.starts.push(pending.rows.length);
+    } else {
+      assertEq(main, last, 'overlay: a revision is written in one go');
+      assertEq(pending.rows.length - (pending.starts[main - pending.first] as number), sub, 'subs');
+    }
+    const row = versionRow(main, sub, tombstone, this.#keys);
+    pending.rows.push({ type: 'put', key: row, value: record });
+    this.#packer.add(key, main, sub, create, version, lease, tombstone);
+    this.#pendingBytes += record.length + key.length + ROW_OVERHEAD_BYTES;
+  }
+
+  /** Adds a compaction or metadata row to the next batch. */
+  addRow(op: EngineOp): void {
+    this.#others.push(op);
+    const value = op.type === 'put' ? op.value.length : 0;
+    this.#pendingBytes += value + ROW_OVERHEAD_BYTES;
+  }
+
+  /** Calls `done` when everything added so far is in the engine. */
+  whenWritten(done: () => void): void {
+    this.#pendingDones.push(done);
+  }
+
+  take(): readonly EngineOp[] {
+    assert(!this.#inFlight, 'one batch in flight');
+    this.#inFlight = true;
+    const flight = this.#pending;
+    const ops: EngineOp[] = flight.rows.slice();
+    if (this.#packer.count > 0) {
+      ops.push({ type: 'put', key: indexRow(flight.last), value: this.#packer.take() });
+    }
+    for (const op of this.#others) ops.push(op);
+    this.#others = [];
+    this.#flight = flight;
+    this.#pending = new Versions(flight.last + 1);
+    this.#flightBytes = this.#pendingBytes;
+    this.#pendingBytes = 0;
+    this.#flightDones = this.#pendingDones;
+    this.#pendingDones = [];
+    return ops;
+  }
+
+  /** Completes the batch in flight and moves its records to `cache`. */
+  finished(kept: WrittenRecords): void {
+    assert(this.#inFlight, 'a batch is in flight');
+    const { first, last, rows, starts } = this.#flight;
+    for (let main = first, at = 0; main <= last; main++) {
+      const start = starts[main - first] as number;
+      for (const end = this.#flight.endOf(main); at < end; at++) {
+        const row = rows[at] as EnginePut;
+        if (!rowIsTombstone(row.key)) kept.add(main, at - start, row.value);
+      }
+    }
+    this.#engineMain = last;
+    this.#flight = new Versions(last + 1);
+    this.#flightBytes = 0;
+    this.#inFlight = false;
+    const dones = this.#flightDones;
+    this.#flightDones = [];
+    for (const done of dones) done();
+  }
+
+  #versions(main: Revision): Versions {
+    return main >= this.#pending.first ? this.#pending : this.#flight;
+  }
+}

@@ -1,0 +1,222 @@
+/**
+ * Looks up the record of a version in the overlay, the records prefetched for the next write, the
+ * caches and finally the engine.
+ *
+ * The misses of one event-loop iteration are batched, because a single-row read costs several times
+ * more per row. Each engine call has at most `GET_KEYS_MAX` keys, and at most `GETS_MAX` calls are
+ * in flight.
+ */
+import {
+  type DiskFailure,
+  type EngineReader,
+  type Revision,
+  type Scheduler,
+  assert,
+} from '@conclave/base';
+import { Overlay } from './overlay.js';
+import { RangedRecords } from './range-cache.js';
+import { RecordCache, type RecordId, recordId } from './record-cache.js';
+import { versionRow } from '../encoding/rows.js';
+import { WrittenRecords } from './write-cache.js';
+
+const GET_KEYS_MAX = 1_000;
+const GETS_MAX = 4;
+/** Deliberately high, because slices that are too small do less harm than oversized ones. */
+const MEAN_BYTES_AT_FIRST = 4_096;
+/** The weight of the newest record in the moving average. */
+const MEAN_SHARE = 1 / 64;
+/** Target bytes of records per event-loop iteration. */
+const SLICE_BYTES = 256 * 1024;
+const SLICE_ROWS_MIN = 4;
+
+/** Identifies a record by its main and sub revision. */
+export interface Place {
+  readonly main: Revision;
+  readonly sub: number;
+}
+
+/** A pending `fetch`. `left` is the number of records still missing. */
+interface Fetch {
+  readonly records: Uint8Array[];
+  /** Whether the records go to the range cache instead of the record cache. */
+  readonly isLarge: boolean;
+  left: number;
+  readonly done: (records: readonly Uint8Array[]) => void;
+}
+
+interface Miss {
+  readonly place: Place;
+  readonly slot: number;
+  readonly fetch: Fetch;
+}
+
+export interface RecordsPorts {
+  readonly scheduler: Scheduler;
+  /** Called if a read fails or a row is missing. It must stop the process. */
+  readonly failed: (message: string) => void;
+}
+
+export class Records {
+  overlay: Overlay;
+  engine: EngineReader;
+  /** Moving average of the sizes of records read from the engine. */
+  #meanBytes = MEAN_BYTES_AT_FIRST;
+  readonly #written: WrittenRecords;
+  readonly #cache: RecordCache;
+  readonly #ranged = new RangedRecords();
+  readonly #cacheBytesMax: number;
+  readonly #ports: RecordsPorts;
+  readonly #pinned = new Map<RecordId, Uint8Array>();
+  #queue: Miss[] = [];
+  #scheduled = false;
+  #gets = 0;
+  #epoch = 0;
+
+  constructor(engine: EngineReader, cacheBytesMax: number, ports: RecordsPorts) {
+    this.engine = engine;
+    this.overlay = new Overlay(1);
+    this.#written = new WrittenRecords(cacheBytesMax / 2);
+    this.#cache = new RecordCache(cacheBytesMax / 2);
+    this.#cacheBytesMax = cacheBytesMax;
+    this.#share();
+    this.#ports = ports;
+  }
+
+  /** Incremented by `reset`. Callbacks from an earlier epoch must be ignored. */
+  get epoch(): number {
+    return this.#epoch;
+  }
+
+  /** The estimated number of records to process per event-loop iteration. */
+  get sliceRows(): number {
+    return Math.max(SLICE_ROWS_MIN, Math.floor(SLICE_BYTES / this.#meanBytes));
+  }
+
+  /** Runs `task` in a later event-loop iteration, unless `epoch` has ended by then. */
+  yieldTo(epoch: number, task: () => void): void {
+    this.#ports.scheduler.yieldTo(() => {
+      if (epoch === this.#epoch) task();
+    });
+  }
+
+  /** Returns the record if it is in memory, or null. The caller must not modify it. */
+  peek(main: Revision, sub: number): Uint8Array | null {
+    const written = this.overlay.record(main, sub);
+    if (written !== null) return written;
+    if (this.#pinned.size > 0) {
+      const pinned = this.#pinned.get(recordId(main, sub));
+      if (pinned !== undefined) return pinned;
+    }
+    return (
+      this.#written.get(main, sub) ?? this.#cache.get(main, sub) ?? this.#ranged.get(main, sub)
+    );
+  }
+
+  /** Returns a record that must have been prefetched. */
+  now(main: Revision, sub: number): Uint8Array {
+    const record = this.peek(main, sub);
+    assert(record !== null, 'write: every record it needs was prefetched');
+    return record;
+  }
+
+  /** Keeps a record in memory until `unpin`. */
+  pin(main: Revision, sub: number, record: Uint8Array): void {
+    this.#pinned.set(recordId(main, sub), record);
+  }
+
+  unpin(): void {
+    if (this.#pinned.size > 0) this.#pinned.clear();
+  }
+
+  /**
+   * Calls `done` with the records in the requested order, synchronously if all are in memory. Set
+   * `isLarge` for a large read, so that it does not evict frequently used records.
+   */
+  fetch(
+    places: readonly Place[],
+    done: (records: readonly Uint8Array[]) => void,
+    isLarge = false,
+  ): void {
+    const records: Uint8Array[] = [];
+    records.length = places.length;
+    let fetch: Fetch | null = null;
+    for (let slot = 0; slot < places.length; slot++) {
+      const place = places[slot] as Place;
+      const record = this.peek(place.main, place.sub);
+      if (record !== null) {
+        records[slot] = record;
+        continue;
+      }
+      if (fetch === null) fetch = { records, isLarge, left: 0, done };
+      fetch.left++;
+      this.#queue.push({ place, slot, fetch });
+    }
+    if (fetch === null) done(records);
+    else this.#schedule();
+  }
+
+  opsDone(): void {
+    this.overlay.finished(this.#written);
+    this.#share();
+  }
+
+  /** Gives the range cache the memory that the other caches do not use. */
+  #share(): void {
+    this.#ranged.limit(this.#cacheBytesMax - this.#written.bytes - this.#cache.bytes);
+  }
+
+  /** Discards all state. Pending fetches never complete. */
+  reset(overlay: Overlay): void {
+    this.#epoch++;
+    this.overlay = overlay;
+    this.#written.clear();
+    this.#cache.clear();
+    this.#ranged.clear();
+    this.#pinned.clear();
+    this.#queue = [];
+    this.#gets = 0;
+  }
+
+  #schedule(): void {
+    if (this.#scheduled || this.#gets >= GETS_MAX) return;
+    this.#scheduled = true;
+    this.#ports.scheduler.yieldTo(() => {
+      this.#scheduled = false;
+      while (this.#queue.length > 0 && this.#gets < GETS_MAX) this.#get();
+    });
+  }
+
+  #get(): void {
+    const misses = this.#queue.splice(0, GET_KEYS_MAX);
+    const keys = misses.map((miss) => versionRow(miss.place.main, miss.place.sub, false));
+    const epoch = this.#epoch;
+    this.#gets++;
+    this.engine.get(keys, (failure, values) => {
+      if (epoch !== this.#epoch) return;
+      this.#gets--;
+      if (failure !== null) this.#ports.failed(failureText('get', failure));
+      else for (let i = 0; i < misses.length; i++) this.#found(misses[i] as Miss, values[i]);
+      this.#share();
+      if (this.#queue.length > 0) this.#schedule();
+    });
+  }
+
+  #found(miss: Miss, record: Uint8Array | null | undefined): void {
+    const { main, sub } = miss.place;
+    if (record === null || record === undefined) {
+      this.#ports.failed(`state: the record of revision ${main}.${sub} is missing`);
+      return;
+    }
+    this.#meanBytes += (record.length - this.#meanBytes) * MEAN_SHARE;
+    const { isLarge, records } = miss.fetch;
+    if (!isLarge) this.#cache.put(main, sub, record);
+    // The copy lets the engine's buffer die young. Old buffers are all freed in one long pause.
+    records[miss.slot] = isLarge ? this.#ranged.add(main, sub, record) : record;
+    miss.fetch.left--;
+    if (miss.fetch.left === 0) miss.fetch.done(miss.fetch.records);
+  }
+}
+
+export function failureText(what: string, failure: DiskFailure): string {
+  return `state: ${what} failed: ${failure.code} ${failure.message}`;
+}

@@ -1,0 +1,195 @@
+/**
+ * Determines from the key index which records a write may need, and loads them into memory.
+ *
+ * The write will see the same state, so the index already determines which branch a transaction
+ * takes. If the transaction compares values, both branches and all nested transactions are
+ * included. A limited range continues past keys that the transaction may change, so the result is a
+ * superset of the rows that it will read.
+ */
+import { type ByteString, assertDefined, toByteString } from '@conclave/base';
+import {
+  type DeleteRangeRequest,
+  type PutRequest,
+  type RangeRequest,
+  type RequestOp,
+  SortTarget,
+  type TxnRequest,
+} from '@conclave/wire';
+import { type RecordOf, comparesValue, eachCompared } from './compare.js';
+import { RangeSet, keyRangeOf } from '../ranges/key-range.js';
+import { Selection, planRange, rowOrder } from '../read/range-plan.js';
+import type { Place } from '../records/record-store.js';
+import type { State } from '../state.js';
+import { type Path, takePath } from './txn-path.js';
+import type { KeyRange, WriteRequest } from '../types.js';
+
+/** Pins the records that a write needs in memory. See `Store.prefetch`. */
+export function prefetchRecords(state: State, request: WriteRequest, ready: () => void): boolean {
+  const { records } = state;
+  const places = placesOf(state, request);
+  if (places.length === 0) return true;
+  let now = true;
+  let found = false;
+  records.fetch(places, (fetched) => {
+    for (let i = 0; i < places.length; i++) {
+      const { main, sub } = places[i] as Place;
+      records.pin(main, sub, fetched[i] as Uint8Array);
+    }
+    if (now) found = true;
+    else ready();
+  });
+  now = false;
+  return found;
+}
+
+/** The result may contain duplicates. Does not allocate for a write that reads nothing. */
+function placesOf(state: State, request: WriteRequest): readonly Place[] {
+  switch (request.type) {
+    case 'put':
+      return needsRecord(request.request) ? putPlaces(state, request.request) : NONE;
+    case 'delete-range':
+      return request.request.prevKv ? deletePlaces(state, request.request) : NONE;
+    case 'delete-keys':
+      return NONE;
+    case 'txn':
+      return txnPlaces(state, request.request);
+  }
+}
+
+const NONE: readonly Place[] = [];
+
+const needsRecord = (put: PutRequest): boolean => put.prevKv || put.ignoreValue;
+
+function putPlaces(state: State, put: PutRequest): Place[] {
+  const history = state.index.get(toByteString(put.key));
+  const at = history === undefined ? -1 : history.aliveAt(state.revision);
+  if (history === undefined || at < 0) return [];
+  return [{ main: history.mainAt(at), sub: history.subAt(at) }];
+}
+
+function deletePlaces(state: State, request: DeleteRangeRequest): Place[] {
+  const places: Place[] = [];
+  const range = keyRangeOf(request.key, request.rangeEnd);
+  if (range === null) return places;
+  state.index.walk(range.key, range.end, Number.MAX_SAFE_INTEGER, (history) => {
+    const at = history.aliveAt(state.revision);
+    if (at >= 0) places.push({ main: history.mainAt(at), sub: history.subAt(at) });
+    return true;
+  });
+  return places;
+}
+
+/** Calls `visit` for every op of both branches, nested ones included. */
+function eachOp(txn: TxnRequest, visit: (op: NonNullable<RequestOp['request']>) => void): void {
+  for (const ops of [txn.success, txn.failure]) {
+    for (const op of ops) {
+      if (op.request === null) continue;
+      visit(op.request);
+      if (op.request.$case === 'requestTxn') eachOp(op.request.requestTxn, visit);
+    }
+  }
+}
+
+/** Returns the records that the value compares of `txn` and its nested transactions read. */
+export function comparePlaces(state: State, txn: TxnRequest): Place[] {
+  const places: Place[] = [];
+  const add = (one: TxnRequest): void => {
+    for (const compare of one.compare) {
+      if (!comparesValue(compare)) continue;
+      eachCompared(state.index, compare, state.revision, (history, at) => {
+        places.push({ main: history.mainAt(at), sub: history.subAt(at) });
+        return true;
+      });
+    }
+  };
+  add(txn);
+  eachOp(txn, (op) => {
+    if (op.$case === 'requestTxn') add(op.requestTxn);
+  });
+  return places;
+}
+
+/** Calls `visit` for every operation on the path, including nested ones. */
+function eachTaken(path: Path, visit: (op: NonNullable<RequestOp['request']>) => void): void {
+  let nested = 0;
+  for (const { request } of path.ops) {
+    if (request === null) continue;
+    visit(request);
+    if (request.$case === 'requestTxn') eachTaken(path.nested[nested++] as Path, visit);
+  }
+}
+
+function txnPlaces(state: State, txn: TxnRequest): Place[] {
+  const places = comparePlaces(state, txn);
+  let touched: ((key: ByteString) => boolean) | null = null;
+  const add = (op: NonNullable<RequestOp['request']>): void => {
+    switch (op.$case) {
+      case 'requestPut':
+        if (needsRecord(op.requestPut)) places.push(...putPlaces(state, op.requestPut));
+        break;
+      case 'requestDeleteRange':
+        if (op.requestDeleteRange.prevKv) {
+          for (const place of deletePlaces(state, op.requestDeleteRange)) places.push(place);
+        }
+        break;
+      case 'requestRange':
+        touched ??= touchedBy(txn);
+        rangePlaces(state, op.requestRange, touched, places);
+        break;
+      case 'requestTxn':
+        break;
+    }
+  };
+  if (places.length > 0) eachOp(txn, add);
+  else eachTaken(takePath(state.index, txn, state.revision, noRecord), add);
+  return places;
+}
+
+/** Used only if no compare needs a record. */
+const noRecord: RecordOf = () =>
+  assertDefined<Uint8Array>(null, 'a compare without a place reads no record');
+
+/** Returns a predicate for the keys that the transaction may change. */
+function touchedBy(txn: TxnRequest): (key: ByteString) => boolean {
+  const ranges: KeyRange[] = [];
+  eachOp(txn, (op) => {
+    if (op.$case === 'requestPut') {
+      const key = toByteString(op.requestPut.key);
+      ranges.push({ key, end: key + '\0' });
+    } else if (op.$case === 'requestDeleteRange') {
+      const range = keyRangeOf(op.requestDeleteRange.key, op.requestDeleteRange.rangeEnd);
+      if (range !== null) ranges.push(range);
+    }
+  });
+  const set = new RangeSet(ranges);
+  return (key) => set.has(key);
+}
+
+function rangePlaces(
+  state: State,
+  request: RangeRequest,
+  touched: (key: ByteString) => boolean,
+  places: Place[],
+): void {
+  const plan = planRange(request);
+  if (plan === null || plan.range === null || request.countOnly) return;
+  const byValue = plan.target === SortTarget.VALUE;
+  if (request.keysOnly && !byValue) return;
+  const revision = request.revision > 0 ? request.revision : state.revision;
+  if (revision > state.revision || revision < state.compactRevision) return;
+  const selection = new Selection(plan, revision, touched);
+  const { key, end } = plan.range;
+  state.index.walk(key, end, Number.MAX_SAFE_INTEGER, (history) => {
+    selection.visit(history);
+    return selection.collecting;
+  });
+  const rows = selection.rows;
+  if (!plan.natural && !byValue) rows.sort(rowOrder(plan));
+  // If the limit applies before the sort, any collected row may end up first.
+  const cutFirst = !plan.natural && plan.collectMax !== Number.POSITIVE_INFINITY;
+  let left = plan.limit === 0 || byValue || cutFirst ? Number.POSITIVE_INFINITY : plan.limit;
+  for (const row of rows) {
+    places.push({ main: row.main, sub: row.sub });
+    if (!touched(row.key) && --left === 0) break;
+  }
+}

@@ -1,0 +1,352 @@
+/**
+ * Applies one committed request. The result depends only on the state and the entry.
+ *
+ * Alarms are checked first and permissions second, and a request must pass both. CORRUPT blocks
+ * every change to keys or leases. NOSPACE blocks changes that could add data. When a lease is
+ * revoked or expires, its keys are deleted in one revision.
+ */
+import { EMPTY_BYTES, type ByteString, type Probe, assert, unreachable } from '@conclave/base';
+import type { WriteRequest } from '@conclave/mvcc';
+import {
+  AlarmAction,
+  type AlarmMember,
+  type AlarmRequest,
+  AlarmResponse,
+  AlarmType,
+  AuthenticateResponse,
+  type ClusterMemberAttrSetRequest,
+  type Entry,
+  type ImportRequest,
+  ImportResponse,
+  type InternalAuthenticateRequest,
+  type LeaseCheckpointRequest,
+  type LeaseExpire,
+  type LeaseGrantRequest,
+  LeaseGrantResponse,
+  type RequestHeader,
+  type V2Request,
+} from '@conclave/wire';
+import { AuthApplier } from './auth-applier.js';
+import type { AuthCommand, Command } from './command.js';
+import type { StateComponents } from '../components.js';
+import type { DecodedEntry } from './decoded-entry.js';
+import { Feature } from '../features.js';
+import { addsV2Keys, changeV2 } from './v2-command.js';
+import type { Alarm, ApplyErrorCode, ApplyResult, Outcome } from '../types.js';
+
+const VERSION = /^\d+\.\d+\.\d+$/;
+
+export interface ApplierPorts {
+  readonly probe: Probe;
+  readonly setClusterVersion: (version: string) => void;
+  /** The highest feature number that this build supports. */
+  readonly featureSupported: number;
+  /** The cluster's feature number. */
+  readonly feature: () => number;
+  readonly raiseFeature: (feature: number) => void;
+}
+
+export class Applier {
+  readonly #parts: StateComponents;
+  readonly #ports: ApplierPorts;
+  readonly #auth: AuthApplier;
+  readonly #leaseExists: (id: bigint) => boolean;
+
+  constructor(parts: StateComponents, ports: ApplierPorts) {
+    this.#parts = parts;
+    this.#ports = ports;
+    this.#auth = new AuthApplier(parts);
+    this.#leaseExists = (id) => parts.leases.exists(id);
+  }
+
+  /** Returns the write whose records must be prefetched before `apply`, or null. */
+  reads(command: Command): WriteRequest | null {
+    if (this.#parts.importer.bars(command)) return null;
+    if (command.type === 'write') return command.write;
+    if (command.type === 'lease-revoke') return this.#keysOf([command.request.ID]);
+    if (command.type === 'lease-expire') return this.#keysOf(command.request.leaseID);
+    return null;
+  }
+
+  apply(
+    { command, header }: DecodedEntry,
+    entry: Entry,
+    nowMs: number,
+    outcome: Outcome,
+  ): ApplyResult {
+    const refused = this.#barred(command) ?? this.#auth.refusal(command, header);
+    if (refused !== null) return this.#fail(refused);
+    if (this.#parts.importer.bars(command)) return this.#fail('importing');
+    switch (command.type) {
+      case 'write':
+        return this.#write(command.write, outcome);
+      case 'compaction':
+        return this.#compact(command.request.revision, outcome);
+      case 'lease-grant':
+        return this.#grant(command.request, entry, nowMs);
+      case 'lease-revoke': {
+        const { ID } = command.request;
+        if (!this.#leaseExists(ID)) return this.#fail('lease-not-found');
+        return this.#revoke([ID], outcome);
+      }
+      case 'lease-expire':
+        return this.#expire(command.request, entry, outcome);
+      case 'lease-checkpoint':
+        return this.#checkpoint(command.request, entry);
+      case 'alarm':
+        return this.#alarm(command.request);
+      case 'cluster-version':
+        return this.#clusterVersion(command.request.ver);
+      case 'publish':
+        return this.#publish(command.request);
+      case 'member-update': {
+        const { memberID, peerUrls } = command.request;
+        return this.#from(this.#parts.membership.updatePeerUrls(memberID, peerUrls));
+      }
+      case 'session-open':
+        if (command.request.session === 0n) return this.#fail('session-unknown');
+        this.#parts.sessions.open(command.request.session, entry.index);
+        return this.#ok();
+      case 'session-close':
+        this.#parts.sessions.close(command.request.session);
+        return this.#ok();
+      case 'feature':
+        return this.#raiseFeature(command.request.feature);
+      case 'auth':
+        return this.#changeAuth(command);
+      case 'import':
+        return this.#import(command.request, nowMs, outcome);
+      case 'authenticate':
+        return this.#authenticate(command.request, header, entry, nowMs);
+      case 'v2':
+        return this.#changeV2(command.request);
+      case 'unknown':
+        return this.#fail('unknown-request');
+      default:
+        return unreachable(command);
+    }
+  }
+
+  /**
+   * Returns the feature number that this entry would enable if this build does not support it, or
+   * null. In that case, neither this entry nor any later one may be applied.
+   */
+  unsupportedFeature(command: Command): number | null {
+    if (command.type !== 'feature') return null;
+    const { feature } = command.request;
+    return feature > this.#ports.featureSupported && this.#mayRaise(feature) ? feature : null;
+  }
+
+  /** Returns the error of an alarm that blocks this request, or null. */
+  #barred(command: Command): ApplyErrorCode | null {
+    const { alarms } = this.#parts;
+    if (alarms.list.length === 0) return null;
+    switch (command.type) {
+      case 'write':
+      case 'compaction':
+      case 'lease-grant':
+      case 'lease-revoke':
+      case 'lease-expire':
+      case 'import':
+      case 'v2':
+        break;
+      default:
+        return null;
+    }
+    if (alarms.has(AlarmType.CORRUPT)) return 'corrupt';
+    const adds =
+      command.type === 'lease-grant' ||
+      (command.type === 'write' && command.puts) ||
+      (command.type === 'import' && command.request.versions.length > 0) ||
+      (command.type === 'v2' && addsV2Keys(command.request));
+    return adds && alarms.has(AlarmType.NOSPACE) ? 'no-space' : null;
+  }
+
+  #write(request: WriteRequest, outcome: Outcome): ApplyResult {
+    const { store, leases } = this.#parts;
+    const result = store.write(request, this.#leaseExists);
+    if (!result.ok) return this.#fail(result.code);
+    for (const { key, from, to } of result.leaseMoves) leases.move(key, from, to);
+    outcome.events = result.events;
+    return { ok: true, revision: result.revision, body: result.body };
+  }
+
+  #compact(revision: number, outcome: Outcome): ApplyResult {
+    const result = this.#parts.store.compact(revision);
+    if (!result.ok) return this.#fail(result.code);
+    outcome.compacted = revision;
+    return this.#ok();
+  }
+
+  #grant(request: LeaseGrantRequest, entry: Entry, nowMs: number): ApplyResult {
+    const { leases, leaseRows } = this.#parts;
+    const index = this.#checkpointsInUse() ? entry.index : 0;
+    const result = leases.grant(request.ID, request.TTL, nowMs, index);
+    if (!result.ok) return this.#fail(result.code);
+    leaseRows.changed(request.ID);
+    this.#ports.probe.count('etcd_debugging_lease_granted_total');
+    this.#ports.probe.observe('etcd_debugging_lease_ttl_total', result.ttl);
+    const response = LeaseGrantResponse.create({ ID: request.ID, TTL: result.ttl });
+    return this.#ok(LeaseGrantResponse.encode(response));
+  }
+
+  /**
+   * Revokes leases that the leader found expired. The entry is valid only in the term in which it
+   * was proposed, so that a deposed leader cannot expire leases that were renewed elsewhere.
+   */
+  #expire(request: LeaseExpire, entry: Entry, outcome: Outcome): ApplyResult {
+    if (request.term !== entry.term) return this.#ok();
+    const present = new Set(request.leaseID.filter(this.#leaseExists));
+    if (present.size === 0) return this.#ok();
+    this.#ports.probe.count('etcd_debugging_server_lease_expired_total', present.size);
+    return this.#revoke([...present], outcome);
+  }
+
+  /** Applies lease checkpoints and resets. Like an expiry, it is valid only in its own term. */
+  #checkpoint(request: LeaseCheckpointRequest, entry: Entry): ApplyResult {
+    if (!this.#checkpointsInUse()) return this.#fail('unknown-request');
+    if (request.term !== entry.term) return this.#ok();
+    const { leases, leaseRows } = this.#parts;
+    const measuredIndex = Math.min(request.index, entry.index);
+    for (const { ID, remainingTTL } of request.checkpoints) {
+      if (!leases.checkpoint(ID, remainingTTL, measuredIndex, entry.index)) continue;
+      leaseRows.changed(ID);
+    }
+    return this.#ok();
+  }
+
+  #checkpointsInUse(): boolean {
+    return this.#ports.feature() >= Feature.LEASE_CHECKPOINT;
+  }
+
+  /**
+   * Rechecks support against the replicated membership, because a member may have joined or been
+   * downgraded since the leader proposed the entry.
+   */
+  #raiseFeature(feature: number): ApplyResult {
+    if (!this.#mayRaise(feature)) return this.#fail('feature-not-supported');
+    assert(feature <= this.#ports.featureSupported, 'the feature is supported here');
+    const from = this.#ports.feature();
+    if (feature > from) {
+      const text = 'updated cluster feature number';
+      this.#ports.probe.log('info', text, { from, to: feature });
+      this.#ports.raiseFeature(feature);
+      if (from < Feature.V2 && feature >= Feature.V2) this.#beginV2();
+    }
+    return this.#ok();
+  }
+
+  /** Starts at the index of a new etcd cluster: two changes per member, and one for the version. */
+  #beginV2(): void {
+    const { v2, membership } = this.#parts;
+    v2.skipTo(2 * membership.members.length + 1);
+  }
+
+  #changeV2(request: V2Request): ApplyResult {
+    if (this.#ports.feature() < Feature.V2) return this.#fail('unknown-request');
+    const body = changeV2(this.#parts.v2, request);
+    return body === null ? this.#fail('unknown-request') : this.#ok(body);
+  }
+
+  /** Leaving members count too, because one would stop while its vote may still be needed. */
+  #mayRaise(feature: number): boolean {
+    const { members, leaving } = this.#parts.membership;
+    return [...members, ...leaving].every((member) => member.feature >= feature);
+  }
+
+  #revoke(ids: readonly bigint[], outcome: Outcome): ApplyResult {
+    const { leases, leaseRows } = this.#parts;
+    const request = this.#keysOf(ids);
+    for (const id of ids) {
+      assert(leases.revoke(id) !== null, 'a lease that is revoked is there');
+      leaseRows.changed(id);
+    }
+    this.#ports.probe.count('etcd_debugging_lease_revoked_total', ids.length);
+    if (request === null) return this.#ok();
+    const written = this.#write(request, outcome);
+    assert(written.ok, 'keys of a lease can be deleted');
+    return this.#ok();
+  }
+
+  /** Returns the deletion of the keys attached to these leases, or null if there are none. */
+  #keysOf(ids: readonly bigint[]): WriteRequest | null {
+    const keys: ByteString[] = [];
+    for (const id of new Set(ids)) {
+      const view = this.#parts.leases.view(id, 0);
+      if (view !== null) for (const key of view.keys) keys.push(key);
+    }
+    return keys.length === 0 ? null : { type: 'delete-keys', keys };
+  }
+
+  #alarm(request: AlarmRequest): ApplyResult {
+    const { alarms, membership } = this.#parts;
+    const { memberID, alarm } = request;
+    let answer: readonly (Alarm | null)[] = [];
+    if (request.action === AlarmAction.GET) answer = alarms.ofType(alarm);
+    else if (request.action === AlarmAction.ACTIVATE) {
+      answer = [alarms.activate(memberID, alarm, membership.get(memberID) !== null)];
+    } else if (request.action === AlarmAction.DEACTIVATE) {
+      answer = [alarms.deactivate(memberID, alarm)];
+    }
+    const listed: AlarmMember[] = [];
+    for (const one of answer) {
+      if (one !== null) listed.push({ memberID: one.memberId, alarm: one.alarm });
+    }
+    return this.#ok(AlarmResponse.encode(AlarmResponse.create({ alarms: listed })));
+  }
+
+  /** Below the feature number, the entry is unknown, as it is to older builds. */
+  #changeAuth(command: AuthCommand): ApplyResult {
+    if (this.#ports.feature() < Feature.AUTH) return this.#fail('unknown-request');
+    return this.#from(this.#auth.change(command));
+  }
+
+  #authenticate(
+    request: InternalAuthenticateRequest,
+    header: RequestHeader,
+    entry: Entry,
+    nowMs: number,
+  ): ApplyResult {
+    if (this.#ports.feature() < Feature.AUTH) return this.#fail('unknown-request');
+    const known = this.#auth.authenticate(request, header, entry.index, nowMs);
+    if (typeof known === 'string') return this.#fail(known);
+    return this.#ok(AuthenticateResponse.encode(AuthenticateResponse.create(known)));
+  }
+
+  #import(request: ImportRequest, nowMs: number, outcome: Outcome): ApplyResult {
+    if (this.#ports.feature() < Feature.IMPORT) return this.#fail('unknown-request');
+    const { importer, store } = this.#parts;
+    const code = importer.apply(request, nowMs, outcome);
+    if (code !== null) return this.#fail(code);
+    const { revision, compactRevision } = store;
+    const copying = importer.phase === 'copying';
+    const state = { id: importer.id, copying, revision, compactRevision };
+    return this.#ok(ImportResponse.encode(ImportResponse.create(state)));
+  }
+
+  #clusterVersion(version: string): ApplyResult {
+    if (!VERSION.test(version)) return this.#fail('unknown-request');
+    this.#ports.setClusterVersion(version);
+    return this.#ok();
+  }
+
+  #publish(request: ClusterMemberAttrSetRequest): ApplyResult {
+    const { memberID, memberAttributes, incarnation, feature } = request;
+    const name = memberAttributes?.name ?? '';
+    const urls = memberAttributes?.clientUrls ?? [];
+    const { membership } = this.#parts;
+    return this.#from(membership.publish(memberID, name, urls, incarnation, feature));
+  }
+
+  #from(code: ApplyErrorCode | null): ApplyResult {
+    return code === null ? this.#ok() : this.#fail(code);
+  }
+
+  #ok(body: Uint8Array = EMPTY_BYTES): ApplyResult {
+    return { ok: true, revision: this.#parts.store.revision, body };
+  }
+
+  #fail(code: ApplyErrorCode): ApplyResult {
+    return { ok: false, code, revision: this.#parts.store.revision };
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * Checks permissions at apply time, and applies changes to users, roles and tokens.
+ *
+ * Every client request is checked against the current state, even though it was also checked before
+ * it was proposed. Entries that only members propose are always allowed. The switch is exhaustive,
+ * so a new command type does not compile without a rule.
+ */
+import {
+  type AuthErrorCode,
+  type Caller,
+  type KeyRequest,
+  allows,
+  coversLease,
+} from '@conclave/auth';
+import { type ByteString, unreachable } from '@conclave/base';
+import { AlarmAction, type InternalAuthenticateRequest, type RequestHeader } from '@conclave/wire';
+import type { AuthCommand, Command } from './command.js';
+import type { StateComponents } from '../components.js';
+
+export class AuthApplier {
+  readonly #parts: StateComponents;
+  readonly #keysOf: (lease: bigint) => Iterable<ByteString>;
+
+  constructor(parts: StateComponents) {
+    this.#parts = parts;
+    this.#keysOf = (lease) => parts.leases.attached(lease);
+  }
+
+  /** Returns an error if the entry's user may not run the command, or null. */
+  refusal(command: Command, header: RequestHeader): AuthErrorCode | null {
+    const { auth } = this.#parts;
+    if (!auth.enabled) return null;
+    const caller = { username: header.username, revision: header.authRevision };
+    switch (command.type) {
+      case 'write':
+        return this.#keyRefusal(caller, command.write as KeyRequest);
+      case 'lease-revoke':
+        return this.#leaseRefusal(caller, command.request.ID);
+      case 'lease-grant':
+        return auth.userRefusal(caller);
+      case 'alarm':
+        if (command.request.action === AlarmAction.GET) return auth.userRefusal(caller);
+        return auth.adminRefusal(caller);
+      case 'compaction':
+      case 'member-update':
+      case 'import':
+      case 'auth':
+      case 'v2':
+        return auth.adminRefusal(caller);
+      case 'authenticate':
+      case 'lease-expire':
+      case 'lease-checkpoint':
+      case 'cluster-version':
+      case 'publish':
+      case 'session-open':
+      case 'session-close':
+      case 'feature':
+      case 'unknown':
+        return null;
+      default:
+        return unreachable(command);
+    }
+  }
+
+  /** Applies a change. Deleting a user or changing a password revokes that user's tokens. */
+  change({ change }: AuthCommand): AuthErrorCode | null {
+    const { auth, tokens } = this.#parts;
+    const refused = auth.change(change);
+    if (refused !== null) return refused;
+    if (change.type === 'disable') tokens.clear();
+    if (change.type === 'user-delete' || change.type === 'user-change-password') {
+      tokens.forget(change.request.name);
+    }
+    return null;
+  }
+
+  /**
+   * Registers a simple token, with the entry's index as its suffix. The proposing member checked
+   * the password at the header's auth revision, and must retry if that revision is stale.
+   */
+  authenticate(
+    { name, simpleToken }: InternalAuthenticateRequest,
+    header: RequestHeader,
+    index: number,
+    nowMs: number,
+  ): { readonly token: string } | AuthErrorCode {
+    const { auth, tokens } = this.#parts;
+    if (!auth.enabled) return 'auth-not-enabled';
+    if (auth.user(name) === null) return 'login-failed';
+    if (header.authRevision < auth.revision) return 'old-auth-revision';
+    const token = `${simpleToken}.${index}`;
+    tokens.add(token, name, nowMs);
+    return { token };
+  }
+
+  #keyRefusal(caller: Caller, asked: KeyRequest): AuthErrorCode | null {
+    const rights = this.#parts.auth.keyRights(caller);
+    if (typeof rights === 'string') return rights;
+    return allows(rights, asked, this.#keysOf) ? null : 'permission-denied';
+  }
+
+  /** Revoking a lease deletes its keys, so it requires write permission on all of them. */
+  #leaseRefusal(caller: Caller, lease: bigint): AuthErrorCode | null {
+    const rights = this.#parts.auth.keyRights(caller);
+    if (typeof rights === 'string') return rights;
+    return coversLease(rights.write, lease, this.#keysOf) ? null : 'permission-denied';
+  }
+}

@@ -1,0 +1,84 @@
+/**
+ * Loads the state from the engine: first the metadata, to check the format and feature number, then
+ * this package's rows, the key index, and finally the keys attached to each lease.
+ */
+import type { EngineReader, EngineRow } from '@conclave/base';
+import { DecodeError } from '@conclave/wire';
+import { restoreAuth, restoreRole, restoreUser } from './auth-rows.js';
+import type { StateComponents } from '../components.js';
+import { featureTooLow } from '../features.js';
+import { restoreLease } from './lease-rows.js';
+import { RowKind, type StateMeta, readStateMeta, scanRows } from './rows.js';
+import { restoreV2Event, restoreV2Head, restoreV2Node } from './v2-rows.js';
+
+export function loadState(
+  reader: EngineReader,
+  parts: StateComponents,
+  featureSupported: number,
+  done: (failure: string | null, meta: StateMeta | null) => void,
+): void {
+  readStateMeta(reader, (failure, meta) => {
+    if (failure !== null || meta === null) return done(failure, null);
+    // This build may not understand the rows of a later feature.
+    if (meta.feature > featureSupported) {
+      return done(featureTooLow(meta.feature, featureSupported), null);
+    }
+    const visit = (kind: number, row: EngineRow): string | null =>
+      meta.format === null ? 'state: missing format version' : restoreRow(kind, row, parts);
+    scanRows(reader, Object.values(RowKind), visit, (fault) => {
+      if (fault !== null) return done(fault, null);
+      parts.auth.restored();
+      parts.v2.restored();
+      parts.store.load((broken) => {
+        if (broken !== null) return done(broken, null);
+        // During an import's copy, keys are attached when the copy completes.
+        done(parts.store.isCopying ? null : attachLeases(parts), meta);
+      });
+    });
+  });
+}
+
+function restoreRow(kind: number, row: EngineRow, parts: StateComponents): string | null {
+  try {
+    switch (kind) {
+      case RowKind.MEMBER:
+        return parts.membership.restoreMember(row);
+      case RowKind.REMOVED:
+        return parts.membership.restoreRemoved(row);
+      case RowKind.ALARM:
+        return parts.alarms.restore(row);
+      case RowKind.LEASE:
+        return restoreLease(row, parts.leases);
+      case RowKind.SESSION:
+        return parts.sessions.restore(row);
+      case RowKind.AUTH:
+        return restoreAuth(row, parts.auth);
+      case RowKind.USER:
+        return restoreUser(row, parts.auth);
+      case RowKind.ROLE:
+        return restoreRole(row, parts.auth);
+      case RowKind.IMPORT:
+        return parts.importer.restore(row);
+      case RowKind.V2_HEAD:
+        return restoreV2Head(row, parts.v2);
+      case RowKind.V2_NODE:
+        return restoreV2Node(row, parts.v2);
+      case RowKind.V2_EVENT:
+        return restoreV2Event(row, parts.v2);
+      default:
+        return null; // The metadata rows have already been read.
+    }
+  } catch (error) {
+    if (error instanceof DecodeError) return `state: cannot decode row: ${error.message}`;
+    throw error;
+  }
+}
+
+function attachLeases(parts: StateComponents): string | null {
+  let fault: string | null = null;
+  parts.store.leasedKeys((key, lease) => {
+    if (!parts.leases.attach(key, lease))
+      fault = 'state: a key is attached to a lease that does not exist';
+  });
+  return fault;
+}

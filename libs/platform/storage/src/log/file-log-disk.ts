@@ -1,0 +1,272 @@
+/**
+ * Implements `LogDisk` on files. Every write is durable when it completes (log-sync.ts).
+ *
+ * Segments are preallocated with zeros, so an append changes no file metadata. Preallocation syncs
+ * in small steps, so that it never delays an append with a large flush.
+ *
+ * The first asynchronous failure is permanent, and every later call returns it. The owner must then
+ * stop the process. Files are never written through a symbolic link.
+ */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { type DiskDone, type DiskFailure, type LogDisk, assert } from '@conclave/base';
+import { diskError, diskFailure } from '../storage-error.js';
+import {
+  type FileSystem,
+  NODE_FS,
+  syncDirectory,
+  syncDirectorySync,
+  writeAll,
+  writeAllSync,
+} from '../files/file-system.js';
+import { DSYNC, writeDurably, writeDurablySync } from './log-sync.js';
+
+const FILL_STEP = 256 * 1024;
+const FILL_STEP_SYNC = 4 * 1024 * 1024;
+const FILE_MODE = 0o600;
+
+const OPEN_FLAGS = fs.constants.O_RDWR | (fs.constants.O_NOFOLLOW ?? 0) | DSYNC;
+const CREATE_FLAGS = OPEN_FLAGS | fs.constants.O_CREAT | fs.constants.O_EXCL;
+
+export class FileLogDisk implements LogDisk {
+  readonly #directory: string;
+  readonly #system: FileSystem;
+  readonly #fds = new Map<string, number>();
+  /** Files with a write in flight. */
+  readonly #writing = new Set<string>();
+  #zeros: Uint8Array = new Uint8Array(0);
+  #failure: DiskFailure | null = null;
+  #underWay = 0;
+  #closing: DiskDone | null = null;
+  #closed = false;
+
+  /** The directory must exist. Tests pass `system` to inject faults. */
+  constructor(directory: string, system: FileSystem = NODE_FS) {
+    this.#directory = directory;
+    this.#system = system;
+  }
+
+  list(): readonly string[] {
+    return this.#sync('list the WAL directory', () =>
+      this.#system
+        .readdirSync(this.#directory, { withFileTypes: true })
+        .filter((found) => found.isFile())
+        .map((found) => found.name)
+        .sort(),
+    );
+  }
+
+  size(name: string): number {
+    return this.#sync(`stat ${name}`, () => this.#system.fstatSync(this.#fd(name)).size);
+  }
+
+  readSync(name: string, offset: number, length: number, into?: Uint8Array): Uint8Array {
+    return this.#sync(`read ${name}`, () => {
+      const fits = into !== undefined && into.length >= length;
+      const bytes = fits ? into.subarray(0, length) : new Uint8Array(length);
+      let at = 0;
+      while (at < length) {
+        const read = this.#system.readSync(this.#fd(name), bytes, at, length - at, offset + at);
+        if (read === 0) break;
+        at += read;
+      }
+      return bytes.subarray(0, at);
+    });
+  }
+
+  areZero(bytes: Uint8Array): boolean {
+    if (this.#zeros.length < bytes.length) this.#zeros = new Uint8Array(bytes.length);
+    return Buffer.compare(bytes, this.#zeros.subarray(0, bytes.length)) === 0;
+  }
+
+  createSync(name: string, bytes: number): void {
+    this.#sync(`create ${name}`, () => {
+      const target = this.#path(name);
+      // Write without O_DSYNC and sync once, because no appends are in progress yet.
+      const fd = this.#system.openSync(target, CREATE_FLAGS & ~DSYNC, FILE_MODE);
+      try {
+        const zeros = new Uint8Array(Math.min(bytes, FILL_STEP_SYNC));
+        for (let at = 0; at < bytes; at += zeros.length) {
+          const length = Math.min(zeros.length, bytes - at);
+          writeAllSync(this.#system, fd, zeros.subarray(0, length), at);
+        }
+        this.#system.fsyncSync(fd);
+      } finally {
+        this.#system.closeSync(fd);
+      }
+      syncDirectorySync(this.#system, this.#directory);
+    });
+  }
+
+  writeSync(name: string, offset: number, chunks: readonly Uint8Array[]): void {
+    this.#sync(`write ${name}`, () =>
+      writeDurablySync(this.#system, this.#fd(name), chunks, offset),
+    );
+  }
+
+  syncSync(name: string): void {
+    this.#sync(`sync ${name}`, () => this.#system.fsyncSync(this.#fd(name)));
+  }
+
+  removeSync(name: string): void {
+    this.#sync(`remove ${name}`, () => {
+      this.#forgetSync(name);
+      this.#system.unlinkSync(this.#path(name));
+      syncDirectorySync(this.#system, this.#directory);
+    });
+  }
+
+  create(name: string, bytes: number, done: DiskDone): void {
+    const end = this.#begin(`create ${name}`, done);
+    if (end === null) return;
+    this.#system.open(this.#path(name), CREATE_FLAGS, FILE_MODE, (error, fd) => {
+      if (error !== null) return end(error);
+      this.#fds.set(name, fd);
+      this.#fill(fd, 0, bytes, (fillError) => {
+        if (fillError !== null) return end(fillError);
+        this.#system.fsync(fd, (syncError) => {
+          if (syncError !== null) end(syncError);
+          else syncDirectory(this.#system, this.#directory, end);
+        });
+      });
+    });
+  }
+
+  write(name: string, offset: number, chunks: readonly Uint8Array[], done: DiskDone): void {
+    assert(!this.#writing.has(name), 'one write per file in flight');
+    const end = this.#begin(`write ${name}`, done);
+    if (end === null) return;
+    let fd: number;
+    try {
+      fd = this.#fd(name);
+    } catch (error) {
+      setImmediate(end, error);
+      return;
+    }
+    this.#writing.add(name);
+    writeDurably(this.#system, fd, chunks, offset, (error) => {
+      this.#writing.delete(name);
+      end(error);
+    });
+  }
+
+  read(
+    name: string,
+    offset: number,
+    length: number,
+    done: (failure: DiskFailure | null, bytes: Uint8Array) => void,
+  ): void {
+    const bytes = new Uint8Array(length);
+    let at = 0;
+    const end = this.#begin(`read ${name}`, (failure) => {
+      done(failure, failure === null ? bytes.subarray(0, at) : new Uint8Array(0));
+    });
+    if (end === null) return;
+    const more = (): void => {
+      this.#system.read(this.#fd(name), bytes, at, length - at, offset + at, (error, read) => {
+        at += read;
+        if (error !== null || read === 0 || at === length) end(error);
+        else more();
+      });
+    };
+    try {
+      more();
+    } catch (error) {
+      setImmediate(end, error);
+    }
+  }
+
+  remove(name: string, done: DiskDone): void {
+    const end = this.#begin(`remove ${name}`, done);
+    if (end === null) return;
+    this.#system.unlink(this.#path(name), (error) => {
+      if (error !== null) return end(error);
+      const fd = this.#fds.get(name);
+      this.#fds.delete(name);
+      const sync = (): void => syncDirectory(this.#system, this.#directory, end);
+      if (fd === undefined) sync();
+      else this.#system.close(fd, (closeError) => (closeError ? end(closeError) : sync()));
+    });
+  }
+
+  /** Waits for operations in flight. */
+  close(done: DiskDone): void {
+    assert(this.#closing === null, 'disk is closed once');
+    this.#closing = done;
+    setImmediate(() => this.#finishClose());
+  }
+
+  #finishClose(): void {
+    const done = this.#closing;
+    if (done === null || this.#underWay > 0 || this.#closed) return;
+    this.#closed = true;
+    let failure = this.#failure;
+    for (const fd of this.#fds.values()) {
+      try {
+        this.#system.closeSync(fd);
+      } catch (error) {
+        failure ??= diskFailure(error, 'close');
+      }
+    }
+    this.#fds.clear();
+    done(failure);
+  }
+
+  #fill(fd: number, at: number, bytes: number, done: (error: unknown) => void): void {
+    if (at >= bytes) {
+      done(null);
+      return;
+    }
+    if (this.#zeros.length < FILL_STEP) this.#zeros = new Uint8Array(FILL_STEP);
+    const step = this.#zeros.subarray(0, Math.min(FILL_STEP, bytes - at));
+    writeAll(this.#system, fd, [step], at, (error) => {
+      if (error !== null) done(error);
+      else this.#fill(fd, at + step.length, bytes, done);
+    });
+  }
+
+  /** Starts an operation and returns its completion callback, or null if the disk has failed. */
+  #begin(doing: string, done: DiskDone): ((error: unknown) => void) | null {
+    if (this.#failure !== null) {
+      setImmediate(() => done(this.#failure));
+      return null;
+    }
+    assert(this.#closing === null, 'disk is open');
+    this.#underWay++;
+    return (error) => {
+      this.#underWay--;
+      if (error !== null && error !== undefined) this.#failure ??= diskFailure(error, doing);
+      done(this.#failure);
+      if (this.#closing !== null) this.#finishClose();
+    };
+  }
+
+  #sync<T>(doing: string, work: () => T): T {
+    if (this.#failure !== null) throw diskError(this.#failure, this.#failure.message);
+    try {
+      return work();
+    } catch (error) {
+      throw diskError(error, `${doing} in ${this.#directory}`);
+    }
+  }
+
+  #fd(name: string): number {
+    const known = this.#fds.get(name);
+    if (known !== undefined) return known;
+    const fd = this.#system.openSync(this.#path(name), OPEN_FLAGS);
+    this.#fds.set(name, fd);
+    return fd;
+  }
+
+  #forgetSync(name: string): void {
+    const fd = this.#fds.get(name);
+    if (fd === undefined) return;
+    this.#fds.delete(name);
+    this.#system.closeSync(fd);
+  }
+
+  #path(name: string): string {
+    assert(/^[\w.-]+$/.test(name) && !name.startsWith('.'), 'a plain file name');
+    return path.join(this.#directory, name);
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * An exclusive lock on a data directory.
+ *
+ * Node.js has no file locks, so `member/lock` is an empty RocksDB database whose LOCK file serves
+ * as one. It is taken before anything else is read or written, and the OS releases it when the
+ * process exits. The state's own lock cannot be used, because the state is replaced at runtime.
+ */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { type ConclaveError } from '@conclave/base';
+import { type StorageCode, storageError } from '../storage-error.js';
+import { makeDirectory } from '../files/make-directory.js';
+import { type RocksDatabase, openRocks } from '../rocksdb/binding.js';
+
+const LOCK_DIRECTORY = 'lock';
+
+export class DirectoryLock {
+  readonly #database: RocksDatabase;
+
+  private constructor(database: RocksDatabase) {
+    this.#database = database;
+  }
+
+  /** Locks the `member` directory. Throws `locked`, `read-only`, `missing-library` or `disk`. */
+  static async take(member: string): Promise<DirectoryLock> {
+    const directory = path.join(member, LOCK_DIRECTORY);
+    let database: RocksDatabase;
+    try {
+      makeDirectory(directory);
+      database = await openRocks(directory, { maxBackgroundJobs: 1, writeBufferSize: 65_536 });
+    } catch (error) {
+      throw lockError(error, member, path.join(directory, 'LOCK'));
+    }
+    // RocksDB retains up to 1,000 old info logs. Only the lock holder may delete them.
+    for (const name of fs.readdirSync(directory)) {
+      if (name.startsWith('LOG.old')) fs.rmSync(path.join(directory, name), { force: true });
+    }
+    return new DirectoryLock(database);
+  }
+
+  async release(): Promise<void> {
+    await this.#database.close();
+  }
+}
+
+function lockError(error: unknown, member: string, file: string): ConclaveError<StorageCode> {
+  const text = error instanceof Error ? error.message : String(error);
+  const code = (error as { readonly code?: unknown } | null)?.code;
+  if (code === 'missing-library') return error as ConclaveError<StorageCode>;
+  if (/lock/i.test(text) && /temporarily unavailable|No locks available/.test(text)) {
+    const pid = holderOf(file);
+    return storageError(
+      'locked',
+      `data directory ${path.dirname(member)} is in use by another process` +
+        (pid === null ? '' : ` (pid ${pid})`),
+      error,
+    );
+  }
+  if (code === 'EROFS' || code === 'EACCES' || code === 'EPERM' || /Read-only|denied/.test(text)) {
+    return storageError('read-only', `data directory ${path.dirname(member)}: ${text}`, error);
+  }
+  return storageError('disk', `data directory ${path.dirname(member)}: ${text}`, error);
+}
+
+/** Returns the lock holder's PID. It is available only on Linux, within the same container. */
+function holderOf(file: string): number | null {
+  try {
+    const { ino } = fs.statSync(file);
+    for (const line of fs.readFileSync('/proc/locks', 'utf8').split('\n')) {
+      const found = /\sPOSIX\s.*\s(\d+) [0-9a-f]+:[0-9a-f]+:(\d+) /.exec(line);
+      if (found !== null && Number(found[2]) === ino && Number(found[1]) > 0) {
+        return Number(found[1]);
+      }
+    }
+  } catch {
+    // The PID is optional.
+  }
+  return null;
+}

@@ -1,0 +1,330 @@
+/**
+ * A member's data directory: its layout, lock and identity, and the switch between states.
+ *
+ *     member/lock/       see directory-lock.ts
+ *     member/birth       exists during bootstrap, while the other files are not yet valid
+ *     member/identity    written once, as the last step of bootstrap
+ *     member/current     the current state-<n> and the first log segment
+ *     member/log/        log segments and the mark file
+ *     member/log-place   the path of the log, if it has its own directory
+ *     member/state-<n>/  RocksDB; at most one above the current one, for an incoming snapshot
+ *     member/trail       the audit log, with trail.old; optional
+ *     member/snap/       created at bootstrap; otherwise unused
+ *     restoring/         an unfinished restore, which prevents the member from starting
+ *
+ * An unfinished bootstrap starts over. Otherwise, a directory with data but no identity, or with an
+ * identity but missing data, is rejected, because a member that has lost its votes must not vote.
+ */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import {
+  type Current,
+  type DataDirectory,
+  type DiskDone,
+  type DiskFailure,
+  type Engine,
+  type LogDisk,
+  assert,
+  hexId,
+} from '@conclave/base';
+import { DirectoryLock } from './directory-lock.js';
+import { diskFailure, storageError } from '../storage-error.js';
+import { FileBlobStore } from '../files/file-blob-store.js';
+import { FileLogDisk } from '../log/file-log-disk.js';
+import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
+import {
+  LOG_PLACE,
+  checkNewLogPlace,
+  clearLogPlace,
+  encodeLogPlace,
+  findLog,
+  ownLogPlace,
+  recordedLogPlace,
+} from '../log/log-directory.js';
+import {
+  DIRECTORY_MODE,
+  isSamePath,
+  makeDataDirectory,
+  makeDirectory,
+  rejectBrokenLink,
+} from '../files/make-directory.js';
+import {
+  type Identity,
+  decodeCurrent,
+  decodeIdentity,
+  encodeCurrent,
+  encodeIdentity,
+} from './member-files.js';
+import { RocksEngine } from '../rocksdb/rocks-engine.js';
+
+/** Reports whether the directory contains a bootstrapped member. */
+export function holdsMember(directory: string): boolean {
+  return fs.existsSync(path.join(directory, 'member', 'identity'));
+}
+
+/** Reports whether the directory contains etcd's data and no Conclave member. */
+export function holdsEtcd(directory: string): boolean {
+  return !holdsMember(directory) && etcdPlace(path.join(directory, 'member')) !== null;
+}
+
+/** The subdirectory in which a restore builds the member before moving it into place. */
+export const RESTORING = 'restoring';
+const STATE = /^state-([1-9]\d{0,14})$/;
+
+export class MemberDirectory implements DataDirectory {
+  /** The absolute path of the data directory. */
+  readonly path: string;
+  readonly #member: string;
+  readonly #lock: DirectoryLock;
+  readonly #files: FileBlobStore;
+  /** The value of `--wal-dir`, or null. */
+  readonly #logWanted: string | null;
+  #logPlace: string;
+  #identity: Identity | null = null;
+  #current: Current | null = null;
+  #halfReceived: number | null = null;
+  #disk: FileLogDisk | null = null;
+  /** Non-fatal problems to report to the operator. */
+  readonly warnings: string[] = [];
+
+  private constructor(
+    directory: string,
+    member: string,
+    lock: DirectoryLock,
+    logWanted: string | null,
+  ) {
+    this.path = directory;
+    this.#member = member;
+    this.#lock = lock;
+    this.#files = new FileBlobStore(member);
+    this.#logWanted = logWanted;
+    this.#logPlace = logWanted ?? ownLogPlace(member);
+  }
+
+  /**
+   * Creates the directory if necessary, then locks and reads it. If `logDirectory` is null, the log
+   * stays at its recorded or default location. Throws `ConclaveError<StorageCode>`.
+   */
+  static async open(
+    dataDirectory: string,
+    logDirectory: string | null = null,
+  ): Promise<MemberDirectory> {
+    const directory = path.resolve(dataDirectory);
+    const warnings = makeDataDirectory(directory);
+    const member = path.join(directory, 'member');
+    refuseHalfRestored(directory);
+    warnings.push(...makeDataDirectory(member));
+    warnings.push(...judgeForeign(member));
+    for (const name of ['log', 'lock', 'snap']) rejectBrokenLink(path.join(member, name));
+    const lock = await DirectoryLock.take(member);
+    try {
+      const logWanted = logDirectory === null ? null : path.resolve(logDirectory);
+      const opened = new MemberDirectory(directory, member, lock, logWanted);
+      opened.warnings.push(...warnings);
+      opened.#read();
+      return opened;
+    } catch (error) {
+      await lock.release();
+      throw error;
+    }
+  }
+
+  /** Null before bootstrap. */
+  get identity(): Identity | null {
+    return this.#identity;
+  }
+
+  get current(): Current {
+    assert(this.#current !== null, 'the member was born');
+    return this.#current;
+  }
+
+  get halfReceived(): number | null {
+    return this.#halfReceived;
+  }
+
+  get logDisk(): LogDisk {
+    this.#disk ??= new FileLogDisk(this.#logPlace);
+    return this.#disk;
+  }
+
+  /** Throws `other-member` if the directory belongs to a different member or cluster. */
+  expect(clusterId: bigint, memberId: bigint): void {
+    const found = this.#identity;
+    if (found === null) return;
+    if (found.clusterId === clusterId && found.memberId === memberId) return;
+    throw storageError(
+      'other-member',
+      `data directory ${this.path} belongs to member ${hexId(found.memberId)} of cluster ` +
+        `${hexId(found.clusterId)}, not to member ${hexId(memberId)} of cluster ` +
+        `${hexId(clusterId)}`,
+    );
+  }
+
+  /**
+   * Starts bootstrap, and removes anything left by an earlier attempt. The caller then creates the
+   * log on `logDisk`, fills `state-1`, and calls `finishBootstrapSync`.
+   */
+  beginBirthSync(): void {
+    assert(this.#identity === null, 'a member is born once');
+    this.#files.replaceSync('birth', new Uint8Array(0));
+    for (const name of fs.readdirSync(this.#member)) {
+      if (name === 'birth' || name === 'lock') continue;
+      fs.rmSync(path.join(this.#member, name), { recursive: true });
+    }
+    this.#disk = null;
+    fs.mkdirSync(path.join(this.#member, 'snap'), { mode: DIRECTORY_MODE });
+    this.#recordLogPlace();
+    clearLogPlace(this.#logPlace);
+    syncDirectorySync(NODE_FS, this.#member);
+    syncDirectorySync(NODE_FS, this.path);
+    syncDirectorySync(NODE_FS, path.dirname(this.path));
+  }
+
+  /** Completes bootstrap by writing the identity. */
+  finishBirthSync(identity: Identity, current: Current): void {
+    assert(fs.existsSync(path.join(this.#member, 'birth')), 'a birth was begun');
+    this.#files.replaceSync('current', encodeCurrent(current));
+    this.#files.replaceSync('identity', encodeIdentity(identity));
+    fs.rmSync(path.join(this.#member, 'birth'));
+    syncDirectorySync(NODE_FS, this.#member);
+    this.#identity = identity;
+    this.#current = current;
+  }
+
+  openState(
+    stateNumber: number,
+    done: (failure: DiskFailure | null, engine: Engine | null) => void,
+    /** Called with a description if a torn write was truncated from RocksDB's manifest. */
+    mended: (what: string) => void = () => {},
+  ): void {
+    const directory = this.#state(stateNumber);
+    RocksEngine.open(directory, mended).then(
+      (engine) => process.nextTick(done, null, engine),
+      (error: unknown) => process.nextTick(done, diskFailure(error, `open ${directory}`), null),
+    );
+  }
+
+  switchTo(current: Current, done: DiskDone): void {
+    this.#files.replace('current', encodeCurrent(current), (failure) => {
+      if (failure === null) this.#current = current;
+      done(failure);
+    });
+  }
+
+  removeState(stateNumber: number, done: DiskDone): void {
+    assert(this.#current?.stateNumber !== stateNumber, 'the current state stays');
+    this.#files.remove(path.basename(this.#state(stateNumber)), done);
+  }
+
+  /** Releases the lock. The log disk and the engines must already be closed. */
+  async close(): Promise<void> {
+    await this.#lock.release();
+  }
+
+  #recordLogPlace(): void {
+    if (this.#logPlace === ownLogPlace(this.#member)) {
+      fs.rmSync(path.join(this.#member, LOG_PLACE), { force: true });
+    } else this.#files.replaceSync(LOG_PLACE, encodeLogPlace(this.#logPlace));
+  }
+
+  #state(stateNumber: number): string {
+    assert(Number.isSafeInteger(stateNumber) && stateNumber >= 1, 'a state number');
+    return path.join(this.#member, `state-${stateNumber}`);
+  }
+
+  #read(): void {
+    const identityFile = path.join(this.#member, 'identity');
+    const identity = this.#files.readSync('identity');
+    const names = this.#files.listSync();
+    const unborn = names.includes('birth') && identity === null;
+    if (unborn || names.every((name) => name === 'lock')) {
+      if (this.#logWanted === null) return;
+      checkNewLogPlace(this.#member, this.#logWanted);
+      this.warnings.push(...makeDataDirectory(this.#logWanted));
+      return;
+    }
+    if (identity === null) {
+      throw storageError(
+        'missing',
+        `identity ${identityFile} is missing, but the directory contains ` +
+          `${names.filter((n) => n !== 'lock').join(', ')}; ` +
+          'restore the file, or remove this member and add it again with an empty data directory',
+      );
+    }
+    this.#identity = decodeIdentity(identity, identityFile);
+    const currentFile = path.join(this.#member, 'current');
+    const current = this.#files.readSync('current');
+    if (current === null) throw storageError('missing', `file ${currentFile} is missing`);
+    this.#current = decodeCurrent(current, currentFile);
+    const state = this.#state(this.#current.stateNumber);
+    if (!names.includes(path.basename(state))) {
+      throw storageError('missing', `${state} is missing`);
+    }
+    this.#logPlace = findLog(this.#member, this.#logWanted);
+    if (this.#logPlace !== recordedLogPlace(this.#member)) this.#recordLogPlace();
+    this.#removeLeftovers(names, this.#current.stateNumber);
+  }
+
+  /**
+   * Removes stale states, except the highest above the current one, which may be a partial
+   * snapshot.
+   */
+  #removeLeftovers(names: readonly string[], current: number): void {
+    const states = names.flatMap((name) => {
+      const number = Number(STATE.exec(name)?.[1] ?? 0);
+      return number > 0 ? [number] : [];
+    });
+    const highest = Math.max(...states);
+    this.#halfReceived = highest > current ? highest : null;
+    const leftovers = states
+      .filter((number) => number !== current && number !== this.#halfReceived)
+      .map((number) => `state-${number}`);
+    if (names.includes('birth')) leftovers.push('birth');
+    for (const name of leftovers) fs.rmSync(path.join(this.#member, name), { recursive: true });
+    makeDirectory(path.join(this.#member, 'snap'));
+    syncDirectorySync(NODE_FS, this.#member);
+  }
+}
+
+/**
+ * Rejects a directory with an unfinished restore, where a member would start empty with the
+ * restored member's IDs. If only the empty staging directory remains, it is removed.
+ */
+function refuseHalfRestored(directory: string): void {
+  const restoring = path.join(directory, RESTORING);
+  if (!fs.existsSync(restoring)) return;
+  const isMoved = fs.existsSync(path.join(directory, 'member', 'current'));
+  if (isMoved && fs.readdirSync(restoring).length === 0) {
+    fs.rmdirSync(restoring);
+    return;
+  }
+  throw storageError(
+    'missing',
+    `a restore into ${directory} did not finish; run the restore again, or delete ${restoring}`,
+  );
+}
+
+/**
+ * Rejects a directory that belongs to etcd, which also uses member/. If etcd's files are next to an
+ * existing member's, they are harmless and only cause a warning.
+ */
+function judgeForeign(member: string): readonly string[] {
+  const place = etcdPlace(member);
+  if (place === null) return [];
+  if (fs.existsSync(path.join(member, 'identity'))) {
+    return [`${place} was created by etcd and is not used by this member; you can delete it`];
+  }
+  throw storageError(
+    'foreign',
+    `${member} contains etcd data; to convert it, run \`conclavectl migrate --from-data-dir ${path.dirname(member)} ` +
+      '--data-dir NEW`',
+  );
+}
+
+/** Returns the path of an etcd file in the directory, or null. */
+function etcdPlace(member: string): string | null {
+  const places = ['wal', path.join('snap', 'db')].map((name) => path.join(member, name));
+  const isOurLog = (place: string): boolean => isSamePath(recordedLogPlace(member), place);
+  return places.find((place) => fs.existsSync(place) && !isOurLog(place)) ?? null;
+}

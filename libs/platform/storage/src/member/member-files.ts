@@ -1,0 +1,87 @@
+/**
+ * The files that identify a member and its current state.
+ *
+ *     member/identity   cluster ID, member ID and incarnation; written once
+ *     member/current    state directory number and first log segment; replaced atomically
+ */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import type { Current } from '@conclave/base';
+import { storageError } from '../storage-error.js';
+import { recordedLogPlace } from '../log/log-directory.js';
+import { sealText, unsealText } from '../files/checksummed-text.js';
+
+const IDENTITY_FORMAT = 1;
+const CURRENT_FORMAT = 1;
+
+export interface Identity {
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  /** Chosen randomly at bootstrap. It distinguishes a wiped directory from the original. */
+  readonly incarnation: bigint;
+}
+
+export function encodeIdentity(identity: Identity): Uint8Array {
+  return sealText(IDENTITY_FORMAT, {
+    clusterId: identity.clusterId.toString(16),
+    memberId: identity.memberId.toString(16),
+    incarnation: identity.incarnation.toString(16),
+  });
+}
+
+/** Throws `corrupt` or `unknown-format`. */
+export function decodeIdentity(bytes: Uint8Array, file: string): Identity {
+  const fields = unsealText(bytes, IDENTITY_FORMAT, `identity ${file}`);
+  const id = (name: keyof Identity): bigint => {
+    const text = String(fields[name]);
+    if (!/^[0-9a-f]{1,16}$/.test(text)) {
+      throw storageError('corrupt', `identity ${file} is corrupt: ${name} is not a valid ID`);
+    }
+    return BigInt(`0x${text}`);
+  };
+  return {
+    clusterId: id('clusterId'),
+    memberId: id('memberId'),
+    incarnation: id('incarnation'),
+  };
+}
+
+export function encodeCurrent(current: Current): Uint8Array {
+  const { stateNumber, firstSegment } = current;
+  return sealText(CURRENT_FORMAT, { stateNumber, firstSegment });
+}
+
+/** Throws `corrupt` or `unknown-format`. */
+export function decodeCurrent(bytes: Uint8Array, file: string): Current {
+  const fields = unsealText(bytes, CURRENT_FORMAT, `file ${file}`);
+  const number = (name: keyof Current): number => {
+    const value = fields[name];
+    if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 1) {
+      throw storageError('corrupt', `file ${file} is corrupt: ${name} is not a number`);
+    }
+    return value;
+  };
+  return { stateNumber: number('stateNumber'), firstSegment: number('firstSegment') };
+}
+
+/** Reads both files without taking the lock. Throws `missing`, `corrupt` or `unknown-format`. */
+export function readMemberFilesSync(dataDirectory: string): {
+  readonly identity: Identity;
+  readonly current: Current;
+  readonly logDirectory: string;
+} {
+  const member = path.join(dataDirectory, 'member');
+  const read = (name: string): Uint8Array => {
+    const file = path.join(member, name);
+    try {
+      return fs.readFileSync(file);
+    } catch (error) {
+      throw storageError('missing', `${file} cannot be read`, error);
+    }
+  };
+  return {
+    identity: decodeIdentity(read('identity'), path.join(member, 'identity')),
+    current: decodeCurrent(read('current'), path.join(member, 'current')),
+    logDirectory: recordedLogPlace(member),
+  };
+}

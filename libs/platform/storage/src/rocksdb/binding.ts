@@ -1,0 +1,134 @@
+/**
+ * Types and loader for `rocksdb-native` (RocksDB 10.5), which ships no types. It is loaded on first
+ * use, so that a missing shared library produces a clear error.
+ */
+import { storageError } from '../storage-error.js';
+
+export interface RocksOptions {
+  readonly maxBackgroundJobs?: number;
+  readonly avoidFlushDuringShutdown?: boolean;
+  /** The block size of table files, in bytes. */
+  readonly tableBlockSize?: number;
+  readonly writeBufferSize?: number;
+  readonly maxWriteBufferNumber?: number;
+}
+
+export interface RocksRange {
+  readonly gte?: Uint8Array;
+  readonly lt?: Uint8Array;
+}
+
+export interface RocksReadBatch {
+  /** Resolves once the batch is flushed. */
+  get(key: Uint8Array): Promise<Buffer | null>;
+  tryFlush(): void;
+}
+
+export interface RocksWriteBatch {
+  tryPut(key: Uint8Array, value: Uint8Array): void;
+  tryDelete(key: Uint8Array): void;
+  tryDeleteRange(start: Uint8Array, end: Uint8Array): void;
+  flush(): Promise<void>;
+}
+
+export interface RocksFound {
+  readonly key: Buffer;
+  readonly value: Buffer;
+}
+
+/** A stream. Rows flow once `data` has a listener. `close` is always last, even after an error. */
+export interface RocksIterator {
+  on(event: 'data', listener: (row: RocksFound) => void): void;
+  on(event: 'error', listener: (error: Error) => void): void;
+  on(event: 'close', listener: () => void): void;
+  pause(): void;
+  resume(): void;
+  destroy(): void;
+}
+
+export interface RocksSession {
+  read(options?: { readonly capacity?: number; readonly autoDestroy?: boolean }): RocksReadBatch;
+  /** Iterates over up to `limit` rows, or all rows, fetching `capacity` at a time. */
+  iterator(
+    range: RocksRange,
+    options: { readonly limit?: number; readonly capacity: number },
+  ): RocksIterator;
+  close(): Promise<void>;
+}
+
+export interface RocksDatabase extends RocksSession {
+  ready(): Promise<void>;
+  /** Returns a point-in-time view. */
+  snapshot(): RocksSession;
+  write(options?: { readonly capacity?: number; readonly autoDestroy?: boolean }): RocksWriteBatch;
+  flush(): Promise<void>;
+  /**
+   * Compacts the tables in the background and drops deleted rows. The lowest level is rewritten
+   * only with `FORCE_LOWEST`.
+   */
+  compactRange(options: { readonly bottommostLevelCompaction?: number }): Promise<void>;
+  /** Queries RocksDB synchronously, despite returning a promise. */
+  getProperty(name: string): Promise<string | undefined>;
+}
+
+export const FORCE_LOWEST = { bottommostLevelCompaction: 2 };
+
+type RocksConstructor = new (directory: string, options?: RocksOptions) => RocksDatabase;
+
+/** Opens a database. Rejects with RocksDB's error, or with `missing-library`. */
+export async function openRocks(directory: string, options: RocksOptions): Promise<RocksDatabase> {
+  const Constructor = loadRocks(() => require('rocksdb-native') as RocksConstructor);
+  const database = new Constructor(directory, options);
+  await database.ready();
+  return database;
+}
+
+/** The addon loader reports the dynamic linker's message as the cause of its own error. */
+function fullMessage(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  return error.cause === undefined
+    ? error.message
+    : `${error.message}: ${fullMessage(error.cause)}`;
+}
+
+const USE_SUPPORTED_SYSTEM =
+  'use the Conclave container image, Debian 12 or later, Ubuntu 22.04 or later, or RHEL 10';
+
+/** Returns the cause and the fix for a known loader error, or null. */
+function explainLoadError(text: string): string | null {
+  // Checked first: on musl, installing a missing library does not help.
+  if (/-musl\b|Error relocating|Error loading shared library/.test(text)) {
+    return `its binary requires glibc, but this system uses musl, as Alpine does; ${USE_SUPPORTED_SYSTEM}`;
+  }
+  const version = /version .((?:GLIBCXX|GLIBC|CXXABI)_[\d.]+). not found/.exec(text)?.[1];
+  if (version !== undefined) {
+    return (
+      'its binary requires glibc 2.34 and the libstdc++ of GCC 12 (GLIBCXX_3.4.30), but this system ' +
+      `does not provide ${version}; ${USE_SUPPORTED_SYSTEM}`
+    );
+  }
+  if (/libatomic\.so[.\d]*: cannot open shared object/.test(text)) {
+    return (
+      'the system library libatomic is not installed; run "apt-get install -y libatomic1" ' +
+      '(Debian, Ubuntu) or "dnf install -y libatomic" (Fedora, RHEL)'
+    );
+  }
+  if (/Cannot find (addon|module .*prebuilds)/.test(text)) {
+    return (
+      `the rocksdb-native package has no prebuilt binary for ${process.platform}-${process.arch}; ` +
+      'use x64 or arm64 Linux, or reinstall Conclave if node_modules was copied from another platform'
+    );
+  }
+  return null;
+}
+
+/** Calls `load`. If it fails, throws `missing-library` with the cause and the fix. */
+export function loadRocks<T>(load: () => T): T {
+  try {
+    return load();
+  } catch (error) {
+    const text = fullMessage(error);
+    const reason = explainLoadError(text) ?? text;
+    throw storageError('missing-library', `cannot load RocksDB: ${reason}`, error);
+  }
+}
