@@ -183,8 +183,8 @@ describe('AuthStore', () => {
       grantRole('ann', 'r'),
       grant('r', 'a', '', 7),
     );
-    const rights = store.rightsOf('ann');
-    expect([rights?.read.has('a'), rights?.write.has('a')]).toEqual([false, false]);
+    const permissions = store.rightsOf('ann');
+    expect([permissions?.read.has('a'), permissions?.write.has('a')]).toEqual([false, false]);
   });
 });
 
@@ -207,8 +207,8 @@ describe('caller checks', () => {
     const caller = { username, revision: store.revision };
     expect(store.userRefusal(caller)).toBe(user);
     expect(store.adminRefusal(caller)).toBe(admin);
-    const rights = store.keyRights(caller);
-    expect(typeof rights === 'string' ? rights : 'rights').toBe(keys);
+    const permissions = store.keyRights(caller);
+    expect(typeof permissions === 'string' ? permissions : 'rights').toBe(keys);
   });
 
   test('an old auth revision is rejected for key requests but not for admin requests', () => {

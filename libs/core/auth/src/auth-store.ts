@@ -23,7 +23,7 @@ import type { AuthChange } from './auth-change.js';
 import { decodeBase64 } from './base64.js';
 import { sortedNames } from './names.js';
 import { type AuthErrorCode, type Caller, type KeySelection, ROOT } from './types.js';
-import { ALL_RIGHTS, type KeyRights } from './permission-check.js';
+import { ALL_PERMISSIONS, type KeyRights } from './permission-check.js';
 
 export interface UserRecord {
   readonly name: string;
@@ -65,7 +65,7 @@ export class AuthStore {
   #version = 0;
   readonly #users = new Map<string, UserRecord>();
   readonly #roles = new Map<string, RoleRecord>();
-  readonly #rights = new Map<string, KeyRights>();
+  readonly #permissionCache = new Map<string, KeyRights>();
   #changedUsers = new Set<string>();
   #changedRoles = new Set<string>();
   #headChanged = false;
@@ -118,13 +118,13 @@ export class AuthStore {
 
   /** Returns a user's cached, merged permissions, or null if the user does not exist. */
   rightsOf(username: string): KeyRights | null {
-    const kept = this.#rights.get(username);
-    if (kept !== undefined) return kept;
+    const cached = this.#permissionCache.get(username);
+    if (cached !== undefined) return cached;
     const user = this.#users.get(username);
     if (user === undefined) return null;
-    const rights = user.roles.includes(ROOT) ? ALL_RIGHTS : this.#merge(user);
-    this.#rights.set(username, rights);
-    return rights;
+    const permissions = user.roles.includes(ROOT) ? ALL_PERMISSIONS : this.#merge(user);
+    this.#permissionCache.set(username, permissions);
+    return permissions;
   }
 
   /** Returns an error unless the caller is an existing user or authentication is disabled. */
@@ -195,7 +195,7 @@ export class AuthStore {
       this.#users.set(user.name, { ...user, roles: sortedNames(user.roles) });
       this.#changedUsers.add(user.name);
     }
-    this.#moved();
+    this.#bumpRevision();
     this.#enabled = enabled;
     this.#revision = Math.max(FIRST_AUTH_REVISION, revision);
     return null;
@@ -242,7 +242,7 @@ export class AuthStore {
     this.#version++;
     this.#users.clear();
     this.#roles.clear();
-    this.#rights.clear();
+    this.#permissionCache.clear();
     this.takeChanges();
   }
 
@@ -262,7 +262,7 @@ export class AuthStore {
   #disable(): null {
     if (!this.#enabled) return null;
     this.#enabled = false;
-    return this.#moved();
+    return this.#bumpRevision();
   }
 
   #addUser({ name, hashedPassword, options }: AuthUserAddRequest): AuthErrorCode | null {
@@ -277,7 +277,7 @@ export class AuthStore {
     if (this.#enabled && name === ROOT) return 'bad-auth-management';
     if (!this.#users.delete(name)) return 'user-not-found';
     this.#changedUsers.add(name);
-    return this.#moved();
+    return this.#bumpRevision();
   }
 
   #changePassword(name: string, hashedPassword: string): AuthErrorCode | null {
@@ -320,7 +320,7 @@ export class AuthStore {
       this.#users.set(user.name, { ...user, roles });
       this.#changedUsers.add(user.name);
     }
-    return this.#moved();
+    return this.#bumpRevision();
   }
 
   #grantPermission({ name, perm }: AuthRoleGrantPermissionRequest): AuthErrorCode | null {
@@ -349,20 +349,20 @@ export class AuthStore {
   #putUser(user: UserRecord): null {
     this.#users.set(user.name, user);
     this.#changedUsers.add(user.name);
-    return this.#moved();
+    return this.#bumpRevision();
   }
 
   #putRole(role: RoleRecord): null {
     this.#roles.set(role.name, role);
     this.#changedRoles.add(role.name);
-    return this.#moved();
+    return this.#bumpRevision();
   }
 
-  #moved(): null {
+  #bumpRevision(): null {
     this.#revision++;
     this.#version++;
     this.#headChanged = true;
-    this.#rights.clear();
+    this.#permissionCache.clear();
     return null;
   }
 

@@ -29,10 +29,10 @@ const TOKEN_LENGTH_MAX = 8_192;
 
 /** Returns null if the keys cannot sign. */
 export function signJwt(keys: JwtKeys, claims: JwtClaims): string | null {
-  const head = encodeBase64Url(encodeUtf8(JSON.stringify({ alg: keys.algorithm, typ: 'JWT' })));
+  const header = encodeBase64Url(encodeUtf8(JSON.stringify({ alg: keys.algorithm, typ: 'JWT' })));
   const { exp, revision, username } = claims;
-  const said = exp === null ? { revision, username } : { exp, revision, username };
-  const text = `${head}.${encodeBase64Url(encodeUtf8(JSON.stringify(said)))}`;
+  const payload = exp === null ? { revision, username } : { exp, revision, username };
+  const text = `${header}.${encodeBase64Url(encodeUtf8(JSON.stringify(payload)))}`;
   const signature = keys.sign(encodeUtf8(text));
   return signature === null ? null : `${text}.${encodeBase64Url(signature)}`;
 }
@@ -40,14 +40,14 @@ export function signJwt(keys: JwtKeys, claims: JwtClaims): string | null {
 /** Returns null if the token is invalid, expired or not yet valid. */
 export function readJwt(keys: JwtKeys, token: string, nowSeconds: number): JwtClaims | null {
   if (token.length > TOKEN_LENGTH_MAX) return null;
-  const [head, body, signed, ...more] = token.split('.');
-  if (head === undefined || body === undefined || signed === undefined || more.length > 0) {
+  const [header, body, signed, ...more] = token.split('.');
+  if (header === undefined || body === undefined || signed === undefined || more.length > 0) {
     return null;
   }
   const signature = decodeBase64Url(signed);
-  if (signature === null || !keys.verify(encodeUtf8(`${head}.${body}`), signature)) return null;
-  if (objectIn(head)?.['alg'] !== keys.algorithm) return null;
-  const { username, revision, exp, nbf } = objectIn(body) ?? {};
+  if (signature === null || !keys.verify(encodeUtf8(`${header}.${body}`), signature)) return null;
+  if (decodeObject(header)?.['alg'] !== keys.algorithm) return null;
+  const { username, revision, exp, nbf } = decodeObject(body) ?? {};
   if (typeof username !== 'string' || username === '') return null;
   if (!isCount(revision)) return null;
   if (nbf !== undefined && (!isTime(nbf) || nowSeconds < nbf)) return null;
@@ -56,7 +56,7 @@ export function readJwt(keys: JwtKeys, token: string, nowSeconds: number): JwtCl
 }
 
 /** Decodes one part of a token. Returns null if it is not a JSON object. */
-function objectIn(part: string): Readonly<Record<string, unknown>> | null {
+function decodeObject(part: string): Readonly<Record<string, unknown>> | null {
   const bytes = decodeBase64Url(part);
   if (bytes === null) return null;
   try {

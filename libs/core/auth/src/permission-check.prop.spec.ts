@@ -31,7 +31,7 @@ const LEASES: ReadonlyMap<bigint, readonly ByteString[]> = new Map([
 
 const keysOf = (lease: bigint): readonly ByteString[] => LEASES.get(lease) ?? [];
 
-class Draw {
+class RandomRequests {
   readonly #random: Random;
 
   constructor(random: Random) {
@@ -106,7 +106,7 @@ class Draw {
 }
 
 /** Returns the ranges that a request reads and writes in any branch. */
-function touched(asked: KeyRequest): { reads: Span[]; writes: Span[] } {
+function touched(keyRequest: KeyRequest): { reads: Span[]; writes: Span[] } {
   const reads: Span[] = [];
   const writes: Span[] = [];
   const select = ({ key, rangeEnd }: { key: Uint8Array; rangeEnd: Uint8Array }): Span => {
@@ -123,10 +123,10 @@ function touched(asked: KeyRequest): { reads: Span[]; writes: Span[] } {
     if (request.prevKv) reads.push(select(request));
   };
   const todo: TxnRequest[] = [];
-  if (asked.type === 'range') reads.push(select(asked.request));
-  else if (asked.type === 'put') put(asked.request);
-  else if (asked.type === 'delete-range') remove(asked.request);
-  else todo.push(asked.request);
+  if (keyRequest.type === 'range') reads.push(select(keyRequest.request));
+  else if (keyRequest.type === 'put') put(keyRequest.request);
+  else if (keyRequest.type === 'delete-range') remove(keyRequest.request);
+  else todo.push(keyRequest.request);
   for (let txn = todo.pop(); txn !== undefined; txn = todo.pop()) {
     for (const compare of txn.compare) reads.push(select(compare));
     for (const { request } of [...txn.success, ...txn.failure]) {
@@ -144,11 +144,15 @@ function holds([lo, hi]: Span, key: ByteString): boolean {
 }
 
 /** A gap can start only at the end of a permission or at the start of the requested range. */
-function isCovered(asked: Span, grants: readonly Span[]): boolean {
-  const places = [asked[0], FAR, ...grants.flatMap(([lo, hi]) => (hi === null ? [lo] : [lo, hi]))];
-  return places
-    .filter((place) => holds(asked, place))
-    .every((place) => grants.some((grant) => holds(grant, place)));
+function isCovered(keyRequest: Span, grants: readonly Span[]): boolean {
+  const boundaries = [
+    keyRequest[0],
+    FAR,
+    ...grants.flatMap(([lo, hi]) => (hi === null ? [lo] : [lo, hi])),
+  ];
+  return boundaries
+    .filter((boundary) => holds(keyRequest, boundary))
+    .every((boundary) => grants.some((grant) => holds(grant, boundary)));
 }
 
 function setOf(grants: readonly Span[]): RangeSet {
@@ -157,17 +161,17 @@ function setOf(grants: readonly Span[]): RangeSet {
 
 test('allows exactly the requests that the union of the permissions covers', () => {
   const seed = seedOf(process.env);
-  const draw = new Draw(new Random(seed));
+  const draw = new RandomRequests(new Random(seed));
   const rounds = 20_000;
   let allowed = 0;
   for (let round = 0; round < rounds; round++) {
     const [reads, writes] = [draw.grants(), draw.grants()];
-    const asked = draw.request();
-    const needs = touched(asked);
+    const keyRequest = draw.request();
+    const needs = touched(keyRequest);
     const expected =
       needs.reads.every((span) => isCovered(span, reads)) &&
       needs.writes.every((span) => isCovered(span, writes));
-    const actual = allows({ read: setOf(reads), write: setOf(writes) }, asked, keysOf);
+    const actual = allows({ read: setOf(reads), write: setOf(writes) }, keyRequest, keysOf);
     if (actual !== expected) {
       throw new Error(`SEED=${seed}, round ${round}: ${actual}, the oracle says ${expected}`);
     }

@@ -21,26 +21,32 @@ export interface KeyRights {
 }
 
 const EVERY_KEY = new RangeSet([{ key: '', end: null }]);
-export const ALL_RIGHTS: KeyRights = Object.freeze({ read: EVERY_KEY, write: EVERY_KEY });
+export const ALL_PERMISSIONS: KeyRights = Object.freeze({ read: EVERY_KEY, write: EVERY_KEY });
 
 /** Returns the keys attached to a lease, or none if the lease does not exist. */
 export type KeysOfLease = (lease: bigint) => Iterable<ByteString>;
 
 /** Recurses into nested transactions. Request validation limits their depth. */
-export function allows(rights: KeyRights, asked: KeyRequest, keysOf: KeysOfLease): boolean {
-  switch (asked.type) {
+export function allows(
+  permissions: KeyRights,
+  keyRequest: KeyRequest,
+  keysOf: KeysOfLease,
+): boolean {
+  switch (keyRequest.type) {
     case 'range':
-      return covers(rights.read, asked.request);
+      return covers(permissions.read, keyRequest.request);
     case 'put':
-      return allowsPut(rights, asked.request, keysOf);
+      return allowsPut(permissions, keyRequest.request, keysOf);
     case 'delete-range': {
-      const { request } = asked;
-      return covers(rights.write, request) && (!request.prevKv || covers(rights.read, request));
+      const { request } = keyRequest;
+      return (
+        covers(permissions.write, request) && (!request.prevKv || covers(permissions.read, request))
+      );
     }
     case 'txn':
-      return allowsTxn(rights, asked.request, keysOf);
+      return allowsTxn(permissions, keyRequest.request, keysOf);
     default:
-      return unreachable(asked);
+      return unreachable(keyRequest);
   }
 }
 
@@ -58,39 +64,46 @@ function covers(set: RangeSet, { key, rangeEnd }: KeySelection): boolean {
   return set.covers({ key: toByteString(rangeEnd), end: `${toByteString(key)}\0` });
 }
 
-function allowsPut(rights: KeyRights, request: PutRequest, keysOf: KeysOfLease): boolean {
+function allowsPut(permissions: KeyRights, request: PutRequest, keysOf: KeysOfLease): boolean {
   const key = toByteString(request.key);
-  if (!rights.write.has(key)) return false;
-  if (request.prevKv && !rights.read.has(key)) return false;
-  return request.lease === 0n || coversLease(rights.write, request.lease, keysOf);
+  if (!permissions.write.has(key)) return false;
+  if (request.prevKv && !permissions.read.has(key)) return false;
+  return request.lease === 0n || coversLease(permissions.write, request.lease, keysOf);
 }
 
-function allowsTxn(rights: KeyRights, request: TxnRequest, keysOf: KeysOfLease): boolean {
-  for (const compare of request.compare) if (!covers(rights.read, compare)) return false;
-  return allowsOps(rights, request.success, keysOf) && allowsOps(rights, request.failure, keysOf);
+function allowsTxn(permissions: KeyRights, request: TxnRequest, keysOf: KeysOfLease): boolean {
+  for (const compare of request.compare) if (!covers(permissions.read, compare)) return false;
+  return (
+    allowsOps(permissions, request.success, keysOf) &&
+    allowsOps(permissions, request.failure, keysOf)
+  );
 }
 
-function allowsOps(rights: KeyRights, ops: readonly RequestOp[], keysOf: KeysOfLease): boolean {
+function allowsOps(
+  permissions: KeyRights,
+  ops: readonly RequestOp[],
+  keysOf: KeysOfLease,
+): boolean {
   for (const { request } of ops) {
-    if (request === null || !allowsOp(rights, request, keysOf)) return false;
+    if (request === null || !allowsOp(permissions, request, keysOf)) return false;
   }
   return true;
 }
 
 function allowsOp(
-  rights: KeyRights,
+  permissions: KeyRights,
   op: NonNullable<RequestOp['request']>,
   keysOf: KeysOfLease,
 ): boolean {
   switch (op.$case) {
     case 'requestRange':
-      return allows(rights, { type: 'range', request: op.requestRange }, keysOf);
+      return allows(permissions, { type: 'range', request: op.requestRange }, keysOf);
     case 'requestPut':
-      return allowsPut(rights, op.requestPut, keysOf);
+      return allowsPut(permissions, op.requestPut, keysOf);
     case 'requestDeleteRange':
-      return allows(rights, { type: 'delete-range', request: op.requestDeleteRange }, keysOf);
+      return allows(permissions, { type: 'delete-range', request: op.requestDeleteRange }, keysOf);
     case 'requestTxn':
-      return allowsTxn(rights, op.requestTxn, keysOf);
+      return allowsTxn(permissions, op.requestTxn, keysOf);
     default:
       return unreachable(op);
   }

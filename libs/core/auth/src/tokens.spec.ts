@@ -17,7 +17,7 @@ describe('Tokens', () => {
     tokens.add('t1', 'ann', 0);
     tokens.add('t2', 'bob', 0);
     tokens.add('t3', 'ann', 0);
-    tokens.forget('ann');
+    tokens.revokeUser('ann');
     expect(['t1', 't2', 't3'].map((token) => tokens.use(token, 1))).toEqual([null, 'bob', null]);
   });
 

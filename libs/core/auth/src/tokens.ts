@@ -121,7 +121,7 @@ export class Tokens {
   }
 
   /** Revokes all tokens of a user. */
-  forget(username: string): void {
+  revokeUser(username: string): void {
     this.#revocations++;
     for (const [token, state] of this.#tokens) {
       if (state.username === username) this.#delete(token);

@@ -32,7 +32,7 @@ export class Lease implements HeapItem {
 }
 
 /** A view of a lease. `keys` is computed on access, from the lease's current keys. */
-export class LeaseSight implements LeaseView {
+export class LiveLeaseView implements LeaseView {
   readonly id: bigint;
   readonly ttl: number;
   readonly checkpointed: number;

@@ -17,9 +17,9 @@ describe('grant', () => {
     [-5, 2],
     [600, 600],
     [MAX_TTL_SECONDS, MAX_TTL_SECONDS],
-  ])('grants TTL %d as %d', (asked, granted) => {
+  ])('grants TTL %d as %d', (requested, granted) => {
     const lessor = new Lessor(OPTIONS);
-    expect(lessor.grant(7n, asked, 0)).toEqual({ ok: true, ttl: granted });
+    expect(lessor.grant(7n, requested, 0)).toEqual({ ok: true, ttl: granted });
     expect(lessor.view(7n, 0)).toMatchObject({ id: 7n, ttl: granted, remaining: granted });
   });
 
@@ -283,12 +283,12 @@ describe('checkpoints', () => {
     for (let id = 1n; id <= 500n; id++) lessor.grant(id, 3_600, 0);
     // With the 10-minute extension, each lease still has more than its TTL left.
     lessor.promote(0, 10 * MINUTE, 5 * MINUTE);
-    const looks = jest.spyOn(DeadlineHeap.prototype, 'peek');
+    const scans = jest.spyOn(DeadlineHeap.prototype, 'peek');
     try {
       expect(lessor.dueCheckpoints(5 * MINUTE + 1, 10)).toEqual([]);
-      expect(looks.mock.calls.length).toBeLessThanOrEqual(100);
+      expect(scans.mock.calls.length).toBeLessThanOrEqual(100);
     } finally {
-      looks.mockRestore();
+      scans.mockRestore();
     }
     expect(lessor.dueCheckpoints(11 * MINUTE, 10).length).toBe(10);
   });
@@ -332,7 +332,10 @@ describe('against a reference model', () => {
     const seed = Number(process.env['SEED'] ?? 20_260_802);
     const random = new Random(seed);
     const lessor = new Lessor(OPTIONS);
-    const model = new Map<bigint, { ttl: number; end: number; keys: Set<string>; told: number }>();
+    const model = new Map<
+      bigint,
+      { ttl: number; end: number; keys: Set<string>; reported: number }
+    >();
     const holder = new Map<string, bigint>();
     let leads = false;
     let now = 0;
@@ -347,7 +350,12 @@ describe('against a reference model', () => {
         expect(result.ok).toBe(lease === undefined);
         const granted = Math.max(2, ttl);
         if (lease === undefined) {
-          model.set(id, { ttl: granted, end: now + granted * 1_000, keys: new Set(), told: -1 });
+          model.set(id, {
+            ttl: granted,
+            end: now + granted * 1_000,
+            keys: new Set(),
+            reported: -1,
+          });
         }
       } else if (kind < 45) {
         const expected = !leads
@@ -380,12 +388,14 @@ describe('against a reference model', () => {
         }
       } else if (kind < 98) {
         const due = [...model]
-          .filter(([, l]) => leads && l.end <= now && (l.told < l.end || l.told + 700 <= now))
+          .filter(
+            ([, l]) => leads && l.end <= now && (l.reported < l.end || l.reported + 700 <= now),
+          )
           .sort((a, b) => due2(a) - due2(b) || Number(a[0] - b[0]))
           .map(([i]) => i);
-        const told = lessor.expired(now, 3, 700);
-        expect(told).toEqual(due.slice(0, 3));
-        for (const i of told) (model.get(i) as { told: number }).told = now;
+        const reported = lessor.expired(now, 3, 700);
+        expect(reported).toEqual(due.slice(0, 3));
+        for (const i of reported) (model.get(i) as { reported: number }).reported = now;
       } else if (leads) {
         lessor.demote();
         leads = false;
@@ -394,13 +404,13 @@ describe('against a reference model', () => {
         leads = true;
         for (const l of model.values()) {
           l.end = now + l.ttl * 1_000 + 500;
-          l.told = -1;
+          l.reported = -1;
         }
       }
       expect(lessor.size).toBe(model.size);
     }
-    function due2([, l]: [bigint, { end: number; told: number }]): number {
-      return l.told >= l.end ? l.told + 700 : l.end;
+    function due2([, l]: [bigint, { end: number; reported: number }]): number {
+      return l.reported >= l.end ? l.reported + 700 : l.end;
     }
   });
 

@@ -7,7 +7,7 @@ import {
   assertLe,
 } from '@conclave/base';
 import { LeaseExpiryQueue } from './lease-expiry.js';
-import { Lease, LeaseSight, compareDeadlines, compareIds } from './lease.js';
+import { Lease, LiveLeaseView, compareDeadlines, compareIds } from './lease.js';
 import type { Checkpoint, GrantResult, LeaseView, Leases, Renewal } from './types.js';
 
 /**
@@ -37,7 +37,7 @@ import type { Checkpoint, GrantResult, LeaseView, Leases, Renewal } from './type
  */
 
 /** Bounds a scan in which most leases need no checkpoint, as happens after spreading. */
-const LOOKS_PER_CHECKPOINT = 4;
+const SCANS_PER_CHECKPOINT = 4;
 
 export interface LessorOptions {
   /**
@@ -96,10 +96,10 @@ export class Lessor implements Leases {
   view(id: bigint, nowMs: number): LeaseView | null {
     const lease = this.#leases.get(id);
     if (lease === undefined) return null;
-    if (!this.#primary) return new LeaseSight(lease, lease.ttl);
+    if (!this.#primary) return new LiveLeaseView(lease, lease.ttl);
     const remaining = Math.floor((lease.deadlineMs - nowMs) / 1_000);
     const isInGrace = lease.deadlineMs > this.#enforcedUntilMs;
-    return new LeaseSight(lease, isInGrace ? Math.max(0, remaining) : remaining);
+    return new LiveLeaseView(lease, isInGrace ? Math.max(0, remaining) : remaining);
   }
 
   attached(id: bigint): Iterable<ByteString> {
@@ -145,7 +145,8 @@ export class Lessor implements Leases {
         assert(held !== null && held.delete(key), 'a key leaves the lease it was attached to');
       }
     }
-    if (to !== 0n) this.#hold(assertDefined(this.#leases.get(to), 'a key goes to a lease'), key);
+    if (to !== 0n)
+      this.#attachKey(assertDefined(this.#leases.get(to), 'a key goes to a lease'), key);
   }
 
   /** `remaining` is clamped to [0, TTL]. */
@@ -180,7 +181,7 @@ export class Lessor implements Leases {
   attach(key: ByteString, id: bigint): boolean {
     const lease = this.#leases.get(id);
     if (lease === undefined) return false;
-    this.#hold(lease, key);
+    this.#attachKey(lease, key);
     return true;
   }
 
@@ -247,7 +248,7 @@ export class Lessor implements Leases {
   dueCheckpoints(nowMs: number, max: number): readonly Checkpoint[] {
     if (!this.#primary) return [];
     const due: Checkpoint[] = [];
-    for (let looks = 0; due.length < max && looks < LOOKS_PER_CHECKPOINT * max; looks++) {
+    for (let scans = 0; due.length < max && scans < SCANS_PER_CHECKPOINT * max; scans++) {
       const item = this.#checkpoints.peek();
       if (item === undefined || item.dueMs > nowMs) break;
       this.#checkpoints.remove(item);
@@ -277,7 +278,7 @@ export class Lessor implements Leases {
     } else if (lease.nextCheckpoint !== null) this.#checkpoints.remove(lease.nextCheckpoint);
   }
 
-  #hold(lease: Lease, key: ByteString): void {
+  #attachKey(lease: Lease, key: ByteString): void {
     lease.keys ??= new Set();
     lease.keys.add(key);
   }

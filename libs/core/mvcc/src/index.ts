@@ -6,7 +6,7 @@ export { KeyGlob } from './ranges/key-glob.js';
 export { RangeSet, inRange, keyRangeOf } from './ranges/key-range.js';
 export { bumpedRevisionRow, readCompactions } from './migration/backup-rows.js';
 export { STORE_KINDS, VERSION_KIND, rowAfter } from './encoding/rows.js';
-export { type TakenCompactions, TakenVersions } from './migration/etcd-versions.js';
+export { type EtcdCompactions, TakenVersions } from './migration/etcd-versions.js';
 export { KvStore } from './kv-store.js';
 export type { OutlineResult } from './browse/outline-build.js';
 export type { Outline, TreeLevel, TreeRow } from './browse/outline.js';

@@ -47,13 +47,13 @@ class Run {
   #hashes: { revision: number; hash: number; before: number }[] = [];
   #epoch = 0;
   /** Exclusive upper bounds on the tasks and the compaction steps that run per step. */
-  readonly #turns: number;
+  readonly #tasks: number;
   readonly #steps: number;
 
   constructor(seed: number) {
     this.random = new Random(seed);
     this.requests = new RandomRequests(this.random.fork());
-    this.#turns = this.random.pick([2, 4, 12]);
+    this.#tasks = this.random.pick([2, 4, 12]);
     this.#steps = this.random.pick([2, 8]);
     const kept = this.random.pick([0, 3]);
     this.ours = new StoreHarness({
@@ -86,7 +86,7 @@ class Run {
     else this.#restart();
     if (random.chance(0.3)) this.batch();
     for (let i = random.below(this.#steps); i > 0; i--) this.ours.store.compactionStep();
-    for (let i = random.below(this.#turns); i > 0; i--) this.ours.tasks.runOne();
+    for (let i = random.below(this.#tasks); i > 0; i--) this.ours.tasks.runOne();
   }
 
   #someKeys(): string[] {
@@ -98,9 +98,9 @@ class Run {
   }
 
   /** Returns the model's response as text. */
-  #expected(answer: () => Uint8Array | void): string {
+  #expected(response: () => Uint8Array | void): string {
     try {
-      const body = answer() ?? new Uint8Array(0);
+      const body = response() ?? new Uint8Array(0);
       return `${this.naive.revision} ${toHex(body)}`;
     } catch (error) {
       if (!(error instanceof NaiveError)) throw error;
@@ -151,13 +151,13 @@ class Run {
   }
 
   /** Starts a read and checks its eventual response against the current state. */
-  #later(expected: string, start: (done: (answer: string) => void) => void): void {
+  #later(expected: string, start: (done: (response: string) => void) => void): void {
     const epoch = this.#epoch;
     this.open++;
-    start((answer) => {
+    start((response) => {
       if (epoch !== this.#epoch) return;
       this.open--;
-      expect(answer).toBe(expected);
+      expect(response).toBe(expected);
     });
   }
 

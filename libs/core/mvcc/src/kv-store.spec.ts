@@ -325,7 +325,7 @@ describe('reads', () => {
     put('a', '3');
     at.flush();
     const version = { main: 2, sub: 0, create: 2, version: 1, lease: 0n, tombstone: false };
-    const ask = (): Uint8Array | null => at.ask((done) => at.store.record(version, 'a', done));
+    const ask = (): Uint8Array | null => at.waitFor((done) => at.store.record(version, 'a', done));
     expect(ask()).not.toBeNull();
     expect(at.store.compact(2)).toEqual({ ok: true });
     expect(ask()).not.toBeNull();
@@ -383,12 +383,12 @@ describe('compaction', () => {
   it('whenCompacted fires only after the final batch is written', () => {
     for (let i = 0; i < 30; i++) put('a', String(i));
     at.store.compact(31);
-    let told = false;
-    at.store.whenCompacted(31, () => (told = true));
+    let notified = false;
+    at.store.whenCompacted(31, () => (notified = true));
     while (at.store.compactionStep()) at.tasks.run();
-    expect(told).toBe(false);
+    expect(notified).toBe(false);
     at.flush();
-    expect(told).toBe(true);
+    expect(notified).toBe(true);
     let again = false;
     at.store.whenCompacted(30, () => (again = true));
     expect(again).toBe(true);

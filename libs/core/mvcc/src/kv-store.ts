@@ -21,24 +21,24 @@ import {
 import type { ImportVersion, RangeRequest, TxnRequest } from '@conclave/wire';
 import { applyWrite } from './write/apply-write.js';
 import { type CompactionHash, Compactor } from './compaction/compactor.js';
-import { CopyIn, type CopyPlace, encodePlace } from './migration/store-copy.js';
+import { StoreCopy, type CopyPosition, encodeCopyPosition } from './migration/store-copy.js';
 import { HashFold, readHash } from './read/hash-read.js';
 import { HistoryRead } from './read/history-read.js';
 import type { KeyGlob } from './ranges/key-glob.js';
-import { type Loaded, Loader } from './key-index/index-loader.js';
+import { type LoadedIndex, IndexLoader } from './key-index/index-loader.js';
 import { PrefixSurvey, type PrefixSizes } from './browse/prefix-survey.js';
 import { OutlineBuild, type OutlineEvents } from './browse/outline-build.js';
 import type { TreeLevel } from './browse/outline.js';
 import { Overlay } from './records/overlay.js';
 import { prefetchRecords } from './write/prefetch.js';
 import { isPlainGet, planRange } from './read/range-plan.js';
-import { RangeRead, rangeNow } from './read/range-read.js';
-import type { Read } from './read/active-reads.js';
+import { RangeRead, rangeFromMemory } from './read/range-read.js';
+import type { ActiveRead } from './read/active-reads.js';
 import { RecordRead } from './read/record-read.js';
 import { ReadTxn } from './read/read-txn.js';
-import { type Replayed, replay } from './migration/replay.js';
+import { type ReplayResult, replay } from './migration/replay.js';
 import { FORMAT, allRows, encodeNumber, metaRow } from './encoding/rows.js';
-import { type KvOptions, type KvPorts, type State, createState } from './state.js';
+import { type KvOptions, type KvPorts, type StoreState, createState } from './state.js';
 import type { Store } from './store.js';
 import type {
   HashResult,
@@ -52,11 +52,11 @@ import type {
 } from './types.js';
 
 export class KvStore implements Store {
-  readonly #state: State;
+  readonly #state: StoreState;
   readonly #compactor: Compactor;
   #loaded = false;
   /** The copy in progress, if any. The store counts as not loaded during a copy. */
-  #copy: CopyIn | null = null;
+  #copy: StoreCopy | null = null;
 
   constructor(options: Partial<KvOptions>, ports: KvPorts) {
     this.#state = createState(options, ports);
@@ -85,7 +85,7 @@ export class KvStore implements Store {
 
   /** Must change at the same log entry on every member, because sessions store responses. */
   set answersAs37(is37: boolean) {
-    this.#state.answersAs37 = is37;
+    this.#state.etcd37Responses = is37;
   }
 
   get compactionHashes(): readonly CompactionHash[] {
@@ -98,7 +98,7 @@ export class KvStore implements Store {
    */
   load(done: (failure: string | null) => void): void {
     assert(!this.#loaded, 'load: once, and again after reset');
-    new Loader(this.#state, (failure, loaded) => {
+    new IndexLoader(this.#state, (failure, loaded) => {
       if (failure !== null || loaded === null) return done(failure);
       if (loaded.copying === null) this.#begin(loaded);
       else {
@@ -117,7 +117,7 @@ export class KvStore implements Store {
     const state = this.#state;
     this.#loaded = false;
     state.index.clear();
-    state.answers.clear();
+    state.responseCache.clear();
     state.changed.begin(Number.POSITIVE_INFINITY);
     state.records.reset(new Overlay(1));
     state.keyCount = 0;
@@ -147,12 +147,12 @@ export class KvStore implements Store {
     assert(state.records.overlay.isSettled, 'beginCopy: settled');
     this.reset();
     this.#compactor.reset(-1, -1);
-    const place = { floor: state.revision, main: 0, sub: 0 };
+    const position = { floor: state.revision, main: 0, sub: 0 };
     const { overlay } = state.records;
     for (const rows of allRows()) overlay.addRow({ type: 'delete-range', ...rows });
     overlay.addRow({ type: 'put', key: metaRow('format'), value: encodeNumber(FORMAT) });
-    overlay.addRow({ type: 'put', key: metaRow('copying'), value: encodePlace(place) });
-    this.#copyFrom(place);
+    overlay.addRow({ type: 'put', key: metaRow('copying'), value: encodeCopyPosition(position) });
+    this.#copyFrom(position);
   }
 
   /** Copies the next versions. Returns false if one is inconsistent with the store. */
@@ -166,7 +166,7 @@ export class KvStore implements Store {
    */
   openCopy(compactRevision: Revision): boolean {
     const { records } = this.#state;
-    const { floor, main } = assertDefined(this.#copy, 'openCopy: after beginCopy').place;
+    const { floor, main } = assertDefined(this.#copy, 'openCopy: after beginCopy').position;
     assert(records.overlay.isSettled, 'openCopy: settled');
     const revision = Math.max(1, main, compactRevision);
     if (revision < floor) return false;
@@ -179,7 +179,7 @@ export class KvStore implements Store {
   }
 
   /** Applies the next revisions of the source store. */
-  replay(versions: readonly ImportVersion[], leaseExists: (id: bigint) => boolean): Replayed {
+  replay(versions: readonly ImportVersion[], leaseExists: (id: bigint) => boolean): ReplayResult {
     assert(this.#loaded, 'replay: after load');
     return replay(this.#state, versions, leaseExists);
   }
@@ -215,10 +215,10 @@ export class KvStore implements Store {
     request: RangeRequest,
     done: (result: RangeResult) => void,
     glob?: KeyGlob | null,
-    takesLong = false,
+    acceptsChunks = false,
   ): void {
     if (this.#loaded && glob == null && isPlainGet(request)) {
-      const body = this.#state.answers.find(request.key);
+      const body = this.#state.responseCache.find(request.key);
       if (body !== null) {
         this.#state.counts.ranges++;
         return done({ ok: true, revision: this.#state.revision, body, count: 1 });
@@ -230,9 +230,9 @@ export class KvStore implements Store {
       return;
     }
     this.#state.counts.ranges++;
-    if (plan.point && this.#loaded && rangeNow(this.#state, plan, done)) return;
+    if (plan.point && this.#loaded && rangeFromMemory(this.#state, plan, done)) return;
     const read = new RangeRead(this.#state, plan, done);
-    read.takesLong = takesLong;
+    read.acceptsChunks = acceptsChunks;
     this.#startRead(read);
   }
 
@@ -289,9 +289,9 @@ export class KvStore implements Store {
       return;
     }
     const current = state.revision;
-    const kept = revision > 0 ? this.#compactor.hashOf(revision) : null;
-    if (kept !== null) {
-      const { hash, compactRevision } = kept;
+    const cached = revision > 0 ? this.#compactor.hashOf(revision) : null;
+    if (cached !== null) {
+      const { hash, compactRevision } = cached;
       return done({ ok: true, hash, revision: current, hashRevision: revision, compactRevision });
     }
     const { compactRevision } = state;
@@ -327,8 +327,8 @@ export class KvStore implements Store {
     return new HashFold(this.#state, revision, this.#state.compactRevision, replaced);
   }
 
-  walk(...asked: Parameters<Store['walk']>): ByteString | null {
-    return this.#state.index.walk(...asked);
+  walk(...args: Parameters<Store['walk']>): ByteString | null {
+    return this.#state.index.walk(...args);
   }
 
   history(query: HistoryQuery, done: (result: HistoryResult) => void): void {
@@ -340,7 +340,7 @@ export class KvStore implements Store {
   }
 
   /** Starts a read now, or after `load` if the store is not loaded. */
-  #startRead(read: Read): void {
+  #startRead(read: ActiveRead): void {
     if (this.#loaded) read.restart();
     else this.#state.reads.add(read);
   }
@@ -350,13 +350,13 @@ export class KvStore implements Store {
     this.#state.records.overlay.addRow({ type: 'put', key: metaRow('scheduled'), value });
   }
 
-  #copyFrom(place: CopyPlace): void {
-    this.#state.revision = place.floor;
+  #copyFrom(position: CopyPosition): void {
+    this.#state.revision = position.floor;
     this.#state.compactRevision = -1;
-    this.#copy = new CopyIn(this.#state, place);
+    this.#copy = new StoreCopy(this.#state, position);
   }
 
-  #begin(loaded: Loaded): void {
+  #begin(loaded: LoadedIndex): void {
     const state = this.#state;
     state.revision = loaded.revision;
     state.compactRevision = loaded.scheduled;

@@ -14,7 +14,7 @@ export class OpCounts {
   compacted = 0;
   /** Total bytes put. `flush` does not reset it. */
   putBytes = 0;
-  #toldBytes = 0;
+  #reportedBytes = 0;
 
   get ops(): number {
     return this.puts + this.deletes + this.ranges;
@@ -28,8 +28,8 @@ export class OpCounts {
     if (this.compacted > 0) {
       probe.count('etcd_debugging_mvcc_db_compaction_keys_total', this.compacted);
     }
-    if (this.putBytes !== this.#toldBytes) {
-      this.#toldBytes = this.putBytes;
+    if (this.putBytes !== this.#reportedBytes) {
+      this.#reportedBytes = this.putBytes;
       probe.gauge('etcd_debugging_mvcc_total_put_size_in_bytes', this.putBytes);
     }
     this.puts = 0;

@@ -11,8 +11,8 @@ import {
 import { ChangedKeys } from './key-index/changed-keys.js';
 import { KeyIndex } from './key-index/key-index.js';
 import { OpCounts } from './op-counts.js';
-import { Reads } from './read/active-reads.js';
-import { Records } from './records/record-store.js';
+import { ActiveReads } from './read/active-reads.js';
+import { RecordStore } from './records/record-store.js';
 import { Slab } from './encoding/slab.js';
 
 export interface KvOptions {
@@ -41,13 +41,13 @@ export interface KvPorts {
   readonly failed?: (message: string) => void;
 }
 
-export interface State {
+export interface StoreState {
   readonly options: KvOptions;
   readonly index: KeyIndex;
-  readonly records: Records;
-  readonly answers: KeptAnswers;
+  readonly records: RecordStore;
+  readonly responseCache: KeptAnswers;
   readonly changed: ChangedKeys;
-  readonly reads: Reads;
+  readonly reads: ActiveReads;
   readonly scheduler: Scheduler;
   readonly probe: Probe;
   readonly failed: (message: string) => void;
@@ -62,11 +62,11 @@ export interface State {
    * Selects the behavior of etcd 3.7 and later: `keys_only` omits leases, and a put in a
    * transaction reports a missing lease before a missing key.
    */
-  answersAs37: boolean;
+  etcd37Responses: boolean;
 }
 
 /** Returns the state of an empty store. */
-export function createState(options: Partial<KvOptions>, ports: KvPorts): State {
+export function createState(options: Partial<KvOptions>, ports: KvPorts): StoreState {
   const all: KvOptions = Object.freeze({ ...KV_OPTIONS, ...options });
   assert(all.rangeSliceRows >= 1 && all.rangeSliceRows <= 1_000, 'rangeSliceRows: 1 to 1,000');
   assert(all.compactionBatchRows >= 1, 'compactionBatchRows: one at least');
@@ -80,10 +80,10 @@ export function createState(options: Partial<KvOptions>, ports: KvPorts): State 
   return {
     options: all,
     index: new KeyIndex(),
-    records: new Records(engine, all.cacheBytesMax - answersBytes, { scheduler, failed }),
-    answers: new KeptAnswers(answersBytes),
+    records: new RecordStore(engine, all.cacheBytesMax - answersBytes, { scheduler, failed }),
+    responseCache: new KeptAnswers(answersBytes),
     changed: new ChangedKeys(),
-    reads: new Reads(),
+    reads: new ActiveReads(),
     scheduler,
     probe: ports.probe ?? NO_PROBE,
     failed,
@@ -93,6 +93,6 @@ export function createState(options: Partial<KvOptions>, ports: KvPorts): State 
     revision: 1,
     compactRevision: -1,
     keyCount: 0,
-    answersAs37: false,
+    etcd37Responses: false,
   };
 }

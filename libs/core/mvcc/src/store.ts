@@ -38,7 +38,7 @@ export interface Store {
     request: RangeRequest,
     done: (result: RangeResult) => void,
     glob?: KeyGlob | null,
-    takesLong?: boolean,
+    acceptsChunks?: boolean,
   ): void;
 
   /** Builds an outline at `revision`, or at the current one if 0. Returns a cancel function. */

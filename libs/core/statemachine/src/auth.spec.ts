@@ -28,7 +28,7 @@ import { withAuth } from './testing/random-auth.js';
 import type { ApplyResult } from './types.js';
 
 /** A single member with users root and ann. Ann may read and write keys that start with `a`. */
-class Secured {
+class AuthFixture {
   readonly member = new Member();
   readonly log = new LogWriter();
 
@@ -60,11 +60,11 @@ class Secured {
   }
 
   admin(field: number, body: Uint8Array): void {
-    expect(this.ask('root', field, body)).toBe('ok');
+    expect(this.request('root', field, body)).toBe('ok');
   }
 
   /** Applies a request as this user at the current auth revision, and returns the result code. */
-  ask(username: string, field: number, body: Uint8Array, header: object = {}): string {
+  request(username: string, field: number, body: Uint8Array, header: object = {}): string {
     const result = this.result(username, field, body, header);
     return result.ok ? 'ok' : result.code;
   }
@@ -80,7 +80,7 @@ class Secured {
 
   put(username: string, key: string, fields: Partial<PutRequest> = {}): string {
     const request = PutRequest.create({ key: encodeUtf8(key), ...fields });
-    return this.ask(username, RequestField.PUT, PutRequest.encode(request));
+    return this.request(username, RequestField.PUT, PutRequest.encode(request));
   }
 }
 
@@ -90,40 +90,40 @@ function named(name: string): AuthUserAddRequest {
 
 describe('permission checks at apply time', () => {
   test("use the header's user and the current auth revision", () => {
-    const one = new Secured();
-    expect(one.put('ann', 'a1')).toBe('ok');
-    expect(one.put('ann', 'b1')).toBe('permission-denied');
-    expect(one.put('', 'a1')).toBe('user-empty');
-    expect(one.put('nobody', 'a1')).toBe('permission-denied');
+    const fixture = new AuthFixture();
+    expect(fixture.put('ann', 'a1')).toBe('ok');
+    expect(fixture.put('ann', 'b1')).toBe('permission-denied');
+    expect(fixture.put('', 'a1')).toBe('user-empty');
+    expect(fixture.put('nobody', 'a1')).toBe('permission-denied');
     const put = PutRequest.encode(PutRequest.create({ key: encodeUtf8('a1') }));
-    const stale = { authRevision: one.revision - 1 };
-    expect(one.ask('ann', RequestField.PUT, put, stale)).toBe('old-auth-revision');
+    const stale = { authRevision: fixture.revision - 1 };
+    expect(fixture.request('ann', RequestField.PUT, put, stale)).toBe('old-auth-revision');
   });
 
   test('cover nested transactions (CVE-2026-33343)', () => {
-    const one = new Secured();
+    const fixture = new AuthFixture();
     const requestPut = PutRequest.create({ key: encodeUtf8('b') });
     const inner = TxnRequest.create({
       failure: [{ request: { $case: 'requestPut', requestPut } }],
     });
     const request = { $case: 'requestTxn', requestTxn: inner } as const;
     const outer = TxnRequest.encode(TxnRequest.create({ success: [{ request }] }));
-    expect(one.ask('ann', RequestField.TXN, outer)).toBe('permission-denied');
-    expect(one.ask('root', RequestField.TXN, outer)).toBe('ok');
+    expect(fixture.request('ann', RequestField.TXN, outer)).toBe('permission-denied');
+    expect(fixture.request('root', RequestField.TXN, outer)).toBe('ok');
   });
 
   test('cover prev_kv and the lease of a put in a transaction (CVE-2026-44283)', () => {
-    const one = new Secured();
+    const fixture = new AuthFixture();
     const perm = Permission.create({ permType: PermissionType.WRITE, key: encodeUtf8('w') });
     const grant = AuthRoleGrantPermissionRequest.encode({ name: 'a', perm });
-    one.admin(RequestField.AUTH_ROLE_GRANT_PERMISSION, grant);
-    one.admin(RequestField.LEASE_GRANT, LeaseGrantRequest.encode({ ID: 7n, TTL: 60 }));
-    expect(one.put('root', 'b1', { lease: 7n })).toBe('ok');
+    fixture.admin(RequestField.AUTH_ROLE_GRANT_PERMISSION, grant);
+    fixture.admin(RequestField.LEASE_GRANT, LeaseGrantRequest.encode({ ID: 7n, TTL: 60 }));
+    expect(fixture.put('root', 'b1', { lease: 7n })).toBe('ok');
     const txn = (fields: Partial<PutRequest>): string => {
       const requestPut = PutRequest.create({ key: encodeUtf8('w'), ...fields });
       const request = { $case: 'requestPut', requestPut } as const;
       const body = TxnRequest.encode(TxnRequest.create({ success: [{ request }] }));
-      return one.ask('ann', RequestField.TXN, body);
+      return fixture.request('ann', RequestField.TXN, body);
     };
     expect(txn({})).toBe('ok');
     expect(txn({ prevKv: true })).toBe('permission-denied');
@@ -131,21 +131,21 @@ describe('permission checks at apply time', () => {
   });
 
   test('deny attaching to or revoking a lease that has keys the user cannot write', () => {
-    const one = new Secured();
+    const fixture = new AuthFixture();
     const grant = LeaseGrantRequest.encode({ ID: 7n, TTL: 60 });
-    expect(one.ask('ann', RequestField.LEASE_GRANT, grant)).toBe('ok');
-    expect(one.put('ann', 'a1', { lease: 7n })).toBe('ok');
-    expect(one.put('root', 'b1', { lease: 7n })).toBe('ok');
-    expect(one.put('ann', 'a2', { lease: 7n })).toBe('permission-denied');
+    expect(fixture.request('ann', RequestField.LEASE_GRANT, grant)).toBe('ok');
+    expect(fixture.put('ann', 'a1', { lease: 7n })).toBe('ok');
+    expect(fixture.put('root', 'b1', { lease: 7n })).toBe('ok');
+    expect(fixture.put('ann', 'a2', { lease: 7n })).toBe('permission-denied');
     const revoke = LeaseRevokeRequest.encode({ ID: 7n });
-    expect(one.ask('ann', RequestField.LEASE_REVOKE, revoke)).toBe('permission-denied');
-    expect(one.ask('root', RequestField.LEASE_REVOKE, revoke)).toBe('ok');
+    expect(fixture.request('ann', RequestField.LEASE_REVOKE, revoke)).toBe('permission-denied');
+    expect(fixture.request('root', RequestField.LEASE_REVOKE, revoke)).toBe('ok');
   });
 
   test('still run while an alarm is active (etcd issue 22386)', () => {
-    const one = new Secured();
+    const fixture = new AuthFixture();
     const raise = { action: AlarmAction.ACTIVATE, memberID: 1n, alarm: AlarmType.NOSPACE };
-    one.admin(RequestField.ALARM, AlarmRequest.encode(raise));
+    fixture.admin(RequestField.ALARM, AlarmRequest.encode(raise));
     const remove = DeleteRangeRequest.create({ key: encodeUtf8('a'), rangeEnd: encodeUtf8('\0') });
     const asked: readonly [number, Uint8Array][] = [
       [RequestField.DELETE_RANGE, DeleteRangeRequest.encode(remove)],
@@ -153,10 +153,10 @@ describe('permission checks at apply time', () => {
       [RequestField.AUTH_DISABLE, EMPTY_BYTES],
     ];
     for (const [field, body] of asked) {
-      expect(one.ask('', field, body)).toBe('user-empty');
-      expect(one.ask('ann', field, body)).toBe('permission-denied');
+      expect(fixture.request('', field, body)).toBe('user-empty');
+      expect(fixture.request('ann', field, body)).toBe('permission-denied');
     }
-    expect(one.put('ann', 'a')).toBe('no-space');
+    expect(fixture.put('ann', 'a')).toBe('no-space');
   });
 
   test.each([
@@ -173,25 +173,25 @@ describe('permission checks at apply time', () => {
     ],
     ['a new user', RequestField.AUTH_USER_ADD, AuthUserAddRequest.encode(named('eve'))],
   ])('require the root role for %s', (_what, field, body) => {
-    const one = new Secured();
-    expect(one.ask('', field, body)).toBe('user-empty');
-    expect(one.ask('ann', field, body)).toBe('permission-denied');
+    const fixture = new AuthFixture();
+    expect(fixture.request('', field, body)).toBe('user-empty');
+    expect(fixture.request('ann', field, body)).toBe('permission-denied');
     // Admin requests are not rejected for a stale auth revision.
-    expect(one.ask('root', field, body, { authRevision: 1 })).toBe('ok');
+    expect(fixture.request('root', field, body, { authRevision: 1 })).toBe('ok');
   });
 });
 
 describe('users and roles', () => {
   test('survive a restart, and produce no rows while there are none', () => {
-    const one = new Secured();
-    one.member.write();
-    const before = one.member.hash();
-    const machine = one.member.load();
-    expect(one.member.hash()).toBe(before);
+    const fixture = new AuthFixture();
+    fixture.member.write();
+    const before = fixture.member.hash();
+    const machine = fixture.member.load();
+    expect(fixture.member.hash()).toBe(before);
     expect(machine.auth.enabled).toBe(true);
     expect(machine.auth.user('ann')?.roles).toEqual(['a']);
-    expect(one.put('ann', 'b1')).toBe('permission-denied');
-    expect(one.put('ann', 'a1')).toBe('ok');
+    expect(fixture.put('ann', 'b1')).toBe('permission-denied');
+    expect(fixture.put('ann', 'a1')).toBe('ok');
 
     const open = new Member();
     open.apply(new LogWriter().add(1n));
@@ -216,28 +216,28 @@ describe('users and roles', () => {
 });
 
 describe('a simple token', () => {
-  function login(one: Secured, header: object = {}): ApplyResult {
+  function login(fixture: AuthFixture, header: object = {}): ApplyResult {
     const request = { name: 'ann', password: '', simpleToken: 'abcdefghijklmnop' };
     const body = InternalAuthenticateRequest.encode(request);
-    return one.result('', RequestField.AUTHENTICATE, body, header);
+    return fixture.result('', RequestField.AUTHENTICATE, body, header);
   }
 
   test("ends with its entry's index and is valid until its user is deleted", () => {
-    const one = new Secured();
-    const result = login(one);
-    const token = `abcdefghijklmnop.${one.log.index}`;
+    const fixture = new AuthFixture();
+    const result = login(fixture);
+    const token = `abcdefghijklmnop.${fixture.log.index}`;
     expect(
       AuthenticateResponse.decode(result.ok ? (result.body as Uint8Array) : EMPTY_BYTES),
     ).toMatchObject({ token });
-    expect(one.member.machine.tokens.use(token, 0)).toBe('ann');
-    one.admin(RequestField.AUTH_USER_DELETE, AuthUserDeleteRequest.encode({ name: 'ann' }));
-    expect(one.member.machine.tokens.use(token, 0)).toBeNull();
+    expect(fixture.member.machine.tokens.use(token, 0)).toBe('ann');
+    fixture.admin(RequestField.AUTH_USER_DELETE, AuthUserDeleteRequest.encode({ name: 'ann' }));
+    expect(fixture.member.machine.tokens.use(token, 0)).toBeNull();
   });
 
   test('is not issued if the password was checked at a stale auth revision', () => {
-    const one = new Secured();
-    const result = login(one, { authRevision: one.revision - 1 });
+    const fixture = new AuthFixture();
+    const result = login(fixture, { authRevision: fixture.revision - 1 });
     expect(result).toMatchObject({ ok: false, code: 'old-auth-revision' });
-    expect(one.member.machine.tokens.size).toBe(0);
+    expect(fixture.member.machine.tokens.size).toBe(0);
   });
 });

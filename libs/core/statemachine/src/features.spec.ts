@@ -158,19 +158,19 @@ test('responses follow etcd 3.7 once the feature is enabled', () => {
       : [];
   };
   /** A put for which both the lease and the key are missing. */
-  const refused = (): string => {
+  const rejection = (): string => {
     const requestPut = PutRequest.create({ key: encodeUtf8('no'), lease: 9n, ignoreValue: true });
     const success = [{ request: { $case: 'requestPut' as const, requestPut } }];
     return code(member.apply(log.message(RequestField.TXN, TxnRequest, { success })));
   };
   member.apply(raise(log, Feature.AUTH));
-  expect(refused()).toBe('key-not-found');
+  expect(rejection()).toBe('key-not-found');
   expect([read(SortTarget.KEY), readInTxn()]).toEqual([
     [7n, 7n],
     [7n, 7n],
   ]);
   member.apply(raise(log, Feature.ETCD_3_7));
-  expect(refused()).toBe('lease-not-found');
+  expect(rejection()).toBe('lease-not-found');
   expect([read(SortTarget.KEY), readInTxn()]).toEqual([
     [0n, 0n],
     [0n, 0n],

@@ -70,13 +70,13 @@ export class Membership {
       if (this.#removed.has(id) || draft.removed.has(id)) return 'member-not-found';
       const joining = context.members.find((member) => member.ID === id);
       const isLearner = type === ConfChangeType.ADD_LEARNER;
-      let fault: ApplyErrorCode | null;
-      if (type === ConfChangeType.REMOVE) fault = remove(draft, id);
-      else if (draft.leaving.has(id)) fault = 'member-not-found';
-      else if (context.leaving) fault = leave(draft, id);
-      else if (joining === undefined) fault = changeRole(draft, id, isLearner, context.learnersMax);
-      else fault = add(draft, joining, isLearner, context.learnersMax);
-      if (fault !== null) return fault;
+      let error: ApplyErrorCode | null;
+      if (type === ConfChangeType.REMOVE) error = remove(draft, id);
+      else if (draft.leaving.has(id)) error = 'member-not-found';
+      else if (context.leaving) error = leave(draft, id);
+      else if (joining === undefined) error = changeRole(draft, id, isLearner, context.learnersMax);
+      else error = add(draft, joining, isLearner, context.learnersMax);
+      if (error !== null) return error;
     }
     if (hadVoters && countVoters(draft) === 0) return 'not-enough-started';
     this.#take(draft);
@@ -107,8 +107,8 @@ export class Membership {
     if (member === undefined) return 'member-not-found';
     const known = member.incarnation;
     if (known !== 0n && incarnation !== 0n && known !== incarnation) return 'member-exists';
-    const kept = incarnation === 0n ? known : incarnation;
-    this.#put({ ...member, name, clientURLs: [...clientURLs], incarnation: kept, feature });
+    const published = incarnation === 0n ? known : incarnation;
+    this.#put({ ...member, name, clientURLs: [...clientURLs], incarnation: published, feature });
     return null;
   }
 
@@ -117,8 +117,8 @@ export class Membership {
     const id = keyId(row.key, 0, 1);
     const { member, incarnation, leaving, feature } = MemberRow.decode(row.value);
     if (id === null || member === null || member.ID !== id) return 'state: invalid member row';
-    const kept = leaving ? this.#leaving : this.#members;
-    kept.set(id, { ...recordOf(member, false), incarnation, feature });
+    const target = leaving ? this.#leaving : this.#members;
+    target.set(id, { ...recordOf(member, false), incarnation, feature });
     this.#sorted = null;
     return null;
   }

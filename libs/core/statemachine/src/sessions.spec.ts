@@ -20,9 +20,9 @@ class Feed {
   write(id: bigint, sequence: number, lowest: number, body = EMPTY_BYTES): string {
     const index = ++this.index;
     const admission = this.sessions.admit(id, sequence, lowest, index);
-    if (admission.type === 'refused') return admission.code;
-    if (admission.type === 'answered') return 'answered';
-    this.sessions.keep(id, sequence, index, done(index, body));
+    if (admission.type === 'rejected') return admission.code;
+    if (admission.type === 'duplicate') return 'duplicate';
+    this.sessions.record(id, sequence, index, done(index, body));
     return 'applied';
   }
 
@@ -37,7 +37,7 @@ test('applies each sequence number at or above the mark once, in any order', () 
   const feed = new Feed();
   feed.open(1n);
   expect([7, 5, 6].map((s) => feed.write(1n, s, 5))).toEqual(['applied', 'applied', 'applied']);
-  expect([5, 6, 7].map((s) => feed.write(1n, s, 5))).toEqual(['answered', 'answered', 'answered']);
+  expect([5, 6, 7].map((s) => feed.write(1n, s, 5))).toEqual(['duplicate', 'duplicate', 'duplicate']);
   expect(feed.write(1n, 4, 4)).toBe('sequence-too-low');
 });
 
@@ -47,7 +47,7 @@ test('the mark never decreases, so a delayed duplicate is rejected', () => {
   feed.write(1n, 3, 1);
   feed.write(1n, 9, 9);
   expect(feed.write(1n, 3, 1)).toBe('sequence-too-low');
-  expect(feed.write(1n, 9, 1)).toBe('answered');
+  expect(feed.write(1n, 9, 1)).toBe('duplicate');
 });
 
 test('a sequence number beyond the window advances the mark', () => {
@@ -56,7 +56,7 @@ test('a sequence number beyond the window advances the mark', () => {
   for (const sequence of [1, 2, 3, 4]) feed.write(1n, sequence, 1);
   expect(feed.write(1n, 5, 1)).toBe('applied');
   expect(feed.write(1n, 1, 1)).toBe('sequence-too-low');
-  expect(feed.write(1n, 2, 1)).toBe('answered');
+  expect(feed.write(1n, 2, 1)).toBe('duplicate');
   expect(feed.write(1n, Number.MAX_SAFE_INTEGER, 1)).toBe('applied');
   expect(feed.write(1n, 5, 1)).toBe('sequence-too-low');
 });
@@ -81,7 +81,7 @@ test('the eviction order survives a restart', () => {
   again.index = feed.index;
   again.open(9n);
   expect(again.write(2n, 1, 1)).toBe('session-unknown');
-  expect(again.write(1n, 1, 1)).toBe('answered');
+  expect(again.write(1n, 1, 1)).toBe('duplicate');
 });
 
 test('writes one row per changed session per batch', () => {
@@ -95,11 +95,11 @@ test('writes one row per changed session per batch', () => {
 });
 
 test('limits stored bytes per session and in total', () => {
-  const feed = new Feed({ sessionBytesMax: 10, totalBytesMax: 12, answerBytesMax: 8 });
+  const feed = new Feed({ sessionBytesMax: 10, totalBytesMax: 12, responseBytesMax: 8 });
   const body = new Uint8Array(6);
   const bodyOf = (id: bigint, sequence: number): number | null | undefined => {
     const admission = feed.sessions.admit(id, sequence, 1, ++feed.index);
-    if (admission.type !== 'answered' || !admission.result.ok) return undefined;
+    if (admission.type !== 'duplicate' || !admission.result.ok) return undefined;
     return admission.result.body === null ? null : admission.result.body.length;
   };
   feed.open(1n);

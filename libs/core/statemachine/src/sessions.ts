@@ -37,7 +37,7 @@ export interface SessionLimits {
   /** The number of sequence numbers that a session tracks, starting at its mark. */
   readonly windowMax: number;
   /** For a larger response, only the revision is stored. */
-  readonly answerBytesMax: number;
+  readonly responseBytesMax: number;
   /** Total stored bodies per session. Bounds the size of its row. */
   readonly sessionBytesMax: number;
   /** Total stored bodies of all sessions. */
@@ -47,7 +47,7 @@ export interface SessionLimits {
 export const SESSION_LIMITS: SessionLimits = Object.freeze({
   sessionsMax: 10_000,
   windowMax: 4_096,
-  answerBytesMax: 16 * 1024,
+  responseBytesMax: 16 * 1024,
   sessionBytesMax: 1024 * 1024,
   totalBytesMax: 64 * 1024 * 1024,
 });
@@ -57,14 +57,14 @@ interface Session {
   mark: number;
   lastIndex: Index;
   bytes: number;
-  readonly answers: NumberMap<SessionAnswer>;
+  readonly responses: NumberMap<SessionAnswer>;
 }
 
 /** `apply`: the write is new, so apply it and `record` the result. `duplicate`: reuse `result`. */
 export type Admission =
   | { readonly type: 'apply' }
-  | { readonly type: 'answered'; readonly result: ApplyResult }
-  | { readonly type: 'refused'; readonly code: 'session-unknown' | 'sequence-too-low' };
+  | { readonly type: 'duplicate'; readonly result: ApplyResult }
+  | { readonly type: 'rejected'; readonly code: 'session-unknown' | 'sequence-too-low' };
 
 const NEW: Admission = Object.freeze({ type: 'apply' });
 
@@ -87,7 +87,7 @@ export class Sessions {
     assert(id !== 0n, 'session 0 is none');
     const open = this.#sessions.get(id);
     if (open !== undefined) return this.#use(open, index);
-    this.#sessions.set(id, { id, mark: 1, lastIndex: index, bytes: 0, answers: new NumberMap() });
+    this.#sessions.set(id, { id, mark: 1, lastIndex: index, bytes: 0, responses: new NumberMap() });
     this.#dirty.add(id);
     if (this.#sessions.size > this.#limits.sessionsMax) this.#evict();
   }
@@ -104,32 +104,32 @@ export class Sessions {
   /** Advances the mark and decides whether the write must be applied. */
   admit(id: bigint, sequence: number, lowest: number, index: Index): Admission {
     const session = this.#sessions.get(id);
-    if (session === undefined) return { type: 'refused', code: 'session-unknown' };
+    if (session === undefined) return { type: 'rejected', code: 'session-unknown' };
     this.#use(session, index);
-    if (lowest > sequence || sequence < 1) return { type: 'refused', code: 'sequence-too-low' };
+    if (lowest > sequence || sequence < 1) return { type: 'rejected', code: 'sequence-too-low' };
     const floor = Math.max(lowest, sequence - this.#limits.windowMax + 1);
     if (floor > session.mark) this.#raise(session, floor);
-    if (sequence < session.mark) return { type: 'refused', code: 'sequence-too-low' };
-    const kept = session.answers.get(sequence);
-    return kept === undefined ? NEW : { type: 'answered', result: resultOf(kept) };
+    if (sequence < session.mark) return { type: 'rejected', code: 'sequence-too-low' };
+    const stored = session.responses.get(sequence);
+    return stored === undefined ? NEW : { type: 'duplicate', result: resultOf(stored) };
   }
 
   /** Stores the result of a write that was admitted at the same index. */
-  keep(id: bigint, sequence: number, index: Index, result: ApplyResult): void {
+  record(id: bigint, sequence: number, index: Index, result: ApplyResult): void {
     const session = this.#sessions.get(id);
     if (session === undefined) return; // The entry closed its own session.
     assert(session.lastIndex === index, 'a result is kept where it was admitted');
-    assert(sequence >= session.mark && !session.answers.has(sequence), 'a kept sequence is new');
+    assert(sequence >= session.mark && !session.responses.has(sequence), 'a kept sequence is new');
     const body = result.ok ? result.body : null;
-    const keeps = body !== null && this.#hasRoom(session, body.length);
-    const answer = SessionAnswer.create({ sequence, index, revision: result.revision });
-    if (!result.ok) answer.error = result.code;
-    else if (keeps) answer.body = compact(body);
-    else answer.dropped = true;
-    session.answers.set(sequence, answer);
-    session.bytes += answer.body.length;
-    this.#totalBytes += answer.body.length;
-    assertLt(session.answers.size, this.#limits.windowMax + 1, 'kept answers are in the window');
+    const keeps = body !== null && this.#canStore(session, body.length);
+    const response = SessionAnswer.create({ sequence, index, revision: result.revision });
+    if (!result.ok) response.error = result.code;
+    else if (keeps) response.body = compact(body);
+    else response.dropped = true;
+    session.responses.set(sequence, response);
+    session.bytes += response.body.length;
+    this.#totalBytes += response.body.length;
+    assertLt(session.responses.size, this.#limits.windowMax + 1, 'kept answers are in the window');
   }
 
   /** Returns an error message, or null. Throws DecodeError. */
@@ -137,11 +137,11 @@ export class Sessions {
     const id = keyId(row.key, 0, 1);
     if (id === null || id === 0n) return 'state: invalid session row';
     const { mark, lastIndex, answers } = SessionRow.decode(row.value);
-    const session: Session = { id, mark, lastIndex, bytes: 0, answers: new NumberMap() };
-    for (const answer of answers) {
-      if (answer.sequence < mark) return 'state: invalid session row';
-      session.answers.set(answer.sequence, answer);
-      session.bytes += answer.body.length;
+    const session: Session = { id, mark, lastIndex, bytes: 0, responses: new NumberMap() };
+    for (const response of answers) {
+      if (response.sequence < mark) return 'state: invalid session row';
+      session.responses.set(response.sequence, response);
+      session.bytes += response.body.length;
     }
     this.#totalBytes += session.bytes;
     this.#sessions.set(id, session);
@@ -188,10 +188,10 @@ export class Sessions {
 
   /** Discards the responses below the new mark. O(min(distance moved, stored responses)). */
   #raise(session: Session, mark: number): void {
-    if (mark - session.mark <= session.answers.size) {
+    if (mark - session.mark <= session.responses.size) {
       for (let s = session.mark; s < mark; s++) this.#forget(session, s);
     } else {
-      for (const { sequence } of session.answers.values()) {
+      for (const { sequence } of session.responses.values()) {
         if (sequence >= mark) break;
         this.#forget(session, sequence);
       }
@@ -200,31 +200,31 @@ export class Sessions {
   }
 
   #forget(session: Session, sequence: number): void {
-    const answer = session.answers.get(sequence);
-    if (answer === undefined) return;
-    session.answers.delete(sequence);
-    session.bytes -= answer.body.length;
-    this.#totalBytes -= answer.body.length;
+    const response = session.responses.get(sequence);
+    if (response === undefined) return;
+    session.responses.delete(sequence);
+    session.bytes -= response.body.length;
+    this.#totalBytes -= response.body.length;
   }
 
-  #hasRoom(session: Session, bytes: number): boolean {
-    const { answerBytesMax, sessionBytesMax, totalBytesMax } = this.#limits;
-    if (bytes > answerBytesMax) return false;
+  #canStore(session: Session, bytes: number): boolean {
+    const { responseBytesMax, sessionBytesMax, totalBytesMax } = this.#limits;
+    if (bytes > responseBytesMax) return false;
     return session.bytes + bytes <= sessionBytesMax && this.#totalBytes + bytes <= totalBytesMax;
   }
 }
 
-function encodeSession({ mark, lastIndex, answers: kept }: Session): Uint8Array {
+function encodeSession({ mark, lastIndex, responses: stored }: Session): Uint8Array {
   const answers: SessionAnswer[] = [];
-  for (let sequence = mark; answers.length < kept.size; sequence++) {
-    const answer = kept.get(sequence);
-    if (answer !== undefined) answers.push(answer);
+  for (let sequence = mark; answers.length < stored.size; sequence++) {
+    const response = stored.get(sequence);
+    if (response !== undefined) answers.push(response);
   }
   return SessionRow.encode({ mark, lastIndex, answers });
 }
 
-function resultOf(answer: SessionAnswer): ApplyResult {
-  const { revision, error, dropped, body } = answer;
+function resultOf(response: SessionAnswer): ApplyResult {
+  const { revision, error, dropped, body } = response;
   if (error !== '') return { ok: false, code: error as ApplyErrorCode, revision };
   return dropped ? { ok: true, revision, body: null } : { ok: true, revision, body };
 }

@@ -24,7 +24,7 @@ const LIMITS = {
   ...SESSION_LIMITS,
   sessionsMax: 3,
   windowMax: 8,
-  answerBytesMax: 24,
+  responseBytesMax: 24,
   sessionBytesMax: 60,
   totalBytesMax: 100,
 };

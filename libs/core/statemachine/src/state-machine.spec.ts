@@ -176,7 +176,7 @@ describe('alarms', () => {
     member.apply(log.put('a'));
     member.apply(log.alarm(AlarmAction.ACTIVATE, 9n, alarm));
     const expire = { leaseID: [1n], term: 2 };
-    const outcome: Record<string, string> = {
+    const effects: Record<string, string> = {
       put: codeOf(member.apply(log.put('a'))),
       txnWithPut: codeOf(member.apply(log.request(RequestField.TXN, putTxn))),
       grant: codeOf(member.apply(log.grant(2n))),
@@ -186,7 +186,7 @@ describe('alarms', () => {
       alarm: codeOf(member.apply(log.alarm(AlarmAction.GET, 0n, 0))),
       session: codeOf(member.apply(log.openSession(1n))),
     };
-    return outcome;
+    return effects;
   }
 
   test('NOSPACE blocks only requests that add data', () => {
@@ -460,7 +460,7 @@ describe('sessions', () => {
   });
 
   test('stores only the revision of an oversized response', () => {
-    const member = new Member({ sessions: { ...SESSION_LIMITS, answerBytesMax: 4 } });
+    const member = new Member({ sessions: { ...SESSION_LIMITS, responseBytesMax: 4 } });
     const log = new LogWriter();
     member.apply(log.openSession(5n));
     member.apply(log.put('a', 'x'.repeat(50)));

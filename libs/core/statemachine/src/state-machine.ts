@@ -56,7 +56,7 @@ import type {
   ImportPhase,
   Machine,
   MemberRecord,
-  Outcome,
+  ApplyEffects,
 } from './types.js';
 
 /** Local settings. They do not affect apply results. */
@@ -74,7 +74,7 @@ export interface StateMachinePorts extends KvPorts {
  * Transient errors that a session does not store, because the client retries them with the same
  * sequence number.
  */
-const ASKED_AGAIN: ReadonlySet<ApplyErrorCode> = new Set([
+const RETRIED_ERRORS: ReadonlySet<ApplyErrorCode> = new Set([
   'old-auth-revision',
   'user-empty',
   'importing',
@@ -111,7 +111,7 @@ export class StateMachine implements Machine {
   constructor(options: StateMachineOptions, ports: StateMachinePorts) {
     this.#engine = ports.engine;
     this.featureSupported = options.featureSupported ?? FEATURE_SUPPORTED;
-    this.#failed = ports.failed ?? failLoudly;
+    this.#failed = ports.failed ?? throwFailure;
     this.store = new KvStore(options.store, ports);
     this.#parts = new StateComponents(this.store, options, () => this.#feature);
     this.leases = this.#parts.leases;
@@ -236,15 +236,15 @@ export class StateMachine implements Machine {
     this.#appliedTerm = entry.term;
     this.#dirty = true;
     if (entry.type === EntryType.CONF_CHANGE) return this.#applyConfChange(entry);
-    const outcome: Outcome = { events: NO_EVENTS, compacted: null, restored: false };
-    if (entry.data.length === 0) return this.#applied(NO_HEADER, '', this.#done(), outcome, null);
+    const effects: ApplyEffects = { events: NO_EVENTS, compacted: null, restored: false };
+    if (entry.data.length === 0) return this.#applied(NO_HEADER, '', this.#done(), effects, null);
     const decoded = this.#decode(entry);
     this.#decoded = null;
-    const result = this.#applyOnce(decoded, entry, nowMs, outcome);
+    const result = this.#applyOnce(decoded, entry, nowMs, effects);
     const { header, operation, command } = decoded;
     const write = command.type === 'write' ? command.write : null;
     const txn = write?.type === 'txn' ? write.request : null;
-    return this.#applied(header, operation, result, outcome, null, txn);
+    return this.#applied(header, operation, result, effects, null, txn);
   }
 
   confStateChanged(confState: ConfState): void {
@@ -302,40 +302,45 @@ export class StateMachine implements Machine {
   }
 
   /** Applies the entry unless its session reports a duplicate or rejects it. */
-  #applyOnce(decoded: DecodedEntry, entry: Entry, nowMs: number, outcome: Outcome): ApplyResult {
+  #applyOnce(
+    decoded: DecodedEntry,
+    entry: Entry,
+    nowMs: number,
+    effects: ApplyEffects,
+  ): ApplyResult {
     const { session, sequence, lowestUnanswered } = decoded.header;
     const { revision } = this.store;
-    if (session === 0n) return this.#applier.apply(decoded, entry, nowMs, outcome);
+    if (session === 0n) return this.#applier.apply(decoded, entry, nowMs, effects);
     const admission = this.#parts.sessions.admit(session, sequence, lowestUnanswered, entry.index);
-    if (admission.type === 'answered') return admission.result;
-    if (admission.type === 'refused') return { ok: false, code: admission.code, revision };
-    const result = this.#applier.apply(decoded, entry, nowMs, outcome);
-    if (result.ok || !ASKED_AGAIN.has(result.code))
-      this.#parts.sessions.keep(session, sequence, entry.index, result);
+    if (admission.type === 'duplicate') return admission.result;
+    if (admission.type === 'rejected') return { ok: false, code: admission.code, revision };
+    const result = this.#applier.apply(decoded, entry, nowMs, effects);
+    if (result.ok || !RETRIED_ERRORS.has(result.code))
+      this.#parts.sessions.record(session, sequence, entry.index, result);
     return result;
   }
 
   #applyConfChange(entry: Entry): Applied {
-    const outcome: Outcome = { events: NO_EVENTS, compacted: null, restored: false };
+    const effects: ApplyEffects = { events: NO_EVENTS, compacted: null, restored: false };
     const change = requireDecodable(entry, () => decodeConfChange(entry.data));
-    const told = requireDecodable(entry, () => MemberChange.decode(change.context));
-    const leaving = told.leaving && this.#feature >= Feature.JOINT_REMOVAL;
-    const context = leaving === told.leaving ? told : { ...told, leaving };
+    const decoded = requireDecodable(entry, () => MemberChange.decode(change.context));
+    const leaving = decoded.leaving && this.#feature >= Feature.JOINT_REMOVAL;
+    const context = leaving === decoded.leaving ? decoded : { ...decoded, leaving };
     const header = { ID: context.requestID, username: '' };
     const code = this.#parts.membership.change(change, context);
     if (code !== null) {
-      const refused: ApplyResult = { ok: false, code, revision: this.store.revision };
-      return this.#applied(header, '', refused, outcome, { change: null });
+      const rejection: ApplyResult = { ok: false, code, revision: this.store.revision };
+      return this.#applied(header, '', rejection, effects, { change: null });
     }
     this.#confChangePending = true;
-    return this.#applied(header, '', this.#done(), outcome, { change });
+    return this.#applied(header, '', this.#done(), effects, { change });
   }
 
   #applied(
     { ID: requestId, username }: Pick<RequestHeader, 'ID' | 'username'>,
     operation: string,
     result: ApplyResult,
-    outcome: Outcome,
+    effects: ApplyEffects,
     confChange: { readonly change: ConfChange | null } | null,
     txn: Applied['txn'] = null,
   ): Applied {
@@ -347,9 +352,9 @@ export class StateMachine implements Machine {
       operation,
       txn,
       revision: this.store.revision,
-      events: outcome.events,
-      compacted: outcome.compacted,
-      restored: outcome.restored,
+      events: effects.events,
+      compacted: effects.compacted,
+      restored: effects.restored,
       confChange,
     };
   }
@@ -371,6 +376,6 @@ export class StateMachine implements Machine {
   }
 }
 
-function failLoudly(message: string): never {
+function throwFailure(message: string): never {
   throw new Error(message);
 }

@@ -48,7 +48,7 @@ export type ApplyResult =
   | { readonly ok: false; readonly code: ApplyErrorCode; readonly revision: Revision };
 
 /** The side effects of one entry, filled in by the applier. */
-export interface Outcome {
+export interface ApplyEffects {
   events: readonly MvccEvent[];
   compacted: Revision | null;
   restored: boolean;

@@ -8,7 +8,7 @@ import { encodeUtf8, jsonText } from '@conclave/base';
 import { V2Counts, type V2Request } from '@conclave/wire';
 import { V2Node } from './node.js';
 import { V2Store } from './store.js';
-import { timeOf } from './time-text.js';
+import { parseTime } from './time-text.js';
 
 const KEYS = '/1';
 const INT64_MAX = 2n ** 63n - 1n;
@@ -119,6 +119,6 @@ function withoutKeys(path: string): string {
 
 /** Go's zero time is outside the int64 range and means no expiry. */
 function expiryOf(text: string): bigint {
-  const time = timeOf(text) ?? 0n;
+  const time = parseTime(text) ?? 0n;
   return time < -INT64_MAX || time > INT64_MAX ? 0n : time;
 }

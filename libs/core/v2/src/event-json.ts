@@ -15,7 +15,7 @@ export type Action =
   | 'compareAndDelete'
   | 'expire';
 
-export interface NodeFacts {
+export interface NodeFields {
   /** Empty for the root. */
   readonly path: string;
   readonly isDir: boolean;
@@ -27,7 +27,7 @@ export interface NodeFacts {
 }
 
 /** Returns a node's own fields, without its children. */
-export function factsOf(node: V2Node, path: string): NodeFacts {
+export function nodeFields(node: V2Node, path: string): NodeFields {
   const { isDir, expires, created, modified } = node;
   return { path, isDir, value: isDir ? null : node.value, expires, created, modified };
 }
@@ -35,20 +35,20 @@ export function factsOf(node: V2Node, path: string): NodeFacts {
 /** TTLs are relative to `nowNs`, and are omitted if it is 0. */
 export function eventText(
   action: Action,
-  node: NodeFacts,
-  previous: NodeFacts | null,
+  node: NodeFields,
+  previous: NodeFields | null,
   nowNs: bigint,
 ): string {
   const before = previous === null ? '' : `,"prevNode":${nodeText(previous, nowNs)}`;
   return `{"action":"${action}","node":${nodeText(node, nowNs)}${before}}`;
 }
 
-export function nodeText(node: NodeFacts, nowNs: bigint): string {
+export function nodeText(node: NodeFields, nowNs: bigint): string {
   return nodeHead(node, nowNs) + nodeTail(node);
 }
 
 /** Encodes the fields before the children. There is always at least `key` or `dir`. */
-export function nodeHead({ path, isDir, value, expires }: NodeFacts, nowNs: bigint): string {
+export function nodeHead({ path, isDir, value, expires }: NodeFields, nowNs: bigint): string {
   let text = path === '' ? '' : `"key":${quoteText(path)},`;
   if (value !== null) text += `"value":${quoteText(value)},`;
   if (isDir) text += '"dir":true,';
@@ -61,7 +61,7 @@ export function nodeHead({ path, isDir, value, expires }: NodeFacts, nowNs: bigi
 }
 
 /** Encodes the fields after the children. */
-export function nodeTail({ created, modified }: NodeFacts): string {
+export function nodeTail({ created, modified }: NodeFields): string {
   let text = '';
   if (modified !== 0) text += `,"modifiedIndex":${modified}`;
   if (created !== 0) text += `,"createdIndex":${created}`;

@@ -28,7 +28,7 @@ export interface HistoryChanges {
   readonly added: readonly V2Event[];
 }
 
-export class History {
+export class EventHistory {
   readonly #events = new Map<number, V2Event>();
   #start = 1;
   #last = 0;

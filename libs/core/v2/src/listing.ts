@@ -4,7 +4,7 @@
  * loop.
  */
 import { type Scheduler, encodeUtf8, sortSliced } from '@conclave/base';
-import { factsOf, nodeHead, nodeTail } from './event-json.js';
+import { nodeFields, nodeHead, nodeTail } from './event-json.js';
 import type { V2Node } from './node.js';
 import { isHidden } from './path.js';
 
@@ -22,18 +22,18 @@ export interface ListingOptions {
 }
 
 /** A snapshot of a directory. Keys are immutable and need no snapshot. */
-interface NotedDir {
+interface DirSnapshot {
   readonly name: string;
   readonly node: V2Node;
   readonly expires: bigint;
-  readonly nodes: Noted[];
+  readonly nodes: NodeSnapshot[];
 }
 
-type Noted = V2Node | NotedDir;
+type NodeSnapshot = V2Node | DirSnapshot;
 
 interface Level {
   readonly path: string;
-  readonly nodes: readonly Noted[];
+  readonly nodes: readonly NodeSnapshot[];
   at: number;
   /** The JSON that follows the last child. */
   readonly tail: string;
@@ -42,7 +42,7 @@ interface Level {
 export class Listing {
   readonly #options: ListingOptions;
   readonly #scheduler: Scheduler;
-  readonly #done: (answer: Uint8Array) => void;
+  readonly #done: (response: Uint8Array) => void;
   readonly #levels: Level[] = [];
   readonly #parts: Uint8Array[] = [];
   #text = '{"action":"get","node":';
@@ -50,7 +50,7 @@ export class Listing {
   #isOver = false;
 
   /** `done` may be called before `start` returns. */
-  constructor(options: ListingOptions, scheduler: Scheduler, done: (answer: Uint8Array) => void) {
+  constructor(options: ListingOptions, scheduler: Scheduler, done: (response: Uint8Array) => void) {
     this.#options = options;
     this.#scheduler = scheduler;
     this.#done = done;
@@ -58,8 +58,8 @@ export class Listing {
 
   /** Returns a function that cancels the listing. */
   start(node: V2Node): () => void {
-    const noted = note(node, this.#options.isRecursive ? Number.POSITIVE_INFINITY : 1);
-    if (this.#write(noted, node.path)) this.#run();
+    const snapshot = capture(node, this.#options.isRecursive ? Number.POSITIVE_INFINITY : 1);
+    if (this.#write(snapshot, node.path)) this.#run();
     return () => void (this.#isOver = true);
   }
 
@@ -91,19 +91,19 @@ export class Listing {
   /**
    * Returns false if the children are being sorted asynchronously. The sort resumes the listing.
    */
-  #write(noted: Noted, path: string): boolean {
-    const isKey = !('nodes' in noted);
-    const node = isKey ? noted : noted.node;
-    const facts = factsOf(node, path);
-    const told = isKey ? facts : { ...facts, expires: noted.expires };
-    this.#text += nodeHead(told, this.#options.nowNs);
-    if (isKey || noted.nodes.length === 0) {
-      this.#text += nodeTail(told);
+  #write(snapshot: NodeSnapshot, path: string): boolean {
+    const isKey = !('nodes' in snapshot);
+    const node = isKey ? snapshot : snapshot.node;
+    const facts = nodeFields(node, path);
+    const fields = isKey ? facts : { ...facts, expires: snapshot.expires };
+    this.#text += nodeHead(fields, this.#options.nowNs);
+    if (isKey || snapshot.nodes.length === 0) {
+      this.#text += nodeTail(fields);
       return true;
     }
     this.#text += ',"nodes":[';
-    const tail = `]${nodeTail(told)}`;
-    const { nodes } = noted;
+    const tail = `]${nodeTail(fields)}`;
+    const { nodes } = snapshot;
     if (!this.#options.isSorted) {
       this.#levels.push({ path, nodes, at: 0, tail });
       return true;
@@ -141,19 +141,19 @@ export class Listing {
 }
 
 /** Captures a node and `levels` levels of its descendants, except hidden ones. */
-function note(node: V2Node, levels: number): Noted {
+function capture(node: V2Node, levels: number): NodeSnapshot {
   if (node.children === null) return node;
-  const nodes: Noted[] = [];
+  const nodes: NodeSnapshot[] = [];
   if (levels > 0) {
     for (const child of node.children.values()) {
-      if (!isHidden(child.name)) nodes.push(child.isDir ? note(child, levels - 1) : child);
+      if (!isHidden(child.name)) nodes.push(child.isDir ? capture(child, levels - 1) : child);
     }
   }
   return { name: node.name, node, expires: node.expires, nodes };
 }
 
 /** Compares names in UTF-8 byte order, as Go does. */
-function byName({ name: a }: Noted, { name: b }: Noted): number {
+function byName({ name: a }: NodeSnapshot, { name: b }: NodeSnapshot): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) {
     const difference = rank(a.charCodeAt(i)) - rank(b.charCodeAt(i));

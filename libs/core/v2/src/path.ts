@@ -1,7 +1,7 @@
 /** Paths of v2 keys, such as `/a/b`. */
 
 /** Splits a path into segments, resolving empty segments, `.` and `..` like Go's `path.Clean`. */
-export function namesOf(path: string): string[] {
+export function splitPath(path: string): string[] {
   const names: string[] = [];
   for (const name of path.split('/')) {
     if (name === '' || name === '.') continue;
@@ -12,7 +12,7 @@ export function namesOf(path: string): string[] {
 }
 
 /** Joins the first `count` segments. The root is the empty string, as clients see it. */
-export function joined(names: readonly string[], count = names.length): string {
+export function joinPath(names: readonly string[], count = names.length): string {
   let path = '';
   for (let i = 0; i < count; i++) path += `/${names[i]}`;
   return path;

@@ -8,19 +8,19 @@ const S = 1_000_000_000n;
 const NOW = 1_767_225_600n * S;
 const AT_ONCE: Scheduler = { yieldTo: (task) => task() };
 
-class Bench {
+class TestStore {
   readonly store = new V2Store();
 
   /** Returns the parsed response, or `code cause` for an error. */
-  ask(method: string, path: string, fields: Partial<V2Request> = {}): unknown {
+  apply(method: string, path: string, fields: Partial<V2Request> = {}): unknown {
     const outcome = this.store.change(V2Request.create({ method, path, time: NOW, ...fields }));
     if (outcome === null) return null;
-    if (!outcome.ok) return `${outcome.fault.code} ${outcome.fault.cause}`;
+    if (!outcome.ok) return `${outcome.error.code} ${outcome.error.cause}`;
     return JSON.parse(decodeUtf8(outcome.event.json));
   }
 
   put(path: string, val = '', fields: Partial<V2Request> = {}): unknown {
-    return this.ask('PUT', path, { val, ...fields });
+    return this.apply('PUT', path, { val, ...fields });
   }
 
   text(path: string, isRecursive = false, isSorted = true): string {
@@ -35,9 +35,9 @@ class Bench {
 }
 
 test('a set assigns new indexes and reports the previous node', () => {
-  const bench = new Bench();
-  bench.put('/a', '1');
-  expect(bench.put('/a', '2')).toEqual({
+  const fixture = new TestStore();
+  fixture.put('/a', '1');
+  expect(fixture.put('/a', '2')).toEqual({
     action: 'set',
     node: { key: '/a', value: '2', modifiedIndex: 2, createdIndex: 2 },
     prevNode: { key: '/a', value: '1', modifiedIndex: 1, createdIndex: 1 },
@@ -45,120 +45,124 @@ test('a set assigns new indexes and reports the previous node', () => {
 });
 
 test('creates missing parent directories, and fails if a parent is a key', () => {
-  const bench = new Bench();
-  bench.put('/a/b/c', '1');
-  expect(bench.text('/a')).toBe(
+  const fixture = new TestStore();
+  fixture.put('/a/b/c', '1');
+  expect(fixture.text('/a')).toBe(
     '{"action":"get","node":{"key":"/a","dir":true,"nodes":[{"key":"/a/b","dir":true,' +
       '"modifiedIndex":1,"createdIndex":1}],"modifiedIndex":1,"createdIndex":1}}',
   );
-  expect(bench.put('/a/b/c/d')).toBe('104 /a/b/c');
-  expect(bench.ask('POST', '/a/b/c')).toBe('104 /a/b/c');
-  expect(bench.put('/a/b')).toBe('102 /a/b');
-  expect(bench.put('/a/b', '', { dir: true })).toBe('102 /a/b');
-  expect(bench.store.index).toBe(1);
+  expect(fixture.put('/a/b/c/d')).toBe('104 /a/b/c');
+  expect(fixture.apply('POST', '/a/b/c')).toBe('104 /a/b/c');
+  expect(fixture.put('/a/b')).toBe('102 /a/b');
+  expect(fixture.put('/a/b', '', { dir: true })).toBe('102 /a/b');
+  expect(fixture.store.index).toBe(1);
 });
 
 test("an update preserves the created index, and a directory's modified index", () => {
-  const bench = new Bench();
-  bench.put('/d', '', { dir: true });
-  expect(bench.put('/d', '', { prevExist: true, expiration: NOW + 5n * S })).toMatchObject({
+  const fixture = new TestStore();
+  fixture.put('/d', '', { dir: true });
+  expect(fixture.put('/d', '', { prevExist: true, expiration: NOW + 5n * S })).toMatchObject({
     action: 'update',
     node: { dir: true, ttl: 5, modifiedIndex: 2, createdIndex: 1 },
   });
-  expect(bench.text('/d')).toContain('"modifiedIndex":1,"createdIndex":1');
-  expect(bench.put('/d', 'x', { prevExist: true })).toBe('102 /d');
-  bench.put('/k', '1', { expiration: NOW + S });
-  expect(bench.put('/k', '2', { prevExist: true })).toMatchObject({
+  expect(fixture.text('/d')).toContain('"modifiedIndex":1,"createdIndex":1');
+  expect(fixture.put('/d', 'x', { prevExist: true })).toBe('102 /d');
+  fixture.put('/k', '1', { expiration: NOW + S });
+  expect(fixture.put('/k', '2', { prevExist: true })).toMatchObject({
     node: { value: '2', modifiedIndex: 4, createdIndex: 3 },
     prevNode: { value: '1', ttl: 1 },
   });
-  expect(bench.text('/k')).not.toContain('ttl');
-  expect(bench.put('/none', '', { prevExist: true })).toBe('100 /none');
-  expect(bench.put('/k', '', { prevExist: false })).toBe('105 /k');
+  expect(fixture.text('/k')).not.toContain('ttl');
+  expect(fixture.put('/none', '', { prevExist: true })).toBe('100 /none');
+  expect(fixture.put('/k', '', { prevExist: false })).toBe('105 /k');
 });
 
 test('a compare reports each mismatch and does not apply to directories', () => {
-  const bench = new Bench();
-  bench.put('/k', 'x');
-  expect(bench.put('/k', 'y', { prevValue: 'z' })).toBe('101 [z != x]');
-  expect(bench.put('/k', 'y', { prevIndex: 9 })).toBe('101 [9 != 1]');
-  expect(bench.ask('DELETE', '/k', { prevValue: 'z', prevIndex: 9 })).toBe('101 [z != x] [9 != 1]');
-  expect(bench.put('/k', 'y', { prevValue: 'x', prevIndex: 1 })).toMatchObject({
+  const fixture = new TestStore();
+  fixture.put('/k', 'x');
+  expect(fixture.put('/k', 'y', { prevValue: 'z' })).toBe('101 [z != x]');
+  expect(fixture.put('/k', 'y', { prevIndex: 9 })).toBe('101 [9 != 1]');
+  expect(fixture.apply('DELETE', '/k', { prevValue: 'z', prevIndex: 9 })).toBe(
+    '101 [z != x] [9 != 1]',
+  );
+  expect(fixture.put('/k', 'y', { prevValue: 'x', prevIndex: 1 })).toMatchObject({
     action: 'compareAndSwap',
     node: { value: 'y', modifiedIndex: 2, createdIndex: 1 },
   });
-  bench.put('/d', '', { dir: true });
-  expect(bench.put('/d', 'y', { prevIndex: 3 })).toBe('102 /d');
-  expect(bench.ask('DELETE', '/d', { prevIndex: 3 })).toBe('102 /d');
-  expect(bench.ask('DELETE', '/k', { prevIndex: 2 })).toMatchObject({ action: 'compareAndDelete' });
+  fixture.put('/d', '', { dir: true });
+  expect(fixture.put('/d', 'y', { prevIndex: 3 })).toBe('102 /d');
+  expect(fixture.apply('DELETE', '/d', { prevIndex: 3 })).toBe('102 /d');
+  expect(fixture.apply('DELETE', '/k', { prevIndex: 2 })).toMatchObject({
+    action: 'compareAndDelete',
+  });
 });
 
 test('deleting a directory requires dir if it is empty, and recursive otherwise', () => {
-  const bench = new Bench();
-  bench.put('/d/e', '1');
-  expect(bench.ask('DELETE', '/d')).toBe('102 /d');
-  expect(bench.ask('DELETE', '/d', { dir: true })).toBe('108 /d');
-  expect(bench.ask('DELETE', '/d', { recursive: true })).toEqual({
+  const fixture = new TestStore();
+  fixture.put('/d/e', '1');
+  expect(fixture.apply('DELETE', '/d')).toBe('102 /d');
+  expect(fixture.apply('DELETE', '/d', { dir: true })).toBe('108 /d');
+  expect(fixture.apply('DELETE', '/d', { recursive: true })).toEqual({
     action: 'delete',
     node: { key: '/d', dir: true, modifiedIndex: 2, createdIndex: 1 },
     prevNode: { key: '/d', dir: true, modifiedIndex: 1, createdIndex: 1 },
   });
-  expect(bench.text('/d/e')).toBe('100 /d');
-  expect(bench.store.tree.bytes).toBe(0);
+  expect(fixture.text('/d/e')).toBe('100 /d');
+  expect(fixture.store.tree.bytes).toBe(0);
 });
 
 test('the root is read-only', () => {
-  const bench = new Bench();
-  expect(bench.put('/')).toBe('107 /');
-  expect(bench.put('/', '', { prevIndex: 1 })).toBe('107 /');
-  expect(bench.put('/', '', { prevExist: true })).toBe('107 /');
-  expect(bench.ask('DELETE', '/', { recursive: true })).toBe('107 /');
-  expect(bench.ask('DELETE', '/', { prevIndex: 1 })).toBe('102 ');
-  expect(bench.ask('POST', '/')).toMatchObject({ node: { key: '/00000000000000000001' } });
-  expect(bench.ask('PATCH', '/')).toBeNull();
+  const fixture = new TestStore();
+  expect(fixture.put('/')).toBe('107 /');
+  expect(fixture.put('/', '', { prevIndex: 1 })).toBe('107 /');
+  expect(fixture.put('/', '', { prevExist: true })).toBe('107 /');
+  expect(fixture.apply('DELETE', '/', { recursive: true })).toBe('107 /');
+  expect(fixture.apply('DELETE', '/', { prevIndex: 1 })).toBe('102 ');
+  expect(fixture.apply('POST', '/')).toMatchObject({ node: { key: '/00000000000000000001' } });
+  expect(fixture.apply('PATCH', '/')).toBeNull();
 });
 
 test('hidden nodes are omitted from listings but can be read directly', () => {
-  const bench = new Bench();
-  bench.put('/d/_h/x', '1');
-  bench.put('/d/b', '1');
-  bench.put('/d/a', '<');
-  expect(bench.text('/d', true)).toBe(
+  const fixture = new TestStore();
+  fixture.put('/d/_h/x', '1');
+  fixture.put('/d/b', '1');
+  fixture.put('/d/a', '<');
+  expect(fixture.text('/d', true)).toBe(
     '{"action":"get","node":{"key":"/d","dir":true,"nodes":[' +
       '{"key":"/d/a","value":"\\u003c","modifiedIndex":3,"createdIndex":3},' +
       '{"key":"/d/b","value":"1","modifiedIndex":2,"createdIndex":2}],' +
       '"modifiedIndex":1,"createdIndex":1}}',
   );
-  expect(bench.text('/d/_h', true)).toContain('"/d/_h/x"');
-  expect(new Bench().text('/')).toBe('{"action":"get","node":{"dir":true}}');
+  expect(fixture.text('/d/_h', true)).toContain('"/d/_h/x"');
+  expect(new TestStore().text('/')).toBe('{"action":"get","node":{"dir":true}}');
 });
 
 test('sorts names in UTF-8 byte order, including surrogate pairs', () => {
-  const bench = new Bench();
+  const fixture = new TestStore();
   const names = ['a', 'ab', 'b', 'é', '\uff01', '\u{1f511}'];
-  for (const name of names.toReversed()) bench.put(`/${name}`);
-  const { node } = JSON.parse(bench.text('/')) as { node: { nodes: { key: string }[] } };
+  for (const name of names.toReversed()) fixture.put(`/${name}`);
+  const { node } = JSON.parse(fixture.text('/')) as { node: { nodes: { key: string }[] } };
   expect(node.nodes.map(({ key }) => key.slice(1))).toEqual(names);
 });
 
 test('a listing is a consistent snapshot across event-loop iterations', () => {
-  const { store, ...bench } = new Bench();
-  expect(bench).toEqual({});
+  const { store, ...fixture } = new TestStore();
+  expect(fixture).toEqual({});
   const put = (path: string, val: string): void => {
     store.change(V2Request.create({ method: 'PUT', path, val }));
   };
   for (let i = 0; i < 20_000; i++) put(`/d/${i}`, 'old');
-  const turns: (() => void)[] = [];
+  const tasks: (() => void)[] = [];
   let text = '';
   const options = { isRecursive: true, isSorted: true, nowNs: NOW };
   const node = store.nodeAt('/');
   if (node instanceof V2Fault) throw new Error('the root is there');
-  new Listing(options, { yieldTo: (task) => void turns.push(task) }, (event) => {
+  new Listing(options, { yieldTo: (task) => void tasks.push(task) }, (event) => {
     text = decodeUtf8(event);
   }).start(node);
   for (let i = 0; i < 20_000; i++) put(`/d/${i}`, 'new');
   let count = 0;
-  for (let turn = turns.shift(); turn !== undefined; turn = turns.shift(), count++) turn();
+  for (let next = tasks.shift(); next !== undefined; next = tasks.shift(), count++) next();
   expect(count).toBeGreaterThan(5);
   expect(text.match(/"old"/g)).toHaveLength(20_000);
   expect(text).not.toContain('new');
@@ -167,7 +171,7 @@ test('a listing is a consistent snapshot across event-loop iterations', () => {
 
 describe('TTL', () => {
   test('nodes expire in deadline order, and a directory produces one event', () => {
-    const { store } = new Bench();
+    const { store } = new TestStore();
     const put = (path: string, seconds: bigint, dir = false): void => {
       const expiration = NOW + seconds * S;
       store.change(V2Request.create({ method: 'PUT', path, dir, expiration, time: NOW }));
@@ -190,7 +194,7 @@ describe('TTL', () => {
   });
 
   test('one call expires at most EXPIRED_PER_ENTRY nodes', () => {
-    const { store } = new Bench();
+    const { store } = new TestStore();
     for (let i = 0; i <= EXPIRED_PER_ENTRY; i++) {
       store.change(V2Request.create({ method: 'PUT', path: `/${i}`, expiration: NOW }));
     }
@@ -202,9 +206,9 @@ describe('TTL', () => {
   });
 
   test('is rounded up, omitted at 0, and ignored for an expiration before 2000', () => {
-    const bench = new Bench();
+    const fixture = new TestStore();
     const ttl = (expiration: bigint): unknown => {
-      const { node } = bench.put('/k', '', { expiration }) as { node: Record<string, unknown> };
+      const { node } = fixture.put('/k', '', { expiration }) as { node: Record<string, unknown> };
       return [node['ttl'], node['expiration']];
     };
     expect(ttl(NOW + 1n)).toEqual([1, '2026-01-01T00:00:00.000000001Z']);
@@ -214,12 +218,12 @@ describe('TTL', () => {
   });
 
   test('a refresh preserves the value and requires an existing key', () => {
-    const bench = new Bench();
+    const fixture = new TestStore();
     const refresh = { refresh: true, expiration: NOW + S };
-    expect(bench.put('/k', '', refresh)).toBe('100 /k');
-    bench.put('/k', 'x');
-    expect(bench.put('/k', '', refresh)).toMatchObject({ node: { value: 'x', ttl: 1 } });
-    expect(bench.put('/k', '', { ...refresh, prevExist: true })).toMatchObject({
+    expect(fixture.put('/k', '', refresh)).toBe('100 /k');
+    fixture.put('/k', 'x');
+    expect(fixture.put('/k', '', refresh)).toMatchObject({ node: { value: 'x', ttl: 1 } });
+    expect(fixture.put('/k', '', { ...refresh, prevExist: true })).toMatchObject({
       node: { value: 'x' },
     });
   });

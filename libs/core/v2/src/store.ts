@@ -6,11 +6,11 @@
  */
 import { encodeUtf8 } from '@conclave/base';
 import { V2Counts, type V2Request } from '@conclave/wire';
-import { type Action, type NodeFacts, eventText, factsOf } from './event-json.js';
-import { History, type HistoryChanges, type WaitQuery } from './history.js';
+import { type Action, type NodeFields, eventText, nodeFields } from './event-json.js';
+import { EventHistory, type HistoryChanges, type WaitQuery } from './history.js';
 import { V2Node } from './node.js';
-import { joined, namesOf } from './path.js';
-import { Tree, type TreeChanges } from './tree.js';
+import { joinPath, splitPath } from './path.js';
+import { NodeTree, type TreeChanges } from './tree.js';
 import { type V2Event, V2Fault, V2FaultCode } from './types.js';
 import { Waits } from './waits.js';
 
@@ -25,7 +25,7 @@ const DIGITS = 20;
 
 export type V2Outcome =
   | { readonly ok: true; readonly event: V2Event; readonly isCreated: boolean }
-  | { readonly ok: false; readonly fault: V2Fault };
+  | { readonly ok: false; readonly error: V2Fault };
 
 export interface V2Changes {
   readonly tree: TreeChanges;
@@ -35,8 +35,8 @@ export interface V2Changes {
 /** An event before it is encoded. */
 interface Change {
   readonly action: Action;
-  readonly node: NodeFacts;
-  readonly previous: NodeFacts | null;
+  readonly node: NodeFields;
+  readonly previous: NodeFields | null;
   readonly isRefresh: boolean;
   readonly removed: V2Node | null;
 }
@@ -45,13 +45,13 @@ type Counted = 'sets' | 'delete' | 'create' | 'update' | 'compareAndSwap' | 'com
 
 /** Validates a request before it is proposed. Returns null if it is valid. */
 export function v2RequestFault({ path }: V2Request): V2Fault | null {
-  if (namesOf(path).length <= DEPTH_MAX) return null;
+  if (splitPath(path).length <= DEPTH_MAX) return null;
   return new V2Fault(V2FaultCode.INVALID_FORM, `the path has more than ${DEPTH_MAX} segments`);
 }
 
 export class V2Store {
-  readonly tree = new Tree();
-  readonly history = new History();
+  readonly tree = new NodeTree();
+  readonly history = new EventHistory();
   readonly waits = new Waits();
   #counts = V2Counts.create();
   #index = 0;
@@ -73,13 +73,13 @@ export class V2Store {
   }
 
   nodeAt(path: string): V2Node | V2Fault {
-    return this.tree.find(namesOf(path));
+    return this.tree.find(splitPath(path));
   }
 
   /** Returns the query for a wait request. Without `since`, it starts at the next index. */
   queryOf({ path, recursive, since, resumed }: V2Request): WaitQuery {
     return {
-      path: joined(namesOf(path)),
+      path: joinPath(splitPath(path)),
       isRecursive: recursive,
       since: since === 0 ? this.#index + 1 : since,
       isResumed: resumed,
@@ -162,18 +162,18 @@ export class V2Store {
   }
 
   #set(request: V2Request): V2Outcome {
-    const names = namesOf(request.path);
+    const names = splitPath(request.path);
     const found = this.tree.find(names);
     const isRefresh = request.refresh === true;
     if (found instanceof V2Fault) {
-      if (isRefresh || found.code !== V2FaultCode.NOT_FOUND) return { ok: false, fault: found };
+      if (isRefresh || found.code !== V2FaultCode.NOT_FOUND) return { ok: false, error: found };
       return this.#make(names, 'set', request, request.val);
     }
     return this.#make(names, 'set', request, isRefresh ? found.value : request.val);
   }
 
   #create(request: V2Request, isInOrder: boolean): V2Outcome {
-    const names = namesOf(request.path);
+    const names = splitPath(request.path);
     if (isInOrder) names.push(String(this.#index + 1).padStart(DIGITS, '0'));
     return this.#make(names, 'create', request, request.val);
   }
@@ -188,30 +188,30 @@ export class V2Store {
     if (name === undefined) return ROOT_IS_READ_ONLY;
     const index = this.#index + 1;
     const parent = this.tree.parentOf(names, index);
-    if (parent instanceof V2Fault) return { ok: false, fault: parent };
-    const path = joined(names);
+    if (parent instanceof V2Fault) return { ok: false, error: parent };
+    const path = joinPath(names);
     const before = parent.children?.get(name);
     if (before !== undefined) {
       if (action === 'create') return failed(V2FaultCode.EXISTS, path);
       if (before.isDir) return failed(V2FaultCode.NOT_FILE, path);
     }
-    const previous = before === undefined ? null : factsOf(before, path);
+    const previous = before === undefined ? null : nodeFields(before, path);
     const node = new V2Node(name, parent, dir ? null : value, index);
     this.tree.add(node, path, expiration < EARLIEST_NS ? 0n : expiration);
     const isRefresh = action === 'set' && refresh === true;
-    const change = { action, node: factsOf(node, path), previous, isRefresh, removed: null };
-    return this.#happened(change, time);
+    const change = { action, node: nodeFields(node, path), previous, isRefresh, removed: null };
+    return this.#emit(change, time);
   }
 
   #update(action: 'update' | 'compareAndSwap', request: V2Request): V2Outcome {
-    const names = namesOf(request.path);
+    const names = splitPath(request.path);
     if (names.length === 0) return ROOT_IS_READ_ONLY;
     const node = this.tree.find(names);
-    if (node instanceof V2Fault) return { ok: false, fault: node };
-    const path = joined(names);
+    if (node instanceof V2Fault) return { ok: false, error: node };
+    const path = joinPath(names);
     if (action === 'compareAndSwap') {
-      const fault = compareFault(node, path, request);
-      if (fault !== null) return { ok: false, fault };
+      const error = checkCompare(node, path, request);
+      if (error !== null) return { ok: false, error };
     } else if (node.isDir && request.val !== '') return failed(V2FaultCode.NOT_FILE, path);
     return this.#write(action, node, path, request);
   }
@@ -224,7 +224,7 @@ export class V2Store {
     { val, refresh, expiration, time }: V2Request,
   ): V2Outcome {
     const isRefresh = refresh === true;
-    const previous = factsOf(node, path);
+    const previous = nodeFields(node, path);
     const index = this.#index + 1;
     let now = node;
     if (node.isDir) {
@@ -235,20 +235,20 @@ export class V2Store {
       now = new V2Node(node.name, node.parent, value, node.created, index);
       this.tree.add(now, path, expiration);
     }
-    const facts = { ...factsOf(now, path), modified: index };
-    return this.#happened({ action, node: facts, previous, isRefresh, removed: null }, time);
+    const facts = { ...nodeFields(now, path), modified: index };
+    return this.#emit({ action, node: facts, previous, isRefresh, removed: null }, time);
   }
 
   #delete(action: 'delete' | 'compareAndDelete', request: V2Request): V2Outcome {
     const { dir, recursive, time } = request;
-    const names = namesOf(request.path);
+    const names = splitPath(request.path);
     if (names.length === 0 && action === 'delete') return ROOT_IS_READ_ONLY;
     const node = this.tree.find(names);
-    if (node instanceof V2Fault) return { ok: false, fault: node };
-    const path = joined(names);
+    if (node instanceof V2Fault) return { ok: false, error: node };
+    const path = joinPath(names);
     if (action === 'compareAndDelete') {
-      const fault = compareFault(node, path, request);
-      if (fault !== null) return { ok: false, fault };
+      const error = checkCompare(node, path, request);
+      if (error !== null) return { ok: false, error };
     } else if (node.children !== null && !recursive) {
       if (!dir) return failed(V2FaultCode.NOT_FILE, path);
       if (node.children.size > 0) return failed(V2FaultCode.NOT_EMPTY, path);
@@ -262,13 +262,13 @@ export class V2Store {
     action: 'delete' | 'compareAndDelete' | 'expire',
     nowNs: bigint,
   ): V2Outcome {
-    const previous = factsOf(node, path);
+    const previous = nodeFields(node, path);
     this.tree.remove(node, path);
     const gone = { ...previous, value: null, expires: 0n, modified: this.#index + 1 };
-    return this.#happened({ action, node: gone, previous, isRefresh: false, removed: node }, nowNs);
+    return this.#emit({ action, node: gone, previous, isRefresh: false, removed: node }, nowNs);
   }
 
-  #happened({ action, node, previous, isRefresh, removed }: Change, nowNs: bigint): V2Outcome {
+  #emit({ action, node, previous, isRefresh, removed }: Change, nowNs: bigint): V2Outcome {
     const event: V2Event = {
       index: ++this.#index,
       path: node.path,
@@ -277,7 +277,7 @@ export class V2Store {
       isDirGone: removed?.isDir ?? false,
     };
     this.history.add(event);
-    this.waits.tell(event, event.isDirGone ? removed : null);
+    this.waits.notify(event, event.isDirGone ? removed : null);
     const isCreated = action === 'create' || (action === 'set' && previous === null);
     return { ok: true, event, isCreated };
   }
@@ -292,20 +292,23 @@ export class V2Store {
 const ROOT_IS_READ_ONLY = failed(V2FaultCode.READ_ONLY, '/');
 
 function failed(code: number, cause: string): V2Outcome {
-  return { ok: false, fault: new V2Fault(code, cause) };
+  return { ok: false, error: new V2Fault(code, cause) };
 }
 
 /** Checks `prevValue` and `prevIndex`. If both are set, both must match. */
-function compareFault(
+function checkCompare(
   node: V2Node,
   path: string,
   { prevValue, prevIndex }: V2Request,
 ): V2Fault | null {
   if (node.isDir) return new V2Fault(V2FaultCode.NOT_FILE, path);
-  const faults: string[] = [];
-  if (prevValue !== '' && prevValue !== node.value) faults.push(`[${prevValue} != ${node.value}]`);
+  const mismatches: string[] = [];
+  if (prevValue !== '' && prevValue !== node.value)
+    mismatches.push(`[${prevValue} != ${node.value}]`);
   if (prevIndex !== 0 && prevIndex !== node.modified) {
-    faults.push(`[${prevIndex} != ${node.modified}]`);
+    mismatches.push(`[${prevIndex} != ${node.modified}]`);
   }
-  return faults.length === 0 ? null : new V2Fault(V2FaultCode.COMPARE_FAILED, faults.join(' '));
+  return mismatches.length === 0
+    ? null
+    : new V2Fault(V2FaultCode.COMPARE_FAILED, mismatches.join(' '));
 }

@@ -1,6 +1,6 @@
 import { Random } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
-import { timeOf, timeText } from './time-text.js';
+import { parseTime, timeText } from './time-text.js';
 
 const seed = seedOf(process.env);
 
@@ -11,12 +11,12 @@ test(`formats any 64-bit time like Date and parses it back (SEED=${seed})`, () =
     const text = timeText(ns);
     const seconds = ns / 1_000_000_000n - (ns % 1_000_000_000n < 0n ? 1n : 0n);
     expect(text.slice(0, 19)).toBe(new Date(Number(seconds) * 1_000).toISOString().slice(0, 19));
-    expect(timeOf(text)).toBe(ns);
+    expect(parseTime(text)).toBe(ns);
   }
 });
 
 test('parses time zone offsets and rejects invalid times', () => {
-  expect(timeOf('2026-01-01T02:00:00.5+02:00')).toBe(1_767_225_600_500_000_000n);
-  expect(timeOf('2025-12-31T23:00:00-01:00')).toBe(1_767_225_600_000_000_000n);
-  expect(timeOf('yesterday')).toBeNull();
+  expect(parseTime('2026-01-01T02:00:00.5+02:00')).toBe(1_767_225_600_500_000_000n);
+  expect(parseTime('2025-12-31T23:00:00-01:00')).toBe(1_767_225_600_000_000_000n);
+  expect(parseTime('yesterday')).toBeNull();
 });

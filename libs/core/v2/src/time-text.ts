@@ -33,7 +33,7 @@ function fractionText(ns: number): string {
 }
 
 /** Returns null if `text` is not a valid time. Go's zero time yields a negative value. */
-export function timeOf(text: string): bigint | null {
+export function parseTime(text: string): bigint | null {
   const [, time = '', fraction = '', zone = ''] = TEXT.exec(text) ?? [];
   const ms = Date.parse(time + zone);
   return Number.isNaN(ms) ? null : BigInt(ms) * NS_PER_MS + BigInt(fraction.padEnd(9, '0'));

@@ -8,7 +8,7 @@
 import { DeadlineHeap, assert } from '@conclave/base';
 import { type Timer, V2Node } from './node.js';
 import { V2Fault, V2FaultCode } from './types.js';
-import { joined } from './path.js';
+import { joinPath } from './path.js';
 
 const NS_PER_MS = 1_000_000n;
 /** Estimated memory per node in addition to its name and value. */
@@ -21,7 +21,7 @@ export interface TreeChanges {
   readonly written: ReadonlySet<string>;
 }
 
-export class Tree {
+export class NodeTree {
   readonly root = new V2Node('', null, null, 0);
   readonly #timers = new DeadlineHeap<Timer>();
   #cleared: string[] = [];
@@ -37,9 +37,9 @@ export class Tree {
   find(names: readonly string[]): V2Node | V2Fault {
     let node = this.root;
     for (let i = 0; i < names.length; i++) {
-      if (node.children === null) return new V2Fault(V2FaultCode.NOT_DIR, joined(names, i));
+      if (node.children === null) return new V2Fault(V2FaultCode.NOT_DIR, joinPath(names, i));
       const child = node.children.get(names[i] as string);
-      if (child === undefined) return new V2Fault(V2FaultCode.NOT_FOUND, joined(names, i + 1));
+      if (child === undefined) return new V2Fault(V2FaultCode.NOT_FOUND, joinPath(names, i + 1));
       node = child;
     }
     return node;
@@ -53,8 +53,8 @@ export class Tree {
       let child = node.children?.get(name);
       if (child === undefined) {
         child = new V2Node(name, node, null, index);
-        this.#place(child, joined(names, i + 1));
-      } else if (!child.isDir) return new V2Fault(V2FaultCode.NOT_DIR, joined(names, i + 1));
+        this.#link(child, joinPath(names, i + 1));
+      } else if (!child.isDir) return new V2Fault(V2FaultCode.NOT_DIR, joinPath(names, i + 1));
       node = child;
     }
     return node;
@@ -64,11 +64,11 @@ export class Tree {
   add(node: V2Node, path: string, expires: bigint): void {
     const before = node.parent?.children?.get(node.name);
     if (before !== undefined) this.#forget(before);
-    this.#place(node, path);
+    this.#link(node, path);
     this.setExpiry(node, expires);
   }
 
-  #place(node: V2Node, path: string): void {
+  #link(node: V2Node, path: string): void {
     assert(node.parent?.children != null, 'a node stands in a directory');
     node.parent.children.set(node.name, node);
     this.#bytes += weightOf(node);

@@ -38,15 +38,15 @@ function fill(store: V2Store, isFlat: boolean): void {
 }
 
 /** Encodes a listing and returns the duration of its longest task. */
-function longestTurn(store: V2Store, isSorted: boolean): number {
-  const turns: (() => void)[] = [];
+function longestTask(store: V2Store, isSorted: boolean): number {
+  const tasks: (() => void)[] = [];
   const root = store.nodeAt('/');
   if (root instanceof V2Fault) throw new Error('the root is there');
   const options = { isRecursive: true, isSorted, nowNs: NOW };
-  const listing = new Listing(options, { yieldTo: (task) => void turns.push(task) }, () => {});
+  const listing = new Listing(options, { yieldTo: (task) => void tasks.push(task) }, () => {});
   let longest = timed(() => void listing.start(root));
-  for (let turn = turns.shift(); turn !== undefined; turn = turns.shift()) {
-    longest = Math.max(longest, timed(turn));
+  for (let next = tasks.shift(); next !== undefined; next = tasks.shift()) {
+    longest = Math.max(longest, timed(next));
   }
   return longest;
 }
@@ -60,8 +60,8 @@ for (const isFlat of [false, true]) {
   store.takeChanges();
   globalThis.gc?.();
   show('memory of a key', (process.memoryUsage().heapUsed - before) / KEYS, 'bytes');
-  show('the longest turn of a listing', longestTurn(store, false));
-  show('the longest turn of a sorted one', longestTurn(store, true));
+  show('the longest task of a listing', longestTask(store, false));
+  show('the longest task of a sorted one', longestTask(store, true));
   const soon = NOW + 1_000_000_000n;
   show(
     '1,000 keys that end',

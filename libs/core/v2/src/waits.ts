@@ -7,33 +7,33 @@
  */
 import type { WaitQuery } from './history.js';
 import type { V2Node } from './node.js';
-import { isHidden, namesOf } from './path.js';
+import { isHidden, splitPath } from './path.js';
 import type { V2Event } from './types.js';
 
 /** Receives null if the state was replaced. The caller must then search the history again. */
-export type Told = (event: V2Event | null) => void;
+export type WaitCallback = (event: V2Event | null) => void;
 
-interface Parked {
+interface PendingWait {
   readonly query: WaitQuery;
-  readonly told: Told;
+  readonly callback: WaitCallback;
   /** The trie node that holds this wait, or null once the wait has ended. */
-  place: Place | null;
+  trieNode: WatchNode | null;
 }
 
 /** A trie node: a watched path or one of its ancestors. */
-interface Place {
+interface WatchNode {
   readonly name: string;
-  readonly above: Place | null;
-  readonly below: Map<string, Place>;
-  readonly parked: Set<Parked>;
+  readonly above: WatchNode | null;
+  readonly below: Map<string, WatchNode>;
+  readonly parked: Set<PendingWait>;
 }
 
-function newPlace(name: string, above: Place | null): Place {
+function newWatchNode(name: string, above: WatchNode | null): WatchNode {
   return { name, above, below: new Map(), parked: new Set() };
 }
 
 export class Waits {
-  #root = newPlace('', null);
+  #root = newWatchNode('', null);
   #size = 0;
 
   get size(): number {
@@ -41,15 +41,15 @@ export class Waits {
   }
 
   /** Calls `callback` with the next matching event. Returns a function that cancels the wait. */
-  park(query: WaitQuery, told: Told): () => void {
-    let place = this.#root;
-    for (const name of namesOf(query.path)) {
-      let next = place.below.get(name);
-      if (next === undefined) place.below.set(name, (next = newPlace(name, place)));
-      place = next;
+  park(query: WaitQuery, callback: WaitCallback): () => void {
+    let trieNode = this.#root;
+    for (const name of splitPath(query.path)) {
+      let next = trieNode.below.get(name);
+      if (next === undefined) trieNode.below.set(name, (next = newWatchNode(name, trieNode)));
+      trieNode = next;
     }
-    const parked: Parked = { query, told, place };
-    place.parked.add(parked);
+    const parked: PendingWait = { query, callback, trieNode };
+    trieNode.parked.add(parked);
     this.#size++;
     return () => this.#unpark(parked);
   }
@@ -58,60 +58,60 @@ export class Waits {
    * Completes the waits that match `event`. `removed` is the directory that the event deleted, if
    * any. Waits on paths that existed inside it also complete.
    */
-  tell(event: V2Event, removed: V2Node | null): void {
+  notify(event: V2Event, removed: V2Node | null): void {
     if (this.#size === 0 || event.isRefresh) return;
-    const found: Parked[] = [];
-    const names = namesOf(event.path);
-    let place: Place | undefined = this.#root;
+    const found: PendingWait[] = [];
+    const names = splitPath(event.path);
+    let trieNode: WatchNode | undefined = this.#root;
     // The event is hidden from recursive waits at this depth or closer to the root.
     let hiddenTo = -1;
     for (let i = 0; i < names.length; i++) if (isHidden(names[i] as string)) hiddenTo = i;
-    for (let depth = 0; place !== undefined; depth++) {
+    for (let depth = 0; trieNode !== undefined; depth++) {
       const isPath = depth === names.length;
-      for (const parked of place.parked) {
+      for (const parked of trieNode.parked) {
         if (isPath || (parked.query.isRecursive && depth > hiddenTo)) found.push(parked);
       }
       if (isPath) break;
-      place = place.below.get(names[depth] as string);
+      trieNode = trieNode.below.get(names[depth] as string);
     }
-    if (removed !== null && place !== undefined) findBelow(place, removed, found);
+    if (removed !== null && trieNode !== undefined) findBelow(trieNode, removed, found);
     for (const parked of found) {
-      if (parked.place === null || event.index < parked.query.since) continue;
+      if (parked.trieNode === null || event.index < parked.query.since) continue;
       this.#unpark(parked);
-      parked.told(event);
+      parked.callback(event);
     }
   }
 
   /** Ends every wait with null, so that its caller searches the history again. */
   wakeAll(): void {
-    const all: Parked[] = [];
+    const all: PendingWait[] = [];
     const stack = [this.#root];
-    for (let place = stack.pop(); place !== undefined; place = stack.pop()) {
-      for (const parked of place.parked) all.push(parked);
-      for (const below of place.below.values()) stack.push(below);
+    for (let trieNode = stack.pop(); trieNode !== undefined; trieNode = stack.pop()) {
+      for (const parked of trieNode.parked) all.push(parked);
+      for (const below of trieNode.below.values()) stack.push(below);
     }
     for (const parked of all) {
-      if (parked.place === null) continue;
+      if (parked.trieNode === null) continue;
       this.#unpark(parked);
-      parked.told(null);
+      parked.callback(null);
     }
   }
 
-  #unpark(parked: Parked): void {
-    let place = parked.place;
-    if (place === null) return;
-    parked.place = null;
+  #unpark(parked: PendingWait): void {
+    let trieNode = parked.trieNode;
+    if (trieNode === null) return;
+    parked.trieNode = null;
     this.#size--;
-    place.parked.delete(parked);
-    while (place.above !== null && place.parked.size === 0 && place.below.size === 0) {
-      place.above.below.delete(place.name);
-      place = place.above;
+    trieNode.parked.delete(parked);
+    while (trieNode.above !== null && trieNode.parked.size === 0 && trieNode.below.size === 0) {
+      trieNode.above.below.delete(trieNode.name);
+      trieNode = trieNode.above;
     }
   }
 }
 
-function findBelow(place: Place, removed: V2Node, found: Parked[]): void {
-  for (const [name, below] of place.below) {
+function findBelow(trieNode: WatchNode, removed: V2Node, found: PendingWait[]): void {
+  for (const [name, below] of trieNode.below) {
     const node = removed.children?.get(name);
     if (node === undefined) continue;
     for (const parked of below.parked) found.push(parked);

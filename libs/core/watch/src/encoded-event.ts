@@ -71,7 +71,7 @@ export class EncodedEvent {
   /**
    * Estimates the encoded size. An unread previous record is assumed to be as large as the event.
    */
-  sizeGuess(withPrevious: boolean): number {
+  estimateSize(withPrevious: boolean): number {
     const size = this.plain.length;
     if (!withPrevious || this.#previous === null) return size;
     return this.#previous === undefined ? 2 * size : size + this.#previous.length;

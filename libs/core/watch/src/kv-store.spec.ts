@@ -6,14 +6,14 @@ import { WatchRoom } from './index.js';
 import { FakeClient } from './testing/client.js';
 
 /** Creates a dispatcher on a real `KvStore`. */
-function world(seed: number) {
-  const turns = new TaskQueue();
-  const engine = new MemoryEngine(turns);
-  const store = new KvStore({ cacheBytesMax: 500 }, { engine, scheduler: turns });
+function setup(seed: number) {
+  const tasks = new TaskQueue();
+  const engine = new MemoryEngine(tasks);
+  const store = new KvStore({ cacheBytesMax: 500 }, { engine, scheduler: tasks });
   store.load((failure) => expect(failure).toBeNull());
-  turns.run();
+  tasks.run();
   const random = new Random(seed);
-  const room = new WatchRoom(
+  const dispatcher = new WatchRoom(
     {
       progressIntervalMs: 1_000,
       fragmentBytesMax: 500,
@@ -21,16 +21,16 @@ function world(seed: number) {
       historyRowsMax: 1 + random.below(30),
       streamQueueBytesMax: 2_000,
     },
-    { store, scheduler: turns, probe: NO_PROBE, random: random.fork() },
+    { store, scheduler: tasks, probe: NO_PROBE, random: random.fork() },
   );
   const all: MvccEvent[] = [];
   const write = (request: WriteRequest): void => {
     let ready = store.prefetch(request, () => (ready = true));
-    while (!ready) turns.runOne();
+    while (!ready) tasks.runOne();
     const result = store.write(request, () => true);
     if (!result.ok || result.events.length === 0) return;
     all.push(...result.events);
-    room.publish(result.revision, result.events);
+    dispatcher.publish(result.revision, result.events);
   };
   let writing = false;
   const flush = (): void => {
@@ -42,16 +42,25 @@ function world(seed: number) {
     });
   };
   const compact = (revision: number): void => {
-    if (store.compact(revision).ok) room.compacted(revision);
+    if (store.compact(revision).ok) dispatcher.compacted(revision);
   };
-  return { turns, store, random, room, all, write, flush, compact };
+  return { turns: tasks, store, random, room: dispatcher, all, write, flush, compact };
 }
 
 test('watchers on a real store receive every event or are canceled as compacted', () => {
   const first = Number(process.env['SEED'] ?? 20_260_850);
   let complete = 0;
   for (let seed = first; seed < first + 8; seed++) {
-    const { turns, store, random, room, all, write, flush, compact } = world(seed);
+    const {
+      turns: tasks,
+      store,
+      random,
+      room: dispatcher,
+      all,
+      write,
+      flush,
+      compact,
+    } = setup(seed);
     const watchers: { client: FakeClient; start: number; prevKv: boolean }[] = [];
     for (let step = 0; step < 400; step++) {
       const key = fromByteString(`k${random.below(8)}`);
@@ -67,17 +76,17 @@ test('watchers on a real store receive every event or are canceled as compacted'
       else if (kind < 68) compact(Math.max(1, store.revision - random.below(20)));
       else if (kind < 72) store.compactionStep();
       else if (kind < 78) {
-        const client = new FakeClient(room);
+        const client = new FakeClient(dispatcher);
         const start = Math.max(1, store.revision - random.below(40) + 5);
         const prevKv = random.chance(0.5);
         client.create('k', { rangeEnd: 'l', startRevision: start, prevKv, fragment: true });
         watchers.push({ client, start, prevKv });
       } else if (kind < 82 && watchers.length > 0) random.pick(watchers).client.credit = 0;
       else if (kind < 88 && watchers.length > 0) random.pick(watchers).client.read(2);
-      else turns.runOne();
+      else tasks.runOne();
     }
     for (const { client } of watchers) client.read(null);
-    turns.run();
+    tasks.run();
     for (const { client, start, prevKv } of watchers) {
       const got = client.responses.flatMap((r) => r.events);
       const due = all.filter((event) => event.main >= start);
@@ -97,7 +106,7 @@ test('watchers on a real store receive every event or are canceled as compacted'
         complete++;
       }
     }
-    expect(room.laggingCount).toBe(0);
+    expect(dispatcher.unsyncedCount).toBe(0);
   }
   expect(complete).toBeGreaterThan(10);
 });

@@ -41,7 +41,7 @@ export class Outbox implements PreviousWaiter, ManyResponses {
   readonly #sink: WatchSink;
   readonly #header: (revision: Revision) => Uint8Array;
   /** Called after each flush that leaves the queue below its low-water mark. */
-  readonly #onRoom: () => void;
+  readonly #onDrain: () => void;
   readonly #queue = new BoundedQueue<Entry>(ENTRIES_MAX);
   #bytes = 0;
   #blocked = false;
@@ -57,13 +57,13 @@ export class Outbox implements PreviousWaiter, ManyResponses {
     sink: WatchSink,
     header: (revision: Revision) => Uint8Array,
     batch: WatchResponseBatch,
-    onRoom: () => void,
+    onDrain: () => void,
   ) {
     this.#batch = batch;
     this.#options = options;
     this.#sink = sink;
     this.#header = header;
-    this.#onRoom = onRoom;
+    this.#onDrain = onDrain;
   }
 
   /** True above the limit. Watchers must then read their events from history later. */
@@ -72,7 +72,7 @@ export class Outbox implements PreviousWaiter, ManyResponses {
   }
 
   /** True below half the limit. The hysteresis avoids a history read per drained response. */
-  get roomy(): boolean {
+  get isBelowLowWater(): boolean {
     return this.#bytes <= this.#options.bytesMax / 2 && this.#queue.length < ENTRIES_MAX / 4;
   }
 
@@ -92,7 +92,7 @@ export class Outbox implements PreviousWaiter, ManyResponses {
 
   /** Queues events and returns their estimated size. The caller must check `full` first. */
   sendEvents(events: EventsResponse): number {
-    const bytes = events.sizeGuess();
+    const bytes = events.estimateSize();
     this.#push({ control: null, events, bytes: ENTRY_BYTES + bytes });
     return bytes;
   }
@@ -102,7 +102,7 @@ export class Outbox implements PreviousWaiter, ManyResponses {
    * response fields. Returns false unless the outbox is idle. The caller must flush the batch in
    * the same event-loop iteration.
    */
-  sendAlike(header: Uint8Array, id: number, event: Uint8Array): boolean {
+  sendBatched(header: Uint8Array, id: number, event: Uint8Array): boolean {
     if (this.#sink.sendMany === undefined || this.#queue.length > 0) return false;
     if (this.#blocked || this.#flushing || this.#closed) return false;
     this.#batch.add(this, header, id, event);
@@ -150,13 +150,13 @@ export class Outbox implements PreviousWaiter, ManyResponses {
       if (entry.control !== null) {
         this.#drop(entry);
         this.#send(entry.control, 0);
-      } else this.#sendPiece(entry, entry.events as EventsResponse);
+      } else this.#sendNextResponse(entry, entry.events as EventsResponse);
     }
     this.#flushing = false;
-    if (!this.#closed && this.roomy) this.#onRoom();
+    if (!this.#closed && this.isBelowLowWater) this.#onDrain();
   }
 
-  #sendPiece(entry: Entry, events: EventsResponse): void {
+  #sendNextResponse(entry: Entry, events: EventsResponse): void {
     const unready = events.firstUnready();
     if (unready !== null) {
       this.#awaited = unready;
@@ -164,9 +164,9 @@ export class Outbox implements PreviousWaiter, ManyResponses {
       return;
     }
     const { taken } = events;
-    const piece = events.take(this.#header, this.#options.fragmentBytesMax);
+    const response = events.take(this.#header, this.#options.fragmentBytesMax);
     if (events.done) this.#drop(entry);
-    this.#send(piece, events.taken - taken);
+    this.#send(response, events.taken - taken);
   }
 
   #drop(entry: Entry): void {

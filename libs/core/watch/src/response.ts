@@ -85,9 +85,9 @@ export class EventsResponse {
     return null;
   }
 
-  sizeGuess(): number {
+  estimateSize(): number {
     let size = 0;
-    for (const encoded of this.#events) size += encoded.sizeGuess(this.#withPrevious);
+    for (const encoded of this.#events) size += encoded.estimateSize(this.#withPrevious);
     return size;
   }
 

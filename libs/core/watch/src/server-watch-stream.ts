@@ -17,7 +17,7 @@ import {
   headerField,
 } from './response.js';
 import type { WatchRights, WatchSink, WatchStream } from './types.js';
-import { keysOf, watchRange } from './watch-range.js';
+import { toKeyRange, watchRange } from './watch-range.js';
 import { Watcher } from './watcher.js';
 
 /**
@@ -49,10 +49,10 @@ export interface StreamHost {
   /** Stops delivering to a watcher. */
   leave(watcher: Watcher): void;
   /** Called when the outbox of a stream with parked watchers has space again. */
-  unpark(stream: Stream): void;
+  unpark(stream: ServerWatchStream): void;
   /** Called when a stream gains its first progress_notify watcher or loses its last. */
-  notifyChanged(stream: Stream): void;
-  closed(stream: Stream): void;
+  notifyChanged(stream: ServerWatchStream): void;
+  closed(stream: ServerWatchStream): void;
   ignored(): void;
 }
 
@@ -60,11 +60,11 @@ export interface StreamOptions extends OutboxOptions {
   readonly watchersMax: number;
 }
 
-export class Stream implements WatchStream {
+export class ServerWatchStream implements WatchStream {
   readonly #options: StreamOptions;
   readonly #host: StreamHost;
   readonly #header: (revision: Revision) => Uint8Array;
-  readonly #rights: WatchRights;
+  readonly #permissions: WatchRights;
   /** If set, watchers receive only events for matching keys. */
   readonly glob: KeyGlob | null;
   readonly #watchers = new Map<number, Watcher>();
@@ -73,7 +73,7 @@ export class Stream implements WatchStream {
   readonly #ahead = new Set<Watcher>();
   readonly outbox: Outbox;
   readonly parked = new Set<Watcher>();
-  lagging = 0;
+  unsynced = 0;
   compacted = 0;
   /** When the next periodic progress notification is due, or null. Owned by the dispatcher. */
   progressAtMs: number | null = null;
@@ -87,14 +87,14 @@ export class Stream implements WatchStream {
     options: StreamOptions,
     sink: WatchSink,
     header: (revision: Revision) => Uint8Array,
-    rights: WatchRights,
+    permissions: WatchRights,
     glob: KeyGlob | null,
     host: StreamHost,
   ) {
     this.#options = options;
     this.#host = host;
     this.#header = header;
-    this.#rights = rights;
+    this.#permissions = permissions;
     this.glob = glob;
     this.outbox = new Outbox(options, sink, header, host.batch, () => {
       if (this.parked.size > 0) host.unpark(this);
@@ -140,7 +140,7 @@ export class Stream implements WatchStream {
   }
 
   /** Rejects a create request with a response that is both created and canceled. */
-  #refuse(reason: string): void {
+  #reject(reason: string): void {
     this.#control(this.#host.revision, {
       watchId: NO_WATCHER,
       created: true,
@@ -177,7 +177,7 @@ export class Stream implements WatchStream {
    * The fast path of `sendEvents` for a single event that many watchers receive. Returns false if
    * it does not apply. The dispatcher flushes the batch after the last watcher.
    */
-  sendAlike(watcher: Watcher, revision: Revision, encoded: EncodedEvent): boolean {
+  sendBatched(watcher: Watcher, revision: Revision, encoded: EncodedEvent): boolean {
     if (watcher.prevKv && !encoded.previousKnown) return false;
     const event = watcher.prevKv ? encoded.full : encoded.plain;
     if (event.length > ALIKE_BYTES_MAX) return false;
@@ -185,7 +185,7 @@ export class Stream implements WatchStream {
       this.#headerRevision = revision;
       this.#headerField = headerField(this.#header(revision));
     }
-    if (!this.outbox.sendAlike(this.#headerField, watcher.id, event)) return false;
+    if (!this.outbox.sendBatched(this.#headerField, watcher.id, event)) return false;
     watcher.idle = false;
     watcher.events++;
     watcher.bytes += event.length;
@@ -203,10 +203,10 @@ export class Stream implements WatchStream {
   }
 
   /** Cancels the watchers that no longer have permission for their range. */
-  checkRights(): void {
+  checkPermissions(): void {
     for (const watcher of this.#watchers.values()) {
       if (this.#closed) return;
-      const cancelReason = this.#rights.loss(keysOf(watcher));
+      const cancelReason = this.#permissions.loss(toKeyRange(watcher));
       if (cancelReason !== null) this.#drop(watcher, cancelReason);
     }
   }
@@ -225,17 +225,17 @@ export class Stream implements WatchStream {
   #create(create: WatchCreateRequest): void {
     const range = watchRange(create.key, create.rangeEnd, this.glob);
     // Check permissions first, so that other errors reveal nothing to an unauthorized client.
-    const refusal = this.#rights.refusal(
-      keysOf(range ?? { key: toByteString(create.key), end: '' }),
+    const refusal = this.#permissions.refusal(
+      toKeyRange(range ?? { key: toByteString(create.key), end: '' }),
     );
-    if (refusal !== null) return this.#refuse(refusal);
+    if (refusal !== null) return this.#reject(refusal);
     // Compacted watchers count toward the limit until the client cancels them.
     if (this.#watchers.size >= this.#options.watchersMax)
-      return this.#refuse(EtcdError.TOO_MANY_REQUESTS);
-    if (create.startRevision < 0) return this.#refuse(EtcdError.COMPACTED);
-    if (range === null) return this.#refuse(EMPTY_RANGE);
+      return this.#reject(EtcdError.TOO_MANY_REQUESTS);
+    if (create.startRevision < 0) return this.#reject(EtcdError.COMPACTED);
+    if (range === null) return this.#reject(EMPTY_RANGE);
     if (create.watchId !== 0 && this.#watchers.has(create.watchId))
-      return this.#refuse(DUPLICATE_ID);
+      return this.#reject(DUPLICATE_ID);
     const watcher = new Watcher(this, {
       id: create.watchId === 0 ? this.#takeId() : create.watchId,
       key: range.key,
@@ -277,7 +277,7 @@ export class Stream implements WatchStream {
 
   #leave(watcher: Watcher): void {
     this.#host.leave(watcher);
-    watcher.state = 'gone';
+    watcher.state = 'closed';
   }
 
   /**
@@ -285,7 +285,7 @@ export class Stream implements WatchStream {
    * already in the outbox. Otherwise there is no response, and the client retries.
    */
   #progress(): void {
-    if (this.#watchers.size === 0 || this.lagging > 0 || this.compacted > 0) return;
+    if (this.#watchers.size === 0 || this.unsynced > 0 || this.compacted > 0) return;
     const published = this.#host.published;
     for (const watcher of this.#ahead) {
       if (watcher.floor > published) return;

@@ -54,7 +54,7 @@ export interface WatchHub {
   open(
     sink: WatchSink,
     header: (revision: Revision) => Uint8Array,
-    rights: WatchRights,
+    permissions: WatchRights,
     glob?: KeyGlob | null,
   ): WatchStream;
   /**

@@ -8,7 +8,7 @@ import {
 } from '@conclave/base';
 import { type HistoryEvent, type MvccEvent, RangeSet, type Store } from '@conclave/mvcc';
 import { EncodedEvent } from './encoded-event.js';
-import { keysOf } from './watch-range.js';
+import { toKeyRange } from './watch-range.js';
 import { WatcherIndex } from './watcher-index.js';
 import type { Watcher, WatcherState } from './watcher.js';
 
@@ -32,28 +32,28 @@ const GROUP_MAX = 4_096;
 /** Maximum events buffered during a read. */
 const TAIL_EVENTS_MAX = 10_000;
 /** Target size of a read. The revision limit adapts to the size of the previous result. */
-const SLICE_BYTES_AIM = 2 * 1024 * 1024;
+const SLICE_BYTES_TARGET = 2 * 1024 * 1024;
 const FIRST_ROWS = 128;
 
-export interface CatchUpHost {
+export interface UnsyncedWatchersHost {
   readonly published: Revision;
   /** Delivers historical events to a watcher. */
   deliver(watcher: Watcher, revision: Revision, events: EncodedEvent[]): void;
   /** Called when a watcher has received everything up to `published`. */
   synced(watcher: Watcher): void;
   /** Called when a watcher's next revision has been compacted. */
-  overtaken(watcher: Watcher, compactRevision: Revision): void;
+  onCompacted(watcher: Watcher, compactRevision: Revision): void;
 }
 
-export interface CatchUpOptions {
+export interface UnsyncedWatchersOptions {
   readonly historyRowsMax: number;
 }
 
-export class CatchUp {
-  readonly #options: CatchUpOptions;
+export class UnsyncedWatchers {
+  readonly #options: UnsyncedWatchersOptions;
   readonly #store: Store;
   readonly #scheduler: Scheduler;
-  readonly #host: CatchUpHost;
+  readonly #host: UnsyncedWatchersHost;
   /** In round-robin order. */
   readonly #buckets = new Map<number, Set<Watcher>>();
   /** Null while no read is in flight. */
@@ -65,7 +65,12 @@ export class CatchUp {
   #epoch = 0;
   #rows: number;
 
-  constructor(options: CatchUpOptions, store: Store, scheduler: Scheduler, host: CatchUpHost) {
+  constructor(
+    options: UnsyncedWatchersOptions,
+    store: Store,
+    scheduler: Scheduler,
+    host: UnsyncedWatchersHost,
+  ) {
     assertLe(1, options.historyRowsMax, 'historyRowsMax is at least 1');
     this.#options = options;
     this.#store = store;
@@ -76,7 +81,7 @@ export class CatchUp {
 
   /** Queues an unsynced watcher for a read, or parks it if its stream's outbox is full. */
   add(watcher: Watcher): void {
-    assert(watcher.state === 'lagging' && watcher.index === null, 'only a lagging watcher reads');
+    assert(watcher.state === 'unsynced' && watcher.index === null, 'only a lagging watcher reads');
     assert(watcher.bucket === null, 'a watcher has one turn coming');
     if (watcher.stream.outbox.full) {
       watcher.stream.parked.add(watcher);
@@ -120,11 +125,11 @@ export class CatchUp {
   }
 
   /** Cancels the queued watchers whose next revision has been compacted. */
-  overtake(compactRevision: Revision): void {
+  cancelCompacted(compactRevision: Revision): void {
     for (const [number, bucket] of this.#buckets) {
       if (number * BUCKET_REVISIONS >= compactRevision) continue;
       for (const watcher of bucket) {
-        if (watcher.next < compactRevision) this.#host.overtaken(watcher, compactRevision);
+        if (watcher.next < compactRevision) this.#host.onCompacted(watcher, compactRevision);
       }
     }
   }
@@ -140,12 +145,12 @@ export class CatchUp {
     this.#scheduled = true;
     this.#scheduler.yieldTo(() => {
       this.#scheduled = false;
-      if (this.#group === null) this.#turn();
+      if (this.#group === null) this.#readNextBucket();
     });
   }
 
   /** Starts a read for the next bucket that has watchers whose outbox is not full. */
-  #turn(): void {
+  #readNextBucket(): void {
     for (const [number, bucket] of this.#buckets) {
       this.#buckets.delete(number);
       const members = this.#takeMembers(bucket);
@@ -183,7 +188,7 @@ export class CatchUp {
     // The store's revision may be stale while it loads a snapshot.
     const revision = Math.max(this.#store.revision, this.#host.published);
     const epoch = this.#epoch;
-    const ranges = new RangeSet(members.map(keysOf)).within({ key: '', end: null });
+    const ranges = new RangeSet(members.map(toKeyRange)).within({ key: '', end: null });
     const query = { lo, ranges, limit: this.#rows, prevKv };
     this.#store.history(query, (result) => {
       if (epoch !== this.#epoch) return;
@@ -197,7 +202,7 @@ export class CatchUp {
     history: readonly HistoryEvent[],
     lo: Revision,
     next: Revision,
-    asked: Revision,
+    revisionAtStart: Revision,
     prevKv: boolean,
   ): void {
     assertLt(lo, next, 'a read of history goes on');
@@ -206,7 +211,7 @@ export class CatchUp {
     for (const event of history) group.collect(EncodedEvent.fromHistory(event, prevKv), null);
     let reached = next;
     // `#tail` has everything published since the read began, so there is no gap after it.
-    if (next > asked && this.#tail !== null) {
+    if (next > revisionAtStart && this.#tail !== null) {
       for (const event of this.#tail) if (event.revision >= next) group.collect(event, null);
       reached = Math.max(next, this.#host.published + 1);
     }
@@ -218,7 +223,7 @@ export class CatchUp {
   #advance(watcher: Watcher, reached: Revision): void {
     const events = watcher.batch;
     watcher.batch = null;
-    if (watcher.state !== 'lagging') return;
+    if (watcher.state !== 'unsynced') return;
     if (events !== null && watcher.stream.outbox.full) {
       // Drop the events. They are read again when the outbox drains.
       watcher.next = (events[0] as EncodedEvent).revision;
@@ -229,15 +234,15 @@ export class CatchUp {
     // The header has the last revision that the watcher has fully received, not the current one.
     if (events !== null) this.#host.deliver(watcher, reached - 1, events);
     // Sending may have closed the stream.
-    if ((watcher.state as WatcherState) !== 'lagging') return;
+    if ((watcher.state as WatcherState) !== 'unsynced') return;
     if (watcher.next > this.#host.published) this.#host.synced(watcher);
     else this.add(watcher);
   }
 
   #compacted(compactRevision: Revision): void {
     for (const watcher of this.#endRead()) {
-      if (watcher.state !== 'lagging') continue;
-      if (watcher.next < compactRevision) this.#host.overtaken(watcher, compactRevision);
+      if (watcher.state !== 'unsynced') continue;
+      if (watcher.next < compactRevision) this.#host.onCompacted(watcher, compactRevision);
       else this.add(watcher);
     }
   }
@@ -257,7 +262,7 @@ export class CatchUp {
     let bytes = 0;
     for (const event of events) bytes += event.kv.length;
     const grown = this.#rows * 4;
-    const fitting = bytes === 0 ? grown : Math.ceil((SLICE_BYTES_AIM / bytes) * events.length);
+    const fitting = bytes === 0 ? grown : Math.ceil((SLICE_BYTES_TARGET / bytes) * events.length);
     this.#rows = Math.max(1, Math.min(grown, fitting, this.#options.historyRowsMax));
   }
 }

@@ -20,7 +20,7 @@ const OPTIONS = {
 
 function setup() {
   const store = { revision: 1, compactRevision: -1 };
-  const room = new WatchRoom(OPTIONS, {
+  const dispatcher = new WatchRoom(OPTIONS, {
     store: store as unknown as Store,
     scheduler: { yieldTo: () => {} },
     probe: NO_PROBE,
@@ -31,7 +31,7 @@ function setup() {
     ResponseHeader.create({ clusterId: 1n << 60n, memberId: 1n << 61n, revision: 1, raftTerm: 2 }),
   );
   const open = () =>
-    room.open(
+    dispatcher.open(
       {
         send: () => {
           responses++;
@@ -54,7 +54,7 @@ function setup() {
     );
     return { type: 'put', key, main, sub: 0, kv, create: main, previous: null };
   };
-  return { room, open, event, count: () => responses };
+  return { room: dispatcher, open, event, count: () => responses };
 }
 
 function create(
@@ -76,7 +76,7 @@ function measure(name: string, n: number, task: (i: number) => void): void {
 }
 
 {
-  const { room, open, event } = setup();
+  const { room: dispatcher, open, event } = setup();
   const stream = open();
   const requests = Array.from({ length: 100_000 }, (_, i) => create(`key/${i}`));
   const before = process.memoryUsage().heapUsed;
@@ -89,15 +89,15 @@ function measure(name: string, n: number, task: (i: number) => void): void {
   );
   const hits = Array.from({ length: 100_000 }, (_, i) => event(`key/${i}`));
   measure('publish, 1 of 100,000 single-key watchers matches', 100_000, (i) =>
-    room.publish(i + 2, [hits[i] as MvccEvent]),
+    dispatcher.publish(i + 2, [hits[i] as MvccEvent]),
   );
   const misses = Array.from({ length: 100_000 }, (_, i) => event(`other/${i}`));
   measure('publish, none of 100,000 single-key watchers matches', 100_000, (i) =>
-    room.publish(100_002 + i, [misses[i] as MvccEvent]),
+    dispatcher.publish(100_002 + i, [misses[i] as MvccEvent]),
   );
 }
 {
-  const { room, open, event } = setup();
+  const { room: dispatcher, open, event } = setup();
   const stream = open();
   for (let i = 0; i < 100_000; i++) {
     const prefix = `p${String(i).padStart(6, '0')}`;
@@ -105,16 +105,16 @@ function measure(name: string, n: number, task: (i: number) => void): void {
   }
   const hits = Array.from({ length: 100_000 }, (_, i) => event(`p${String(i).padStart(6, '0')}/x`));
   measure('publish, 1 of 100,000 prefix watchers matches', 100_000, (i) =>
-    room.publish(i + 2, [hits[i] as MvccEvent]),
+    dispatcher.publish(i + 2, [hits[i] as MvccEvent]),
   );
 }
 {
-  const { room, open, event, count } = setup();
+  const { room: dispatcher, open, event, count } = setup();
   for (let i = 0; i < 10_000; i++) open().request(create('key/', 'key0'));
   const hits = Array.from({ length: 100 }, (_, i) => event(`key/${i}`));
   const before = count();
   measure('publish to 10,000 streams with one watcher each', 100, (i) =>
-    room.publish(i + 2, [hits[i] as MvccEvent]),
+    dispatcher.publish(i + 2, [hits[i] as MvccEvent]),
   );
   console.log(`${'responses'.padEnd(64)} ${String(count() - before).padStart(10)}`);
 }

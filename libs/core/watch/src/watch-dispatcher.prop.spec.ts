@@ -14,15 +14,15 @@ import { FakeStore, inRange } from './testing/fake-store.js';
  */
 
 /** A watcher as the client has observed it since its `created` response. */
-interface Life {
-  readonly wish: Wish;
+interface WatcherRecord {
+  readonly options: CreateOptions;
   readonly start: number;
   /** The events received so far. */
   seen: MvccEvent[];
   ended: 'cancelled' | 'compacted' | null;
 }
 
-interface Wish {
+interface CreateOptions {
   readonly key: string;
   readonly rangeEnd: string;
   readonly startRevision: number;
@@ -33,24 +33,29 @@ interface Wish {
   readonly watchId: number;
 }
 
-class Judge {
+class StreamChecker {
   readonly client: FakeClient;
   readonly #store: FakeStore;
   readonly #glob: KeyGlob | null;
   /** Create requests that await a response, in order. */
-  readonly asked: Wish[] = [];
-  readonly lives = new Map<number, Life>();
-  readonly past: Life[] = [];
+  readonly pendingCreates: CreateOptions[] = [];
+  readonly watchers = new Map<number, WatcherRecord>();
+  readonly past: WatcherRecord[] = [];
   closed = false;
   #checked = 0;
-  #pieces: { id: number; revision: number } | null = null;
+  #fragments: { id: number; revision: number } | null = null;
   #progress = 0;
-  progressAnswers = 0;
+  progressResponses = 0;
   fragments = 0;
 
-  constructor(room: WatchRoom, store: FakeStore, pattern: string | null) {
+  constructor(dispatcher: WatchRoom, store: FakeStore, pattern: string | null) {
     this.#glob = pattern === null ? null : (KeyGlob.parse(pattern) as KeyGlob);
-    this.client = new FakeClient(room, undefined, this.#glob, room.streamCount % 2 === 1);
+    this.client = new FakeClient(
+      dispatcher,
+      undefined,
+      this.#glob,
+      dispatcher.streamCount % 2 === 1,
+    );
     this.#store = store;
   }
 
@@ -69,47 +74,52 @@ class Judge {
   /** Checks at the end of the run that every live watcher has received all of its events. */
   finish(): void {
     this.check();
-    must(this.asked.length === 0 || this.closed, 'every create was answered');
-    for (const life of this.lives.values()) {
-      if (life.ended !== null || this.closed) continue;
-      const due = this.#due(life, this.#store.revision).length;
-      must(life.seen.length === due, `complete: ${life.seen.length} of ${due}`);
+    must(this.pendingCreates.length === 0 || this.closed, 'every create was answered');
+    for (const watcher of this.watchers.values()) {
+      if (watcher.ended !== null || this.closed) continue;
+      const due = this.#due(watcher, this.#store.revision).length;
+      must(watcher.seen.length === due, `complete: ${watcher.seen.length} of ${due}`);
     }
   }
 
   #one(response: WatchResponse): void {
     const { watchId: id } = response;
     const revision = response.header?.revision ?? 0;
-    if (this.#pieces !== null) {
-      must(id === this.#pieces.id && response.events.length > 0, 'pieces come back to back');
+    if (this.#fragments !== null) {
+      must(id === this.#fragments.id && response.events.length > 0, 'pieces come back to back');
     }
     if (response.created) this.#created(response, revision);
     else if (response.canceled) this.#canceled(response, revision);
     else if (response.events.length > 0) this.#events(response, revision);
     else if (id === -1) {
-      this.progressAnswers++;
-      must(this.lives.size > 0, 'progress needs a watcher');
-      for (const life of this.lives.values()) {
-        must(life.ended === null, 'no progress while a compacted watcher stands');
-        this.#caughtUp(life, revision);
+      this.progressResponses++;
+      must(this.watchers.size > 0, 'progress needs a watcher');
+      for (const watcher of this.watchers.values()) {
+        must(watcher.ended === null, 'no progress while a compacted watcher stands');
+        this.#caughtUp(watcher, revision);
       }
     } else this.#caughtUp(this.#alive(id), revision);
   }
 
   #created(response: WatchResponse, revision: number): void {
-    const wish = this.asked.shift();
-    must(wish !== undefined, 'a create for each created');
-    const { key, rangeEnd, startRevision, watchId } = wish as Wish;
+    const options = this.pendingCreates.shift();
+    must(options !== undefined, 'a create for each created');
+    const { key, rangeEnd, startRevision, watchId } = options as CreateOptions;
     const refused =
       startRevision < 0 ||
       (rangeEnd !== '' && this.#isEmpty(key, rangeEnd)) ||
-      (watchId !== 0 && this.lives.has(watchId));
+      (watchId !== 0 && this.watchers.has(watchId));
     must(response.canceled === refused, 'refused as it should be');
     if (refused) return;
-    must(!this.lives.has(response.watchId), 'an id in use is not given again');
+    must(!this.watchers.has(response.watchId), 'an id in use is not given again');
     must(watchId === 0 || response.watchId === watchId, 'the id asked for');
     const start = startRevision === 0 ? revision + 1 : startRevision;
-    this.lives.set(response.watchId, { wish: wish as Wish, start, seen: [], ended: null });
+    this.watchers.set(response.watchId, {
+      options: options as CreateOptions,
+      start,
+      seen: [],
+      ended: null,
+    });
   }
 
   /** Reports whether the range is empty or cannot contain a match for the glob. */
@@ -120,27 +130,27 @@ class Judge {
   }
 
   #canceled(response: WatchResponse, revision: number): void {
-    const life = this.lives.get(response.watchId);
-    must(life !== undefined, 'what is cancelled was created');
-    if (life === undefined) return;
+    const watcher = this.watchers.get(response.watchId);
+    must(watcher !== undefined, 'what is cancelled was created');
+    if (watcher === undefined) return;
     if (response.compactRevision > 0) {
-      must(life.ended === null && revision === 0, 'told once, with header revision 0');
-      must(life.start < response.compactRevision || life.seen.length > 0, 'overtaken');
-      life.ended = 'compacted';
+      must(watcher.ended === null && revision === 0, 'told once, with header revision 0');
+      must(watcher.start < response.compactRevision || watcher.seen.length > 0, 'overtaken');
+      watcher.ended = 'compacted';
       return;
     }
-    life.ended ??= 'cancelled';
-    this.lives.delete(response.watchId);
-    this.past.push(life);
+    watcher.ended ??= 'cancelled';
+    this.watchers.delete(response.watchId);
+    this.past.push(watcher);
   }
 
   #events(response: WatchResponse, revision: number): void {
-    const life = this.#alive(response.watchId);
+    const watcher = this.#alive(response.watchId);
     if (response.fragment) this.fragments++;
-    must(!response.fragment || life.wish.fragment, 'pieces only where asked for');
-    const due = this.#due(life, Number.MAX_SAFE_INTEGER);
+    must(!response.fragment || watcher.options.fragment, 'pieces only where asked for');
+    const due = this.#due(watcher, Number.MAX_SAFE_INTEGER);
     for (const event of response.events) {
-      const expected = due[life.seen.length];
+      const expected = due[watcher.seen.length];
       must(expected !== undefined, 'no event that is not due');
       if (expected === undefined) return;
       must(
@@ -149,58 +159,68 @@ class Judge {
       );
       must((event.type === 0) === (expected.type === 'put'), 'its type');
       must(expected.main <= revision, 'the header is not older than an event');
-      this.#previous(life, event.prevKv, expected);
-      life.seen.push(expected);
+      this.#previous(watcher, event.prevKv, expected);
+      watcher.seen.push(expected);
     }
-    const last = life.seen[life.seen.length - 1] as MvccEvent;
+    const last = watcher.seen[watcher.seen.length - 1] as MvccEvent;
     if (!response.fragment) {
-      must(due[life.seen.length]?.main !== last.main, 'a revision comes whole');
-      const promised = this.#due(life, revision).length;
-      must(life.seen.length >= promised, 'the header promises no event that has not come');
+      must(due[watcher.seen.length]?.main !== last.main, 'a revision comes whole');
+      const promised = this.#due(watcher, revision).length;
+      must(watcher.seen.length >= promised, 'the header promises no event that has not come');
     }
-    this.#pieces = response.fragment ? { id: response.watchId, revision } : null;
+    this.#fragments = response.fragment ? { id: response.watchId, revision } : null;
   }
 
-  #previous(life: Life, previous: WatchResponse['events'][0]['prevKv'], event: MvccEvent): void {
+  #previous(
+    watcher: WatcherRecord,
+    previous: WatchResponse['events'][0]['prevKv'],
+    event: MvccEvent,
+  ): void {
     if (previous === null) {
       const { previous: version } = event;
       const allowed =
-        !life.wish.prevKv || version === null || event.main <= this.#store.compactRevision;
+        !watcher.options.prevKv || version === null || event.main <= this.#store.compactRevision;
       must(allowed, 'a previous value is sent while it is there');
       return;
     }
     must(
-      life.wish.prevKv && event.previous !== null,
+      watcher.options.prevKv && event.previous !== null,
       'a previous value was asked for and is there',
     );
     must(previous.modRevision === event.previous?.main, 'the previous version');
   }
 
-  #caughtUp(life: Life, revision: number): void {
+  #caughtUp(watcher: WatcherRecord, revision: number): void {
     must(revision >= this.#progress, 'progress does not go back');
     this.#progress = revision;
-    must(life.wish.startRevision <= revision, 'no progress below the start');
-    must((life.seen[life.seen.length - 1]?.main ?? 0) <= revision, 'progress not below events');
-    const due = this.#due(life, revision).length;
-    must(life.seen.length >= due, `progress behind all events: ${life.seen.length} of ${due}`);
+    must(watcher.options.startRevision <= revision, 'no progress below the start');
+    must(
+      (watcher.seen[watcher.seen.length - 1]?.main ?? 0) <= revision,
+      'progress not below events',
+    );
+    const due = this.#due(watcher, revision).length;
+    must(
+      watcher.seen.length >= due,
+      `progress behind all events: ${watcher.seen.length} of ${due}`,
+    );
   }
 
-  #alive(id: number): Life {
-    const life = this.lives.get(id);
-    must(life !== undefined && life.ended === null, 'only to a watcher that is there');
-    return life as Life;
+  #alive(id: number): WatcherRecord {
+    const watcher = this.watchers.get(id);
+    must(watcher !== undefined && watcher.ended === null, 'only to a watcher that is there');
+    return watcher as WatcherRecord;
   }
 
-  #due(life: Life, until: number): MvccEvent[] {
-    const { wish } = life;
-    const range = { key: wish.key, end: wish.rangeEnd === '\0' ? null : wish.rangeEnd };
+  #due(watcher: WatcherRecord, until: number): MvccEvent[] {
+    const { options } = watcher;
+    const range = { key: options.key, end: options.rangeEnd === '\0' ? null : options.rangeEnd };
     return this.#store.events.filter(
       (event) =>
-        event.main >= life.start &&
+        event.main >= watcher.start &&
         event.main <= until &&
         inRange(event.key, range) &&
         (this.#glob === null || this.#glob.matches(event.key)) &&
-        !wish.filters.includes(event.type === 'put' ? 0 : 1),
+        !options.filters.includes(event.type === 'put' ? 0 : 1),
     );
   }
 }
@@ -217,9 +237,9 @@ const KEYS = ['a', 'b', 'bb', 'c', 'd', 'e'];
 
 function run(seed: number): { answers: number; fragments: number; compacted: number } {
   const random = new Random(seed);
-  const turns = new TaskQueue();
-  const store = new FakeStore(turns, random.fork());
-  const room = new WatchRoom(
+  const tasks = new TaskQueue();
+  const store = new FakeStore(tasks, random.fork());
+  const dispatcher = new WatchRoom(
     {
       progressIntervalMs: 5,
       fragmentBytesMax: 60 + random.below(200),
@@ -227,14 +247,14 @@ function run(seed: number): { answers: number; fragments: number; compacted: num
       historyRowsMax: 1 + random.below(20),
       streamQueueBytesMax: random.chance(0.3) ? 1 : 200 + random.below(4_000),
     },
-    { store: store.asStore(), scheduler: turns, probe: NO_PROBE, random: random.fork() },
+    { store: store.asStore(), scheduler: tasks, probe: NO_PROBE, random: random.fork() },
   );
   const unpublished: { revision: number; events: readonly MvccEvent[] }[] = [];
   const publish = (): void => {
     const next = unpublished.shift();
-    if (next !== undefined) room.publish(next.revision, next.events);
+    if (next !== undefined) dispatcher.publish(next.revision, next.events);
   };
-  const judges: Judge[] = [];
+  const checkers: StreamChecker[] = [];
   const write = (to: FakeStore): readonly MvccEvent[] => {
     const keys = KEYS.filter(() => random.chance(0.3));
     if (keys.length === 0) keys.push(random.pick(KEYS));
@@ -248,43 +268,43 @@ function run(seed: number): { answers: number; fragments: number; compacted: num
   const step: Record<string, () => void> = {
     write: () => unpublished.push({ events: write(store), revision: store.revision }),
     publish,
-    turn: () => turns.runOne(),
-    tick: () => room.tick(++nowMs),
+    turn: () => tasks.runOne(),
+    tick: () => dispatcher.tick(++nowMs),
     compact: () => {
       const from = Math.max(store.compactRevision + 1, store.revision - 15);
       if (from > store.revision) return;
       const revision = from + random.below(store.revision - from + 1);
       store.compact(revision);
-      room.compacted(revision);
+      dispatcher.compacted(revision);
     },
     snapshot: () => {
       while (unpublished.length > 0) publish();
-      const ahead = new FakeStore(turns);
+      const ahead = new FakeStore(tasks);
       ahead.replaceBy(store);
       for (let i = random.below(6); i >= 0; i--) write(ahead);
       if (random.chance(0.3) && ahead.revision - 2 > ahead.compactRevision) {
         ahead.compact(ahead.revision - 2);
       }
       store.replaceBy(ahead);
-      room.restored();
+      dispatcher.restored();
     },
     open: () => {
       const pattern = random.pick([null, null, '?', 'b*', '**b']);
-      if (judges.length < 6) judges.push(new Judge(room, store, pattern));
+      if (checkers.length < 6) checkers.push(new StreamChecker(dispatcher, store, pattern));
     },
     close: () => {
-      const judge = random.pick(judges);
-      if (judges.length < 4 || judge.closed) return;
-      judge.check();
-      judge.closed = true;
-      judge.client.stream.close();
+      const checker = random.pick(checkers);
+      if (checkers.length < 4 || checker.closed) return;
+      checker.check();
+      checker.closed = true;
+      checker.client.stream.close();
     },
     create: () => {
-      const judge = random.pick(judges);
-      if (judge.closed) return;
+      const checker = random.pick(checkers);
+      if (checker.closed) return;
       const key = random.pick(KEYS);
       const back = random.below(30) - 6;
-      const wish: Wish = {
+      const options: CreateOptions = {
         key,
         rangeEnd: random.pick(['', '', '\0', 'b', 'c', 'f']),
         startRevision: random.chance(0.4) ? 0 : Math.max(-1, store.revision - back),
@@ -295,17 +315,17 @@ function run(seed: number): { answers: number; fragments: number; compacted: num
         // -1 is valid too, but its responses are indistinguishable from stream-wide ones.
         watchId: random.pick([0, 0, 0, 0, 0, -4, -3, 1, 2, 5, 7]),
       };
-      judge.asked.push(wish);
-      judge.client.create(key, wish);
+      checker.pendingCreates.push(options);
+      checker.client.create(key, options);
     },
     cancel: () => {
-      const judge = random.pick(judges);
-      const ids = [...judge.lives.keys()];
-      if (ids.length > 0 && !judge.closed) judge.client.cancel(random.pick(ids));
+      const checker = random.pick(checkers);
+      const ids = [...checker.watchers.keys()];
+      if (ids.length > 0 && !checker.closed) checker.client.cancel(random.pick(ids));
     },
-    progress: () => random.pick(judges).client.progress(),
-    stall: () => void (random.pick(judges).client.credit = 0),
-    drain: () => random.pick(judges).client.read(random.chance(0.5) ? null : 1 + random.below(5)),
+    progress: () => random.pick(checkers).client.progress(),
+    stall: () => void (random.pick(checkers).client.credit = 0),
+    drain: () => random.pick(checkers).client.read(random.chance(0.5) ? null : 1 + random.below(5)),
   };
   const weights: [string, number][] = [
     ['write', 20], ['publish', 25], ['turn', 25], ['tick', 3], ['compact', 2], ['snapshot', 0.5],
@@ -320,29 +340,31 @@ function run(seed: number): { answers: number; fragments: number; compacted: num
     let at = random.fraction() * total;
     const kind = weights.find(([, weight]) => (at -= weight) < 0)?.[0] ?? 'turn';
     step[kind]?.();
-    for (const judge of judges) judge.check();
+    for (const checker of checkers) checker.check();
   }
   while (unpublished.length > 0) publish();
-  for (const judge of judges) judge.client.read(null);
-  turns.run();
-  for (const judge of judges) {
-    judge.finish();
-    const before = judge.progressAnswers;
-    judge.client.progress();
-    judge.check();
-    const lives = [...judge.lives.values()];
+  for (const checker of checkers) checker.client.read(null);
+  tasks.run();
+  for (const checker of checkers) {
+    checker.finish();
+    const before = checker.progressResponses;
+    checker.client.progress();
+    checker.check();
+    const watchers = [...checker.watchers.values()];
     const answered =
-      !judge.closed &&
-      lives.length > 0 &&
-      lives.every((life) => life.ended === null && life.wish.startRevision <= store.revision);
-    must(judge.progressAnswers - before === (answered ? 1 : 0), 'progress at the end');
+      !checker.closed &&
+      watchers.length > 0 &&
+      watchers.every(
+        (watcher) => watcher.ended === null && watcher.options.startRevision <= store.revision,
+      );
+    must(checker.progressResponses - before === (answered ? 1 : 0), 'progress at the end');
   }
-  must(room.laggingCount === 0, 'nobody lags for ever');
-  const all = judges.flatMap((judge) => [...judge.past, ...judge.lives.values()]);
+  must(dispatcher.unsyncedCount === 0, 'nobody lags for ever');
+  const all = checkers.flatMap((checker) => [...checker.past, ...checker.watchers.values()]);
   return {
-    answers: judges.reduce((sum, judge) => sum + judge.progressAnswers, 0),
-    fragments: judges.reduce((sum, judge) => sum + judge.fragments, 0),
-    compacted: all.filter((life) => life.ended === 'compacted').length,
+    answers: checkers.reduce((sum, checker) => sum + checker.progressResponses, 0),
+    fragments: checkers.reduce((sum, checker) => sum + checker.fragments, 0),
+    compacted: all.filter((watcher) => watcher.ended === 'compacted').length,
   };
 }
 

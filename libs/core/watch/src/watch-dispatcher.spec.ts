@@ -14,24 +14,24 @@ const OPTIONS: WatchOptions = {
 };
 
 function setup(options: Partial<WatchOptions> = {}) {
-  const turns = new TaskQueue();
-  const store = new FakeStore(turns);
-  const room = new WatchRoom(
+  const tasks = new TaskQueue();
+  const store = new FakeStore(tasks);
+  const dispatcher = new WatchRoom(
     { ...OPTIONS, ...options },
-    { store: store.asStore(), scheduler: turns, probe: NO_PROBE, random: new Random(1) },
+    { store: store.asStore(), scheduler: tasks, probe: NO_PROBE, random: new Random(1) },
   );
-  const client = new FakeClient(room);
+  const client = new FakeClient(dispatcher);
   const write = (...writes: FakeWrite[]): void => {
     const events = store.write(...writes);
-    room.publish(store.revision, events);
+    dispatcher.publish(store.revision, events);
   };
   const put = (key: string, value: string): void => write({ key, value });
   const del = (key: string): void => write({ key, value: null });
   const compact = (revision: number): void => {
     store.compact(revision);
-    room.compacted(revision);
+    dispatcher.compacted(revision);
   };
-  return { turns, store, room, client, write, put, del, compact };
+  return { turns: tasks, store, room: dispatcher, client, write, put, del, compact };
 }
 
 describe('create', () => {
@@ -86,20 +86,20 @@ describe('create', () => {
   });
 
   test('checks permissions before any other validation', () => {
-    const { room } = setup();
-    const asked: unknown[] = [];
+    const { room: dispatcher } = setup();
+    const requested: unknown[] = [];
     const refusal = (range: object): string => {
-      asked.push(range);
+      requested.push(range);
       return 'no right';
     };
-    const client = new FakeClient(room, { refusal, loss: () => null });
+    const client = new FakeClient(dispatcher, { refusal, loss: () => null });
     client.create('a', { rangeEnd: '\0' });
     client.create('a');
     client.create('b', { rangeEnd: 'a', startRevision: -1 });
     const refused = '#-1 rev 1 created canceled "no right"';
     expect(client.take()).toEqual([refused, refused, refused]);
     // An end of one zero byte means all later keys, not a literal end key (GHSA-xg4h).
-    expect(asked).toEqual([
+    expect(requested).toEqual([
       { key: 'a', end: null },
       { key: 'a', end: 'a\0' },
       { key: 'b', end: 'b\0' },
@@ -107,20 +107,21 @@ describe('create', () => {
   });
 
   test('cancels only the watcher that loses its permission, before any later event', () => {
-    const { room, put } = setup();
+    const { room: dispatcher, put } = setup();
     let lost = '';
-    const loss = ({ key }: { key: string }): string | null => (key === lost ? 'no right' : null);
-    const client = new FakeClient(room, { refusal: () => null, loss });
+    const checkExisting = ({ key }: { key: string }): string | null =>
+      key === lost ? 'no right' : null;
+    const client = new FakeClient(dispatcher, { refusal: () => null, loss: checkExisting });
     client.create('a');
     client.create('b');
-    room.rightsChanged();
+    dispatcher.rightsChanged();
     client.take();
     lost = 'a';
-    room.rightsChanged();
+    dispatcher.rightsChanged();
     put('a', '1');
     put('b', '1');
     expect(client.take()).toEqual(['#0 rev 1 canceled "no right"', '#1 rev 3 b=1@3']);
-    expect(room.watcherCount).toBe(1);
+    expect(dispatcher.watcherCount).toBe(1);
   });
 
   test('rejects watchers above the limit until one is canceled', () => {
@@ -162,16 +163,16 @@ describe('create', () => {
 
 describe('start revision', () => {
   test('in the past delivers history in one response and then live events', () => {
-    const { client, turns, put, del, write } = setup();
+    const { client, turns: tasks, put, del, write } = setup();
     put('h1', 'a');
     write({ key: 'h1', value: 'b' }, { key: 'h2', value: 'c' });
     del('h1');
     client.create('h', { rangeEnd: 'i', startRevision: 2, prevKv: true });
     expect(client.take()).toEqual(['#0 rev 4 created']);
-    turns.run();
+    tasks.run();
     expect(client.take()).toEqual(['#0 rev 4 h1=a@2 h1=b(was a)@3 h2=c@3 h1 deleted(was b)@4']);
     put('h2', 'd');
-    turns.run();
+    tasks.run();
     expect(client.take()).toEqual(['#0 rev 5 h2=d(was c)@5']);
   });
 
@@ -188,21 +189,21 @@ describe('start revision', () => {
   });
 
   test('is inclusive at the current revision', () => {
-    const { client, turns, put } = setup();
+    const { client, turns: tasks, put } = setup();
     put('a', '2');
     client.create('a', { startRevision: 3 });
     client.create('a', { startRevision: 2 });
-    turns.run();
+    tasks.run();
     expect(client.take()).toEqual(['#0 rev 2 created', '#1 rev 2 created', '#1 rev 2 a=2@2']);
   });
 
   test('below the compact revision is created and then canceled with header revision 0', () => {
-    const { client, turns, put, compact } = setup();
+    const { client, turns: tasks, put, compact } = setup();
     for (const value of ['2', '3', '4', '5']) put('a', value);
     compact(4);
     client.create('a', { startRevision: 3 });
     client.create('a', { startRevision: 4 });
-    turns.run();
+    tasks.run();
     expect(client.take()).toEqual([
       '#0 rev 5 created',
       '#0 rev 0 canceled compacted 4',
@@ -231,14 +232,14 @@ describe('start revision', () => {
   });
 
   test('0 skips revisions that are applied but not yet published', () => {
-    const { client, store, room } = setup();
+    const { client, store, room: dispatcher } = setup();
     const two = store.write({ key: 'a', value: '2' });
     const three = store.write({ key: 'a', value: '3' });
     client.create('a');
     client.create('a', { startRevision: 3 });
-    room.publish(2, two);
+    dispatcher.publish(2, two);
     client.progress();
-    room.publish(3, three);
+    dispatcher.publish(3, three);
     client.progress();
     expect(client.take()).toEqual([
       '#0 rev 3 created',
@@ -265,11 +266,11 @@ describe('events', () => {
     [[0, 1], []],
     [[9], ['a=1', 'a deleted']],
   ])('filters %j pass %j, and no empty response is sent', (filters, seen) => {
-    const { client, turns, put, del } = setup();
+    const { client, turns: tasks, put, del } = setup();
     put('a', '1');
     del('a');
     client.create('a', { filters, startRevision: 2 });
-    turns.run();
+    tasks.run();
     put('a', '1');
     del('a');
     const events =
@@ -282,14 +283,14 @@ describe('events', () => {
   });
 
   test('a canceled watcher receives no further events', () => {
-    const { client, room, put } = setup();
+    const { client, room: dispatcher, put } = setup();
     client.create('a');
     client.create('a');
     client.cancel(0);
     client.take();
     put('a', '1');
     expect(client.take()).toEqual(['#1 rev 2 a=1@2']);
-    expect(room.watcherCount).toBe(1);
+    expect(dispatcher.watcherCount).toBe(1);
   });
 
   test('reading previous values preserves the order of responses', () => {
@@ -314,18 +315,18 @@ describe('events', () => {
   });
 
   test('a previous record is read once for all watchers', () => {
-    const { client, store, turns, put } = setup();
+    const { client, store, turns: tasks, put } = setup();
     put('a', '1');
     for (let i = 0; i < 50; i++) client.create('a', { prevKv: true });
     client.take();
     put('a', '2');
-    turns.run();
+    tasks.run();
     expect(client.take().length).toBe(50);
     expect(store.recordReads).toBe(1);
   });
 
   test('omits the previous value if it is compacted or the key is new', () => {
-    const { client, store, turns, put, compact } = setup();
+    const { client, store, turns: tasks, put, compact } = setup();
     put('a', '1');
     client.create('a', { prevKv: true });
     client.take();
@@ -335,7 +336,7 @@ describe('events', () => {
     store.releaseRecords();
     store.holdRecords = false;
     put('b', '1');
-    turns.run();
+    tasks.run();
     expect(client.take()).toEqual(['#0 rev 3 a=2@3']);
   });
 });
@@ -360,7 +361,7 @@ describe('an event for many watchers of one stream', () => {
         '#6 rev 3 a deleted@3',
       ].sort(),
     );
-    expect(client.pieces).toBe(2);
+    expect(client.batches).toBe(2);
   });
 
   test('preserves response order under backpressure', () => {
@@ -382,14 +383,14 @@ describe('an event for many watchers of one stream', () => {
 
 describe('a large history response', () => {
   test('is split between revisions, and each header has the last complete revision', () => {
-    const { client, turns, put, write } = setup({ fragmentBytesMax: 1_000 });
+    const { client, turns: tasks, put, write } = setup({ fragmentBytesMax: 1_000 });
     const some = 'x'.repeat(400);
     for (let i = 2; i <= 6; i++) put('a', some);
     write(...['a', 'b', 'c', 'd'].map((key) => ({ key, value: some })));
     put('a', 'end');
     client.create('a', { rangeEnd: 'z', startRevision: 2 });
     client.create('none', { progressNotify: true });
-    turns.run();
+    tasks.run();
     client.progress();
     const shapes = client.responses
       .slice(2)
@@ -406,11 +407,15 @@ describe('a large history response', () => {
   });
 
   test('stays below the default gRPC message limit regardless of the request limit', () => {
-    const { client, turns, put } = setup({ fragmentBytesMax: 64 << 20, historyRowsMax: 10_000 });
+    const {
+      client,
+      turns: tasks,
+      put,
+    } = setup({ fragmentBytesMax: 64 << 20, historyRowsMax: 10_000 });
     const value = 'x'.repeat(100_000);
     for (let i = 0; i < 60; i++) put('a', value);
     client.create('a', { startRevision: 2 });
-    turns.run();
+    tasks.run();
     const sizes = client.responses.slice(1).map((r) => r.events.length);
     expect(sizes).toEqual([20, 20, 20]);
   });
@@ -463,17 +468,17 @@ describe('progress on request', () => {
   });
 
   test('is withheld only on a stream that has an unsynced watcher', () => {
-    const { client, room, turns, put } = setup();
+    const { client, room: dispatcher, turns: tasks, put } = setup();
     put('a', '2');
     client.create('b');
     client.create('a', { startRevision: 2 });
-    const other = new FakeClient(room);
+    const other = new FakeClient(dispatcher);
     other.create('a');
     client.progress();
     other.progress();
     expect(client.take()).toEqual(['#0 rev 2 created', '#1 rev 2 created']);
     expect(other.take()).toEqual(['#0 rev 2 created', '#-1 rev 2']);
-    turns.run();
+    tasks.run();
     client.progress();
     expect(client.take()).toEqual(['#1 rev 2 a=2@2', '#-1 rev 2']);
   });
@@ -497,59 +502,59 @@ describe('progress on request', () => {
 
 describe('periodic progress', () => {
   test('is sent to idle progress_notify watchers every interval, after an initial jitter', () => {
-    const { client, room, put } = setup({ progressIntervalMs: 10_000 });
-    room.tick(0);
+    const { client, room: dispatcher, put } = setup({ progressIntervalMs: 10_000 });
+    dispatcher.tick(0);
     client.create('a', { progressNotify: true });
     client.create('a');
     client.take();
-    room.tick(10_000 - 1);
+    dispatcher.tick(10_000 - 1);
     expect(client.take()).toEqual([]);
-    room.tick(11_000);
+    dispatcher.tick(11_000);
     expect(client.take()).toEqual(['#0 rev 1']);
     put('a', '2');
     client.take();
-    room.tick(21_000);
+    dispatcher.tick(21_000);
     expect(client.take()).toEqual([]);
     put('b', '3');
-    room.tick(31_000);
+    dispatcher.tick(31_000);
     expect(client.take()).toEqual(['#0 rev 3']);
     client.cancel(0);
     client.take();
-    room.tick(99_000);
+    dispatcher.tick(99_000);
     expect(client.take()).toEqual([]);
   });
 
   test('is withheld from a watcher that is unsynced or starts in the future', () => {
-    const { client, room, turns, put } = setup({ progressIntervalMs: 1_000 });
+    const { client, room: dispatcher, turns: tasks, put } = setup({ progressIntervalMs: 1_000 });
     put('a', '2');
-    room.tick(0);
+    dispatcher.tick(0);
     client.create('a', { progressNotify: true, startRevision: 2 });
     client.create('a', { progressNotify: true, startRevision: 4 });
     client.take();
-    room.tick(2_000);
+    dispatcher.tick(2_000);
     expect(client.take()).toEqual([]);
-    turns.run();
-    room.tick(4_000);
+    tasks.run();
+    dispatcher.tick(4_000);
     expect(client.take()).toEqual(['#0 rev 2 a=2@2']);
-    room.tick(6_000);
+    dispatcher.tick(6_000);
     expect(client.take()).toEqual(['#0 rev 2']);
   });
 });
 
 describe('slow readers', () => {
   test('become unsynced above the queue limit and lose no events', () => {
-    const { client, room, turns, put } = setup({ streamQueueBytesMax: 2_000 });
+    const { client, room: dispatcher, turns: tasks, put } = setup({ streamQueueBytesMax: 2_000 });
     client.create('a');
     client.take();
     client.credit = 0;
     for (let i = 0; i < 500; i++) put('a', `v${i}`);
-    turns.run();
-    expect(room.laggingCount).toBe(1);
+    tasks.run();
+    expect(dispatcher.unsyncedCount).toBe(1);
     for (let i = 0; i < 2_000; i++) {
       client.read(1);
-      turns.run();
+      tasks.run();
     }
-    expect(room.laggingCount).toBe(0);
+    expect(dispatcher.unsyncedCount).toBe(0);
     const values = client.responses.flatMap((r) =>
       r.events.map((e) => String.fromCharCode(...(e.kv?.value ?? []))),
     );
@@ -557,26 +562,32 @@ describe('slow readers', () => {
   });
 
   test('do not delay other streams or cause history reads while stalled', () => {
-    const { client, room, store, turns, put } = setup({ streamQueueBytesMax: 2_000 });
-    const other = new FakeClient(room);
+    const {
+      client,
+      room: dispatcher,
+      store,
+      turns: tasks,
+      put,
+    } = setup({ streamQueueBytesMax: 2_000 });
+    const other = new FakeClient(dispatcher);
     client.create('a');
     other.create('a');
     client.credit = 0;
     for (let i = 0; i < 300; i++) put('a', `v${i}`);
-    turns.run();
+    tasks.run();
     expect(other.responses.length).toBe(301);
     expect(store.queries.length).toBeLessThan(3);
   });
 
   test('receive their queued events before a compaction cancels them', () => {
-    const { client, turns, put, compact } = setup({ streamQueueBytesMax: 1_000 });
+    const { client, turns: tasks, put, compact } = setup({ streamQueueBytesMax: 1_000 });
     client.create('a');
     client.take();
     client.credit = 0;
     for (let i = 2; i < 100; i++) put('a', `v${i}`);
     compact(90);
     client.read(null);
-    turns.run();
+    tasks.run();
     const lines = client.take();
     expect(lines[lines.length - 1]).toBe('#0 rev 0 canceled compacted 90');
     lines.slice(0, -1).forEach((l, i) => expect(l).toBe(`#0 rev ${i + 2} a=v${i + 2}@${i + 2}`));
@@ -585,49 +596,49 @@ describe('slow readers', () => {
   test('stop being accepted if they send requests without reading', () => {
     const { client } = setup({ streamQueueBytesMax: 2_000 });
     client.credit = 0;
-    let asked = 0;
-    for (; client.stream.accepting && asked < 1_000; asked++) {
+    let requested = 0;
+    for (; client.stream.accepting && requested < 1_000; requested++) {
       client.create('a');
-      client.cancel(asked);
+      client.cancel(requested);
     }
-    expect(asked).toBeLessThan(100);
+    expect(requested).toBeLessThan(100);
     client.read(null);
     expect(client.stream.accepting).toBe(true);
-    expect(client.responses.length).toBe(2 * asked);
+    expect(client.responses.length).toBe(2 * requested);
   });
 });
 
 describe('unsynced watchers', () => {
   test('watchers at nearby revisions share one read', () => {
-    const { client, store, turns, put } = setup();
+    const { client, store, turns: tasks, put } = setup();
     for (let i = 0; i < 20; i++) put(`k${i % 5}`, `v${i}`);
     for (let i = 0; i < 100; i++) client.create(`k${i % 5}`, { startRevision: 2 + (i % 10) });
-    turns.run();
+    tasks.run();
     expect(store.queries.length).toBeLessThanOrEqual(2);
     expect(store.queries[0]?.ranges.length).toBe(5);
     expect(client.responses.filter((r) => r.events.length > 0).length).toBe(100);
   });
 
   test('a watcher that is far behind does not delay one that is nearly synced', () => {
-    const { client, turns, put } = setup({ historyRowsMax: 10 });
+    const { client, turns: tasks, put } = setup({ historyRowsMax: 10 });
     for (let i = 0; i < 5_000; i++) put('a', '1');
     client.create('a', { startRevision: 2 });
     client.create('a', { startRevision: 4_999 });
     client.take();
-    for (let i = 0; i < 8; i++) turns.runOne();
+    for (let i = 0; i < 8; i++) tasks.runOne();
     expect(client.responses.filter((r) => r.watchId === 1).flatMap((r) => r.events).length).toBe(3);
   });
 
   test('events published during a read are delivered without gaps or duplicates', () => {
-    const { client, turns, put } = setup();
+    const { client, turns: tasks, put } = setup();
     put('a', '2');
     client.create('a', { startRevision: 2 });
     client.take();
-    turns.runOne();
+    tasks.runOne();
     put('a', '3');
     put('b', '4');
     put('a', '5');
-    turns.run();
+    tasks.run();
     client.progress();
     put('a', '6');
     const events = client.responses.flatMap((r) => r.events.map((e) => e.kv?.modRevision));
@@ -636,35 +647,35 @@ describe('unsynced watchers', () => {
   });
 
   test('overflowing the buffer during a read causes another read and loses nothing', () => {
-    const { client, room, turns, put } = setup();
+    const { client, room: dispatcher, turns: tasks, put } = setup();
     put('a', '2');
     client.create('a', { startRevision: 2 });
     client.take();
-    turns.runOne();
-    turns.runOne();
+    tasks.runOne();
+    tasks.runOne();
     for (let i = 0; i < 200; i++) put('a', 'x');
     client.create('a', { startRevision: 100 });
-    turns.runOne();
+    tasks.runOne();
     for (let i = 0; i < 10_001; i++) put('a', 'y');
-    turns.runOne();
-    expect(room.laggingCount).toBe(1);
-    turns.run();
-    expect(room.laggingCount).toBe(0);
+    tasks.runOne();
+    expect(dispatcher.unsyncedCount).toBe(1);
+    tasks.run();
+    expect(dispatcher.unsyncedCount).toBe(0);
     const seen = client.responses.filter((r) => r.watchId === 1).flatMap((r) => r.events);
-    expect(seen.length).toBe(room.published - 99);
+    expect(seen.length).toBe(dispatcher.published - 99);
   });
 
   test('a watcher can be canceled or its stream closed during a read', () => {
-    const { client, room, turns, put } = setup();
+    const { client, room: dispatcher, turns: tasks, put } = setup();
     put('a', '2');
-    const other = new FakeClient(room);
+    const other = new FakeClient(dispatcher);
     client.create('a', { startRevision: 2 });
     client.create('a', { startRevision: 2 });
     other.create('a', { startRevision: 2 });
-    turns.runOne();
+    tasks.runOne();
     client.cancel(0);
     other.stream.close();
-    turns.run();
+    tasks.run();
     put('a', '3');
     expect(client.take().slice(2)).toEqual([
       '#0 rev 2 canceled',
@@ -672,25 +683,27 @@ describe('unsynced watchers', () => {
       '#1 rev 3 a=3@3',
     ]);
     expect(other.take()).toEqual(['#0 rev 2 created']);
-    expect([room.watcherCount, room.streamCount, room.laggingCount]).toEqual([1, 1, 0]);
+    expect([dispatcher.watcherCount, dispatcher.streamCount, dispatcher.unsyncedCount]).toEqual([
+      1, 1, 0,
+    ]);
   });
 });
 
 describe('after a snapshot', () => {
   test('watchers resume from their next revision without gaps or duplicates', () => {
-    const { client, room, store, turns, put } = setup();
+    const { client, room: dispatcher, store, turns: tasks, put } = setup();
     put('a', '2');
     client.create('a', { rangeEnd: 'z' });
     client.create('a', { startRevision: 9 });
     put('a', '3');
     client.take();
-    const ahead = new FakeStore(turns);
+    const ahead = new FakeStore(tasks);
     ahead.replaceBy(store);
     for (let i = 4; i < 8; i++) ahead.write({ key: 'b', value: `${i}` });
     store.replaceBy(ahead);
-    room.restored();
+    dispatcher.restored();
     client.progress();
-    turns.run();
+    tasks.run();
     put('a', '8');
     put('a', '9');
     expect(client.take().sort()).toEqual([
@@ -702,57 +715,57 @@ describe('after a snapshot', () => {
   });
 
   test('watchers stay synced if it contains no new revision', () => {
-    const { client, room, store, turns, put } = setup();
+    const { client, room: dispatcher, store, turns: tasks, put } = setup();
     put('a', '2');
     client.create('a');
     client.create('z');
     put('b', '3');
     client.take();
-    const same = new FakeStore(turns);
+    const same = new FakeStore(tasks);
     same.replaceBy(store);
     store.replaceBy(same);
-    room.restored();
-    turns.run();
-    expect(room.laggingCount).toBe(0);
+    dispatcher.restored();
+    tasks.run();
+    expect(dispatcher.unsyncedCount).toBe(0);
     put('a', '4');
-    turns.run();
+    tasks.run();
     expect(client.take()).toEqual(['#0 rev 4 a=4@4']);
   });
 
   test('pending reads of previous records are reissued to the new store', () => {
-    const { client, room, store, turns, put } = setup();
+    const { client, room: dispatcher, store, turns: tasks, put } = setup();
     put('a', '2');
     client.create('a', { prevKv: true });
     client.take();
     store.holdRecords = true;
     put('a', '3');
-    const ahead = new FakeStore(turns);
+    const ahead = new FakeStore(tasks);
     ahead.replaceBy(store);
     store.replaceBy(ahead);
-    room.restored();
+    dispatcher.restored();
     store.releaseRecords();
     expect(client.take()).toEqual(['#0 rev 3 a=3(was 2)@3']);
   });
 
   test('a watcher is canceled if the snapshot compacted its next revision', () => {
-    const { client, room, store, turns, put } = setup();
+    const { client, room: dispatcher, store, turns: tasks, put } = setup();
     client.create('a');
     put('a', '2');
     client.take();
-    const ahead = new FakeStore(turns);
+    const ahead = new FakeStore(tasks);
     ahead.replaceBy(store);
     for (let i = 3; i < 10; i++) ahead.write({ key: 'a', value: `${i}` });
     ahead.compact(8);
     store.replaceBy(ahead);
-    room.restored();
-    turns.run();
+    dispatcher.restored();
+    tasks.run();
     expect(client.take()).toEqual(['#0 rev 0 canceled compacted 8']);
   });
 });
 
 describe('scale', () => {
   test('delivers 20,000 revisions among 100,000 watchers on one stream', () => {
-    const { client, room, put } = setup();
+    const { client, room: dispatcher, put } = setup();
     for (let i = 0; i < 100_000; i++) {
       if (i % 10 === 0) client.create(`r${i}`, { rangeEnd: `r${i}\xff` });
       else client.create(`k${i}`);
@@ -761,6 +774,6 @@ describe('scale', () => {
     for (let i = 0; i < 20_000; i++) put(`k${i}`, 'v');
     expect(client.responses.length).toBe(18_000);
     client.stream.close();
-    expect(room.watcherCount).toBe(0);
+    expect(dispatcher.watcherCount).toBe(0);
   });
 });

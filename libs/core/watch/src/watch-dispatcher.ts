@@ -9,10 +9,10 @@ import {
 } from '@conclave/base';
 import type { KeyGlob, MvccEvent, Store } from '@conclave/mvcc';
 import { WatchResponseBatch } from '@conclave/wire';
-import { CatchUp, type CatchUpHost } from './unsynced-watchers.js';
+import { UnsyncedWatchers, type UnsyncedWatchersHost } from './unsynced-watchers.js';
 import { EncodedEvent, PreviousRecords } from './encoded-event.js';
 import { WATCHERS_MAX } from './outbox.js';
-import { Stream, type StreamHost, type StreamOptions } from './server-watch-stream.js';
+import { ServerWatchStream, type StreamHost, type StreamOptions } from './server-watch-stream.js';
 import type { WatchHub, WatchOptions, WatchRights, WatchSink, WatchStream } from './types.js';
 import { type WatchersByRange, surveyWatchers } from './watch-survey.js';
 import { WatcherIndex } from './watcher-index.js';
@@ -45,21 +45,21 @@ export interface WatchPorts {
   readonly random: Random;
 }
 
-export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
+export class WatchRoom implements WatchHub, StreamHost, UnsyncedWatchersHost {
   readonly #options: WatchOptions;
   readonly #streamOptions: StreamOptions;
   readonly #ports: WatchPorts;
-  readonly #streams = new Set<Stream>();
+  readonly #streams = new Set<ServerWatchStream>();
   /** Streams that have a watcher with progress_notify. */
-  readonly #notifying = new Set<Stream>();
-  readonly #live = new WatcherIndex();
-  readonly #catchUp: CatchUp;
+  readonly #notifying = new Set<ServerWatchStream>();
+  readonly #synced = new WatcherIndex();
+  readonly #unsynced: UnsyncedWatchers;
   readonly #previous: PreviousRecords;
   readonly batch = new WatchResponseBatch();
   #published: Revision;
   #publishing = false;
   #watcherCount = 0;
-  #laggingCount = 0;
+  #unsyncedCount = 0;
   #nowMs: number | null = null;
 
   constructor(options: WatchOptions, ports: WatchPorts) {
@@ -73,7 +73,7 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
       watchersMax: options.watchersPerStreamMax,
     });
     this.#published = ports.store.revision;
-    this.#catchUp = new CatchUp(options, ports.store, ports.scheduler, this);
+    this.#unsynced = new UnsyncedWatchers(options, ports.store, ports.scheduler, this);
     this.#previous = new PreviousRecords(ports.store);
   }
 
@@ -86,8 +86,8 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
   }
 
   /** The number of unsynced watchers, including parked ones. */
-  get laggingCount(): number {
-    return this.#laggingCount;
+  get unsyncedCount(): number {
+    return this.#unsyncedCount;
   }
 
   /** The estimated size of the largest outbox. O(streams). */
@@ -100,16 +100,23 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
   open(
     sink: WatchSink,
     header: (revision: Revision) => Uint8Array,
-    rights: WatchRights,
+    permissions: WatchRights,
     glob: KeyGlob | null = null,
   ): WatchStream {
-    const stream = new Stream(this.#streamOptions, sink, header, rights, glob, this);
+    const stream = new ServerWatchStream(
+      this.#streamOptions,
+      sink,
+      header,
+      permissions,
+      glob,
+      this,
+    );
     this.#streams.add(stream);
     return stream;
   }
 
   rightsChanged(): void {
-    for (const stream of this.#streams) stream.checkRights();
+    for (const stream of this.#streams) stream.checkPermissions();
   }
 
   /** Reports watchers by key range. Runs in slices in the background. */
@@ -125,20 +132,20 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
     if (this.#watcherCount === 0) return;
     this.#publishing = true;
     const touched: Watcher[] = [];
-    const recorded: EncodedEvent[] | null = this.#catchUp.listening ? [] : null;
+    const recorded: EncodedEvent[] | null = this.#unsynced.listening ? [] : null;
     for (const event of events) {
       assertEq(event.main, revision, 'an event belongs to the revision published');
       const encoded = new EncodedEvent(event);
       recorded?.push(encoded);
-      this.#live.collect(encoded, touched);
+      this.#synced.collect(encoded, touched);
     }
-    if (recorded !== null) this.#catchUp.record(recorded);
+    if (recorded !== null) this.#unsynced.record(recorded);
     this.#deliverAll(touched, revision);
     this.#publishing = false;
   }
 
   compacted(revision: Revision): void {
-    this.#catchUp.overtake(revision);
+    this.#unsynced.cancelCompacted(revision);
   }
 
   restored(): void {
@@ -149,7 +156,7 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
     const missed = this.#published + 1;
     this.#published = revision;
     this.#previous.restart();
-    this.#catchUp.restart();
+    this.#unsynced.restart();
     // A snapshot can be ahead in the log without containing new revisions.
     if (missed > revision) return;
     for (const stream of this.#streams) {
@@ -172,7 +179,7 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
     const { probe } = this.#ports;
     probe.gauge('etcd_debugging_mvcc_watcher_total', this.#watcherCount);
     probe.gauge('etcd_debugging_mvcc_watch_stream_total', this.#streams.size);
-    probe.gauge('etcd_debugging_mvcc_slow_watcher_total', this.#laggingCount);
+    probe.gauge('etcd_debugging_mvcc_slow_watcher_total', this.#unsyncedCount);
   }
 
   // ---- StreamHost
@@ -192,31 +199,31 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
     // A watcher that starts now skips revisions that are applied but not yet published.
     watcher.next = start === 0 ? revision + 1 : start;
     watcher.floor = start === 0 ? revision : start;
-    if (watcher.next > this.#published) this.#goLive(watcher);
+    if (watcher.next > this.#published) this.#markSynced(watcher);
     else if (watcher.next < this.#ports.store.compactRevision) {
       this.#compact(watcher, this.#ports.store.compactRevision);
     } else {
-      this.#lag(watcher);
-      this.#catchUp.add(watcher);
+      this.#markUnsynced(watcher);
+      this.#unsynced.add(watcher);
     }
   }
 
   leave(watcher: Watcher): void {
     const { stream } = watcher;
-    if (watcher.state === 'gone') return;
+    if (watcher.state === 'closed') return;
     this.#watcherCount--;
-    if (watcher.state === 'synced') this.#live.remove(watcher);
-    else if (watcher.state === 'lagging') this.#endLag(watcher);
+    if (watcher.state === 'synced') this.#synced.remove(watcher);
+    else if (watcher.state === 'unsynced') this.#removeUnsynced(watcher);
     else stream.compacted--;
   }
 
-  unpark(stream: Stream): void {
+  unpark(stream: ServerWatchStream): void {
     const parked = [...stream.parked];
     stream.parked.clear();
-    for (const watcher of parked) this.#catchUp.add(watcher);
+    for (const watcher of parked) this.#unsynced.add(watcher);
   }
 
-  notifyChanged(stream: Stream): void {
+  notifyChanged(stream: ServerWatchStream): void {
     if (!stream.notifies) {
       this.#notifying.delete(stream);
       stream.progressAtMs = null;
@@ -226,7 +233,7 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
     if (this.#nowMs !== null) stream.progressAtMs = this.#firstProgress(this.#nowMs);
   }
 
-  closed(stream: Stream): void {
+  closed(stream: ServerWatchStream): void {
     this.#notifying.delete(stream);
     this.#streams.delete(stream);
   }
@@ -247,14 +254,14 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
   }
 
   synced(watcher: Watcher): void {
-    this.#endLag(watcher);
+    this.#removeUnsynced(watcher);
     // Progress must not be reported below a revision that the watcher has already seen.
     watcher.floor = Math.max(watcher.floor, watcher.next - 1);
-    this.#goLive(watcher);
+    this.#markSynced(watcher);
   }
 
-  overtaken(watcher: Watcher, compactRevision: Revision): void {
-    this.#endLag(watcher);
+  onCompacted(watcher: Watcher, compactRevision: Revision): void {
+    this.#removeUnsynced(watcher);
     this.#compact(watcher, compactRevision);
   }
 
@@ -264,17 +271,17 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
   #deliverAll(touched: readonly Watcher[], revision: Revision): void {
     let sent = 0;
     for (const watcher of touched) {
-      if (watcher.stream.size > 1 && this.#deliverAlike(watcher, revision)) sent++;
+      if (watcher.stream.size > 1 && this.#deliverBatched(watcher, revision)) sent++;
       else this.#deliverLive(watcher, revision);
     }
     this.batch.flush();
     if (sent > 0) this.#ports.probe.count('etcd_debugging_mvcc_events_total', sent);
   }
 
-  #deliverAlike(watcher: Watcher, revision: Revision): boolean {
+  #deliverBatched(watcher: Watcher, revision: Revision): boolean {
     const events = watcher.batch as EncodedEvent[];
     if (watcher.state !== 'synced' || events.length > 1) return false;
-    if (!watcher.stream.sendAlike(watcher, revision, events[0] as EncodedEvent)) return false;
+    if (!watcher.stream.sendBatched(watcher, revision, events[0] as EncodedEvent)) return false;
     watcher.batch = null;
     watcher.next = revision + 1;
     return true;
@@ -292,28 +299,28 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
   }
 
   #fallBack(watcher: Watcher, next: Revision): void {
-    this.#live.remove(watcher);
+    this.#synced.remove(watcher);
     watcher.next = next;
-    this.#lag(watcher);
-    this.#catchUp.add(watcher);
+    this.#markUnsynced(watcher);
+    this.#unsynced.add(watcher);
   }
 
-  #goLive(watcher: Watcher): void {
+  #markSynced(watcher: Watcher): void {
     watcher.state = 'synced';
-    this.#live.add(watcher);
+    this.#synced.add(watcher);
     watcher.stream.holdProgress(watcher);
   }
 
-  #lag(watcher: Watcher): void {
-    watcher.state = 'lagging';
-    watcher.stream.lagging++;
-    this.#laggingCount++;
+  #markUnsynced(watcher: Watcher): void {
+    watcher.state = 'unsynced';
+    watcher.stream.unsynced++;
+    this.#unsyncedCount++;
   }
 
-  #endLag(watcher: Watcher): void {
-    this.#catchUp.remove(watcher);
-    watcher.stream.lagging--;
-    this.#laggingCount--;
+  #removeUnsynced(watcher: Watcher): void {
+    this.#unsynced.remove(watcher);
+    watcher.stream.unsynced--;
+    this.#unsyncedCount--;
   }
 
   #compact(watcher: Watcher, compactRevision: Revision): void {

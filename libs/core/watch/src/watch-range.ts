@@ -26,6 +26,6 @@ export function watchRange(
 }
 
 /** Converts a watch range to the store's representation. */
-export function keysOf({ key, end }: WatchRange): KeyRange {
+export function toKeyRange({ key, end }: WatchRange): KeyRange {
   return { key, end: end === '' ? `${key}\0` : end };
 }

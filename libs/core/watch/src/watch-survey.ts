@@ -4,10 +4,10 @@
  * watchers are counted in `other`.
  */
 import type { ByteString, Scheduler } from '@conclave/base';
-import type { Stream } from './server-watch-stream.js';
+import type { ServerWatchStream } from './server-watch-stream.js';
 import type { Watcher } from './watcher.js';
 
-const WATCHERS_A_SLICE = 4_096;
+const WATCHERS_PER_SLICE = 4_096;
 const RANGES_MAX = 10_000;
 
 export interface RangeWatchers {
@@ -29,23 +29,23 @@ export interface WatchersByRange {
 }
 
 export function surveyWatchers(
-  streams: ReadonlySet<Stream>,
+  streams: ReadonlySet<ServerWatchStream>,
   scheduler: Scheduler,
   done: (found: WatchersByRange) => void,
 ): void {
-  const found = new Found();
+  const found = new RangeTally();
   // The iterator skips streams that close during the survey and includes those that open.
   const open = streams.values();
   let watchers: Iterator<Watcher> | null = null;
   const slice = (): void => {
-    for (let n = 0; n < WATCHERS_A_SLICE; n++) {
+    for (let n = 0; n < WATCHERS_PER_SLICE; n++) {
       const next: IteratorResult<Watcher> | undefined = watchers?.next();
       if (next !== undefined && next.done !== true) {
         found.add(next.value);
         continue;
       }
       const stream = open.next();
-      if (stream.done === true) return done(found.told());
+      if (stream.done === true) return done(found.result());
       watchers = stream.value.watchers[Symbol.iterator]();
     }
     scheduler.yieldTo(slice);
@@ -54,7 +54,7 @@ export function surveyWatchers(
 }
 
 /** Uses nested maps, because the existing strings have cached hashes and a combined key has not. */
-class Found {
+class RangeTally {
   readonly #ranges: RangeWatchers[] = [];
   readonly #byKey = new Map<ByteString, Map<ByteString | null, RangeWatchers>>();
   readonly #other = { watchers: 0 };
@@ -66,7 +66,7 @@ class Found {
       return;
     }
     range.watchers++;
-    if (state === 'lagging') range.lagging++;
+    if (state === 'unsynced') range.lagging++;
     range.events += events;
     range.bytes += bytes;
   }
@@ -81,7 +81,7 @@ class Found {
     return range;
   }
 
-  told(): WatchersByRange {
+  result(): WatchersByRange {
     return { ranges: this.#ranges.sort((a, b) => b.bytes - a.bytes), other: this.#other };
   }
 }

@@ -14,10 +14,10 @@ import type { WatchRange } from './watch-range.js';
  *
  * Invariant: every matching event below `next` has been passed to its stream once, in order.
  */
-export type WatcherState = 'synced' | 'lagging' | 'compacted' | 'gone';
+export type WatcherState = 'synced' | 'unsynced' | 'compacted' | 'closed';
 
 /** The validated options of a create request. */
-export interface WatcherWish extends WatchRange {
+export interface WatcherOptions extends WatchRange {
   readonly id: number;
   readonly prevKv: boolean;
   readonly fragment: boolean;
@@ -32,10 +32,10 @@ export interface WatcherStream {
   readonly outbox: Outbox;
   readonly parked: Set<Watcher>;
   readonly size: number;
-  lagging: number;
+  unsynced: number;
   compacted: number;
   sendEvents(watcher: Watcher, revision: Revision, events: readonly EncodedEvent[]): void;
-  sendAlike(watcher: Watcher, revision: Revision, encoded: EncodedEvent): boolean;
+  sendBatched(watcher: Watcher, revision: Revision, encoded: EncodedEvent): boolean;
   sendCompacted(watcher: Watcher, compactRevision: Revision): void;
   holdProgress(watcher: Watcher): void;
 }
@@ -51,7 +51,7 @@ export class Watcher {
   readonly puts: boolean;
   readonly deletes: boolean;
 
-  state: WatcherState = 'gone';
+  state: WatcherState = 'closed';
   /** The lowest revision that the watcher still needs. */
   next: Revision = 0;
   /** The lowest revision at which progress may be reported to this watcher. */
@@ -71,16 +71,16 @@ export class Watcher {
   /** The events collected for the delivery in progress. Filled by `WatcherIndex.collect`. */
   batch: EncodedEvent[] | null = null;
 
-  constructor(stream: WatcherStream, wish: WatcherWish) {
+  constructor(stream: WatcherStream, options: WatcherOptions) {
     this.stream = stream;
-    this.id = wish.id;
-    this.key = wish.key;
-    this.end = wish.end;
-    this.prevKv = wish.prevKv;
-    this.fragment = wish.fragment;
-    this.progressNotify = wish.progressNotify;
-    this.puts = wish.puts;
-    this.deletes = wish.deletes;
+    this.id = options.id;
+    this.key = options.key;
+    this.end = options.end;
+    this.prevKv = options.prevKv;
+    this.fragment = options.fragment;
+    this.progressNotify = options.progressNotify;
+    this.puts = options.puts;
+    this.deletes = options.deletes;
   }
 
   takeBatch(): EncodedEvent[] {

@@ -13,7 +13,7 @@ import {
   PageFlag,
   readNumber,
 } from './format.js';
-import type { BoltBucket, BoltBytes, BoltRefusal, BoltResult, BoltRow } from './types.js';
+import type { BoltBucket, BoltBytes, BoltError, BoltResult, BoltRow } from './types.js';
 
 const ROWS_MAX = 1_000;
 /** A batch ends with the row that reaches this size. */
@@ -42,7 +42,7 @@ export class BoltCursor {
   readonly #path: Page[] = [];
   #begin: BoltBucket | null;
   #last: Uint8Array | null = null;
-  #refusal: BoltRefusal | null = null;
+  #error: BoltError | null = null;
 
   constructor(bytes: BoltBytes, meta: Meta, bucket: BoltBucket | null, buckets: boolean) {
     this.#bytes = bytes;
@@ -55,13 +55,13 @@ export class BoltCursor {
   next(rowsMax: number = ROWS_MAX): BoltResult<readonly BoltRow[]> {
     const rows: BoltRow[] = [];
     let bytes = 0;
-    while (this.#refusal === null && rows.length < rowsMax && bytes < SLICE_BYTES_MAX) {
+    while (this.#error === null && rows.length < rowsMax && bytes < SLICE_BYTES_MAX) {
       const row = this.#step();
       if (row === null) break;
       rows.push(row);
       bytes += row.key.length + row.value.length;
     }
-    return this.#refusal ?? { ok: true, value: rows };
+    return this.#error ?? { ok: true, value: rows };
   }
 
   /** Returns the next row, or null at the end or on an error. */
@@ -72,7 +72,7 @@ export class BoltCursor {
       if (inline === null) this.#enter(rootPage);
       else this.#push(0, inline);
     }
-    while (this.#refusal === null) {
+    while (this.#error === null) {
       const page = this.#path.at(-1);
       if (page === undefined) return null;
       if (page.at === page.count) this.#path.pop();
@@ -84,31 +84,31 @@ export class BoltCursor {
 
   #enter(id: number): void {
     const { pageBytes, pages } = this.#meta;
-    if (id < 2 || id >= pages) return this.#refuse(id, 'is referenced but out of range');
+    if (id < 2 || id >= pages) return this.#fail(id, 'is referenced but out of range');
     const head = this.#bytes.read(id * pageBytes, pageBytes);
     const view = new DataView(head.buffer, head.byteOffset, head.length);
     const overflow = view.getUint32(12, true);
-    if (readNumber(view, 0) !== id) return this.#refuse(id, 'has the wrong page ID');
-    if (id + overflow >= pages) return this.#refuse(id, 'extends past the end of the file');
+    if (readNumber(view, 0) !== id) return this.#fail(id, 'has the wrong page ID');
+    if (id + overflow >= pages) return this.#fail(id, 'extends past the end of the file');
     const length = (overflow + 1) * pageBytes;
-    if (length > PAGE_WITH_OVERFLOW_BYTES_MAX) return this.#refuse(id, 'exceeds the maximum size');
+    if (length > PAGE_WITH_OVERFLOW_BYTES_MAX) return this.#fail(id, 'exceeds the maximum size');
     this.#push(id, overflow === 0 ? head : this.#bytes.read(id * pageBytes, length));
   }
 
   #push(id: number, bytes: Uint8Array): void {
-    if (bytes.length < PAGE_HEAD_BYTES) return this.#refuse(id, 'has a truncated header');
+    if (bytes.length < PAGE_HEAD_BYTES) return this.#fail(id, 'has a truncated header');
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const flags = view.getUint16(8, true);
     const count = view.getUint16(10, true);
     const leaf = flags === PageFlag.leaf;
     if (!leaf && (flags !== PageFlag.branch || id === 0)) {
-      return this.#refuse(id, 'has an unexpected type');
+      return this.#fail(id, 'has an unexpected type');
     }
     if (PAGE_HEAD_BYTES + count * ELEMENT_BYTES > bytes.length) {
-      return this.#refuse(id, 'has too many elements for its size');
+      return this.#fail(id, 'has too many elements for its size');
     }
-    if (count === 0 && (!leaf || this.#path.length > 0)) return this.#refuse(id, 'is empty');
-    if (this.#path.length === DEPTH_MAX) return this.#refuse(id, 'is part of a cycle');
+    if (count === 0 && (!leaf || this.#path.length > 0)) return this.#fail(id, 'is empty');
+    if (this.#path.length === DEPTH_MAX) return this.#fail(id, 'is part of a cycle');
     this.#path.push({ id, leaf, count, bytes, view, at: 0 });
   }
 
@@ -117,26 +117,26 @@ export class BoltCursor {
     const keyAt = at + view.getUint32(at + 4, true);
     const valueAt = keyAt + view.getUint32(at + 8, true);
     const end = valueAt + view.getUint32(at + 12, true);
-    if (end > bytes.length) return this.#refused(id, 'has an element that extends past its end');
+    if (end > bytes.length) return this.#failRow(id, 'has an element that extends past its end');
     if ((view.getUint32(at, true) === BUCKET_FLAG) !== this.#buckets) {
-      return this.#refused(id, 'mixes buckets and keys, which etcd never does');
+      return this.#failRow(id, 'mixes buckets and keys, which etcd never does');
     }
     const key = bytes.subarray(keyAt, valueAt);
     if (this.#last !== null && compareBytes(this.#last, key) >= 0) {
-      return this.#refused(id, 'has keys out of order');
+      return this.#failRow(id, 'has keys out of order');
     }
     this.#last = key;
     return { key, value: bytes.subarray(valueAt, end) };
   }
 
-  #refused(id: number, text: string): null {
-    this.#refuse(id, text);
+  #failRow(id: number, text: string): null {
+    this.#fail(id, text);
     return null;
   }
 
-  #refuse(id: number, text: string): void {
+  #fail(id: number, text: string): void {
     const page = id === 0 ? 'an inline page' : `page ${id}`;
-    this.#refusal = { ok: false, text: `the database is corrupt: ${page} ${text}` };
+    this.#error = { ok: false, text: `the database is corrupt: ${page} ${text}` };
   }
 }
 

@@ -17,7 +17,7 @@ import {
   decodeMeta,
   readNumber,
 } from './format.js';
-import type { BoltBucket, BoltBytes, BoltRefusal, BoltResult } from './types.js';
+import type { BoltBucket, BoltBytes, BoltError, BoltResult } from './types.js';
 
 /** etcd has about a dozen. */
 const BUCKETS_MAX = 1_000;
@@ -48,7 +48,7 @@ export class BoltFile {
   }
 
   /** True if Conclave wrote the file (pages.ts) and etcd has not modified it since. */
-  get isAsWritten(): boolean {
+  get isUnmodified(): boolean {
     // The older transaction is used if the newer meta page is corrupt.
     const { transaction } = this.#meta;
     return transaction === WRITTEN_TRANSACTION || transaction === WRITTEN_TRANSACTION - 1;
@@ -77,17 +77,17 @@ function findMeta(bytes: BoltBytes): BoltResult<Meta> {
   }
   const [newest] = metas.sort((a, b) => b.transaction - a.transaction);
   if (newest === undefined) {
-    return refuse('not an etcd database file, or both meta pages are corrupt');
+    return failure('not an etcd database file, or both meta pages are corrupt');
   }
   const { pageBytes, pages } = newest;
   if (!pageSizes().includes(pageBytes)) {
-    return refuse(
+    return failure(
       `page size ${pageBytes} is not a power of two between ${PAGE_BYTES_MIN} and ${PAGE_BYTES_MAX}`,
     );
   }
   if (pages * pageBytes > bytes.length) {
     const wanted = pages >= NUMBER_MAX / pageBytes ? 'more' : String(pages * pageBytes);
-    return refuse(`the file is truncated: expected ${wanted} bytes, found ${bytes.length}`);
+    return failure(`the file is truncated: expected ${wanted} bytes, found ${bytes.length}`);
   }
   return { ok: true, value: newest };
 }
@@ -117,7 +117,7 @@ function readBuckets(
     if (rows.value.length === 0) return { ok: true, value: buckets };
     for (const { key, value } of rows.value) {
       const name = toByteString(key);
-      if (value.length < BUCKET_HEAD_BYTES) return refuse(`bucket ${name} is corrupt`);
+      if (value.length < BUCKET_HEAD_BYTES) return failure(`bucket ${name} is corrupt`);
       const view = new DataView(value.buffer, value.byteOffset, value.length);
       const rootPage = readNumber(view, 0);
       buckets.set(name, {
@@ -125,11 +125,11 @@ function readBuckets(
         inline: rootPage === 0 ? value.slice(BUCKET_HEAD_BYTES) : null,
       });
     }
-    if (buckets.size > BUCKETS_MAX) return refuse('too many buckets for an etcd database');
+    if (buckets.size > BUCKETS_MAX) return failure('too many buckets for an etcd database');
   }
 }
 
-function refuse(text: string): BoltRefusal {
+function failure(text: string): BoltError {
   return { ok: false, text };
 }
 

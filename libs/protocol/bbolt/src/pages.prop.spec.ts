@@ -46,23 +46,23 @@ function write(
   };
   const trees = new Map<string, PagePlace[]>();
   for (const [name, rows] of buckets) {
-    const places: PagePlace[] = [];
+    const refs: PagePlace[] = [];
     for (let at = 0; at < rows.length;) {
       let end = at;
       let bytes = 0;
       do bytes += rowBytes(rows[end++] as BoltRow);
       while (end < rows.length && bytes + rowBytes(rows[end] as BoltRow) <= leafBytes);
-      places.push({ key: (rows[at] as BoltRow).key, page: next });
+      refs.push({ key: (rows[at] as BoltRow).key, page: next });
       put(encodeLeaf(next, rows.slice(at, end)));
       at = end;
     }
-    trees.set(name, places);
+    trees.set(name, refs);
   }
   const roots = new Map<string, number | null>();
-  for (const [name, places] of trees) {
-    if (places.length === 0) roots.set(name, null);
+  for (const [name, refs] of trees) {
+    if (refs.length === 0) roots.set(name, null);
     else {
-      const tree = encodeBranches(next, places);
+      const tree = encodeBranches(next, refs);
       for (const page of tree.pages) put(page);
       roots.set(name, tree.root);
     }

@@ -160,14 +160,14 @@ function groups(level: readonly PagePlace[]): PagePlace[][] {
   const all: PagePlace[][] = [];
   let group: PagePlace[] = [];
   let bytes = PAGE_HEAD_BYTES;
-  for (const place of level) {
-    const more = ELEMENT_BYTES + place.key.length;
+  for (const ref of level) {
+    const more = ELEMENT_BYTES + ref.key.length;
     if (group.length >= 2 && bytes + more > PAGE_BYTES) {
       all.push(group);
       group = [];
       bytes = PAGE_HEAD_BYTES;
     }
-    group.push(place);
+    group.push(ref);
     bytes += more;
   }
   all.push(group);

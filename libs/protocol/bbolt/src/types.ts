@@ -20,10 +20,10 @@ export interface BoltBucket {
   readonly inline: Uint8Array | null;
 }
 
-export interface BoltRefusal {
+export interface BoltError {
   readonly ok: false;
   /** An operator-facing reason, to follow "cannot use FILE: ". */
   readonly text: string;
 }
 
-export type BoltResult<T> = { readonly ok: true; readonly value: T } | BoltRefusal;
+export type BoltResult<T> = { readonly ok: true; readonly value: T } | BoltError;

@@ -14,12 +14,12 @@ import {
   folderOf,
 } from './outline.js';
 import { readRevision } from '../read/range-read.js';
-import type { Read } from '../read/active-reads.js';
-import type { State } from '../state.js';
+import type { ActiveRead } from '../read/active-reads.js';
+import type { StoreState } from '../state.js';
 import type { KeyRange, MvccErrorCode } from '../types.js';
 
 /** About 0.2 ms of work. */
-const KEYS_A_SLICE = 2_048;
+const KEYS_PER_SLICE = 2_048;
 
 export type OutlineResult =
   | { readonly ok: true; readonly outline: Outline }
@@ -31,11 +31,11 @@ export interface OutlineEvents {
   done(result: OutlineResult): void;
 }
 
-export class OutlineBuild implements Read {
+export class OutlineBuild implements ActiveRead {
   floor: Revision = 0;
-  readonly #state: State;
+  readonly #state: StoreState;
   readonly #level: TreeLevel;
-  readonly #asked: Revision;
+  readonly #requested: Revision;
   readonly #events: OutlineEvents;
   #epoch = 0;
   #isCancelled = false;
@@ -54,16 +54,16 @@ export class OutlineBuild implements Read {
   #folderMain: Revision = 0;
 
   /** A `requested` revision of 0 means the current revision when the build starts. */
-  constructor(state: State, level: TreeLevel, asked: Revision, events: OutlineEvents) {
+  constructor(state: StoreState, level: TreeLevel, requested: Revision, events: OutlineEvents) {
     this.#state = state;
     this.#level = level;
-    this.#asked = asked;
+    this.#requested = requested;
     this.#events = events;
   }
 
   restart(): void {
     const state = this.#state;
-    const revision = readRevision(state, this.#asked);
+    const revision = readRevision(state, this.#requested);
     if (typeof revision === 'string') {
       this.#events.done({ ok: false, code: revision });
       return;
@@ -94,7 +94,7 @@ export class OutlineBuild implements Read {
       this.#visit(history);
       return true;
     };
-    let left = KEYS_A_SLICE;
+    let left = KEYS_PER_SLICE;
     for (let i = part, at = from; i < parts.length; i++, at = '') {
       const { key, end } = parts[i] as KeyRange;
       const before = this.#visits;
@@ -102,10 +102,10 @@ export class OutlineBuild implements Read {
       // Count the search as one visit, so that many empty parts also end the slice.
       left -= this.#visits - before + 1;
       if (next === null && (left > 0 || i + 1 === parts.length)) continue;
-      const [goOnPart, goOnFrom] = next === null ? [i + 1, ''] : [i, next];
+      const [nextPart, nextKey] = next === null ? [i + 1, ''] : [i, next];
       scheduler.yieldTo(() => {
         const isOn = !this.#isCancelled && this.#epoch === this.#state.records.epoch;
-        if (isOn) this.#slice(goOnPart, goOnFrom);
+        if (isOn) this.#slice(nextPart, nextKey);
       });
       // The current folder's row is still incomplete.
       this.#events.grown(this.#outline(this.#rowCount - (this.#folder === null ? 0 : 1)));
@@ -163,13 +163,13 @@ export class OutlineBuild implements Read {
   }
 
   #outline(rowCount: number): Outline {
-    const gathered = {
+    const data = {
       marks: this.#marks,
       numbers: this.#numbers,
       folders: this.#folders,
       rowCount,
       keyCount: this.#keyCount,
     };
-    return new Outline(this.#state, this.#level, this.floor, gathered);
+    return new Outline(this.#state, this.#level, this.floor, data);
   }
 }

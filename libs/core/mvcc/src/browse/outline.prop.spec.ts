@@ -20,7 +20,7 @@ const SEED = seedOf(process.env);
 const ROUNDS = Number(process.env['ROUNDS'] ?? 12);
 const PATTERNS = ['**', '*', '*7*', 'a/**1', 'b\xff/*', 'a/k?5*', 'zz*'];
 const PREFIXES = ['', 'a', 'a/', 'a/b/', 'a/k', 'b\xff/', '\xff', 'none/'];
-const PLACES = ['', 'a/', 'a/b/', 'a/b/c/', 'b\xff/', 'b\xff/\xff\xff', 'a/k', '\xff'];
+const BASES = ['', 'a/', 'a/b/', 'a/b/c/', 'b\xff/', 'b\xff/\xff\xff', 'a/k', '\xff'];
 
 interface Version {
   readonly main: number;
@@ -30,7 +30,7 @@ interface Version {
 
 type Past = ReadonlyMap<ByteString, Version>;
 
-class Written {
+class TestStore {
   readonly tasks = new TaskQueue();
   readonly store: KvStore;
   readonly #now = new Map<ByteString, Version>();
@@ -81,14 +81,14 @@ class Written {
   }
 }
 
-function someKeys(random: Random, written: Written): void {
+function someKeys(random: Random, written: TestStore): void {
   for (let block = 0; block < 12; block++) {
-    const place = random.pick(PLACES);
+    const base = random.pick(BASES);
     const folders = random.pick([0, 0, 1, 5, 300]);
     const count = random.pick([1, 40, 400, 1_200]);
     const keys = Array.from({ length: count }, (_, i) => {
       const folder = folders === 0 ? '' : `f${(i * 7) % folders}/`;
-      return `${place}${folder}k${(i * 13) % 997}`;
+      return `${base}${folder}k${(i * 13) % 997}`;
     });
     for (const key of keys) written.put(key);
     if (random.chance(0.5)) for (const key of keys) if (random.chance(0.9)) written.delete(key);
@@ -131,7 +131,7 @@ function someParts(random: Random, range: KeyRange): readonly KeyRange[] {
 test(`lookups by offset and by name match the model (SEED=${SEED})`, () => {
   const random = new Random(SEED);
   for (let round = 0; round < ROUNDS; round++) {
-    const written = new Written();
+    const written = new TestStore();
     someKeys(random, written);
     for (const [revision, past] of written.pasts) {
       for (let i = 0; i < 8; i++) {

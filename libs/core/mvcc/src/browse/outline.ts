@@ -14,7 +14,7 @@
 import { type ByteString, type Revision, assert, assertDefined, prefixEnd } from '@conclave/base';
 import type { KeyGlob } from '../ranges/key-glob.js';
 import type { KeyHistory } from '../key-index/key-history.js';
-import type { State } from '../state.js';
+import type { StoreState } from '../state.js';
 import type { KeyRange } from '../types.js';
 
 /** The rows, or the visited histories, after which a new mark is added. */
@@ -49,7 +49,7 @@ export interface TreeRow {
 }
 
 /** The result of an `OutlineBuild`. */
-export interface Gathered {
+export interface OutlineData {
   /** The first keys of the marked rows in ascending order. `numbers` has their row numbers. */
   readonly marks: readonly ByteString[];
   readonly numbers: readonly number[];
@@ -64,18 +64,18 @@ export class Outline {
   readonly rowCount: number;
   /** The number of keys, including those in folders. */
   readonly keyCount: number;
-  readonly #state: State;
-  readonly #gathered: Gathered;
+  readonly #state: StoreState;
+  readonly #data: OutlineData;
   readonly #epoch: number;
   readonly #indexSize: number;
 
-  constructor(state: State, level: TreeLevel, revision: Revision, gathered: Gathered) {
+  constructor(state: StoreState, level: TreeLevel, revision: Revision, data: OutlineData) {
     this.level = level;
     this.revision = revision;
-    this.rowCount = gathered.rowCount;
-    this.keyCount = gathered.keyCount;
+    this.rowCount = data.rowCount;
+    this.keyCount = data.keyCount;
     this.#state = state;
-    this.#gathered = gathered;
+    this.#data = data;
     this.#epoch = state.records.epoch;
     this.#indexSize = state.index.size;
   }
@@ -93,7 +93,7 @@ export class Outline {
    */
   window(offset: number, limit: number): TreeRow[] {
     assert(this.#epoch === this.#state.records.epoch, 'window: of the state that there is');
-    const { numbers } = this.#gathered;
+    const { numbers } = this.#data;
     const rows: TreeRow[] = [];
     const end = Math.min(this.rowCount, offset + limit);
     if (offset >= end) return rows;
@@ -109,7 +109,7 @@ export class Outline {
 
   /** Returns the number of the first row whose name is >= `name`. */
   numberOf(name: ByteString): number {
-    const { marks } = this.#gathered;
+    const { marks } = this.#data;
     const mark = lastWhere(marks.length, (i) => this.#nameAt(marks[i] as ByteString) <= name);
     if (mark < 0) return 0;
     let found = this.#endOf(mark);
@@ -127,18 +127,18 @@ export class Outline {
 
   /** Returns the number of the first row after the rows of `mark`. */
   #endOf(mark: number): number {
-    return this.#gathered.numbers[mark + 1] ?? this.rowCount;
+    return this.#data.numbers[mark + 1] ?? this.rowCount;
   }
 
   /** Visits the rows of one mark. It stops at the last, because the next mark may be far away. */
   #eachRow(mark: number, visit: (row: TreeRow, number: number) => boolean): void {
-    const { marks, numbers } = this.#gathered;
+    const { marks, numbers } = this.#data;
     const end = this.#endOf(mark);
     let from: ByteString | null = marks[mark] as ByteString;
     for (let number = numbers[mark] as number; number < end; number++) {
       const row = this.#rowFrom(assertDefined(from, 'a row is behind the one before'));
       if (!visit(row, number)) return;
-      from = behind(row);
+      from = nextRowStart(row);
     }
   }
 
@@ -150,7 +150,7 @@ export class Outline {
       first = history.key;
       const folder = folderOf(this.level, first);
       if (folder === null) row = keyRow(history, at);
-      else row = this.#gathered.folders.get(folder) ?? this.#counted(folder, first);
+      else row = this.#data.folders.get(folder) ?? this.#counted(folder, first);
       return false;
     });
     return assertDefined(row, 'an outline and the index agree');
@@ -203,7 +203,7 @@ function keyRow(history: KeyHistory, at: number): TreeRow {
 }
 
 /** Returns the lowest key that can start the next row, or null if there is none. */
-function behind({ name, keys }: TreeRow): ByteString | null {
+function nextRowStart({ name, keys }: TreeRow): ByteString | null {
   return keys === 0 ? `${name}\0` : prefixEnd(name);
 }
 
@@ -215,12 +215,12 @@ function isBefore({ end }: KeyRange, key: ByteString): boolean {
  * Returns the last index below `count` for which `holds` is true, or -1. `holds` must be true for a
  * prefix of the indexes.
  */
-function lastWhere(count: number, holds: (i: number) => boolean): number {
+function lastWhere(count: number, matches: (i: number) => boolean): number {
   let lo = 0;
   let hi = count;
   while (lo < hi) {
     const mid = (lo + hi) >>> 1;
-    if (holds(mid)) lo = mid + 1;
+    if (matches(mid)) lo = mid + 1;
     else hi = mid;
   }
   return lo - 1;

@@ -10,10 +10,10 @@
  */
 import { type ByteString, fromByteString } from '@conclave/base';
 import { RangeRequest } from '@conclave/wire';
-import type { State } from '../state.js';
+import type { StoreState } from '../state.js';
 import type { RangeResult } from '../types.js';
 
-const KEYS_A_SLICE = 4_096;
+const KEYS_PER_SLICE = 4_096;
 const PREFIXES_MAX = 10_000;
 const SAMPLED_PREFIXES_MAX = 200;
 const SLASH = '/';
@@ -56,7 +56,7 @@ export function prefixOf(key: ByteString, depth: number): ByteString {
 }
 
 export class PrefixSurvey {
-  readonly #state: State;
+  readonly #state: StoreState;
   readonly #depth: number;
   readonly #range: (request: RangeRequest, done: (result: RangeResult) => void) => void;
   readonly #done: (sizes: PrefixSizes) => void;
@@ -66,7 +66,7 @@ export class PrefixSurvey {
   #versions = 0;
 
   constructor(
-    state: State,
+    state: StoreState,
     depth: number,
     range: (request: RangeRequest, done: (result: RangeResult) => void) => void,
     done: (sizes: PrefixSizes) => void,
@@ -83,7 +83,7 @@ export class PrefixSurvey {
 
   #slice(from: ByteString): void {
     const { index, revision, scheduler } = this.#state;
-    const next = index.walk(from, null, KEYS_A_SLICE, (history) => {
+    const next = index.walk(from, null, KEYS_PER_SLICE, (history) => {
       const isAlive = history.aliveAt(revision) >= 0;
       this.#count(history.key, history.length, isAlive);
       return true;

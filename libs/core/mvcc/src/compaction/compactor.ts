@@ -24,7 +24,7 @@ import {
   metaRow,
   versionRow,
 } from '../encoding/rows.js';
-import type { State } from '../state.js';
+import type { StoreState } from '../state.js';
 
 /** Maximum number of queued compactions. At the limit, the oldest waiting one is skipped. */
 const JOBS_MAX = 16;
@@ -52,7 +52,7 @@ interface Waiter {
 }
 
 export class Compactor {
-  readonly #state: State;
+  readonly #state: StoreState;
   readonly #packer = new VersionPacker();
   #jobs: Job[] = [];
   #hashes: CompactionHash[] = [];
@@ -61,7 +61,7 @@ export class Compactor {
   /** Total number of versions dropped. */
   dropped = 0;
 
-  constructor(state: State) {
+  constructor(state: StoreState) {
     this.#state = state;
   }
 
@@ -127,7 +127,7 @@ export class Compactor {
       const lo = keysRow(job.revision, 0);
       overlay.addRow({ type: 'delete-range', lo, hi: keysRow(job.revision + 1, 0) });
     }
-    const gone: string[] = [];
+    const emptyKeys: string[] = [];
     let budget = options.compactionBatchRows;
     let cutShort: string | null = null;
     const next = index.walk(job.from, null, options.compactionBatchRows, (history) => {
@@ -139,11 +139,11 @@ export class Compactor {
         cutShort = history.key;
         return false;
       }
-      if (history.length === 0) gone.push(history.key);
+      if (history.length === 0) emptyKeys.push(history.key);
       else this.#keep(history, job.revision);
       return true;
     });
-    for (const key of gone) index.remove(key);
+    for (const key of emptyKeys) index.remove(key);
     if (this.#packer.count > 0) {
       const key = keysRow(job.revision, job.seq++);
       overlay.addRow({ type: 'put', key, value: this.#packer.take() });

@@ -13,10 +13,10 @@ const CHUNK_BYTES = 64 * 1024;
 /** Records up to this size are cheaper to copy than to reference. */
 const COPY_BYTES_MAX = 16 * 1024;
 /** Upper bound on a record's tag and length, and on the trailing `more` and `count` fields. */
-const HEAD_BYTES_MAX = 16;
+const OVERHEAD_BYTES_MAX = 16;
 
-export class LongBody {
-  readonly #pieces: Uint8Array[] = [];
+export class ChunkedBody {
+  readonly #chunks: Uint8Array[] = [];
   #bytes = 0;
   #chunk = new Uint8Array(CHUNK_BYTES);
   /** `#chunk[#from, #at)` has been written but is not yet in `#chunks`. */
@@ -26,7 +26,7 @@ export class LongBody {
   add(record: Uint8Array): void {
     const { length } = record;
     const isCopied = length <= COPY_BYTES_MAX;
-    this.#reserve(HEAD_BYTES_MAX + (isCopied ? length : 0));
+    this.#reserve(OVERHEAD_BYTES_MAX + (isCopied ? length : 0));
     const chunk = this.#chunk;
     chunk[this.#at] = RANGE_KVS;
     this.#at = writeVarint(chunk, this.#at + 1, length);
@@ -36,15 +36,15 @@ export class LongBody {
       return;
     }
     this.#cut();
-    this.#pieces.push(record);
+    this.#chunks.push(record);
     this.#bytes += length;
   }
 
   finish(more: boolean, count: number): LongMessage {
-    this.#reserve(HEAD_BYTES_MAX);
+    this.#reserve(OVERHEAD_BYTES_MAX);
     this.#at = writeRangeEnd(this.#chunk, this.#at, more, count);
     this.#cut();
-    return new LongMessage(this.#pieces, this.#bytes);
+    return new LongMessage(this.#chunks, this.#bytes);
   }
 
   #reserve(bytes: number): void {
@@ -57,7 +57,7 @@ export class LongBody {
 
   #cut(): void {
     if (this.#at === this.#from) return;
-    this.#pieces.push(this.#chunk.subarray(this.#from, this.#at));
+    this.#chunks.push(this.#chunk.subarray(this.#from, this.#at));
     this.#bytes += this.#at - this.#from;
     this.#from = this.#at;
   }

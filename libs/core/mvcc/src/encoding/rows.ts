@@ -102,7 +102,7 @@ export function rowIsVersion(row: Uint8Array): boolean {
 }
 
 /** Validates the format of a version row key that came from another store. */
-export function rowIsSoundVersion(row: Uint8Array): boolean {
+export function isValidVersionRow(row: Uint8Array): boolean {
   if (!rowIsVersion(row) || row[9] !== UNDERSCORE) return false;
   return row.length === 18 || (row.length === 19 && row[18] === TOMBSTONE_MARK);
 }

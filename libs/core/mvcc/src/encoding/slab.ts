@@ -5,7 +5,7 @@
  * filling it. A view keeps its whole slab alive, so long-lived data is copied (record-cache.ts).
  */
 const SLAB_BYTES = 32 * 1024;
-const PIECE_BYTES_MAX = 4 * 1024;
+const VIEW_BYTES_MAX = 4 * 1024;
 /** V8 allocates arrays up to this size on its heap, which is cheaper than a view. */
 const ON_HEAP_BYTES_MAX = 64;
 
@@ -15,7 +15,7 @@ export class Slab {
 
   /** Returns `size` zeroed bytes that the caller owns. */
   allocate(size: number): Uint8Array {
-    const isCut = size > ON_HEAP_BYTES_MAX && size <= PIECE_BYTES_MAX;
+    const isCut = size > ON_HEAP_BYTES_MAX && size <= VIEW_BYTES_MAX;
     return isCut ? this.cut(size) : new Uint8Array(size);
   }
 

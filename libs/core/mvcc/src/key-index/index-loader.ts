@@ -4,7 +4,7 @@
  * already covers are skipped.
  */
 import type { EngineRow, Revision } from '@conclave/base';
-import { type CopyPlace, decodePlace } from '../migration/store-copy.js';
+import { type CopyPosition, decodeCopyPosition } from '../migration/store-copy.js';
 import { failureText } from '../records/record-store.js';
 import {
   FORMAT,
@@ -16,7 +16,7 @@ import {
   rowAfter,
   unpackVersions,
 } from '../encoding/rows.js';
-import type { State } from '../state.js';
+import type { StoreState } from '../state.js';
 
 /**
  * Target size of one scan, which is processed in one event-loop iteration. A packed row holds from
@@ -26,30 +26,33 @@ const READ_BYTES = 512 * 1024;
 const ROWS_FIRST = 8;
 const ROWS_MAX = 1_000;
 
-export interface Loaded {
+export interface LoadedIndex {
   /** True if the engine has no rows of this package. */
   readonly empty: boolean;
   readonly revision: Revision;
   readonly scheduled: Revision;
   readonly finished: Revision;
   /** The position of an unfinished copy, or null. */
-  readonly copying: CopyPlace | null;
+  readonly copying: CopyPosition | null;
 }
 
-export class Loader {
-  readonly #state: State;
-  readonly #done: (failure: string | null, loaded: Loaded | null) => void;
+export class IndexLoader {
+  readonly #state: StoreState;
+  readonly #done: (failure: string | null, loaded: LoadedIndex | null) => void;
   readonly #epoch: number;
   #revision: Revision = 1;
   #scheduled: Revision = -1;
   #finished: Revision = -1;
   #skip: Revision = -1;
   #empty = true;
-  #copying: CopyPlace | null = null;
+  #copying: CopyPosition | null = null;
   #formatted = false;
-  #wrong: string | null = null;
+  #error: string | null = null;
 
-  constructor(state: State, done: (failure: string | null, loaded: Loaded | null) => void) {
+  constructor(
+    state: StoreState,
+    done: (failure: string | null, loaded: LoadedIndex | null) => void,
+  ) {
     this.#state = state;
     this.#done = done;
     this.#epoch = state.records.epoch;
@@ -72,7 +75,7 @@ export class Loader {
     this.#finished = finished ?? -1;
     this.#revision = Math.max(1, this.#scheduled);
     const copying = values[3] ?? null;
-    this.#copying = copying === null ? null : decodePlace(copying);
+    this.#copying = copying === null ? null : decodeCopyPosition(copying);
     if (format !== null && format !== FORMAT)
       this.#fail(`state: unsupported store format ${format}`);
     else if (copying !== null && this.#copying === null)
@@ -81,11 +84,11 @@ export class Loader {
       this.#fail('state: invalid compaction revisions');
     else {
       const lo = Math.max(0, this.#finished);
-      this.#rows(keysRow(lo, 0), keysRow(lo + 1, 0), () => this.#increments());
+      this.#rows(keysRow(lo, 0), keysRow(lo + 1, 0), () => this.#loadIndexRows());
     }
   }
 
-  #increments(): void {
+  #loadIndexRows(): void {
     this.#skip = this.#finished;
     this.#rows(indexRow(0), indexRow(Number.MAX_SAFE_INTEGER), () => this.#finish());
   }
@@ -93,7 +96,7 @@ export class Loader {
   /** Starts the next scan before unpacking the rows of the current one. */
   #rows(from: Uint8Array, hi: Uint8Array, then: () => void, limit = ROWS_FIRST): void {
     this.#state.records.engine.scan(from, hi, limit, (failure, rows) => {
-      if (this.#state.records.epoch !== this.#epoch || this.#wrong !== null) return;
+      if (this.#state.records.epoch !== this.#epoch || this.#error !== null) return;
       if (failure !== null) {
         this.#fail(failureText('load', failure));
         return;
@@ -102,7 +105,7 @@ export class Loader {
       const more = last !== undefined && rows.length === limit;
       if (more) this.#rows(rowAfter(last.key), hi, then, nextLimit(rows, limit));
       this.#take(rows);
-      if (this.#wrong !== null) this.#fail(this.#wrong);
+      if (this.#error !== null) this.#fail(this.#error);
       else if (!more) then();
     });
   }
@@ -110,8 +113,8 @@ export class Loader {
   #take(rows: readonly EngineRow[]): void {
     for (const row of rows) {
       this.#empty = false;
-      const wrong = unpackVersions(row.value, this.#restore);
-      if (wrong !== null) this.#wrong ??= wrong;
+      const error = unpackVersions(row.value, this.#restore);
+      if (error !== null) this.#error ??= error;
     }
   }
 
@@ -121,7 +124,7 @@ export class Loader {
     const history = state.index.restore(key);
     const before = history.alive;
     if (!history.restore(main, sub, create, version, lease, tombstone)) {
-      this.#wrong ??= `state: index rows out of order at revision ${main}`;
+      this.#error ??= `state: index rows out of order at revision ${main}`;
       return;
     }
     if (before) state.keyCount--;
@@ -145,7 +148,7 @@ export class Loader {
 
   /** Fails the load. A scan in flight then ignores its result. */
   #fail(message: string): void {
-    this.#wrong = message;
+    this.#error = message;
     this.#done(message, null);
   }
 }

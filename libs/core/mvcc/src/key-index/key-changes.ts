@@ -3,14 +3,14 @@ import type { ByteString, Revision } from '@conclave/base';
 import type { Store } from '../store.js';
 import type { KeyRange, Version } from '../types.js';
 
-type Walked = Pick<Store, 'walk' | 'compactRevision'>;
+type IndexedStore = Pick<Store, 'walk' | 'compactRevision'>;
 
 /**
  * Returns up to `limit` uncompacted versions of a key at or before revision `max`, newest first.
  * Deletions appear as tombstones.
  */
 export function changesOf(
-  store: Walked,
+  store: IndexedStore,
   key: ByteString,
   max: Revision,
   limit: number,
@@ -31,7 +31,7 @@ export interface KeyChange {
   readonly after: Version | null;
 }
 
-export interface Comparison {
+export interface ChangesQuery {
   readonly before: Revision;
   readonly after: Revision;
   /** Maximum number of changes to return. */
@@ -40,7 +40,7 @@ export interface Comparison {
   readonly keysMax: number;
 }
 
-export interface Compared {
+export interface ChangesPage {
   readonly changes: readonly KeyChange[];
   /** The key to continue from, or null at the end of the range. */
   readonly next: ByteString | null;
@@ -50,10 +50,10 @@ export interface Compared {
 
 /** Returns the keys in `range` that differ between the two revisions. */
 export function changesBetween(
-  store: Walked,
+  store: IndexedStore,
   range: KeyRange,
-  { before, after, limit, keysMax }: Comparison,
-): Compared {
+  { before, after, limit, keysMax }: ChangesQuery,
+): ChangesPage {
   const changes: KeyChange[] = [];
   let full: ByteString | null = null;
   let keys = 0;

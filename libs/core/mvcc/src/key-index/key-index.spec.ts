@@ -16,7 +16,7 @@ describe('KeyIndex', () => {
         index.remove(key);
         keys.delete(key);
       } else {
-        index.obtain(key);
+        index.getOrCreate(key);
         keys.add(key);
       }
     }
@@ -57,7 +57,7 @@ describe('KeyIndex', () => {
         if (!random.chance(0.3)) continue;
         if (keys.delete(key)) index.remove(key);
         else {
-          index.obtain(key);
+          index.getOrCreate(key);
           keys.add(key);
         }
       }
@@ -72,7 +72,7 @@ describe('KeyIndex', () => {
 
   it('a walk stops when the visitor returns false', () => {
     const index = new KeyIndex();
-    for (const key of ['a', 'b', 'c']) index.obtain(key);
+    for (const key of ['a', 'b', 'c']) index.getOrCreate(key);
     const seen: string[] = [];
     expect(index.walk('', null, 9, (h) => seen.push(h.key) < 2)).toBeNull();
     expect(seen).toEqual(['a', 'b']);

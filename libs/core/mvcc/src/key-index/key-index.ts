@@ -21,8 +21,8 @@ import { lastAtOrBefore } from '../ranges/key-range.js';
 
 const LEAF_MAX = 128;
 /** The histories that remain in the last leaf when a key that is not its last splits it. */
-const LAST_KEPT = LEAF_MAX - (LEAF_MAX >> 2);
-const SEARCHES = 32;
+const LAST_LEAF_SPLIT = LEAF_MAX - (LEAF_MAX >> 2);
+const SEARCHES_PER_LEAF = 32;
 
 export class KeyIndex {
   readonly #map = new KeyMap();
@@ -43,7 +43,7 @@ export class KeyIndex {
     if (known !== undefined || this.#unmapped === null || key < this.#unmapped) return known;
     const found = this.#search(key);
     if (found !== undefined) this.#map.set(key, found);
-    if (++this.#searches % SEARCHES === 0) this.#mapMore();
+    if (++this.#searches % SEARCHES_PER_LEAF === 0) this.#mapMore();
     return found;
   }
 
@@ -53,7 +53,7 @@ export class KeyIndex {
   }
 
   /** Returns the history of `key`, creating an empty one if necessary. */
-  obtain(key: ByteString): KeyHistory {
+  getOrCreate(key: ByteString): KeyHistory {
     const known = this.get(key);
     if (known !== undefined) return known;
     const history = new KeyHistory(key);
@@ -198,7 +198,7 @@ export class KeyIndex {
   /** Splits unevenly for ascending keys, so that they leave full or nearly full leaves. */
   #split(at: number, leaf: KeyHistory[], isAppended: boolean): void {
     const isLast = at === this.#leaves.length - 1;
-    const upper = leaf.splice(isAppended ? LEAF_MAX : isLast ? LAST_KEPT : LEAF_MAX >> 1);
+    const upper = leaf.splice(isAppended ? LEAF_MAX : isLast ? LAST_LEAF_SPLIT : LEAF_MAX >> 1);
     this.#leaves.splice(at + 1, 0, upper);
     this.#lowest.splice(at + 1, 0, (upper[0] as KeyHistory).key);
   }

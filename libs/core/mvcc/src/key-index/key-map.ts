@@ -9,34 +9,34 @@ import type { ByteString } from '@conclave/base';
 import type { KeyHistory } from './key-history.js';
 
 /** Must be a power of two. */
-const PARTS = 256;
-const ENDING = 4;
+const SHARDS = 256;
+const SUFFIX_LENGTH = 4;
 
 export class KeyMap {
-  readonly #parts = Array.from({ length: PARTS }, () => new Map<ByteString, KeyHistory>());
+  readonly #shards = Array.from({ length: SHARDS }, () => new Map<ByteString, KeyHistory>());
 
   get(key: ByteString): KeyHistory | undefined {
-    return this.#part(key).get(key);
+    return this.#shard(key).get(key);
   }
 
   set(key: ByteString, history: KeyHistory): void {
-    this.#part(key).set(key, history);
+    this.#shard(key).set(key, history);
   }
 
   delete(key: ByteString): boolean {
-    return this.#part(key).delete(key);
+    return this.#shard(key).delete(key);
   }
 
   clear(): void {
-    for (const part of this.#parts) part.clear();
+    for (const shard of this.#shards) shard.clear();
   }
 
-  #part(key: ByteString): Map<ByteString, KeyHistory> {
+  #shard(key: ByteString): Map<ByteString, KeyHistory> {
     const { length } = key;
     let hash = length;
-    for (let i = length > ENDING ? length - ENDING : 0; i < length; i++) {
+    for (let i = length > SUFFIX_LENGTH ? length - SUFFIX_LENGTH : 0; i < length; i++) {
       hash = Math.imul(hash, 31) + key.charCodeAt(i);
     }
-    return this.#parts[hash & (PARTS - 1)] as Map<ByteString, KeyHistory>;
+    return this.#shards[hash & (SHARDS - 1)] as Map<ByteString, KeyHistory>;
   }
 }

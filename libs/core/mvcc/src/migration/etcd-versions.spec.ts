@@ -1,7 +1,7 @@
 import { type EngineRow, Random, crc32c, encodeUtf8 } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '@conclave/wire';
-import { type TakenCompactions, TakenVersions } from '../index.js';
+import { type EtcdCompactions, TakenVersions } from '../index.js';
 import { StoreHarness } from '../testing/store-harness.js';
 
 const ALL = RangeRequest.create({ key: encodeUtf8('\0'), rangeEnd: encodeUtf8('\0') });
@@ -12,14 +12,14 @@ function versionsOf(at: StoreHarness): { key: Uint8Array; value: Uint8Array }[] 
   return rows.map(({ key, value }) => ({ key: key.subarray(1), value }));
 }
 
-function taken(versions: readonly EngineRow[], compactions: TakenCompactions): StoreHarness {
-  const taking = new TakenVersions(compactions, new Set(), 300);
+function convert(versions: readonly EngineRow[], compactions: EtcdCompactions): StoreHarness {
+  const converter = new TakenVersions(compactions, new Set(), 300);
   const rows: EngineRow[] = [];
   for (const { key, value } of versions) {
-    expect(taking.add(key, value)).toBeNull();
-    if (rows.length % 7 === 0) rows.push(...taking.take());
+    expect(converter.add(key, value)).toBeNull();
+    if (rows.length % 7 === 0) rows.push(...converter.take());
   }
-  rows.push(...taking.end());
+  rows.push(...converter.end());
   const other = new StoreHarness({ cacheBytesMax: 0, hashesKept: 0 });
   other.engine.write(
     rows.map((row) => ({ type: 'put' as const, ...row })),
@@ -51,7 +51,7 @@ test('a database whose revision was bumped twice loads, and the markers are not 
     new DataView(key.buffer).setBigUint64(0, BigInt(main));
     return { key, value: new Uint8Array(0) };
   });
-  const other = taken([...versionsOf(at), ...markers], { scheduled: 2_000, finished: 1_000 });
+  const other = convert([...versionsOf(at), ...markers], { scheduled: 2_000, finished: 1_000 });
   other.compactFully();
   expect(other.store.revision).toBe(2_000);
   expect(other.range(ALL)).toEqual({ ...at.range(ALL), revision: 2_000 });
@@ -71,9 +71,9 @@ test(`a store built from converted versions responds like the original (SEED=${s
     }
     fill(at, random, 50);
     at.flush();
-    const isUnderWay = random.below(2) === 0;
-    const finished = isUnderWay ? -1 : compacted;
-    const other = taken(versionsOf(at), { scheduled: compacted, finished });
+    const isInProgress = random.below(2) === 0;
+    const finished = isInProgress ? -1 : compacted;
+    const other = convert(versionsOf(at), { scheduled: compacted, finished });
     expect([other.store.revision, other.store.compactRevision, other.store.keyCount]).toEqual([
       at.store.revision,
       at.store.compactRevision,
@@ -106,9 +106,9 @@ test('reports missing leases that live keys refer to', () => {
   const request = DeleteRangeRequest.create({ key: encodeUtf8('deleted') });
   at.write({ type: 'delete-range', request });
   at.flush();
-  const taken = new TakenVersions({ scheduled: -1, finished: -1 }, new Set([1n]));
-  for (const { key, value } of versionsOf(at)) taken.add(key, value);
-  expect([...taken.missingLeases]).toEqual([2n]);
+  const convert = new TakenVersions({ scheduled: -1, finished: -1 }, new Set([1n]));
+  for (const { key, value } of versionsOf(at)) convert.add(key, value);
+  expect([...convert.missingLeases]).toEqual([2n]);
 });
 
 test('rejects invalid and out-of-order versions', () => {
@@ -117,11 +117,11 @@ test('rejects invalid and out-of-order versions', () => {
   for (let i = 0; i < 2; i++) at.write({ type: 'put', request: put });
   at.flush();
   const [one, two] = versionsOf(at) as [EngineRow, EngineRow];
-  const taken = new TakenVersions({ scheduled: -1, finished: -1 }, new Set());
-  expect(taken.add(one.key.subarray(1), one.value)).toBe('a key version has no revision');
-  expect(taken.add(one.key, Uint8Array.of(255))).toBe('cannot decode the key at revision 2');
-  expect(taken.add(two.key, two.value)).toBeNull();
-  expect(taken.add(one.key, one.value)).toBe('revision 2 is out of order');
+  const convert = new TakenVersions({ scheduled: -1, finished: -1 }, new Set());
+  expect(convert.add(one.key.subarray(1), one.value)).toBe('a key version has no revision');
+  expect(convert.add(one.key, Uint8Array.of(255))).toBe('cannot decode the key at revision 2');
+  expect(convert.add(two.key, two.value)).toBeNull();
+  expect(convert.add(one.key, one.value)).toBe('revision 2 is out of order');
 });
 
 test("includes etcd's revision bump marker in the hash", () => {
@@ -133,7 +133,7 @@ test("includes etcd's revision bump marker in the hash", () => {
   new DataView(raised.buffer).setBigUint64(0, 1_000n);
   raised[8] = 0x5f;
   const versions = [...versionsOf(at), { key: raised, value: new Uint8Array(0) }];
-  const other = taken(versions, { scheduled: 1_000, finished: -1 });
+  const other = convert(versions, { scheduled: 1_000, finished: -1 });
   expect([other.store.revision, other.store.compactRevision]).toEqual([1_000, 1_000]);
   // etcd retains and hashes both the newest version of `a` and the marker.
   const kept = versions.slice(-2).flatMap(({ key, value }) => [key, value]);

@@ -24,7 +24,7 @@ import {
   indexRow,
   keysRow,
   metaRow,
-  rowIsSoundVersion,
+  isValidVersionRow,
   rowIsTombstone,
   rowMain,
   rowSub,
@@ -33,17 +33,17 @@ import {
 const PACKED_BYTES = 64 * 1024;
 
 /** etcd's scheduled and finished compact revisions. -1 means never compacted. */
-export interface TakenCompactions {
+export interface EtcdCompactions {
   readonly scheduled: Revision;
   readonly finished: Revision;
 }
 
 export class TakenVersions {
-  readonly #compactions: TakenCompactions;
+  readonly #compactions: EtcdCompactions;
   readonly #leases: ReadonlySet<bigint>;
   readonly #packedBytes: number;
   /** Keys whose latest version so far refers to a missing lease. */
-  readonly #stranded = new Map<ByteString, bigint>();
+  readonly #orphanedKeys = new Map<ByteString, bigint>();
   readonly #packer = new VersionPacker();
   #rows: EngineRow[] = [];
   #main: Revision = 0;
@@ -55,7 +55,7 @@ export class TakenVersions {
    * reaches `packedBytes`.
    */
   constructor(
-    compactions: TakenCompactions,
+    compactions: EtcdCompactions,
     leases: ReadonlySet<bigint>,
     packedBytes = PACKED_BYTES,
   ) {
@@ -72,7 +72,7 @@ export class TakenVersions {
 
   /** Leases that live keys refer to but that do not exist. In etcd, such keys never expire. */
   get missingLeases(): ReadonlySet<bigint> {
-    return new Set(this.#stranded.values());
+    return new Set(this.#orphanedKeys.values());
   }
 
   /** Adds a version, given etcd's revision key and KeyValue. Returns an error message, or null. */
@@ -80,7 +80,7 @@ export class TakenVersions {
     const row = new Uint8Array(1 + key.length);
     row[0] = VERSION_KIND;
     row.set(key, 1);
-    if (!rowIsSoundVersion(row)) return 'a key version has no revision';
+    if (!isValidVersionRow(row)) return 'a key version has no revision';
     const [main, sub, tombstone] = [rowMain(row), rowSub(row), rowIsTombstone(row)];
     if (!(main <= NUMBER_MAX && sub <= NUMBER_MAX)) return 'a revision is too large';
     if (main < this.#main || (main === this.#main && sub <= this.#sub)) {
@@ -92,8 +92,8 @@ export class TakenVersions {
     this.#sub = sub;
     const { createRevision, lease } = version;
     const name = toByteString(version.key);
-    if (lease !== 0n && !this.#leases.has(lease)) this.#stranded.set(name, lease);
-    else if (this.#stranded.size > 0) this.#stranded.delete(name);
+    if (lease !== 0n && !this.#leases.has(lease)) this.#orphanedKeys.set(name, lease);
+    else if (this.#orphanedKeys.size > 0) this.#orphanedKeys.delete(name);
     this.#packer.add(name, main, sub, createRevision, version.version, lease, tombstone);
     this.#rows.push({ key: row, value: record });
     return null;

@@ -5,11 +5,11 @@
  */
 import { type ByteString, EMPTY_BYTES, type Revision, toByteString } from '@conclave/base';
 import { type ImportVersion, type KeyValue, PutRequest } from '@conclave/wire';
-import type { State } from '../state.js';
+import type { StoreState } from '../state.js';
 import type { LeaseMove, MvccEvent } from '../types.js';
 import { WriteTxn } from '../write/write-txn.js';
 
-export interface Replayed {
+export interface ReplayResult {
   /** The events of all applied revisions, in order. */
   readonly events: readonly MvccEvent[];
   readonly leaseMoves: readonly LeaseMove[];
@@ -19,16 +19,16 @@ export interface Replayed {
 
 /** Skips revisions that the store already has. */
 export function replay(
-  state: State,
+  state: StoreState,
   versions: readonly ImportVersion[],
   leaseExists: (id: bigint) => boolean,
-): Replayed {
+): ReplayResult {
   const events: MvccEvent[] = [];
   const leaseMoves: LeaseMove[] = [];
   let at = 0;
   while (at < versions.length && mainOf(versions[at]) <= state.revision) at++;
   while (at < versions.length) {
-    const next = wholeRevision(state, versions, at);
+    const next = readNextRevision(state, versions, at);
     if (next === null) return { events, leaseMoves, code: 'import-order' };
     for (const { lease } of next) {
       if (lease !== 0n && !leaseExists(lease)) {
@@ -53,40 +53,40 @@ function mainOf(version: ImportVersion | undefined): Revision {
 }
 
 /** A live key's state within the revision being validated. */
-interface Made {
+interface KeyState {
   readonly create: Revision;
   readonly version: number;
 }
 
 /** Returns the versions of the store's next revision, starting at `at`, or null if invalid. */
-function wholeRevision(
-  state: State,
+function readNextRevision(
+  state: StoreState,
   versions: readonly ImportVersion[],
   at: number,
 ): readonly KeyValue[] | null {
   const main = state.revision + 1;
-  const made = new Map<ByteString, Made | null>();
+  const states = new Map<ByteString, KeyState | null>();
   const found: KeyValue[] = [];
   for (let i = at; i < versions.length && mainOf(versions[i]) === main; i++) {
     const { kv, sub } = versions[i] as ImportVersion;
     if (kv === null || kv.key.length === 0 || sub !== found.length) return null;
     const key = toByteString(kv.key);
-    const known = made.get(key);
-    const before = known === undefined ? presentOf(state, key) : known;
+    const known = states.get(key);
+    const before = known === undefined ? currentState(state, key) : known;
     const after = kv.version === 0 ? null : { create: kv.createRevision, version: kv.version };
     if (after === null ? before === null : !follows(after, before, main)) return null;
-    made.set(key, after);
+    states.set(key, after);
     found.push(after === null ? { ...kv, value: EMPTY_BYTES, lease: 0n } : kv);
   }
   return found.length === 0 ? null : found;
 }
 
-function follows(after: Made, before: Made | null, main: Revision): boolean {
+function follows(after: KeyState, before: KeyState | null, main: Revision): boolean {
   if (before === null) return after.create === main && after.version === 1;
   return after.create === before.create && after.version === before.version + 1;
 }
 
-function presentOf(state: State, key: ByteString): Made | null {
+function currentState(state: StoreState, key: ByteString): KeyState | null {
   const history = state.index.get(key);
   const at = history === undefined ? -1 : history.aliveAt(state.revision);
   if (history === undefined || at < 0) return null;

@@ -18,9 +18,9 @@ import {
   metaRow,
   versionRow,
 } from '../encoding/rows.js';
-import type { State } from '../state.js';
+import type { StoreState } from '../state.js';
 
-export interface CopyPlace {
+export interface CopyPosition {
   /** The revision of the store being replaced. A copy that ends below it is rejected. */
   readonly floor: Revision;
   /** The last version copied. */
@@ -28,21 +28,21 @@ export interface CopyPlace {
   readonly sub: number;
 }
 
-export class CopyIn {
-  readonly #state: State;
+export class StoreCopy {
+  readonly #state: StoreState;
   readonly #packer = new VersionPacker();
   readonly #floor: Revision;
   #main: Revision;
   #sub: number;
 
-  constructor(state: State, { floor, main, sub }: CopyPlace) {
+  constructor(state: StoreState, { floor, main, sub }: CopyPosition) {
     this.#state = state;
     this.#floor = floor;
     this.#main = main;
     this.#sub = sub;
   }
 
-  get place(): CopyPlace {
+  get position(): CopyPosition {
     return { floor: this.#floor, main: this.#main, sub: this.#sub };
   }
 
@@ -51,21 +51,25 @@ export class CopyIn {
    * inconsistent with the store. The versions before it are retained.
    */
   add(versions: readonly ImportVersion[], acceptsBumpMarker: boolean): boolean {
-    let isFitting = true;
+    let isConsistent = true;
     for (const version of versions) {
-      if (!this.#isBehind(version)) continue;
-      isFitting = this.#add(version, acceptsBumpMarker);
-      if (!isFitting) break;
+      if (!this.#isNew(version)) continue;
+      isConsistent = this.#add(version, acceptsBumpMarker);
+      if (!isConsistent) break;
     }
-    if (this.#packer.count === 0) return isFitting;
+    if (this.#packer.count === 0) return isConsistent;
     const { overlay } = this.#state.records;
     const row = copiedIndexRow(this.#main, this.#sub);
     overlay.addRow({ type: 'put', key: row, value: this.#packer.take() });
-    overlay.addRow({ type: 'put', key: metaRow('copying'), value: encodePlace(this.place) });
-    return isFitting;
+    overlay.addRow({
+      type: 'put',
+      key: metaRow('copying'),
+      value: encodeCopyPosition(this.position),
+    });
+    return isConsistent;
   }
 
-  #isBehind({ kv, sub }: ImportVersion): boolean {
+  #isNew({ kv, sub }: ImportVersion): boolean {
     const main = kv?.modRevision ?? 0;
     return main > this.#main || (main === this.#main && sub > this.#sub);
   }
@@ -99,15 +103,17 @@ export class CopyIn {
   }
 }
 
-export function encodePlace({ floor, main, sub }: CopyPlace): Uint8Array {
+export function encodeCopyPosition({ floor, main, sub }: CopyPosition): Uint8Array {
   const out = new Uint8Array(24);
   for (const [i, n] of [floor, main, sub].entries()) out.set(encodeNumber(n), 8 * i);
   return out;
 }
 
 /** Returns null if the bytes are invalid. */
-export function decodePlace(bytes: Uint8Array): CopyPlace | null {
+export function decodeCopyPosition(bytes: Uint8Array): CopyPosition | null {
   const numberAt = (at: number): number => decodeNumber(bytes.subarray(at, at + 8));
-  const place = { floor: numberAt(0), main: numberAt(8), sub: numberAt(16) };
-  return bytes.length === 24 && place.floor + place.main + place.sub >= 0 ? place : null;
+  const position = { floor: numberAt(0), main: numberAt(8), sub: numberAt(16) };
+  return bytes.length === 24 && position.floor + position.main + position.sub >= 0
+    ? position
+    : null;
 }

@@ -28,7 +28,7 @@ const QUESTION = 0x3f;
 const BACKSLASH = 0x5c;
 
 /** The NFA transitions for one input byte, as bit sets of states. */
-interface Moves {
+interface Transitions {
   /** States that advance to the next state. */
   readonly onward: Int32Array;
   /** States that remain active because their wildcard consumes the byte. */
@@ -38,7 +38,7 @@ interface Moves {
 /** The input that advances a state: a specific byte, or any character. */
 type Step = number | 'character';
 /** The input that a state consumes without advancing. */
-type Loop = 'none' | 'rest of a character' | 'segment' | 'everything';
+type Loop = 'none' | 'continuation' | 'segment' | 'everything';
 
 export class KeyGlob {
   /** The literal prefix of every matching key. */
@@ -46,8 +46,8 @@ export class KeyGlob {
   readonly #steps: readonly Step[];
   readonly #loops: readonly Loop[];
   /** Indexed by byte, and built on the first match. Equivalent bytes share an entry. */
-  #moves: readonly Moves[] | null = null;
-  readonly #places: Int32Array;
+  #moves: readonly Transitions[] | null = null;
+  readonly #states: Int32Array;
   /** Caches the last match, because a stream's watchers test the same key consecutively. */
   #key: ByteString | null = null;
   #isMatch = false;
@@ -56,7 +56,7 @@ export class KeyGlob {
     this.prefix = prefix;
     this.#steps = steps;
     this.#loops = loops;
-    this.#places = new Int32Array((steps.length >>> 5) + 1);
+    this.#states = new Int32Array((steps.length >>> 5) + 1);
   }
 
   /** Returns an error message if the pattern is invalid. */
@@ -79,7 +79,7 @@ export class KeyGlob {
       }
       if (byte === QUESTION) {
         steps.push('character');
-        loops.push('rest of a character');
+        loops.push('continuation');
         continue;
       }
       if (byte === BACKSLASH) {
@@ -128,57 +128,57 @@ export class KeyGlob {
   #run(key: ByteString): boolean {
     if (key.length > GLOB_KEY_BYTES_MAX || !key.startsWith(this.prefix)) return false;
     const moves = (this.#moves ??= allMoves(this.#steps, this.#loops));
-    const places = this.#places;
-    places.fill(0);
-    places[0] = 1;
+    const states = this.#states;
+    states.fill(0);
+    states[0] = 1;
     for (let i = this.prefix.length; i < key.length; i++) {
-      const { onward, staying } = moves[key.charCodeAt(i)] as Moves;
+      const { onward, staying } = moves[key.charCodeAt(i)] as Transitions;
       let carry = 0;
       let any = 0;
-      for (let word = 0; word < places.length; word++) {
-        const before = places[word] as number;
+      for (let word = 0; word < states.length; word++) {
+        const before = states[word] as number;
         const moved = before & (onward[word] as number);
         const after = (moved << 1) | carry | (before & (staying[word] as number));
         carry = moved >>> 31;
-        places[word] = after;
+        states[word] = after;
         any |= after;
       }
       if (any === 0) return false;
     }
     const end = this.#steps.length;
-    return (((places[end >>> 5] as number) >>> (end & 31)) & 1) === 1;
+    return (((states[end >>> 5] as number) >>> (end & 31)) & 1) === 1;
   }
 }
 
-function allMoves(steps: readonly Step[], loops: readonly Loop[]): readonly Moves[] {
+function allMoves(steps: readonly Step[], loops: readonly Loop[]): readonly Transitions[] {
   const named = new Set<Step>(steps).add(SLASH);
   /** Transitions for bytes that are not in the pattern, keyed by `isContinuation`. */
-  const others = new Map<boolean, Moves>();
+  const others = new Map<boolean, Transitions>();
   return Array.from({ length: 256 }, (_, byte) => {
     if (named.has(byte)) return movesOf(byte, steps, loops);
-    const moves = others.get(isRest(byte)) ?? movesOf(byte, steps, loops);
-    others.set(isRest(byte), moves);
+    const moves = others.get(isContinuation(byte)) ?? movesOf(byte, steps, loops);
+    others.set(isContinuation(byte), moves);
     return moves;
   });
 }
 
-function movesOf(byte: number, steps: readonly Step[], loops: readonly Loop[]): Moves {
+function movesOf(byte: number, steps: readonly Step[], loops: readonly Loop[]): Transitions {
   const isSlash = byte === SLASH;
-  const onward = places(steps, (step) =>
-    step === 'character' ? !isSlash && !isRest(byte) : step === byte,
+  const onward = stateSet(steps, (step) =>
+    step === 'character' ? !isSlash && !isContinuation(byte) : step === byte,
   );
-  const staying = places(loops, (loop) => {
+  const staying = stateSet(loops, (loop) => {
     if (loop === 'segment') return !isSlash;
-    return loop === 'everything' || (loop === 'rest of a character' && isRest(byte));
+    return loop === 'everything' || (loop === 'continuation' && isContinuation(byte));
   });
   return { onward, staying };
 }
 
-function isRest(byte: number): boolean {
+function isContinuation(byte: number): boolean {
   return (byte & 0xc0) === 0x80;
 }
 
-function places<T>(all: readonly T[], has: (one: T) => boolean): Int32Array {
+function stateSet<T>(all: readonly T[], has: (one: T) => boolean): Int32Array {
   const words = new Int32Array((all.length >>> 5) + 1);
   all.forEach((one, at) => {
     if (has(one)) words[at >>> 5] = (words[at >>> 5] as number) | (1 << (at & 31));

@@ -7,21 +7,21 @@
  */
 import type { Revision } from '@conclave/base';
 
-export interface Read {
+export interface ActiveRead {
   /** The oldest revision that must remain readable. */
   readonly floor: Revision;
   /** Starts or restarts the read. Earlier results are discarded and earlier callbacks never run. */
   restart(): void;
 }
 
-export class Reads {
-  readonly #reads = new Set<Read>();
+export class ActiveReads {
+  readonly #reads = new Set<ActiveRead>();
 
-  add(read: Read): void {
+  add(read: ActiveRead): void {
     this.#reads.add(read);
   }
 
-  remove(read: Read): void {
+  remove(read: ActiveRead): void {
     this.#reads.delete(read);
   }
 

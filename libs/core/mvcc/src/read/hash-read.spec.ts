@@ -25,7 +25,7 @@ function take(at: StoreHarness): Moment {
 }
 
 function versions(at: StoreHarness, snapshot: EngineSnapshot): EngineRow[] {
-  const rows = at.ask<readonly EngineRow[]>((done) =>
+  const rows = at.waitFor<readonly EngineRow[]>((done) =>
     snapshot.scan(new Uint8Array([0]), null, 1_000, (_, found) => done(found)),
   );
   assert(rows.length < 1_000, 'all rows');
@@ -35,8 +35,8 @@ function versions(at: StoreHarness, snapshot: EngineSnapshot): EngineRow[] {
 /** Returns the HashKV of a new store loaded from the snapshot. */
 function hashOf(at: StoreHarness, snapshot: EngineSnapshot): readonly [number, number, number] {
   const store = new KvStore({}, { engine: snapshot, scheduler: at.tasks });
-  at.ask<string | null>((done) => store.load(done));
-  const result = at.ask<Parameters<Parameters<KvStore['hashKv']>[1]>[0]>((done) =>
+  at.waitFor<string | null>((done) => store.load(done));
+  const result = at.waitFor<Parameters<Parameters<KvStore['hashKv']>[1]>[0]>((done) =>
     store.hashKv(0, done),
   );
   if (!result.ok) throw new Error(result.code);
@@ -70,7 +70,7 @@ test(`the hash of a snapshot's rows equals HashKV at that revision (SEED=${SEED}
     writeSome();
     compactSome();
     const { snapshot, revision, fold } = take(at);
-    const compacted = at.ask<number>((done) => readCompactions(snapshot, (_, n) => done(n)));
+    const compacted = at.waitFor<number>((done) => readCompactions(snapshot, (_, n) => done(n)));
     expect(compacted).toBe(fold.floor);
     // Later writes and compactions must not remove versions that the hash needs.
     writeSome();
@@ -80,7 +80,7 @@ test(`the hash of a snapshot's rows equals HashKV at that revision (SEED=${SEED}
       at.store.compactionStep();
       at.tasks.run();
     }
-    at.ask<null>((done) => fold.begin(() => done(null)));
+    at.waitFor<null>((done) => fold.begin(() => done(null)));
     const rows = versions(at, snapshot);
     for (let i = 0; i < rows.length; i += 3) fold.add(rows.slice(i, i + 3));
     expect([fold.end(), revision, fold.floor]).toEqual(hashOf(at, snapshot));

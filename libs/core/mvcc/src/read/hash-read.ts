@@ -10,21 +10,21 @@
  * that its caller supplies, and `readHash` reads the rows from the store.
  */
 import { type EngineRow, type Revision, crc32c, encodeUtf8, toByteString } from '@conclave/base';
-import type { Read } from './active-reads.js';
+import type { ActiveRead } from './active-reads.js';
 import { recordKey } from '../encoding/record.js';
 import { RevisionScan } from './revision-scan.js';
 import { rowIsTombstone, rowMain, rowSub } from '../encoding/rows.js';
-import type { State } from '../state.js';
+import type { StoreState } from '../state.js';
 
 /** The initial hash value, which is also the result for a negative revision. */
 const SEED = crc32c(encodeUtf8('key'));
 
 const WALK_FACTOR = 16;
 
-export class HashFold implements Read {
+export class HashFold implements ActiveRead {
   /** The compact revision used for the hash. Later compactions wait until `end`. */
   readonly floor: Revision;
-  readonly #state: State;
+  readonly #state: StoreState;
   readonly #revision: Revision;
   /** Called if a snapshot replaces the state, which invalidates the hash. */
   readonly #replaced: () => void;
@@ -32,7 +32,12 @@ export class HashFold implements Read {
   #anyAlive = false;
 
   /** Blocks physical compaction until `end`. */
-  constructor(state: State, revision: Revision, compactRevision: Revision, replaced: () => void) {
+  constructor(
+    state: StoreState,
+    revision: Revision,
+    compactRevision: Revision,
+    replaced: () => void,
+  ) {
     this.#state = state;
     this.#revision = revision;
     this.floor = compactRevision;
@@ -90,7 +95,7 @@ export class HashFold implements Read {
 
 /** Computes HashKV from the store's own rows. `done` receives null if the state is replaced. */
 export function readHash(
-  state: State,
+  state: StoreState,
   revision: Revision,
   compactRevision: Revision,
   done: (hash: number | null) => void,

@@ -4,30 +4,30 @@
  */
 import { type ByteString, type EngineRow, type Revision, toByteString } from '@conclave/base';
 import { RangeSet } from '../ranges/key-range.js';
-import type { Read } from './active-reads.js';
+import type { ActiveRead } from './active-reads.js';
 import { encodeDeleted, recordKey } from '../encoding/record.js';
 import { RevisionScan } from './revision-scan.js';
 import { rowIsTombstone, rowMain, rowSub } from '../encoding/rows.js';
-import type { State } from '../state.js';
+import type { StoreState } from '../state.js';
 import type { HistoryEvent, HistoryQuery, HistoryResult, Version } from '../types.js';
 
 /** Above this size, a read ends at the last complete revision, even if `limit` allows more. */
 const BYTES_MAX = 4 * 1024 * 1024;
 
-type Filled = { -readonly [K in keyof HistoryEvent]: HistoryEvent[K] };
+type MutableEvent = { -readonly [K in keyof HistoryEvent]: HistoryEvent[K] };
 
-export class HistoryRead implements Read {
+export class HistoryRead implements ActiveRead {
   floor: Revision = 0;
-  readonly #state: State;
+  readonly #state: StoreState;
   readonly #query: HistoryQuery;
   readonly #ranges: RangeSet;
   readonly #done: (result: HistoryResult) => void;
-  #events: Filled[] = [];
+  #events: MutableEvent[] = [];
   #bytes = 0;
   #scan: RevisionScan | null = null;
   #compactRevision: Revision = -1;
 
-  constructor(state: State, query: HistoryQuery, done: (result: HistoryResult) => void) {
+  constructor(state: StoreState, query: HistoryQuery, done: (result: HistoryResult) => void) {
     this.#state = state;
     this.#query = query;
     this.#ranges = new RangeSet(query.ranges);
@@ -79,16 +79,16 @@ export class HistoryRead implements Read {
    * revision, it is read to its end.
    */
   #cutShort(): void {
-    const last = (this.#events[this.#events.length - 1] as Filled).main;
-    const whole = this.#events.findIndex((event) => event.main === last);
-    if (whole === 0) return;
-    this.#events.length = whole;
+    const last = (this.#events[this.#events.length - 1] as MutableEvent).main;
+    const completeCount = this.#events.findIndex((event) => event.main === last);
+    if (completeCount === 0) return;
+    this.#events.length = completeCount;
     this.#scan?.stop();
     this.#previous(0, last);
   }
 
   /** Returns null if compaction has dropped the version but not yet deleted its row. */
-  #event(row: EngineRow, key: ByteString): Filled | null {
+  #event(row: EngineRow, key: ByteString): MutableEvent | null {
     const history = this.#state.index.get(key);
     const main = rowMain(row.key);
     const sub = rowSub(row.key);
@@ -119,12 +119,12 @@ export class HistoryRead implements Read {
       this.#done({ ok: true, events: this.#events, next });
       return;
     }
-    const wanting = this.#events.slice(from, to).filter((event) => event.previous !== null);
-    const places = wanting.map((event) => event.previous as Version);
+    const withPrevious = this.#events.slice(from, to).filter((event) => event.previous !== null);
+    const revisions = withPrevious.map((event) => event.previous as Version);
     const epoch = records.epoch;
-    records.fetch(places, (found) => {
-      for (let i = 0; i < wanting.length; i++) {
-        (wanting[i] as Filled).prevKv = found[i] as Uint8Array;
+    records.fetch(revisions, (found) => {
+      for (let i = 0; i < withPrevious.length; i++) {
+        (withPrevious[i] as MutableEvent).prevKv = found[i] as Uint8Array;
       }
       records.yieldTo(epoch, () => this.#previous(to, next));
     });

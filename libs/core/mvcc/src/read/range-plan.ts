@@ -25,7 +25,7 @@ import type { KeyHistory } from '../key-index/key-history.js';
 import type { KeyGlob } from '../ranges/key-glob.js';
 import { keyRangeOf } from '../ranges/key-range.js';
 import { encodeRecord } from '../encoding/record.js';
-import type { State } from '../state.js';
+import type { StoreState } from '../state.js';
 import type { KeyRange } from '../types.js';
 
 export interface RangePlan {
@@ -90,7 +90,7 @@ export function planRange(request: RangeRequest, glob: KeyGlob | null = null): R
 }
 
 /** A selected version. `record` is null until it has been fetched. */
-export interface Row {
+export interface RangeRow {
   readonly key: ByteString;
   readonly main: Revision;
   readonly sub: number;
@@ -106,10 +106,10 @@ export interface Row {
 const SLACK = 1024;
 
 /** Collects the rows that a plan selects at one revision. Visit histories in key order. */
-export class Selection {
+export class RangeSelection {
   /** The number of live keys in the range. */
   count = 0;
-  rows: Row[] = [];
+  rows: RangeRow[] = [];
   readonly #plan: RangePlan;
   readonly #revision: Revision;
   readonly #touched: ((key: ByteString) => boolean) | null;
@@ -162,7 +162,7 @@ export class Selection {
   }
 
   /** Removes and returns the rows collected so far. */
-  take(): Row[] {
+  take(): RangeRow[] {
     const rows = this.rows;
     this.rows = [];
     return rows;
@@ -186,7 +186,7 @@ function passes(request: RangeRequest, main: Revision, create: Revision): boolea
 }
 
 /** Returns the comparator for a plan. It does not break ties, so the sort must be stable. */
-export function rowOrder(plan: RangePlan): (a: Row, b: Row) => number {
+export function rowOrder(plan: RangePlan): (a: RangeRow, b: RangeRow) => number {
   const sign = plan.descending ? -1 : 1;
   switch (plan.target) {
     case SortTarget.VERSION:
@@ -203,8 +203,8 @@ export function rowOrder(plan: RangePlan): (a: Row, b: Row) => number {
 }
 
 /** Encodes a `keys_only` KeyValue from the index. If sorted by value, it always has the lease. */
-export function keyOnly(state: State, { target }: RangePlan, row: Row): Uint8Array {
+export function keyOnly(state: StoreState, { target }: RangePlan, row: RangeRow): Uint8Array {
   const { key, create, main, version } = row;
-  const lease = state.answersAs37 && target !== SortTarget.VALUE ? 0n : row.lease;
+  const lease = state.etcd37Responses && target !== SortTarget.VALUE ? 0n : row.lease;
   return encodeRecord(state.bodies, fromByteString(key), create, main, version, EMPTY_BYTES, lease);
 }

@@ -8,16 +8,16 @@
  */
 import { EMPTY_BYTES, type Revision, sortSliced } from '@conclave/base';
 import { SortTarget } from '@conclave/wire';
-import { type RangePlan, type Row, Selection, keyOnly, rowOrder } from './range-plan.js';
-import type { Read } from './active-reads.js';
+import { type RangePlan, type RangeRow, RangeSelection, keyOnly, rowOrder } from './range-plan.js';
+import type { ActiveRead } from './active-reads.js';
 import { recordValue } from '../encoding/record.js';
-import { LongBody } from '../encoding/chunked-body.js';
+import { ChunkedBody } from '../encoding/chunked-body.js';
 import { rangeBody } from '../encoding/response.js';
-import type { State } from '../state.js';
+import type { StoreState } from '../state.js';
 import type { MvccErrorCode, RangeResult } from '../types.js';
 
 /** Responses of this size or more are chunked, if the caller accepts that. */
-const LONG_BYTES = 64 * 1024;
+const CHUNKED_BYTES_MIN = 64 * 1024;
 
 /** The rows of one response that may enter the record cache. The rest go to the range cache. */
 const CACHED_ROWS = 10_000;
@@ -26,15 +26,15 @@ const CACHED_ROWS = 10_000;
 const COUNT_FACTOR = 16;
 
 /** Resolves a requested revision, where 0 or less means the current one, or returns an error. */
-export function readRevision(state: State, asked: Revision): Revision | MvccErrorCode {
-  if (asked > state.revision) return 'future-revision';
-  const revision = asked <= 0 ? state.revision : asked;
+export function readRevision(state: StoreState, requested: Revision): Revision | MvccErrorCode {
+  if (requested > state.revision) return 'future-revision';
+  const revision = requested <= 0 ? state.revision : requested;
   return revision < state.compactRevision ? 'compacted' : revision;
 }
 
 /** Serves a single key that is missing or in memory. Returns false if a `RangeRead` is needed. */
-export function rangeNow(
-  state: State,
+export function rangeFromMemory(
+  state: StoreState,
   plan: RangePlan,
   done: (result: RangeResult) => void,
 ): boolean {
@@ -59,27 +59,28 @@ export function rangeNow(
     kvs.push(record);
   }
   const body = rangeBody(state.bodies, 0, kvs, false, 1);
-  if (revision === state.revision && !request.countOnly) state.answers.keep(request.key, body);
+  if (revision === state.revision && !request.countOnly)
+    state.responseCache.keep(request.key, body);
   done({ ok: true, revision: state.revision, body, count: 1 });
   return true;
 }
 
-export class RangeRead implements Read {
+export class RangeRead implements ActiveRead {
   floor: Revision = 0;
   /** Whether the caller accepts a chunked response. Set it before the read starts. */
-  takesLong = false;
-  readonly #state: State;
+  acceptsChunks = false;
+  readonly #state: StoreState;
   readonly #plan: RangePlan;
   readonly #headerRevision: Revision;
   readonly #fixed: Revision | null;
   readonly #done: (result: RangeResult) => void;
   #epoch = 0;
   #revision: Revision = 0;
-  #selection: Selection;
+  #selection: RangeSelection;
   /** The response's records. They move to `#chunked` when they reach `CHUNKED_BYTES_MIN`. */
   #kvs: Uint8Array[] = [];
   #bytes = 0;
-  #long: LongBody | null = null;
+  #chunked: ChunkedBody | null = null;
   /** The number of rows added to the response. */
   #emitted = 0;
 
@@ -88,7 +89,7 @@ export class RangeRead implements Read {
    * `headerRevision` is passed to `rangeBody`.
    */
   constructor(
-    state: State,
+    state: StoreState,
     plan: RangePlan,
     done: (result: RangeResult) => void,
     fixed: Revision | null = null,
@@ -99,7 +100,7 @@ export class RangeRead implements Read {
     this.#done = done;
     this.#fixed = fixed;
     this.#headerRevision = headerRevision;
-    this.#selection = new Selection(plan, 0);
+    this.#selection = new RangeSelection(plan, 0);
   }
 
   restart(): void {
@@ -107,7 +108,7 @@ export class RangeRead implements Read {
     this.#epoch = state.records.epoch;
     this.#kvs = [];
     this.#bytes = 0;
-    this.#long = null;
+    this.#chunked = null;
     this.#emitted = 0;
     const revision = this.#fixed ?? readRevision(state, this.#plan.request.revision);
     if (typeof revision === 'string') {
@@ -116,7 +117,7 @@ export class RangeRead implements Read {
     }
     this.floor = revision;
     this.#revision = state.revision;
-    this.#selection = new Selection(this.#plan, revision);
+    this.#selection = new RangeSelection(this.#plan, revision);
     if (this.#fixed === null) state.reads.add(this);
     if (this.#plan.range === null) this.#finish(false);
     else if (this.#plan.point) this.#point();
@@ -169,11 +170,11 @@ export class RangeRead implements Read {
   }
 
   /** Fetches all values for a sort by value. */
-  #values(rows: Row[], from: number): void {
+  #values(rows: RangeRow[], from: number): void {
     const slice = rows.slice(from, from + this.#sliceRows);
     this.#state.records.fetch(slice, (records) => {
       for (let i = 0; i < slice.length; i++) {
-        const row = slice[i] as Row;
+        const row = slice[i] as RangeRow;
         row.record = records[i] as Uint8Array;
         row.value = recordValue(row.record);
       }
@@ -183,7 +184,7 @@ export class RangeRead implements Read {
     });
   }
 
-  #sort(rows: Row[]): void {
+  #sort(rows: RangeRow[]): void {
     const epoch = this.#epoch;
     sortSliced(rows, rowOrder(this.#plan), this.#state.scheduler, (sorted) => {
       if (epoch !== this.#state.records.epoch) return;
@@ -193,7 +194,7 @@ export class RangeRead implements Read {
     });
   }
 
-  #emitFrom(rows: Row[], from: number, more: boolean): void {
+  #emitFrom(rows: RangeRow[], from: number, more: boolean): void {
     const slice = rows.slice(from, from + this.#sliceRows);
     this.#emit(slice, () => {
       const next = from + slice.length;
@@ -203,9 +204,9 @@ export class RangeRead implements Read {
   }
 
   /** Adds rows to the response, up to the limit. */
-  #emit(rows: Row[], then: () => void): void {
-    const room = this.#limit - this.#emitted;
-    if (rows.length > room) rows.length = room;
+  #emit(rows: RangeRow[], then: () => void): void {
+    const remaining = this.#limit - this.#emitted;
+    if (rows.length > remaining) rows.length = remaining;
     this.#emitted += rows.length;
     if (this.#plan.request.keysOnly) {
       for (const row of rows) this.#add(keyOnly(this.#state, this.#plan, row));
@@ -225,12 +226,12 @@ export class RangeRead implements Read {
   }
 
   #add(record: Uint8Array): void {
-    if (this.#long !== null) return this.#long.add(record);
+    if (this.#chunked !== null) return this.#chunked.add(record);
     this.#kvs.push(record);
     this.#bytes += record.length;
-    if (!this.takesLong || this.#bytes < LONG_BYTES) return;
-    this.#long = new LongBody();
-    for (const one of this.#kvs) this.#long.add(one);
+    if (!this.acceptsChunks || this.#bytes < CHUNKED_BYTES_MIN) return;
+    this.#chunked = new ChunkedBody();
+    for (const one of this.#kvs) this.#chunked.add(one);
     this.#kvs = [];
   }
 
@@ -242,7 +243,7 @@ export class RangeRead implements Read {
     this.#state.reads.remove(this);
     const count = this.#selection.count;
     const revision = this.#revision;
-    const long = this.#long?.finish(more, count);
+    const long = this.#chunked?.finish(more, count);
     if (long !== undefined) {
       return this.#done({ ok: true, revision, body: EMPTY_BYTES, count, long });
     }

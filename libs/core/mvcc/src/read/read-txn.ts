@@ -1,31 +1,31 @@
 /** Serves a read-only transaction at a single revision, in slices like a Range. */
 import { type Revision, assert } from '@conclave/base';
 import type { RangeRequest, RequestOp, TxnRequest } from '@conclave/wire';
-import { comparePlaces } from '../write/prefetch.js';
+import { compareRecords } from '../write/prefetch.js';
 import { type RangePlan, planRange } from './range-plan.js';
 import { RangeRead } from './range-read.js';
-import type { Read } from './active-reads.js';
+import type { ActiveRead } from './active-reads.js';
 import { type RecordId, recordId } from '../records/record-cache.js';
 import { ResponseField, responseOp, txnBody } from '../encoding/response.js';
-import type { State } from '../state.js';
-import { type Path, checkPath, takePath } from '../write/txn-path.js';
+import type { StoreState } from '../state.js';
+import { type TxnPath, checkPath, choosePath } from '../write/txn-path.js';
 import type { LeaseMove, MvccEvent, WriteResult } from '../types.js';
 
 const NO_EVENTS: readonly MvccEvent[] = [];
 const NO_MOVES: readonly LeaseMove[] = [];
 
-const RANGES_A_TURN = 64;
+const RANGES_PER_SLICE = 64;
 
-export class ReadTxn implements Read {
+export class ReadTxn implements ActiveRead {
   floor: Revision = 0;
-  readonly #state: State;
+  readonly #state: StoreState;
   readonly #request: TxnRequest;
   readonly #done: (result: WriteResult) => void;
   #revision: Revision = 0;
   #compactRevision: Revision = -1;
   #responses: Uint8Array[] = [];
 
-  constructor(state: State, request: TxnRequest, done: (result: WriteResult) => void) {
+  constructor(state: StoreState, request: TxnRequest, done: (result: WriteResult) => void) {
     this.#state = state;
     this.#request = request;
     this.#done = done;
@@ -38,16 +38,16 @@ export class ReadTxn implements Read {
     this.#responses = [];
     this.floor = this.#oldest();
     state.reads.add(this);
-    const places = comparePlaces(state, this.#request);
-    state.records.fetch(places, (records) => {
+    const revisions = compareRecords(state, this.#request);
+    state.records.fetch(revisions, (records) => {
       const found = new Map<RecordId, Uint8Array>();
-      for (let i = 0; i < places.length; i++) {
-        const place = places[i] as { main: number; sub: number };
-        found.set(recordId(place.main, place.sub), records[i] as Uint8Array);
+      for (let i = 0; i < revisions.length; i++) {
+        const revision = revisions[i] as { main: number; sub: number };
+        found.set(recordId(revision.main, revision.sub), records[i] as Uint8Array);
       }
       const recordOf = (main: Revision, sub: number): Uint8Array =>
         found.get(recordId(main, sub)) as Uint8Array;
-      this.#take(takePath(state.index, this.#request, this.#revision, recordOf));
+      this.#take(choosePath(state.index, this.#request, this.#revision, recordOf));
     });
   }
 
@@ -66,19 +66,19 @@ export class ReadTxn implements Read {
     return Math.max(oldest, this.#state.compactRevision);
   }
 
-  #take(path: Path): void {
+  #take(path: TxnPath): void {
     const begin = {
       index: this.#state.index,
       revision: this.#revision,
       compactRevision: this.#compactRevision,
-      answersAs37: this.#state.answersAs37,
+      etcd37Responses: this.#state.etcd37Responses,
     };
     const code = checkPath(begin, path, () => true);
     if (code === null) this.#next(path, 0);
     else this.#finish({ ok: false, code });
   }
 
-  #next(path: Path, at: number): void {
+  #next(path: TxnPath, at: number): void {
     const op = path.ops[at];
     if (op === undefined) {
       const body = txnBody(false, path.succeeded, this.#responses);
@@ -105,7 +105,7 @@ export class ReadTxn implements Read {
           return;
         }
         this.#responses.push(responseOp(ResponseField.range, result.body));
-        if ((at + 1) % RANGES_A_TURN !== 0) this.#next(path, at + 1);
+        if ((at + 1) % RANGES_PER_SLICE !== 0) this.#next(path, at + 1);
         else records.yieldTo(records.epoch, () => this.#next(path, at + 1));
       },
       fixed,

@@ -5,19 +5,19 @@
  * those revisions are compacted, the result is null, even if the row still exists.
  */
 import type { ByteString, Revision } from '@conclave/base';
-import type { Read } from './active-reads.js';
-import type { State } from '../state.js';
+import type { ActiveRead } from './active-reads.js';
+import type { StoreState } from '../state.js';
 import type { Version } from '../types.js';
 
-export class RecordRead implements Read {
+export class RecordRead implements ActiveRead {
   readonly floor: Revision;
-  readonly #state: State;
+  readonly #state: StoreState;
   readonly #version: Version;
   readonly #key: ByteString;
   readonly #done: (kv: Uint8Array | null) => void;
 
   constructor(
-    state: State,
+    state: StoreState,
     version: Version,
     key: ByteString,
     done: (kv: Uint8Array | null) => void,

@@ -8,7 +8,7 @@
 import type { EngineRow, Revision } from '@conclave/base';
 import { failureText } from '../records/record-store.js';
 import { rowAfter, versionRowsFrom } from '../encoding/rows.js';
-import type { State } from '../state.js';
+import type { StoreState } from '../state.js';
 
 /** Target page size. A single value may be larger. */
 const PAGE_BYTES = 1024 * 1024;
@@ -17,7 +17,7 @@ const PAGE_ROWS_FIRST = 16;
 const PAGE_ROWS_MAX = 128;
 
 export class RevisionScan {
-  readonly #state: State;
+  readonly #state: StoreState;
   readonly #hi: Revision;
   readonly #page: (rows: readonly EngineRow[]) => void;
   readonly #end: () => void;
@@ -30,7 +30,7 @@ export class RevisionScan {
 
   /** Scans versions with lo <= main < hi. Calls `page` for each page and then `end` once. */
   constructor(
-    state: State,
+    state: StoreState,
     lo: Revision,
     hi: Revision,
     page: (rows: readonly EngineRow[]) => void,

@@ -17,7 +17,7 @@ import {
   versionRow,
 } from '../encoding/rows.js';
 import { Slab } from '../encoding/slab.js';
-import type { WrittenRecords } from './write-cache.js';
+import type { WriteCache } from './write-cache.js';
 
 /** Estimated memory per row in addition to its bytes. */
 const ROW_OVERHEAD_BYTES = 200;
@@ -26,7 +26,7 @@ const ROW_OVERHEAD_BYTES = 200;
  * The version rows of one batch, ordered by (main, sub). `starts[i]` is the position in `rows` at
  * which revision `first + i` starts.
  */
-class Versions {
+class BatchVersions {
   readonly first: Revision;
   readonly rows: EnginePut[] = [];
   readonly starts: number[] = [];
@@ -57,8 +57,8 @@ class Versions {
 
 export class Overlay {
   readonly #packer = new VersionPacker();
-  #flight: Versions;
-  #pending: Versions;
+  #flight: BatchVersions;
+  #pending: BatchVersions;
   #others: EngineOp[] = [];
   #pendingBytes = 0;
   #flightBytes = 0;
@@ -70,8 +70,8 @@ export class Overlay {
 
   constructor(engineMain: Revision) {
     this.#engineMain = engineMain;
-    this.#flight = new Versions(engineMain + 1);
-    this.#pending = new Versions(engineMain + 1);
+    this.#flight = new BatchVersions(engineMain + 1);
+    this.#pending = new BatchVersions(engineMain + 1);
   }
 
   /** Versions up to this revision are in the engine. */
@@ -148,7 +148,7 @@ export class Overlay {
     for (const op of this.#others) ops.push(op);
     this.#others = [];
     this.#flight = flight;
-    this.#pending = new Versions(flight.last + 1);
+    this.#pending = new BatchVersions(flight.last + 1);
     this.#flightBytes = this.#pendingBytes;
     this.#pendingBytes = 0;
     this.#flightDones = this.#pendingDones;
@@ -157,18 +157,18 @@ export class Overlay {
   }
 
   /** Completes the batch in flight and moves its records to `cache`. */
-  finished(kept: WrittenRecords): void {
+  finished(cache: WriteCache): void {
     assert(this.#inFlight, 'a batch is in flight');
     const { first, last, rows, starts } = this.#flight;
     for (let main = first, at = 0; main <= last; main++) {
       const start = starts[main - first] as number;
       for (const end = this.#flight.endOf(main); at < end; at++) {
         const row = rows[at] as EnginePut;
-        if (!rowIsTombstone(row.key)) kept.add(main, at - start, row.value);
+        if (!rowIsTombstone(row.key)) cache.add(main, at - start, row.value);
       }
     }
     this.#engineMain = last;
-    this.#flight = new Versions(last + 1);
+    this.#flight = new BatchVersions(last + 1);
     this.#flightBytes = 0;
     this.#inFlight = false;
     const dones = this.#flightDones;
@@ -176,7 +176,7 @@ export class Overlay {
     for (const done of dones) done();
   }
 
-  #versions(main: Revision): Versions {
+  #versions(main: Revision): BatchVersions {
     return main >= this.#pending.first ? this.#pending : this.#flight;
   }
 }

@@ -1,20 +1,20 @@
 import { Random, encodeUtf8 } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import { PutRequest, RangeRequest } from '@conclave/wire';
-import { RangedRecords } from './range-cache.js';
+import { RangeCache } from './range-cache.js';
 import { StoreHarness } from '../testing/store-harness.js';
 
 const MIB = 1024 * 1024;
 const seed = seedOf(process.env);
 
-function holding(bytesMax: number): RangedRecords {
-  const ranged = new RangedRecords();
+function holding(bytesMax: number): RangeCache {
+  const ranged = new RangeCache();
   ranged.limit(bytesMax);
   return ranged;
 }
 
 /** Reads revisions [lo, hi) as a range would, and returns the number of hits. */
-function read(ranged: RangedRecords, lo: number, hi: number): number {
+function read(ranged: RangeCache, lo: number, hi: number): number {
   let found = 0;
   for (let main = lo; main < hi; main++) {
     if (ranged.get(main, 0) !== null) found++;

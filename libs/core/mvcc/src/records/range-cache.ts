@@ -18,7 +18,7 @@ const SEGMENTS_MAX = 4_096;
 /** Larger records are not cached, because the engine's overhead per row is small for them. */
 const RECORD_BYTES_MAX = 16 * 1024;
 /** The length prefix of each record. */
-const HEAD_BYTES = 2;
+const LENGTH_BYTES = 2;
 /** Estimated memory per record in addition to its bytes. */
 const OVERHEAD_BYTES = 64;
 /** The table is sharded to keep each rehash short. */
@@ -29,21 +29,21 @@ interface Segment {
   readonly ids: RecordId[];
   used: number;
   /** Whether the segment was filled or read since the clock hand last passed it. */
-  isWanted: boolean;
+  isReferenced: boolean;
 }
 
-export class RangedRecords {
+export class RangeCache {
   #bytesMax = 0;
   #count = 0;
   /** Maps a record to its segment number * `SEGMENT_BYTES` + its offset in that segment. */
-  readonly #places = Array.from({ length: TABLES }, () => new Map<RecordId, number>());
+  readonly #tables = Array.from({ length: TABLES }, () => new Map<RecordId, number>());
   readonly #segments: Segment[] = [];
   /** The segment being filled, or -1. */
   #last = -1;
   /** The clock hand: the next candidate for eviction. */
   #hand = 0;
   /** Bytes to skip before the next eviction attempt. */
-  #refused = 0;
+  #skipBytes = 0;
 
   get bytes(): number {
     return this.#segments.length * SEGMENT_BYTES + this.#count * OVERHEAD_BYTES;
@@ -53,7 +53,7 @@ export class RangedRecords {
   limit(bytes: number): void {
     this.#bytesMax = bytes;
     while (this.#segments.length > 0 && this.bytes > bytes) {
-      this.#forget(this.#segments.pop() as Segment);
+      this.#evict(this.#segments.pop() as Segment);
       if (this.#last === this.#segments.length) this.#last = -1;
     }
   }
@@ -62,14 +62,14 @@ export class RangedRecords {
   get(main: Revision, sub: number): Uint8Array | null {
     if (this.#count === 0) return null;
     const id = recordId(main, sub);
-    const place = this.#tableOf(id).get(id);
-    if (place === undefined) return null;
-    const at = place % SEGMENT_BYTES;
-    const segment = this.#segments[(place - at) / SEGMENT_BYTES] as Segment;
-    segment.isWanted = true;
+    const address = this.#tableOf(id).get(id);
+    if (address === undefined) return null;
+    const at = address % SEGMENT_BYTES;
+    const segment = this.#segments[(address - at) / SEGMENT_BYTES] as Segment;
+    segment.isReferenced = true;
     const { bytes } = segment;
     const length = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
-    return new Uint8Array(bytes.buffer, at + HEAD_BYTES, length);
+    return new Uint8Array(bytes.buffer, at + LENGTH_BYTES, length);
   }
 
   /** Caches a copy of the record and returns a view of it, or returns `record` if not cached. */
@@ -78,17 +78,17 @@ export class RangedRecords {
     if (length >= RECORD_BYTES_MAX) return record;
     const id = recordId(main, sub);
     const table = this.#tableOf(id);
-    if (table.has(id) || !this.#hasRoom(HEAD_BYTES + length)) return record;
+    if (table.has(id) || !this.#reserve(LENGTH_BYTES + length)) return record;
     const segment = this.#segments[this.#last] as Segment;
     const { bytes, used: at } = segment;
     bytes[at] = length & 255;
     bytes[at + 1] = length >> 8;
-    bytes.set(record, at + HEAD_BYTES);
-    segment.used = at + HEAD_BYTES + length;
+    bytes.set(record, at + LENGTH_BYTES);
+    segment.used = at + LENGTH_BYTES + length;
     segment.ids.push(id);
     table.set(id, this.#last * SEGMENT_BYTES + at);
     this.#count++;
-    return new Uint8Array(bytes.buffer, at + HEAD_BYTES, length);
+    return new Uint8Array(bytes.buffer, at + LENGTH_BYTES, length);
   }
 
   clear(): void {
@@ -98,11 +98,11 @@ export class RangedRecords {
   }
 
   /** Ensures that `bytes` fit in the current segment. Returns false if they are not admitted. */
-  #hasRoom(bytes: number): boolean {
+  #reserve(bytes: number): boolean {
     const last = this.#segments[this.#last];
     if (last !== undefined && last.used + bytes <= SEGMENT_BYTES) return true;
-    if (this.#refused > 0) {
-      this.#refused -= bytes;
+    if (this.#skipBytes > 0) {
+      this.#skipBytes -= bytes;
       return false;
     }
     const segments = this.#segments;
@@ -114,21 +114,21 @@ export class RangedRecords {
       const at = this.#hand % segments.length;
       const oldest = segments[at] as Segment;
       this.#hand = at + 1;
-      if (oldest.isWanted) {
-        oldest.isWanted = false;
-        this.#refused = SEGMENT_BYTES;
+      if (oldest.isReferenced) {
+        oldest.isReferenced = false;
+        this.#skipBytes = SEGMENT_BYTES;
         return false;
       }
-      this.#forget(oldest);
+      this.#evict(oldest);
       this.#last = at;
     }
     // Never reuse an evicted buffer, because responses in flight may still reference it.
-    const bytesOf = new Uint8Array(SEGMENT_BYTES);
-    segments[this.#last] = { bytes: bytesOf, ids: [], used: 0, isWanted: true };
+    const buffer = new Uint8Array(SEGMENT_BYTES);
+    segments[this.#last] = { bytes: buffer, ids: [], used: 0, isReferenced: true };
     return true;
   }
 
-  #forget(segment: Segment): void {
+  #evict(segment: Segment): void {
     for (const id of segment.ids) {
       const isKnown = this.#tableOf(id).delete(id);
       assert(isKnown, 'ranged records: what a segment has is in the table');
@@ -138,6 +138,6 @@ export class RangedRecords {
 
   #tableOf(id: RecordId): Map<RecordId, number> {
     const number = typeof id === 'number' ? Math.abs(id) : 0;
-    return this.#places[number % TABLES] as Map<RecordId, number>;
+    return this.#tables[number % TABLES] as Map<RecordId, number>;
   }
 }

@@ -14,15 +14,15 @@ import {
   assert,
 } from '@conclave/base';
 import { Overlay } from './overlay.js';
-import { RangedRecords } from './range-cache.js';
+import { RangeCache } from './range-cache.js';
 import { RecordCache, type RecordId, recordId } from './record-cache.js';
 import { versionRow } from '../encoding/rows.js';
-import { WrittenRecords } from './write-cache.js';
+import { WriteCache } from './write-cache.js';
 
 const GET_KEYS_MAX = 1_000;
 const GETS_MAX = 4;
 /** Deliberately high, because slices that are too small do less harm than oversized ones. */
-const MEAN_BYTES_AT_FIRST = 4_096;
+const INITIAL_MEAN_BYTES = 4_096;
 /** The weight of the newest record in the moving average. */
 const MEAN_SHARE = 1 / 64;
 /** Target bytes of records per event-loop iteration. */
@@ -30,7 +30,7 @@ const SLICE_BYTES = 256 * 1024;
 const SLICE_ROWS_MIN = 4;
 
 /** Identifies a record by its main and sub revision. */
-export interface Place {
+export interface RecordRevision {
   readonly main: Revision;
   readonly sub: number;
 }
@@ -45,40 +45,40 @@ interface Fetch {
 }
 
 interface Miss {
-  readonly place: Place;
+  readonly revision: RecordRevision;
   readonly slot: number;
   readonly fetch: Fetch;
 }
 
-export interface RecordsPorts {
+export interface RecordStorePorts {
   readonly scheduler: Scheduler;
   /** Called if a read fails or a row is missing. It must stop the process. */
   readonly failed: (message: string) => void;
 }
 
-export class Records {
+export class RecordStore {
   overlay: Overlay;
   engine: EngineReader;
   /** Moving average of the sizes of records read from the engine. */
-  #meanBytes = MEAN_BYTES_AT_FIRST;
-  readonly #written: WrittenRecords;
+  #meanBytes = INITIAL_MEAN_BYTES;
+  readonly #written: WriteCache;
   readonly #cache: RecordCache;
-  readonly #ranged = new RangedRecords();
+  readonly #ranged = new RangeCache();
   readonly #cacheBytesMax: number;
-  readonly #ports: RecordsPorts;
+  readonly #ports: RecordStorePorts;
   readonly #pinned = new Map<RecordId, Uint8Array>();
   #queue: Miss[] = [];
   #scheduled = false;
   #gets = 0;
   #epoch = 0;
 
-  constructor(engine: EngineReader, cacheBytesMax: number, ports: RecordsPorts) {
+  constructor(engine: EngineReader, cacheBytesMax: number, ports: RecordStorePorts) {
     this.engine = engine;
     this.overlay = new Overlay(1);
-    this.#written = new WrittenRecords(cacheBytesMax / 2);
+    this.#written = new WriteCache(cacheBytesMax / 2);
     this.#cache = new RecordCache(cacheBytesMax / 2);
     this.#cacheBytesMax = cacheBytesMax;
-    this.#share();
+    this.#resizeRangeCache();
     this.#ports = ports;
   }
 
@@ -133,23 +133,23 @@ export class Records {
    * `isLarge` for a large read, so that it does not evict frequently used records.
    */
   fetch(
-    places: readonly Place[],
+    revisions: readonly RecordRevision[],
     done: (records: readonly Uint8Array[]) => void,
     isLarge = false,
   ): void {
     const records: Uint8Array[] = [];
-    records.length = places.length;
+    records.length = revisions.length;
     let fetch: Fetch | null = null;
-    for (let slot = 0; slot < places.length; slot++) {
-      const place = places[slot] as Place;
-      const record = this.peek(place.main, place.sub);
+    for (let slot = 0; slot < revisions.length; slot++) {
+      const revision = revisions[slot] as RecordRevision;
+      const record = this.peek(revision.main, revision.sub);
       if (record !== null) {
         records[slot] = record;
         continue;
       }
       if (fetch === null) fetch = { records, isLarge, left: 0, done };
       fetch.left++;
-      this.#queue.push({ place, slot, fetch });
+      this.#queue.push({ revision, slot, fetch });
     }
     if (fetch === null) done(records);
     else this.#schedule();
@@ -157,11 +157,11 @@ export class Records {
 
   opsDone(): void {
     this.overlay.finished(this.#written);
-    this.#share();
+    this.#resizeRangeCache();
   }
 
   /** Gives the range cache the memory that the other caches do not use. */
-  #share(): void {
+  #resizeRangeCache(): void {
     this.#ranged.limit(this.#cacheBytesMax - this.#written.bytes - this.#cache.bytes);
   }
 
@@ -188,7 +188,7 @@ export class Records {
 
   #get(): void {
     const misses = this.#queue.splice(0, GET_KEYS_MAX);
-    const keys = misses.map((miss) => versionRow(miss.place.main, miss.place.sub, false));
+    const keys = misses.map((miss) => versionRow(miss.revision.main, miss.revision.sub, false));
     const epoch = this.#epoch;
     this.#gets++;
     this.engine.get(keys, (failure, values) => {
@@ -196,13 +196,13 @@ export class Records {
       this.#gets--;
       if (failure !== null) this.#ports.failed(failureText('get', failure));
       else for (let i = 0; i < misses.length; i++) this.#found(misses[i] as Miss, values[i]);
-      this.#share();
+      this.#resizeRangeCache();
       if (this.#queue.length > 0) this.#schedule();
     });
   }
 
   #found(miss: Miss, record: Uint8Array | null | undefined): void {
-    const { main, sub } = miss.place;
+    const { main, sub } = miss.revision;
     if (record === null || record === undefined) {
       this.#ports.failed(`state: the record of revision ${main}.${sub} is missing`);
       return;

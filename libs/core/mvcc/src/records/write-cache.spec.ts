@@ -1,13 +1,13 @@
 import { Random } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
-import { WrittenRecords } from './write-cache.js';
+import { WriteCache } from './write-cache.js';
 
 const seed = seedOf(process.env);
 
 describe('WrittenRecords', () => {
   it(`returns the written record or null when revisions have gaps (SEED=${seed})`, () => {
     const random = new Random(seed);
-    const written = new WrittenRecords(4_000);
+    const written = new WriteCache(4_000);
     const model = new Map<string, Uint8Array>();
     for (let main = 1; main < 3_000; main += 1 + random.below(3)) {
       for (let sub = 0; sub < 4; sub += 1 + random.below(4)) {
@@ -26,7 +26,7 @@ describe('WrittenRecords', () => {
   });
 
   it('stays within its size limit and evicts the oldest records first', () => {
-    const written = new WrittenRecords(8_000);
+    const written = new WriteCache(8_000);
     for (let main = 1; main <= 1_000; main++) written.add(main, 0, new Uint8Array(100));
     let held = 0;
     for (let main = 1; main <= 1_000; main++) if (written.get(main, 0) !== null) held++;
@@ -37,10 +37,10 @@ describe('WrittenRecords', () => {
   });
 
   it('caches nothing at size 0, and no record larger than a segment', () => {
-    const none = new WrittenRecords(0);
+    const none = new WriteCache(0);
     none.add(2, 0, new Uint8Array(1));
     expect(none.get(2, 0)).toBeNull();
-    const small = new WrittenRecords(800);
+    const small = new WriteCache(800);
     small.add(2, 0, new Uint8Array(101));
     small.add(3, 0, new Uint8Array(100));
     expect(small.get(2, 0)).toBeNull();
@@ -48,7 +48,7 @@ describe('WrittenRecords', () => {
   });
 
   it('stores a copy of the record', () => {
-    const written = new WrittenRecords(800);
+    const written = new WriteCache(800);
     const record = new Uint8Array([1, 2, 3]);
     written.add(2, 0, record);
     record.fill(9);

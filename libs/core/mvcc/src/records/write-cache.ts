@@ -14,7 +14,7 @@ const SEGMENT_BYTES_MAX = 256 * 1024;
 /** The minimum number of segments, so that one eviction drops a small share of the cache. */
 const SEGMENTS_MIN = 8;
 /** Three numbers per record. */
-const PLACE_BYTES = 24;
+const POSITION_BYTES = 24;
 
 interface Segment {
   readonly bytes: Uint8Array;
@@ -25,7 +25,7 @@ interface Segment {
   used: number;
 }
 
-export class WrittenRecords {
+export class WriteCache {
   readonly #bytesMax: number;
   readonly #segmentBytes: number;
   #segments: Segment[] = [];
@@ -49,21 +49,21 @@ export class WrittenRecords {
       segment = this.#begin();
     const { mains, subs, ends, bytes, used } = segment;
     const last = mains.length - 1;
-    const behind = last < 0 || order(segment, last, main, sub) < 0;
-    assert(behind, 'written records come in order');
+    const isAscending = last < 0 || order(segment, last, main, sub) < 0;
+    assert(isAscending, 'written records come in order');
     bytes.set(record, used);
     segment.used = used + length;
     mains.push(main);
     subs.push(sub);
     ends.push(segment.used);
-    this.#bytes += PLACE_BYTES;
+    this.#bytes += POSITION_BYTES;
   }
 
   /** Returns a view of the record. Do not retain it, because it references the whole segment. */
   get(main: Revision, sub: number): Uint8Array | null {
     const segment = this.#segmentOf(main, sub);
     if (segment === null) return null;
-    const at = placeOf(segment, main, sub);
+    const at = findRecord(segment, main, sub);
     if (at < 0) return null;
     const begin = at === 0 ? 0 : (segment.ends[at - 1] as number);
     return new Uint8Array(segment.bytes.buffer, begin, (segment.ends[at] as number) - begin);
@@ -82,7 +82,7 @@ export class WrittenRecords {
     while (this.#bytes > this.#bytesMax) {
       const oldest = this.#segments.shift();
       assert(oldest !== undefined && oldest !== segment, 'there is room for one segment');
-      this.#bytes -= this.#segmentBytes + (oldest as Segment).ends.length * PLACE_BYTES;
+      this.#bytes -= this.#segmentBytes + (oldest as Segment).ends.length * POSITION_BYTES;
     }
     return segment;
   }
@@ -107,7 +107,7 @@ function order(segment: Segment, at: number, main: Revision, sub: number): numbe
 }
 
 /** Returns the record's position, or -1. The first guess assumes one record per revision. */
-function placeOf(segment: Segment, main: Revision, sub: number): number {
+function findRecord(segment: Segment, main: Revision, sub: number): number {
   const { mains } = segment;
   const guess = main - (mains[0] as Revision);
   if (guess < mains.length && order(segment, guess, main, sub) === 0) return guess;

@@ -28,32 +28,32 @@ export class StoreHarness {
   }
 
   /** Runs tasks until `start` delivers its result. */
-  ask<T>(start: (done: (result: T) => void) => void): T {
-    const answer: { result?: T } = {};
+  waitFor<T>(start: (done: (result: T) => void) => void): T {
+    const response: { result?: T } = {};
     start((result) => {
-      assert(!('result' in answer), 'answered once');
-      answer.result = result;
+      assert(!('result' in response), 'answered once');
+      response.result = result;
     });
-    while (!('result' in answer)) {
+    while (!('result' in response)) {
       if (!this.tasks.runOne() && !this.store.compactionStep()) throw new Error('no answer');
     }
-    return answer.result as T;
+    return response.result as T;
   }
 
   range(request: RangeRequest): RangeResult {
-    return this.ask((done) => this.store.range(request, done));
+    return this.waitFor((done) => this.store.range(request, done));
   }
 
   readTxn(request: TxnRequest): WriteResult {
-    return this.ask((done) => this.store.readTxn(request, done));
+    return this.waitFor((done) => this.store.readTxn(request, done));
   }
 
   hashKv(revision: number): HashResult {
-    return this.ask((done) => this.store.hashKv(revision, done));
+    return this.waitFor((done) => this.store.hashKv(revision, done));
   }
 
   history(query: HistoryQuery): HistoryResult {
-    return this.ask((done) => this.store.history(query, done));
+    return this.waitFor((done) => this.store.history(query, done));
   }
 
   write(request: WriteRequest): WriteResult {
@@ -82,7 +82,7 @@ export class StoreHarness {
 
   /** Writes one batch to the engine. */
   flush(): void {
-    this.ask<null>((done) => {
+    this.waitFor<null>((done) => {
       this.engine.write(this.store.takeOps(), (failure) => {
         assert(failure === null, 'the batch is written');
         this.store.opsDone();
@@ -111,10 +111,10 @@ export class StoreHarness {
 
   #open(): KvStore {
     const store = new KvStore(this.#options, { engine: this.engine, scheduler: this.tasks });
-    const answer: { failure: string | null } = { failure: 'not loaded' };
-    store.load((failure) => (answer.failure = failure));
+    const response: { failure: string | null } = { failure: 'not loaded' };
+    store.load((failure) => (response.failure = failure));
     this.tasks.run();
-    if (answer.failure !== null) throw new Error(answer.failure);
+    if (response.failure !== null) throw new Error(response.failure);
     return store;
   }
 }

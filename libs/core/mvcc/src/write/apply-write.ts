@@ -2,19 +2,19 @@
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from '@conclave/wire';
 import { keyRangeOf } from '../ranges/key-range.js';
 import { deleteBody, putBody } from '../encoding/response.js';
-import type { State } from '../state.js';
+import type { StoreState } from '../state.js';
 import {
   type LeaseExists,
   checkPath,
   needsMissingKey,
   needsMissingLease,
-  takePath,
+  choosePath,
 } from './txn-path.js';
 import type { WriteRequest, WriteResult } from '../types.js';
 import { WriteTxn } from './write-txn.js';
 
 export function applyWrite(
-  state: State,
+  state: StoreState,
   request: WriteRequest,
   leaseExists: LeaseExists,
 ): WriteResult {
@@ -26,7 +26,7 @@ export function applyWrite(
   return result;
 }
 
-function dispatch(state: State, request: WriteRequest, leaseExists: LeaseExists): WriteResult {
+function dispatch(state: StoreState, request: WriteRequest, leaseExists: LeaseExists): WriteResult {
   switch (request.type) {
     case 'put':
       return put(state, request.request, leaseExists);
@@ -42,22 +42,22 @@ function dispatch(state: State, request: WriteRequest, leaseExists: LeaseExists)
   }
 }
 
-function put(state: State, request: PutRequest, leaseExists: LeaseExists): WriteResult {
+function put(state: StoreState, request: PutRequest, leaseExists: LeaseExists): WriteResult {
   const code = needsMissingLease(request, leaseExists) ?? needsMissingKey(state, request);
   if (code !== null) return { ok: false, code };
   const txn = new WriteTxn(state);
   return commit(state, txn, putBody(0, txn.put(request)));
 }
 
-function deleteRange(state: State, request: DeleteRangeRequest): WriteResult {
+function deleteRange(state: StoreState, request: DeleteRangeRequest): WriteResult {
   const txn = new WriteTxn(state);
   const range = keyRangeOf(request.key, request.rangeEnd);
   const deleted = txn.deleteRange(range, request.rangeEnd.length === 0, request.prevKv);
   return commit(state, txn, deleteBody(0, deleted.count, deleted.previous));
 }
 
-function runTxn(state: State, request: TxnRequest, leaseExists: LeaseExists): WriteResult {
-  const path = takePath(state.index, request, state.revision, (main, sub) =>
+function runTxn(state: StoreState, request: TxnRequest, leaseExists: LeaseExists): WriteResult {
+  const path = choosePath(state.index, request, state.revision, (main, sub) =>
     state.records.now(main, sub),
   );
   const code = checkPath(state, path, leaseExists);
@@ -66,7 +66,7 @@ function runTxn(state: State, request: TxnRequest, leaseExists: LeaseExists): Wr
   return commit(state, txn, txn.run(path, false));
 }
 
-function commit(state: State, txn: WriteTxn, body: Uint8Array): WriteResult {
+function commit(state: StoreState, txn: WriteTxn, body: Uint8Array): WriteResult {
   const revision = txn.revision;
   state.revision = revision;
   return { ok: true, revision, body, events: txn.events, leaseMoves: txn.leaseMoves };

@@ -38,7 +38,7 @@ export function comparesValue(compare: Compare): boolean {
   return compare.target === CompareTarget.VALUE;
 }
 
-export function holds(
+export function matches(
   index: KeyIndex,
   compare: Compare,
   revision: Revision,

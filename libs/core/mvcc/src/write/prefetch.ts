@@ -17,22 +17,26 @@ import {
 } from '@conclave/wire';
 import { type RecordOf, comparesValue, eachCompared } from './compare.js';
 import { RangeSet, keyRangeOf } from '../ranges/key-range.js';
-import { Selection, planRange, rowOrder } from '../read/range-plan.js';
-import type { Place } from '../records/record-store.js';
-import type { State } from '../state.js';
-import { type Path, takePath } from './txn-path.js';
+import { RangeSelection, planRange, rowOrder } from '../read/range-plan.js';
+import type { RecordRevision } from '../records/record-store.js';
+import type { StoreState } from '../state.js';
+import { type TxnPath, choosePath } from './txn-path.js';
 import type { KeyRange, WriteRequest } from '../types.js';
 
 /** Pins the records that a write needs in memory. See `Store.prefetch`. */
-export function prefetchRecords(state: State, request: WriteRequest, ready: () => void): boolean {
+export function prefetchRecords(
+  state: StoreState,
+  request: WriteRequest,
+  ready: () => void,
+): boolean {
   const { records } = state;
-  const places = placesOf(state, request);
-  if (places.length === 0) return true;
+  const needed = neededRecords(state, request);
+  if (needed.length === 0) return true;
   let now = true;
   let found = false;
-  records.fetch(places, (fetched) => {
-    for (let i = 0; i < places.length; i++) {
-      const { main, sub } = places[i] as Place;
+  records.fetch(needed, (fetched) => {
+    for (let i = 0; i < needed.length; i++) {
+      const { main, sub } = needed[i] as RecordRevision;
       records.pin(main, sub, fetched[i] as Uint8Array);
     }
     if (now) found = true;
@@ -43,40 +47,40 @@ export function prefetchRecords(state: State, request: WriteRequest, ready: () =
 }
 
 /** The result may contain duplicates. Does not allocate for a write that reads nothing. */
-function placesOf(state: State, request: WriteRequest): readonly Place[] {
+function neededRecords(state: StoreState, request: WriteRequest): readonly RecordRevision[] {
   switch (request.type) {
     case 'put':
-      return needsRecord(request.request) ? putPlaces(state, request.request) : NONE;
+      return needsRecord(request.request) ? putRecords(state, request.request) : NONE;
     case 'delete-range':
-      return request.request.prevKv ? deletePlaces(state, request.request) : NONE;
+      return request.request.prevKv ? deleteRecords(state, request.request) : NONE;
     case 'delete-keys':
       return NONE;
     case 'txn':
-      return txnPlaces(state, request.request);
+      return txnRecords(state, request.request);
   }
 }
 
-const NONE: readonly Place[] = [];
+const NONE: readonly RecordRevision[] = [];
 
 const needsRecord = (put: PutRequest): boolean => put.prevKv || put.ignoreValue;
 
-function putPlaces(state: State, put: PutRequest): Place[] {
+function putRecords(state: StoreState, put: PutRequest): RecordRevision[] {
   const history = state.index.get(toByteString(put.key));
   const at = history === undefined ? -1 : history.aliveAt(state.revision);
   if (history === undefined || at < 0) return [];
   return [{ main: history.mainAt(at), sub: history.subAt(at) }];
 }
 
-function deletePlaces(state: State, request: DeleteRangeRequest): Place[] {
-  const places: Place[] = [];
+function deleteRecords(state: StoreState, request: DeleteRangeRequest): RecordRevision[] {
+  const needed: RecordRevision[] = [];
   const range = keyRangeOf(request.key, request.rangeEnd);
-  if (range === null) return places;
+  if (range === null) return needed;
   state.index.walk(range.key, range.end, Number.MAX_SAFE_INTEGER, (history) => {
     const at = history.aliveAt(state.revision);
-    if (at >= 0) places.push({ main: history.mainAt(at), sub: history.subAt(at) });
+    if (at >= 0) needed.push({ main: history.mainAt(at), sub: history.subAt(at) });
     return true;
   });
-  return places;
+  return needed;
 }
 
 /** Calls `visit` for every op of both branches, nested ones included. */
@@ -91,13 +95,13 @@ function eachOp(txn: TxnRequest, visit: (op: NonNullable<RequestOp['request']>) 
 }
 
 /** Returns the records that the value compares of `txn` and its nested transactions read. */
-export function comparePlaces(state: State, txn: TxnRequest): Place[] {
-  const places: Place[] = [];
+export function compareRecords(state: StoreState, txn: TxnRequest): RecordRevision[] {
+  const needed: RecordRevision[] = [];
   const add = (one: TxnRequest): void => {
     for (const compare of one.compare) {
       if (!comparesValue(compare)) continue;
       eachCompared(state.index, compare, state.revision, (history, at) => {
-        places.push({ main: history.mainAt(at), sub: history.subAt(at) });
+        needed.push({ main: history.mainAt(at), sub: history.subAt(at) });
         return true;
       });
     }
@@ -106,43 +110,43 @@ export function comparePlaces(state: State, txn: TxnRequest): Place[] {
   eachOp(txn, (op) => {
     if (op.$case === 'requestTxn') add(op.requestTxn);
   });
-  return places;
+  return needed;
 }
 
 /** Calls `visit` for every operation on the path, including nested ones. */
-function eachTaken(path: Path, visit: (op: NonNullable<RequestOp['request']>) => void): void {
+function eachOpOnPath(path: TxnPath, visit: (op: NonNullable<RequestOp['request']>) => void): void {
   let nested = 0;
   for (const { request } of path.ops) {
     if (request === null) continue;
     visit(request);
-    if (request.$case === 'requestTxn') eachTaken(path.nested[nested++] as Path, visit);
+    if (request.$case === 'requestTxn') eachOpOnPath(path.nested[nested++] as TxnPath, visit);
   }
 }
 
-function txnPlaces(state: State, txn: TxnRequest): Place[] {
-  const places = comparePlaces(state, txn);
+function txnRecords(state: StoreState, txn: TxnRequest): RecordRevision[] {
+  const needed = compareRecords(state, txn);
   let touched: ((key: ByteString) => boolean) | null = null;
   const add = (op: NonNullable<RequestOp['request']>): void => {
     switch (op.$case) {
       case 'requestPut':
-        if (needsRecord(op.requestPut)) places.push(...putPlaces(state, op.requestPut));
+        if (needsRecord(op.requestPut)) needed.push(...putRecords(state, op.requestPut));
         break;
       case 'requestDeleteRange':
         if (op.requestDeleteRange.prevKv) {
-          for (const place of deletePlaces(state, op.requestDeleteRange)) places.push(place);
+          for (const revision of deleteRecords(state, op.requestDeleteRange)) needed.push(revision);
         }
         break;
       case 'requestRange':
         touched ??= touchedBy(txn);
-        rangePlaces(state, op.requestRange, touched, places);
+        addRangeRecords(state, op.requestRange, touched, needed);
         break;
       case 'requestTxn':
         break;
     }
   };
-  if (places.length > 0) eachOp(txn, add);
-  else eachTaken(takePath(state.index, txn, state.revision, noRecord), add);
-  return places;
+  if (needed.length > 0) eachOp(txn, add);
+  else eachOpOnPath(choosePath(state.index, txn, state.revision, noRecord), add);
+  return needed;
 }
 
 /** Used only if no compare needs a record. */
@@ -165,11 +169,11 @@ function touchedBy(txn: TxnRequest): (key: ByteString) => boolean {
   return (key) => set.has(key);
 }
 
-function rangePlaces(
-  state: State,
+function addRangeRecords(
+  state: StoreState,
   request: RangeRequest,
   touched: (key: ByteString) => boolean,
-  places: Place[],
+  needed: RecordRevision[],
 ): void {
   const plan = planRange(request);
   if (plan === null || plan.range === null || request.countOnly) return;
@@ -177,7 +181,7 @@ function rangePlaces(
   if (request.keysOnly && !byValue) return;
   const revision = request.revision > 0 ? request.revision : state.revision;
   if (revision > state.revision || revision < state.compactRevision) return;
-  const selection = new Selection(plan, revision, touched);
+  const selection = new RangeSelection(plan, revision, touched);
   const { key, end } = plan.range;
   state.index.walk(key, end, Number.MAX_SAFE_INTEGER, (history) => {
     selection.visit(history);
@@ -189,7 +193,7 @@ function rangePlaces(
   const cutFirst = !plan.natural && plan.collectMax !== Number.POSITIVE_INFINITY;
   let left = plan.limit === 0 || byValue || cutFirst ? Number.POSITIVE_INFINITY : plan.limit;
   for (const row of rows) {
-    places.push({ main: row.main, sub: row.sub });
+    needed.push({ main: row.main, sub: row.sub });
     if (!touched(row.key) && --left === 0) break;
   }
 }

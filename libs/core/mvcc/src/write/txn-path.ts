@@ -6,7 +6,7 @@
  */
 import { type ByteString, type Revision, toByteString } from '@conclave/base';
 import type { PutRequest, RangeRequest, RequestOp, TxnRequest } from '@conclave/wire';
-import { type RecordOf, holds } from './compare.js';
+import { type RecordOf, matches } from './compare.js';
 import type { KeyIndex } from '../key-index/key-index.js';
 import { inRange, keyRangeOf } from '../ranges/key-range.js';
 import { planRange } from '../read/range-plan.js';
@@ -14,31 +14,31 @@ import { planRange } from '../read/range-plan.js';
 import type { KeyRange, MvccErrorCode } from '../types.js';
 
 /** The branch taken, with the paths of its nested transactions in order. */
-export interface Path {
+export interface TxnPath {
   readonly succeeded: boolean;
   readonly ops: readonly RequestOp[];
-  readonly nested: readonly Path[];
+  readonly nested: readonly TxnPath[];
 }
 
-const NO_PATHS: readonly Path[] = [];
+const NO_PATHS: readonly TxnPath[] = [];
 
-export function takePath(
+export function choosePath(
   index: KeyIndex,
   txn: TxnRequest,
   revision: Revision,
   recordOf: RecordOf,
-): Path {
+): TxnPath {
   let succeeded = true;
   for (let i = 0; succeeded && i < txn.compare.length; i++) {
     const compare = txn.compare[i];
-    if (compare !== undefined) succeeded = holds(index, compare, revision, recordOf);
+    if (compare !== undefined) succeeded = matches(index, compare, revision, recordOf);
   }
   const ops = succeeded ? txn.success : txn.failure;
-  let nested: Path[] | null = null;
+  let nested: TxnPath[] | null = null;
   for (const op of ops) {
     if (op.request?.$case !== 'requestTxn') continue;
     if (nested === null) nested = [];
-    nested.push(takePath(index, op.request.requestTxn, revision, recordOf));
+    nested.push(choosePath(index, op.request.requestTxn, revision, recordOf));
   }
   return { succeeded, ops, nested: nested ?? NO_PATHS };
 }
@@ -46,21 +46,21 @@ export function takePath(
 export type LeaseExists = (id: bigint) => boolean;
 
 /** The store's state at the start of the transaction. */
-export interface Begin {
+export interface TxnStart {
   readonly index: KeyIndex;
   readonly revision: Revision;
   readonly compactRevision: Revision;
-  readonly answersAs37: boolean;
+  readonly etcd37Responses: boolean;
 }
 
 /** Returns the first error, or null if the path can be applied. */
 export function checkPath(
-  begin: Begin,
-  path: Path,
+  begin: TxnStart,
+  path: TxnPath,
   leaseExists: LeaseExists,
 ): MvccErrorCode | null {
-  const fault = checkOps(begin, path, leaseExists);
-  return fault ?? (foresee(path, new Foreseen()) ? null : 'key-not-found');
+  const error = checkOps(begin, path, leaseExists);
+  return error ?? (checkPendingDeletes(path, new PendingDeletes()) ? null : 'key-not-found');
 }
 
 /**
@@ -68,7 +68,7 @@ export function checkPath(
  * ignore_lease after a delete of the same key. Conclave rejects such a transaction before applying
  * it, but after all the checks that etcd performs.
  */
-class Foreseen {
+class PendingDeletes {
   readonly #deleted: KeyRange[] = [];
   readonly #revived = new Set<ByteString>();
 
@@ -90,24 +90,24 @@ class Foreseen {
 }
 
 /** Returns false if a put needs the value or lease of a key that the path has deleted. */
-function foresee(path: Path, foreseen: Foreseen): boolean {
+function checkPendingDeletes(path: TxnPath, deletes: PendingDeletes): boolean {
   let nested = 0;
   for (const { request } of path.ops) {
     if (request?.$case === 'requestPut') {
       const { key, ignoreValue, ignoreLease } = request.requestPut;
-      if ((ignoreValue || ignoreLease) && foreseen.gone(key)) return false;
-      foreseen.put(key);
+      if ((ignoreValue || ignoreLease) && deletes.gone(key)) return false;
+      deletes.put(key);
     } else if (request?.$case === 'requestDeleteRange') {
       const { key, rangeEnd } = request.requestDeleteRange;
-      foreseen.delete(keyRangeOf(key, rangeEnd));
+      deletes.delete(keyRangeOf(key, rangeEnd));
     } else if (request?.$case === 'requestTxn') {
-      if (!foresee(path.nested[nested++] as Path, foreseen)) return false;
+      if (!checkPendingDeletes(path.nested[nested++] as TxnPath, deletes)) return false;
     }
   }
   return true;
 }
 
-function checkOps(begin: Begin, path: Path, leaseExists: LeaseExists): MvccErrorCode | null {
+function checkOps(begin: TxnStart, path: TxnPath, leaseExists: LeaseExists): MvccErrorCode | null {
   let nested = 0;
   for (const op of path.ops) {
     let code: MvccErrorCode | null = null;
@@ -119,14 +119,14 @@ function checkOps(begin: Begin, path: Path, leaseExists: LeaseExists): MvccError
         const put = op.request.requestPut;
         const noKey = needsMissingKey(begin, put);
         const noLease = needsMissingLease(put, leaseExists);
-        code = begin.answersAs37 ? (noLease ?? noKey) : (noKey ?? noLease);
+        code = begin.etcd37Responses ? (noLease ?? noKey) : (noKey ?? noLease);
         break;
       }
       case 'requestRange':
         code = checkRange(begin, op.request.requestRange);
         break;
       case 'requestTxn':
-        code = checkOps(begin, path.nested[nested++] as Path, leaseExists);
+        code = checkOps(begin, path.nested[nested++] as TxnPath, leaseExists);
         break;
       case 'requestDeleteRange':
         break;
@@ -136,7 +136,7 @@ function checkOps(begin: Begin, path: Path, leaseExists: LeaseExists): MvccError
   return null;
 }
 
-function checkRange(begin: Begin, request: RangeRequest): MvccErrorCode | null {
+function checkRange(begin: TxnStart, request: RangeRequest): MvccErrorCode | null {
   if (planRange(request) === null) return 'invalid-sort-option';
   if (request.revision === 0) return null;
   if (request.revision > begin.revision) return 'future-revision';
@@ -144,7 +144,7 @@ function checkRange(begin: Begin, request: RangeRequest): MvccErrorCode | null {
 }
 
 /** A put with `ignore_value` or `ignore_lease` requires the key to exist. */
-export function needsMissingKey(begin: Begin, put: PutRequest): MvccErrorCode | null {
+export function needsMissingKey(begin: TxnStart, put: PutRequest): MvccErrorCode | null {
   if (!put.ignoreValue && !put.ignoreLease) return null;
   const history = begin.index.get(toByteString(put.key));
   return history !== undefined && history.aliveAt(begin.revision) >= 0 ? null : 'key-not-found';

@@ -22,7 +22,7 @@ import {
 import { DeletedEvent } from './deleted-event.js';
 import type { KeyHistory } from '../key-index/key-history.js';
 import { keyRangeOf } from '../ranges/key-range.js';
-import { type Row, Selection, keyOnly, planRange, rowOrder } from '../read/range-plan.js';
+import { type RangeRow, RangeSelection, keyOnly, planRange, rowOrder } from '../read/range-plan.js';
 import { encodeRecord, encodeTombstone, recordKey, recordValue } from '../encoding/record.js';
 import {
   ResponseField,
@@ -32,19 +32,19 @@ import {
   responseOp,
   txnBody,
 } from '../encoding/response.js';
-import type { State } from '../state.js';
-import type { Path } from './txn-path.js';
+import type { StoreState } from '../state.js';
+import type { TxnPath } from './txn-path.js';
 import type { KeyRange, LeaseMove, MvccEvent, Version } from '../types.js';
 
 export class WriteTxn {
   readonly events: MvccEvent[] = [];
   readonly leaseMoves: LeaseMove[] = [];
-  readonly #state: State;
+  readonly #state: StoreState;
   readonly #begin: Revision;
   readonly #main: Revision;
   #sub = 0;
 
-  constructor(state: State) {
+  constructor(state: StoreState) {
     this.#state = state;
     this.#begin = state.revision;
     this.#main = state.revision + 1;
@@ -59,16 +59,16 @@ export class WriteTxn {
   put(request: PutRequest): Uint8Array | null {
     this.#state.counts.puts++;
     const key = toByteString(request.key);
-    const history = this.#state.index.obtain(key);
+    const history = this.#state.index.getOrCreate(key);
     const at = history.aliveAt(this.#main);
     const before = at < 0 ? null : history.version(at);
     let previous: Uint8Array | null = null;
     if (before !== null && (request.prevKv || request.ignoreValue)) {
       previous = this.#state.records.now(before.main, before.sub);
     }
-    const value = request.ignoreValue ? recordValue(known(previous)) : request.value;
+    const value = request.ignoreValue ? recordValue(validated(previous)) : request.value;
     this.#state.counts.putBytes += key.length + value.length;
-    const lease = request.ignoreLease ? known(before).lease : request.lease;
+    const lease = request.ignoreLease ? validated(before).lease : request.lease;
     const create = before === null ? this.#main : before.create;
     const version = before === null ? 1 : before.version + 1;
     const record = encodeRecord(
@@ -80,11 +80,11 @@ export class WriteTxn {
       value,
       lease,
     );
-    const settled = this.#settled(history, before);
+    const settled = this.#eventPrevious(history, before);
     const main = this.#main;
     const sub = this.#sub++;
     history.put(main, sub, lease);
-    this.#changes(request.key);
+    this.#invalidate(request.key);
     this.#state.records.overlay.add(key, main, sub, create, version, lease, record);
     this.events.push({
       type: 'put',
@@ -126,11 +126,11 @@ export class WriteTxn {
   }
 
   /** Runs the operations of a validated path and returns the TxnResponse body. */
-  run(path: Path, nested: boolean): Uint8Array {
+  run(path: TxnPath, nested: boolean): Uint8Array {
     const responses: Uint8Array[] = [];
     let paths = 0;
     for (const op of path.ops) {
-      const request = known(op.request);
+      const request = validated(op.request);
       switch (request.$case) {
         case 'requestRange':
           responses.push(responseOp(ResponseField.range, this.range(request.requestRange)));
@@ -146,7 +146,7 @@ export class WriteTxn {
           );
           break;
         case 'requestTxn': {
-          const body = this.run(known(path.nested[paths++]), true);
+          const body = this.run(validated(path.nested[paths++]), true);
           responses.push(responseOp(ResponseField.txn, body));
           break;
         }
@@ -158,9 +158,9 @@ export class WriteTxn {
   /** Serves a range that sees the transaction's changes so far. */
   range(request: RangeRequest): Uint8Array {
     this.#state.counts.ranges++;
-    const plan = known(planRange(request));
+    const plan = validated(planRange(request));
     const revision = request.revision > 0 ? request.revision : this.revision;
-    const selection = new Selection(plan, revision);
+    const selection = new RangeSelection(plan, revision);
     const { index, records, bodies } = this.#state;
     if (plan.range !== null && plan.point) {
       const history = index.get(plan.range.key);
@@ -171,7 +171,7 @@ export class WriteTxn {
         return true;
       });
     }
-    const rows: Row[] = selection.rows;
+    const rows: RangeRow[] = selection.rows;
     if (!plan.natural) {
       if (plan.target === SortTarget.VALUE) {
         for (const row of rows) row.value = recordValue(records.now(row.main, row.sub));
@@ -205,27 +205,27 @@ export class WriteTxn {
     const before = history.version(at);
     const { key } = history;
     const record = encodeTombstone(key);
-    const settled = this.#settled(history, before);
+    const settled = this.#eventPrevious(history, before);
     const main = this.#main;
     const sub = this.#sub++;
     history.tombstone(main, sub);
-    this.#changes(recordKey(record));
+    this.#invalidate(recordKey(record));
     this.#state.records.overlay.add(key, main, sub, 0, 0, 0n, record);
     this.events.push(new DeletedEvent(key, main, sub, record, settled));
     this.#state.keyCount--;
     this.#moveLease(key, before.lease, 0n);
   }
 
-  #changes(key: Uint8Array): void {
+  #invalidate(key: Uint8Array): void {
     const hash = keyHash(key);
-    this.#state.answers.forget(hash);
+    this.#state.responseCache.forget(hash);
     this.#state.changed.add(hash, this.#main);
   }
 
   /**
    * Returns an event's previous version: the one before this main revision, or null on creation.
    */
-  #settled(history: KeyHistory, before: Version | null): Version | null {
+  #eventPrevious(history: KeyHistory, before: Version | null): Version | null {
     if (before === null || history.mainAt(history.length - 1) < this.#main) return before;
     const at = history.aliveAt(this.#begin);
     return at < 0 ? null : history.version(at);
@@ -241,6 +241,6 @@ export interface DeletedKeys {
   readonly previous: readonly Uint8Array[];
 }
 
-function known<T>(value: T | null | undefined): T {
+function validated<T>(value: T | null | undefined): T {
   return assertDefined(value, 'write: checked before the first change');
 }

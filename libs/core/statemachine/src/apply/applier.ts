@@ -32,7 +32,7 @@ import type { StateComponents } from '../components.js';
 import type { DecodedEntry } from './decoded-entry.js';
 import { Feature } from '../features.js';
 import { addsV2Keys, changeV2 } from './v2-command.js';
-import type { Alarm, ApplyErrorCode, ApplyResult, Outcome } from '../types.js';
+import type { Alarm, ApplyErrorCode, ApplyResult, ApplyEffects } from '../types.js';
 
 const VERSION = /^\d+\.\d+\.\d+$/;
 
@@ -61,7 +61,7 @@ export class Applier {
 
   /** Returns the write whose records must be prefetched before `apply`, or null. */
   reads(command: Command): WriteRequest | null {
-    if (this.#parts.importer.bars(command)) return null;
+    if (this.#parts.importer.blocks(command)) return null;
     if (command.type === 'write') return command.write;
     if (command.type === 'lease-revoke') return this.#keysOf([command.request.ID]);
     if (command.type === 'lease-expire') return this.#keysOf(command.request.leaseID);
@@ -72,25 +72,25 @@ export class Applier {
     { command, header }: DecodedEntry,
     entry: Entry,
     nowMs: number,
-    outcome: Outcome,
+    effects: ApplyEffects,
   ): ApplyResult {
-    const refused = this.#barred(command) ?? this.#auth.refusal(command, header);
-    if (refused !== null) return this.#fail(refused);
-    if (this.#parts.importer.bars(command)) return this.#fail('importing');
+    const rejection = this.#checkAlarms(command) ?? this.#auth.check(command, header);
+    if (rejection !== null) return this.#fail(rejection);
+    if (this.#parts.importer.blocks(command)) return this.#fail('importing');
     switch (command.type) {
       case 'write':
-        return this.#write(command.write, outcome);
+        return this.#write(command.write, effects);
       case 'compaction':
-        return this.#compact(command.request.revision, outcome);
+        return this.#compact(command.request.revision, effects);
       case 'lease-grant':
         return this.#grant(command.request, entry, nowMs);
       case 'lease-revoke': {
         const { ID } = command.request;
         if (!this.#leaseExists(ID)) return this.#fail('lease-not-found');
-        return this.#revoke([ID], outcome);
+        return this.#revoke([ID], effects);
       }
       case 'lease-expire':
-        return this.#expire(command.request, entry, outcome);
+        return this.#expire(command.request, entry, effects);
       case 'lease-checkpoint':
         return this.#checkpoint(command.request, entry);
       case 'alarm':
@@ -115,7 +115,7 @@ export class Applier {
       case 'auth':
         return this.#changeAuth(command);
       case 'import':
-        return this.#import(command.request, nowMs, outcome);
+        return this.#import(command.request, nowMs, effects);
       case 'authenticate':
         return this.#authenticate(command.request, header, entry, nowMs);
       case 'v2':
@@ -138,7 +138,7 @@ export class Applier {
   }
 
   /** Returns the error of an alarm that blocks this request, or null. */
-  #barred(command: Command): ApplyErrorCode | null {
+  #checkAlarms(command: Command): ApplyErrorCode | null {
     const { alarms } = this.#parts;
     if (alarms.list.length === 0) return null;
     switch (command.type) {
@@ -162,19 +162,19 @@ export class Applier {
     return adds && alarms.has(AlarmType.NOSPACE) ? 'no-space' : null;
   }
 
-  #write(request: WriteRequest, outcome: Outcome): ApplyResult {
+  #write(request: WriteRequest, effects: ApplyEffects): ApplyResult {
     const { store, leases } = this.#parts;
     const result = store.write(request, this.#leaseExists);
     if (!result.ok) return this.#fail(result.code);
     for (const { key, from, to } of result.leaseMoves) leases.move(key, from, to);
-    outcome.events = result.events;
+    effects.events = result.events;
     return { ok: true, revision: result.revision, body: result.body };
   }
 
-  #compact(revision: number, outcome: Outcome): ApplyResult {
+  #compact(revision: number, effects: ApplyEffects): ApplyResult {
     const result = this.#parts.store.compact(revision);
     if (!result.ok) return this.#fail(result.code);
-    outcome.compacted = revision;
+    effects.compacted = revision;
     return this.#ok();
   }
 
@@ -194,12 +194,12 @@ export class Applier {
    * Revokes leases that the leader found expired. The entry is valid only in the term in which it
    * was proposed, so that a deposed leader cannot expire leases that were renewed elsewhere.
    */
-  #expire(request: LeaseExpire, entry: Entry, outcome: Outcome): ApplyResult {
+  #expire(request: LeaseExpire, entry: Entry, effects: ApplyEffects): ApplyResult {
     if (request.term !== entry.term) return this.#ok();
     const present = new Set(request.leaseID.filter(this.#leaseExists));
     if (present.size === 0) return this.#ok();
     this.#ports.probe.count('etcd_debugging_server_lease_expired_total', present.size);
-    return this.#revoke([...present], outcome);
+    return this.#revoke([...present], effects);
   }
 
   /** Applies lease checkpoints and resets. Like an expiry, it is valid only in its own term. */
@@ -254,7 +254,7 @@ export class Applier {
     return [...members, ...leaving].every((member) => member.feature >= feature);
   }
 
-  #revoke(ids: readonly bigint[], outcome: Outcome): ApplyResult {
+  #revoke(ids: readonly bigint[], effects: ApplyEffects): ApplyResult {
     const { leases, leaseRows } = this.#parts;
     const request = this.#keysOf(ids);
     for (const id of ids) {
@@ -263,7 +263,7 @@ export class Applier {
     }
     this.#ports.probe.count('etcd_debugging_lease_revoked_total', ids.length);
     if (request === null) return this.#ok();
-    const written = this.#write(request, outcome);
+    const written = this.#write(request, effects);
     assert(written.ok, 'keys of a lease can be deleted');
     return this.#ok();
   }
@@ -281,15 +281,15 @@ export class Applier {
   #alarm(request: AlarmRequest): ApplyResult {
     const { alarms, membership } = this.#parts;
     const { memberID, alarm } = request;
-    let answer: readonly (Alarm | null)[] = [];
-    if (request.action === AlarmAction.GET) answer = alarms.ofType(alarm);
+    let affected: readonly (Alarm | null)[] = [];
+    if (request.action === AlarmAction.GET) affected = alarms.ofType(alarm);
     else if (request.action === AlarmAction.ACTIVATE) {
-      answer = [alarms.activate(memberID, alarm, membership.get(memberID) !== null)];
+      affected = [alarms.activate(memberID, alarm, membership.get(memberID) !== null)];
     } else if (request.action === AlarmAction.DEACTIVATE) {
-      answer = [alarms.deactivate(memberID, alarm)];
+      affected = [alarms.deactivate(memberID, alarm)];
     }
     const listed: AlarmMember[] = [];
-    for (const one of answer) {
+    for (const one of affected) {
       if (one !== null) listed.push({ memberID: one.memberId, alarm: one.alarm });
     }
     return this.#ok(AlarmResponse.encode(AlarmResponse.create({ alarms: listed })));
@@ -313,10 +313,10 @@ export class Applier {
     return this.#ok(AuthenticateResponse.encode(AuthenticateResponse.create(known)));
   }
 
-  #import(request: ImportRequest, nowMs: number, outcome: Outcome): ApplyResult {
+  #import(request: ImportRequest, nowMs: number, effects: ApplyEffects): ApplyResult {
     if (this.#ports.feature() < Feature.IMPORT) return this.#fail('unknown-request');
     const { importer, store } = this.#parts;
-    const code = importer.apply(request, nowMs, outcome);
+    const code = importer.apply(request, nowMs, effects);
     if (code !== null) return this.#fail(code);
     const { revision, compactRevision } = store;
     const copying = importer.phase === 'copying';

@@ -27,15 +27,15 @@ export class AuthApplier {
   }
 
   /** Returns an error if the entry's user may not run the command, or null. */
-  refusal(command: Command, header: RequestHeader): AuthErrorCode | null {
+  check(command: Command, header: RequestHeader): AuthErrorCode | null {
     const { auth } = this.#parts;
     if (!auth.enabled) return null;
     const caller = { username: header.username, revision: header.authRevision };
     switch (command.type) {
       case 'write':
-        return this.#keyRefusal(caller, command.write as KeyRequest);
+        return this.#checkKeys(caller, command.write as KeyRequest);
       case 'lease-revoke':
-        return this.#leaseRefusal(caller, command.request.ID);
+        return this.#checkLease(caller, command.request.ID);
       case 'lease-grant':
         return auth.userRefusal(caller);
       case 'alarm':
@@ -65,11 +65,11 @@ export class AuthApplier {
   /** Applies a change. Deleting a user or changing a password revokes that user's tokens. */
   change({ change }: AuthCommand): AuthErrorCode | null {
     const { auth, tokens } = this.#parts;
-    const refused = auth.change(change);
-    if (refused !== null) return refused;
+    const rejection = auth.change(change);
+    if (rejection !== null) return rejection;
     if (change.type === 'disable') tokens.clear();
     if (change.type === 'user-delete' || change.type === 'user-change-password') {
-      tokens.forget(change.request.name);
+      tokens.revokeUser(change.request.name);
     }
     return null;
   }
@@ -93,16 +93,16 @@ export class AuthApplier {
     return { token };
   }
 
-  #keyRefusal(caller: Caller, asked: KeyRequest): AuthErrorCode | null {
-    const rights = this.#parts.auth.keyRights(caller);
-    if (typeof rights === 'string') return rights;
-    return allows(rights, asked, this.#keysOf) ? null : 'permission-denied';
+  #checkKeys(caller: Caller, request: KeyRequest): AuthErrorCode | null {
+    const permissions = this.#parts.auth.keyRights(caller);
+    if (typeof permissions === 'string') return permissions;
+    return allows(permissions, request, this.#keysOf) ? null : 'permission-denied';
   }
 
   /** Revoking a lease deletes its keys, so it requires write permission on all of them. */
-  #leaseRefusal(caller: Caller, lease: bigint): AuthErrorCode | null {
-    const rights = this.#parts.auth.keyRights(caller);
-    if (typeof rights === 'string') return rights;
-    return coversLease(rights.write, lease, this.#keysOf) ? null : 'permission-denied';
+  #checkLease(caller: Caller, lease: bigint): AuthErrorCode | null {
+    const permissions = this.#parts.auth.keyRights(caller);
+    if (typeof permissions === 'string') return permissions;
+    return coversLease(permissions.write, lease, this.#keysOf) ? null : 'permission-denied';
   }
 }

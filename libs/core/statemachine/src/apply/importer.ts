@@ -26,7 +26,7 @@ import type { Command } from './command.js';
 import { Feature } from '../features.js';
 import type { LeaseRows } from '../persistence/lease-rows.js';
 import { IMPORT_KEY } from '../persistence/rows.js';
-import type { ApplyErrorCode, ImportPhase, Outcome } from '../types.js';
+import type { ApplyErrorCode, ImportPhase, ApplyEffects } from '../types.js';
 
 export interface ImporterParts {
   readonly store: KvStore;
@@ -60,7 +60,7 @@ export class Importer {
   }
 
   /** Reports whether the import in progress blocks this command. */
-  bars(command: Command): boolean {
+  blocks(command: Command): boolean {
     if (this.#id === '') return false;
     switch (command.type) {
       case 'write':
@@ -80,19 +80,19 @@ export class Importer {
   prefetch(request: ImportRequest, ready: () => void): boolean {
     const { step } = request;
     const isSwitch = step === ImportStep.BEGIN || step === ImportStep.OPEN;
-    if (!isSwitch || this.#refusal(request) !== null || this.#isDone(request)) return true;
+    if (!isSwitch || this.#validate(request) !== null || this.#isDone(request)) return true;
     return this.#parts.store.settled(ready);
   }
 
-  apply(request: ImportRequest, nowMs: number, outcome: Outcome): ApplyErrorCode | null {
-    const refused = this.#refusal(request);
-    if (refused !== null) return refused;
+  apply(request: ImportRequest, nowMs: number, effects: ApplyEffects): ApplyErrorCode | null {
+    const rejection = this.#validate(request);
+    if (rejection !== null) return rejection;
     if (this.#isDone(request)) return null;
     if (request.step === ImportStep.BEGIN) this.#begin(request.id);
     const wrong = request.users === null ? null : this.#replaceUsers(request.users);
     if (wrong !== null) return wrong;
     for (const lease of request.leases) this.#grant(lease, nowMs);
-    const code = this.#step(request, nowMs, outcome);
+    const code = this.#step(request, nowMs, effects);
     for (const id of request.goneLeases) this.#forget(id);
     return code;
   }
@@ -119,7 +119,7 @@ export class Importer {
     return [{ key: IMPORT_KEY, value: ImportRow.encode({ id: this.#id }) }];
   }
 
-  #refusal({ step, id }: ImportRequest): ApplyErrorCode | null {
+  #validate({ step, id }: ImportRequest): ApplyErrorCode | null {
     if (step !== ImportStep.BEGIN) {
       const isKnown = id !== '' && id === this.#id && step <= ImportStep.END;
       return isKnown ? null : 'import-unknown';
@@ -149,7 +149,7 @@ export class Importer {
     tokens.clear();
   }
 
-  #step(request: ImportRequest, nowMs: number, outcome: Outcome): ApplyErrorCode | null {
+  #step(request: ImportRequest, nowMs: number, effects: ApplyEffects): ApplyErrorCode | null {
     const { store, leases } = this.#parts;
     switch (request.step) {
       case ImportStep.COPY: {
@@ -159,9 +159,9 @@ export class Importer {
         return store.copy(request.versions, acceptsBumpMarker) ? null : 'import-order';
       }
       case ImportStep.OPEN:
-        return this.#open(request.compactRevision, nowMs, outcome);
+        return this.#open(request.compactRevision, nowMs, effects);
       case ImportStep.FOLLOW:
-        return this.#follow(request, outcome);
+        return this.#follow(request, effects);
       case ImportStep.END:
         if (store.isCopying || request.revision !== store.revision) return 'import-order';
         this.#id = '';
@@ -173,11 +173,11 @@ export class Importer {
     }
   }
 
-  #open(compactRevision: number, nowMs: number, outcome: Outcome): ApplyErrorCode | null {
+  #open(compactRevision: number, nowMs: number, effects: ApplyEffects): ApplyErrorCode | null {
     const { store, leases } = this.#parts;
     if (!store.openCopy(compactRevision)) return 'import-order';
-    outcome.restored = true;
-    if (compactRevision > 0) outcome.compacted = compactRevision;
+    effects.restored = true;
+    if (compactRevision > 0) effects.compacted = compactRevision;
     store.leasedKeys((key, lease) => {
       if (leases.attach(key, lease)) return;
       // In etcd, keys whose lease is missing never expire.
@@ -187,17 +187,20 @@ export class Importer {
     return null;
   }
 
-  #follow({ versions, compactRevision }: ImportRequest, outcome: Outcome): ApplyErrorCode | null {
+  #follow(
+    { versions, compactRevision }: ImportRequest,
+    effects: ApplyEffects,
+  ): ApplyErrorCode | null {
     const { store, leases } = this.#parts;
     if (store.isCopying) return 'import-order';
     const { events, leaseMoves, code } = store.replay(versions, (id) => leases.exists(id));
     for (const { key, from, to } of leaseMoves) leases.move(key, from, to);
-    outcome.events = events;
+    effects.events = events;
     // Report partial progress as success. The next step reports the error.
     if (code !== null) return events.length > 0 ? null : code;
     const isNew = compactRevision > Math.max(0, store.compactRevision);
     if (isNew && store.compact(compactRevision).ok) {
-      outcome.compacted = compactRevision;
+      effects.compacted = compactRevision;
     }
     return null;
   }

@@ -14,15 +14,15 @@ export function changeV2(store: V2Store, request: V2Request): Uint8Array | null 
     store.expire(request.time);
     return EMPTY_BYTES;
   }
-  const outcome = store.change(request);
-  if (outcome === null) return null;
+  const effects = store.change(request);
+  if (effects === null) return null;
   const { index } = store;
-  if (outcome.ok) {
-    const { event, isCreated } = outcome;
+  if (effects.ok) {
+    const { event, isCreated } = effects;
     return V2Response.encode(
       V2Response.create({ etcdIndex: index, event: event.json, created: isCreated }),
     );
   }
-  const { code, cause } = outcome.fault;
+  const { code, cause } = effects.error;
   return V2Response.encode(V2Response.create({ etcdIndex: index, error: { code, cause, index } }));
 }

@@ -34,7 +34,7 @@ export function forgetOldCluster(): readonly EngineOp[] {
   }));
 }
 
-export interface RestoredPlace {
+export interface RestoredCluster {
   /** The log position of the restored state. It must be the same on all new members. */
   readonly index: Index;
   readonly term: Term;
@@ -44,16 +44,16 @@ export interface RestoredPlace {
 }
 
 /** Returns the metadata and member rows of the new cluster. */
-export function restoredRows(place: RestoredPlace): readonly EngineRow[] {
+export function restoredRows(cluster: RestoredCluster): readonly EngineRow[] {
   const meta: EngineRow[] = [
     { key: MetaKey.FORMAT, value: encodeNumbers(STATE_FORMAT) },
-    { key: MetaKey.APPLIED, value: encodeNumbers(place.index, place.term) },
-    { key: MetaKey.CONF_STATE, value: encodeConfState(place.confState) },
-    { key: MetaKey.FEATURE, value: encodeNumbers(place.feature) },
+    { key: MetaKey.APPLIED, value: encodeNumbers(cluster.index, cluster.term) },
+    { key: MetaKey.CONF_STATE, value: encodeConfState(cluster.confState) },
+    { key: MetaKey.FEATURE, value: encodeNumbers(cluster.feature) },
   ];
-  const members = place.members.map(({ id, peerURLs }) => {
-    const nobody = { isLearner: false, name: '', clientURLs: [], incarnation: 0n, feature: 0 };
-    const record = { id, peerURLs, ...nobody };
+  const members = cluster.members.map(({ id, peerURLs }) => {
+    const unpublished = { isLearner: false, name: '', clientURLs: [], incarnation: 0n, feature: 0 };
+    const record = { id, peerURLs, ...unpublished };
     return { key: memberKey(id), value: encodeMember(record, false) };
   });
   return meta.concat(members);

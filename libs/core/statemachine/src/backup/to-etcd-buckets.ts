@@ -82,9 +82,9 @@ export function readEtcdTables(
       for (const { bucket } of TABLES) tables.set(bucket, []);
       const kinds = TABLES.map(({ kind }) => kind);
       const visit = addRow.bind(null, tables);
-      scanRows(reader, kinds, visit, (fault) => {
+      scanRows(reader, kinds, visit, (error) => {
         for (const table of tables.values()) table.sort((a, b) => compareBytes(a.key, b.key));
-        done(fault, fault === null ? tables : null);
+        done(error, error === null ? tables : null);
       });
     });
   });

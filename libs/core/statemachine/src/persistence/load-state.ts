@@ -25,8 +25,8 @@ export function loadState(
     }
     const visit = (kind: number, row: EngineRow): string | null =>
       meta.format === null ? 'state: missing format version' : restoreRow(kind, row, parts);
-    scanRows(reader, Object.values(RowKind), visit, (fault) => {
-      if (fault !== null) return done(fault, null);
+    scanRows(reader, Object.values(RowKind), visit, (error) => {
+      if (error !== null) return done(error, null);
       parts.auth.restored();
       parts.v2.restored();
       parts.store.load((broken) => {
@@ -75,10 +75,10 @@ function restoreRow(kind: number, row: EngineRow, parts: StateComponents): strin
 }
 
 function attachLeases(parts: StateComponents): string | null {
-  let fault: string | null = null;
+  let error: string | null = null;
   parts.store.leasedKeys((key, lease) => {
     if (!parts.leases.attach(key, lease))
-      fault = 'state: a key is attached to a lease that does not exist';
+      error = 'state: a key is attached to a lease that does not exist';
   });
-  return fault;
+  return error;
 }

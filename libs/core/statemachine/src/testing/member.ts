@@ -20,7 +20,8 @@ import {
   encodeConfChange,
   encodeInternalRaftRequest,
 } from '@conclave/wire';
-import { type SessionLimits, StateMachine } from '../index.js';
+import { StateMachine } from '../index.js';
+import type { SessionLimits } from '../sessions.js';
 import type { Applied } from '../types.js';
 
 export interface MemberSettings {
@@ -59,11 +60,11 @@ export class Member {
       probe: NO_PROBE,
       failed: (message) => void (this.failure = message),
     });
-    let outcome: string | null | undefined;
-    machine.load((failure) => void (outcome = failure));
+    let effects: string | null | undefined;
+    machine.load((failure) => void (effects = failure));
     this.tasks.run();
-    assert(outcome !== undefined, 'load came to an end');
-    if (outcome !== null) throw new Error(outcome);
+    assert(effects !== undefined, 'load came to an end');
+    if (effects !== null) throw new Error(effects);
     this.machine = machine;
     return machine;
   }

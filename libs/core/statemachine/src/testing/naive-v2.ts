@@ -9,7 +9,7 @@ interface Row {
   ends: bigint;
 }
 
-export interface Told {
+export interface NodeJson {
   readonly key: string;
   readonly value?: string;
   readonly dir?: true;
@@ -17,8 +17,8 @@ export interface Told {
   readonly createdIndex: number;
 }
 
-export type NaiveAnswer =
-  | { readonly action: string; readonly node: Told; readonly prevNode?: Told }
+export type NaiveResponse =
+  | { readonly action: string; readonly node: NodeJson; readonly prevNode?: NodeJson }
   | { readonly code: number; readonly cause: string };
 
 const EARLIEST = 946_684_800_000_000_000n;
@@ -31,7 +31,7 @@ export class NaiveV2 {
     this.index = index;
   }
 
-  change(request: V2Request): NaiveAnswer | null {
+  change(request: V2Request): NaiveResponse | null {
     if (request.method === 'SYNC') {
       this.#expire(request.time);
       return null;
@@ -79,18 +79,18 @@ export class NaiveV2 {
       return this.#remove(path, row, isCompared ? 'compareAndDelete' : 'delete');
     }
     if (row.value === null && request.val !== '') return { code: 102, cause: path };
-    const prevNode = told(path, row);
+    const prevNode = toJson(path, row);
     const modifiedIndex = ++this.index;
     if (row.value !== null) {
       if (!isRefresh) row.value = request.val;
       row.modified = modifiedIndex;
     }
     row.ends = request.expiration;
-    const node = { ...told(path, row), modifiedIndex };
+    const node = { ...toJson(path, row), modifiedIndex };
     return { action: isCompared ? 'compareAndSwap' : 'update', node, prevNode };
   }
 
-  #make(path: string, action: string, request: V2Request, value: string): NaiveAnswer {
+  #make(path: string, action: string, request: V2Request, value: string): NaiveResponse {
     if (path === '') return { code: 107, cause: '/' };
     const above = parents(path);
     const file = above.find((dir) => typeof this.rows.get(dir)?.value === 'string');
@@ -106,16 +106,18 @@ export class NaiveV2 {
     const ends = request.expiration < EARLIEST ? 0n : request.expiration;
     const row = { value: request.dir ? null : value, created: index, modified: index, ends };
     this.rows.set(path, row);
-    const node = told(path, row);
-    return before === undefined ? { action, node } : { action, node, prevNode: told(path, before) };
+    const node = toJson(path, row);
+    return before === undefined
+      ? { action, node }
+      : { action, node, prevNode: toJson(path, before) };
   }
 
-  #remove(path: string, row: Row, action: string): NaiveAnswer {
+  #remove(path: string, row: Row, action: string): NaiveResponse {
     for (const other of [...this.rows.keys()]) {
       if (other === path || other.startsWith(`${path}/`)) this.rows.delete(other);
     }
-    const { value: _, ...node } = { ...told(path, row), modifiedIndex: ++this.index };
-    return { action, node, prevNode: told(path, row) };
+    const { value: _, ...node } = { ...toJson(path, row), modifiedIndex: ++this.index };
+    return { action, node, prevNode: toJson(path, row) };
   }
 
   #expire(time: bigint): void {
@@ -145,7 +147,7 @@ function parents(path: string): string[] {
   return names.map((_, i) => `/${names.slice(0, i + 1).join('/')}`);
 }
 
-function told(key: string, { value, created, modified }: Row): Told {
+function toJson(key: string, { value, created, modified }: Row): NodeJson {
   const rest = { modifiedIndex: modified, createdIndex: created };
   return value === null ? { key, dir: true, ...rest } : { key, value, ...rest };
 }

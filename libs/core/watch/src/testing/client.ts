@@ -27,22 +27,27 @@ export class FakeClient implements WatchSink {
 
   sendMany?: (framed: Uint8Array, count: number) => boolean;
   /** The number of `sendMany` calls received. */
-  pieces = 0;
+  batches = 0;
 
   /** If `takesMany` is set, the client implements `sendMany`. */
-  constructor(hub: WatchHub, rights = EVERYTHING, glob: KeyGlob | null = null, takesMany = false) {
+  constructor(
+    hub: WatchHub,
+    permissions = EVERYTHING,
+    glob: KeyGlob | null = null,
+    takesMany = false,
+  ) {
     if (takesMany) {
       this.sendMany = (framed, count) => {
         const before = this.responses.length;
         const goesOn = sendFramed(this as unknown as ServerCall, framed, count);
         assertEq(this.responses.length - before, count, 'a piece has as many as it says');
-        this.pieces++;
+        this.batches++;
         return goesOn;
       };
     }
     const header = (revision: Revision): Uint8Array =>
       ResponseHeader.encode({ clusterId: 1n, memberId: 2n, revision, raftTerm: 3 });
-    this.stream = hub.open(this, header, rights, glob);
+    this.stream = hub.open(this, header, permissions, glob);
   }
 
   get bytes(): number {

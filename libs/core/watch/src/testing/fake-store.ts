@@ -77,7 +77,7 @@ export class FakeStore implements WatchedStore {
 
   readonly history: Store['history'] = (query, done) => {
     this.queries.push({ lo: query.lo, ranges: query.ranges });
-    this.#answer(() => {
+    this.#respond(() => {
       if (query.lo < this.compactRevision) {
         done({ ok: false, code: 'compacted', compactRevision: this.compactRevision });
         return;
@@ -100,17 +100,17 @@ export class FakeStore implements WatchedStore {
 
   readonly record: Store['record'] = (version, key, done) => {
     this.recordReads++;
-    const answer = (): void => done(this.#recordOf(version, key));
-    if (this.holdRecords) this.#held.push(answer);
-    else this.#answer(answer);
+    const respond = (): void => done(this.#recordOf(version, key));
+    if (this.holdRecords) this.#held.push(respond);
+    else this.#respond(respond);
   };
 
   /** Completes the held record reads in reverse order, to test ordering. */
   releaseRecords(): void {
-    for (const answer of this.#held.splice(0).reverse()) answer();
+    for (const respond of this.#held.splice(0).reverse()) respond();
   }
 
-  #answer(task: () => void): void {
+  #respond(task: () => void): void {
     if (this.#random?.chance(0.3) === true) task();
     else this.#scheduler.yieldTo(task);
   }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encodeUtf8 } from '@conclave/base';
 import { readBackupFile, readBackupHead } from './backup-file.js';
-import { firstBackup } from '../testing/legacy-backup.js';
+import { legacyBackup } from '../testing/legacy-backup.js';
 
 const directory = fs.mkdtempSync(join(tmpdir(), 'backup-file-'));
 const at = (name: string): string => join(directory, name);
@@ -17,7 +17,7 @@ function backupOf(rows: number): Buffer {
     ...{ compactRevision: -1, stateFormat: 1, feature: 0, version: '3.6.9', createdMs: 1 },
     members: [],
   };
-  return firstBackup(
+  return legacyBackup(
     head,
     Array.from({ length: rows }, (_, i) => ({
       key: encodeUtf8(`v${String(i).padStart(6, '0')}`),
@@ -28,19 +28,19 @@ function backupOf(rows: number): Buffer {
 
 test('reads all rows in order and reports progress', async () => {
   const keys: string[] = [];
-  let told = 0;
+  let reported = 0;
   const info = await readBackupFile(at('whole'), {
     onRows: (rows) => {
       for (const { key } of rows) keys.push(Buffer.from(key).toString());
       return Promise.resolve();
     },
-    onProgress: (bytes) => (told = bytes),
+    onProgress: (bytes) => (reported = bytes),
   });
   expect([keys.length, keys[0], keys.at(-1)]).toEqual([500, 'v000000', 'v000499']);
   expect(keys).toEqual([...keys].sort());
   expect(info.head).toMatchObject({ id: 'abc', revision: 501 });
   expect(info.end).toMatchObject({ rows: 500, versions: 500 });
-  expect(told).toBe(info.bytes - 32);
+  expect(reported).toBe(info.bytes - 32);
   const bytes = fs.readFileSync(at('whole'));
   expect(info.sha256).toBe(bytes.subarray(bytes.length - 32).toString('hex'));
 });

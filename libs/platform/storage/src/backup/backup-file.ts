@@ -59,7 +59,7 @@ export async function readBackupFile(
     throw new ConclaveError('backup-missing', (error as Error).message, {}, error);
   }
   try {
-    return await new Reading(file, handle, options).run();
+    return await new BackupReader(file, handle, options).run();
   } finally {
     await handle.close();
   }
@@ -79,7 +79,7 @@ export async function readBackupHead(file: string): Promise<BackupHead | null> {
   }
 }
 
-class Reading {
+class BackupReader {
   readonly #file: string;
   readonly #handle: fs.promises.FileHandle;
   readonly #options: BackupFileOptions;
@@ -94,25 +94,25 @@ class Reading {
   async run(): Promise<BackupFileInfo> {
     const { size } = await this.#handle.stat();
     const first = await this.#read(0, Math.min(size, BACKUP_HEAD_BYTES_MAX));
-    this.#refuseForeign(first);
+    this.#rejectEtcdSnapshot(first);
     const head = decodeFirstHead(first);
-    if (!head.ok) throw this.#refusal(head.text);
+    if (!head.ok) throw this.#error(head.text);
     const hasSha = size % BACKUP_BLOCK_BYTES === BACKUP_SHA_BYTES;
     const dataBytes = hasSha ? size - BACKUP_SHA_BYTES : size;
     const skips = this.#options.skipHashCheck === true;
-    if (dataBytes % BACKUP_BLOCK_BYTES !== 0) throw this.#refusal('the file is truncated');
+    if (dataBytes % BACKUP_BLOCK_BYTES !== 0) throw this.#error('the file is truncated');
     if (!hasSha && !skips)
-      throw this.#refusal('the file is truncated: its SHA-256 checksum is missing');
+      throw this.#error('the file is truncated: its SHA-256 checksum is missing');
     const endAt = dataBytes - BACKUP_BLOCK_BYTES;
     const end = decodeFirstEnd(await this.#read(Math.max(0, endAt), BACKUP_BLOCK_BYTES));
-    if (!end.ok) throw this.#refusal(end.text);
+    if (!end.ok) throw this.#error(end.text);
     if (backupBytes(head.end, end.value.rowBytes) !== dataBytes) {
-      throw this.#refusal('the file size does not match the recorded size');
+      throw this.#error('the file size does not match the recorded size');
     }
     await this.#rows(head.end, end.value, dataBytes);
     const sha256 = this.#sha.digest();
     if (!skips && !sha256.equals(await this.#read(dataBytes, BACKUP_SHA_BYTES))) {
-      throw this.#refusal('SHA-256 checksum mismatch');
+      throw this.#error('SHA-256 checksum mismatch');
     }
     return { head: head.value, end: end.value, bytes: size, sha256: sha256.toString('hex') };
   }
@@ -121,19 +121,19 @@ class Reading {
     const rows = new BackupRows(end, ROW_BYTES_MAX);
     const rowsEnd = rowsAt + end.rowBytes;
     for (let at = 0; at < dataBytes; at += READ_BYTES) {
-      const piece = await this.#read(at, Math.min(READ_BYTES, dataBytes - at));
-      this.#sha.update(piece);
+      const chunk = await this.#read(at, Math.min(READ_BYTES, dataBytes - at));
+      this.#sha.update(chunk);
       const lo = Math.max(0, rowsAt - at);
-      const hi = Math.min(piece.length, rowsEnd - at);
+      const hi = Math.min(chunk.length, rowsEnd - at);
       if (lo < hi) {
-        const parsed = rows.push(piece.subarray(lo, hi));
-        if (!parsed.ok) throw this.#refusal(parsed.text);
+        const parsed = rows.push(chunk.subarray(lo, hi));
+        if (!parsed.ok) throw this.#error(parsed.text);
         if (parsed.rows.length > 0) await this.#options.onRows?.(parsed.rows);
       }
-      this.#options.onProgress?.(at + piece.length, dataBytes);
+      this.#options.onProgress?.(at + chunk.length, dataBytes);
     }
     const fault = rows.finish();
-    if (fault !== null) throw this.#refusal(fault);
+    if (fault !== null) throw this.#error(fault);
   }
 
   /** Allocates a new buffer for each read, because rows are views into it. */
@@ -142,13 +142,13 @@ class Reading {
     let filled = 0;
     while (filled < length) {
       const { bytesRead } = await this.#handle.read(bytes, filled, length - filled, at + filled);
-      if (bytesRead === 0) throw this.#refusal('the file was truncated while it was being read');
+      if (bytesRead === 0) throw this.#error('the file was truncated while it was being read');
       filled += bytesRead;
     }
     return bytes;
   }
 
-  #refuseForeign(first: Buffer): void {
+  #rejectEtcdSnapshot(first: Buffer): void {
     const magic = first.subarray(BOLT_MAGIC_OFFSET, BOLT_MAGIC_OFFSET + BOLT_MAGIC.length);
     if (!magic.equals(BOLT_MAGIC)) return;
     throw new ConclaveError<BackupFileCode>(
@@ -158,7 +158,7 @@ class Reading {
     );
   }
 
-  #refusal(text: string): ConclaveError<BackupFileCode> {
+  #error(text: string): ConclaveError<BackupFileCode> {
     return new ConclaveError('backup-damaged', `cannot use backup ${this.#file}: ${text}`);
   }
 }

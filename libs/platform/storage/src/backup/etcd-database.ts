@@ -78,7 +78,7 @@ export class EtcdDatabase {
 
   /** See `BoltFile.isAsWritten`. */
   get isAsWritten(): boolean {
-    return this.#bolt.isAsWritten;
+    return this.#bolt.isUnmodified;
   }
 
   /** True if a SHA-256 follows the pages, as in a snapshot. */
@@ -101,10 +101,10 @@ export class EtcdDatabase {
     const length = this.#size - SNAPSHOT_SHA_BYTES;
     const sha = createHash('sha256');
     for (let at = 0; at < length; at += READ_BYTES) {
-      const piece = await this.#readLater(at, Math.min(READ_BYTES, length - at));
-      for (let lo = 0; lo < piece.length; lo += HASH_BYTES) {
-        sha.update(piece.subarray(lo, lo + HASH_BYTES));
-        await turn();
+      const chunk = await this.#readLater(at, Math.min(READ_BYTES, length - at));
+      for (let lo = 0; lo < chunk.length; lo += HASH_BYTES) {
+        sha.update(chunk.subarray(lo, lo + HASH_BYTES));
+        await yieldToEventLoop();
       }
       onProgress(at, length);
     }
@@ -127,7 +127,7 @@ export class EtcdDatabase {
       if (rows.length === 0) return;
       yield rows;
       onProgress(Math.min(this.#read, this.bytes), this.bytes);
-      await turn();
+      await yieldToEventLoop();
     }
   }
 
@@ -189,6 +189,6 @@ export class EtcdDatabase {
   }
 }
 
-function turn(): Promise<void> {
+function yieldToEventLoop(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

@@ -10,13 +10,13 @@ import { storageError } from '../storage-error.js';
 
 export type Fields = Readonly<Record<string, string | number>>;
 
-export function sealText(format: number, fields: Fields): Uint8Array {
+export function encodeChecksummed(format: number, fields: Fields): Uint8Array {
   const line = `${JSON.stringify({ format, ...fields })}\n`;
   return encodeUtf8(`${line}crc32c ${checksum(line)}\n`);
 }
 
 /** Returns the fields. Throws `corrupt` or `unknown-format`, with `what` in the message. */
-export function unsealText(bytes: Uint8Array, format: number, what: string): Fields {
+export function decodeChecksummed(bytes: Uint8Array, format: number, what: string): Fields {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
   const end = text.indexOf('\n') + 1;
   if (end === 0 || text.slice(end) !== `crc32c ${checksum(text.slice(0, end))}\n`) {

@@ -92,7 +92,7 @@ export function writeAll(
     else if (written === total) done(null);
     else if (written === 0) {
       done(Object.assign(new Error('write made no progress'), { code: 'EIO' }));
-    } else writeAll(system, fd, behind(chunks, written), offset + written, done);
+    } else writeAll(system, fd, skipBytes(chunks, written), offset + written, done);
   };
   const [only] = chunks;
   if (chunks.length === 1 && only !== undefined) {
@@ -101,7 +101,7 @@ export function writeAll(
 }
 
 /** Returns the chunks without their first `bytes` bytes. */
-function behind(chunks: readonly Uint8Array[], bytes: number): Uint8Array[] {
+function skipBytes(chunks: readonly Uint8Array[], bytes: number): Uint8Array[] {
   const rest: Uint8Array[] = [];
   for (const chunk of chunks) {
     if (bytes >= chunk.length) bytes -= chunk.length;

@@ -7,7 +7,7 @@ import { outcome, temporaryDirectory } from '../testing/temporary.js';
 const append = (file: RollingFiles, text: string): Promise<DiskFailure | null> =>
   new Promise((resolve) => file.append(encodeUtf8(text), resolve));
 
-function told(directory: string): readonly [string, string] {
+function reported(directory: string): readonly [string, string] {
   const { older, newer } = new RollingFiles(directory, 'trail').readSync();
   return [decodeUtf8(older), decodeUtf8(newer)];
 }
@@ -15,20 +15,20 @@ function told(directory: string): readonly [string, string] {
 describe('RollingFiles', () => {
   test('appends across restarts and retains one previous file', async () => {
     const directory = temporaryDirectory();
-    expect(told(directory)).toEqual(['', '']);
+    expect(reported(directory)).toEqual(['', '']);
     const first = new RollingFiles(directory, 'trail');
     expect(await append(first, 'a')).toBeNull();
     expect(await append(first, 'b')).toBeNull();
     const second = new RollingFiles(directory, 'trail');
     await append(second, 'c');
-    expect(told(directory)).toEqual(['', 'abc']);
+    expect(reported(directory)).toEqual(['', 'abc']);
     expect(await outcome((done) => second.roll(done))).toBe('ok');
-    expect(told(directory)).toEqual(['abc', '']);
+    expect(reported(directory)).toEqual(['abc', '']);
     await append(second, 'd');
-    expect(told(directory)).toEqual(['abc', 'd']);
+    expect(reported(directory)).toEqual(['abc', 'd']);
     expect(await outcome((done) => second.roll(done))).toBe('ok');
     expect(await outcome((done) => second.roll(done))).toBe('ok');
-    expect(told(directory)).toEqual(['', '']);
+    expect(reported(directory)).toEqual(['', '']);
     expect(fs.readdirSync(directory)).toEqual([]);
   });
 

@@ -36,7 +36,7 @@ export class FileLogDisk implements LogDisk {
   readonly #writing = new Set<string>();
   #zeros: Uint8Array = new Uint8Array(0);
   #failure: DiskFailure | null = null;
-  #underWay = 0;
+  #inFlight = 0;
   #closing: DiskDone | null = null;
   #closed = false;
 
@@ -198,7 +198,7 @@ export class FileLogDisk implements LogDisk {
 
   #finishClose(): void {
     const done = this.#closing;
-    if (done === null || this.#underWay > 0 || this.#closed) return;
+    if (done === null || this.#inFlight > 0 || this.#closed) return;
     this.#closed = true;
     let failure = this.#failure;
     for (const fd of this.#fds.values()) {
@@ -232,9 +232,9 @@ export class FileLogDisk implements LogDisk {
       return null;
     }
     assert(this.#closing === null, 'disk is open');
-    this.#underWay++;
+    this.#inFlight++;
     return (error) => {
-      this.#underWay--;
+      this.#inFlight--;
       if (error !== null && error !== undefined) this.#failure ??= diskFailure(error, doing);
       done(this.#failure);
       if (this.#closing !== null) this.#finishClose();

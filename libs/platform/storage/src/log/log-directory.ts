@@ -16,43 +16,45 @@ import {
   makeDirectory,
   rejectBrokenLink,
 } from '../files/make-directory.js';
-import { sealText, unsealText } from '../files/checksummed-text.js';
+import { encodeChecksummed, decodeChecksummed } from '../files/checksummed-text.js';
 
-export const LOG_PLACE = 'log-place';
+export const LOG_PATH_FILE = 'log-place';
 const FORMAT = 1;
 const LOG_FILE = /^(?:[0-9a-f]{16}\.log|mark.*)$/;
 
-export function ownLogPlace(member: string): string {
+export function defaultLogDirectory(member: string): string {
   return path.join(member, 'log');
 }
 
 /**
  * Returns the recorded directory, or `member/log`. Throws `corrupt`, `unknown-format` or `disk`.
  */
-export function recordedLogPlace(member: string): string {
-  const file = path.join(member, LOG_PLACE);
+export function recordedLogDirectory(member: string): string {
+  const file = path.join(member, LOG_PATH_FILE);
   let bytes: Uint8Array;
   try {
     bytes = fs.readFileSync(file);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return ownLogPlace(member);
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return defaultLogDirectory(member);
     throw storageError('disk', `${file} cannot be read`, error);
   }
-  return decodeURI(String(unsealText(bytes, FORMAT, `file ${file}`)['path']));
+  return decodeURI(String(decodeChecksummed(bytes, FORMAT, `file ${file}`)['path']));
 }
 
-export function encodeLogPlace(place: string): Uint8Array {
-  return sealText(FORMAT, { path: encodeURI(place) });
+export function encodeLogDirectory(directory: string): Uint8Array {
+  return encodeChecksummed(FORMAT, { path: encodeURI(directory) });
 }
 
 /** Finds an existing member's log. `wanted` is `--wal-dir`. Throws `missing` or `foreign`. */
 export function findLog(member: string, wanted: string | null): string {
-  const recorded = recordedLogPlace(member);
+  const recorded = recordedLogDirectory(member);
   rejectBrokenLink(wanted ?? recorded);
-  const places = [wanted ?? recorded, recorded, ownLogPlace(member)].filter(holdsLog);
-  const [found] = places;
+  const candidates = [wanted ?? recorded, recorded, defaultLogDirectory(member)].filter(holdsLog);
+  const [found] = candidates;
   // Symbolic links can give one directory several paths.
-  const other = places.find((place) => found !== undefined && !isSamePath(place, found));
+  const other = candidates.find(
+    (directory) => found !== undefined && !isSamePath(directory, found),
+  );
   if (found !== undefined && other !== undefined) {
     throw storageError(
       'foreign',
@@ -65,54 +67,54 @@ export function findLog(member: string, wanted: string | null): string {
   ) {
     throw storageError(
       'missing',
-      recorded === ownLogPlace(member)
+      recorded === defaultLogDirectory(member)
         ? `${recorded} is missing`
         : `the WAL of this member was not found in ${recorded}; set --wal-dir to its directory`,
     );
   }
-  const place = found ?? recorded;
-  if (wanted !== null && !isSamePath(place, wanted)) {
+  const directory = found ?? recorded;
+  if (wanted !== null && !isSamePath(directory, wanted)) {
     throw storageError(
       'missing',
-      `the WAL of this member is in ${place}, not in ${wanted}; move all of its files before ` +
+      `the WAL of this member is in ${directory}, not in ${wanted}; move all of its files before ` +
         'starting the member, or restore the previous --wal-dir',
     );
   }
-  return place;
+  return directory;
 }
 
 /** Checks that a new log's directory has no log, except one left by an unfinished bootstrap. */
-export function checkNewLogPlace(member: string, place: string): void {
-  if (!path.relative(canonicalPath(place), canonicalPath(member)).startsWith('..')) {
+export function checkNewLogDirectory(member: string, directory: string): void {
+  if (!path.relative(canonicalPath(directory), canonicalPath(member)).startsWith('..')) {
     throw storageError(
       'foreign',
-      `--wal-dir ${place} contains the data directory; use a dedicated directory`,
+      `--wal-dir ${directory} contains the data directory; use a dedicated directory`,
     );
   }
-  if (!holdsLog(place) || isSamePath(recordedLogPlace(member), place)) return;
+  if (!holdsLog(directory) || isSamePath(recordedLogDirectory(member), directory)) return;
   throw storageError(
     'foreign',
-    `${place} contains a WAL, but ${path.dirname(member)} has no member data; set --data-dir to the ` +
+    `${directory} contains a WAL, but ${path.dirname(member)} has no member data; set --data-dir to the ` +
       'matching directory, or, if it is lost, empty both directories, then remove and re-add this member',
   );
 }
 
 /** Creates the log directory, or removes the log files left by an unfinished bootstrap. */
-export function clearLogPlace(place: string): void {
-  makeDirectory(place);
-  for (const name of fs.readdirSync(place)) {
-    if (LOG_FILE.test(name)) fs.rmSync(path.join(place, name));
+export function clearLogDirectory(directory: string): void {
+  makeDirectory(directory);
+  for (const name of fs.readdirSync(directory)) {
+    if (LOG_FILE.test(name)) fs.rmSync(path.join(directory, name));
   }
-  syncDirectorySync(NODE_FS, place);
-  syncDirectorySync(NODE_FS, path.dirname(place));
+  syncDirectorySync(NODE_FS, directory);
+  syncDirectorySync(NODE_FS, path.dirname(directory));
 }
 
-function holdsLog(place: string): boolean {
+function holdsLog(directory: string): boolean {
   try {
-    return fs.readdirSync(place).some((name) => LOG_FILE.test(name));
+    return fs.readdirSync(directory).some((name) => LOG_FILE.test(name));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ENOTDIR') return false;
-    throw storageError('disk', `${place} cannot be read`, error);
+    throw storageError('disk', `${directory} cannot be read`, error);
   }
 }

@@ -6,14 +6,14 @@ import { makeDataDirectory } from '../files/make-directory.js';
 import { MemberDirectory } from './member-directory.js';
 import { readMemberFilesSync } from './member-files.js';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
-import { sealText } from '../files/checksummed-text.js';
+import { encodeChecksummed } from '../files/checksummed-text.js';
 import { flipBit, outcome, temporaryDirectory } from '../testing/temporary.js';
 
 const IDENTITY = { clusterId: 0xcdf818194e3a8c32n, memberId: 0x8e9e05c52164694dn, incarnation: 7n };
 const CURRENT = { stateNumber: 1, firstSegment: 1 };
 
 /** Returns the data directory of a bootstrapped, closed member. */
-async function born(): Promise<string> {
+async function bootstrapped(): Promise<string> {
   const dataDirectory = path.join(temporaryDirectory(), 'data');
   const directory = await MemberDirectory.open(dataDirectory);
   directory.beginBirthSync();
@@ -27,11 +27,11 @@ async function born(): Promise<string> {
 const open = (directory: string): Promise<MemberDirectory> => MemberDirectory.open(directory);
 
 test('a new data directory has mode 0700 (CVE-2020-15113)', async () => {
-  expect(fs.statSync(await born()).mode & 0o777).toBe(0o700);
+  expect(fs.statSync(await bootstrapped()).mode & 0o777).toBe(0o700);
 });
 
 test('a directory is bootstrapped once and retains its identity', async () => {
-  const dataDirectory = await born();
+  const dataDirectory = await bootstrapped();
   const directory = await open(dataDirectory);
   expect(directory.identity).toEqual(IDENTITY);
   expect(directory.current).toEqual(CURRENT);
@@ -41,7 +41,7 @@ test('a directory is bootstrapped once and retains its identity', async () => {
 });
 
 test("a running member's files can be read without the lock", async () => {
-  const dataDirectory = await born();
+  const dataDirectory = await bootstrapped();
   const directory = await open(dataDirectory);
   expect(readMemberFilesSync(dataDirectory)).toEqual({
     identity: IDENTITY,
@@ -77,7 +77,7 @@ test('an unfinished bootstrap starts over', async () => {
 });
 
 test('a state switch is durable, and the old state is removed at the next start', async () => {
-  const dataDirectory = await born();
+  const dataDirectory = await bootstrapped();
   let directory = await open(dataDirectory);
   const engine = await new Promise<{ close: (done: () => void) => void }>((resolve, reject) =>
     directory.openState(2, (failure, found) => (found ? resolve(found) : reject(failure))),
@@ -96,7 +96,7 @@ test('a state switch is durable, and the old state is removed at the next start'
 });
 
 test('retains and reports only the highest state above the current one', async () => {
-  const dataDirectory = await born();
+  const dataDirectory = await bootstrapped();
   const member = path.join(dataDirectory, 'member');
   const names = ['state-2', 'state-4', 'state-10', 'state-3', 'state-x', 'state-010'];
   for (const name of names) fs.mkdirSync(path.join(member, name));
@@ -113,7 +113,7 @@ test('retains and reports only the highest state above the current one', async (
 });
 
 test('a state below the current one is not reported as partially received', async () => {
-  const dataDirectory = await born();
+  const dataDirectory = await bootstrapped();
   const member = path.join(dataDirectory, 'member');
   let directory = await open(dataDirectory);
   fs.mkdirSync(path.join(member, 'state-5'));
@@ -126,7 +126,7 @@ test('a state below the current one is not reported as partially received', asyn
 });
 
 test("a locked directory is rejected with the holder's PID", async () => {
-  const dataDirectory = await born();
+  const dataDirectory = await bootstrapped();
   const directory = await open(dataDirectory);
   const rocks = JSON.stringify(require.resolve('rocksdb-native'));
   const lock = JSON.stringify(path.join(dataDirectory, 'member', 'lock'));
@@ -148,7 +148,7 @@ test("a locked directory is rejected with the holder's PID", async () => {
 });
 
 test('a different member is rejected with both identities', async () => {
-  const directory = await open(await born());
+  const directory = await open(await bootstrapped());
   expect(() => directory.expect(1n, 2n)).toThrow(
     'belongs to member 8e9e05c52164694d of cluster cdf818194e3a8c32, not to member 2 of cluster 1',
   );
@@ -162,13 +162,13 @@ test.each([
   ['log', 'log', 'missing'],
   ['state', 'state-1', 'missing'],
 ])('rejects a directory with a deleted %s', async (_name, file, code) => {
-  const dataDirectory = await born();
+  const dataDirectory = await bootstrapped();
   fs.rmSync(path.join(dataDirectory, 'member', file), { recursive: true });
   await expect(open(dataDirectory)).rejects.toMatchObject({ code });
 });
 
 test.each(['identity', 'current'])('detects flipped bits in %s', async (file) => {
-  const dataDirectory = await born();
+  const dataDirectory = await bootstrapped();
   const target = path.join(dataDirectory, 'member', file);
   const size = fs.statSync(target).size;
   for (let offset = 0; offset < size; offset += 3) {
@@ -181,8 +181,11 @@ test.each(['identity', 'current'])('detects flipped bits in %s', async (file) =>
 });
 
 test('rejects an unsupported format version', async () => {
-  const dataDirectory = await born();
-  fs.writeFileSync(path.join(dataDirectory, 'member', 'identity'), sealText(2, { clusterId: '1' }));
+  const dataDirectory = await bootstrapped();
+  fs.writeFileSync(
+    path.join(dataDirectory, 'member', 'identity'),
+    encodeChecksummed(2, { clusterId: '1' }),
+  );
   await expect(open(dataDirectory)).rejects.toMatchObject({
     code: 'unknown-format',
     message: expect.stringContaining('unsupported format 2; this build supports 1') as string,
@@ -190,7 +193,7 @@ test('rejects an unsupported format version', async () => {
 });
 
 test('stray etcd files next to a member cause only a warning', async () => {
-  const dataDirectory = await born();
+  const dataDirectory = await bootstrapped();
   fs.mkdirSync(path.join(dataDirectory, 'member', 'wal'));
   const directory = await open(dataDirectory);
   expect(directory.identity).toEqual(IDENTITY);
@@ -221,7 +224,7 @@ describe('symbolic links', () => {
   test.each(['.', 'member', 'member/log', 'member/snap'])(
     'follows a link at %s, and rejects it once its target is missing',
     async (name) => {
-      const data = await born();
+      const data = await bootstrapped();
       const link = path.join(data, name);
       const target = moveBehindLink(link);
       const directory = await open(data);
@@ -267,7 +270,7 @@ test('rejects a regular file and an etcd data directory', async () => {
 });
 
 test('an unfinished restore prevents startup, unless only its cleanup is missing', async () => {
-  const dataDirectory = await born();
+  const dataDirectory = await bootstrapped();
   const restoring = path.join(dataDirectory, 'restoring');
   fs.mkdirSync(path.join(restoring, 'member'), { recursive: true });
   await expect(open(dataDirectory)).rejects.toMatchObject({
@@ -286,9 +289,9 @@ test('an unfinished restore prevents startup, unless only its cleanup is missing
 describe('a log in a separate directory', () => {
   const SEGMENT = '0000000000000001.log';
   /** Bootstraps a member with its log in `logDirectory`. */
-  async function bornWith(place: string): Promise<string> {
+  async function bootstrappedWith(logDirectory: string): Promise<string> {
     const dataDirectory = path.join(temporaryDirectory(), 'data');
-    const directory = await MemberDirectory.open(dataDirectory, place);
+    const directory = await MemberDirectory.open(dataDirectory, logDirectory);
     directory.beginBirthSync();
     directory.logDisk.createSync(SEGMENT, 10);
     fs.mkdirSync(path.join(dataDirectory, 'member', 'state-1'));
@@ -296,8 +299,11 @@ describe('a log in a separate directory', () => {
     await directory.close();
     return dataDirectory;
   }
-  const logOf = async (data: string, place: string | null = null): Promise<readonly string[]> => {
-    const directory = await MemberDirectory.open(data, place);
+  const logOf = async (
+    data: string,
+    logDirectory: string | null = null,
+  ): Promise<readonly string[]> => {
+    const directory = await MemberDirectory.open(data, logDirectory);
     const names = directory.logDisk.list();
     await directory.close();
     return names;
@@ -305,25 +311,25 @@ describe('a log in a separate directory', () => {
   const ownOf = (data: string): string => path.join(data, 'member', 'log');
 
   test('is found with the flag, without it, and by tools', async () => {
-    const place = path.join(temporaryDirectory(), 'Zürich 100%', 'wal');
-    const data = await bornWith(place);
+    const logDirectory = path.join(temporaryDirectory(), 'Zürich 100%', 'wal');
+    const data = await bootstrappedWith(logDirectory);
     expect(fs.existsSync(ownOf(data))).toBe(false);
-    expect(await logOf(data, place)).toEqual([SEGMENT]);
+    expect(await logOf(data, logDirectory)).toEqual([SEGMENT]);
     expect(await logOf(data)).toEqual([SEGMENT]);
-    expect(readMemberFilesSync(data).logDirectory).toBe(place);
+    expect(readMemberFilesSync(data).logDirectory).toBe(logDirectory);
   });
 
   test("may use etcd's member/wal path", async () => {
     const data = path.join(temporaryDirectory(), 'data');
-    const place = path.join(data, 'member', 'wal');
-    const directory = await MemberDirectory.open(data, place);
+    const logDirectory = path.join(data, 'member', 'wal');
+    const directory = await MemberDirectory.open(data, logDirectory);
     directory.beginBirthSync();
     await directory.close();
-    expect(await logOf(data, place)).toEqual([]);
+    expect(await logOf(data, logDirectory)).toEqual([]);
   });
 
   test('may be moved while the member is stopped', async () => {
-    const data = await bornWith(path.join(temporaryDirectory(), 'a'));
+    const data = await bootstrappedWith(path.join(temporaryDirectory(), 'a'));
     const [old, next] = [
       readMemberFilesSync(data).logDirectory,
       path.join(temporaryDirectory(), 'b'),
@@ -344,40 +350,40 @@ describe('a log in a separate directory', () => {
   });
 
   test('is rejected if a second log exists', async () => {
-    const place = path.join(temporaryDirectory(), 'wal');
-    const data = await bornWith(place);
-    fs.cpSync(place, ownOf(data), { recursive: true });
-    for (const wanted of [place, null]) {
+    const logDirectory = path.join(temporaryDirectory(), 'wal');
+    const data = await bootstrappedWith(logDirectory);
+    fs.cpSync(logDirectory, ownOf(data), { recursive: true });
+    for (const wanted of [logDirectory, null]) {
       await expect(logOf(data, wanted)).rejects.toMatchObject({ code: 'foreign' });
     }
   });
 
   test('is never used or emptied if it belongs to another member', async () => {
-    const place = path.join(temporaryDirectory(), 'wal');
-    await bornWith(place);
+    const logDirectory = path.join(temporaryDirectory(), 'wal');
+    await bootstrappedWith(logDirectory);
     const empty = path.join(temporaryDirectory(), 'data');
-    await expect(logOf(empty, place)).rejects.toMatchObject({ code: 'foreign' });
-    expect(fs.readdirSync(place)).toEqual([SEGMENT]);
+    await expect(logOf(empty, logDirectory)).rejects.toMatchObject({ code: 'foreign' });
+    expect(fs.readdirSync(logDirectory)).toEqual([SEGMENT]);
     await expect(logOf(empty, empty)).rejects.toThrow('contains the data directory');
   });
 
   test('loses only its log files when a bootstrap starts over', async () => {
-    const place = temporaryDirectory();
-    fs.mkdirSync(path.join(place, 'lost+found'));
+    const logDirectory = temporaryDirectory();
+    fs.mkdirSync(path.join(logDirectory, 'lost+found'));
     const data = path.join(temporaryDirectory(), 'data');
     for (let round = 0; round < 2; round++) {
-      const directory = await MemberDirectory.open(data, place);
+      const directory = await MemberDirectory.open(data, logDirectory);
       directory.beginBirthSync();
       expect(directory.logDisk.list()).toEqual([]);
       directory.logDisk.createSync(SEGMENT, 10);
       await directory.close();
     }
-    expect(fs.readdirSync(place).sort()).toEqual([SEGMENT, 'lost+found']);
+    expect(fs.readdirSync(logDirectory).sort()).toEqual([SEGMENT, 'lost+found']);
   });
 });
 
 test('warns about a directory that other users can access', async () => {
-  const dataDirectory = await born();
+  const dataDirectory = await bootstrapped();
   fs.chmodSync(dataDirectory, 0o777);
   const directory = await open(dataDirectory);
   expect(directory.warnings).toEqual([
@@ -389,7 +395,7 @@ test('warns about a directory that other users can access', async () => {
 
 const unprivileged = process.getuid?.() !== 0;
 (unprivileged ? test : test.skip)('rejects a read-only directory (skipped as root)', async () => {
-  const dataDirectory = await born();
+  const dataDirectory = await bootstrapped();
   fs.chmodSync(path.join(dataDirectory, 'member'), 0o500);
   await expect(open(dataDirectory)).rejects.toMatchObject({ code: 'read-only' });
 });

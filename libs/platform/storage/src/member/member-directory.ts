@@ -33,13 +33,13 @@ import { FileBlobStore } from '../files/file-blob-store.js';
 import { FileLogDisk } from '../log/file-log-disk.js';
 import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
 import {
-  LOG_PLACE,
-  checkNewLogPlace,
-  clearLogPlace,
-  encodeLogPlace,
+  LOG_PATH_FILE,
+  checkNewLogDirectory,
+  clearLogDirectory,
+  encodeLogDirectory,
   findLog,
-  ownLogPlace,
-  recordedLogPlace,
+  defaultLogDirectory,
+  recordedLogDirectory,
 } from '../log/log-directory.js';
 import {
   DIRECTORY_MODE,
@@ -64,7 +64,7 @@ export function holdsMember(directory: string): boolean {
 
 /** Reports whether the directory contains etcd's data and no Conclave member. */
 export function holdsEtcd(directory: string): boolean {
-  return !holdsMember(directory) && etcdPlace(path.join(directory, 'member')) !== null;
+  return !holdsMember(directory) && findEtcdData(path.join(directory, 'member')) !== null;
 }
 
 /** The subdirectory in which a restore builds the member before moving it into place. */
@@ -78,8 +78,8 @@ export class MemberDirectory implements DataDirectory {
   readonly #lock: DirectoryLock;
   readonly #files: FileBlobStore;
   /** The value of `--wal-dir`, or null. */
-  readonly #logWanted: string | null;
-  #logPlace: string;
+  readonly #walDirFlag: string | null;
+  #logDirectory: string;
   #identity: Identity | null = null;
   #current: Current | null = null;
   #halfReceived: number | null = null;
@@ -91,14 +91,14 @@ export class MemberDirectory implements DataDirectory {
     directory: string,
     member: string,
     lock: DirectoryLock,
-    logWanted: string | null,
+    walDirFlag: string | null,
   ) {
     this.path = directory;
     this.#member = member;
     this.#lock = lock;
     this.#files = new FileBlobStore(member);
-    this.#logWanted = logWanted;
-    this.#logPlace = logWanted ?? ownLogPlace(member);
+    this.#walDirFlag = walDirFlag;
+    this.#logDirectory = walDirFlag ?? defaultLogDirectory(member);
   }
 
   /**
@@ -112,14 +112,14 @@ export class MemberDirectory implements DataDirectory {
     const directory = path.resolve(dataDirectory);
     const warnings = makeDataDirectory(directory);
     const member = path.join(directory, 'member');
-    refuseHalfRestored(directory);
+    rejectUnfinishedRestore(directory);
     warnings.push(...makeDataDirectory(member));
-    warnings.push(...judgeForeign(member));
+    warnings.push(...checkForEtcdData(member));
     for (const name of ['log', 'lock', 'snap']) rejectBrokenLink(path.join(member, name));
     const lock = await DirectoryLock.take(member);
     try {
-      const logWanted = logDirectory === null ? null : path.resolve(logDirectory);
-      const opened = new MemberDirectory(directory, member, lock, logWanted);
+      const walDirFlag = logDirectory === null ? null : path.resolve(logDirectory);
+      const opened = new MemberDirectory(directory, member, lock, walDirFlag);
       opened.warnings.push(...warnings);
       opened.#read();
       return opened;
@@ -144,7 +144,7 @@ export class MemberDirectory implements DataDirectory {
   }
 
   get logDisk(): LogDisk {
-    this.#disk ??= new FileLogDisk(this.#logPlace);
+    this.#disk ??= new FileLogDisk(this.#logDirectory);
     return this.#disk;
   }
 
@@ -174,8 +174,8 @@ export class MemberDirectory implements DataDirectory {
     }
     this.#disk = null;
     fs.mkdirSync(path.join(this.#member, 'snap'), { mode: DIRECTORY_MODE });
-    this.#recordLogPlace();
-    clearLogPlace(this.#logPlace);
+    this.#recordLogDirectory();
+    clearLogDirectory(this.#logDirectory);
     syncDirectorySync(NODE_FS, this.#member);
     syncDirectorySync(NODE_FS, this.path);
     syncDirectorySync(NODE_FS, path.dirname(this.path));
@@ -196,10 +196,10 @@ export class MemberDirectory implements DataDirectory {
     stateNumber: number,
     done: (failure: DiskFailure | null, engine: Engine | null) => void,
     /** Called with a description if a torn write was truncated from RocksDB's manifest. */
-    mended: (what: string) => void = () => {},
+    onRepair: (what: string) => void = () => {},
   ): void {
     const directory = this.#state(stateNumber);
-    RocksEngine.open(directory, mended).then(
+    RocksEngine.open(directory, onRepair).then(
       (engine) => process.nextTick(done, null, engine),
       (error: unknown) => process.nextTick(done, diskFailure(error, `open ${directory}`), null),
     );
@@ -222,10 +222,10 @@ export class MemberDirectory implements DataDirectory {
     await this.#lock.release();
   }
 
-  #recordLogPlace(): void {
-    if (this.#logPlace === ownLogPlace(this.#member)) {
-      fs.rmSync(path.join(this.#member, LOG_PLACE), { force: true });
-    } else this.#files.replaceSync(LOG_PLACE, encodeLogPlace(this.#logPlace));
+  #recordLogDirectory(): void {
+    if (this.#logDirectory === defaultLogDirectory(this.#member)) {
+      fs.rmSync(path.join(this.#member, LOG_PATH_FILE), { force: true });
+    } else this.#files.replaceSync(LOG_PATH_FILE, encodeLogDirectory(this.#logDirectory));
   }
 
   #state(stateNumber: number): string {
@@ -237,11 +237,11 @@ export class MemberDirectory implements DataDirectory {
     const identityFile = path.join(this.#member, 'identity');
     const identity = this.#files.readSync('identity');
     const names = this.#files.listSync();
-    const unborn = names.includes('birth') && identity === null;
-    if (unborn || names.every((name) => name === 'lock')) {
-      if (this.#logWanted === null) return;
-      checkNewLogPlace(this.#member, this.#logWanted);
-      this.warnings.push(...makeDataDirectory(this.#logWanted));
+    const isBootstrapping = names.includes('birth') && identity === null;
+    if (isBootstrapping || names.every((name) => name === 'lock')) {
+      if (this.#walDirFlag === null) return;
+      checkNewLogDirectory(this.#member, this.#walDirFlag);
+      this.warnings.push(...makeDataDirectory(this.#walDirFlag));
       return;
     }
     if (identity === null) {
@@ -261,8 +261,8 @@ export class MemberDirectory implements DataDirectory {
     if (!names.includes(path.basename(state))) {
       throw storageError('missing', `${state} is missing`);
     }
-    this.#logPlace = findLog(this.#member, this.#logWanted);
-    if (this.#logPlace !== recordedLogPlace(this.#member)) this.#recordLogPlace();
+    this.#logDirectory = findLog(this.#member, this.#walDirFlag);
+    if (this.#logDirectory !== recordedLogDirectory(this.#member)) this.#recordLogDirectory();
     this.#removeLeftovers(names, this.#current.stateNumber);
   }
 
@@ -291,7 +291,7 @@ export class MemberDirectory implements DataDirectory {
  * Rejects a directory with an unfinished restore, where a member would start empty with the
  * restored member's IDs. If only the empty staging directory remains, it is removed.
  */
-function refuseHalfRestored(directory: string): void {
+function rejectUnfinishedRestore(directory: string): void {
   const restoring = path.join(directory, RESTORING);
   if (!fs.existsSync(restoring)) return;
   const isMoved = fs.existsSync(path.join(directory, 'member', 'current'));
@@ -309,11 +309,13 @@ function refuseHalfRestored(directory: string): void {
  * Rejects a directory that belongs to etcd, which also uses member/. If etcd's files are next to an
  * existing member's, they are harmless and only cause a warning.
  */
-function judgeForeign(member: string): readonly string[] {
-  const place = etcdPlace(member);
-  if (place === null) return [];
+function checkForEtcdData(member: string): readonly string[] {
+  const logDirectory = findEtcdData(member);
+  if (logDirectory === null) return [];
   if (fs.existsSync(path.join(member, 'identity'))) {
-    return [`${place} was created by etcd and is not used by this member; you can delete it`];
+    return [
+      `${logDirectory} was created by etcd and is not used by this member; you can delete it`,
+    ];
   }
   throw storageError(
     'foreign',
@@ -323,8 +325,11 @@ function judgeForeign(member: string): readonly string[] {
 }
 
 /** Returns the path of an etcd file in the directory, or null. */
-function etcdPlace(member: string): string | null {
-  const places = ['wal', path.join('snap', 'db')].map((name) => path.join(member, name));
-  const isOurLog = (place: string): boolean => isSamePath(recordedLogPlace(member), place);
-  return places.find((place) => fs.existsSync(place) && !isOurLog(place)) ?? null;
+function findEtcdData(member: string): string | null {
+  const paths = ['wal', path.join('snap', 'db')].map((name) => path.join(member, name));
+  const isOurLog = (logDirectory: string): boolean =>
+    isSamePath(recordedLogDirectory(member), logDirectory);
+  return (
+    paths.find((logDirectory) => fs.existsSync(logDirectory) && !isOurLog(logDirectory)) ?? null
+  );
 }

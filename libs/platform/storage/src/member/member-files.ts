@@ -8,8 +8,8 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { Current } from '@conclave/base';
 import { storageError } from '../storage-error.js';
-import { recordedLogPlace } from '../log/log-directory.js';
-import { sealText, unsealText } from '../files/checksummed-text.js';
+import { recordedLogDirectory } from '../log/log-directory.js';
+import { encodeChecksummed, decodeChecksummed } from '../files/checksummed-text.js';
 
 const IDENTITY_FORMAT = 1;
 const CURRENT_FORMAT = 1;
@@ -22,7 +22,7 @@ export interface Identity {
 }
 
 export function encodeIdentity(identity: Identity): Uint8Array {
-  return sealText(IDENTITY_FORMAT, {
+  return encodeChecksummed(IDENTITY_FORMAT, {
     clusterId: identity.clusterId.toString(16),
     memberId: identity.memberId.toString(16),
     incarnation: identity.incarnation.toString(16),
@@ -31,7 +31,7 @@ export function encodeIdentity(identity: Identity): Uint8Array {
 
 /** Throws `corrupt` or `unknown-format`. */
 export function decodeIdentity(bytes: Uint8Array, file: string): Identity {
-  const fields = unsealText(bytes, IDENTITY_FORMAT, `identity ${file}`);
+  const fields = decodeChecksummed(bytes, IDENTITY_FORMAT, `identity ${file}`);
   const id = (name: keyof Identity): bigint => {
     const text = String(fields[name]);
     if (!/^[0-9a-f]{1,16}$/.test(text)) {
@@ -48,12 +48,12 @@ export function decodeIdentity(bytes: Uint8Array, file: string): Identity {
 
 export function encodeCurrent(current: Current): Uint8Array {
   const { stateNumber, firstSegment } = current;
-  return sealText(CURRENT_FORMAT, { stateNumber, firstSegment });
+  return encodeChecksummed(CURRENT_FORMAT, { stateNumber, firstSegment });
 }
 
 /** Throws `corrupt` or `unknown-format`. */
 export function decodeCurrent(bytes: Uint8Array, file: string): Current {
-  const fields = unsealText(bytes, CURRENT_FORMAT, `file ${file}`);
+  const fields = decodeChecksummed(bytes, CURRENT_FORMAT, `file ${file}`);
   const number = (name: keyof Current): number => {
     const value = fields[name];
     if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 1) {
@@ -82,6 +82,6 @@ export function readMemberFilesSync(dataDirectory: string): {
   return {
     identity: decodeIdentity(read('identity'), path.join(member, 'identity')),
     current: decodeCurrent(read('current'), path.join(member, 'current')),
-    logDirectory: recordedLogPlace(member),
+    logDirectory: recordedLogDirectory(member),
   };
 }

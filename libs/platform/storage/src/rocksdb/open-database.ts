@@ -7,8 +7,8 @@ import { storageError } from '../storage-error.js';
 import { NODE_FS, syncDirectory } from '../files/file-system.js';
 import { makeDirectory } from '../files/make-directory.js';
 import { type RocksDatabase, openRocks } from './binding.js';
-import { sealText, unsealText } from '../files/checksummed-text.js';
-import { mendTornManifest } from './torn-manifest.js';
+import { encodeChecksummed, decodeChecksummed } from '../files/checksummed-text.js';
+import { repairTornManifest } from './torn-manifest.js';
 
 const STATE_FORMAT = 1;
 const FORMAT_FILE = 'CONCLAVE-FORMAT';
@@ -36,7 +36,7 @@ export async function openStateDatabase(
     return await open();
   } catch (error) {
     const isCorrupt = error instanceof ConclaveError && error.code === 'corrupt';
-    const message = isCorrupt ? mendTornManifest(directory) : null;
+    const message = isCorrupt ? repairTornManifest(directory) : null;
     if (message === null) throw error;
     onRepair(message);
     return open();
@@ -56,11 +56,11 @@ async function prepareDirectory(directory: string): Promise<void> {
   });
   const names = await readdir(directory);
   if (names.includes(FORMAT_FILE)) {
-    unsealText(await readFile(formatFile), STATE_FORMAT, `state format ${formatFile}`);
+    decodeChecksummed(await readFile(formatFile), STATE_FORMAT, `state format ${formatFile}`);
   } else if (names.includes('CURRENT')) {
     throw storageError('missing', `state format ${formatFile} is missing`);
   } else {
-    await writeFile(formatFile, sealText(STATE_FORMAT, {}), { mode: 0o600, flush: true });
+    await writeFile(formatFile, encodeChecksummed(STATE_FORMAT, {}), { mode: 0o600, flush: true });
   }
   for (const name of names) {
     if (name.endsWith('.log') || name.startsWith('LOG.old')) await rm(path.join(directory, name));

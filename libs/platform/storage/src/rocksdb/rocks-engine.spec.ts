@@ -8,8 +8,9 @@ import {
   Random,
   encodeUtf8,
 } from '@conclave/base';
+import { encodeChecksummed } from '../files/checksummed-text.js';
 import { RocksEngine } from './rocks-engine.js';
-import { loadRocks } from './binding.js';
+import { loadRocks, openRocks } from './binding.js';
 import { flipBit, outcome, temporaryDirectory } from '../testing/temporary.js';
 
 const put = (key: string, value: string): EngineOp => ({
@@ -257,7 +258,6 @@ test('a checksum mismatch is a permanent error', async () => {
   await write(engine, put('a', '1'));
   await close(engine);
   // Bypass the engine, so that RocksDB's own checksums are valid.
-  const { openRocks } = jest.requireActual<typeof import('./rocksdb.js')>('./binding.js');
   const raw = await openRocks(directory, {});
   const batch = raw.write({ autoDestroy: true });
   batch.tryPut(encodeUtf8('b'), Buffer.from('no checksum'));
@@ -325,10 +325,7 @@ test('rejects a missing or truncated table file', async () => {
 test('rejects an unsupported state format', async () => {
   const directory = path.join(temporaryDirectory(), 's');
   await close(await RocksEngine.open(directory));
-  const { sealText } = jest.requireActual<typeof import('./sealed-text.js')>(
-    '../files/checksummed-text.js',
-  );
-  fs.writeFileSync(path.join(directory, 'CONCLAVE-FORMAT'), sealText(9, {}));
+  fs.writeFileSync(path.join(directory, 'CONCLAVE-FORMAT'), encodeChecksummed(9, {}));
   await expect(RocksEngine.open(directory)).rejects.toMatchObject({
     code: 'unknown-format',
     message: expect.stringContaining('unsupported format 9; this build supports 1') as string,

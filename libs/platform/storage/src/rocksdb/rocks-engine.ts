@@ -28,7 +28,7 @@ import { diskFailure } from '../storage-error.js';
 import { openStateDatabase } from './open-database.js';
 import { FORCE_LOWEST, type RocksDatabase, type RocksSession } from './binding.js';
 import { RowCursor } from './row-cursor.js';
-import { CRC_BYTES, RowSeal } from './row-checksum.js';
+import { CRC_BYTES, RowEncoder } from './row-checksum.js';
 import { TableSizes } from './table-sizes.js';
 
 const OPERATIONS_MAX = 5;
@@ -52,7 +52,7 @@ export class RocksEngine implements Engine {
   readonly #urgent = new BoundedQueue<() => void>(16);
   #running = 0;
   #writing = false;
-  readonly #seal = new RowSeal();
+  readonly #encoder = new RowEncoder();
   /** One entry for each unreleased snapshot. */
   readonly #held = new Set<HeldCursor>();
   #failure: DiskFailure | null = null;
@@ -74,9 +74,9 @@ export class RocksEngine implements Engine {
    */
   static async open(
     directory: string,
-    mended: (what: string) => void = () => {},
+    onRepair: (what: string) => void = () => {},
   ): Promise<RocksEngine> {
-    const engine = new RocksEngine(await openStateDatabase(directory, mended), directory);
+    const engine = new RocksEngine(await openStateDatabase(directory, onRepair), directory);
     await engine.#sizes.measure();
     return engine;
   }
@@ -102,7 +102,7 @@ export class RocksEngine implements Engine {
         });
         let rows = 0;
         let bytes = 0;
-        this.#seal.begin();
+        this.#encoder.begin();
         for (let i = 0; i < ops.length; i++) {
           const op = ops[i] as EngineOp;
           // One request may change hundreds of thousands of rows, so yield periodically.
@@ -112,7 +112,7 @@ export class RocksEngine implements Engine {
           if (op.type === 'put') {
             rows++;
             bytes += op.key.length + op.value.length;
-            batch.tryPut(op.key, this.#seal.seal(op.key, op.value));
+            batch.tryPut(op.key, this.#encoder.encode(op.key, op.value));
           } else if (op.type === 'delete') batch.tryDelete(op.key);
           else if (compareBytes(op.lo, op.hi) < 0) batch.tryDeleteRange(op.lo, op.hi);
         }
@@ -220,7 +220,9 @@ export class RocksEngine implements Engine {
       const found = keys.map((key) => batch.get(key));
       batch.tryFlush();
       const rows = await Promise.all(found);
-      values = rows.map((row, i) => (row === null ? null : this.#open(keys[i] as Uint8Array, row)));
+      values = rows.map((row, i) =>
+        row === null ? null : this.#decode(keys[i] as Uint8Array, row),
+      );
     };
     this.#run(this.#reads, 'read rows', get, (failure) => done(failure, failure ? [] : values));
   }
@@ -239,7 +241,7 @@ export class RocksEngine implements Engine {
     const scan = async (): Promise<void> => {
       if (limit === 0 || (hi !== null && compareBytes(lo, hi) >= 0)) return;
       if (held !== null && held.cursor?.busy !== true) {
-        rows = await this.#goOn(session, held, lo, hi, limit).next(limit);
+        rows = await this.#cursorAt(session, held, lo, hi, limit).next(limit);
         return;
       }
       const cursor = this.#cursor(session, lo, hi, limit, true);
@@ -250,7 +252,7 @@ export class RocksEngine implements Engine {
   }
 
   /** Returns a cursor at `lo`. Sequential scans of a snapshot reuse the same one. */
-  #goOn(
+  #cursorAt(
     session: RocksSession,
     held: HeldCursor,
     lo: Uint8Array,
@@ -272,11 +274,11 @@ export class RocksEngine implements Engine {
     capacity: number,
     once: boolean,
   ): RowCursor {
-    return new RowCursor(session, lo, hi, capacity, once, (key, row) => this.#open(key, row));
+    return new RowCursor(session, lo, hi, capacity, once, (key, row) => this.#decode(key, row));
   }
 
   /** Verifies a stored row's checksum and returns its value. Throws on a mismatch. */
-  #open(key: Uint8Array, row: Buffer): Uint8Array {
+  #decode(key: Uint8Array, row: Buffer): Uint8Array {
     const length = row.length - CRC_BYTES;
     const whole = length >= 0 && row.readUInt32LE(length) === crc32c(row, crc32c(key), 0, length);
     if (!whole) {

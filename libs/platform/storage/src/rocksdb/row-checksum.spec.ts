@@ -1,13 +1,13 @@
 import { crc32c, encodeUtf8 } from '@conclave/base';
-import { CRC_BYTES, RowSeal } from './row-checksum.js';
+import { CRC_BYTES, RowEncoder } from './row-checksum.js';
 
 test('the rows of a batch remain intact, and each ends with its checksum', () => {
-  const seal = new RowSeal();
+  const seal = new RowEncoder();
   for (let batch = 0; batch < 3; batch++) {
     seal.begin();
     const values = Array.from({ length: 9 }, (_, i) => new Uint8Array(i * 70_000).fill(batch + i));
     const keys = values.map((_, i) => encodeUtf8(`key ${i}`));
-    const rows = values.map((value, i) => seal.seal(keys[i] as Uint8Array, value));
+    const rows = values.map((value, i) => seal.encode(keys[i] as Uint8Array, value));
     rows.forEach((row, i) => {
       const value = values[i] as Uint8Array;
       expect(Buffer.compare(row.subarray(0, -CRC_BYTES), value)).toBe(0);
@@ -18,10 +18,10 @@ test('the rows of a batch remain intact, and each ends with its checksum', () =>
 });
 
 test('the next batch reuses the buffer', () => {
-  const seal = new RowSeal();
-  const first = seal.seal(new Uint8Array(1), new Uint8Array(9));
+  const seal = new RowEncoder();
+  const first = seal.encode(new Uint8Array(1), new Uint8Array(9));
   seal.begin();
-  const next = seal.seal(new Uint8Array(1), new Uint8Array(9));
+  const next = seal.encode(new Uint8Array(1), new Uint8Array(9));
   expect(next.buffer).toBe(first.buffer);
   expect(next.byteOffset).toBe(first.byteOffset);
 });

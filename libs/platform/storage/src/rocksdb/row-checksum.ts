@@ -10,7 +10,7 @@ export const CRC_BYTES = 4;
 /** Rows that do not fit are allocated separately. */
 const BATCH_BYTES = 1024 * 1024;
 
-export class RowSeal {
+export class RowEncoder {
   /** Allocated on first use. */
   #memory: Buffer | null = null;
   #used = 0;
@@ -21,7 +21,7 @@ export class RowSeal {
   }
 
   /** Returns the stored form of a row. It is valid until the next `begin`. */
-  seal(key: Uint8Array, value: Uint8Array): Uint8Array {
+  encode(key: Uint8Array, value: Uint8Array): Uint8Array {
     const length = value.length;
     const memory = this.#memoryFor(length + CRC_BYTES);
     const at = memory === this.#memory ? this.#used : 0;

@@ -13,10 +13,10 @@ import { type EngineRow, assert, equalBytes } from '@conclave/base';
 import type { RocksFound, RocksIterator, RocksSession } from './binding.js';
 
 /** Returns the value of a stored row. Throws if the row is corrupt. */
-export type OpenRow = (key: Uint8Array, row: Buffer) => Uint8Array;
+export type DecodeRow = (key: Uint8Array, row: Buffer) => Uint8Array;
 
 /** Bytes decoded per event-loop iteration, which takes a few milliseconds. */
-const TURN_BYTES = 1024 * 1024;
+const SLICE_BYTES = 1024 * 1024;
 
 interface Waiting {
   readonly rows: EngineRow[];
@@ -28,13 +28,13 @@ interface Waiting {
 export class RowCursor {
   readonly capacity: number;
   readonly #hi: Uint8Array | null;
-  readonly #open: OpenRow;
+  readonly #decode: DecodeRow;
   readonly #found: RocksIterator;
   #lastKey: Uint8Array | null = null;
-  #turnBytes = 0;
+  #sliceBytes = 0;
   #waiting: Waiting | null = null;
   #ended = false;
-  #fault: unknown = null;
+  #error: unknown = null;
   /** Non-empty once `close` has been called. */
   readonly #onClosed: (() => void)[] = [];
 
@@ -48,18 +48,18 @@ export class RowCursor {
     hi: Uint8Array | null,
     capacity: number,
     once: boolean,
-    open: OpenRow,
+    decode: DecodeRow,
   ) {
     this.capacity = capacity;
     this.#hi = hi;
-    this.#open = open;
+    this.#decode = decode;
     const range = hi === null ? { gte: lo } : { gte: lo, lt: hi };
     // A capacity above the limit lets the binding finish without a second thread-pool call.
     const how = once ? { limit: capacity, capacity: capacity + 1 } : { capacity };
     this.#found = session.iterator(range, how);
     // `for await` would create promises for each row, which is a third of a scan's cost.
     this.#found.on('data', (found) => this.#row(found));
-    this.#found.on('error', (error) => (this.#fault ??= error));
+    this.#found.on('error', (error) => (this.#error ??= error));
     this.#found.on('close', () => this.#closed());
     this.#found.pause();
   }
@@ -76,7 +76,7 @@ export class RowCursor {
   /** Reports whether [lo, hi) is exactly this cursor's remaining range. */
   continues(lo: Uint8Array, hi: Uint8Array | null): boolean {
     const last = this.#lastKey;
-    if (last === null || this.#waiting !== null || this.#fault !== null) return false;
+    if (last === null || this.#waiting !== null || this.#error !== null) return false;
     if (lo.length !== last.length + 1 || lo[last.length] !== 0) return false;
     if (!equalBytes(lo.subarray(0, last.length), last)) return false;
     return hi === null || this.#hi === null ? hi === this.#hi : equalBytes(hi, this.#hi);
@@ -85,11 +85,11 @@ export class RowCursor {
   /** Returns the next `limit` rows, or fewer at the end. */
   next(limit: number): Promise<readonly EngineRow[]> {
     assert(this.#waiting === null, 'one piece at a time');
-    if (this.#fault !== null) return Promise.reject(this.#fault as Error);
+    if (this.#error !== null) return Promise.reject(this.#error as Error);
     if (this.#ended || limit === 0) return Promise.resolve([]);
     return new Promise((resolve, reject) => {
       this.#waiting = { rows: [], limit, resolve, reject };
-      this.#turnBytes = 0;
+      this.#sliceBytes = 0;
       this.#found.resume();
     });
   }
@@ -103,25 +103,25 @@ export class RowCursor {
 
   #row({ key, value }: RocksFound): void {
     const waiting = this.#waiting;
-    if (waiting === null || this.#fault !== null) return;
+    if (waiting === null || this.#error !== null) return;
     const own = new Uint8Array(key.buffer, key.byteOffset, key.byteLength);
     try {
-      waiting.rows.push({ key: own, value: this.#open(own, value) });
+      waiting.rows.push({ key: own, value: this.#decode(own, value) });
     } catch (error) {
-      this.#fault = error;
+      this.#error = error;
       this.#found.destroy();
       return;
     }
     this.#lastKey = own;
-    this.#turnBytes += value.length;
+    this.#sliceBytes += value.length;
     if (waiting.rows.length === waiting.limit) {
       this.#found.pause();
       this.#waiting = null;
       waiting.resolve(waiting.rows);
       if (this.#onClosed.length > 0) this.#found.destroy();
-    } else if (this.#turnBytes >= TURN_BYTES) {
+    } else if (this.#sliceBytes >= SLICE_BYTES) {
       this.#found.pause();
-      this.#turnBytes = 0;
+      this.#sliceBytes = 0;
       setImmediate(() => this.#found.resume());
     }
   }
@@ -130,7 +130,7 @@ export class RowCursor {
     this.#ended = true;
     const waiting = this.#waiting;
     this.#waiting = null;
-    if (this.#fault !== null) waiting?.reject(this.#fault);
+    if (this.#error !== null) waiting?.reject(this.#error);
     else waiting?.resolve(waiting.rows);
     for (const closed of this.#onClosed) closed();
   }

@@ -4,7 +4,7 @@ import path from 'node:path';
 import type { EngineOp } from '@conclave/base';
 import { RocksEngine } from './rocks-engine.js';
 import { temporaryDirectory } from '../testing/temporary.js';
-import { endOfEdits, mendTornManifest } from './torn-manifest.js';
+import { endOfEdits, repairTornManifest } from './torn-manifest.js';
 
 const key = (n: number): Uint8Array => Uint8Array.of(n);
 
@@ -22,8 +22,8 @@ async function flushed(): Promise<{ directory: string; manifest: string }> {
   return { directory, manifest: path.join(directory, current) };
 }
 
-async function rows(directory: string, told: string[]): Promise<number> {
-  const engine = await RocksEngine.open(directory, (what) => told.push(what));
+async function rows(directory: string, reported: string[]): Promise<number> {
+  const engine = await RocksEngine.open(directory, (what) => reported.push(what));
   const found = await new Promise<number>((resolve) => {
     engine.scan(key(0), null, 10, (failure, all) => resolve(failure === null ? all.length : -1));
   });
@@ -39,9 +39,9 @@ test('truncates a torn manifest write and preserves all flushed rows', async () 
   const torn = Buffer.concat([whole.subarray(0, 40), Buffer.alloc(67)]);
   torn.writeUInt16LE(100, 4);
   fs.appendFileSync(manifest, torn);
-  const told: string[] = [];
-  expect(await rows(directory, told)).toBe(3);
-  expect(told).toEqual([`${manifest}: truncated 107 bytes of an incomplete write`]);
+  const reported: string[] = [];
+  expect(await rows(directory, reported)).toBe(3);
+  expect(reported).toEqual([`${manifest}: truncated 107 bytes of an incomplete write`]);
 });
 
 test('leaves the manifest unchanged if valid edits follow the damage', async () => {
@@ -51,7 +51,7 @@ test('leaves the manifest unchanged if valid edits follow the damage', async () 
   bytes[middle] = (bytes[middle] as number) ^ 1;
   fs.writeFileSync(manifest, bytes);
   expect(endOfEdits(bytes)).toBeNull();
-  expect(mendTornManifest(directory)).toBeNull();
+  expect(repairTornManifest(directory)).toBeNull();
   expect(fs.readFileSync(manifest)).toEqual(bytes);
 });
 

@@ -58,7 +58,7 @@ export function endOfEdits(bytes: Buffer): number | null {
  * Truncates a torn final write from the manifest in `directory`. Returns a log message, or null if
  * the manifest is intact or has other damage.
  */
-export function mendTornManifest(directory: string): string | null {
+export function repairTornManifest(directory: string): string | null {
   let file: string;
   let bytes: Buffer;
   try {

@@ -15,7 +15,7 @@ export interface Fault {
 
 type Callback = (error: Error | null, ...rest: unknown[]) => void;
 
-function trouble(code: string): Error {
+function injectedError(code: string): Error {
   return Object.assign(new Error(`${code}: planted`), { code });
 }
 
@@ -32,11 +32,11 @@ export function faultyFs(fault: Fault): { readonly system: FileSystem; failed: (
       if (!hit) return real(...args);
       failed++;
       const done = args.at(-1);
-      if (typeof done !== 'function') throw trouble(fault.code);
+      if (typeof done !== 'function') throw injectedError(fault.code);
       const answer = done as Callback;
       const short = fault.shortBytes ?? 0;
       if (short === 0 || (call !== 'writev' && call !== 'write')) {
-        setImmediate(answer, trouble(fault.code));
+        setImmediate(answer, injectedError(fault.code));
         return undefined;
       }
       // Report a short write for the bytes that fit. The next call fails.
@@ -48,7 +48,7 @@ export function faultyFs(fault: Fault): { readonly system: FileSystem; failed: (
   const shortWrite = (call: string, args: unknown[], short: number, answer: Callback): void => {
     if (spent) {
       failed++;
-      setImmediate(answer, trouble(fault.code));
+      setImmediate(answer, injectedError(fault.code));
       return;
     }
     spent = true;

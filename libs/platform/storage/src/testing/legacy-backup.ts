@@ -6,7 +6,7 @@ import type { BackupHead } from '@conclave/snapshot';
 const BLOCK_BYTES = 512;
 
 /** The result includes the trailing SHA-256. */
-export function firstBackup(head: BackupHead, rows: readonly EngineRow[]): Buffer {
+export function legacyBackup(head: BackupHead, rows: readonly EngineRow[]): Buffer {
   const json = Buffer.from(JSON.stringify(head));
   const sizes = Buffer.alloc(8);
   sizes.writeUInt32BE(1, 0);

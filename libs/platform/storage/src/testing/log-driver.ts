@@ -64,18 +64,18 @@ export function drive(
     let acknowledged = base;
     let failure: string | null = null;
     let late = 0;
-    let underWay = 0;
+    let inFlight = 0;
     let now = 0;
     let cut = false;
     const answer = (): Driven => ({ acknowledged, asked, failure, late });
     const step = (): void => {
       now += 30;
       log.tick(now);
-      if (dead() || (underWay === 0 && (failure !== null || asked === base + count))) {
+      if (dead() || (inFlight === 0 && (failure !== null || asked === base + count))) {
         resolve(answer());
         return;
       }
-      while (failure === null && underWay < 4 && asked < base + count) append();
+      while (failure === null && inFlight < 4 && asked < base + count) append();
       if (!cut && acknowledged > base + count / 2) {
         cut = true;
         log.cutTo(acknowledged - 5, CONF, () => {});
@@ -84,11 +84,11 @@ export function drive(
     };
     const append = (): void => {
       const index = ++asked;
-      underWay++;
+      inFlight++;
       const entries: Entry[] = [{ index, term: 1, type: EntryType.NORMAL, data: dataOf(index) }];
       const hardState = { term: 1, vote: 2n, commit: acknowledged };
       log.append({ entries, hardState }, (found) => {
-        underWay--;
+        inFlight--;
         if (found !== null) failure ??= found.code;
         else if (failure !== null) late++;
         else acknowledged = index;

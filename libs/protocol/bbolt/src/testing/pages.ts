@@ -1,6 +1,7 @@
 /** Builds valid and invalid database files page by page. */
 import { fnv1a64 } from '../format.js';
-import type { BoltBytes, BoltFile } from '../index.js';
+import type { BoltFile } from '../index.js';
+import type { BoltBytes } from '../types.js';
 
 export type Pair = readonly [key: string, value: string | Uint8Array];
 
