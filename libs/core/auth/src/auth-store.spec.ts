@@ -200,15 +200,15 @@ describe('caller checks', () => {
   test.each([
     ['', 'user-empty', 'user-empty', 'user-empty'],
     ['bob', 'user-not-found', 'user-not-found', 'permission-denied'],
-    ['ann', null, 'permission-denied', 'rights'],
-    ['root', null, null, 'rights'],
+    ['ann', null, 'permission-denied', 'permissions'],
+    ['root', null, null, 'permissions'],
   ])('for user %j return %s (user), %s (admin) and %s (keys)', (username, user, admin, keys) => {
     const store = enabled();
     const caller = { username, revision: store.revision };
     expect(store.userRefusal(caller)).toBe(user);
     expect(store.adminRefusal(caller)).toBe(admin);
     const permissions = store.keyRights(caller);
-    expect(typeof permissions === 'string' ? permissions : 'rights').toBe(keys);
+    expect(typeof permissions === 'string' ? permissions : 'permissions').toBe(keys);
   });
 
   test('an old auth revision is rejected for key requests but not for admin requests', () => {

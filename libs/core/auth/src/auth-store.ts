@@ -371,7 +371,7 @@ export class AuthStore {
     const write: KeyRange[] = [];
     for (const name of user.roles) {
       const role = this.#roles.get(name);
-      assert(role !== undefined, 'a role that a user has is there');
+      assert(role !== undefined, 'a granted role exists');
       for (const { permType, key, rangeEnd } of role.permissions) {
         const range = keyRangeOf(key, rangeEnd);
         // A permission that selects no key must not be interpreted as all keys.

@@ -45,14 +45,14 @@ describe('a JWT', () => {
   test.each([
     ['without username', { revision: 7, exp: 1_000 }],
     ['without revision', { username: 'ann', exp: 1_000 }],
-    ['with a number for a name', { ...CLAIMS, username: 1 }],
+    ['with a numeric username', { ...CLAIMS, username: 1 }],
     ['with an empty name', { ...CLAIMS, username: '' }],
-    ['with a text for a revision', { ...CLAIMS, revision: '7' }],
+    ['with a string revision', { ...CLAIMS, revision: '7' }],
     ['with a revision below 0', { ...CLAIMS, revision: -1 }],
-    ['with half a revision', { ...CLAIMS, revision: 1.5 }],
-    ['with a text for an end', { ...CLAIMS, exp: 'never' }],
+    ['with a fractional revision', { ...CLAIMS, revision: 1.5 }],
+    ['with a string exp', { ...CLAIMS, exp: 'never' }],
     ['with a list of claims', [CLAIMS]],
-    ['with nothing', null],
+    ['with null claims', null],
   ])('is rejected if it is correctly signed %s', (_what, claims) => {
     expect(readJwt(KEYS, signed(HEAD, claims), 0)).toBeNull();
   });

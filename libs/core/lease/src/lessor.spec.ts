@@ -75,8 +75,8 @@ describe('keys', () => {
   test('move asserts that the key is attached and the target lease exists', () => {
     const lessor = new Lessor(OPTIONS);
     lessor.grant(1n, 10, 0);
-    expect(() => lessor.move('k', 1n, 0n)).toThrow('a key leaves the lease');
-    expect(() => lessor.move('k', 0n, 9n)).toThrow('a key goes to a lease');
+    expect(() => lessor.move('k', 1n, 0n)).toThrow('the key is attached to the source lease');
+    expect(() => lessor.move('k', 0n, 9n)).toThrow('the target lease exists');
   });
 
   test('restores leases and attachments, and reports a key whose lease is missing', () => {

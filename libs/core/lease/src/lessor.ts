@@ -142,11 +142,11 @@ export class Lessor implements Leases {
     if (from !== 0n) {
       const held = this.#leases.get(from)?.keys;
       if (held !== undefined) {
-        assert(held !== null && held.delete(key), 'a key leaves the lease it was attached to');
+        assert(held !== null && held.delete(key), 'the key is attached to the source lease');
       }
     }
     if (to !== 0n)
-      this.#attachKey(assertDefined(this.#leases.get(to), 'a key goes to a lease'), key);
+      this.#attachKey(assertDefined(this.#leases.get(to), 'the target lease exists'), key);
   }
 
   /** `remaining` is clamped to [0, TTL]. */
@@ -239,7 +239,7 @@ export class Lessor implements Leases {
    * log n), where k counts the leases reported and those renewed since they were last examined.
    */
   expired(nowMs: number, max: number, retryMs: number): readonly bigint[] {
-    assertLe(1, retryMs, 'a retry comes later');
+    assertLe(1, retryMs, 'retryMs is positive');
     if (!this.#primary) return [];
     return this.#expiry.expired(nowMs, Math.min(nowMs, this.#enforcedUntilMs), max, retryMs);
   }
@@ -252,7 +252,10 @@ export class Lessor implements Leases {
       const item = this.#checkpoints.peek();
       if (item === undefined || item.dueMs > nowMs) break;
       this.#checkpoints.remove(item);
-      const lease = assertDefined(this.#leases.get(item.id), 'a lease that goes has no checkpoint');
+      const lease = assertDefined(
+        this.#leases.get(item.id),
+        'a lease with a scheduled checkpoint exists',
+      );
       const remaining = Math.ceil((lease.deadlineMs - nowMs) / 1_000);
       // Skip a lease that has expired, or whose extension still leaves it a full TTL.
       if (remaining <= 0) continue;

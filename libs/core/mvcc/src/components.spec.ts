@@ -40,13 +40,13 @@ describe('key ranges', () => {
         end: random.chance(0.1) ? null : key(),
       }));
       const set = new RangeSet(ranges);
-      const asked = { key: 'h', end: random.chance(0.5) ? 'r' : null };
-      const parts = set.within(asked);
+      const requested = { key: 'h', end: random.chance(0.5) ? 'r' : null };
+      const parts = set.within(requested);
       for (let c = 96; c < 124; c++) {
         const k = String.fromCharCode(c);
         expect(set.has(k)).toBe(ranges.some((range) => inRange(range, k)));
         const inParts = parts.filter((part) => inRange(part, k)).length;
-        expect(inParts).toBe(set.has(k) && inRange(asked, k) ? 1 : 0);
+        expect(inParts).toBe(set.has(k) && inRange(requested, k) ? 1 : 0);
       }
       expect(parts.every(({ key: lo, end }) => end === null || lo < end)).toBe(true);
     }

@@ -283,7 +283,7 @@ class Run {
       this.ours.tasks.run();
       if (!more && this.ours.store.overlayBytes === 0) return;
     }
-    throw new Error('no end of compaction');
+    throw new Error('compaction did not finish');
   }
 
   /** Checks that every operation completed and that no compacted version is still stored. */

@@ -248,9 +248,9 @@ describe('reads', () => {
     for (let i = 0; i < 100; i++) put(row(i), 'new');
     put('a', 'new');
     del(row(50), row(99));
-    let turns = 0;
-    while (result === null && at.tasks.runOne()) turns++;
-    expect(turns).toBeGreaterThanOrEqual(10);
+    let iterations = 0;
+    while (result === null && at.tasks.runOne()) iterations++;
+    expect(iterations).toBeGreaterThanOrEqual(10);
     expect(rows(result as unknown as RangeResult).filter((r) => r.includes('=old@'))).toHaveLength(
       100,
     );
@@ -264,9 +264,9 @@ describe('reads', () => {
     const request = RangeRequest.create({ ...all, limit: 90 });
     let result: RangeResult | null = null;
     at.store.range(request, (r) => (result = r), null, true);
-    let turns = 0;
-    while (result === null && at.tasks.runOne()) turns++;
-    expect(turns).toBeGreaterThanOrEqual(9);
+    let iterations = 0;
+    while (result === null && at.tasks.runOne()) iterations++;
+    expect(iterations).toBeGreaterThanOrEqual(9);
     const { body, long, count } = result as unknown as RangeResult & { ok: true };
     expect({ short: body.length, count }).toEqual({ short: 0, count: 100 });
     expect(at.range(request)).toMatchObject({ body: long?.join() });
@@ -295,12 +295,12 @@ describe('reads', () => {
     at.flush();
     const engine = at.engine;
     const get = jest.spyOn(engine, 'get');
-    const answers: RangeResult[] = [];
+    const replies: RangeResult[] = [];
     for (let i = 0; i < 50; i++) {
-      at.store.range(RangeRequest.create({ key: bytes(row(i)) }), (r) => answers.push(r));
+      at.store.range(RangeRequest.create({ key: bytes(row(i)) }), (r) => replies.push(r));
     }
     at.tasks.run();
-    expect([answers.length, get.mock.calls.length]).toEqual([50, 1]);
+    expect([replies.length, get.mock.calls.length]).toEqual([50, 1]);
   });
 
   it('ties remain in key order, even in a descending sort', () => {
@@ -313,9 +313,9 @@ describe('reads', () => {
   it('rejects an unknown sort order or target', () => {
     for (const bad of [{ sortOrder: 3 }, { sortTarget: 5 }, { sortOrder: -1 }]) {
       const request = RangeRequest.create({ ...all, ...(bad as Partial<RangeRequest>) });
-      const refused = { ok: false, code: 'invalid-sort-option' };
-      expect(at.range(request)).toEqual(refused);
-      expect(txn([opPut({ key: bytes('a') }), opRange(request)])).toEqual(refused);
+      const rejected = { ok: false, code: 'invalid-sort-option' };
+      expect(at.range(request)).toEqual(rejected);
+      expect(txn([opPut({ key: bytes('a') }), opRange(request)])).toEqual(rejected);
     }
   });
 

@@ -131,7 +131,7 @@ report(
 );
 const missing = RangeRequest.create({ key: Buffer.from('/registry/none') });
 report(
-  'range of one key that is not there',
+  'range of one missing key',
   best(KEYS, () => store.range(missing, (r) => (sink += r.ok ? r.count : 0))),
 );
 const counting = RangeRequest.create({

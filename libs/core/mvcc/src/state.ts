@@ -69,7 +69,7 @@ export interface StoreState {
 export function createState(options: Partial<KvOptions>, ports: KvPorts): StoreState {
   const all: KvOptions = Object.freeze({ ...KV_OPTIONS, ...options });
   assert(all.rangeSliceRows >= 1 && all.rangeSliceRows <= 1_000, 'rangeSliceRows: 1 to 1,000');
-  assert(all.compactionBatchRows >= 1, 'compactionBatchRows: one at least');
+  assert(all.compactionBatchRows >= 1, 'compactionBatchRows is at least 1');
   const failed =
     ports.failed ??
     ((message: string): void => {

@@ -147,12 +147,12 @@ describe('permission checks at apply time', () => {
     const raise = { action: AlarmAction.ACTIVATE, memberID: 1n, alarm: AlarmType.NOSPACE };
     fixture.admin(RequestField.ALARM, AlarmRequest.encode(raise));
     const remove = DeleteRangeRequest.create({ key: encodeUtf8('a'), rangeEnd: encodeUtf8('\0') });
-    const asked: readonly [number, Uint8Array][] = [
+    const requested: readonly [number, Uint8Array][] = [
       [RequestField.DELETE_RANGE, DeleteRangeRequest.encode(remove)],
       [RequestField.AUTH_USER_ADD, AuthUserAddRequest.encode(named('eve'))],
       [RequestField.AUTH_DISABLE, EMPTY_BYTES],
     ];
-    for (const [field, body] of asked) {
+    for (const [field, body] of requested) {
       expect(fixture.request('', field, body)).toBe('user-empty');
       expect(fixture.request('ann', field, body)).toBe('permission-denied');
     }

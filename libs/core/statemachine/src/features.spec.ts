@@ -134,12 +134,12 @@ test('responses follow etcd 3.7 once the feature is enabled', () => {
   const leases = (body: Uint8Array | null): bigint[] =>
     RangeResponse.decode(body as Uint8Array).kvs.map((kv) => kv.lease);
   const read = (sortTarget: SortTarget): bigint[] => {
-    let told: bigint[] = [];
+    let reported: bigint[] = [];
     member.machine.store.range(RangeRequest.create({ ...all, sortTarget }), (result) => {
-      if (result.ok) told = leases(result.body);
+      if (result.ok) reported = leases(result.body);
     });
     member.tasks.run();
-    return told;
+    return reported;
   };
   /** The same read in a write transaction, whose response a session may store. */
   const readInTxn = (): bigint[] => {
@@ -184,16 +184,16 @@ test('responses follow etcd 3.7 once the feature is enabled', () => {
 
 describe('lease checkpoints (feature 1)', () => {
   test('are unknown without the feature and leave the state unchanged', () => {
-    const [plain, asked] = [new Member(), new Member()];
-    for (const member of [plain, asked]) {
+    const [plain, requested] = [new Member(), new Member()];
+    for (const member of [plain, requested]) {
       const log = new LogWriter();
       member.apply(log.grant(7n, 600));
       const entry = checkpoint(log, [[7n, 100]]);
-      if (member === asked) expect(code(member.apply(entry))).toBe('unknown-request');
+      if (member === requested) expect(code(member.apply(entry))).toBe('unknown-request');
       else member.apply({ ...log.empty(), index: entry.index });
     }
-    expect(asked.machine.leases.view(7n, 0)).toMatchObject({ checkpointed: 0, freshIndex: 0 });
-    expect(asked.hash()).toBe(plain.hash());
+    expect(requested.machine.leases.view(7n, 0)).toMatchObject({ checkpointed: 0, freshIndex: 0 });
+    expect(requested.hash()).toBe(plain.hash());
   });
 
   test('survive a restart, are limited to the TTL, and can be reset', () => {

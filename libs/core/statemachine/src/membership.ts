@@ -190,11 +190,11 @@ export class Membership {
       if (this.#members.get(id) !== member) this.#dirty.add(id);
     }
     for (const id of draft.leaving.keys()) {
-      assert(!draft.members.has(id), 'who leaves is no member');
+      assert(!draft.members.has(id), 'a leaving ID is not a member');
       if (!this.#leaving.has(id)) this.#dirty.add(id);
     }
     for (const id of draft.removed) {
-      assert(!draft.members.has(id) && !draft.leaving.has(id), 'a removed id is no member');
+      assert(!draft.members.has(id) && !draft.leaving.has(id), 'a removed ID is not a member');
       this.#removed.add(id);
       this.#dirty.add(id);
     }

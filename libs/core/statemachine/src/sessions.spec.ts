@@ -37,7 +37,11 @@ test('applies each sequence number at or above the mark once, in any order', () 
   const feed = new Feed();
   feed.open(1n);
   expect([7, 5, 6].map((s) => feed.write(1n, s, 5))).toEqual(['applied', 'applied', 'applied']);
-  expect([5, 6, 7].map((s) => feed.write(1n, s, 5))).toEqual(['duplicate', 'duplicate', 'duplicate']);
+  expect([5, 6, 7].map((s) => feed.write(1n, s, 5))).toEqual([
+    'duplicate',
+    'duplicate',
+    'duplicate',
+  ]);
   expect(feed.write(1n, 4, 4)).toBe('sequence-too-low');
 });
 

@@ -84,7 +84,7 @@ export class Sessions {
 
   /** Opens a session, or marks an open one as recently used. */
   open(id: bigint, index: Index): void {
-    assert(id !== 0n, 'session 0 is none');
+    assert(id !== 0n, 'the session ID is not 0');
     const open = this.#sessions.get(id);
     if (open !== undefined) return this.#use(open, index);
     this.#sessions.set(id, { id, mark: 1, lastIndex: index, bytes: 0, responses: new NumberMap() });
@@ -118,8 +118,11 @@ export class Sessions {
   record(id: bigint, sequence: number, index: Index, result: ApplyResult): void {
     const session = this.#sessions.get(id);
     if (session === undefined) return; // The entry closed its own session.
-    assert(session.lastIndex === index, 'a result is kept where it was admitted');
-    assert(sequence >= session.mark && !session.responses.has(sequence), 'a kept sequence is new');
+    assert(session.lastIndex === index, 'a result is recorded at the index of its admission');
+    assert(
+      sequence >= session.mark && !session.responses.has(sequence),
+      'a recorded sequence number is new',
+    );
     const body = result.ok ? result.body : null;
     const keeps = body !== null && this.#canStore(session, body.length);
     const response = SessionAnswer.create({ sequence, index, revision: result.revision });
@@ -129,7 +132,11 @@ export class Sessions {
     session.responses.set(sequence, response);
     session.bytes += response.body.length;
     this.#totalBytes += response.body.length;
-    assertLt(session.responses.size, this.#limits.windowMax + 1, 'kept answers are in the window');
+    assertLt(
+      session.responses.size,
+      this.#limits.windowMax + 1,
+      'stored responses are within the window',
+    );
   }
 
   /** Returns an error message, or null. Throws DecodeError. */
@@ -172,7 +179,7 @@ export class Sessions {
   }
 
   #use(session: Session, index: Index): void {
-    assertLe(session.lastIndex, index, 'the log goes forward');
+    assertLe(session.lastIndex, index, 'log indexes do not decrease');
     session.lastIndex = index;
     this.#dirty.add(session.id);
   }

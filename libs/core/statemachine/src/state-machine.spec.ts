@@ -479,7 +479,7 @@ function encodePutPrevKv(): Uint8Array {
 
 test('a trace context in the header affects neither the state nor the responses', () => {
   const [plain, traced] = [new Member(), new Member()];
-  const answers = [plain, traced].map((member, i) => {
+  const replies = [plain, traced].map((member, i) => {
     const log = new LogWriter();
     const header = i === 0 ? {} : { trace: new Uint8Array(TRACE_CONTEXT_BYTES).fill(7) };
     const session = { session: 5n, sequence: 1, lowestUnanswered: 1, ...header };
@@ -490,7 +490,7 @@ test('a trace context in the header affects neither the state nor the responses'
     ];
     return entries.map((entry) => member.apply(entry).result);
   });
-  expect(answers[0]).toEqual(answers[1]);
+  expect(replies[0]).toEqual(replies[1]);
   expect(plain.hash()).toBe(traced.hash());
 });
 

@@ -229,9 +229,9 @@ export class StateMachine implements Machine {
 
   apply(entry: Entry, nowMs: number): Applied {
     assert(this.#loaded, 'apply: the state is loaded');
-    assert(!this.#confChangePending, 'apply: the configuration before was answered');
+    assert(!this.#confChangePending, 'apply: no configuration change is pending');
     assertEq(entry.index, this.#appliedIndex + 1, 'apply: the next entry');
-    assertLe(this.#appliedTerm, entry.term, 'apply: terms do not fall');
+    assertLe(this.#appliedTerm, entry.term, 'apply: terms do not decrease');
     this.#appliedIndex = entry.index;
     this.#appliedTerm = entry.term;
     this.#dirty = true;
@@ -256,7 +256,7 @@ export class StateMachine implements Machine {
 
   takeBatch(): { readonly ops: readonly EngineOp[]; readonly appliedIndex: Index } {
     assert(!this.#batchInFlight, 'one batch in flight');
-    assert(!this.#confChangePending, 'a configuration is kept with its applied index');
+    assert(!this.#confChangePending, 'no configuration change is pending');
     const ops: EngineOp[] = [...this.store.takeOps()];
     if (this.#dirty) {
       this.#parts.takeOps(ops);

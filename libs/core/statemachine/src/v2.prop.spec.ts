@@ -15,7 +15,7 @@ import { randomV2Request } from './testing/random-v2.js';
 const RUNS = 6;
 const REQUESTS = 400;
 
-function answerOf(body: Uint8Array): unknown {
+function parseResponse(body: Uint8Array): unknown {
   if (body.length === 0) return null;
   const { event, error } = V2Response.decode(body);
   if (error !== null) return { code: error.code, cause: error.cause };
@@ -41,8 +41,8 @@ test.each(seeds)('v2 responses match the model (SEED=%d)', (seed) => {
     const request = randomV2Request(random, naive.index, i);
     const entry = log.request(RequestField.V2, V2Request.encode(request));
     const { result } = member.apply(entry);
-    if (!result.ok || result.body === null) throw new Error('a v2 request is answered');
-    expect([request, answerOf(result.body)]).toEqual([request, naive.change(request)]);
+    if (!result.ok || result.body === null) throw new Error('expected a v2 response');
+    expect([request, parseResponse(result.body)]).toEqual([request, naive.change(request)]);
     expect(member.machine.v2.index).toBe(naive.index);
     if (random.chance(0.1)) member.write();
     if (!random.chance(0.03)) continue;

@@ -10,7 +10,7 @@ const SAVED = readFileSync(join(__dirname, '../testdata/etcd-3.4-store.json'), '
 /** That etcd's later response to a recursive, sorted GET, and its X-Etcd-Index. */
 const LATER = {
   index: 14,
-  answer:
+  reply:
     '{"action":"get","node":{"dir":true,"nodes":[{"key":"/app","dir":true,"nodes":[{"key":"/app/hosts",' +
     '"dir":true,"expiration":"2027-01-14T20:23:05.160137767Z","ttl":1999997,"nodes":[{"key":' +
     '"/app/hosts/one","value":"1","expiration":"2027-01-03T06:36:24.949727868Z","ttl":999996,' +
@@ -38,13 +38,13 @@ test('a snapshot plus later WAL requests yields the same listing as etcd', () =>
   ];
   for (const request of log) applyEtcdRequest(store, V2Request.create(request));
   const root = store.nodeAt('/');
-  if (root instanceof V2Fault) throw new Error('the root is there');
-  let answer = '';
+  if (root instanceof V2Fault) throw new Error('the root is missing');
+  let reply = '';
   const options = { isRecursive: true, isSorted: true, nowNs };
   new Listing(options, { yieldTo: (task) => task() }, (event) => {
-    answer = decodeUtf8(event);
+    reply = decodeUtf8(event);
   }).start(root);
-  expect([store.index, answer]).toEqual([LATER.index, LATER.answer]);
+  expect([store.index, reply]).toEqual([LATER.index, LATER.reply]);
   expect(store.counts).toMatchObject({ setsSuccess: 7, createSuccess: 3, expireCount: 1 });
 });
 

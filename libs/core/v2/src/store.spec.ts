@@ -156,7 +156,7 @@ test('a listing is a consistent snapshot across event-loop iterations', () => {
   let text = '';
   const options = { isRecursive: true, isSorted: true, nowNs: NOW };
   const node = store.nodeAt('/');
-  if (node instanceof V2Fault) throw new Error('the root is there');
+  if (node instanceof V2Fault) throw new Error('the root is missing');
   new Listing(options, { yieldTo: (task) => void tasks.push(task) }, (event) => {
     text = decodeUtf8(event);
   }).start(node);

@@ -69,7 +69,7 @@ export class NodeTree {
   }
 
   #link(node: V2Node, path: string): void {
-    assert(node.parent?.children != null, 'a node stands in a directory');
+    assert(node.parent?.children != null, 'the parent is a directory');
     node.parent.children.set(node.name, node);
     this.#bytes += weightOf(node);
     this.#written.add(path);
@@ -90,7 +90,7 @@ export class NodeTree {
   /** Removes a node and its descendants. */
   remove(node: V2Node, path: string): void {
     const { parent } = node;
-    assert(parent?.children != null, 'the root stays');
+    assert(parent?.children != null, 'the root is not removed');
     parent.children.delete(node.name);
     this.#written.add(path);
     if (node.isDir) this.#cleared.push(path);

@@ -41,7 +41,7 @@ function fill(store: V2Store, isFlat: boolean): void {
 function longestTask(store: V2Store, isSorted: boolean): number {
   const tasks: (() => void)[] = [];
   const root = store.nodeAt('/');
-  if (root instanceof V2Fault) throw new Error('the root is there');
+  if (root instanceof V2Fault) throw new Error('the root is missing');
   const options = { isRecursive: true, isSorted, nowNs: NOW };
   const listing = new Listing(options, { yieldTo: (task) => void tasks.push(task) }, () => {});
   let longest = timed(() => void listing.start(root));
@@ -64,7 +64,7 @@ for (const isFlat of [false, true]) {
   show('the longest task of a sorted one', longestTask(store, true));
   const soon = NOW + 1_000_000_000n;
   show(
-    '1,000 keys that end',
+    'one expiry pass',
     timed(() => void store.expire(soon)),
   );
   const path = isFlat ? '/flat' : '/deep';

@@ -79,7 +79,7 @@ export class EncodedEvent {
 
   /** Notifies `waiter` when the previous record has been read. It must not be known yet. */
   onReady(waiter: PreviousWaiter): void {
-    assert(this.#previous === undefined, 'nobody waits for what is known');
+    assert(this.#previous === undefined, 'the previous record is not known yet');
     this.#waiters.push(waiter);
   }
 
@@ -141,6 +141,6 @@ function encode(event: MvccEvent, previous: Uint8Array | null): Uint8Array {
   }
   at = writeBytesField(out, at, TAG_KV, event.kv);
   if (previous !== null) at = writeBytesField(out, at, TAG_PREV_KV, previous);
-  assert(at === out.length, 'an event is as long as it was measured');
+  assert(at === out.length, 'the event has the computed size');
   return out;
 }

@@ -44,23 +44,14 @@ function setup(seed: number) {
   const compact = (revision: number): void => {
     if (store.compact(revision).ok) dispatcher.compacted(revision);
   };
-  return { turns: tasks, store, random, room: dispatcher, all, write, flush, compact };
+  return { tasks, store, random, dispatcher, all, write, flush, compact };
 }
 
 test('watchers on a real store receive every event or are canceled as compacted', () => {
   const first = Number(process.env['SEED'] ?? 20_260_850);
   let complete = 0;
   for (let seed = first; seed < first + 8; seed++) {
-    const {
-      turns: tasks,
-      store,
-      random,
-      room: dispatcher,
-      all,
-      write,
-      flush,
-      compact,
-    } = setup(seed);
+    const { tasks, store, random, dispatcher, all, write, flush, compact } = setup(seed);
     const watchers: { client: FakeClient; start: number; prevKv: boolean }[] = [];
     for (let step = 0; step < 400; step++) {
       const key = fromByteString(`k${random.below(8)}`);

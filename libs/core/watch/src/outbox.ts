@@ -134,7 +134,7 @@ export class Outbox implements PreviousWaiter, ManyResponses {
   #push(entry: Entry): void {
     if (this.#closed) return;
     const taken = this.#queue.push(entry);
-    assert(taken, 'the queue of a stream has room where its bound was asked before');
+    assert(taken, 'the outbox is below its hard limit');
     this.#bytes += entry.bytes;
     this.#flush();
   }
@@ -171,9 +171,9 @@ export class Outbox implements PreviousWaiter, ManyResponses {
 
   #drop(entry: Entry): void {
     const first = this.#queue.shift();
-    assert(first === entry, 'what leaves the queue stood first');
+    assert(first === entry, 'the sent entry is first in the queue');
     this.#bytes -= entry.bytes;
-    assert(this.#bytes >= 0, 'no more leaves the queue than came in');
+    assert(this.#bytes >= 0, 'queued bytes are not negative');
   }
 
   /** Sets `#blocked` before the call, so that a synchronous `drained` is not lost. */

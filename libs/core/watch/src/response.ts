@@ -58,7 +58,7 @@ export class EventsResponse {
     withPrevious: boolean,
     fragment: boolean,
   ) {
-    assertLt(0, events.length, 'a response of events has one');
+    assertLt(0, events.length, 'the response has at least one event');
     this.revision = revision;
     this.#watchId = watchId;
     this.#events = events;
@@ -96,7 +96,7 @@ export class EventsResponse {
    * revision. A response reaches `bytesMax` only if it cannot be split.
    */
   take(header: (revision: Revision) => Uint8Array, bytesMax: number): Uint8Array {
-    assert(!this.done, 'a piece is left');
+    assert(!this.done, 'events remain');
     const whole = header(this.revision);
     const last = this.#fragment
       ? this.#cut(whole, bytesMax)
@@ -117,7 +117,7 @@ export class EventsResponse {
       out.set(bytes, at);
       at += bytes.length;
     }
-    assert(at === size, 'a response is as long as it was measured');
+    assert(at === size, 'the response has the computed size');
     return out;
   }
 

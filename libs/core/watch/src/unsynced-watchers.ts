@@ -81,8 +81,11 @@ export class UnsyncedWatchers {
 
   /** Queues an unsynced watcher for a read, or parks it if its stream's outbox is full. */
   add(watcher: Watcher): void {
-    assert(watcher.state === 'unsynced' && watcher.index === null, 'only a lagging watcher reads');
-    assert(watcher.bucket === null, 'a watcher has one turn coming');
+    assert(
+      watcher.state === 'unsynced' && watcher.index === null,
+      'only an unsynced watcher reads history',
+    );
+    assert(watcher.bucket === null, 'a watcher is in at most one bucket');
     if (watcher.stream.outbox.full) {
       watcher.stream.parked.add(watcher);
       return;
@@ -104,10 +107,7 @@ export class UnsyncedWatchers {
     watcher.bucket?.delete(watcher);
     watcher.bucket = null;
     if (watcher.index !== null) {
-      assert(
-        watcher.index === this.#group,
-        'a lagging watcher is in no index but that of its read',
-      );
+      assert(watcher.index === this.#group, 'an unsynced watcher is only in the index of its read');
       watcher.index.remove(watcher);
     }
   }
@@ -205,7 +205,7 @@ export class UnsyncedWatchers {
     revisionAtStart: Revision,
     prevKv: boolean,
   ): void {
-    assertLt(lo, next, 'a read of history goes on');
+    assertLt(lo, next, 'a history read makes progress');
     this.#adapt(history);
     const group = assertDefined(this.#group, 'a read that ends was in flight');
     for (const event of history) group.collect(EncodedEvent.fromHistory(event, prevKv), null);

@@ -54,7 +54,7 @@ function setup() {
     );
     return { type: 'put', key, main, sub: 0, kv, create: main, previous: null };
   };
-  return { room: dispatcher, open, event, count: () => responses };
+  return { dispatcher, open, event, count: () => responses };
 }
 
 function create(
@@ -76,7 +76,7 @@ function measure(name: string, n: number, task: (i: number) => void): void {
 }
 
 {
-  const { room: dispatcher, open, event } = setup();
+  const { dispatcher, open, event } = setup();
   const stream = open();
   const requests = Array.from({ length: 100_000 }, (_, i) => create(`key/${i}`));
   const before = process.memoryUsage().heapUsed;
@@ -97,7 +97,7 @@ function measure(name: string, n: number, task: (i: number) => void): void {
   );
 }
 {
-  const { room: dispatcher, open, event } = setup();
+  const { dispatcher, open, event } = setup();
   const stream = open();
   for (let i = 0; i < 100_000; i++) {
     const prefix = `p${String(i).padStart(6, '0')}`;
@@ -109,7 +109,7 @@ function measure(name: string, n: number, task: (i: number) => void): void {
   );
 }
 {
-  const { room: dispatcher, open, event, count } = setup();
+  const { dispatcher, open, event, count } = setup();
   for (let i = 0; i < 10_000; i++) open().request(create('key/', 'key0'));
   const hits = Array.from({ length: 100 }, (_, i) => event(`key/${i}`));
   const before = count();

@@ -74,7 +74,7 @@ class StreamChecker {
   /** Checks at the end of the run that every live watcher has received all of its events. */
   finish(): void {
     this.check();
-    must(this.pendingCreates.length === 0 || this.closed, 'every create was answered');
+    must(this.pendingCreates.length === 0 || this.closed, 'every create received a response');
     for (const watcher of this.watchers.values()) {
       if (watcher.ended !== null || this.closed) continue;
       const due = this.#due(watcher, this.#store.revision).length;
@@ -86,7 +86,7 @@ class StreamChecker {
     const { watchId: id } = response;
     const revision = response.header?.revision ?? 0;
     if (this.#fragments !== null) {
-      must(id === this.#fragments.id && response.events.length > 0, 'pieces come back to back');
+      must(id === this.#fragments.id && response.events.length > 0, 'fragments are consecutive');
     }
     if (response.created) this.#created(response, revision);
     else if (response.canceled) this.#canceled(response, revision);
@@ -95,7 +95,7 @@ class StreamChecker {
       this.progressResponses++;
       must(this.watchers.size > 0, 'progress needs a watcher');
       for (const watcher of this.watchers.values()) {
-        must(watcher.ended === null, 'no progress while a compacted watcher stands');
+        must(watcher.ended === null, 'no progress while a watcher is compacted');
         this.#caughtUp(watcher, revision);
       }
     } else this.#caughtUp(this.#alive(id), revision);
@@ -105,14 +105,14 @@ class StreamChecker {
     const options = this.pendingCreates.shift();
     must(options !== undefined, 'a create for each created');
     const { key, rangeEnd, startRevision, watchId } = options as CreateOptions;
-    const refused =
+    const rejected =
       startRevision < 0 ||
       (rangeEnd !== '' && this.#isEmpty(key, rangeEnd)) ||
       (watchId !== 0 && this.watchers.has(watchId));
-    must(response.canceled === refused, 'refused as it should be');
-    if (refused) return;
-    must(!this.watchers.has(response.watchId), 'an id in use is not given again');
-    must(watchId === 0 || response.watchId === watchId, 'the id asked for');
+    must(response.canceled === rejected, 'only invalid creates are rejected');
+    if (rejected) return;
+    must(!this.watchers.has(response.watchId), 'an ID in use is not reassigned');
+    must(watchId === 0 || response.watchId === watchId, 'the requested ID is used');
     const start = startRevision === 0 ? revision + 1 : startRevision;
     this.watchers.set(response.watchId, {
       options: options as CreateOptions,
@@ -131,10 +131,13 @@ class StreamChecker {
 
   #canceled(response: WatchResponse, revision: number): void {
     const watcher = this.watchers.get(response.watchId);
-    must(watcher !== undefined, 'what is cancelled was created');
+    must(watcher !== undefined, 'a canceled watcher was created');
     if (watcher === undefined) return;
     if (response.compactRevision > 0) {
-      must(watcher.ended === null && revision === 0, 'told once, with header revision 0');
+      must(
+        watcher.ended === null && revision === 0,
+        'compaction is reported once, with header revision 0',
+      );
       must(watcher.start < response.compactRevision || watcher.seen.length > 0, 'overtaken');
       watcher.ended = 'compacted';
       return;
@@ -147,7 +150,7 @@ class StreamChecker {
   #events(response: WatchResponse, revision: number): void {
     const watcher = this.#alive(response.watchId);
     if (response.fragment) this.fragments++;
-    must(!response.fragment || watcher.options.fragment, 'pieces only where asked for');
+    must(!response.fragment || watcher.options.fragment, 'fragments are sent only on request');
     const due = this.#due(watcher, Number.MAX_SAFE_INTEGER);
     for (const event of response.events) {
       const expected = due[watcher.seen.length];
@@ -164,7 +167,7 @@ class StreamChecker {
     }
     const last = watcher.seen[watcher.seen.length - 1] as MvccEvent;
     if (!response.fragment) {
-      must(due[watcher.seen.length]?.main !== last.main, 'a revision comes whole');
+      must(due[watcher.seen.length]?.main !== last.main, 'a revision is not split');
       const promised = this.#due(watcher, revision).length;
       must(watcher.seen.length >= promised, 'the header promises no event that has not come');
     }
@@ -180,12 +183,12 @@ class StreamChecker {
       const { previous: version } = event;
       const allowed =
         !watcher.options.prevKv || version === null || event.main <= this.#store.compactRevision;
-      must(allowed, 'a previous value is sent while it is there');
+      must(allowed, 'an uncompacted previous value is sent');
       return;
     }
     must(
       watcher.options.prevKv && event.previous !== null,
-      'a previous value was asked for and is there',
+      'the previous value was requested and exists',
     );
     must(previous.modRevision === event.previous?.main, 'the previous version');
   }
@@ -201,13 +204,13 @@ class StreamChecker {
     const due = this.#due(watcher, revision).length;
     must(
       watcher.seen.length >= due,
-      `progress behind all events: ${watcher.seen.length} of ${due}`,
+      `progress follows all events: ${watcher.seen.length} of ${due}`,
     );
   }
 
   #alive(id: number): WatcherRecord {
     const watcher = this.watchers.get(id);
-    must(watcher !== undefined && watcher.ended === null, 'only to a watcher that is there');
+    must(watcher !== undefined && watcher.ended === null, 'the watcher is live');
     return watcher as WatcherRecord;
   }
 
@@ -235,7 +238,7 @@ function text(bytes: Uint8Array): string {
 
 const KEYS = ['a', 'b', 'bb', 'c', 'd', 'e'];
 
-function run(seed: number): { answers: number; fragments: number; compacted: number } {
+function run(seed: number): { replies: number; fragments: number; compacted: number } {
   const random = new Random(seed);
   const tasks = new TaskQueue();
   const store = new FakeStore(tasks, random.fork());
@@ -359,10 +362,10 @@ function run(seed: number): { answers: number; fragments: number; compacted: num
       );
     must(checker.progressResponses - before === (answered ? 1 : 0), 'progress at the end');
   }
-  must(dispatcher.unsyncedCount === 0, 'nobody lags for ever');
+  must(dispatcher.unsyncedCount === 0, 'every watcher is eventually synced');
   const all = checkers.flatMap((checker) => [...checker.past, ...checker.watchers.values()]);
   return {
-    answers: checkers.reduce((sum, checker) => sum + checker.progressResponses, 0),
+    replies: checkers.reduce((sum, checker) => sum + checker.progressResponses, 0),
     fragments: checkers.reduce((sum, checker) => sum + checker.fragments, 0),
     compacted: all.filter((watcher) => watcher.ended === 'compacted').length,
   };
@@ -372,11 +375,11 @@ test('watch guarantees hold for random operation sequences', () => {
   const given = process.env['SEED'];
   const first = given === undefined ? 20_260_820 : Number(given);
   const seeds = given === undefined ? Number(process.env['SEEDS'] ?? 150) : 1;
-  const reached = { answers: 0, fragments: 0, compacted: 0 };
+  const reached = { replies: 0, fragments: 0, compacted: 0 };
   for (let seed = first; seed < first + seeds; seed++) {
     try {
-      const { answers, fragments, compacted } = run(seed);
-      reached.answers += answers;
+      const { replies, fragments, compacted } = run(seed);
+      reached.replies += replies;
       reached.fragments += fragments;
       reached.compacted += compacted;
     } catch (error) {

@@ -31,7 +31,7 @@ function setup(options: Partial<WatchOptions> = {}) {
     store.compact(revision);
     dispatcher.compacted(revision);
   };
-  return { turns: tasks, store, room: dispatcher, client, write, put, del, compact };
+  return { tasks, store, dispatcher, client, write, put, del, compact };
 }
 
 describe('create', () => {
@@ -86,7 +86,7 @@ describe('create', () => {
   });
 
   test('checks permissions before any other validation', () => {
-    const { room: dispatcher } = setup();
+    const { dispatcher } = setup();
     const requested: unknown[] = [];
     const refusal = (range: object): string => {
       requested.push(range);
@@ -96,8 +96,8 @@ describe('create', () => {
     client.create('a', { rangeEnd: '\0' });
     client.create('a');
     client.create('b', { rangeEnd: 'a', startRevision: -1 });
-    const refused = '#-1 rev 1 created canceled "no right"';
-    expect(client.take()).toEqual([refused, refused, refused]);
+    const rejected = '#-1 rev 1 created canceled "no right"';
+    expect(client.take()).toEqual([rejected, rejected, rejected]);
     // An end of one zero byte means all later keys, not a literal end key (GHSA-xg4h).
     expect(requested).toEqual([
       { key: 'a', end: null },
@@ -107,7 +107,7 @@ describe('create', () => {
   });
 
   test('cancels only the watcher that loses its permission, before any later event', () => {
-    const { room: dispatcher, put } = setup();
+    const { dispatcher, put } = setup();
     let lost = '';
     const checkExisting = ({ key }: { key: string }): string | null =>
       key === lost ? 'no right' : null;
@@ -163,7 +163,7 @@ describe('create', () => {
 
 describe('start revision', () => {
   test('in the past delivers history in one response and then live events', () => {
-    const { client, turns: tasks, put, del, write } = setup();
+    const { client, tasks, put, del, write } = setup();
     put('h1', 'a');
     write({ key: 'h1', value: 'b' }, { key: 'h2', value: 'c' });
     del('h1');
@@ -189,7 +189,7 @@ describe('start revision', () => {
   });
 
   test('is inclusive at the current revision', () => {
-    const { client, turns: tasks, put } = setup();
+    const { client, tasks, put } = setup();
     put('a', '2');
     client.create('a', { startRevision: 3 });
     client.create('a', { startRevision: 2 });
@@ -198,7 +198,7 @@ describe('start revision', () => {
   });
 
   test('below the compact revision is created and then canceled with header revision 0', () => {
-    const { client, turns: tasks, put, compact } = setup();
+    const { client, tasks, put, compact } = setup();
     for (const value of ['2', '3', '4', '5']) put('a', value);
     compact(4);
     client.create('a', { startRevision: 3 });
@@ -232,7 +232,7 @@ describe('start revision', () => {
   });
 
   test('0 skips revisions that are applied but not yet published', () => {
-    const { client, store, room: dispatcher } = setup();
+    const { client, store, dispatcher } = setup();
     const two = store.write({ key: 'a', value: '2' });
     const three = store.write({ key: 'a', value: '3' });
     client.create('a');
@@ -266,7 +266,7 @@ describe('events', () => {
     [[0, 1], []],
     [[9], ['a=1', 'a deleted']],
   ])('filters %j pass %j, and no empty response is sent', (filters, seen) => {
-    const { client, turns: tasks, put, del } = setup();
+    const { client, tasks, put, del } = setup();
     put('a', '1');
     del('a');
     client.create('a', { filters, startRevision: 2 });
@@ -283,7 +283,7 @@ describe('events', () => {
   });
 
   test('a canceled watcher receives no further events', () => {
-    const { client, room: dispatcher, put } = setup();
+    const { client, dispatcher, put } = setup();
     client.create('a');
     client.create('a');
     client.cancel(0);
@@ -315,7 +315,7 @@ describe('events', () => {
   });
 
   test('a previous record is read once for all watchers', () => {
-    const { client, store, turns: tasks, put } = setup();
+    const { client, store, tasks, put } = setup();
     put('a', '1');
     for (let i = 0; i < 50; i++) client.create('a', { prevKv: true });
     client.take();
@@ -326,7 +326,7 @@ describe('events', () => {
   });
 
   test('omits the previous value if it is compacted or the key is new', () => {
-    const { client, store, turns: tasks, put, compact } = setup();
+    const { client, store, tasks, put, compact } = setup();
     put('a', '1');
     client.create('a', { prevKv: true });
     client.take();
@@ -344,7 +344,7 @@ describe('events', () => {
 describe('an event for many watchers of one stream', () => {
   const many = (): ReturnType<typeof setup> => {
     const stage = setup();
-    return { ...stage, client: new FakeClient(stage.room, undefined, null, true) };
+    return { ...stage, client: new FakeClient(stage.dispatcher, undefined, null, true) };
   };
 
   test('is sent as one batch of ordinary responses', () => {
@@ -383,7 +383,7 @@ describe('an event for many watchers of one stream', () => {
 
 describe('a large history response', () => {
   test('is split between revisions, and each header has the last complete revision', () => {
-    const { client, turns: tasks, put, write } = setup({ fragmentBytesMax: 1_000 });
+    const { client, tasks, put, write } = setup({ fragmentBytesMax: 1_000 });
     const some = 'x'.repeat(400);
     for (let i = 2; i <= 6; i++) put('a', some);
     write(...['a', 'b', 'c', 'd'].map((key) => ({ key, value: some })));
@@ -407,11 +407,7 @@ describe('a large history response', () => {
   });
 
   test('stays below the default gRPC message limit regardless of the request limit', () => {
-    const {
-      client,
-      turns: tasks,
-      put,
-    } = setup({ fragmentBytesMax: 64 << 20, historyRowsMax: 10_000 });
+    const { client, tasks, put } = setup({ fragmentBytesMax: 64 << 20, historyRowsMax: 10_000 });
     const value = 'x'.repeat(100_000);
     for (let i = 0; i < 60; i++) put('a', value);
     client.create('a', { startRevision: 2 });
@@ -468,7 +464,7 @@ describe('progress on request', () => {
   });
 
   test('is withheld only on a stream that has an unsynced watcher', () => {
-    const { client, room: dispatcher, turns: tasks, put } = setup();
+    const { client, dispatcher, tasks, put } = setup();
     put('a', '2');
     client.create('b');
     client.create('a', { startRevision: 2 });
@@ -502,7 +498,7 @@ describe('progress on request', () => {
 
 describe('periodic progress', () => {
   test('is sent to idle progress_notify watchers every interval, after an initial jitter', () => {
-    const { client, room: dispatcher, put } = setup({ progressIntervalMs: 10_000 });
+    const { client, dispatcher, put } = setup({ progressIntervalMs: 10_000 });
     dispatcher.tick(0);
     client.create('a', { progressNotify: true });
     client.create('a');
@@ -525,7 +521,7 @@ describe('periodic progress', () => {
   });
 
   test('is withheld from a watcher that is unsynced or starts in the future', () => {
-    const { client, room: dispatcher, turns: tasks, put } = setup({ progressIntervalMs: 1_000 });
+    const { client, dispatcher, tasks, put } = setup({ progressIntervalMs: 1_000 });
     put('a', '2');
     dispatcher.tick(0);
     client.create('a', { progressNotify: true, startRevision: 2 });
@@ -543,7 +539,7 @@ describe('periodic progress', () => {
 
 describe('slow readers', () => {
   test('become unsynced above the queue limit and lose no events', () => {
-    const { client, room: dispatcher, turns: tasks, put } = setup({ streamQueueBytesMax: 2_000 });
+    const { client, dispatcher, tasks, put } = setup({ streamQueueBytesMax: 2_000 });
     client.create('a');
     client.take();
     client.credit = 0;
@@ -562,13 +558,7 @@ describe('slow readers', () => {
   });
 
   test('do not delay other streams or cause history reads while stalled', () => {
-    const {
-      client,
-      room: dispatcher,
-      store,
-      turns: tasks,
-      put,
-    } = setup({ streamQueueBytesMax: 2_000 });
+    const { client, dispatcher, store, tasks, put } = setup({ streamQueueBytesMax: 2_000 });
     const other = new FakeClient(dispatcher);
     client.create('a');
     other.create('a');
@@ -580,7 +570,7 @@ describe('slow readers', () => {
   });
 
   test('receive their queued events before a compaction cancels them', () => {
-    const { client, turns: tasks, put, compact } = setup({ streamQueueBytesMax: 1_000 });
+    const { client, tasks, put, compact } = setup({ streamQueueBytesMax: 1_000 });
     client.create('a');
     client.take();
     client.credit = 0;
@@ -610,7 +600,7 @@ describe('slow readers', () => {
 
 describe('unsynced watchers', () => {
   test('watchers at nearby revisions share one read', () => {
-    const { client, store, turns: tasks, put } = setup();
+    const { client, store, tasks, put } = setup();
     for (let i = 0; i < 20; i++) put(`k${i % 5}`, `v${i}`);
     for (let i = 0; i < 100; i++) client.create(`k${i % 5}`, { startRevision: 2 + (i % 10) });
     tasks.run();
@@ -620,7 +610,7 @@ describe('unsynced watchers', () => {
   });
 
   test('a watcher that is far behind does not delay one that is nearly synced', () => {
-    const { client, turns: tasks, put } = setup({ historyRowsMax: 10 });
+    const { client, tasks, put } = setup({ historyRowsMax: 10 });
     for (let i = 0; i < 5_000; i++) put('a', '1');
     client.create('a', { startRevision: 2 });
     client.create('a', { startRevision: 4_999 });
@@ -630,7 +620,7 @@ describe('unsynced watchers', () => {
   });
 
   test('events published during a read are delivered without gaps or duplicates', () => {
-    const { client, turns: tasks, put } = setup();
+    const { client, tasks, put } = setup();
     put('a', '2');
     client.create('a', { startRevision: 2 });
     client.take();
@@ -647,7 +637,7 @@ describe('unsynced watchers', () => {
   });
 
   test('overflowing the buffer during a read causes another read and loses nothing', () => {
-    const { client, room: dispatcher, turns: tasks, put } = setup();
+    const { client, dispatcher, tasks, put } = setup();
     put('a', '2');
     client.create('a', { startRevision: 2 });
     client.take();
@@ -666,7 +656,7 @@ describe('unsynced watchers', () => {
   });
 
   test('a watcher can be canceled or its stream closed during a read', () => {
-    const { client, room: dispatcher, turns: tasks, put } = setup();
+    const { client, dispatcher, tasks, put } = setup();
     put('a', '2');
     const other = new FakeClient(dispatcher);
     client.create('a', { startRevision: 2 });
@@ -691,7 +681,7 @@ describe('unsynced watchers', () => {
 
 describe('after a snapshot', () => {
   test('watchers resume from their next revision without gaps or duplicates', () => {
-    const { client, room: dispatcher, store, turns: tasks, put } = setup();
+    const { client, dispatcher, store, tasks, put } = setup();
     put('a', '2');
     client.create('a', { rangeEnd: 'z' });
     client.create('a', { startRevision: 9 });
@@ -715,7 +705,7 @@ describe('after a snapshot', () => {
   });
 
   test('watchers stay synced if it contains no new revision', () => {
-    const { client, room: dispatcher, store, turns: tasks, put } = setup();
+    const { client, dispatcher, store, tasks, put } = setup();
     put('a', '2');
     client.create('a');
     client.create('z');
@@ -733,7 +723,7 @@ describe('after a snapshot', () => {
   });
 
   test('pending reads of previous records are reissued to the new store', () => {
-    const { client, room: dispatcher, store, turns: tasks, put } = setup();
+    const { client, dispatcher, store, tasks, put } = setup();
     put('a', '2');
     client.create('a', { prevKv: true });
     client.take();
@@ -748,7 +738,7 @@ describe('after a snapshot', () => {
   });
 
   test('a watcher is canceled if the snapshot compacted its next revision', () => {
-    const { client, room: dispatcher, store, turns: tasks, put } = setup();
+    const { client, dispatcher, store, tasks, put } = setup();
     client.create('a');
     put('a', '2');
     client.take();
@@ -765,7 +755,7 @@ describe('after a snapshot', () => {
 
 describe('scale', () => {
   test('delivers 20,000 revisions among 100,000 watchers on one stream', () => {
-    const { client, room: dispatcher, put } = setup();
+    const { client, dispatcher, put } = setup();
     for (let i = 0; i < 100_000; i++) {
       if (i % 10 === 0) client.create(`r${i}`, { rangeEnd: `r${i}\xff` });
       else client.create(`k${i}`);

@@ -127,7 +127,7 @@ export class WatchRoom implements WatchHub, StreamHost, UnsyncedWatchersHost {
   publish(revision: Revision, events: readonly MvccEvent[]): void {
     assert(!this.#publishing, 'a publication ends before the next begins');
     assertEq(revision, this.#published + 1, 'revisions are published one by one');
-    assertLe(revision, this.#ports.store.revision, 'what is published is in the store');
+    assertLe(revision, this.#ports.store.revision, 'the published revision is in the store');
     this.#published = revision;
     if (this.#watcherCount === 0) return;
     this.#publishing = true;
@@ -152,7 +152,7 @@ export class WatchRoom implements WatchHub, StreamHost, UnsyncedWatchersHost {
     // The snapshot may have revoked permissions. Check before any missed event is delivered.
     this.rightsChanged();
     const revision = this.#ports.store.revision;
-    assertLe(this.#published, revision, 'a snapshot does not go back');
+    assertLe(this.#published, revision, 'a snapshot does not lower the revision');
     const missed = this.#published + 1;
     this.#published = revision;
     this.#previous.restart();

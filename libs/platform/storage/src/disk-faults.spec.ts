@@ -47,10 +47,10 @@ function firstSegment(directory: string): string {
 }
 
 test.each([
-  ['the head of a segment', 40],
+  ['a segment header', 40],
   ['the format number of a segment', 8],
   ['the magic of a segment', 0],
-  ['a group head', 4096 + 8],
+  ['a group header', 4096 + 8],
   ['a record', 4096 + 32 + 30],
   ['a sealed area', 4096 + 2000],
 ])('rejects a flipped bit in %s', async (_what, offset) => {
@@ -120,7 +120,7 @@ async function underFault(fault: Omit<Fault, 'after'>, points: readonly number[]
     expect(driven.late).toBe(0);
     await close(result.log);
     const again = opened(directory);
-    if (again.lastIndex < driven.acknowledged || again.lastIndex > driven.asked) {
+    if (again.lastIndex < driven.acknowledged || again.lastIndex > driven.requested) {
       throw new Error(`${where}: ${again.lastIndex} found, ${driven.acknowledged} acknowledged`);
     }
     checkEntries(again);
@@ -132,7 +132,7 @@ const POINTS = [0, 1, 5, 21];
 
 test.each([
   ['EIO once, with success afterwards', 1],
-  ['EIO for good', undefined],
+  ['permanent EIO', undefined],
 ])('%s in any write or sync call stops all later acknowledgments', async (_n, times) => {
   const limit = times === undefined ? {} : { times };
   await underFault({ calls: ['write', 'writev'], code: 'EIO', ...limit }, POINTS);
@@ -158,7 +158,7 @@ test('acknowledged entries survive power loss during any write', async () => {
       if (!result.ok) throw new Error(`SEED=${seed}: ${result.code}: ${result.message}`);
       const driven = await drive(result.log, 60, dead);
       const again = opened(directory);
-      if (again.lastIndex < driven.acknowledged || again.lastIndex > driven.asked) {
+      if (again.lastIndex < driven.acknowledged || again.lastIndex > driven.requested) {
         throw new Error(
           `SEED=${seed}: ${again.lastIndex} found, ${driven.acknowledged} acknowledged`,
         );

@@ -98,21 +98,21 @@ describe('rejects', () => {
   const cases: [string, Buffer, string][] = [
     ['a foreign file', Buffer.alloc(9_000, 'text '), 'not an etcd database file'],
     ['an empty file', Buffer.alloc(0), 'not an etcd database file'],
-    ['a file that was cut', sample(4_096).subarray(0, 20_000), 'the file is truncated: expected '],
+    ['a truncated file', sample(4_096).subarray(0, 20_000), 'the file is truncated: expected '],
     ['pages of an odd size', file(2_048, []), 'page size 2048 is not a power of two'],
-    ['a page that is not there', file(4_096, [root]), 'page 3 is referenced but out of range'],
+    ['a missing page', file(4_096, [root]), 'page 3 is referenced but out of range'],
     [
       'a page with another id',
       file(4_096, [root, leaf(page(4), [])]),
       'page 3 has the wrong page ID',
     ],
     [
-      'a branch that leads to itself',
+      'a branch that refers to itself',
       file(4_096, [root, branch(page(3), [['a', 3]])]),
       'page 3 is part of a cycle',
     ],
     [
-      'a leaf that is met twice',
+      'a leaf that is referenced twice',
       file(4_096, [
         root,
         branch(page(3), [
@@ -143,7 +143,7 @@ test('random corruption yields rows or an error, never an exception', () => {
   const seed = Number(process.env['SEED'] ?? 20_261_222);
   const random = new Random(seed);
   const whole = sample(4_096);
-  let refused = 0;
+  let rejected = 0;
   for (let round = 0; round < 3_000; round++) {
     const bytes = Buffer.from(whole);
     for (let n = 1 + random.below(4); n > 0; n--) {
@@ -152,10 +152,10 @@ test('random corruption yields rows or an error, never an exception', () => {
       bytes[at] = random.below(256);
     }
     try {
-      if (refusal(bytes) !== null) refused++;
+      if (refusal(bytes) !== null) rejected++;
     } catch (error) {
       throw new Error(`SEED=${seed}, round ${round}`, { cause: error });
     }
   }
-  expect(refused).toBeGreaterThan(500);
+  expect(rejected).toBeGreaterThan(500);
 });

@@ -104,7 +104,7 @@ export function encodeLeaf(
     out.set(value, at);
     at += value.length;
   }
-  assert(at === length, 'a leaf is as long as it was measured');
+  assert(at === length, 'the leaf has the computed size');
   return out;
 }
 

@@ -92,7 +92,7 @@ export class Outline {
    * delivered by its build in this event-loop iteration, because a build blocks compaction.
    */
   window(offset: number, limit: number): TreeRow[] {
-    assert(this.#epoch === this.#state.records.epoch, 'window: of the state that there is');
+    assert(this.#epoch === this.#state.records.epoch, 'window: the state has not been replaced');
     const { numbers } = this.#data;
     const rows: TreeRow[] = [];
     const end = Math.min(this.rowCount, offset + limit);

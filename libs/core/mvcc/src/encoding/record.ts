@@ -54,7 +54,7 @@ export function encodeRecord(
     out[at] = LEASE;
     at = writeId(out, at + 1, lease);
   }
-  assert(at === size, 'encodeRecord: as large as measured');
+  assert(at === size, 'encodeRecord: the record has the computed size');
   return out;
 }
 

@@ -50,7 +50,7 @@ export function rangeBody(
   for (let i = 0; i < kvs.length; i++)
     at = writeBytesField(out, at, RANGE_KVS, kvs[i] as Uint8Array);
   at = writeRangeEnd(out, at, more, count);
-  assert(at === size, 'rangeBody: as large as measured');
+  assert(at === size, 'rangeBody: the body has the computed size');
   return out;
 }
 

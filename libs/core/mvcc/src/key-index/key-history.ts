@@ -168,7 +168,7 @@ export class KeyHistory {
 
   /** Appends a tombstone. The key must exist. */
   tombstone(main: Revision, sub: number): void {
-    assert(this.length > 0 && !this.tombstoneAt(this.length - 1), 'tombstone: the key is there');
+    assert(this.length > 0 && !this.tombstoneAt(this.length - 1), 'tombstone: the key exists');
     this.#append(main, sub, true, 0n);
   }
 
@@ -215,7 +215,7 @@ export class KeyHistory {
 
   /** Removes the `n` oldest entries. */
   cut(n: number): void {
-    assertLe(n, this.length, 'cut: no more than there is');
+    assertLe(n, this.length, 'cut: n is at most the length');
     if (n === 0) return;
     if (n < this.length) {
       const create = this.createAt(n);

@@ -60,7 +60,7 @@ export class TakenVersions {
     packedBytes = PACKED_BYTES,
   ) {
     this.#leases = leases;
-    assertLe(compactions.finished, compactions.scheduled, 'what is finished was scheduled');
+    assertLe(compactions.finished, compactions.scheduled, 'a finished compaction was scheduled');
     this.#packedBytes = packedBytes;
     this.#compactions = compactions;
   }

@@ -75,7 +75,7 @@ export class StoreCopy {
   }
 
   #add({ kv: given, sub }: ImportVersion, acceptsBumpMarker: boolean): boolean {
-    const kv = assertDefined(given, 'a version behind another one has a revision');
+    const kv = assertDefined(given, 'a new version has a KeyValue');
     const { index, records, recordBytes } = this.#state;
     const { modRevision: main, createRevision: create, version, lease } = kv;
     const key = toByteString(kv.key);

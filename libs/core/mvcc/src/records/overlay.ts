@@ -116,7 +116,7 @@ export class Overlay {
       assertEq(main, last + 1, 'overlay: revisions have no gap');
       pending.starts.push(pending.rows.length);
     } else {
-      assertEq(main, last, 'overlay: a revision is written in one go');
+      assertEq(main, last, 'overlay: a revision is written contiguously');
       assertEq(pending.rows.length - (pending.starts[main - pending.first] as number), sub, 'subs');
     }
     const row = versionRow(main, sub, tombstone, this.#keys);

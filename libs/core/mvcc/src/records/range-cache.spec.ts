@@ -38,12 +38,12 @@ describe('RangedRecords', () => {
       model.set(name, record);
       const kept = ranged.get(main, sub);
       if (kept !== null) found++;
-      const answer = kept ?? ranged.add(main, sub, record);
-      if (Buffer.compare(answer, record) !== 0) throw new Error(`${name} is another record`);
+      const reply = kept ?? ranged.add(main, sub, record);
+      if (Buffer.compare(reply, record) !== 0) throw new Error(`${name} is another record`);
       if (i % 5_000 === 0) {
-        const room = random.below(4) * MIB;
-        ranged.limit(room);
-        expect(ranged.bytes).toBeLessThanOrEqual(room);
+        const bytesMax = random.below(4) * MIB;
+        ranged.limit(bytesMax);
+        expect(ranged.bytes).toBeLessThanOrEqual(bytesMax);
       }
     }
     expect(found).toBeGreaterThan(1_000);

@@ -131,7 +131,7 @@ export class RangeCache {
   #evict(segment: Segment): void {
     for (const id of segment.ids) {
       const isKnown = this.#tableOf(id).delete(id);
-      assert(isKnown, 'ranged records: what a segment has is in the table');
+      assert(isKnown, 'range cache: every record of a segment is in the table');
     }
     this.#count -= segment.ids.length;
   }

@@ -15,12 +15,12 @@ describe('WrittenRecords', () => {
         written.add(main, sub, record);
         model.set(`${main}.${sub}`, record);
       }
-      const asked = Math.max(1, main - random.below(60));
+      const requested = Math.max(1, main - random.below(60));
       for (let sub = 0; sub < 4; sub++) {
-        const found = written.get(asked, sub);
-        const kept = model.get(`${asked}.${sub}`);
+        const found = written.get(requested, sub);
+        const kept = model.get(`${requested}.${sub}`);
         if (found !== null) expect(found).toEqual(kept);
-        else if (asked === main) expect(kept).toBeUndefined();
+        else if (requested === main) expect(kept).toBeUndefined();
       }
     }
   });

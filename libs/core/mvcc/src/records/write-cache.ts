@@ -81,7 +81,7 @@ export class WriteCache {
     this.#bytes += this.#segmentBytes;
     while (this.#bytes > this.#bytesMax) {
       const oldest = this.#segments.shift();
-      assert(oldest !== undefined && oldest !== segment, 'there is room for one segment');
+      assert(oldest !== undefined && oldest !== segment, 'the cache fits one segment');
       this.#bytes -= this.#segmentBytes + (oldest as Segment).ends.length * POSITION_BYTES;
     }
     return segment;

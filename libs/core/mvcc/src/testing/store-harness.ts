@@ -31,11 +31,11 @@ export class StoreHarness {
   waitFor<T>(start: (done: (result: T) => void) => void): T {
     const response: { result?: T } = {};
     start((result) => {
-      assert(!('result' in response), 'answered once');
+      assert(!('result' in response), 'the callback runs once');
       response.result = result;
     });
     while (!('result' in response)) {
-      if (!this.tasks.runOne() && !this.store.compactionStep()) throw new Error('no answer');
+      if (!this.tasks.runOne() && !this.store.compactionStep()) throw new Error('no response');
     }
     return response.result as T;
   }
@@ -128,5 +128,5 @@ function expectSame(
       .map(([lease, keys]) => `${lease}:${[...keys].sort().join(',')}`)
       .sort()
       .join(';');
-  assert(text(a) === text(b), 'a start finds the attached keys of before');
+  assert(text(a) === text(b), 'lease attachments survive a restart');
 }

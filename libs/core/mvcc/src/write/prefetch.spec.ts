@@ -3,7 +3,7 @@ import { Compare, CompareTarget, PutRequest, type RequestOp, TxnRequest } from '
 import { StoreHarness } from '../testing/store-harness.js';
 
 const key = encodeUtf8('a');
-const ANSWER: RequestOp = {
+const PUT_WITH_PREV: RequestOp = {
   request: {
     $case: 'requestPut',
     requestPut: PutRequest.create({ key, value: encodeUtf8('2'), prevKv: true }),
@@ -20,8 +20,11 @@ function isReady(request: TxnRequest): boolean {
   return at.store.prefetch({ type: 'txn', request }, () => {});
 }
 
-function answersElse(compare: Partial<Compare>): TxnRequest {
-  return TxnRequest.create({ compare: [Compare.create({ key, ...compare })], failure: [ANSWER] });
+function putsOnFailure(compare: Partial<Compare>): TxnRequest {
+  return TxnRequest.create({
+    compare: [Compare.create({ key, ...compare })],
+    failure: [PUT_WITH_PREV],
+  });
 }
 
 const isOfRevision = (modRevision: number): Partial<Compare> => ({
@@ -33,7 +36,7 @@ test.each([
   ['holds', 2, true],
   ['fails', 1, false],
 ])('a transaction whose compare %s prefetches only for the chosen branch', (_, revision, ready) => {
-  const one = answersElse(isOfRevision(revision));
+  const one = putsOnFailure(isOfRevision(revision));
   expect(isReady(one)).toBe(ready);
   const request: RequestOp['request'] = { $case: 'requestTxn', requestTxn: one };
   expect(isReady(TxnRequest.create({ success: [{ request }] }))).toBe(ready);
@@ -44,5 +47,5 @@ test('a transaction that compares a value prefetches it', () => {
     target: CompareTarget.VALUE,
     targetUnion: { $case: 'value', value: key },
   };
-  expect(isReady(answersElse(value))).toBe(false);
+  expect(isReady(putsOnFailure(value))).toBe(false);
 });

@@ -151,7 +151,7 @@ function txnRecords(state: StoreState, txn: TxnRequest): RecordRevision[] {
 
 /** Used only if no compare needs a record. */
 const noRecord: RecordOf = () =>
-  assertDefined<Uint8Array>(null, 'a compare without a place reads no record');
+  assertDefined<Uint8Array>(null, 'only a value compare reads a record');
 
 /** Returns a predicate for the keys that the transaction may change. */
 function touchedBy(txn: TxnRequest): (key: ByteString) => boolean {

@@ -196,7 +196,7 @@ export class WriteTxn {
   #deleteAlive(history: KeyHistory, prevKv: boolean, previous: Uint8Array[]): void {
     const at = history.aliveAt(this.#main);
     if (at < 0) return;
-    assertEq(at, history.length - 1, 'a write comes behind all there is');
+    assertEq(at, history.length - 1, 'the deleted version is the newest');
     if (prevKv) previous.push(this.#state.records.now(history.mainAt(at), history.subAt(at)));
     this.#delete(history, at);
   }

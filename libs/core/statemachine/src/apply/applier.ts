@@ -258,7 +258,7 @@ export class Applier {
     const { leases, leaseRows } = this.#parts;
     const request = this.#keysOf(ids);
     for (const id of ids) {
-      assert(leases.revoke(id) !== null, 'a lease that is revoked is there');
+      assert(leases.revoke(id) !== null, 'the revoked lease exists');
       leaseRows.changed(id);
     }
     this.#ports.probe.count('etcd_debugging_lease_revoked_total', ids.length);

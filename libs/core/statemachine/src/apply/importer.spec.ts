@@ -120,13 +120,13 @@ function eventsFrom(source: Member, lo: number): ImportVersion[] {
 }
 
 function cutAtRandom<T>(all: readonly T[], random: Random, max: number): T[][] {
-  const pieces: T[][] = [];
+  const batches: T[][] = [];
   for (let at = 0; at < all.length;) {
     const n = 1 + random.below(max);
-    pieces.push(all.slice(at, at + n));
+    batches.push(all.slice(at, at + n));
     at += n;
   }
-  return pieces;
+  return batches;
 }
 
 function changeAtRandom(source: Member, log: LogWriter, random: Random, n: number): void {
@@ -212,9 +212,9 @@ describe('import steps', () => {
   test('block writes until END, and a session can retry a blocked write', () => {
     const target = new Target();
     target.add(target.log.openSession(9n));
-    const asked = { session: 9n, sequence: 1, lowestUnanswered: 1 };
+    const requested = { session: 9n, sequence: 1, lowestUnanswered: 1 };
     target.step({ step: ImportStep.BEGIN });
-    expect(codeOf(target.add(target.log.put('a', 'v', 0n, asked)))).toBe('importing');
+    expect(codeOf(target.add(target.log.put('a', 'v', 0n, requested)))).toBe('importing');
     target.step({ step: ImportStep.COPY, versions: [put('b', 5)] });
     target.step({ step: ImportStep.OPEN });
     for (const entry of [target.log.grant(5n), target.log.compact(2), target.log.delete('b')]) {
@@ -222,7 +222,7 @@ describe('import steps', () => {
     }
     expect(codeOf(target.step({ step: ImportStep.END, revision: 4 }))).toBe('import-order');
     expect(codeOf(target.step({ step: ImportStep.END, revision: 5 }))).toBe('ok');
-    expect(codeOf(target.add(target.log.put('a', 'v', 0n, asked)))).toBe('ok');
+    expect(codeOf(target.add(target.log.put('a', 'v', 0n, requested)))).toBe('ok');
     expect(target.steady.machine.store.revision).toBe(6);
     expect(codeOf(target.step({ step: ImportStep.FOLLOW }))).toBe('import-unknown');
   });

@@ -14,7 +14,7 @@ export const TAKEN_BUCKETS = [...KINDS.keys()].filter((bucket) => bucket !== Etc
 
 export function takenRow(bucket: ByteString, { key, value }: EngineRow): EngineRow {
   const own = new Uint8Array(1 + key.length);
-  own[0] = assertDefined(KINDS.get(bucket), 'a bucket that is taken row by row');
+  own[0] = assertDefined(KINDS.get(bucket), 'the bucket is converted row by row');
   own.set(key, 1);
   return { key: own, value };
 }

@@ -44,7 +44,7 @@ export function restoreLease(row: EngineRow, leases: Lessor): string | null {
 }
 
 function encodeLease(leases: Lessor, id: bigint): Uint8Array {
-  const view = assertDefined(leases.view(id, 0), 'a row of a lease that is there');
+  const view = assertDefined(leases.view(id, 0), 'the encoded lease exists');
   const { ttl, checkpointed, freshIndex } = view;
   return Lease.encode({ ID: id, TTL: ttl, remainingTTL: checkpointed, freshIndex });
 }

@@ -63,7 +63,7 @@ export class Member {
     let effects: string | null | undefined;
     machine.load((failure) => void (effects = failure));
     this.tasks.run();
-    assert(effects !== undefined, 'load came to an end');
+    assert(effects !== undefined, 'load completed');
     if (effects !== null) throw new Error(effects);
     this.machine = machine;
     return machine;
@@ -74,7 +74,7 @@ export class Member {
     while (!this.machine.prefetch(entry, () => undefined)) {
       this.tasks.run();
       if (this.failure !== null) throw new Error(this.failure);
-      assert(++tries < 10, 'prefetch comes to an end');
+      assert(++tries < 10, 'prefetch terminates');
     }
     const applied = this.machine.apply(entry, this.nowMs);
     const change = applied.confChange?.change ?? null;
@@ -97,7 +97,7 @@ export class Member {
   compactAll(): void {
     for (let steps = 0; this.machine.store.compactionStep(); steps++) {
       this.tasks.run();
-      assert(steps < 10_000, 'compaction comes to an end');
+      assert(steps < 10_000, 'compaction terminates');
     }
   }
 

@@ -40,7 +40,11 @@ export class FakeClient implements WatchSink {
       this.sendMany = (framed, count) => {
         const before = this.responses.length;
         const goesOn = sendFramed(this as unknown as ServerCall, framed, count);
-        assertEq(this.responses.length - before, count, 'a piece has as many as it says');
+        assertEq(
+          this.responses.length - before,
+          count,
+          'the batch has the stated number of responses',
+        );
         this.batches++;
         return goesOn;
       };

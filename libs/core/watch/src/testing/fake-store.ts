@@ -58,7 +58,10 @@ export class FakeStore implements WatchedStore {
   }
 
   compact(revision: Revision): void {
-    assert(revision > this.compactRevision && revision <= this.revision, 'a compaction moves on');
+    assert(
+      revision > this.compactRevision && revision <= this.revision,
+      'the compact revision increases',
+    );
     this.compactRevision = revision;
   }
 

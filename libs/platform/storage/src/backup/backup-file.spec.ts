@@ -47,7 +47,7 @@ test('reads all rows in order and reports progress', async () => {
 
 test('rejects a truncated file and a file with a flipped bit', async () => {
   const bytes = fs.readFileSync(at('whole'));
-  const refused = async (content: Uint8Array): Promise<string> => {
+  const rejected = async (content: Uint8Array): Promise<string> => {
     fs.writeFileSync(at('bad'), content);
     return readBackupFile(at('bad')).then(
       () => 'taken',
@@ -56,10 +56,10 @@ test('rejects a truncated file and a file with a flipped bit', async () => {
   };
   for (let i = 0; i < 40; i++) {
     const place = Math.floor((bytes.length * (i + 0.5)) / 40);
-    expect([place, await refused(bytes.subarray(0, place))]).toEqual([place, 'backup-damaged']);
+    expect([place, await rejected(bytes.subarray(0, place))]).toEqual([place, 'backup-damaged']);
     const copy = Buffer.from(bytes);
     copy[place] = (copy[place] as number) ^ 4;
-    expect([place, await refused(copy)]).toEqual([place, 'backup-damaged']);
+    expect([place, await rejected(copy)]).toEqual([place, 'backup-damaged']);
   }
 });
 

@@ -132,8 +132,8 @@ class BackupReader {
       }
       this.#options.onProgress?.(at + chunk.length, dataBytes);
     }
-    const fault = rows.finish();
-    if (fault !== null) throw this.#error(fault);
+    const error = rows.finish();
+    if (error !== null) throw this.#error(error);
   }
 
   /** Allocates a new buffer for each read, because rows are views into it. */

@@ -46,19 +46,19 @@ test('files have mode 0600 and are opened with O_DSYNC on Linux', async () => {
 
 test('close calls back once, after the operations in flight', async () => {
   const disk = new FileLogDisk(temporaryDirectory());
-  const answers: string[] = [];
+  const replies: string[] = [];
   await new Promise<void>((closed) => {
     disk.create('a', 1_000_000, () => {
-      answers.push('created');
+      replies.push('created');
       disk.close(() => {
-        answers.push('closed');
+        replies.push('closed');
         closed();
       });
     });
   });
   // A second callback would run within the next few event-loop iterations.
   for (let turn = 0; turn < 10; turn++) await new Promise((next) => setImmediate(next));
-  expect(answers).toEqual(['created', 'closed']);
+  expect(replies).toEqual(['created', 'closed']);
 });
 
 test('the event loop keeps running while a write is stalled', async () => {
@@ -130,7 +130,7 @@ test('calls back asynchronously even after a failure', async () => {
   const { system } = faultyFs({ calls: ['open'], code: 'EIO' });
   const disk = new FileLogDisk(temporaryDirectory(), system);
   await outcome((done) => disk.create('a', 10, done));
-  let answer: DiskFailure | null | undefined;
-  disk.write('a', 0, [new Uint8Array(1)], (failure) => (answer = failure));
-  expect(answer).toBeUndefined();
+  let reply: DiskFailure | null | undefined;
+  disk.write('a', 0, [new Uint8Array(1)], (failure) => (reply = failure));
+  expect(reply).toBeUndefined();
 });

@@ -36,7 +36,7 @@ test('a directory is bootstrapped once and retains its identity', async () => {
   expect(directory.identity).toEqual(IDENTITY);
   expect(directory.current).toEqual(CURRENT);
   expect(directory.warnings).toEqual([]);
-  expect(() => directory.beginBirthSync()).toThrow('born once');
+  expect(() => directory.beginBirthSync()).toThrow('bootstrapped once');
   await directory.close();
 });
 

@@ -135,7 +135,7 @@ export class MemberDirectory implements DataDirectory {
   }
 
   get current(): Current {
-    assert(this.#current !== null, 'the member was born');
+    assert(this.#current !== null, 'the member is bootstrapped');
     return this.#current;
   }
 
@@ -166,7 +166,7 @@ export class MemberDirectory implements DataDirectory {
    * log on `logDisk`, fills `state-1`, and calls `finishBootstrapSync`.
    */
   beginBirthSync(): void {
-    assert(this.#identity === null, 'a member is born once');
+    assert(this.#identity === null, 'a member is bootstrapped once');
     this.#files.replaceSync('birth', new Uint8Array(0));
     for (const name of fs.readdirSync(this.#member)) {
       if (name === 'birth' || name === 'lock') continue;
@@ -183,7 +183,7 @@ export class MemberDirectory implements DataDirectory {
 
   /** Completes bootstrap by writing the identity. */
   finishBirthSync(identity: Identity, current: Current): void {
-    assert(fs.existsSync(path.join(this.#member, 'birth')), 'a birth was begun');
+    assert(fs.existsSync(path.join(this.#member, 'birth')), 'bootstrap has started');
     this.#files.replaceSync('current', encodeCurrent(current));
     this.#files.replaceSync('identity', encodeIdentity(identity));
     fs.rmSync(path.join(this.#member, 'birth'));
@@ -213,7 +213,7 @@ export class MemberDirectory implements DataDirectory {
   }
 
   removeState(stateNumber: number, done: DiskDone): void {
-    assert(this.#current?.stateNumber !== stateNumber, 'the current state stays');
+    assert(this.#current?.stateNumber !== stateNumber, 'the current state is not removed');
     this.#files.remove(path.basename(this.#state(stateNumber)), done);
   }
 

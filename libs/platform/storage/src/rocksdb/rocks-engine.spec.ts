@@ -169,10 +169,10 @@ describe('a sequential scan of a snapshot', () => {
       await write(engine, ...part);
     }
     const snapshot = engine.snapshot();
-    let turns = 0;
+    let iterations = 0;
     let reading = true;
     const count = (): void => {
-      turns++;
+      iterations++;
       if (reading) setImmediate(count);
     };
     setImmediate(count);
@@ -180,7 +180,7 @@ describe('a sequential scan of a snapshot', () => {
     reading = false;
     expect(text.length).toBe(250 * (big.length + 6) - 1);
     // 25 MB in slices of 1 MiB.
-    expect(turns).toBeGreaterThan(20);
+    expect(iterations).toBeGreaterThan(20);
     snapshot.release();
     await close(engine);
   });
@@ -190,10 +190,10 @@ test('serves many concurrent reads and limits each to 1,000 rows', async () => {
   const engine = await RocksEngine.open(path.join(temporaryDirectory(), 's'));
   const ops = Array.from({ length: 3000 }, (_, i) => put(`k${`${i}`.padStart(5, '0')}`, `${i}`));
   await write(engine, ...ops);
-  const answers = await Promise.all(
+  const replies = await Promise.all(
     Array.from({ length: 100 }, (_, i) => get(engine, `k${`${i}`.padStart(5, '0')}`)),
   );
-  expect(answers).toEqual(Array.from({ length: 100 }, (_, i) => `${i}`));
+  expect(replies).toEqual(Array.from({ length: 100 }, (_, i) => `${i}`));
   expect((await scan(engine, '', null, 1000)).split(' ')).toHaveLength(1000);
   expect(() => engine.scan(encodeUtf8(''), null, 1001, () => {})).toThrow('rows of a scan');
   await flush(engine);
@@ -291,9 +291,9 @@ test('a flipped bit in a table file causes an error, never a wrong value', async
     flipBit(table, offset, 16);
     try {
       engine = await RocksEngine.open(directory);
-      const answer = await scan(engine, '', null);
-      if (answer !== whole) {
-        expect(answer).not.toContain('=');
+      const reply = await scan(engine, '', null);
+      if (reply !== whole) {
+        expect(reply).not.toContain('=');
         found++;
       }
       await close(engine);

@@ -84,7 +84,7 @@ export class RowCursor {
 
   /** Returns the next `limit` rows, or fewer at the end. */
   next(limit: number): Promise<readonly EngineRow[]> {
-    assert(this.#waiting === null, 'one piece at a time');
+    assert(this.#waiting === null, 'one read at a time');
     if (this.#error !== null) return Promise.reject(this.#error as Error);
     if (this.#ended || limit === 0) return Promise.resolve([]);
     return new Promise((resolve, reject) => {

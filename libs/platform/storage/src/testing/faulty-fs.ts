@@ -16,7 +16,7 @@ export interface Fault {
 type Callback = (error: Error | null, ...rest: unknown[]) => void;
 
 function injectedError(code: string): Error {
-  return Object.assign(new Error(`${code}: planted`), { code });
+  return Object.assign(new Error(`${code}: injected`), { code });
 }
 
 /** Returns the wrapped functions and a counter of failed calls. */
@@ -33,22 +33,22 @@ export function faultyFs(fault: Fault): { readonly system: FileSystem; failed: (
       failed++;
       const done = args.at(-1);
       if (typeof done !== 'function') throw injectedError(fault.code);
-      const answer = done as Callback;
+      const reply = done as Callback;
       const short = fault.shortBytes ?? 0;
       if (short === 0 || (call !== 'writev' && call !== 'write')) {
-        setImmediate(answer, injectedError(fault.code));
+        setImmediate(reply, injectedError(fault.code));
         return undefined;
       }
       // Report a short write for the bytes that fit. The next call fails.
       failed--;
       seen--;
-      return shortWrite(call, args, short, answer);
+      return shortWrite(call, args, short, reply);
     };
   }
-  const shortWrite = (call: string, args: unknown[], short: number, answer: Callback): void => {
+  const shortWrite = (call: string, args: unknown[], short: number, reply: Callback): void => {
     if (spent) {
       failed++;
-      setImmediate(answer, injectedError(fault.code));
+      setImmediate(reply, injectedError(fault.code));
       return;
     }
     spent = true;
@@ -57,7 +57,7 @@ export function faultyFs(fault: Fault): { readonly system: FileSystem; failed: (
     const position = (call === 'writev' ? args[2] : args[4]) as number;
     const bytes = Buffer.concat(chunks).subarray(0, short);
     NODE_FS.write(fd, bytes, 0, bytes.length, position, (error, written) => {
-      answer(error, written);
+      reply(error, written);
     });
   };
   let spent = false;

@@ -42,7 +42,7 @@ export function dataOf(index: number): Uint8Array {
 
 export interface Driven {
   readonly acknowledged: number;
-  readonly asked: number;
+  readonly requested: number;
   /** The code of the first failure, or null. */
   readonly failure: string | null;
   /** Successes reported after the first failure. Must be 0. */
@@ -60,22 +60,22 @@ export function drive(
 ): Promise<Driven> {
   return new Promise((resolve) => {
     const base = log.lastIndex;
-    let asked = base;
+    let requested = base;
     let acknowledged = base;
     let failure: string | null = null;
     let late = 0;
     let inFlight = 0;
     let now = 0;
     let cut = false;
-    const answer = (): Driven => ({ acknowledged, asked, failure, late });
+    const reply = (): Driven => ({ acknowledged, requested, failure, late });
     const step = (): void => {
       now += 30;
       log.tick(now);
-      if (dead() || (inFlight === 0 && (failure !== null || asked === base + count))) {
-        resolve(answer());
+      if (dead() || (inFlight === 0 && (failure !== null || requested === base + count))) {
+        resolve(reply());
         return;
       }
-      while (failure === null && inFlight < 4 && asked < base + count) append();
+      while (failure === null && inFlight < 4 && requested < base + count) append();
       if (!cut && acknowledged > base + count / 2) {
         cut = true;
         log.cutTo(acknowledged - 5, CONF, () => {});
@@ -83,7 +83,7 @@ export function drive(
       setImmediate(step);
     };
     const append = (): void => {
-      const index = ++asked;
+      const index = ++requested;
       inFlight++;
       const entries: Entry[] = [{ index, term: 1, type: EntryType.NORMAL, data: dataOf(index) }];
       const hardState = { term: 1, vote: 2n, commit: acknowledged };

@@ -29,8 +29,8 @@ export function powerLossFs(
         tear(args[0] as number, Buffer.concat(chunks), position, random);
         return;
       }
-      real(...args, (...answer: unknown[]) => {
-        if (!dead) done(...answer);
+      real(...args, (...reply: unknown[]) => {
+        if (!dead) done(...reply);
       });
     };
   }

@@ -81,7 +81,7 @@ export function bytesOf(buffer: Uint8Array): BoltBytes {
   return {
     length: buffer.length,
     read(at, length) {
-      if (at + length > buffer.length) throw new Error(`read behind the end, at ${at}`);
+      if (at + length > buffer.length) throw new Error(`read past the end, at ${at}`);
       return buffer.subarray(at, at + length);
     },
   };
