@@ -1,12 +1,12 @@
 /**
- * Assertions that stay on in production: a broken invariant stops the process before it can spread.
+ * Assertions that stay enabled in production, so that a broken invariant stops the process before
+ * it corrupts data.
  *
- * The message is a plain string, never a template built when all is well; the comparing forms put
- * the values in only once they have failed. What comes from outside (a client, a peer, a file) is
- * checked and answered, never asserted.
+ * Pass a constant message: the comparing forms add the values only on failure. Never assert on
+ * external input; validate it and return an error.
  */
 
-/** A broken invariant of our own. Nothing catches it: the process stops. */
+/** A broken internal invariant. It is not caught, so the process exits. */
 export class AssertionError extends Error {
   override readonly name = 'AssertionError';
 }
@@ -36,7 +36,7 @@ export function assertLe(a: number, b: number, message: string): void {
   if (!(a <= b)) fail(`${message}: ${a} > ${b}`);
 }
 
-/** Ends an exhaustive `switch`: the compiler proves it is never reached, and so does the run. */
+/** Ends an exhaustive `switch`, with a check at compile time and at run time. */
 export function unreachable(value: never): never {
   return fail(`unreachable: ${String(value)}`);
 }

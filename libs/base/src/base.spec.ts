@@ -25,14 +25,14 @@ import {
 const SEED = Number(process.env['SEED'] ?? 5);
 
 describe('assertions', () => {
-  test('a broken invariant throws an AssertionError that names the values', () => {
+  test('a failed assertion throws an AssertionError with the values', () => {
     expect(() => assert(false, 'no')).toThrow(AssertionError);
     expect(() => assertLe(2, 1, 'applied <= commit')).toThrow('applied <= commit: 2 > 1');
     expect(() => assertLt(1, 1, 'x')).toThrow('x: 1 >= 1');
     expect(() => assertEq(1n, 2n, 'x')).toThrow('x: 1 != 2');
   });
 
-  test('a kept invariant throws nothing, and NaN keeps none', () => {
+  test('a true assertion does not throw, and a comparison with NaN fails', () => {
     assert(true, 'x');
     assertLe(1, 1, 'x');
     expect(() => assertLe(Number.NaN, 1, 'x')).toThrow(AssertionError);
@@ -48,11 +48,11 @@ describe('crc32c', () => {
     ['31 to 0', Uint8Array.from({ length: 32 }, (_, i) => 31 - i), 0x113fdb5c],
     ['123456789', encodeUtf8('123456789'), 0xe3069283],
     ['nothing', new Uint8Array(0), 0],
-  ])('of %s is the known value', (_name, bytes, expected) => {
+  ])('matches the test vector for %s', (_name, bytes, expected) => {
     expect(crc32c(bytes)).toBe(expected);
   });
 
-  test('carried on over pieces it equals that of the whole', () => {
+  test('can be computed incrementally', () => {
     const random = new Random(SEED);
     for (let round = 0; round < 200; round++) {
       const bytes = Uint8Array.from({ length: random.below(100) }, () => random.below(256));
@@ -64,7 +64,7 @@ describe('crc32c', () => {
 });
 
 describe('bytes', () => {
-  test('byte strings sort as their bytes do, and go back and forth', () => {
+  test('byte strings round-trip and sort like their bytes', () => {
     const random = new Random(SEED);
     const make = (): Uint8Array =>
       Uint8Array.from({ length: random.below(5) }, () => random.pick([0, 1, 0x7f, 0x80, 0xff]));
@@ -77,7 +77,7 @@ describe('bytes', () => {
     }
   });
 
-  test('long byte strings are made whole', () => {
+  test('converts byte strings of any length', () => {
     const bytes = Uint8Array.from({ length: 100_001 }, (_, i) => i & 255);
     expect(equalBytes(fromByteString(toByteString(bytes)), bytes)).toBe(true);
     for (let n = 0; n < 80; n++)
@@ -92,7 +92,7 @@ describe('bytes', () => {
 });
 
 describe('utf8', () => {
-  test('agrees with the host on valid text', () => {
+  test('agrees with TextEncoder on valid text', () => {
     const texts = ['', 'ascii', 'grüße', '漢字', '😀 mixed é', '\u0000\u007f\u0080\u07ff\uffff'];
     for (const text of texts) {
       expect([...encodeUtf8(text)]).toEqual([...new TextEncoder().encode(text)]);
@@ -104,7 +104,7 @@ describe('utf8', () => {
     expect(decodeUtf8(encodeUtf8('a\ud800b\udc00'))).toBe('a\ufffdb\ufffd');
   });
 
-  test('invalid bytes become U+FFFD and never an error', () => {
+  test('invalid bytes become U+FFFD', () => {
     const random = new Random(SEED);
     for (let round = 0; round < 5_000; round++) {
       const bytes = Uint8Array.from({ length: random.below(8) }, () => random.below(256));
@@ -117,7 +117,7 @@ describe('utf8', () => {
 });
 
 describe('Random', () => {
-  test('the same seed gives the same numbers, and the known first ones', () => {
+  test('the seed determines the sequence', () => {
     const draw = (seed: number): number[] => {
       const random = new Random(seed);
       return Array.from({ length: 4 }, () => random.uint32());
@@ -126,7 +126,7 @@ describe('Random', () => {
     expect(draw(1)).not.toEqual(draw(2));
   });
 
-  test('below stays below and reaches every value', () => {
+  test('below returns every value in its range and no other', () => {
     const random = new Random(SEED);
     const seen = new Set<number>();
     for (let i = 0; i < 1_000; i++) seen.add(random.below(7));
@@ -136,7 +136,7 @@ describe('Random', () => {
 });
 
 describe('BoundedQueue', () => {
-  test('keeps order over growth and wrap, and refuses at its bound', () => {
+  test('preserves order while growing and wrapping, and rejects items at its limit', () => {
     const random = new Random(SEED);
     const queue = new BoundedQueue<number>(50);
     const model: number[] = [];
@@ -163,7 +163,7 @@ describe('seriesOf', () => {
   const labels = { op: 'Put' };
   beforeEach(() => told.splice(0));
 
-  test('a probe without series is told by name, labels included', () => {
+  test('records by name and labels if the probe has no series', () => {
     const series = seriesOf(byName, 'etcd_mvcc_put_total', labels);
     series.add(2);
     series.observe(0.5);
@@ -174,7 +174,7 @@ describe('seriesOf', () => {
     ]);
   });
 
-  test('a series of the probe is taken as it is, and one that it has not is told by name', () => {
+  test("uses the probe's own series if it has one", () => {
     const own: ProbeSeries = { add: () => undefined, observe: () => undefined };
     const probe: Probe = {
       ...byName,

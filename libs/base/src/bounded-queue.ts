@@ -1,10 +1,8 @@
 import { assert } from './assert.js';
 
 /**
- * First in, first out, over a ring that grows up to a fixed bound.
- *
- * `push` answers false when the bound is reached: the caller turns that into back-pressure or a named
- * error, never into loss.
+ * A FIFO queue in a ring buffer that grows up to a limit. At the limit, `push` returns false, and
+ * the caller must apply backpressure or return an error.
  */
 export class BoundedQueue<T> {
   readonly max: number;

@@ -1,18 +1,17 @@
 /**
- * Bytes and byte strings.
+ * Byte arrays and byte strings. Pure packages do not use Buffer.
  *
- * Pure rooms know no Buffer. A *byte string* is a JavaScript string with one UTF-16 unit (0..255)
- * for each byte: V8 stores it in one byte a character, compares it like memcmp, and a Map can be
- * keyed by it. Keys of the store are byte strings in the core rooms; comparing two with `<` is
- * comparing their bytes.
+ * A *byte string* has one UTF-16 unit (0 to 255) per byte. V8 stores it with one byte per
+ * character, `<` compares it bytewise, and it can be a Map key. The core packages represent keys as
+ * byte strings.
  */
 
-/** A key, or any other bytes, with one character (0..255) for each byte. */
+/** Bytes as a string with one character (0 to 255) per byte. */
 export type ByteString = string;
 
 export const EMPTY_BYTES: Uint8Array = new Uint8Array(0);
 
-/** Negative, 0 or positive as `a` sorts before, with or after `b`, bytewise. */
+/** Compares bytewise, with the result convention of `Array.prototype.sort`. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const n = a.length < b.length ? a.length : b.length;
   for (let i = 0; i < n; i++) {
@@ -28,7 +27,6 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return true;
 }
 
-/** One new array holding all chunks in order. */
 export function concatBytes(chunks: readonly Uint8Array[]): Uint8Array {
   let length = 0;
   for (const c of chunks) length += c.length;
@@ -42,17 +40,17 @@ export function concatBytes(chunks: readonly Uint8Array[]): Uint8Array {
 }
 
 const CHUNK = 4096;
-/** Up to here, one call for all characters, out of an array that is there, costs the least. */
+/** Up to this length, one call with a reused array of character codes is the fastest. */
 const SHORT = 64;
 /**
- * Up to here, some calls for a few characters each. V8 puts off joining the pieces of a longer text,
- * and whoever looks it up in a table pays three times as much for that.
+ * Up to this length, concatenation is the fastest. V8 represents longer concatenations as ropes,
+ * which triples the cost of a Map lookup.
  */
 const PIECED = 12;
-/** Scratch, by length; never holds a value between two calls. */
+/** Scratch arrays, indexed by length. */
 const CODES = Array.from({ length: SHORT + 1 }, (_, length) => new Array<number>(length).fill(0));
 
-/** The byte string of `bytes[lo, hi)`. Copies. */
+/** Copies `bytes[lo, hi)` into a byte string. */
 export function toByteString(bytes: Uint8Array, lo = 0, hi = bytes.length): ByteString {
   if (hi - lo <= SHORT) return shortString(bytes, lo, hi);
   if (hi - lo <= CHUNK) {
@@ -100,7 +98,6 @@ function shortString(bytes: Uint8Array, lo: number, hi: number): ByteString {
   return out;
 }
 
-/** The bytes of a byte string, as a new array. */
 export function fromByteString(text: ByteString): Uint8Array {
   const out = new Uint8Array(text.length);
   for (let i = 0; i < text.length; i++) out[i] = text.charCodeAt(i);
@@ -109,7 +106,7 @@ export function fromByteString(text: ByteString): Uint8Array {
 
 const HEX = '0123456789abcdef';
 
-/** Lower-case hex, two digits a byte. */
+/** Returns lowercase hexadecimal with two digits per byte. */
 export function toHex(bytes: Uint8Array): string {
   let out = '';
   for (const b of bytes) out += (HEX[b >> 4] as string) + (HEX[b & 15] as string);

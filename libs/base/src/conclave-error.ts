@@ -1,8 +1,6 @@
 /**
- * Operating trouble, at the edges of the program (adapters, apps, SDK).
- *
- * Pure rooms return trouble as values, `{ok: false, code, ...}`; only edges throw. Callers branch on
- * `code`, never on the message.
+ * An operational error, thrown by adapters, apps and the SDK. Pure packages return `{ ok: false,
+ * code }` instead. Match on `code`, never on the message.
  */
 export class ConclaveError<Code extends string = string> extends Error {
   override readonly name: string = 'ConclaveError';

@@ -1,10 +1,10 @@
 import { Random, crc32c, encodeUtf8, joinCrc32c } from './index.js';
 
-test('the check value of CRC-32C is that of RFC 3720', () => {
+test('returns the standard CRC-32C check value', () => {
   expect(crc32c(encodeUtf8('123456789'))).toBe(0xe306_9283);
 });
 
-test('the checksum of two pieces comes out of theirs', () => {
+test('combines the checksums of two buffers', () => {
   const seed = Number(process.env['SEED'] ?? 20_261_123);
   const random = new Random(seed);
   for (let round = 0; round < 300; round++) {
@@ -16,8 +16,8 @@ test('the checksum of two pieces comes out of theirs', () => {
   }
 });
 
-test('pieces longer than 4 GiB are joined as well', () => {
-  // Joining n zero bytes twice is joining 2n of them.
+test('combines checksums of buffers longer than 4 GiB', () => {
+  // Appending n zero bytes twice equals appending 2n.
   const half = 3 * 2 ** 31;
   const zeros = (length: number, crc: number): number => joinCrc32c(crc, 0, length);
   expect(zeros(half, zeros(half, 0x1234_5678))).toBe(zeros(2 * half, 0x1234_5678));

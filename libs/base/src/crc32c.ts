@@ -1,9 +1,4 @@
-/**
- * CRC-32C (Castagnoli), RFC 3720 appendix B.4; slicing by eight.
- *
- * `crc32c(bytes, previous)` carries a checksum on, so a chain over many pieces equals the checksum of
- * their concatenation. No allocation.
- */
+/** CRC-32C (Castagnoli) as in RFC 3720 appendix B.4, using slicing-by-8. */
 const POLYNOMIAL = 0x82f6_3b78;
 
 const TABLES: readonly Uint32Array[] = makeTables();
@@ -38,7 +33,7 @@ const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as unknown as [
   Uint32Array,
 ];
 
-/** The checksum (unsigned 32 bits) of `bytes[lo, hi)`, carried on from `previous`. */
+/** Returns the unsigned checksum of `bytes[lo, hi)`, continuing from the checksum `previous`. */
 export function crc32c(bytes: Uint8Array, previous = 0, lo = 0, hi = bytes.length): number {
   let c = ~previous;
   let i = lo;
@@ -63,10 +58,10 @@ export function crc32c(bytes: Uint8Array, previous = 0, lo = 0, hi = bytes.lengt
   return ~c >>> 0;
 }
 
-/** Reflected polynomial 1: x^0. */
+/** The polynomial 1 in reflected bit order. */
 const ONE = 0x8000_0000;
 
-/** Product of two polynomials modulo that of CRC-32C, reflected. */
+/** Multiplies two reflected polynomials modulo the CRC-32C polynomial. */
 function multiply(a: number, b: number): number {
   let product = 0;
   let factor = b;
@@ -77,7 +72,7 @@ function multiply(a: number, b: number): number {
   return product >>> 0;
 }
 
-/** x to the power of 8 * 2^i, for i below 53. */
+/** SHIFTS[i] is x to the power of 8 * 2^i. */
 const SHIFTS: readonly number[] = makeShifts();
 
 function makeShifts(): number[] {
@@ -91,8 +86,8 @@ function makeShifts(): number[] {
 }
 
 /**
- * The checksum of two pieces together, out of theirs: that of `second`, which is `length` bytes long, carried
- * on from `first`. Costs some microseconds, however long the pieces are.
+ * Returns the checksum of two concatenated buffers from their checksums and the `length` of the
+ * second. Takes O(log length) time.
  */
 export function joinCrc32c(first: number, second: number, length: number): number {
   let shift = ONE;

@@ -1,6 +1,6 @@
 import { DeadlineHeap, Random } from './index.js';
 
-test('any order of scheduling, moving and removing keeps the heap ordered and its slots right', () => {
+test('stays ordered under random scheduling and removal', () => {
   const random = new Random(Number(process.env['SEED'] ?? 20_260_803));
   const heap = new DeadlineHeap();
   const items = Array.from({ length: 60 }, (_, i) => ({ id: BigInt(i), dueMs: 0, slot: -1 }));

@@ -1,17 +1,18 @@
 import { assert, assertEq, assertLt } from './assert.js';
 
 /**
- * A binary heap of what is due at some time, the earliest first, with removal and rescheduling from the
- * middle: each item carries its own position, so both cost O(log n) and no search.
+ * A binary min-heap ordered by deadline. Each item stores its position, so removing or rescheduling
+ * it takes O(log n). Ties go to the lower ID, which makes the order independent of the heap's
+ * history.
  *
- * Invariants: `items[i].slot === i`; no item is due before its parent; an item outside has slot -1.
- * Ties go to the lower id, so that the order of expiry does not depend on the history of the heap.
+ * Invariants: `items[i].slot === i`, no item is due before its parent, and an item outside the heap
+ * has slot -1.
  */
 export interface HeapItem {
   readonly id: bigint;
-  /** In milliseconds of the caller's clock. Changed only through `DeadlineHeap.schedule`. */
+  /** Milliseconds on the caller's clock. Change it only through `DeadlineHeap.schedule`. */
   dueMs: number;
-  /** Position in the heap, -1 when outside. Written by the heap alone. */
+  /** The position in the heap, or -1. Only the heap writes it. */
   slot: number;
 }
 
@@ -26,12 +27,12 @@ export class DeadlineHeap<T extends HeapItem> {
     return this.#items.length;
   }
 
-  /** The item due first. */
+  /** Returns the item that is due first. */
   peek(): T | undefined {
     return this.#items[0];
   }
 
-  /** Puts `item` in, or moves it, to be due at `dueMs`. */
+  /** Inserts or reschedules `item`. */
   schedule(item: T, dueMs: number): void {
     assert(Number.isFinite(dueMs), 'a due time is a finite number');
     item.dueMs = dueMs;
@@ -43,7 +44,7 @@ export class DeadlineHeap<T extends HeapItem> {
     this.#down(item.slot);
   }
 
-  /** Takes `item` out; nothing happens if it is not inside. */
+  /** Does nothing if `item` is not in the heap. */
   remove(item: T): void {
     if (item.slot < 0) return;
     const slot = item.slot;
@@ -58,7 +59,7 @@ export class DeadlineHeap<T extends HeapItem> {
     this.#down(last.slot);
   }
 
-  /** The same for many, in O(n) if they are a large part of all. */
+  /** Rebuilds the heap in O(n) if `items` are a large share of it. */
   removeAll(items: readonly T[]): void {
     if (items.length < this.#items.length / 8) {
       for (const item of items) this.remove(item);
@@ -80,7 +81,7 @@ export class DeadlineHeap<T extends HeapItem> {
     this.#items.length = 0;
   }
 
-  /** O(n): checks every invariant. For tests. */
+  /** Checks all invariants in O(n), for tests. */
   verify(): void {
     for (let i = 0; i < this.#items.length; i++) {
       const item = this.#items[i] as T;

@@ -1,29 +1,31 @@
 /**
- * Deadlines of many calls on one timer: calls wait in buckets of 10 ms, one timer runs while any
- * bucket is filled. A call is told at or up to one bucket after its deadline, never before.
+ * Tracks many deadlines with one timer, in buckets of 10 ms. An item expires at most one bucket
+ * after its deadline, and never before it.
  */
 import { assertLe } from './assert.js';
 
 const BUCKET_MS = 10;
-/** About 28 years; longer deadlines are cut, which no process lives to notice. */
+/** About 32 years. Longer timeouts are clamped. */
 const TIMEOUT_MS_MAX = 1e12;
 
-/** Something with a deadline; `bucket` belongs to the wheel. */
+/** An item with a deadline. Only the wheel writes `deadlineBucket`. */
 export interface Expiring {
   deadlineBucket: number;
   deadlineExceeded(): void;
 }
 
-/** Runs `task` every `ms` until the answer is called. It should not keep the process alive. */
+/**
+ * Runs `task` every `ms` until the returned function is called. Must not keep the process alive.
+ */
 export type Ticker = (ms: number, task: () => void) => () => void;
 
-/** Adds and removes in constant time; nothing runs while it is empty. */
+/** Adds and removes items in constant time. The timer runs only while there are items. */
 export class DeadlineWheel {
   readonly #buckets = new Map<number, Set<Expiring>>();
   readonly #nowMs: () => number;
   readonly #ticker: Ticker;
   #stop: (() => void) | null = null;
-  /** Every bucket up to this one was told. */
+  /** The last bucket that has expired. */
   #done = 0;
 
   constructor(nowMs: () => number, ticker: Ticker) {
@@ -50,7 +52,7 @@ export class DeadlineWheel {
     if (this.#buckets.size === 0) this.#rest();
   }
 
-  /** Tells everyone whose deadline has passed; the timer calls it. */
+  /** Expires the items whose deadlines have passed. */
   expire(): void {
     const now = Math.floor(this.#nowMs() / BUCKET_MS);
     assertLe(this.#done, now, 'time does not go back');
@@ -61,7 +63,9 @@ export class DeadlineWheel {
     if (this.#buckets.size === 0) this.#rest();
   }
 
-  /** After a long pause it is cheaper to look at the filled buckets than at all that passed. */
+  /**
+   * After a long pause, scanning the non-empty buckets is cheaper than scanning all elapsed ones.
+   */
   #dueBuckets(now: number): number[] {
     const due: number[] = [];
     for (const bucket of this.#buckets.keys()) if (bucket <= now) due.push(bucket);

@@ -1,6 +1,7 @@
-/** How far apart two words are, to tell somebody who mistyped a name which one is meant. */
-
-/** Characters to insert, remove or replace until `a` is `b` (Levenshtein); O(a.length * b.length). */
+/**
+ * Returns the Levenshtein distance, for suggesting a name after a typo. Takes O(a.length *
+ * b.length).
+ */
 export function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {

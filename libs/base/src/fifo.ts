@@ -1,6 +1,6 @@
 /**
- * First in, first out, without a bound of its own: for owners that bound what they put in otherwise
- * (credit, open Calls). Shifting is O(1) on average; the array is compacted when half is spent.
+ * An unbounded FIFO queue, for owners that limit it by other means, such as flow control. `shift`
+ * takes amortized constant time.
  */
 export class Fifo<T> {
   #items: (T | undefined)[] = [];
@@ -14,7 +14,7 @@ export class Fifo<T> {
     this.#items.push(item);
   }
 
-  /** `at`: how many are in front. */
+  /** Returns the item at position `at` from the front. */
   peek(at = 0): T | undefined {
     return this.#items[this.#head + at];
   }

@@ -16,11 +16,11 @@ test.each([
   ['big-endian UTF-16 with a mark', utf16(`\ufeff${TEXT}`, true)],
   ['UTF-16 without a mark', utf16(TEXT, false)],
   ['big-endian UTF-16 without a mark', utf16(TEXT, true)],
-])('%s is read as what was typed', (_, bytes) => {
+])('decodes %s', (_, bytes) => {
   expect(fileText(bytes)).toEqual({ ok: true, text: TEXT });
 });
 
-test('the replacement character, and an empty file, are text', () => {
+test('accepts the replacement character and an empty file', () => {
   expect(fileText(Buffer.from('\ufffd'))).toEqual({ ok: true, text: '\ufffd' });
   expect(fileText(new Uint8Array(0))).toEqual({ ok: true, text: '' });
 });
@@ -40,7 +40,7 @@ test.each([
   ['half of a pair in UTF-16', utf16('a\ud800b', false), 'not valid UTF-16'],
   ['UTF-16 cut in a character', utf16('ab', false).subarray(0, 3), 'truncated'],
   ['bytes', Uint8Array.of(1, 2, 0, 3), 'NUL bytes'],
-])('%s is refused, and the reason says what to do', (_, bytes, reason) => {
+])('rejects %s and explains the fix', (_, bytes, reason) => {
   const read = fileText(bytes);
   expect(read).toMatchObject({ ok: false, reason: expect.stringContaining(reason) });
   expect(read).toMatchObject({ reason: expect.stringContaining('save the file as UTF-8') });

@@ -1,11 +1,11 @@
 /**
- * The text of a file as people, editors and Windows save it: UTF-8 or UTF-16, with or without a byte-order
- * mark, lines ended by LF, CR LF or CR. Anything else is refused by name: a code page that is guessed
- * wrongly turns `Zürich` into another word, and a data directory into another, empty one.
+ * Decodes a text file in UTF-8 or UTF-16, with or without a byte order mark, and with any line
+ * endings. Other encodings are rejected, because a wrong guess could change a path and select an
+ * empty data directory.
  */
 import { decodeUtf8, encodeUtf8 } from './utf8.js';
 
-/** `text` has LF at the end of its lines and no byte-order mark; `reason` says what to do. */
+/** `text` has LF line endings and no byte order mark. `reason` explains how to fix the file. */
 export type FileText =
   | { readonly ok: true; readonly text: string }
   | { readonly ok: false; readonly reason: string };
@@ -15,7 +15,7 @@ const SAVE = 'save the file as UTF-8';
 export function fileText(bytes: Uint8Array): FileText {
   const isLittle = bytes[0] === 0xff && bytes[1] === 0xfe;
   const isBig = bytes[0] === 0xfe && bytes[1] === 0xff;
-  // Without a mark every other byte of UTF-16 is 0 where it holds a letter of a flag's name.
+  // Without a byte order mark, UTF-16 is recognized by the zero byte of its first ASCII character.
   const isBareLittle = bytes.length > 1 && bytes[0] !== 0 && bytes[1] === 0;
   const isBareBig = bytes.length > 1 && bytes[0] === 0 && bytes[1] !== 0;
   if (isLittle || isBig || isBareLittle || isBareBig) {
@@ -34,7 +34,7 @@ export function fileText(bytes: Uint8Array): FileText {
   return checked(text);
 }
 
-/** `low`: which byte of each pair is the lower one. */
+/** `low` is the index of the low byte in each pair. */
 function utf16(bytes: Uint8Array, low: 0 | 1): FileText {
   if (bytes.length % 2 !== 0) return { ok: false, reason: `the file is truncated UTF-16; ${SAVE}` };
   let text = '';
@@ -57,7 +57,7 @@ function lines(text: string): string {
   return text.replace(/\r\n?/g, '\n');
 }
 
-/** Where the two begin to differ; -1 if they are the same. */
+/** Returns the first index at which the arrays differ, or -1. */
 function firstDifference(a: Uint8Array, b: Uint8Array): number {
   const end = Math.max(a.length, b.length);
   for (let i = 0; i < end; i++) if (a[i] !== b[i]) return i;

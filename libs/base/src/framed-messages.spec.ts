@@ -1,7 +1,7 @@
 import { MESSAGE_HEAD_BYTES, putMessageHead, sendFramed } from './framed-messages.js';
 import type { ServerCall } from './ports/call.js';
 
-test('messages in one piece are sent one by one where the call knows no better', () => {
+test('sends messages one by one if the call does not support batches', () => {
   const messages = [[1, 2], [], Array.from({ length: 300 }, (_, i) => i & 0xff)];
   const framed = new Uint8Array(messages.flat().length + messages.length * MESSAGE_HEAD_BYTES);
   let at = 0;

@@ -1,13 +1,12 @@
 /**
- * Many messages as one piece of memory, each behind five bytes as gRPC has them on the wire: a 0
- * and its length, big-endian. For answers of which there are so many that each must not be an
- * object of its own.
+ * Batches of messages in one buffer, each with gRPC's five-byte prefix (a zero flag and a
+ * big-endian length). Batching avoids an object per message for high-volume responses.
  */
 import type { ServerCall } from './ports/call.js';
 
 export const MESSAGE_HEAD_BYTES = 5;
 
-/** Writes the head of a message of `length` bytes, returns the end offset. */
+/** Writes the prefix of a message and returns the end offset. */
 export function putMessageHead(length: number, out: Uint8Array, at: number): number {
   out[at] = 0;
   out[at + 1] = length >>> 24;
@@ -17,7 +16,10 @@ export function putMessageHead(length: number, out: Uint8Array, at: number): num
   return at + MESSAGE_HEAD_BYTES;
 }
 
-/** Sends `count` messages, one by one where the call knows no better. Answers as `send` does. */
+/**
+ * Sends a batch, or its messages one by one if the call does not support batches. Returns the same
+ * as `send`.
+ */
 export function sendFramed(call: ServerCall, framed: Uint8Array, count: number): boolean {
   if (call.sendFramed !== undefined) return call.sendFramed(framed, count);
   const view = new DataView(framed.buffer, framed.byteOffset, framed.length);

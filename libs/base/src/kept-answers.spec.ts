@@ -4,7 +4,7 @@ import { encodeUtf8 } from './utf8.js';
 
 const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000);
 
-test(`an answer is found as it was kept, or not at all (SEED=${seed})`, () => {
+test(`returns the latest cached response or null (SEED=${seed})`, () => {
   const random = new Random(seed);
   const answers = new KeptAnswers(16 * 1024);
   const newest = new Map<string, number>();
@@ -29,7 +29,7 @@ test(`an answer is found as it was kept, or not at all (SEED=${seed})`, () => {
   for (const name of newest.keys()) expect(answers.find(encodeUtf8(name))).toBeNull();
 });
 
-test('what was found stays as it was when its place is given to others', () => {
+test('a returned response is not changed by its eviction', () => {
   const answers = new KeptAnswers(1_024);
   const key = encodeUtf8('a');
   answers.keep(key, encodeUtf8('first'));
@@ -39,7 +39,7 @@ test('what was found stays as it was when its place is given to others', () => {
   expect(Buffer.from(answer).toString()).toBe('first');
 });
 
-test('a large answer is not kept, nor any where there is no room', () => {
+test('does not cache a response that is too large', () => {
   const key = encodeUtf8('a');
   for (const [bytesMax, size] of [
     [1024 * 1024, 5_000],
@@ -52,7 +52,7 @@ test('a large answer is not kept, nor any where there is no room', () => {
   }
 });
 
-test('the hash of a key is that of all releases', () => {
+test('the key hash is stable across releases', () => {
   const keys = ['', 'a', 'registry/pods/default/web-1', 'long'.repeat(20)];
   expect(keys.map((key) => keyHash(encodeUtf8(key)))).toEqual([
     0, 1857505935, -1054275908, -623608136,

@@ -1,23 +1,21 @@
 /**
- * What was answered to gets of single keys lately: found in one step, where index, records and their places
- * would each wait for memory, and nothing has to be put together. A member keeps answers so, and a gateway.
+ * A cache of encoded responses to single-key gets, used by members and gateways. A hit needs one
+ * lookup and no encoding.
  *
- * A first-in, first-out list of byte segments, and a table of fixed size that says where in them a key's
- * answer lies: newcomers drive out others there. Keys that all fall into one place of it cost speed and
- * nothing else. Whoever knows of a change sees to it that the key's answer is forgotten.
- *
- * Invariants: what is found was kept for that key and not forgotten since; nothing is changed in place.
+ * Entries are appended to a FIFO list of segments, and a fixed-size set-associative table locates
+ * them. Hash collisions only cause evictions. The owner must invalidate a key when it changes.
+ * Cached bytes are never modified in place.
  */
 const SEGMENT_BYTES_MAX = 256 * 1024;
-/** At least so many segments, so that one that goes takes little with it. */
+/** Limits the share of the cache that is lost when a segment is evicted. */
 const SEGMENTS_MIN = 8;
-/** Bytes of segments for each place of the table. */
+/** The number of segment bytes per table slot. */
 const BYTES_PER_PLACE = 128;
-/** Places side by side that a key may take. */
+/** The number of adjacent slots that a key may use. */
 const WAYS = 4;
-/** Of long keys: their last bytes tell the most. */
+/** Only the end of a long key is hashed, because keys often share a prefix. */
 const HASHED_BYTES = 32;
-/** The lengths of key and answer stand before them, two bytes each. */
+/** Each entry starts with the lengths of its key and response, two bytes each. */
 const HEAD_BYTES = 4;
 const KEY_BYTES_MAX = 1_024;
 const ANSWER_BYTES_MAX = 4_096;
@@ -26,13 +24,13 @@ export class KeptAnswers {
   readonly #segmentBytes: number;
   readonly #segmentsMax: number;
   readonly #segments: Uint8Array[] = [];
-  /** The number of the first segment; they are counted from 1. */
+  /** The number of the oldest segment. Numbers start at 1. */
   #first = 1;
-  /** Bytes used of the last one. */
+  /** The bytes used in the newest segment. */
   #used = 0;
-  /** Number of a segment * `SEGMENT_BYTES_MAX` + where in it; 0: nothing. */
+  /** Each slot holds segment number * `SEGMENT_BYTES_MAX` + offset, or 0 if it is empty. */
   readonly #places: Float64Array;
-  /** A part of each key's hash, so that few are looked at in vain. */
+  /** The top byte of each slot's hash, which avoids most key comparisons. */
   readonly #marks: Uint8Array;
 
   constructor(bytesMax: number) {
@@ -43,7 +41,7 @@ export class KeptAnswers {
     this.#marks = new Uint8Array(places);
   }
 
-  /** A view of the answer, not to be kept for long: it holds its whole segment. */
+  /** Returns a view that retains its whole segment, so do not hold it for long. */
   find(key: Uint8Array): Uint8Array | null {
     const hash = keyHash(key);
     const from = this.#placeOf(hash);
@@ -55,7 +53,7 @@ export class KeptAnswers {
     return null;
   }
 
-  /** Copies an answer in that `find` did not have; a large one is not kept. */
+  /** Copies a response for a key that is not cached. Ignores large entries. */
   keep(key: Uint8Array, answer: Uint8Array): void {
     const bytes = HEAD_BYTES + key.length + answer.length;
     if (key.length > KEY_BYTES_MAX || answer.length > ANSWER_BYTES_MAX) return;
@@ -76,7 +74,7 @@ export class KeptAnswers {
     this.#marks[place] = hash >>> 24;
   }
 
-  /** The key whose `keyHash` this is changes; others with the same one are forgotten with it. */
+  /** Invalidates the key with this `keyHash`, and any key that collides with it. */
   forget(hash: number): void {
     const from = this.#placeOf(hash);
     for (let at = from; at < from + WAYS; at++) {
@@ -99,7 +97,7 @@ export class KeptAnswers {
     this.#used = 0;
   }
 
-  /** The first of those that a key may take. */
+  /** Returns the first slot of the hash's set. */
   #placeOf(hash: number): number {
     return (hash * WAYS) & (this.#places.length - 1);
   }
@@ -112,7 +110,7 @@ export class KeptAnswers {
     return oldest;
   }
 
-  /** Null: it is gone, or another key's. */
+  /** Returns null if the entry was evicted or belongs to another key. */
   #read(place: number, key: Uint8Array): Uint8Array | null {
     const number = Math.floor(place / SEGMENT_BYTES_MAX);
     if (number < this.#first) return null;
@@ -131,8 +129,8 @@ function numberAt(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * 32 bits, signed. Members tell it to gateways in place of a changed key, so it stays the same from release
- * to release.
+ * Returns a signed 32-bit hash. Members send it to gateways to invalidate keys, so it must never
+ * change between releases.
  */
 export function keyHash(key: Uint8Array): number {
   const { length } = key;

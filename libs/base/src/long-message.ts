@@ -1,41 +1,41 @@
 /**
- * A message in pieces that lie where they were stored, or came. Nobody puts them together: they are copied
- * once, into what a transport sends, and let go as they leave.
+ * A large message as a list of chunks that stay where they were stored or received. Each chunk is
+ * copied at most once, into the transport's buffer, and is released when it is consumed.
  */
 import { assertLe } from './assert.js';
 import { EMPTY_BYTES } from './bytes.js';
 
-/** A piece with so much left is worth a part of its own. */
+/** A chunk with at least this many bytes left is returned as a view. */
 const VIEW_BYTES_MIN = 32 * 1024;
 
 export class LongMessage {
-  /** Bytes in all, whatever was taken. */
+  /** The total size, including consumed bytes. */
   readonly length: number;
   readonly #pieces: Uint8Array[];
   #next = 0;
-  /** Bytes taken of the next piece. */
+  /** The bytes already consumed from the next chunk. */
   #at = 0;
   #left: number;
 
-  /** Takes the array over; the pieces never change. `length`: the bytes of all of them. */
+  /** Takes ownership of the array. The chunks must not change, and `length` is their total size. */
   constructor(pieces: Uint8Array[], length: number) {
     this.#pieces = pieces;
     this.length = length;
     this.#left = length;
   }
 
-  /** A message of `first` and then this one, of which nothing was taken yet. Takes this one over. */
+  /** Returns a message that starts with `first`. This message must be unread, and is consumed. */
   behind(first: Uint8Array): LongMessage {
     this.#pieces.unshift(first);
     return new LongMessage(this.#pieces, first.length + this.length);
   }
 
-  /** The first piece, whatever was taken: a message begins with what tells about it. Not after `take`. */
+  /** The first chunk, which holds the response header. Valid only before reading. */
   get head(): Uint8Array {
     return this.#pieces[0] ?? EMPTY_BYTES;
   }
 
-  /** Moves the next `length` bytes to `out[from]`. */
+  /** Copies the next `length` bytes to `out` at offset `from`. */
   take(out: Uint8Array, from: number, length: number): void {
     assertLe(length, this.#left, 'a long message gives no more than it has');
     this.#left -= length;
@@ -53,7 +53,7 @@ export class LongMessage {
     }
   }
 
-  /** The next `length` bytes, in an array of their own. */
+  /** Returns a copy of the next `length` bytes. */
   cut(length: number): Uint8Array {
     const out = new Uint8Array(length);
     this.take(out, 0, length);
@@ -61,8 +61,8 @@ export class LongMessage {
   }
 
   /**
-   * The next bytes, `max` of them at most and one at least if any are left: a view where a large piece comes, a
-   * copy of the small ones before it.
+   * Returns up to `max` bytes, and at least one unless the message is exhausted. The result is a
+   * view of a large chunk or a copy of consecutive small ones.
    */
   next(max: number): Uint8Array {
     const pieces = this.#pieces;
@@ -79,7 +79,7 @@ export class LongMessage {
     return this.cut(Math.min(length, max));
   }
 
-  /** The next `length` bytes; all of them lie in piece `at`. */
+  /** Returns a view of the next `length` bytes, which must all be in chunk `at`. */
   #view(at: number, length: number): Uint8Array {
     const piece = this.#pieces[at] as Uint8Array;
     const from = at === this.#next ? this.#at : 0;
@@ -93,7 +93,7 @@ export class LongMessage {
     return piece.subarray(from, from + length);
   }
 
-  /** All that is left, for who can only send one array. */
+  /** Returns the remaining bytes as one array. */
   join(): Uint8Array {
     return this.cut(this.#left);
   }

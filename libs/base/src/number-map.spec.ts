@@ -1,7 +1,7 @@
 import { NumberMap } from './number-map.js';
 import { Random } from './random.js';
 
-test('holds what a Map would, however numbers come and go', () => {
+test('behaves like a Map under random insertions and deletions', () => {
   const seed = Number(process.env['SEED'] ?? 1);
   const random = new Random(seed);
   const ours = new NumberMap<object>();

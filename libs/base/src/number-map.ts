@@ -1,21 +1,22 @@
 /**
- * Things by a number, for tables through which every request goes.
+ * An open-addressing hash map with integer keys, for tables that every request passes through.
  *
- * V8's `Map` replaces its table every few hundred changes, and the old table keeps hold of the new one.
- * Once one of them has grown old, all later ones and whatever was in them live until the next full
- * collection: more garbage than the requests themselves make. Here nothing old points to anything new.
+ * V8's `Map` replaces its table every few hundred changes, and the old table points to the new one.
+ * Once one table is in the old generation, all its successors and their values survive until a full
+ * garbage collection. This map avoids such chains.
  *
- * Numbers at equal distances, as ids are, lie well apart. Ill-chosen ones cost as many looks as there
- * are at most: whoever lets strangers choose them bounds how many.
+ * Evenly spaced keys, such as IDs, spread well. Adversarial keys cost a linear probe, so an owner
+ * that accepts keys from clients must limit their number.
  *
- * Invariants: at least half of the slots are free; no free slot lies between a number and its place.
+ * Invariants: at least half of the slots are free, and there is no free slot between a key and its
+ * home slot.
  */
 import { assert } from './assert.js';
 
 const SLOTS_MIN = 4;
-/** 2^32 by the golden ratio. */
+/** 2^32 divided by the golden ratio. */
 const SPREAD = 0x9e37_79b1;
-/** A large table that is emptier than that is halved; others are full again in the next turn. */
+/** A large table is halved below this load. Small tables are not, because they refill quickly. */
 const SPARSE = 1 / 16;
 const LARGE = 1_024;
 
@@ -23,7 +24,7 @@ export class NumberMap<T extends object> {
   size = 0;
   #numbers = new Float64Array(SLOTS_MIN);
   #things: (T | null)[] = new Array<null>(SLOTS_MIN).fill(null);
-  /** Leaves as many bits as tell the slots apart. */
+  /** Reduces a 32-bit hash to a slot index. */
   #shift = 32 - Math.log2(SLOTS_MIN);
 
   has(number: number): boolean {
@@ -43,14 +44,14 @@ export class NumberMap<T extends object> {
     if (isNew && ++this.size * 2 > this.#things.length) this.#resize(this.#things.length * 2);
   }
 
-  /** False: it was not there. */
+  /** Returns false if the key was not present. */
   delete(number: number): boolean {
     const numbers = this.#numbers;
     const things = this.#things;
     const mask = things.length - 1;
     let hole = this.#find(number);
     if (things[hole] === null) return false;
-    // Who lies behind its place because of this one moves up.
+    // Shift back the entries that were displaced past the hole.
     for (let at = (hole + 1) & mask; things[at] !== null; at = (at + 1) & mask) {
       const place = this.#placeOf(numbers[at] as number);
       if (((at - place) & mask) < ((at - hole) & mask)) continue;
@@ -70,7 +71,7 @@ export class NumberMap<T extends object> {
     this.#resize(SLOTS_MIN);
   }
 
-  /** In a new array, in order of their numbers. */
+  /** Returns a new array, sorted by key. */
   values(): T[] {
     const numbers = this.#numbers.filter((_, at) => this.#things[at] !== null).sort();
     return Array.from(numbers, (number) => this.get(number) as T);
@@ -80,7 +81,7 @@ export class NumberMap<T extends object> {
     return Math.imul(number, SPREAD) >>> this.#shift;
   }
 
-  /** The slot where `number` is, or would be. */
+  /** Returns the slot that holds `number`, or the free slot where it belongs. */
   #find(number: number): number {
     const mask = this.#things.length - 1;
     let at = this.#placeOf(number);

@@ -1,11 +1,11 @@
 /**
- * Peer URLs as etcd takes them: http or https with host and port and no path, or unix and
- * unixs with anything behind. Linear scans only: the text comes from outside.
+ * Validates peer URLs as etcd does: http or https with a host, a port and no path, or unix or unixs
+ * with any path. The input is untrusted, so all scans are linear.
  */
 const URL_BYTES_MAX = 2_048;
 const URLS_MAX = 128;
 
-/** Trimmed and sorted; null when the list is empty or one of them is no peer URL. */
+/** Returns the URLs trimmed and sorted, or null if the list is empty or invalid. */
 export function parsePeerUrls(urls: readonly string[]): readonly string[] | null {
   if (urls.length === 0 || urls.length > URLS_MAX) return null;
   const trimmed = urls.map((url) => url.trim());
@@ -42,7 +42,7 @@ function isPort(text: string): boolean {
   return Number(text) <= 65_535;
 }
 
-/** No control characters, blanks, or anything that begins another part of a URL. */
+/** Rejects control characters, spaces and URL delimiters. */
 function isHostUnit(c: number): boolean {
   return c > 0x20 && c !== 0x7f && !'/?#@[]<>"\\^`{|}'.includes(String.fromCharCode(c));
 }

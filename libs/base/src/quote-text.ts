@@ -1,12 +1,12 @@
-/** JSON as Go writes it. */
+/** JSON encoding that escapes the same characters as Go's encoder. */
 const UNSAFE = /[<>&\u2028\u2029]/;
 
-/** A string as Go's encoder writes it: what could end a script or a tag of a page is escaped. */
+/** Quotes a string, escaping characters that are unsafe in HTML and scripts. */
 export function quoteText(text: string): string {
   return jsonText(text);
 }
 
-/** The same for any value: these characters stand within strings only. */
+/** Encodes any value. The unsafe characters can occur only inside strings. */
 export function jsonText(value: unknown): string {
   const text = JSON.stringify(value);
   if (!UNSAFE.test(text)) return text;

@@ -1,8 +1,8 @@
 import { assert } from './assert.js';
 
 /**
- * xoshiro128** by Blackman and Vigna: the only source of chance in pure rooms, so that a seed tells
- * the whole run. 32-bit integers only, hence the same on every machine.
+ * xoshiro128** by Blackman and Vigna, the only source of randomness in pure packages. It uses
+ * 32-bit integers only, so a seed gives the same sequence on every machine.
  */
 export class Random {
   #a: number;
@@ -10,7 +10,7 @@ export class Random {
   #c: number;
   #d: number;
 
-  /** Any 32-bit seed; spread over the state by splitmix32. */
+  /** Expands a 32-bit seed with splitmix32. */
   constructor(seed: number) {
     let s = seed >>> 0;
     const next = (): number => {
@@ -26,7 +26,6 @@ export class Random {
     this.#d = next() | 1;
   }
 
-  /** An unsigned 32-bit integer. */
   uint32(): number {
     const m = Math.imul(this.#b, 5);
     const result = Math.imul((m << 7) | (m >>> 25), 9) >>> 0;
@@ -40,13 +39,13 @@ export class Random {
     return result;
   }
 
-  /** An integer in [0, n), n in [1, 2^32]. */
+  /** Returns an integer in [0, n), for n in [1, 2^32]. */
   below(n: number): number {
     assert(n >= 1 && n <= 0x1_0000_0000, 'Random.below: n is in [1, 2^32]');
     return Math.floor((this.uint32() / 0x1_0000_0000) * n);
   }
 
-  /** A number in [0, 1). */
+  /** Returns a number in [0, 1). */
   fraction(): number {
     return this.uint32() / 0x1_0000_0000;
   }
@@ -55,7 +54,6 @@ export class Random {
     return this.fraction() < probability;
   }
 
-  /** An unsigned 64-bit integer. */
   uint64(): bigint {
     return (BigInt(this.uint32()) << 32n) | BigInt(this.uint32());
   }
@@ -65,7 +63,7 @@ export class Random {
     return items[this.below(items.length)] as T;
   }
 
-  /** A generator of its own, so that drawing from one does not shift another. */
+  /** Returns an independent generator. */
   fork(): Random {
     return new Random(this.uint32());
   }

@@ -1,4 +1,4 @@
-/** For commands that people copy into a terminal. Quoted if a shell would take it apart. */
+/** Quotes `text` for a POSIX shell if necessary, for commands that users copy. */
 export function shellWord(text: string): string {
   return /^[\w@%+=:,./[\]-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

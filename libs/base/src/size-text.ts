@@ -1,8 +1,8 @@
-/** Sizes as people read them. Pure. */
+/** Formats sizes and counts for people. */
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
 
-/** As etcdctl writes sizes: powers of 1,000, two figures or more. */
+/** Formats a size as etcdctl does, in powers of 1,000. */
 export function bytesText(bytes: number): string {
   let value = Math.max(0, bytes);
   let unit = 0;

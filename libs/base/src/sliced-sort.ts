@@ -1,12 +1,10 @@
-/**
- * A stable sort that gives way: runs are sorted one a turn, then merged pair by pair in slices.
- */
+/** A stable merge sort that yields to the event loop between slices of work. */
 import type { Scheduler } from './ports/clock.js';
 
 const RUN = 8_192;
 const MERGE_STEPS = 65_536;
 
-/** Sorts `rows`; `done` gets them, before `sortSliced` returns if they are few. */
+/** Sorts `rows` and passes them to `done`, synchronously if there are few. */
 export function sortSliced<T>(
   rows: T[],
   order: (a: T, b: T) => number,
@@ -26,7 +24,7 @@ export function sortSliced<T>(
   nextRun(0);
 }
 
-/** Merges neighbouring runs, pass by pass, until one is left. */
+/** Merges adjacent runs in passes until one is left. */
 class Merge<T> {
   #runs: T[][];
   #merged: T[][] = [];
@@ -62,7 +60,7 @@ class Merge<T> {
     this.#done(this.#runs[0] as T[]);
   }
 
-  /** Goes on with the pair at hand; answers how many steps are left. */
+  /** Continues merging the current pair, and returns the remaining step budget. */
   #mergePair(left: number): number {
     const a = this.#runs[this.#pair] as T[];
     const b = this.#runs[this.#pair + 1] ?? [];

@@ -1,4 +1,4 @@
-/** Names of the status codes as etcd's metrics spell them, by number. */
+/** The status names that etcd's metrics use, indexed by code. */
 export const STATUS_NAMES = [
   'OK',
   'Canceled',

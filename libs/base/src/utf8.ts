@@ -1,9 +1,7 @@
-/**
- * UTF-8 without a host API, as tolerant as etcd: invalid input becomes U+FFFD, never an error.
- */
+/** UTF-8 without platform APIs. Invalid input becomes U+FFFD and never causes an error. */
 import { toByteString } from './bytes.js';
 
-/** The number of bytes `encodeUtf8` writes for `text`. */
+/** Returns the encoded size of `text`. */
 export function utf8Length(text: string): number {
   let n = 0;
   for (let i = 0; i < text.length; i++) {
@@ -64,7 +62,7 @@ export function encodeUtf8(text: string): Uint8Array {
 
 const CHUNK = 4096;
 
-/** The text of `bytes[lo, hi)`; each byte that is no part of a valid sequence becomes U+FFFD. */
+/** Decodes `bytes[lo, hi)`, replacing each invalid byte with U+FFFD. */
 export function decodeUtf8(bytes: Uint8Array, lo = 0, hi = bytes.length): string {
   let i = lo;
   while (i < hi && (bytes[i] as number) < 0x80) i++;

@@ -1,10 +1,10 @@
 /**
- * The one crossing: a Call. Whatever a client asks, over whatever protocol, becomes a Call; the `api`
- * room answers Calls and knows no transport. Gateways carry the same Calls over a link.
+ * Calls: the transport-independent form of every request. Client endpoints convert each protocol to
+ * calls, gateways forward them over links, and the `api` package handles them.
  *
- * A Call has a method, metadata, request messages in, response messages out, and ends with a status.
- * Either side may cancel. Each direction has byte credit: a `send` that answers false asks the
- * sender to wait for `drained`.
+ * A call has a method, metadata, request messages, response messages and a final status. Either
+ * side may cancel it. Both directions have flow control: if `send` returns false, the sender must
+ * wait for `drained`.
  */
 
 import type { LongMessage } from '../long-message.js';
@@ -34,79 +34,81 @@ export const Status = {
 } as const;
 export type StatusCode = (typeof Status)[keyof typeof Status];
 
-/** Lower-case names; a `-bin` value holds its raw bytes as a byte string. */
+/** Names are lowercase. A `-bin` value holds its raw bytes as a byte string. */
 export type Metadata = ReadonlyMap<string, string>;
 
 export const EMPTY_METADATA: Metadata = new Map();
 
 /**
- * Metadata of Maintenance.Snapshot: `<id>:<offset>`, a backup that was half received, and how far. A client
- * may send it, so it is not one of the names between gateway and member (`conclave-*`).
+ * Metadata that resumes Maintenance.Snapshot, as `<id>:<offset>`. Clients may send it, so it does
+ * not have the internal `conclave-` prefix.
  */
 export const BACKUP_POSITION = 'backup-place';
 
-/** Metadata by which a client asks for what etcd does not have (docs/guides/developers/api-extensions.md). */
+/** Metadata that enables Conclave's API extensions (docs/guides/developers/api-extensions.md). */
 export const ExtensionMetadata = {
-  /** Range, RangeStream and Watch: a pattern; other keys are as if they were not there. */
+  /** For Range, RangeStream and Watch: keys that do not match this pattern are omitted. */
   KEY_GLOB: 'key-glob',
-  /** The same for a pattern that is not ASCII. */
+  /** The same, for a pattern that is not ASCII. */
   KEY_GLOB_BIN: 'key-glob-bin',
-  /** Txn, `true`: an answer that did not succeed tells which compares did not hold. */
+  /** For Txn: if `true`, a failed transaction reports which comparisons failed. */
   FAILED_COMPARES: 'failed-compares',
 } as const;
 
-/** The HTTP request that a Call came by, for its span. */
+/** The HTTP request that carried a call, for tracing. */
 export interface HttpOrigin {
   readonly method: string;
-  /** Of all requests of that kind, e.g. `/v3/kv/put`; never a path that a client made up. */
+  /** A fixed route such as `/v3/kv/put`, never a client-supplied path. */
   readonly route: string;
 }
 
 export interface RequestHeaders {
-  /** Full gRPC path, e.g. `/etcdserverpb.KV/Put`; '' for a request that is no Call, in a trace. */
+  /** The gRPC path, such as `/etcdserverpb.KV/Put`. Empty when tracing a plain HTTP request. */
   readonly method: string;
   readonly metadata: Metadata;
-  /** Milliseconds left when the head was received; null when the client set no deadline. */
+  /** The time remaining when the headers were received, or null if there is no deadline. */
   readonly timeoutMs: number | null;
-  /** Who asks, as far as the connection tells; logs and traces show the address. */
+  /** The identity of the connection's other end. */
   readonly peer: PeerIdentity;
-  /** The span of this Call on this process; absent: the request is not traced. */
+  /** The call's span in this process, if it is traced. */
   readonly trace?: TraceSpan;
-  /** Absent: it came by gRPC, or over a link. */
+  /** Absent for gRPC calls and calls over a link. */
   readonly http?: HttpOrigin;
 }
 
-/** The answering side's view of a Call: what a handler may do. All methods are no-ops after `end`. */
+/** The server side of a call. All methods do nothing after `end`. */
 export interface ServerCall {
   readonly headers: RequestHeaders;
   /**
-   * Sends one response message. Ownership of `message` passes to the call: never changed afterwards.
-   * False: over credit; the message is queued all the same, wait for `drained` before the next one.
+   * Sends a response message and takes ownership of it. If this returns false, the message was
+   * queued, but the caller must wait for `drained` before sending another.
    */
   send(message: Uint8Array): boolean;
-  /** The same for many, as `framed-messages.ts` has them. Absent: they are sent one by one. */
+  /** Sends a batch in the format of `framed-messages.ts`, if the transport supports it. */
   sendFramed?(framed: Uint8Array, count: number): boolean;
-  /** The same with a message in pieces. Absent: only whole ones can be sent. */
+  /** Sends a chunked message without joining it, if the transport supports it. */
   sendLong?(message: LongMessage): boolean;
   end(code: StatusCode, message: string): void;
-  /** Stops and restarts request messages, for handlers that must bound what they hold. */
+  /** Stops the delivery of request messages, so that a handler can bound its memory. */
   pauseInput(): void;
   resumeInput(): void;
 }
 
-/** Sends it in pieces where the call can. */
+/** Sends a chunked message, joining it if the transport requires that. */
 export function sendLong(call: ServerCall, message: LongMessage): boolean {
   return call.sendLong === undefined ? call.send(message.join()) : call.sendLong(message);
 }
 
-/** What a handler is told. Nothing arrives after `cancelled`, nor after the handler called `end`. */
+/** A handler's callbacks. None is invoked after `cancelled`, or after the handler calls `end`. */
 export interface ServerCallEvents {
-  /** One request message; borrowed until return only if the handler copies what it keeps: the
-   *  bytes are never reused by the transport, so keeping a view is safe but pins its buffer. */
+  /**
+   * Delivers a request message. The transport never reuses the bytes, but retaining the view
+   * retains its whole buffer.
+   */
   message(bytes: Uint8Array): void;
   /** The client will send no more messages. */
   halfClosed(): void;
-  /** The client went away, cancelled, or its deadline passed: stop work, send nothing. */
+  /** The client disconnected or cancelled, or the deadline passed. The handler must stop. */
   cancelled(): void;
   drained(): void;
 }
@@ -118,7 +120,7 @@ const NO_EVENTS: ServerCallEvents = Object.freeze({
   drained() {},
 });
 
-/** Answers a call that nobody takes; of what its client says further nothing is heard. */
+/** Ends a call with an error and ignores its further input. */
 export function rejectCall(call: ServerCall, code: StatusCode, message: string): ServerCallEvents {
   call.end(code, message);
   return NO_EVENTS;
@@ -133,13 +135,12 @@ export interface CallHandler {
   /**
    * Returns the handler for unary calls with these headers, ignoring `timeoutMs`. Returns null if
    * the method is unknown or streaming, or if `open` would reject the headers; the caller then uses
-   * `open`. A traced call has headers, and
-   * therefore a handler, of its own.
+   * `open`. A traced call has its own headers, and therefore its own handler.
    */
   unary?(head: RequestHeaders): UnaryHandler | null;
 }
 
-/** The asking side's view of a Call. */
+/** The client side of a call. */
 export interface ClientCall {
   send(message: Uint8Array): boolean;
   halfClose(): void;
@@ -148,7 +149,7 @@ export interface ClientCall {
   resumeInput(): void;
 }
 
-/** Of a call that never began. */
+/** A placeholder for a call that was never started. */
 export const NO_CALL: ClientCall = Object.freeze({
   send: () => true,
   halfClose() {},
@@ -158,21 +159,21 @@ export const NO_CALL: ClientCall = Object.freeze({
 });
 
 /**
- * Why a call ended. `handler`: the answering side said so. `unsent`: the channel was lost before a
- * byte of the call left, so it was certainly not received. `lost`: nobody knows.
+ * Why a call ended. `handler`: the server returned a status. `unsent`: the channel failed before
+ * sending anything, so the server did not receive the call. `lost`: the outcome is unknown.
  */
 export type EndOrigin = 'handler' | 'unsent' | 'lost';
 
 export interface ClientCallEvents {
   message(bytes: Uint8Array): void;
-  /** The same with one that came in pieces, for who sends it on. Absent: it is put together. */
+  /** Receives a chunked message for forwarding. If absent, the message is joined. */
   longMessage?(message: LongMessage): void;
-  /** Exactly once, and last. `origin` left out means `handler`. */
+  /** Invoked exactly once, after all other events. `origin` defaults to `handler`. */
   ended(code: StatusCode, message: string, origin?: EndOrigin): void;
   drained(): void;
 }
 
-/** Something Calls can be sent over: a link to a member, or the embedded `api`. */
+/** Carries calls to a server, for example over a link to a member. */
 export interface Channel {
   open(
     method: string,
@@ -180,8 +181,8 @@ export interface Channel {
     timeoutMs: number | null,
     events: ClientCallEvents,
   ): ClientCall;
-  /** Sends a whole Call. Absent or false: it cannot go that way now, and is to be opened. */
+  /** Sends a unary call in one frame. If this is absent or returns false, use `open`. */
   sendUnary?(call: UnaryClientCall): boolean;
-  /** Gives up a Call that `ask` took: it is told nothing more. */
+  /** Cancels a call that `sendUnary` accepted. It receives no result. */
   cancelUnary?(call: UnaryClientCall): void;
 }

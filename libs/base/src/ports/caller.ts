@@ -1,19 +1,18 @@
 import type { Metadata } from './call.js';
 
 /**
- * Who calls, where it is not a token that says so. An edge writes these beside a client's metadata,
- * a member beside a call that it sends on; names of clients' own that begin like them are taken out
- * by the edge. So a gateway speaks for its clients, and what its own certificate says makes it
- * nobody's user.
+ * Metadata that identifies a caller without a token. Client endpoints and forwarding members set
+ * it, and client endpoints strip it from incoming requests. A gateway therefore vouches for its
+ * clients, and its own certificate never identifies a user.
  */
 export const CallerMetadata = {
-  /** The common name in the certificate that the client showed; empty if there is none in it. */
+  /** The common name of the client's certificate, which may be empty. */
   COMMON_NAME: 'conclave-common-name',
-  /** The user whom a member has recognised already. */
+  /** The user that a forwarding member has already authenticated. */
   USER: 'conclave-user',
-  /** Where a client of a gateway is, beside what changes the store. */
+  /** The address of a gateway's client, sent with writes. */
   ADDRESS: 'conclave-address',
 } as const;
 
-/** What a process of ours asks on its own it asks as the administrator whom every secured cluster has. */
+/** Internal requests run as `root`, which exists in every cluster with authentication. */
 export const AS_ROOT: Metadata = new Map([[CallerMetadata.COMMON_NAME, 'root']]);

@@ -1,13 +1,13 @@
-/** Time, handed in. Pure rooms never ask the machine. */
+/** The source of time for pure packages. */
 export interface Clock {
-  /** Milliseconds from an arbitrary beginning; never goes back, whatever the wall clock does. */
+  /** Milliseconds since an arbitrary origin. Never decreases. */
   monotonicMs(): number;
-  /** Milliseconds since 1970, for display and ids only. */
+  /** Unix time in milliseconds, for display and IDs only. */
   wallMs(): number;
 }
 
-/** Lets a long computation give other work its turn. */
+/** Lets a long computation yield to other work. */
 export interface Scheduler {
-  /** Runs `task` in a later turn of the event loop, after input that is waiting was read. */
+  /** Runs `task` in a later event-loop iteration, after pending input has been read. */
   yieldTo(task: () => void): void;
 }

@@ -1,34 +1,33 @@
 import type { Engine } from './engine.js';
 import type { DiskDone, DiskFailure } from './log-disk.js';
 
-/** What `member/current` names: the one switch between an old state with its log and a new one. */
+/** The content of `member/current`, which selects a state and its log atomically. */
 export interface Current {
   /** The `n` of `state-<n>`. */
   readonly stateNumber: number;
-  /** The first segment that belongs to the log; see `log`. */
+  /** The number of the log's first segment. */
   readonly firstSegment: number;
 }
 
 /**
- * The states of a member, of which `current` names the one that counts. A snapshot is installed by
- * filling `state-<n+1>`, starting the log over, and then `switchTo`: before that call nothing has
- * happened, after it everything has. What is not named is a leftover, removed at the next start, but for
- * the one that was perhaps being received.
+ * A member's state directories. To install a snapshot, fill `state-<n+1>`, restart the log and call
+ * `switchTo`, which is the commit point. The next start removes other states, except one that may
+ * have been partially received.
  */
 export interface DataDirectory {
   readonly current: Current;
   /**
-   * The highest state above the current one that was there at the start: what the process before was
-   * receiving. Null: none. It is the owner's to go on with or to remove.
+   * The highest state above the current one that existed at start-up, or null. The previous process
+   * was receiving it, and the owner must resume or remove it.
    */
   readonly halfReceived: number | null;
-  /** Opens `state-<n>`, empty if it is not there yet. The caller closes the engine. */
+  /** Opens `state-<n>`, creating it if necessary. The caller must close the engine. */
   openState(
     stateNumber: number,
     done: (failure: DiskFailure | null, engine: Engine | null) => void,
   ): void;
-  /** Durable once `done` reports null. */
+  /** The switch is durable when `done` receives null. */
   switchTo(current: Current, done: DiskDone): void;
-  /** Removes a state that is closed and is not the current one. */
+  /** Removes a closed state other than the current one. */
   removeState(stateNumber: number, done: DiskDone): void;
 }

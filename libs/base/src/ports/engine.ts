@@ -1,10 +1,9 @@
 import type { DiskDone, DiskFailure } from './log-disk.js';
 
 /**
- * An ordered key-value engine that holds the state: RocksDB in production (`storage`), a sorted map in
- * tests. Rows are opaque; each row's checksum is the engine adapter's business. Any failure is final.
- *
- * Ranges are half-open `[lo, hi)`; `hi === null` means to the end.
+ * The ordered key-value engine that holds the state: RocksDB in production and a sorted map in
+ * tests. Rows are opaque, and the adapter checksums them. Every failure is fatal. Ranges are `[lo,
+ * hi)`, and a null `hi` means no upper bound.
  */
 export type EngineOp =
   | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
@@ -17,12 +16,12 @@ export interface EngineRow {
 }
 
 export interface EngineReader {
-  /** Answers in the order of `keys`; null where there is no row. At most 1,000 keys a call. */
+  /** Returns the values in the order of `keys`, with null for missing rows. At most 1,000 keys. */
   get(
     keys: readonly Uint8Array[],
     done: (failure: DiskFailure | null, values: readonly (Uint8Array | null)[]) => void,
   ): void;
-  /** At most `limit` (<= 1,000) rows of `[lo, hi)` in ascending key order. */
+  /** Returns up to `limit` (at most 1,000) rows of `[lo, hi)` in ascending key order. */
   scan(
     lo: Uint8Array,
     hi: Uint8Array | null,
@@ -36,27 +35,30 @@ export interface HeldRows {
   readonly bytes: number;
 }
 
-/** A consistent view; must be released. */
+/** A consistent view, which must be released. */
 export interface EngineSnapshot extends EngineReader {
   release(): void;
 }
 
 export interface Engine extends EngineReader {
-  /** Applies all operations in order and atomically. One batch in flight; not durable before a flush. */
+  /**
+   * Applies the operations atomically and in order. They are durable only after `flush`. Only one
+   * batch may be in flight.
+   */
   write(ops: readonly EngineOp[], done: DiskDone): void;
   snapshot(): EngineSnapshot;
-  /** Makes all finished batches durable. */
+  /** Makes all completed batches durable. */
   flush(done: DiskDone): void;
   /**
-   * Gives back what deleted rows still occupy, once no snapshot is held; everything else goes on
-   * meanwhile. It may rewrite the whole state. One at a time.
+   * Frees the space of deleted rows once no snapshot is held, without blocking other operations.
+   * May rewrite the whole state. Calls must not overlap.
    */
   reclaim(done: DiskDone): void;
-  /** Bytes on disk, and those in use: deleted rows count until their space is given back. */
+  /** Returns the size on disk and the size in use. Deleted rows count until they are reclaimed. */
   sizeBytes(): { readonly total: number; readonly inUse: number };
   /**
-   * A bound of what a snapshot taken by now holds: rows, and the bytes of their keys and values. Deleted
-   * and replaced ones may count as long as they take space.
+   * Returns an upper bound on the rows and bytes in any snapshot taken so far. Deleted and replaced
+   * rows may count until they are reclaimed.
    */
   measure(done: (failure: DiskFailure | null, held: HeldRows) => void): void;
   close(done: DiskDone): void;

@@ -1,22 +1,22 @@
 /**
- * Hashes of passwords. Making and checking one takes a tenth of a second of a processor on purpose,
- * so it is done beside everything else, few at a time, and a flood is refused rather than queued.
+ * Password hashing. Each operation deliberately takes about 100 ms of CPU, so it runs off the event
+ * loop with limited concurrency, and excess requests are rejected.
  */
 export type PasswordRefusal =
-  /** Too many wait already. */
+  /** The queue is full. */
   | 'busy'
-  /** bcrypt looks at 72 bytes; a longer one would be another than it seems. */
+  /** bcrypt would ignore everything after 72 bytes. */
   | 'too-long'
-  /** Nothing here can hash; the log says why. */
+  /** Hashing is unavailable. The log has the reason. */
   | 'broken';
 
 export interface Passwords {
   /**
-   * Answers the text of a bcrypt hash, or why there is none. Calls `done` once, in a later turn,
-   * unless what it answers is called before.
+   * Computes a bcrypt hash. Calls `done` once and asynchronously, unless the returned function
+   * cancels it first.
    */
   hash(password: string, done: (refusal: PasswordRefusal | null, hash: string) => void): () => void;
-  /** `isRight` says whether `hash` is that of `password`; any text may be given for a hash. */
+  /** Checks `password` against `hash`, which may be any string. */
   verify(
     password: string,
     hash: string,

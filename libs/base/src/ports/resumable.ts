@@ -1,5 +1,5 @@
 /**
- * Metadata of a RangeStream that a gateway can go on with at another member. To do so it is told at
- * which revision all is read, which clients hear only at the end.
+ * Metadata of a RangeStream that a gateway can resume on another member. The member then reports
+ * the read revision in the first message; clients normally receive it in the last.
  */
 export const RESUMABLE = 'conclave-resumable';

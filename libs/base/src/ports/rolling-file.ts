@@ -1,14 +1,14 @@
 import type { DiskDone } from './log-disk.js';
 
 /**
- * A file that only grows, and the one before it. Nothing is flushed: after a crash the end may be
- * missing, or hold anything. For what is good to have and no loss.
+ * An append-only file and its predecessor, for data that may be lost. Nothing is synced, so after a
+ * crash the end may be missing or corrupt.
  */
 export interface RollingFile {
-  /** What both hold; empty: there is none. Throws an Error that names the file. */
+  /** Returns the contents of both files, empty if missing. An error includes the file name. */
   readSync(): { readonly older: Uint8Array; readonly newer: Uint8Array };
-  /** One at a time; `bytes` stay unchanged until `done`. */
+  /** Appends must not overlap, and `bytes` must not change until `done`. */
   append(bytes: Uint8Array, done: DiskDone): void;
-  /** Replaces the older file with the newer one; the next `append` starts a new file. Not during `append`. */
+  /** Replaces the older file with the newer one. Must not overlap with `append`. */
   roll(done: DiskDone): void;
 }

@@ -3,23 +3,23 @@ import { CallerMetadata } from './caller.js';
 import type { WriteSequence } from './unary-call.js';
 
 /**
- * How a write says which session it belongs to, so that it is applied once or not at all however
- * often it is sent. Written by whoever repeats writes (`router`), read by the room that proposes.
+ * Sessions make a retried write apply at most once.
  *
- * A session is 64 random bits, opened through the log before its first write. A write carries the
- * session, its sequence (from 1) and the lowest sequence its sender still waits for. The state keeps
- * the answers from that mark on; a repeated (session, sequence) gets the kept answer.
+ * A session is a random 64-bit ID, opened through the log before its first write. Each write
+ * carries the session, its sequence number, and the lowest sequence number that still awaits a
+ * response. The state machine stores the responses from that number on, and returns the stored
+ * response for a duplicate.
  */
 export const SessionMetadata = {
-  /** 16 lower-case hex digits. */
+  /** 16 lowercase hexadecimal digits. */
   SESSION: 'conclave-session',
-  /** Decimal, from 1. */
+  /** Decimal, starting at 1. */
   SEQUENCE: 'conclave-sequence',
-  /** Decimal; never above the sequence beside it. */
+  /** Decimal, and at most the sequence number. */
   LOWEST: 'conclave-lowest',
 } as const;
 
-/** `metadata` that names a session, with the place of one of its writes in words. */
+/** Returns a copy of a session's metadata with the write's sequence numbers added. */
 export function withPlace(metadata: Metadata, place: WriteSequence | null): Metadata {
   if (place === null) return metadata;
   const own = new Map(metadata);
@@ -29,19 +29,19 @@ export function withPlace(metadata: Metadata, place: WriteSequence | null): Meta
   return own;
 }
 
-/** Unary, empty request and answer; the session is in the metadata. Opening an open session is OK. */
+/** Opens the session named in the metadata. Idempotent. */
 export const SESSION_OPEN_METHOD = '/conclave.Session/Open';
-/** Unary, empty request and answer. Closing an unknown session is OK. */
+/** Closes the session named in the metadata. Idempotent. */
 export const SESSION_CLOSE_METHOD = '/conclave.Session/Close';
 
-/** FAILED_PRECONDITION: the write was not applied by this attempt, since nobody knows its session. */
+/** FAILED_PRECONDITION: this attempt was not applied, because the session does not exist. */
 export const SESSION_UNKNOWN = 'conclave: session unknown';
-/** FAILED_PRECONDITION: not applied by this attempt; its answer was given up before. */
+/** FAILED_PRECONDITION: this attempt was not applied, because its response was already released. */
 export const SEQUENCE_BELOW_MARK = 'conclave: sequence below the lowest unanswered';
 
-/** Sequences a session may have from its lowest unanswered one on. */
+/** How far a sequence number may be ahead of the lowest unanswered one. */
 export const SESSION_WINDOW = 4096;
 
-/** What reads are told while a cluster is filled from another one: it lives, and is not ready. */
+/** The error for reads while a migration is copying data into the cluster. */
 export const STORE_FILLING =
   'conclave: this cluster is being filled from another one (conclavectl migrate): try again later';

@@ -1,36 +1,35 @@
 /**
- * TLS of one port, or of one kind of connection that we open: what an operator says, and what is
- * learnt of the other side. Files are named, not held: a replaced file counts from the next handshake on.
+ * TLS settings and peer identities. Settings refer to files by path, so a replaced file takes
+ * effect at the next handshake.
  */
 
-/** Empty strings and lists: not given. */
+/** An empty string or list means that the setting is not configured. */
 export interface TlsFiles {
-  /** PEM files: our certificate with its chain, and its key. */
+  /** PEM files with the certificate chain and its key. */
   readonly certFile: string;
   readonly keyFile: string;
-  /** Shown when we dial; where empty, `certFile` and `keyFile` are. */
+  /** Used for outgoing connections. The defaults are `certFile` and `keyFile`. */
   readonly clientCertFile: string;
   readonly clientKeyFile: string;
-  /** PEM file of the authorities whose certificates count. */
+  /** A PEM file with the trusted CAs. */
   readonly trustedCaFile: string;
-  /** Certificates that no longer count, PEM or DER. */
+  /** A certificate revocation list in PEM or DER format. */
   readonly crlFile: string;
-  /** Whoever connects must show a certificate of a trusted authority. */
+  /** Requires clients to present a certificate from a trusted CA. */
   readonly clientCertAuth: boolean;
-  /** Common names that may connect; empty: all. */
+  /** If not empty, a client's common name must be in this list. */
   readonly allowedCommonNames: readonly string[];
-  /** Host names of which one must be in the certificate of who connects; empty: all. */
+  /** If not empty, a client's certificate must be valid for one of these hosts. */
   readonly allowedHostnames: readonly string[];
   /** Go's names, e.g. `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`. */
   readonly cipherSuites: readonly string[];
   readonly minVersion: TlsVersion;
-  /** '': the newest there is. */
+  /** If empty, the newest supported version. */
   readonly maxVersion: TlsVersion | '';
 }
 
 export type TlsVersion = 'TLS1.2' | 'TLS1.3';
 
-/** Nothing is said. */
 export const NO_TLS_FILES: TlsFiles = Object.freeze({
   certFile: '',
   keyFile: '',
@@ -46,21 +45,21 @@ export const NO_TLS_FILES: TlsFiles = Object.freeze({
   maxVersion: '',
 });
 
-/** Who is at the other end of a connection, as far as the connection itself tells. */
+/** The identity of a connection's other end. */
 export interface PeerIdentity {
-  /** For people: an address, or the name of a gateway. */
+  /** An address or a gateway's name, for display. */
   readonly address: string;
-  /** The names in its certificate, which a trusted authority signed; null: it showed none. */
+  /** The names in the verified certificate, or null if none was presented. */
   readonly certificate: CertificateNames | null;
 }
 
 export interface CertificateNames {
-  /** '': the certificate has none. */
+  /** Empty if the certificate has no common name. */
   readonly commonName: string;
   readonly hostnames: readonly string[];
 }
 
-/** Whoever is at `address` and showed no certificate. */
+/** Returns the identity of a peer without a certificate. */
 export function peerAt(address: string): PeerIdentity {
   return { address, certificate: null };
 }
