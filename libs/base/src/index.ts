@@ -7,7 +7,7 @@ export {
   assertLt,
   unreachable,
 } from './assert.js';
-export { BoundedQueue } from './bounded-queue.js';
+export { BoundedQueue } from './collections/bounded-queue.js';
 export {
   type ByteString,
   EMPTY_BYTES,
@@ -20,22 +20,22 @@ export {
 } from './bytes.js';
 export { ConclaveError } from './conclave-error.js';
 export { crc32c, joinCrc32c } from './crc32c.js';
-export { Fifo } from './fifo.js';
-export { DeadlineHeap, type HeapItem } from './deadline-heap.js';
-export { DeadlineWheel, type Expiring, type Ticker } from './deadline-wheel.js';
-export { editDistance } from './edit-distance.js';
-export { type FileText, fileText } from './file-text.js';
-export { jsonText, quoteText } from './quote-text.js';
-export { KeptAnswers, keyHash } from './kept-answers.js';
-export { LongMessage } from './long-message.js';
-export { NumberMap } from './number-map.js';
-export { parsePeerUrls } from './peer-urls.js';
+export { Fifo } from './collections/fifo.js';
+export { DeadlineHeap, type HeapItem } from './collections/deadline-heap.js';
+export { DeadlineWheel, type Expiring, type Ticker } from './collections/deadline-wheel.js';
+export { editDistance } from './text/edit-distance.js';
+export { type FileText, fileText } from './text/file-text.js';
+export { jsonText, quoteText } from './text/quote-text.js';
+export { KeptAnswers, keyHash } from './collections/response-cache.js';
+export { LongMessage } from './calls/chunked-message.js';
+export { NumberMap } from './collections/number-map.js';
+export { parsePeerUrls } from './text/peer-urls.js';
 export { Random } from './random.js';
-export { cutText, linesTextOf, shownBytes, shownText, textOf } from './shown-text.js';
-export { shellWord } from './shell-word.js';
-export { bytesText, countText } from './size-text.js';
-export { sortSliced } from './sliced-sort.js';
-export { STATUS_NAMES } from './status-names.js';
+export { cutText, linesTextOf, shownBytes, shownText, textOf } from './text/display-text.js';
+export { shellWord } from './text/shell-word.js';
+export { bytesText, countText } from './text/size-text.js';
+export { sortSliced } from './collections/sliced-sort.js';
+export { STATUS_NAMES } from './calls/status.js';
 export { TIMER_MS_MAX, timerMs } from './timer-ms.js';
 export { type Index, NUMBER_MAX, type Revision, type Term, hexId } from './units.js';
 export { decodeUtf8, encodeUtf8, utf8Length, writeUtf8 } from './utf8.js';
@@ -43,25 +43,25 @@ export type { BlobStore } from './ports/blob-store.js';
 export {
   BACKUP_POSITION,
   ExtensionMetadata,
-  type CallHandler,
   type RequestHeaders,
+  EMPTY_METADATA,
+  type HttpOrigin,
+  type Metadata,
+} from './calls/request-headers.js';
+export {
+  type CallHandler,
   type Channel,
   type ClientCall,
   type ClientCallEvents,
-  EMPTY_METADATA,
-  type EndOrigin,
-  type HttpOrigin,
-  type Metadata,
   type ServerCall,
   type ServerCallEvents,
-  Status,
-  type StatusCode,
   NO_CALL,
   rejectCall,
   sendLong,
-} from './ports/call.js';
-export { MESSAGE_HEAD_BYTES, putMessageHead, sendFramed } from './framed-messages.js';
-export { AS_ROOT, CallerMetadata } from './ports/caller.js';
+} from './calls/call.js';
+export { type EndOrigin, Status, type StatusCode } from './calls/status.js';
+export { MESSAGE_HEAD_BYTES, putMessageHead, sendFramed } from './calls/framed-messages.js';
+export { AS_ROOT, CallerMetadata } from './calls/caller.js';
 export type { Current, DataDirectory } from './ports/data-directory.js';
 export type { Clock, Scheduler } from './ports/clock.js';
 export type {
@@ -92,16 +92,21 @@ export {
   SESSION_WINDOW,
   SessionMetadata,
   withPlace,
-} from './ports/session.js';
+} from './calls/session.js';
 export type {
   UnaryServerCall,
   UnaryResponder,
   UnaryClientCall,
   UnaryHandler,
   WriteSequence,
-} from './ports/unary-call.js';
-export { type CallObserver, type CallStatus, observeCall, observeUnary } from './call-observer.js';
-export { collectUnary } from './unary-adapter.js';
+} from './calls/unary-call.js';
+export {
+  type CallObserver,
+  type CallStatus,
+  observeCall,
+  observeUnary,
+} from './calls/call-observer.js';
+export { collectUnary } from './calls/unary-adapter.js';
 export {
   DISCOVERY_METRICS,
   METRIC_CATALOGUE,
@@ -109,7 +114,7 @@ export {
   PROCESS_METRICS,
 } from './metrics/catalogue.js';
 export { counter, gauge, histogram, type MetricSpec } from './metrics/metric-spec.js';
-export { RESUMABLE } from './ports/resumable.js';
+export { RESUMABLE } from './calls/request-headers.js';
 export type { RollingFile } from './ports/rolling-file.js';
 export {
   NO_TLS_FILES,
@@ -122,9 +127,8 @@ export {
 export {
   TRACE_CONTEXT_BYTES,
   TraceMetadata,
-  type Tracer,
   type TraceSpan,
   type TraceValue,
-  tracedHead,
 } from './ports/trace.js';
+export { type Tracer, tracedHead } from './ports/tracer.js';
 export { prefixEnd, prefixRangeEnd } from './prefix.js';

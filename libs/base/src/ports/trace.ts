@@ -2,7 +2,6 @@
  * The tracing port, which `otlp` implements. If tracing is off there is no tracer, and an unsampled
  * request has no span, so the cost is one null check. The adapter records the times.
  */
-import type { RequestHeaders } from './call.js';
 
 export type TraceValue = string | number | boolean;
 
@@ -21,26 +20,8 @@ export interface TraceSpan {
   end(failure?: string): void;
 }
 
-export interface Tracer {
-  /**
-   * Starts the span of an incoming call, continuing the caller's trace. If `mayBegin` is true, a
-   * call without a trace may be sampled as a new one. Returns null if it is not sampled.
-   */
-  call(head: RequestHeaders, mayBegin: boolean): TraceSpan | null;
-  /**
-   * Starts a span whose parent context is in a log entry. Returns null if the context is invalid.
-   */
-  resume(context: Uint8Array, name: string): TraceSpan | null;
-}
-
 /** The size of an encoded context: flags, trace ID and parent span ID. */
 export const TRACE_CONTEXT_BYTES = 25;
 
 /** The W3C Trace Context metadata names. */
 export const TraceMetadata = { PARENT: 'traceparent', STATE: 'tracestate' } as const;
-
-/** Returns headers that carry `span` to the local handler and, as metadata, to the next process. */
-export function tracedHead(head: RequestHeaders, span: TraceSpan): RequestHeaders {
-  const metadata = new Map(head.metadata).set(TraceMetadata.PARENT, span.traceparent);
-  return { ...head, metadata, trace: span };
-}

@@ -1,4 +1,4 @@
-import type { Metadata } from './call.js';
+import type { Metadata } from './request-headers.js';
 import { CallerMetadata } from './caller.js';
 import type { WriteSequence } from './unary-call.js';
 

@@ -7,74 +7,10 @@
  * wait for `drained`.
  */
 
-import type { LongMessage } from '../long-message.js';
-import type { PeerIdentity } from './tls.js';
-import type { TraceSpan } from './trace.js';
+import type { LongMessage } from './chunked-message.js';
+import type { Metadata, RequestHeaders } from './request-headers.js';
+import type { EndOrigin, StatusCode } from './status.js';
 import type { UnaryClientCall, UnaryHandler } from './unary-call.js';
-
-/** gRPC status codes (google.rpc.Code). */
-export const Status = {
-  OK: 0,
-  CANCELLED: 1,
-  UNKNOWN: 2,
-  INVALID_ARGUMENT: 3,
-  DEADLINE_EXCEEDED: 4,
-  NOT_FOUND: 5,
-  ALREADY_EXISTS: 6,
-  PERMISSION_DENIED: 7,
-  RESOURCE_EXHAUSTED: 8,
-  FAILED_PRECONDITION: 9,
-  ABORTED: 10,
-  OUT_OF_RANGE: 11,
-  UNIMPLEMENTED: 12,
-  INTERNAL: 13,
-  UNAVAILABLE: 14,
-  DATA_LOSS: 15,
-  UNAUTHENTICATED: 16,
-} as const;
-export type StatusCode = (typeof Status)[keyof typeof Status];
-
-/** Names are lowercase. A `-bin` value holds its raw bytes as a byte string. */
-export type Metadata = ReadonlyMap<string, string>;
-
-export const EMPTY_METADATA: Metadata = new Map();
-
-/**
- * Metadata that resumes Maintenance.Snapshot, as `<id>:<offset>`. Clients may send it, so it does
- * not have the internal `conclave-` prefix.
- */
-export const BACKUP_POSITION = 'backup-place';
-
-/** Metadata that enables Conclave's API extensions (docs/guides/developers/api-extensions.md). */
-export const ExtensionMetadata = {
-  /** For Range, RangeStream and Watch: keys that do not match this pattern are omitted. */
-  KEY_GLOB: 'key-glob',
-  /** The same, for a pattern that is not ASCII. */
-  KEY_GLOB_BIN: 'key-glob-bin',
-  /** For Txn: if `true`, a failed transaction reports which comparisons failed. */
-  FAILED_COMPARES: 'failed-compares',
-} as const;
-
-/** The HTTP request that carried a call, for tracing. */
-export interface HttpOrigin {
-  readonly method: string;
-  /** A fixed route such as `/v3/kv/put`, never a client-supplied path. */
-  readonly route: string;
-}
-
-export interface RequestHeaders {
-  /** The gRPC path, such as `/etcdserverpb.KV/Put`. Empty when tracing a plain HTTP request. */
-  readonly method: string;
-  readonly metadata: Metadata;
-  /** The time remaining when the headers were received, or null if there is no deadline. */
-  readonly timeoutMs: number | null;
-  /** The identity of the connection's other end. */
-  readonly peer: PeerIdentity;
-  /** The call's span in this process, if it is traced. */
-  readonly trace?: TraceSpan;
-  /** Absent for gRPC calls and calls over a link. */
-  readonly http?: HttpOrigin;
-}
 
 /** The server side of a call. All methods do nothing after `end`. */
 export interface ServerCall {
@@ -157,12 +93,6 @@ export const NO_CALL: ClientCall = Object.freeze({
   pauseInput() {},
   resumeInput() {},
 });
-
-/**
- * Why a call ended. `handler`: the server returned a status. `unsent`: the channel failed before
- * sending anything, so the server did not receive the call. `lost`: the outcome is unknown.
- */
-export type EndOrigin = 'handler' | 'unsent' | 'lost';
 
 export interface ClientCallEvents {
   message(bytes: Uint8Array): void;

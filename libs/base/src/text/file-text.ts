@@ -3,7 +3,7 @@
  * endings. Other encodings are rejected, because a wrong guess could change a path and select an
  * empty data directory.
  */
-import { decodeUtf8, encodeUtf8 } from './utf8.js';
+import { decodeUtf8, encodeUtf8 } from '../utf8.js';
 
 /** `text` has LF line endings and no byte order mark. `reason` explains how to fix the file. */
 export type FileText =

@@ -1,5 +1,5 @@
 import { MESSAGE_HEAD_BYTES, putMessageHead, sendFramed } from './framed-messages.js';
-import type { ServerCall } from './ports/call.js';
+import type { ServerCall } from './call.js';
 
 test('sends messages one by one if the call does not support batches', () => {
   const messages = [[1, 2], [], Array.from({ length: 300 }, (_, i) => i & 0xff)];

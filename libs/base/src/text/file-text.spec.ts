@@ -9,13 +9,13 @@ function utf16(text: string, isBig: boolean): Uint8Array {
 
 test.each([
   ['UTF-8', Buffer.from(TEXT)],
-  ['UTF-8 with a mark', Buffer.from(`\ufeff${TEXT}`)],
+  ['UTF-8 with a BOM', Buffer.from(`\ufeff${TEXT}`)],
   ['lines ended by CR LF', Buffer.from(TEXT.replaceAll('\n', '\r\n'))],
   ['lines ended by CR', Buffer.from(TEXT.replaceAll('\n', '\r'))],
-  ['UTF-16 with a mark', utf16(`\ufeff${TEXT}`, false)],
-  ['big-endian UTF-16 with a mark', utf16(`\ufeff${TEXT}`, true)],
-  ['UTF-16 without a mark', utf16(TEXT, false)],
-  ['big-endian UTF-16 without a mark', utf16(TEXT, true)],
+  ['UTF-16 with a BOM', utf16(`\ufeff${TEXT}`, false)],
+  ['big-endian UTF-16 with a BOM', utf16(`\ufeff${TEXT}`, true)],
+  ['UTF-16 without a BOM', utf16(TEXT, false)],
+  ['big-endian UTF-16 without a BOM', utf16(TEXT, true)],
 ])('decodes %s', (_, bytes) => {
   expect(fileText(bytes)).toEqual({ ok: true, text: TEXT });
 });
@@ -27,19 +27,19 @@ test('accepts the replacement character and an empty file', () => {
 
 test.each([
   [
-    'a code page of Windows',
+    'a Windows code page',
     Buffer.from(TEXT.slice(0, 13), 'latin1'),
     'line 1 contains the byte 0xfc',
   ],
   [
-    'its third line',
+    'an invalid byte in line 3',
     Buffer.from('a: 1\r\nb: 2\r\nc: \x80', 'latin1'),
     'line 3 contains the byte 0x80',
   ],
   ['a character cut at the end', Buffer.from('é').subarray(0, 1), 'line 1 contains the byte 0xc3'],
   ['half of a pair in UTF-16', utf16('a\ud800b', false), 'not valid UTF-16'],
   ['UTF-16 cut in a character', utf16('ab', false).subarray(0, 3), 'truncated'],
-  ['bytes', Uint8Array.of(1, 2, 0, 3), 'NUL bytes'],
+  ['binary data', Uint8Array.of(1, 2, 0, 3), 'NUL bytes'],
 ])('rejects %s and explains the fix', (_, bytes, reason) => {
   const read = fileText(bytes);
   expect(read).toMatchObject({ ok: false, reason: expect.stringContaining(reason) });

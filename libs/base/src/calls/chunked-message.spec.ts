@@ -1,4 +1,4 @@
-import { LongMessage, concatBytes } from './index.js';
+import { LongMessage, concatBytes } from '../index.js';
 
 const PIECES = [[1, 2], [], [3], [4, 5, 6, 7]].map((bytes) => Uint8Array.from(bytes));
 const long = (): LongMessage => new LongMessage([...PIECES], 7);
@@ -14,7 +14,7 @@ test('join returns the unread bytes, and reading past the end throws', () => {
   const message = long();
   message.take(new Uint8Array(3), 0, 3);
   expect(message.join()).toEqual(Uint8Array.of(4, 5, 6, 7));
-  expect(() => message.take(new Uint8Array(1), 0, 1)).toThrow('no more than it has');
+  expect(() => message.take(new Uint8Array(1), 0, 1)).toThrow('past the end');
 });
 
 test('next returns views of large chunks and copies of small ones', () => {

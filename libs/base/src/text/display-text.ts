@@ -2,8 +2,8 @@
  * Renders user data safely for display. Characters that could control a terminal or hide text, and
  * invalid UTF-8, are escaped (`\x1b`, `\u202e`).
  */
-import { equalBytes } from './bytes.js';
-import { decodeUtf8, encodeUtf8 } from './utf8.js';
+import { equalBytes } from '../bytes.js';
+import { decodeUtf8, encodeUtf8 } from '../utf8.js';
 
 /** Control characters except tab, and characters that reorder or hide text. */
 const UNSAFE =

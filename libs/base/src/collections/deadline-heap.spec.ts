@@ -1,4 +1,4 @@
-import { DeadlineHeap, Random } from './index.js';
+import { DeadlineHeap, Random } from '../index.js';
 
 test('stays ordered under random scheduling and removal', () => {
   const random = new Random(Number(process.env['SEED'] ?? 20_260_803));

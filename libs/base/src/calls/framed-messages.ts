@@ -2,7 +2,7 @@
  * Batches of messages in one buffer, each with gRPC's five-byte prefix (a zero flag and a
  * big-endian length). Batching avoids an object per message for high-volume responses.
  */
-import type { ServerCall } from './ports/call.js';
+import type { ServerCall } from './call.js';
 
 export const MESSAGE_HEAD_BYTES = 5;
 

@@ -5,8 +5,9 @@
  * request at once calls it directly. A request that arrives as an opened call reaches the same
  * handler through `collectUnary`.
  */
-import type { LongMessage } from '../long-message.js';
-import type { EndOrigin, Metadata, StatusCode } from './call.js';
+import type { LongMessage } from './chunked-message.js';
+import type { EndOrigin, StatusCode } from './status.js';
+import type { Metadata } from './request-headers.js';
 
 /** The position of a write in its session: the binary form of the per-call `SessionMetadata`. */
 export interface WriteSequence {

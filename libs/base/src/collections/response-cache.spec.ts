@@ -1,6 +1,6 @@
-import { KeptAnswers, keyHash } from './kept-answers.js';
-import { Random } from './random.js';
-import { encodeUtf8 } from './utf8.js';
+import { KeptAnswers, keyHash } from './response-cache.js';
+import { Random } from '../random.js';
+import { encodeUtf8 } from '../utf8.js';
 
 const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000);
 

@@ -2,7 +2,7 @@
  * Tracks many deadlines with one timer, in buckets of 10 ms. An item expires at most one bucket
  * after its deadline, and never before it.
  */
-import { assertLe } from './assert.js';
+import { assertLe } from '../assert.js';
 
 const BUCKET_MS = 10;
 /** About 32 years. Longer timeouts are clamped. */

@@ -2,15 +2,10 @@
  * Passes a unary request that arrives as an opened call to its `UnaryHandler`. This happens if the
  * request spans several frames, is compressed, or comes from a protocol with no unary form.
  */
-import { LongMessage } from './long-message.js';
-import {
-  type ServerCall,
-  type ServerCallEvents,
-  Status,
-  type StatusCode,
-  sendLong,
-} from './ports/call.js';
-import type { UnaryHandler, UnaryResponder, UnaryServerCall } from './ports/unary-call.js';
+import { LongMessage } from './chunked-message.js';
+import { type ServerCall, type ServerCallEvents, sendLong } from './call.js';
+import { Status, type StatusCode } from './status.js';
+import type { UnaryHandler, UnaryResponder, UnaryServerCall } from './unary-call.js';
 
 /**
  * Waits for the request message of `call` and passes it to `handler`. As in etcd, further messages

@@ -1,4 +1,4 @@
-import type { Metadata } from './call.js';
+import type { Metadata } from './request-headers.js';
 
 /**
  * Metadata that identifies a caller without a token. Client endpoints and forwarding members set

@@ -2,8 +2,8 @@
  * A large message as a list of chunks that stay where they were stored or received. Each chunk is
  * copied at most once, into the transport's buffer, and is released when it is consumed.
  */
-import { assertLe } from './assert.js';
-import { EMPTY_BYTES } from './bytes.js';
+import { assertLe } from '../assert.js';
+import { EMPTY_BYTES } from '../bytes.js';
 
 /** A chunk with at least this many bytes left is returned as a view. */
 const VIEW_BYTES_MIN = 32 * 1024;
@@ -37,7 +37,7 @@ export class LongMessage {
 
   /** Copies the next `length` bytes to `out` at offset `from`. */
   take(out: Uint8Array, from: number, length: number): void {
-    assertLe(length, this.#left, 'a long message gives no more than it has');
+    assertLe(length, this.#left, 'read past the end of a chunked message');
     this.#left -= length;
     const pieces = this.#pieces;
     const end = from + length;

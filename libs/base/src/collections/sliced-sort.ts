@@ -1,5 +1,5 @@
 /** A stable merge sort that yields to the event loop between slices of work. */
-import type { Scheduler } from './ports/clock.js';
+import type { Scheduler } from '../ports/clock.js';
 
 const RUN = 8_192;
 const MERGE_STEPS = 65_536;

@@ -3,23 +3,13 @@
  * Observation never changes which handler code runs.
  */
 import { MESSAGE_HEAD_BYTES, sendFramed } from './framed-messages.js';
-import type { LongMessage } from './long-message.js';
-import {
-  type CallHandler,
-  type RequestHeaders,
-  type ServerCall,
-  type ServerCallEvents,
-  Status,
-  type StatusCode,
-  sendLong,
-} from './ports/call.js';
-import { type TraceSpan, tracedHead } from './ports/trace.js';
-import type {
-  UnaryHandler,
-  UnaryResponder,
-  UnaryServerCall,
-  WriteSequence,
-} from './ports/unary-call.js';
+import type { LongMessage } from './chunked-message.js';
+import { type CallHandler, type ServerCall, type ServerCallEvents, sendLong } from './call.js';
+import { type RequestHeaders } from './request-headers.js';
+import { Status, type StatusCode } from './status.js';
+import { type TraceSpan } from '../ports/trace.js';
+import { tracedHead } from '../ports/tracer.js';
+import type { UnaryHandler, UnaryResponder, UnaryServerCall, WriteSequence } from './unary-call.js';
 import { collectUnary } from './unary-adapter.js';
 
 export interface CallStatus {

@@ -1,5 +1,5 @@
-import { encodeUtf8 } from './utf8.js';
-import { cutText, linesTextOf, shownBytes, shownText, textOf } from './shown-text.js';
+import { encodeUtf8 } from '../utf8.js';
+import { cutText, linesTextOf, shownBytes, shownText, textOf } from './display-text.js';
 
 test('escapes control and bidirectional characters', () => {
   expect(shownText('a\x1b[31m\r\n\tb')).toBe('a\\x1b[31m\\r\\n\tb');

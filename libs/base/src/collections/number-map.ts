@@ -11,7 +11,7 @@
  * Invariants: at least half of the slots are free, and there is no free slot between a key and its
  * home slot.
  */
-import { assert } from './assert.js';
+import { assert } from '../assert.js';
 
 const SLOTS_MIN = 4;
 /** 2^32 divided by the golden ratio. */
@@ -36,7 +36,7 @@ export class NumberMap<T extends object> {
   }
 
   set(number: number, thing: T): void {
-    assert(Number.isSafeInteger(number), 'NumberMap: a whole number');
+    assert(Number.isSafeInteger(number), 'NumberMap: the key is a safe integer');
     const at = this.#find(number);
     const isNew = this.#things[at] === null;
     this.#numbers[at] = number;

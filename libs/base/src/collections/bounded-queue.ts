@@ -1,4 +1,4 @@
-import { assert } from './assert.js';
+import { assert } from '../assert.js';
 
 /**
  * A FIFO queue in a ring buffer that grows up to a limit. At the limit, `push` returns false, and
@@ -11,7 +11,7 @@ export class BoundedQueue<T> {
   #length = 0;
 
   constructor(max: number) {
-    assert(max >= 1, 'BoundedQueue: room for one at least');
+    assert(max >= 1, 'BoundedQueue: the limit is at least 1');
     this.max = max;
     this.#items = new Array<T | undefined>(Math.min(16, max));
   }

@@ -1,4 +1,4 @@
-import { assert, assertEq, assertLt } from './assert.js';
+import { assert, assertEq, assertLt } from '../assert.js';
 
 /**
  * A binary min-heap ordered by deadline. Each item stores its position, so removing or rescheduling

@@ -1,5 +1,5 @@
 import { NumberMap } from './number-map.js';
-import { Random } from './random.js';
+import { Random } from '../random.js';
 
 test('behaves like a Map under random insertions and deletions', () => {
   const seed = Number(process.env['SEED'] ?? 1);
