@@ -15,7 +15,15 @@ import {
 } from '@conclave/wire';
 import { type ClusterOptions, TestCluster } from '../testing/cluster/cluster.js';
 import { REPO_ROOT } from '../testing/paths.js';
-import { RELEASES, type Release, TestProcess, httpGet, run, until } from '../testing/process.js';
+import {
+  RELEASES,
+  type Release,
+  TestProcess,
+  httpGet,
+  run,
+  tool,
+  until,
+} from '../testing/process.js';
 import { RawCallError, RawClient } from '../testing/clients/raw-client.js';
 import { putOf } from '../testing/cluster/steady-client.js';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
@@ -47,8 +55,8 @@ afterEach(async () => {
 });
 
 async function buildRelease(release: Release): Promise<void> {
-  const tool = join(REPO_ROOT, 'tools/release-build.mjs');
-  const built = await run(process.execPath, [tool, release], { timeoutMs: 120_000 });
+  const script = tool('build/previous-release.ts');
+  const built = await run(process.execPath, [...script, release], { timeoutMs: 120_000 });
   if (built.code !== 0) throw new Error(`cannot build ${release}: ${built.stderr}`);
 }
 
