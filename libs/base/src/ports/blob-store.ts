@@ -1,14 +1,14 @@
 import type { DiskDone } from './log-disk.js';
 
 /**
- * The data directory apart from the log: small named files replaced atomically, and state directories.
- * `replace` is write to a temporary name, fsync, rename, fsync of the directory.
+ * Small files in the data directory that are replaced atomically. A replacement writes a temporary
+ * file, syncs it, renames it and syncs the directory.
  */
 export interface BlobStore {
   readSync(name: string): Uint8Array | null;
   replaceSync(name: string, bytes: Uint8Array): void;
   replace(name: string, bytes: Uint8Array, done: DiskDone): void;
-  /** Names of the entries directly below the directory. */
+  /** Returns the names of the directory's direct entries. */
   listSync(): readonly string[];
   /** Removes a file or a whole directory. */
   remove(name: string, done: DiskDone): void;

@@ -1,13 +1,13 @@
 /**
- * The files of one Raft log. Implemented on real files by `storage`, on a model disk by the simulator.
+ * The files of one Raft log. `storage` implements this port on real files, and the simulator on a
+ * model of a disk.
  *
- * A method with a `done` completes later, exactly once, in another turn. An error is final: the caller
- * stops the process and never retries, because after a failed sync nobody knows what is on the disk.
- * Names are plain file names inside the log directory. The `Sync` forms are used only before the
- * member serves (recovery, first boot).
+ * A `done` callback runs exactly once, in a later event-loop iteration. An error is fatal and must
+ * not be retried, because the disk's contents are unknown after a failed sync. Names are file names
+ * in the log directory. The `Sync` methods are used only before the member starts serving.
  */
 export interface DiskFailure {
-  /** errno name, e.g. `EIO`, `ENOSPC`. */
+  /** The errno name, such as `EIO` or `ENOSPC`. */
   readonly code: string;
   readonly message: string;
 }
@@ -17,24 +17,26 @@ export type DiskDone = (failure: DiskFailure | null) => void;
 export interface LogDisk {
   list(): readonly string[];
   size(name: string): number;
-  /** Less than `length` at the end of the file only. `into`: where the bytes may be put, if they fit. */
+  /** Returns fewer bytes only at the end of the file. May reuse `into` if it is large enough. */
   readSync(name: string, offset: number, length: number, into?: Uint8Array): Uint8Array;
-  /** Whether all of them are 0, for who can tell faster than a loop: a start looks at whole segments. */
+  /** An optional fast check for all zeros, because recovery scans whole segments. */
   areZero?(bytes: Uint8Array): boolean;
-  /** Creates `name` filled with `bytes` zeros; file and directory entry are durable on return. */
+  /** Creates a zero-filled file. The file and its directory entry are durable on return. */
   createSync(name: string, bytes: number): void;
   /** Durable on return. */
   writeSync(name: string, offset: number, chunks: readonly Uint8Array[]): void;
-  /** What reads show of `name` is durable on return. A process that was killed leaves writes that can be
-   *  read and are not durable yet, so recovery syncs before it vouches for what it read. */
+  /**
+   * Makes the file's contents durable. A killed process can leave readable writes that are not yet
+   * durable, so recovery syncs before it relies on them.
+   */
   syncSync(name: string): void;
   removeSync(name: string): void;
 
   create(name: string, bytes: number, done: DiskDone): void;
   /**
-   * Writes the chunks one behind the other at `offset`; durable (as after fdatasync) once `done`
-   * reports null. The caller keeps the chunks unchanged until then. May reach beyond the end of the
-   * file, which grows. At most one write per file at a time.
+   * Writes the chunks consecutively at `offset`, extending the file if necessary. The data is
+   * durable when `done` receives null, and the chunks must not change until then. Only one write
+   * per file may be in flight.
    */
   write(name: string, offset: number, chunks: readonly Uint8Array[], done: DiskDone): void;
   read(
