@@ -68,7 +68,7 @@ export class System {
     const poll = () => this.#with(1, 1, (one) => one.request(TOP, Buffer.alloc(0), null));
     // A poll fails while the members restart.
     const report = (error) => console.error(`top: ${error.message}`);
-    setInterval(() => poll().catch(report), TOP_INTERVAL_MS).unref();
+    setInterval(() => void poll().catch(report), TOP_INTERVAL_MS).unref();
   }
 
   /** Writes every key once, so that gets return values. */

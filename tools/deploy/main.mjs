@@ -156,10 +156,10 @@ async function observed() {
 async function compiled() {
   for (const program of PROGRAMS) {
     const words = ['node', '--profile-deserialization', `/opt/conclave/dist/${program}.js`];
-    const told = await project.docker(
+    const output = await project.docker(
       ...['run', '--rm', '--read-only', `${name}:one`, ...words, '--version'],
     );
-    const sizes = [...told.matchAll(/Deserializing from (\d+) bytes/g)].map(([, size]) =>
+    const sizes = [...output.matchAll(/Deserializing from (\d+) bytes/g)].map(([, size]) =>
       Number(size),
     );
     if (!(Math.max(...sizes) > CODE_BYTES_MIN))
@@ -177,13 +177,13 @@ async function certificates() {
     if (typeof response !== 'string')
       throw new Error(`${gateway} accepted a client without a certificate`);
   }
-  return 'without one nobody is served';
+  return 'clients without a certificate are rejected';
 }
 
 async function get(url, secrets = {}) {
-  const { get: ask } = isSecure ? https : http;
+  const { get: request } = isSecure ? https : http;
   const response = await new Promise((resolve, reject) => {
-    ask(url, { ...secrets, agent: false, timeout: 5_000 }, resolve).once('error', reject);
+    request(url, { ...secrets, agent: false, timeout: 5_000 }, resolve).once('error', reject);
   });
   let text = '';
   for await (const chunk of response.setEncoding('utf8')) text += chunk;
