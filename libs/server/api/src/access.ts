@@ -1,10 +1,10 @@
 /**
- * Who calls, and whether that is enough: the one door to rights for everything that does not go
- * through the log. What does is judged again where it is applied.
+ * Identifies callers and checks their permissions. Requests that go through the log are checked
+ * again when they are applied.
  *
- * A caller is known by its token, else by the common name of its certificate. While authentication
- * is off nobody looks at either. Each check is made against the users of this moment, so a right
- * that is taken back counts from then on, also for calls under way.
+ * A caller is identified by its token or, without one, by the common name of its certificate. Both
+ * are ignored while authentication is disabled. Every check uses the current users and roles, so a
+ * revoked permission also affects calls in progress.
  */
 import {
   type AuthErrorCode,
@@ -36,7 +36,7 @@ import type { AuthPorts } from './options.js';
 
 export type AccessErrorCode = AuthErrorCode | 'bad-token';
 
-/** Letters before the index in a simple token. */
+/** The number of letters before the index in a simple token. */
 export const TOKEN_LETTERS = 16;
 const CLAIMS_KEPT_MAX = 4_096;
 const BEARER = 'Bearer ';
@@ -45,7 +45,9 @@ export class Access {
   readonly #replica: Pick<ReplicaView, 'machine' | 'nowMs'>;
   readonly #keys: JwtKeys | null;
   readonly #wallMs: () => number;
-  /** Of tokens whose signature was found to hold: checking one costs as much as many requests. */
+  /**
+   * Caches the claims of verified JWTs, because a signature check costs as much as many requests.
+   */
   readonly #claims = new Map<string, JwtClaims>();
   readonly #keysOf: (lease: bigint) => Iterable<ByteString>;
 
@@ -56,7 +58,7 @@ export class Access {
     this.#keysOf = (lease) => replica.machine.leases.attached(lease);
   }
 
-  /** False: everybody may do everything. */
+  /** True if permissions are enforced. */
   get isOn(): boolean {
     return this.#replica.machine.auth.isEnforced;
   }
@@ -79,8 +81,8 @@ export class Access {
   }
 
   /**
-   * Why the caller may not call a method that takes this right, as far as that can be told before
-   * its request.
+   * Returns why the caller may not use a method that requires `right`, or null. Permissions that
+   * depend on the request body are not checked.
    */
   methodRefusal(right: MethodRight, head: RequestHeaders): AccessErrorCode | null {
     if (right === 'open' || right === 'inside') return null;
@@ -91,7 +93,7 @@ export class Access {
     return right === 'admin' ? auth.adminRefusal(caller) : auth.userRefusal(caller);
   }
 
-  /** Null: whoever calls is an administrator, or this user. */
+  /** Returns null if the caller is an administrator or satisfies `isSelf`. */
   selfRefusal(head: RequestHeaders, isSelf: (username: string) => boolean): AccessErrorCode | null {
     const caller = this.callerOf(head);
     if (typeof caller === 'string') return caller;
@@ -99,7 +101,7 @@ export class Access {
     return refusal !== null && caller.username !== '' && isSelf(caller.username) ? null : refusal;
   }
 
-  /** Of a read that does not go through the log. */
+  /** Checks the key permissions of a read that does not go through the log. */
   keyRefusal(head: RequestHeaders, type: 'range', request: RangeRequest): AccessErrorCode | null;
   keyRefusal(head: RequestHeaders, type: 'txn', request: TxnRequest): AccessErrorCode | null;
   keyRefusal(head: RequestHeaders, type: 'range' | 'txn', request: object): AccessErrorCode | null {
@@ -110,7 +112,7 @@ export class Access {
     return allows(rights, asked, this.#keysOf) ? null : 'permission-denied';
   }
 
-  /** The keys that the caller may read; null: all. */
+  /** Returns the keys that the caller may read, or null for all keys. */
   readableKeys(head: RequestHeaders): RangeSet | AccessErrorCode | null {
     if (!this.isOn) return null;
     const rights = this.#rightsOf(head);
@@ -118,8 +120,8 @@ export class Access {
   }
 
   /**
-   * To see the keys on a lease takes the right to read them, to keep it alive the right to write
-   * them.
+   * Listing the keys of a lease requires read permission on all of them. Renewing the lease
+   * requires write permission.
    */
   leaseRefusal(
     head: RequestHeaders,
@@ -133,8 +135,9 @@ export class Access {
   }
 
   /**
-   * Users or roles changed, or authentication was switched on, between the moment when the caller was
-   * recognised and that of apply. Nothing was done, so the same may be asked again by whoever it is now.
+   * Reports whether a proposal failed because users or roles changed, or authentication was
+   * enabled, before it was applied. Such a proposal had no effect and can be retried with the
+   * caller's current identity.
    */
   isOutdated(head: RequestHeaders, result: ProposalResult): boolean {
     if (!result.ok || result.result.ok) return false;
@@ -150,8 +153,8 @@ export class Access {
   }
 
   /**
-   * The index of the entry that made the caller's token known, if it is not applied here yet:
-   * whoever logged in elsewhere may be faster than the log. 0: nothing to wait for.
+   * Returns the index of the entry that issued the caller's token if that entry is not applied here
+   * yet, and otherwise 0. A client that logged in on another member can arrive before the entry.
    */
   awaitedIndex(head: RequestHeaders): Index {
     // The applied index is 0 until the snapshot has been loaded.
@@ -166,7 +169,7 @@ export class Access {
     return this.#keys === null ? tokenOf(metadata) : undefined;
   }
 
-  /** What says on another member who calls. */
+  /** Returns the metadata that identifies the caller to another member. */
   credentials(head: RequestHeaders): Metadata {
     const caller = this.callerOf(head);
     const out = new Map<string, string>();
@@ -219,8 +222,8 @@ function tokenOf(metadata: Metadata): string | undefined {
 }
 
 /**
- * The rights behind one stream of watches. Whoever made a watcher is remembered: its token may have
- * ended long since when rights change, and the watch lives on the user's right, not on the token.
+ * The permissions of one watch stream. The username is remembered, because a watch depends on the
+ * user's permissions and outlives the token that created it.
  */
 class WatcherRights implements WatchRights {
   readonly #replica: Pick<ReplicaView, 'machine'>;
@@ -255,7 +258,7 @@ class WatcherRights implements WatchRights {
   }
 }
 
-/** Clients compare the whole text, which is how Go prints a status. */
+/** Formats the error as Go prints a status, because clients compare the full text. */
 function reasonOf(code: AccessErrorCode): string {
   return statusText(failureOf(code));
 }

@@ -28,7 +28,7 @@ const PUT = '/etcdserverpb.KV/Put';
 const WATCH = '/etcdserverpb.Watch/Watch';
 const b = encodeUtf8;
 
-describe('which calls are taken', () => {
+describe('call admission', () => {
   test.each([
     ['/etcdserverpb.KV/Nope', 'unknown method Nope for service etcdserverpb.KV'],
     ['/nobody.Knows/It', 'unknown service nobody.Knows'],
@@ -37,7 +37,7 @@ describe('which calls are taken', () => {
     expect(new Bench().refused(method)).toBe(`12 ${text}`);
   });
 
-  test('every method of every service is answered, health excepted (the edge has it)', () => {
+  test('implements every method except those of the health service', () => {
     const unknown = METHODS.filter(({ path, service }) => {
       if (service === 'grpc.health.v1.Health') return false;
       const { ended } = new Bench().ask(path, {});
@@ -46,7 +46,7 @@ describe('which calls are taken', () => {
     expect(unknown.map((method) => method.path)).toEqual([]);
   });
 
-  test('what a member is not made for says so', () => {
+  test('reports features that are not available on this member', () => {
     const bench = new Bench();
     expect(bench.refused('/etcdserverpb.Maintenance/Snapshot')).toBe(
       '12 conclave: snapshots are not available on this member',
@@ -71,7 +71,7 @@ describe('which calls are taken', () => {
     }
   });
 
-  test('hasleader: calls fail at once while no leader is known', () => {
+  test('fails calls with hasleader immediately while there is no leader', () => {
     const bench = new Bench();
     const metadata = new Map([['hasleader', 'true']]);
     bench.ok(RANGE, { key: b('a') }, metadata);
@@ -82,7 +82,7 @@ describe('which calls are taken', () => {
     expect(bench.refused(RANGE, { key: b('a'), serializable: true })).toBe('0 ');
   });
 
-  test('hasleader: an open stream ends after three election timeouts without a leader', () => {
+  test('ends a stream with hasleader after three election timeouts without a leader', () => {
     const bench = new Bench();
     const call = bench.open(WATCH, new Map([['hasleader', 'true']]));
     const other = bench.open(WATCH);
@@ -97,7 +97,7 @@ describe('which calls are taken', () => {
     expect(other.ended).toBeNull();
   });
 
-  test('client-api-version must be UTF-8', () => {
+  test('rejects a client-api-version that is not UTF-8', () => {
     const bench = new Bench();
     const version = (text: string): string =>
       bench.refused(STATUS, {}, new Map([['client-api-version', text]]));
@@ -105,7 +105,7 @@ describe('which calls are taken', () => {
     expect(version('\xff\xfe')).toBe('3 etcdserver: invalid client api version');
   });
 
-  test('a call whose time has run out is not begun', () => {
+  test('does not start a call whose deadline has passed', () => {
     const bench = new Bench();
     const call = bench.open(PUT, new Map(), 0);
     bench.send(call, PutRequest.encode(PutRequest.create({ key: Uint8Array.of(1) })));
@@ -113,7 +113,7 @@ describe('which calls are taken', () => {
     expect(bench.replica.proposals).toEqual([]);
   });
 
-  test('a call that ends without a request', () => {
+  test('ends a call without a request with EOF', () => {
     const call = new Bench().open(STATUS);
     call.events?.halfClosed();
     expect(call.ended).toEqual({ code: 2, message: 'EOF' });
@@ -134,7 +134,7 @@ describe('which calls are taken', () => {
     ['request-too-large', '3 etcdserver: request is too large'],
     ['leader-changed', '14 etcdserver: leader changed'],
     ['stopped', '14 etcdserver: server stopped'],
-  ] as const)('a proposal that came to "%s" is told as etcd tells it', (code, expected) => {
+  ] as const)('maps the proposal failure "%s" to the etcd error', (code, expected) => {
     const bench = new Bench();
     bench.replica.failure = code;
     expect(bench.refused(PUT, { key: b('a') })).toBe(expected);
@@ -147,7 +147,7 @@ describe('Maintenance', () => {
     bench.replica.applyNow(RequestField.CLUSTER_VERSION_SET, ver);
   }
 
-  test('Status tells where this member stands', () => {
+  test('Status reports the state of this member', () => {
     const bench = new Bench();
     expect(bench.ok(STATUS).storageVersion).toBe('');
     decideVersion(bench);
@@ -170,7 +170,7 @@ describe('Maintenance', () => {
     });
   });
 
-  test('Status names a missing leader and each alarm, trailing blank included', () => {
+  test('Status reports a missing leader and each alarm, with a trailing space as in etcd', () => {
     const bench = new Bench();
     bench.ok(ALARM, { action: 1, memberID: 123n, alarm: 1 });
     bench.ok(ALARM, { action: 1, memberID: 5n, alarm: 2 });
@@ -181,7 +181,7 @@ describe('Maintenance', () => {
     });
   });
 
-  test('alarms stop writes with their own codes, and are put down again', () => {
+  test('alarms reject writes with their own codes until they are deactivated', () => {
     const bench = new Bench();
     const nospace = { memberID: 1n, alarm: 1 };
     expect(bench.ok(ALARM, { action: 1, ...nospace }).alarms).toEqual([nospace]);
@@ -195,7 +195,7 @@ describe('Maintenance', () => {
     expect(bench.ok(RANGE, { key: b('a') }).count).toBe(0);
   });
 
-  test('HashKV: present, named, future, compacted, negative', () => {
+  test('HashKV handles current, explicit, future, compacted and negative revisions', () => {
     const bench = new Bench();
     for (const key of ['a', 'b', 'c']) bench.ok(PUT, { key: b(key) });
     const now = bench.ok(HASH_KV);
@@ -211,7 +211,7 @@ describe('Maintenance', () => {
     );
   });
 
-  test('Defragment and MoveLeader answer without a header', () => {
+  test('Defragment and MoveLeader respond without a header', () => {
     const bench = new Bench();
     bench.replica.addMember(20n, 'two');
     expect(bench.ok('/etcdserverpb.Maintenance/Defragment').header).toBeNull();
@@ -219,7 +219,7 @@ describe('Maintenance', () => {
     expect(bench.replica.transfers).toEqual([20n]);
   });
 
-  test('Downgrade: format, target, action; none is ever under way, so a cancel is fine', () => {
+  test('Downgrade validates the format, target and action, and cancelling always succeeds', () => {
     const bench = new Bench();
     const ask = (action: number, version = ''): string =>
       bench.refused('/etcdserverpb.Maintenance/Downgrade', { action, version });
@@ -239,7 +239,7 @@ describe('Maintenance', () => {
     expect(cancelled.version).toBe('3.7');
   });
 
-  test('MoveLeader: unknown target, learner, not the leader, out of time', () => {
+  test('MoveLeader rejects an unknown target, a learner and a follower, and reports a timeout', () => {
     const bench = new Bench();
     bench.replica.addMember(20n, 'two', true);
     const bad = '9 etcdserver: bad leader transferee';
@@ -266,7 +266,7 @@ describe('Cluster', () => {
     return bench;
   }
 
-  test('MemberList is local unless asked otherwise; its header has no revision', () => {
+  test('MemberList is serializable by default, and its header has no revision', () => {
     const bench = new Bench();
     bench.ok(PUT, { key: b('a') });
     const answer = bench.ok(LIST);
@@ -285,7 +285,7 @@ describe('Cluster', () => {
     expect(bench.refused(LIST, { linearizable: true })).toBe('14 etcdserver: request timed out');
   });
 
-  test('MemberAdd answers with the new member and all members', () => {
+  test('MemberAdd returns the new member and all members', () => {
     const answer = new Bench().ok(ADD, { peerURLs: ['http://b:2', 'http://a:1'] });
     expect(answer.member).toEqual({
       ID: 100n,
@@ -310,7 +310,7 @@ describe('Cluster', () => {
     [['file:///etc/passwd']],
     [['http://ok:1', 'http://bad']],
     [['http://a b:1']],
-  ])('peer URLs %j are invalid', (peerURLs) => {
+  ])('rejects the peer URLs %j', (peerURLs) => {
     const invalid = '3 etcdserver: given member URLs are invalid';
     expect(new Bench().refused(ADD, { peerURLs })).toBe(invalid);
     expect(new Bench().refused(UPDATE, { ID: 10n, peerURLs })).toBe(invalid);
@@ -321,11 +321,11 @@ describe('Cluster', () => {
     [['unix://localhost:m10']],
     [['https://m.example.org:1']],
     [['  http://m:1 ']],
-  ])('peer URLs %j are fine', (peerURLs) => {
+  ])('accepts the peer URLs %j', (peerURLs) => {
     expect(new Bench().ok(ADD, { peerURLs }).member.peerURLs).toHaveLength(1);
   });
 
-  test('MemberAdd: URL taken; one member that has not started; too many learners', () => {
+  test('MemberAdd rejects a duplicate URL, an unstarted cluster and too many learners', () => {
     const bench = new Bench();
     expect(bench.refused(ADD, { peerURLs: ['http://m10:2380'] })).toBe(
       '9 etcdserver: Peer URLs already exists',
@@ -342,7 +342,7 @@ describe('Cluster', () => {
     );
   });
 
-  test('too many learners is judged at apply, by the limit of the proposer', () => {
+  test('checks the learner limit of the proposer when the change is applied', () => {
     const bench = trio();
     bench.ok(ADD, { peerURLs: ['http://l:1'], isLearner: true });
     expect(bench.refused(ADD, { peerURLs: ['http://k:1'], isLearner: true })).toBe(
@@ -350,13 +350,13 @@ describe('Cluster', () => {
     );
   });
 
-  test('MemberAdd: beside the only voter a learner that does not run is no reason to refuse', () => {
+  test('MemberAdd ignores a stopped learner in a cluster with one voter', () => {
     const bench = new Bench();
     bench.ok(ADD, { peerURLs: ['http://l:1'], isLearner: true });
     expect(bench.ok(ADD, { peerURLs: ['http://v:1'] }).members).toHaveLength(3);
   });
 
-  test('MemberAdd needs a quorum of the new size connected for five seconds', () => {
+  test('MemberAdd requires a quorum of the new size to be connected for five seconds', () => {
     const bench = trio();
     bench.replica.connectedMs.set(30n, HEALTHY - 1);
     expect(bench.refused(ADD, { peerURLs: ['http://d:1'] })).toBe(
@@ -366,7 +366,7 @@ describe('Cluster', () => {
     bench.ok(ADD, { peerURLs: ['http://d:1'] });
   });
 
-  test('MemberRemove: the last member, an unknown one, a healthy one too many, one that is down', () => {
+  test('MemberRemove protects the last member and the quorum, and allows removing a stopped member', () => {
     expect(new Bench().refused(REMOVE, { ID: 10n })).toBe(
       '2 etcdserver: re-configuration failed due to not enough started members',
     );
@@ -379,7 +379,7 @@ describe('Cluster', () => {
     expect(bench.refused(REMOVE, { ID: 30n })).toBe('5 etcdserver: member not found');
   });
 
-  test('MemberRemove: a voter goes in one step until every member knows another way', () => {
+  test('MemberRemove uses joint consensus only once every member supports it', () => {
     const changes = (bench: Bench): unknown[] => {
       const seen: unknown[] = [];
       const { replica } = bench;
@@ -405,7 +405,7 @@ describe('Cluster', () => {
     expect(joint).toEqual([[JOINT_AUTO_LEAVE, demotion, true]]);
   });
 
-  test('MemberRemove: of two voters the one that stays leads before the leader goes', () => {
+  test('MemberRemove transfers leadership before removing the leader of two voters', () => {
     const bench = new Bench({ strictReconfigCheck: false });
     bench.replica.addMember(20n, 'b');
     bench.ok(REMOVE, { ID: 10n });
@@ -416,7 +416,7 @@ describe('Cluster', () => {
     expect(three.replica.transfers).toEqual([]);
   });
 
-  test('MemberRemove: the leader of two stays when leadership cannot be handed over', () => {
+  test('MemberRemove keeps the leader of two voters if the transfer fails', () => {
     const bench = new Bench({ strictReconfigCheck: false });
     bench.replica.addMember(20n, 'b');
     bench.replica.failure = 'transfer-timeout';
@@ -424,13 +424,13 @@ describe('Cluster', () => {
     expect(bench.replica.machine.members).toHaveLength(2);
   });
 
-  test('without the strict check the last voter still cannot go', () => {
+  test('does not remove the last voter even without the strict reconfiguration check', () => {
     expect(new Bench({ strictReconfigCheck: false }).refused(REMOVE, { ID: 10n })).toBe(
       '2 etcdserver: re-configuration failed due to not enough started members',
     );
   });
 
-  test('MemberPromote: voter, unknown, not in sync, in sync', () => {
+  test('MemberPromote promotes only a learner that is in sync', () => {
     const bench = trio();
     bench.replica.addMember(40n, 'l', true);
     bench.replica.matches = new Map([
@@ -449,7 +449,7 @@ describe('Cluster', () => {
     expect(bench.ok(PROMOTE, { ID: 40n }).members[3].isLearner).toBe(false);
   });
 
-  test('MemberUpdate changes the URLs and nothing else', () => {
+  test('MemberUpdate changes only the peer URLs', () => {
     const bench = trio();
     bench.replica.addMember(40n, 'l', true);
     const answer = bench.ok(UPDATE, { ID: 40n, peerURLs: ['http://new:1'] });
@@ -467,7 +467,7 @@ describe('Cluster', () => {
   });
 });
 
-test('bytes that are no StatusRequest are refused', () => {
+test('rejects a malformed StatusRequest', () => {
   const bench = new Bench();
   expect(bench.raw(STATUS, new Uint8Array([0x07])).ended?.code).toBe(13);
   expect(StatusRequest.encode({})).toHaveLength(0);

@@ -79,7 +79,7 @@ export class Api implements CallHandler {
   }
 }
 
-/** The texts of gRPC's own refusals. */
+/** Returns the same error texts as grpc-go. */
 function unknownMethodText(path: string): string {
   const slash = path.lastIndexOf('/');
   if (slash <= 0 || !path.startsWith('/')) return `malformed method name: ${JSON.stringify(path)}`;

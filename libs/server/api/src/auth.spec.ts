@@ -34,8 +34,8 @@ const HMAC = {
     createHmac('sha256', 's').update(text).digest().equals(signature),
 };
 
-describe('logging in', () => {
-  test('gives 16 letters and the index of an entry, good wherever a token is looked for', () => {
+describe('login', () => {
+  test('returns a token of 16 letters and an entry index, accepted in every token header', () => {
     const bench = new SecuredBench().enable();
     const { token } = bench.ok(`${AUTH}/Authenticate`, { name: 'ann', password: 'ann' });
     expect(token).toMatch(/^[A-Za-z]{16}\.\d+$/);
@@ -51,9 +51,9 @@ describe('logging in', () => {
 
   test.each([
     ['with a wrong password', { name: 'ann', password: 'x' }, 'login-failed'],
-    ['as nobody', { name: 'bob', password: 'x' }, 'login-failed'],
-    ['without a password that could be right', { name: 'cert', password: '' }, 'no-password'],
-  ])('%s fails', (_how, request, kind) => {
+    ['for an unknown user', { name: 'bob', password: 'x' }, 'login-failed'],
+    ['for a user without a password', { name: 'cert', password: '' }, 'no-password'],
+  ])('fails %s', (_how, request, kind) => {
     const bench = new SecuredBench();
     bench.ok(`${AUTH}/UserAdd`, { name: 'cert', options: { noPassword: true } });
     bench.enable();
@@ -64,14 +64,14 @@ describe('logging in', () => {
     expect(bench.refused(`${AUTH}/Authenticate`, request)).toBe(text);
   });
 
-  test('is refused at once while too many others are', () => {
+  test('is rejected immediately while too many logins are in progress', () => {
     const bench = new SecuredBench().enable();
     bench.auth.refusal = 'busy';
     const request = { name: 'ann', password: 'ann' };
     expect(bench.refused(`${AUTH}/Authenticate`, request)).toBe('2 etcdserver: too many requests');
   });
 
-  test('no password and no hash of one that a client sends gets into the log', () => {
+  test('keeps passwords and client-supplied hashes out of the log', () => {
     const bench = new SecuredBench().enable();
     bench.replica.proposals = [];
     const metadata = bench.by('root');
@@ -85,12 +85,11 @@ describe('logging in', () => {
     expect(log).not.toContain(hashedPassword);
   });
 
-  test('with a token that this member has yet to hear of waits for it', () => {
+  test('makes a call wait until the login that issued its token is applied', () => {
     const bench = new SecuredBench().enable();
     const { machine } = bench.replica;
     const index = machine.appliedIndex + 2;
     const token = `AbCdEfGhIjKlMnOp.${index}`;
-    expect(bench.api).toBeDefined();
     const call = bench.open(RANGE, new Map([['token', token]]));
     call.events?.message(requestBytes(RANGE, { key: b('a') }));
     expect(call.ended).toBeNull();
@@ -102,8 +101,8 @@ describe('logging in', () => {
   });
 });
 
-describe('signed tokens', () => {
-  test('are known without the log, until users change', () => {
+describe('JWTs', () => {
+  test('are valid without a log entry until users or roles change', () => {
     const bench = new SecuredBench({ keys: HMAC, ttlMs: 60_000 }).enable();
     const ann = bench.by('ann');
     const root = bench.by('root');
@@ -113,11 +112,11 @@ describe('signed tokens', () => {
     const old = '3 etcdserver: revision of auth store is old';
     expect(bench.refused(RANGE, { key: b('a') }, ann)).toBe(old);
     expect(bench.refused(PUT, { key: b('a') }, ann)).toBe(old);
-    // An administrator's goes on to count for administration.
+    // An administrator's token remains valid for administration.
     expect(bench.ok(`${AUTH}/RoleList`, {}, root).roles).toEqual(['a', 'new']);
   });
 
-  test('end with their time', () => {
+  test('expire after their TTL', () => {
     const bench = new SecuredBench({ keys: HMAC, ttlMs: 60_000 }).enable();
     const ann = bench.by('ann');
     bench.auth.nowMs += 59_000;
@@ -126,7 +125,7 @@ describe('signed tokens', () => {
     expect(bench.refused(RANGE, { key: b('a') }, ann)).toBe('16 etcdserver: invalid auth token');
   });
 
-  test('cannot be had from a member with a public key alone', () => {
+  test('are not issued by a member that has only the public key', () => {
     const keys = { ...HMAC, sign: () => null };
     const bench = new SecuredBench({ keys, ttlMs: 60_000 }).enable();
     const request = { name: 'ann', password: 'ann' };
@@ -139,7 +138,7 @@ describe('signed tokens', () => {
 describe('certificates', () => {
   const named = (name: string): Metadata => new Map([[CallerMetadata.COMMON_NAME, name]]);
 
-  test('name the user if no token does', () => {
+  test('identify the user if there is no token', () => {
     const bench = new SecuredBench().enable();
     const denied = '7 etcdserver: permission denied';
     expect(bench.ok(RANGE, { key: b('a') }, named('ann')).count).toBe(0);
@@ -152,7 +151,7 @@ describe('certificates', () => {
     expect(bench.refused(RANGE, { key: b('a') }, both)).toBe(denied);
   });
 
-  test('of a gateway make it nobody’s user (CVE-2018-16886)', () => {
+  test('of a gateway do not identify a user (CVE-2018-16886)', () => {
     const bench = new SecuredBench().enable();
     const call = bench.open(RANGE);
     const certificate = { commonName: 'root', hostnames: [] };
@@ -172,8 +171,8 @@ describe('certificates', () => {
   });
 });
 
-describe('what is told of users and roles', () => {
-  test('everybody may see themselves and the roles they have', () => {
+describe('reading users and roles', () => {
+  test('lets users read their own record and roles', () => {
     const bench = new SecuredBench().enable();
     const ann = bench.by('ann');
     const eve = bench.by('eve');
@@ -184,7 +183,7 @@ describe('what is told of users and roles', () => {
     expect(bench.refused(`${AUTH}/RoleGet`, { role: 'a' }, eve)).toBe(denied);
   });
 
-  test('role root is shown with every key, once there is such a role', () => {
+  test('reports the root role with access to all keys once it exists', () => {
     const bench = new SecuredBench();
     const missing = '9 etcdserver: role name not found';
     expect(bench.refused(`${AUTH}/RoleGet`, { role: 'root' })).toBe(missing);
@@ -193,7 +192,7 @@ describe('what is told of users and roles', () => {
     expect(perm).toEqual([{ permType: 2, key: b(''), rangeEnd: b('\0') }]);
   });
 
-  test('nobody is made while a member does not know users; the wait is short', () => {
+  test('rejects a new user after a short wait if a member does not support authentication', () => {
     const bench = new Bench();
     const call = bench.ask(`${AUTH}/UserAdd`, { name: 'ann', password: 'x' });
     bench.replica.advance(1_000);
@@ -207,7 +206,7 @@ describe('what is told of users and roles', () => {
   });
 });
 
-test('the right to one key is not that to all behind it (GHSA-xg4h)', () => {
+test('does not extend the permission on a key to all later keys (GHSA-xg4h)', () => {
   const bench = new SecuredBench().enable();
   const call = bench.open(WATCH, bench.by('ann'));
   const createRequest = WatchCreateRequest.create({ key: b('a'), rangeEnd: b('\0') });
@@ -219,7 +218,7 @@ test('the right to one key is not that to all behind it (GHSA-xg4h)', () => {
   expect(bench.refused(RANGE, range, bench.by('ann'))).toBe('7 etcdserver: permission denied');
 });
 
-describe('a right that is taken back', () => {
+describe('revoking a permission', () => {
   function watching(bench: SecuredBench, metadata: Metadata) {
     const call = bench.open(WATCH, metadata);
     const createRequest = WatchCreateRequest.create({ key: b('a1') });
@@ -241,7 +240,7 @@ describe('a right that is taken back', () => {
     ],
     ['RoleDelete', { role: 'a' }, 'PermissionDenied desc = etcdserver: permission denied'],
     ['UserDelete', { name: 'ann' }, 'PermissionDenied desc = etcdserver: permission denied'],
-  ])('by %s cuts the watches that lived on it at once', (method, request, reason) => {
+  ])('by %s immediately cancels the watches that depend on it', (method, request, reason) => {
     const bench = new SecuredBench().enable();
     const root = bench.by('root');
     const seen = watching(bench, bench.by('ann'));
@@ -262,7 +261,7 @@ describe('a right that is taken back', () => {
     expect(seen()).toEqual(['0', expect.stringContaining('permission denied')]);
   });
 
-  test('is also that of everybody, when authentication is switched on', () => {
+  test('by enabling authentication cancels anonymous watches', () => {
     const bench = new SecuredBench();
     const seen = watching(bench, new Map());
     bench.enable();
@@ -273,9 +272,9 @@ describe('a right that is taken back', () => {
 });
 
 test.each([
-  ['under a session', 1],
-  ['without one', 0],
-])('users who change under a write %s cost nobody an error, and it happens once', (_how, open) => {
+  ['in a session', 1],
+  ['without a session', 0],
+])('applies a write %s once and without an error if roles change concurrently', (_how, open) => {
   const bench = new SecuredBench().enable();
   const session = new Map([
     [SessionMetadata.SESSION, '00000000000000aa'],
@@ -293,7 +292,7 @@ test.each([
   expect(bench.ok(RANGE, { key: b('a1') }, ann).kvs).toMatchObject([{ version: 1 }]);
 });
 
-test('authentication that is switched on under a write asks who made it', () => {
+test('checks the caller of a write if authentication is enabled concurrently', () => {
   const bench = new SecuredBench();
   const named = (name: string): Metadata => new Map([[CallerMetadata.COMMON_NAME, name]]);
   const enable = bench.open(`${AUTH}/AuthEnable`);
@@ -309,8 +308,8 @@ test('authentication that is switched on under a write asks who made it', () => 
   ]);
 });
 
-describe('a call that is sent on to the leader', () => {
-  test('says who asked, and the leader judges that', () => {
+describe('a call that is forwarded to the leader', () => {
+  test('carries the username instead of the token', () => {
     const bench = new SecuredBench().enable();
     const ann = bench.by('ann');
     const opened: Metadata[] = [];
@@ -336,7 +335,7 @@ describe('a call that is sent on to the leader', () => {
     expect(opened[0]?.has('token')).toBe(false);
   });
 
-  test('keys on a lease are told to whoever may read them all (CVE-2023-32082)', () => {
+  test('returns the keys of a lease only to a user who may read them all (CVE-2023-32082)', () => {
     const bench = new SecuredBench().enable();
     const root = bench.by('root');
     bench.ok('/etcdserverpb.Lease/LeaseGrant', { ID: 7n, TTL: 60 }, root);
@@ -348,7 +347,7 @@ describe('a call that is sent on to the leader', () => {
   });
 });
 
-test('a token decodes from the answer that etcd gives', () => {
+test('returns a response header with the token', () => {
   const bench = new SecuredBench().enable();
   const call = bench.ask(`${AUTH}/Authenticate`, { name: 'ann', password: 'ann' });
   expect(call.decoded(AuthenticateResponse)[0]?.header?.revision).toBe(1);

@@ -1,8 +1,8 @@
 /**
- * Auth: users, roles, and authentication itself. Login has a file of its own.
+ * The Auth service: users, roles, and enabling authentication. `login.ts` implements Authenticate.
  *
- * Changes go through the log and are judged there. A password never does: the member that is asked
- * hashes it. What only reads is answered from the newest state.
+ * Changes are authorized when their log entry is applied. Passwords never enter the log, because
+ * the receiving member hashes them. Reads are linearizable.
  */
 import { ROOT, decodeBase64, encodeBase64 } from '@conclave/auth';
 import { encodeUtf8 } from '@conclave/base';
@@ -36,11 +36,11 @@ import type { ApiContext, UnaryMethod } from './context.js';
 import { PASSWORD_FAULTS } from './login.js';
 import type { UnaryCall } from './unary.js';
 
-/** A cluster that has just begun learns within a second what all of its members know. */
+/** A new cluster agrees on its feature number within about a second. */
 const CAPABLE_WAIT_MS = 3_000;
 const CAPABLE_LOOK_MS = 50;
 
-/** A request that goes into the log as it came, once it is known to decode. */
+/** Returns a method that validates a request by decoding it, and proposes its original bytes. */
 function change<T>(field: number, codec: Codec<T>): UnaryMethod {
   return (api, call, body) => {
     codec.decode(body);
@@ -64,7 +64,7 @@ export const roleRevokePermission = change(
   AuthRoleRevokePermissionRequest,
 );
 
-/** A hash that the client sends along counts for nothing. */
+/** Ignores a password hash that the client sends. */
 export function userAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { name, password, options } = AuthUserAddRequest.decode(body);
   if (name === '') return call.fail('user-empty');
@@ -79,7 +79,7 @@ export function userAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
 }
 
 /**
- * Without a password the hash counts that came along; without either nobody can log in any more.
+ * Uses the client's hash if there is no password. If both are empty, the user can no longer log in.
  */
 export function userChangePassword(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { name, password, hashedPassword } = AuthUserChangePasswordRequest.decode(body);
@@ -117,7 +117,7 @@ export function roleList(api: ApiContext, call: UnaryCall): void {
   });
 }
 
-/** Everybody may look at themselves. */
+/** Users may read their own record. */
 export function userGet(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { name } = AuthUserGetRequest.decode(body);
   const isSelf = (username: string): boolean => username === name;
@@ -129,7 +129,10 @@ export function userGet(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
   });
 }
 
-/** And at the roles they have. Role root may do everything, whatever was granted to it. */
+/**
+ * Users may read the roles that they have. The root role is always reported with access to all
+ * keys.
+ */
 export function roleGet(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { role: name } = AuthRoleGetRequest.decode(body);
   const { auth } = api.replica.machine;
@@ -161,7 +164,7 @@ function readOwn(
   judged(api, call, () => api.access.selfRefusal(call.head, isOwn), answer);
 }
 
-/** Answers from the newest state, if the caller may see it by that same state. */
+/** Performs a linearizable read, and checks permissions against the state that is read. */
 function judged(
   api: ApiContext,
   call: UnaryCall,
@@ -175,7 +178,7 @@ function judged(
   });
 }
 
-/** The text of a hash, as etcd has it in the log: in base64. */
+/** Hashes the password and encodes the hash in base64, as etcd does in its log. */
 function hashed(
   api: ApiContext,
   call: UnaryCall,
@@ -193,7 +196,7 @@ function hashed(
   );
 }
 
-/** Until every member knows what users are, none can be made. */
+/** Waits until every member supports authentication. */
 function whenCapable(api: ApiContext, call: UnaryCall, next: () => void): void {
   const { replica } = api;
   const isCapable = (): boolean => replica.machine.feature >= Feature.AUTH;

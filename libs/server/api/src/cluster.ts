@@ -1,8 +1,8 @@
 /**
- * Cluster: who is a member, and changes of it. Headers of these answers have no revision.
+ * The Cluster service: lists and changes the membership. Its response headers have no revision.
  *
- * What this member can judge alone (URL syntax, health) it judges before it proposes; the rest is
- * judged at apply, alike on every member. There is no time limit but the client's own.
+ * URL syntax and cluster health are checked before a change is proposed. Everything else is checked
+ * when it is applied, identically on every member. Only the client's deadline limits a change.
  */
 import { parsePeerUrls } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
@@ -33,9 +33,9 @@ import { forwardUnary } from './forward.js';
 import { mayAdd, mayPromote, mayRemove } from './reconfiguration.js';
 import type { UnaryCall } from './unary.js';
 
-/** "No time limit": longer than any client waits, and still a bound. */
+/** The timeout if the client sets none. It is longer than any client waits. */
 const PATIENCE_MS = 3_600_000;
-/** How often it is looked whether a demoted voter is gone. */
+/** How often to check whether a demoted voter has been removed. */
 const GONE_LOOK_MS = 10;
 
 export function memberList(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
@@ -77,7 +77,7 @@ export function memberRemove(api: ApiContext, call: UnaryCall, body: Uint8Array)
       api.replyWithoutRevision(call, MemberRemoveResponse.encode(response));
     };
     const voter = api.replica.machine.members.some((m) => m.id === ID && !m.isLearner);
-    // Members of an older build would take the demotion for a role that the member keeps.
+    // Members of older releases would treat the demotion as permanent.
     const joint = api.replica.machine.feature >= Feature.JOINT_REMOVAL;
     if (!voter || !joint) return change(api, call, ConfChangeType.REMOVE, ID, [], answer);
     const demoted = (): void => whenGone(api, call, ID, answer);
@@ -92,8 +92,8 @@ export function memberRemove(api: ApiContext, call: UnaryCall, body: Uint8Array)
 }
 
 /**
- * A voter was demoted; the leader removes it as soon as nobody counts its vote. Whoever is told that it is
- * removed may switch it off at once, so the answer waits for that.
+ * Waits for the leader to remove a demoted voter, which it does once the joint configuration has
+ * ended. The response must wait, because the operator may stop the member as soon as it arrives.
  */
 function whenGone(api: ApiContext, call: UnaryCall, id: bigint, answer: () => void): void {
   const { replica } = api;
@@ -112,10 +112,12 @@ function whenGone(api: ApiContext, call: UnaryCall, id: bigint, answer: () => vo
 }
 
 /**
- * Who must lead before `id` leaves; null: it may go as it is. When the leader of two voters removes
- * itself, it alone knows that the removal is committed: were it cut off before it told, the other one
- * would wait for its vote for ever, and so would whoever asked the other one. So the one that stays leads,
- * and tells itself.
+ * Returns the member that must become leader before `id` is removed, or null if no transfer is
+ * needed.
+ *
+ * If the leader of two voters removes itself, only it knows that the removal is committed. If it
+ * were then partitioned, the other voter would wait for its vote forever. So the remaining voter
+ * becomes leader first.
  */
 function heirOf(api: ApiContext, id: bigint): bigint | null {
   const { leaderId, machine } = api.replica;
@@ -135,7 +137,7 @@ export function memberPromote(api: ApiContext, call: UnaryCall, body: Uint8Array
       const own = MemberPromoteResponse.encode({ ...response, header: null });
       api.replyWithoutRevision(call, own);
     };
-    // Asked again, because the first answer was lost: it is a voter by our own doing.
+    // If the first response was lost, a retry finds that the member has already been promoted.
     const isDone = 'member-not-learner';
     const done = (): void => api.linearizable(call, answer);
     return forwardUnary(api, call, body, MemberPromoteResponse, answered, { isDone, done });
@@ -152,7 +154,7 @@ export function memberPromote(api: ApiContext, call: UnaryCall, body: Uint8Array
   });
 }
 
-/** Changes no configuration of Raft, hence a request like any other in the log. */
+/** Proposed as a normal entry, because it does not change the Raft configuration. */
 export function memberUpdate(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { ID, peerURLs } = MemberUpdateRequest.decode(body);
   const urls = parsePeerUrls(peerURLs);
@@ -178,7 +180,7 @@ function change(
   done: () => void,
   leaving = false,
 ): void {
-  // Zero is no member's id, so nothing needs to be asked of the log.
+  // No member has ID 0, so there is nothing to propose.
   if (id === 0n) return call.fail('member-not-found');
   const requestID = api.replica.nextRequestId();
   const context = MemberChange.encode({
@@ -203,7 +205,7 @@ function patience(call: UnaryCall): number {
   return Math.min(call.head.timeoutMs ?? PATIENCE_MS, PATIENCE_MS);
 }
 
-/** As clients see them, sorted by id. */
+/** Returns the members in their wire form, sorted by ID. */
 export function membersOf(api: ApiContext): Member[] {
   return api.replica.machine.members.map((member) => ({
     ID: member.id,

@@ -2,7 +2,7 @@ import { NO_PROBE } from '@conclave/base';
 import { ApiContext } from './context.js';
 import { API_DEFAULTS, type ApiPorts } from './options.js';
 
-test('a read that takes as long as the warning says is counted and logged, without its keys', () => {
+test('counts and logs a read that reaches the warning threshold, without its keys', () => {
   const counted: string[] = [];
   const lines: unknown[] = [];
   const probe = {

@@ -1,6 +1,6 @@
 /**
- * What every handler of this room shares: options, ports, headers, and the three ways a request takes:
- * through the log, as a linearizable read, or at once.
+ * The state and operations that all RPC handlers share: options, ports, response headers, proposals
+ * and linearizable reads.
  */
 import { NOBODY } from '@conclave/auth';
 import {
@@ -33,7 +33,7 @@ import type { CallRecorder, ReadStep, UnaryCall, Written } from './unary.js';
 import { V2Times } from './v2-times.js';
 import { PROPOSAL_ATTEMPTS_MAX, WriteBatcher } from './write-batcher.js';
 
-/** etcd's request timeout is this and two election timeouts. */
+/** etcd's request timeout is this plus two election timeouts. */
 const REQUEST_TIMEOUT_BASE_MS = 5_000;
 
 /** etcd's default of --warning-apply-duration. */
@@ -112,36 +112,36 @@ export class ApiContext implements CallRecorder {
     return REQUEST_TIMEOUT_BASE_MS + 2 * this.replica.electionMs;
   }
 
-  /** The effective quota in bytes; Infinity when there is none. */
+  /** The effective quota in bytes, or Infinity if there is none. */
   get quotaBytes(): number {
     const { quotaBytes } = this.options;
     if (quotaBytes < 0) return Number.POSITIVE_INFINITY;
     return quotaBytes === 0 ? QUOTA_BYTES_DEFAULT : quotaBytes;
   }
 
-  /** An encoded ResponseHeader of this moment. */
+  /** Encodes a ResponseHeader with the current term. */
   header(revision: Revision): Uint8Array {
     return this.#headers.encode(revision, this.replica.term);
   }
 
-  /** A whole answer: header at `revision`, then `body`. */
+  /** Encodes a response that consists of a header at `revision`, followed by `body`. */
   answer(revision: Revision, body: Uint8Array): Uint8Array {
     return this.#headers.answer(revision, this.replica.term, body);
   }
 
-  /** Answers with a header at the store's current revision. */
+  /** Responds with a header at the store's current revision. */
   reply(call: UnaryCall, body: Uint8Array): void {
     call.reply(this.answer(this.replica.machine.store.revision, body));
   }
 
-  /** Answers with a header without revision, as all cluster calls have. */
+  /** Responds with a header that has no revision, as the Cluster service does. */
   replyWithoutRevision(call: UnaryCall, body: Uint8Array): void {
     call.reply(this.answer(0, body));
   }
 
   /**
-   * Proposes a request under the session that the call names, and hands over what it was answered; a
-   * failure ends the call. Without `written` the answer is sent under the revision it was given.
+   * Proposes a request in the call's session, and passes the result to `written`. Without
+   * `written`, the result is sent as the response. A failure ends the call.
    */
   write(call: UnaryCall, field: number, body: Uint8Array, written: Written | null = null): void {
     const { session } = call.scope;
@@ -154,7 +154,7 @@ export class ApiContext implements CallRecorder {
     this.writes.add(call);
   }
 
-  /** Proposes outside any session; judged by the rights of whoever calls. */
+  /** Proposes a request outside any session, with the caller's permissions. */
   ask(
     head: RequestHeaders,
     { field, body }: Pick<Proposal, 'field' | 'body'>,
@@ -173,7 +173,10 @@ export class ApiContext implements CallRecorder {
     return () => (cancel ?? first)();
   }
 
-  /** Hands over what a proposal came to; a failure ends the call. */
+  /**
+   * Passes the result of a proposal to `written`, or sends it as the response. A failure ends the
+   * call.
+   */
   settle(call: UnaryCall, result: ProposalResult, written: Written | null): void {
     if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
@@ -220,7 +223,7 @@ export class ApiContext implements CallRecorder {
     }
   }
 
-  /** A read of the store has ended that took so long; a slow one is logged and counted. */
+  /** Records the duration of a store read, and logs and counts it if it was slow. */
   readDone(
     call: Pick<UnaryCall, 'engineUs'>,
     what: 'range' | 'txn',
@@ -242,9 +245,9 @@ export class ApiContext implements CallRecorder {
   }
 
   /**
-   * The receiving member's own check of its quota, before any other check. False: the call
-   * was refused, and alarm NOSPACE is on its way for this member. Apply does not look at sizes: they
-   * differ between members, and apply must not.
+   * Checks this member's quota. If it is exceeded, fails the call, starts raising the NOSPACE alarm
+   * and returns false. The quota cannot be checked when an entry is applied, because sizes differ
+   * between members.
    */
   hasRoomFor(call: Pick<UnaryCall, 'fail'>, costBytes: number): boolean {
     if (costBytes === 0) return true;
@@ -252,7 +255,7 @@ export class ApiContext implements CallRecorder {
     call.fail('no-space');
     if (this.#alarmUnderWay) return false;
     this.#alarmUnderWay = true;
-    // An alarm stays until somebody disarms it: none for space that compactions are about to give back.
+    // An alarm stays until it is disarmed, so first reclaim the space of pending compactions.
     this.replica.freeSpace(() => {
       this.#alarmUnderWay = false;
       if (!this.#fits(costBytes)) this.#raiseNoSpace();
@@ -284,12 +287,12 @@ export class ApiContext implements CallRecorder {
   }
 }
 
-/** A proposal outside any session, which takes no rights. */
+/** Returns a proposal with no session and no caller. */
 export function bare(field: number, body: Uint8Array): Proposal {
   return { field, body, session: 0n, sequence: 0, lowestUnanswered: 0 };
 }
 
-/** Quota as a wire number. */
+/** Converts a quota, which may be Infinity, to a number that can be encoded. */
 export function wireBytes(bytes: number): number {
   return Number.isFinite(bytes) ? bytes : NUMBER_MAX;
 }

@@ -1,10 +1,10 @@
 /**
- * Maintenance/Downgrade: checked and refused as etcd 3.6 does, and never begun.
+ * Maintenance/Downgrade: validates requests as etcd 3.6 does, but never starts a downgrade.
  *
- * A target that etcd would take (one minor version below the cluster's) is refused too: an answer of OK
- * would promise that an older etcd, or an older build of ours, could go on with this data. What an
- * older build may do is decided by the feature number alone, which never falls (docs/internals/adr/0007). So
- * no downgrade is ever under way, and to cancel one is, as at etcd 3.6, no error.
+ * A target that etcd would accept is rejected too, because success would promise that an older
+ * version can read this data. Compatibility depends only on the feature number, which never
+ * decreases (docs/internals/adr/0007). As in etcd 3.6, cancelling succeeds when no downgrade is in
+ * progress.
  */
 import { DowngradeAction, DowngradeRequest, DowngradeResponse } from '@conclave/wire';
 import type { ApiContext } from './context.js';
@@ -25,7 +25,7 @@ export function downgrade(api: ApiContext, call: UnaryCall, body: Uint8Array): v
   });
 }
 
-/** What is wrong with the request itself. */
+/** Validates the action and the version format. */
 function refusal(action: DowngradeAction, version: string): ApiErrorCode | null {
   switch (action) {
     case DowngradeAction.VALIDATE:

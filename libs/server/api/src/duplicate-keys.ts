@@ -1,13 +1,12 @@
 /**
- * A transaction must not put one key twice, nor put a key that the same branch deletes.
+ * Rejects a transaction that puts a key twice, or puts and deletes a key in the same branch.
  *
- * The rule is etcd's with its two holes, which clients may rely on: a delete to the end of the key space
- * or with an end at or below its key conflicts with nothing; and of two nested transactions side by
- * side, a put in the first and a delete of it in the second pass, the other way round they do not. The
- * branches of one nested transaction exclude each other, so both may put a key.
+ * This is etcd's rule, including two gaps that clients may rely on. First, a delete to the end of
+ * the key space, or with an end at or below its key, conflicts with nothing. Second, of two sibling
+ * nested transactions, the first may put a key that the second deletes, but not the reverse. The
+ * two branches of a nested transaction are exclusive, so both may put the same key.
  *
- * Deletes are kept as sorted, disjoint ranges and merged like sorted lists, so that a large request
- * costs about n log n comparisons, never n².
+ * Deletes are merged as sorted, disjoint ranges, so a large request costs O(n log n) comparisons.
  */
 import { type ByteString, toByteString } from '@conclave/base';
 import type { DeleteRangeRequest, RequestOp, TxnRequest } from '@conclave/wire';
@@ -27,7 +26,7 @@ export function checkDuplicates(request: TxnRequest): 'duplicate-key' | null {
   return fine ? null : 'duplicate-key';
 }
 
-/** What a branch puts and deletes; null: a key is given twice. */
+/** Returns the puts and deletes of a branch, or null if a key is duplicated. */
 function changesOf(ops: readonly RequestOp[]): Changes | null {
   const changes: Changes = { puts: new Set(), deletes: ownDeletes(ops) };
   for (const { request } of ops) {
@@ -72,7 +71,9 @@ function ownDeletes(ops: readonly RequestOp[]): readonly Range[] {
   return joined(ranges);
 }
 
-/** An end of one zero byte is taken as it stands, so the range is empty: the first hole. */
+/**
+ * A range end of one zero byte is taken literally, so the range is empty. This is etcd's first gap.
+ */
 function deletedRange({ key, rangeEnd }: DeleteRangeRequest): Range {
   const lo = toByteString(key);
   return { key: lo, end: rangeEnd.length === 0 ? `${lo}\0` : toByteString(rangeEnd) };
@@ -98,7 +99,7 @@ function merge(a: readonly Range[], b: readonly Range[]): readonly Range[] {
   return joined(out);
 }
 
-/** Sorted ranges made disjoint. */
+/** Merges sorted ranges that overlap or touch. */
 function joined(sorted: readonly Range[]): readonly Range[] {
   const out: Range[] = [];
   for (const range of sorted) {

@@ -1,7 +1,7 @@
 import { NO_PROBE } from '@conclave/base';
 import { Durations } from './durations.js';
 
-test('each histogram gets what was measured, in seconds, under its own labels', () => {
+test('records each duration in seconds with its labels', () => {
   const seen: unknown[] = [];
   const durations = new Durations({
     ...NO_PROBE,

@@ -1,6 +1,6 @@
 /**
- * How long this room takes for what clients ask, in etcd's histograms. Series are made with the first
- * observation of their kind, and kept: all of it is on the path of every request.
+ * Records request durations in etcd's histograms. Each series is created on first use and cached,
+ * because this runs for every request.
  */
 import { type MetricName, type Probe, type ProbeSeries, seriesOf } from '@conclave/base';
 
@@ -18,12 +18,12 @@ export class Durations {
     this.#probe = probe;
   }
 
-  /** The store was read. */
+  /** Records a store read. */
   rangeDone(isOk: boolean, ms: number): void {
     this.#of('etcd_server_range_duration_seconds', isOk).observe(ms / MS_PER_S);
   }
 
-  /** A request, from its first check to its answer. */
+  /** Records a request, from its first check to its response. */
   requestDone(type: string, isOk: boolean, ms: number): void {
     let pair = this.#requests.get(type);
     if (pair === undefined) {
@@ -33,7 +33,9 @@ export class Durations {
     pair[isOk ? 1 : 0].observe(ms / MS_PER_S);
   }
 
-  /** A response of a watch stream was put together and sent; one without events answers a request. */
+  /**
+   * Records the encoding and sending of a watch response. One without events is a control response.
+   */
   watchSent(events: number, ms: number): void {
     const seconds = ms / MS_PER_S;
     if (events === 0) {

@@ -1,6 +1,6 @@
 /**
- * The Election service: Campaign, Proclaim, Leader, Resign; Observe has a file of its own.
- * The same queue of keys as a lock, with a value that the leader may change.
+ * The Election service, except Observe. An election is a queue of keys like a lock, with a value
+ * that the leader can change.
  */
 import { EMPTY_BYTES, equalBytes } from '@conclave/base';
 import {
@@ -52,7 +52,7 @@ export function campaign(api: ApiContext, call: UnaryCall, body: Uint8Array): vo
           call.reply(api.answer(revision, won));
         });
       };
-      // The key is there already: its value becomes this one.
+      // If the key already exists with another value, update it.
       if (present === undefined || equalBytes(present.value, value)) wait();
       else replace(recipe, leader, session, value, wait);
     });
@@ -70,7 +70,7 @@ export function proclaim(api: ApiContext, call: UnaryCall, body: Uint8Array): vo
   });
 }
 
-/** Puts the leader's value if it still leads. */
+/** Updates the leader's value if it is still the leader. */
 function replace(
   recipe: Recipe,
   leader: LeaderKey,
@@ -90,7 +90,7 @@ function replace(
   });
 }
 
-/** Fine also when somebody else leads by now. */
+/** Also succeeds if another candidate has become the leader. */
 export function resign(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { leader } = ResignRequest.decode(body);
   const recipe = new Recipe(api, call);

@@ -1,7 +1,7 @@
 import { Status } from '@conclave/base';
 import { ERROR_TABLE } from './error-table.js';
 
-/** Rows of etcd's `rpctypes/error.go` and texts beside them, as they are on the wire. */
+/** The texts and status codes that etcd sends, mostly from `rpctypes/error.go`. */
 const EXPECTED: Readonly<Record<string, string>> = {
   'etcdserver: key is not provided': 'INVALID_ARGUMENT',
   'etcdserver: key not found': 'INVALID_ARGUMENT',
@@ -82,7 +82,7 @@ const EXPECTED: Readonly<Record<string, string>> = {
 const nameOf = (code: number): string =>
   Object.entries(Status).find(([, value]) => value === code)?.[0] ?? '';
 
-test('every row of etcd has its text and code, and nothing else sounds like etcd', () => {
+test('has the text and code of every etcd error, and prefixes all others with conclave', () => {
   const actual = Object.fromEntries(
     Object.values(ERROR_TABLE)
       .filter(({ message }) => !message.startsWith('conclave: '))
@@ -91,7 +91,7 @@ test('every row of etcd has its text and code, and nothing else sounds like etcd
   expect(actual).toEqual(EXPECTED);
 });
 
-test('one text never has two codes', () => {
+test('maps each text to one status code', () => {
   const codes = new Map<string, number>();
   for (const { code, message } of Object.values(ERROR_TABLE)) {
     expect(codes.get(message) ?? code).toBe(code);

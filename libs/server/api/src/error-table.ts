@@ -1,9 +1,9 @@
 /**
- * The one map from what went wrong to what a client is told: gRPC status and etcd's exact text.
+ * Maps each error code to its gRPC status and etcd's exact text.
  *
- * Clients match on the text, so it is protocol. Two rows are declared otherwise by etcd's own table
- * and leave its server as UNKNOWN all the same; so they do here. Texts that begin with `conclave:` say
- * what etcd has no words for.
+ * Clients match on the text, so it is part of the protocol. For two errors, etcd declares one
+ * status code but sends UNKNOWN; this table follows what it sends. Texts that begin with
+ * `conclave:` have no etcd equivalent.
  */
 import {
   SEQUENCE_BELOW_MARK,
@@ -18,7 +18,7 @@ import type { CallFailure, ReplicaErrorCode } from '@conclave/replica';
 import type { ApplyErrorCode } from '@conclave/statemachine';
 import { EtcdError } from '@conclave/wire';
 
-/** What this room itself refuses. */
+/** The errors that originate in this package. */
 export type RequestErrorCode =
   | 'empty-key'
   | 'empty-operation'
@@ -177,7 +177,7 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
   ),
 });
 
-/** As Go prints a status; clients find it in the reason of a cancelled watch, and compare it. */
+/** Formats a status as Go does. Clients compare this text in the cancel reason of a watch. */
 export function statusText({ code, message }: CallFailure): string {
   return `rpc error: code = ${STATUS_NAMES[code]} desc = ${message}`;
 }

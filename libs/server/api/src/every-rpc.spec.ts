@@ -1,7 +1,7 @@
 /**
- * Every RPC there is, asked by everybody, with authentication off and on, with and without alarm
- * NOSPACE. What is allowed comes to what it comes to without authentication; what is not is never
- * carried out.
+ * Calls every RPC as every kind of user, with authentication disabled and enabled, and with and
+ * without the NOSPACE alarm. A permitted call has the same result as without authentication, and a
+ * denied call has no effect.
  */
 import { EMPTY_BYTES, EMPTY_METADATA, type Metadata, encodeUtf8 } from '@conclave/base';
 import {
@@ -23,7 +23,7 @@ const LEASE = 7n;
 const leader = { name: encodeUtf8('a'), key: a, rev: 2, lease: LEASE };
 const requestPut = PutRequest.create({ key: a });
 
-/** A request of each method on which rights have a say: on keys that ann has and eve has not. */
+/** One request per method, on keys that ann may access and eve may not. */
 const REQUESTS: Readonly<Record<string, object>> = {
   '/etcdserverpb.KV/Range': { key: a },
   '/etcdserverpb.KV/RangeStream': { key: a },
@@ -116,14 +116,12 @@ const REQUESTS: Readonly<Record<string, object>> = {
   '/conclave.Tokens/Fetch': {},
 };
 
-/** The edge answers these itself. */
+/** The client endpoints implement the health service. */
 const ROWS = METHOD_ROWS.filter(({ service }) => service !== 'grpc.health.v1.Health');
 
 type Who = 'nobody' | 'stranger' | 'eve' | 'ann' | 'root';
 
-/**
- * What a user of their kind gets to hear; null: what everybody hears while authentication is off.
- */
+/** Returns the expected error, or null if the result is the same as without authentication. */
 function refusalOf({ right }: MethodRow, who: Who): string | null {
   if (right === 'open' || right === 'inside' || who === 'root') return null;
   if (right === 'optional' && who !== 'stranger') return null;
@@ -140,7 +138,7 @@ function metadataOf(bench: SecuredBench, who: Who): Metadata {
   return bench.by(who);
 }
 
-/** Whatever a call comes to, in a text; a stream that goes on is `open`. */
+/** Returns the outcome of a call as text. A stream that has not ended is `open`. */
 function outcome(bench: SecuredBench, path: string, metadata: Metadata): string {
   const call = bench.raw(path, requestBytes(path, REQUESTS[path] as object), metadata);
   bench.replica.advance(100);
@@ -162,7 +160,7 @@ function benchWith(isOn: boolean, alarm: boolean): SecuredBench {
   return isOn ? bench.enable() : bench;
 }
 
-test('no RPC is missing here, or it might be open to all (CVE-2026-33413)', () => {
+test('covers every RPC, so that none is left unprotected (CVE-2026-33413)', () => {
   expect(Object.keys(REQUESTS).sort()).toEqual(ROWS.map(({ path }) => path).sort());
 });
 
@@ -173,7 +171,7 @@ describe.each([
   test.each(ROWS.map((row) => [row.path, row] as const))('%s', (path, row) => {
     const open = outcome(benchWith(false, alarm), path, EMPTY_METADATA);
     const stranger = metadataOf(benchWith(false, alarm), 'stranger');
-    // With authentication off nobody looks at tokens.
+    // Tokens are ignored while authentication is disabled.
     expect(outcome(benchWith(false, alarm), path, stranger)).toBe(open);
     for (const who of ['nobody', 'stranger', 'eve', 'ann', 'root'] as const) {
       const bench = benchWith(true, alarm);
@@ -187,7 +185,7 @@ describe.each([
         if (path !== '/etcdserverpb.Auth/Authenticate') expect([who, actual]).toEqual([who, open]);
         continue;
       }
-      // An alarm comes before rights, and nothing is done all the same.
+      // The alarm is checked before permissions. The call has no effect either way.
       const isBarred = open === 'etcdserver: mvcc: database space exceeded' && who === 'eve';
       expect([who, actual]).toEqual([who, expect.stringContaining(isBarred ? open : refusal)]);
       expect(bench.replica.machine.auth.revision).toBe(revision);
@@ -198,7 +196,7 @@ describe.each([
   });
 });
 
-test('the body of a request does not matter to a caller without a name', () => {
+test('rejects an anonymous caller regardless of the request body', () => {
   const bench = benchWith(true, false);
   const call = bench.raw('/etcdserverpb.Maintenance/Hash', EMPTY_BYTES);
   expect(call.ended).toEqual({ code: 3, message: 'etcdserver: user name is empty' });

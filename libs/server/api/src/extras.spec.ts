@@ -1,4 +1,4 @@
-/** What clients ask for by metadata, beyond etcd: patterns for keys, and which compares failed. */
+/** The API extensions that clients enable with metadata: key patterns and failed compares. */
 import {
   EMPTY_METADATA,
   ExtensionMetadata,
@@ -28,7 +28,7 @@ const ALL = { key: b('\0'), rangeEnd: b('\0') };
 const glob = (pattern: string): Metadata => new Map([[ExtensionMetadata.KEY_GLOB, pattern]]);
 const keysOf = (kvs: readonly KeyValue[]): string[] => kvs.map((kv) => toByteString(kv.key));
 
-describe('a pattern for keys', () => {
+describe('key patterns', () => {
   function filled(): Bench {
     const bench = new Bench();
     for (const key of ['app', 'app/a/config', 'app/b/config', 'app/b/state', 'zoo/a/config']) {
@@ -37,7 +37,7 @@ describe('a pattern for keys', () => {
     return bench;
   }
 
-  test('a range has the keys that match, counts them alone, and its limit is one of them', () => {
+  test('apply to the keys, count and limit of a Range', () => {
     const bench = filled();
     const read = (fields: object, pattern: string): Answer =>
       bench.ok(`${KV}/Range`, { ...ALL, ...fields }, glob(pattern));
@@ -53,14 +53,14 @@ describe('a pattern for keys', () => {
     expect(read({ key: b('app'), rangeEnd: b('') }, 'a*')).toMatchObject({ count: 1 });
   });
 
-  test('a pattern may come as bytes', () => {
+  test('can be sent as binary metadata', () => {
     const bench = new Bench();
     for (const key of ['ä', 'o']) bench.ok(`${KV}/Put`, { key: b(key) });
     const metadata = new Map([[ExtensionMetadata.KEY_GLOB_BIN, toByteString(b('ä*'))]]);
     expect(bench.ok(`${KV}/Range`, ALL, metadata)).toMatchObject({ count: 1 });
   });
 
-  test('a range in many messages has the same', () => {
+  test('apply to RangeStream', () => {
     const call = filled().ask(`${KV}/RangeStream`, ALL, glob('**/config'));
     const answers = call.decoded(RangeStreamResponse).map((one) => one.rangeResponse);
     expect(answers.flatMap((one) => keysOf(one?.kvs ?? []))).toEqual([
@@ -71,7 +71,7 @@ describe('a pattern for keys', () => {
     expect(answers.at(-1)).toMatchObject({ count: 3 });
   });
 
-  test('a watch tells of no other keys, from history and live', () => {
+  test('filter both historical and live watch events', () => {
     const bench = filled();
     const call = bench.open(WATCH, glob('app/*/config'));
     const createRequest = WatchCreateRequest.create({ ...ALL, startRevision: 1 });
@@ -94,7 +94,7 @@ describe('a pattern for keys', () => {
     ]);
   });
 
-  test('one that means nothing is refused, and so is one beside what would not heed it', () => {
+  test('are rejected if they are invalid or the method does not support them', () => {
     const bench = new Bench();
     const text = '3 conclave: invalid metadata key-glob: the pattern ends with an unescaped \\';
     expect(bench.refused(`${KV}/Range`, ALL, glob('a\\'))).toBe(text);
@@ -106,7 +106,7 @@ describe('a pattern for keys', () => {
   });
 });
 
-describe('compares that failed', () => {
+describe('failed compares', () => {
   const ASKED: Metadata = new Map([[ExtensionMetadata.FAILED_COMPARES, 'true']]);
   const version = (key: string, wanted: number, rangeEnd = ''): object => ({
     target: CompareTarget.VERSION,
@@ -120,7 +120,7 @@ describe('compares that failed', () => {
   });
   const nested = (requestTxn: object): object => ({ request: { $case: 'requestTxn', requestTxn } });
 
-  /** Number, key and version of each. */
+  /** Returns the index, key, version and mod revision of each failed compare. */
   function failed(op: ResponseOp | undefined): unknown[] {
     if (op?.response?.$case !== 'responseRange') throw new Error('a range');
     return op.response.responseRange.kvs.map((kv) => {
@@ -128,7 +128,7 @@ describe('compares that failed', () => {
     });
   }
 
-  test('are told behind the answers of the operations, with their keys as they were', () => {
+  test('follow the responses of the operations, with the keys as they were before', () => {
     const bench = new Bench();
     for (const key of ['a', 'a', 'b', 'c']) bench.ok(`${KV}/Put`, { key: b(key) });
     const request = {
@@ -150,7 +150,7 @@ describe('compares that failed', () => {
     ]);
   });
 
-  test('a nested transaction tells of its own', () => {
+  test('are reported separately for a nested transaction', () => {
     const bench = new Bench();
     const inner = { compare: [version('x', 0), version('y', 1)], success: [], failure: [put('y')] };
     const request = { compare: [version('x', 0)], success: [put('x'), nested(inner)], failure: [] };
@@ -161,7 +161,7 @@ describe('compares that failed', () => {
     expect(failed(responseTxn.responses[1])).toEqual([['1', 'y', 0, 0]]);
   });
 
-  test('a write that is sent again is answered the same, whatever came in between', () => {
+  test('are the same for a retried write, regardless of later changes', () => {
     const bench = new Bench();
     const session = new Map([
       ...ASKED,
@@ -177,7 +177,7 @@ describe('compares that failed', () => {
     expect(failed(first.responses[1])).toEqual([['0', 'a', 0, 0]]);
   });
 
-  test('whoever succeeds is answered as without asking, also a transaction that only reads', () => {
+  test('do not change a successful response, and work for read-only transactions', () => {
     const bench = new Bench();
     const requestRange = RangeRequest.create({ key: b('a'), serializable: true });
     const read = { request: { $case: 'requestRange', requestRange } };

@@ -1,15 +1,15 @@
 /**
- * Which compares of a transaction did not hold: told to clients that ask for it by metadata.
+ * Reports which compares of a transaction failed, for clients that request it with metadata.
  *
- * The log gets the question in etcd's own terms. The failure branch begins with one operation
- * more, a transaction that has one within it for each compare. All compares see the state before
- * the whole transaction, so those that do not succeed name the compares that failed, and read
- * their keys as they are. Apply knows nothing of it: every build does the same, and a write that
- * is sent again is answered the same.
+ * The request is rewritten using only etcd's operations. The failure branch gets an additional
+ * first operation: a transaction that holds one nested transaction per compare. All compares see
+ * the state before the outer transaction, so the nested ones that fail identify the failed compares
+ * and read their keys. The state machine needs no support, so every release applies it identically
+ * and a retried write gets the same response.
  *
- * What came of that operation leaves the answer, and a range is put behind the client's own
- * operations: a KeyValue for each failed compare, without the value, in whose place stands the
- * compare's number.
+ * The result of that operation is removed from the response, and a range response is appended after
+ * those of the client's operations. It has one KeyValue per failed compare, whose value is the
+ * compare's index.
  */
 import { type Revision, encodeUtf8 } from '@conclave/base';
 import {
@@ -24,7 +24,7 @@ import {
   type TxnResponse,
 } from '@conclave/wire';
 
-/** The request as it goes into the log; so do the transactions in it. */
+/** Rewrites a request, including its nested transactions, for the log. */
 export function askingWhich(request: TxnRequest): TxnRequest {
   const { compare } = request;
   const success = request.success.map(nestedAsking);
@@ -33,7 +33,7 @@ export function askingWhich(request: TxnRequest): TxnRequest {
   return { compare, success, failure };
 }
 
-/** The answer to `request`, made from that to `askingWhich(request)`. */
+/** Converts the response to `withCompareProbes(request)` into the response to `request`. */
 export function tellingWhich(
   request: TxnRequest,
   response: TxnResponse,
@@ -61,7 +61,10 @@ function nestedAsking(op: RequestOp): RequestOp {
   return op.request?.$case === 'requestTxn' ? txnOp(askingWhich(op.request.requestTxn)) : op;
 }
 
-/** Fails as the compare does, and then reads its key; of a range there may be too many. */
+/**
+ * Returns an operation that reads the compare's key if the compare fails. A range is not read,
+ * because it may be large.
+ */
 function questionOf(compare: Compare): RequestOp {
   const { key, rangeEnd } = compare;
   const requestRange = RangeRequest.create({ key, keysOnly: true });

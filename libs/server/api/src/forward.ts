@@ -1,9 +1,9 @@
 /**
- * Calls that only the leader can answer and that do not go through the log: a member that does not lead
- * sends them on to the one that does, and tries again until the request timeout.
+ * Forwards calls that only the leader can serve and that do not go through the log. A follower
+ * retries until the request timeout.
  *
- * A call that was sent on is marked and never sent on again, so that two members that believe in each
- * other's leadership cannot play ball.
+ * A forwarded call is marked and never forwarded again, so it cannot loop between two members that
+ * each consider the other the leader.
  */
 import {
   type RequestHeaders,
@@ -21,7 +21,7 @@ import type { UnaryCall } from './unary.js';
 
 const FORWARDED = 'conclave-forwarded';
 const FORWARDED_METADATA: Metadata = new Map([[FORWARDED, '1']]);
-/** Pause between two tries, as at etcd. */
+/** The delay between attempts, as in etcd. */
 const RETRY_MS = 50;
 
 export function wasForwarded(metadata: Metadata): boolean {
@@ -32,7 +32,10 @@ export type Reached =
   | { readonly ok: true; readonly messages: readonly Uint8Array[] }
   | { readonly ok: false; readonly code: StatusCode; readonly message: string };
 
-/** Sends `requests` to the leader as one call; collects as many answers. Null: no leader to ask. */
+/**
+ * Sends `requests` to the leader in one call and collects as many responses. Returns null if there
+ * is no link to a leader.
+ */
 export function askLeader(
   api: ApiContext,
   head: RequestHeaders,
@@ -69,7 +72,7 @@ export function askLeader(
   };
 }
 
-/** The leader judges the caller itself. */
+/** Includes the caller's credentials, because the receiving member checks permissions itself. */
 export function forwardedMetadata(
   api: ApiContext,
   head: RequestHeaders,
@@ -79,12 +82,15 @@ export function forwardedMetadata(
   return span === undefined ? metadata : metadata.set(TraceMetadata.PARENT, span.traceparent);
 }
 
-/** One round of `LeaderRetry`: answers through `again` (try once more) or not at all. */
+/**
+ * One attempt of `retryAtLeader`. It calls `again` to request another, and returns null if it found
+ * no leader.
+ */
 type Attempt = (again: () => void) => Cancel | null;
 
 /**
- * Tries until something came of it or the request timeout passed; then `expired`. An attempt that
- * answers null found no leader.
+ * Repeats `attempt` until it stops requesting retries. Calls `expired` if the request timeout
+ * passes first.
  */
 export function retryAtLeader(
   api: ApiContext,
@@ -124,20 +130,20 @@ export function retryAtLeader(
   };
 }
 
-/** Whether an answer of the member asked is to be tried again: it does not lead, or is not there. */
+/** Reports whether an error means that the member is not the leader or is unavailable. */
 export function isRetryable(code: StatusCode, message: string): boolean {
   if (code === Status.UNAVAILABLE || code === Status.CANCELLED) return true;
   return message === failureOf('not-leader').message || message === 'not a primary lessor';
 }
 
-/** How a second try finds that the first one was carried out, though its answer was lost. */
+/** Lets a retry detect that an earlier attempt succeeded although its response was lost. */
 export interface Repeated {
-  /** What the leader answers then. */
+  /** The error that the leader returns in that case. */
   readonly isDone: ApiErrorCode;
   done(): void;
 }
 
-/** Sends a unary request on, and hands over the leader's answer. */
+/** Forwards a unary request to the leader and passes its response to `onResponse`. */
 export function forwardUnary<T>(
   api: ApiContext,
   call: UnaryCall,
@@ -171,7 +177,7 @@ export function forwardUnary<T>(
   );
 }
 
-/** An answer of another member; null when its bytes are not that message. */
+/** Decodes a response from another member. Returns null if it is malformed. */
 export function decodeAnswer<T>(codec: Codec<T>, bytes: Uint8Array): T | null {
   try {
     return codec.decode(bytes);

@@ -16,7 +16,7 @@ function both(revision: number, term: number): [Uint8Array, Uint8Array] {
 }
 
 describe('HeaderEncoder', () => {
-  it('writes what the codec writes, at every length of a number', () => {
+  it('matches the generated codec for every varint length', () => {
     for (let bits = 0; bits <= 53; bits++) {
       for (const n of [2 ** bits - 1, 2 ** bits]) {
         const value = Math.min(n, NUMBER_MAX);
@@ -26,7 +26,7 @@ describe('HeaderEncoder', () => {
     }
   });
 
-  it(`and for any numbers (SEED=${seed})`, () => {
+  it(`matches the generated codec for random numbers (SEED=${seed})`, () => {
     const random = new Random(seed);
     for (let i = 0; i < 500; i++) {
       const [written, expected] = both(random.uint32() * random.below(2 ** 20), random.uint32());

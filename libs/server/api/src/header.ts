@@ -1,6 +1,6 @@
 /**
- * Response headers. Every answer begins with field 1, the header, so an answer is the encoded header
- * and the rest of its message behind it: nothing is encoded twice. The ids are encoded once for all.
+ * Encodes response headers. The header is field 1 of every response, so a response is the encoded
+ * header followed by the already encoded body.
  */
 import { EMPTY_BYTES, type Revision, type Term, assertEq } from '@conclave/base';
 import { ResponseHeader, allocate } from '@conclave/wire';
@@ -10,7 +10,7 @@ const TAG_REVISION = 0x18;
 const TAG_TERM = 0x20;
 
 export class HeaderEncoder {
-  /** Cluster and member id, encoded: the same in every header. */
+  /** The encoded cluster and member IDs, which are the same in every header. */
   readonly #ids: Uint8Array;
   #revision: Revision = -1;
   #term: Term = -1;
@@ -20,7 +20,7 @@ export class HeaderEncoder {
     this.#ids = ResponseHeader.encode({ clusterId, memberId, revision: 0, raftTerm: 0 });
   }
 
-  /** The bytes of a ResponseHeader. Shared: do not change. */
+  /** Returns an encoded ResponseHeader. The array is shared and must not be modified. */
   encode(revision: Revision, term: Term): Uint8Array {
     if (revision !== this.#revision || term !== this.#term) {
       this.#revision = revision;
@@ -31,7 +31,7 @@ export class HeaderEncoder {
     return this.#encoded;
   }
 
-  /** A whole answer: a message of field 1 `header`, then `body`. One allocation. */
+  /** Returns the header as field 1, followed by `body`, in one allocation. */
   answer(revision: Revision, term: Term, body: Uint8Array): Uint8Array {
     const size = this.#size(revision, term);
     const out = allocate(2 + size + body.length);
@@ -42,7 +42,7 @@ export class HeaderEncoder {
     return out;
   }
 
-  /** Below 128: two ids and two numbers of at most 8 bytes. */
+  /** Always below 128, so the length prefix is one byte. */
   #size(revision: Revision, term: Term): number {
     return this.#ids.length + fieldSize(revision) + fieldSize(term);
   }
@@ -57,7 +57,7 @@ export class HeaderEncoder {
   }
 }
 
-/** Of a number >= 0 with its tag; proto3 leaves 0 out. */
+/** The encoded size of a non-negative number and its tag. proto3 omits 0. */
 function fieldSize(value: number): number {
   if (value === 0) return 0;
   let size = 2;

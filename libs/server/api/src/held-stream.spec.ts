@@ -1,7 +1,7 @@
 import type { ServerCall, ServerCallEvents } from '@conclave/base';
 import { HeldStream } from './held-stream.js';
 
-test('a held call gets its message before the end that was waiting behind it', () => {
+test('delivers buffered messages before the input that resuming releases', () => {
   const told: string[] = [];
   let applied = (): void => undefined;
   const handler: ServerCallEvents = {
@@ -10,7 +10,7 @@ test('a held call gets its message before the end that was waiting behind it', (
     cancelled: () => void told.push('cancelled'),
     drained: () => undefined,
   };
-  // As the calls of gRPC: what came meanwhile is handed over while the input is resumed.
+  // Like a gRPC call, this delivers pending input synchronously when it is resumed.
   const call = {
     pauseInput: () => void told.push('pause'),
     resumeInput: () => {

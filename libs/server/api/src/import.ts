@@ -1,4 +1,7 @@
-/** The steps by which a cluster takes the place of another one. `statemachine` says what each does. */
+/**
+ * The Import service, which a live migration uses to fill this cluster. The state machine
+ * implements the steps.
+ */
 import { ImportResponse, ImportStateRequest, RequestField } from '@conclave/wire';
 import type { ApiContext } from './context.js';
 import type { UnaryCall } from './unary.js';

@@ -1,4 +1,4 @@
-/** etcd v3 meaning: Calls in, answers out. Start at README.md. */
+/** etcd's RPCs, independent of the client protocol. See README.md. */
 export { Api } from './api.js';
 export { type ApiErrorCode, ERROR_TABLE, failureOf } from './error-table.js';
 export {

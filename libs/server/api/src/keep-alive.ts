@@ -1,15 +1,17 @@
 /**
- * Lease/LeaseKeepAlive: each request one answer, in order.
+ * Lease/LeaseKeepAlive: sends one response per request, in order.
  *
- * A lease is renewed only by a leader that a quorum confirmed after the request came, or an answer could
- * promise a lease that another leader has ended. A linearizable read is that confirmation, one for all
- * requests that came meanwhile. A member that does not lead sends the round on to the one that does. A
- * lease past its deadline and not yet revoked holds its answer back until it is gone, then TTL 0; so it
- * cannot come back to life. A lease with a checkpoint is renewed once that was taken back through the log:
- * else a next leader, going by it, could end the lease before its time.
+ * Only a leader that a quorum confirmed after the request arrived may renew a lease. Otherwise it
+ * could renew a lease that a newer leader has revoked. One linearizable read confirms a whole round
+ * of requests, and a follower forwards the round to the leader.
  *
- * States: `idle` (nothing under way), `round` (one batch under way; further requests queue). Invariant:
- * answers leave in the order of their requests; at most `REQUESTS_MAX` requests are held.
+ * If a lease is past its deadline but not yet revoked, the response waits for the revocation and
+ * then reports TTL 0, so an expired lease never comes back. If a lease has a checkpoint, the
+ * checkpoint is first cleared through the log. Otherwise the next leader could expire the lease
+ * early.
+ *
+ * States: `idle`, `round` (a round is in progress, and further requests are queued) and `ended`.
+ * Input is paused while `REQUESTS_MAX` requests are queued.
  */
 import {
   EMPTY_BYTES,
@@ -31,12 +33,12 @@ import { type ApiErrorCode, failureOf } from './error-table.js';
 import { askLeader, decodeAnswer, isRetryable, retryAtLeader, wasForwarded } from './forward.js';
 
 const REQUESTS_MAX = 1_024;
-/** How often a lease on its way out is looked at. */
+/** The polling interval while waiting for a revocation or a new leader. */
 const GONE_POLL_MS = 50;
 
 interface Asked {
   readonly id: bigint;
-  /** Taken before renewing, as at etcd. */
+  /** The store's revision before the renewal, as in etcd. */
   readonly revision: Revision;
 }
 
@@ -45,7 +47,7 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
   readonly #call: ServerCall;
   #queue: Asked[] = [];
   #round: Asked[] = [];
-  /** The last answer without its header: most streams renew one lease on and on. */
+  /** The last response without its header. Most streams renew the same lease repeatedly. */
   #said = { ID: 0n, TTL: 0, body: EMPTY_BYTES };
   #roundDeadlineMs = 0;
   #state: 'idle' | 'round' | 'ended' = 'idle';
@@ -94,7 +96,9 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
     this.#fail('no-leader');
   }
 
-  /** Takes all that waits into one round; ends the stream once nothing waits and none will come. */
+  /**
+   * Starts a round with all queued requests, or ends the stream if the client has half-closed it.
+   */
   #next(): void {
     if (this.#state !== 'idle') return;
     if (this.#queue.length === 0) {
@@ -126,7 +130,7 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
     this.#renew();
   }
 
-  /** Renews from the front of the round until one has to wait. */
+  /** Renews the leases of the round in order, until one has to wait. */
   #renew(): void {
     const { machine, nowMs } = this.#api.replica;
     const { leases } = machine;
@@ -149,7 +153,7 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
     this.#next();
   }
 
-  /** Takes back the checkpoints of all leases of the round, in one entry (at most `REQUESTS_MAX`). */
+  /** Clears the checkpoints of all leases in the round with one log entry. */
   #reset(): void {
     const { machine, term } = this.#api.replica;
     const ids = new Set(this.#round.map(({ id }) => id));
@@ -185,7 +189,7 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
     );
   }
 
-  /** Who leads has changed: once more, with whoever leads now. */
+  /** Restarts the round after a leader change. */
   #again(): void {
     this.#hold(() =>
       this.#api.replica.after(GONE_POLL_MS, () => {
@@ -219,7 +223,9 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
     );
   }
 
-  /** Passes the leader's answers on. False: some are missing, ask for the rest again. */
+  /**
+   * Relays the leader's responses. Returns false if some are missing and must be requested again.
+   */
   #relay(messages: readonly Uint8Array[]): boolean {
     for (const message of messages) {
       const asked = this.#round[0];
@@ -246,7 +252,7 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
     }
   }
 
-  /** No more requests are taken while too many wait, or while the client does not read. */
+  /** Pauses input while the queue is full or the client is not reading. */
   #throttle(): void {
     const full = this.#overCredit || this.#queue.length >= REQUESTS_MAX;
     if (full === this.#paused) return;

@@ -1,12 +1,15 @@
 /**
- * The pattern for keys that a client may send as metadata beside a Range, a RangeStream or a
- * Watch. It bounds the range that is asked for, so that the right to that part is enough.
+ * The key pattern that a client can send as metadata with Range, RangeStream or Watch. The pattern
+ * narrows the requested range, so the caller needs permission only for the narrowed range.
  */
 import { ExtensionMetadata, type Metadata, fromByteString } from '@conclave/base';
 import { KeyGlob, keyRangeOf } from '@conclave/mvcc';
 import type { RangeRequest } from '@conclave/wire';
 
-/** Behind a deletion or a transaction it would be overlooked, and more keys touched than were meant. */
+/**
+ * Ignoring the pattern in a delete or a transaction would affect more keys than the client
+ * intended.
+ */
 export const GLOB_READS_ONLY = `conclave: metadata ${ExtensionMetadata.KEY_GLOB} is supported only by Range, RangeStream and Watch`;
 
 export function hasGlob(metadata: Metadata): boolean {
@@ -16,7 +19,7 @@ export function hasGlob(metadata: Metadata): boolean {
   );
 }
 
-/** Null: none. A text says what is wrong with it. */
+/** Returns the pattern, null if there is none, or an error message if it is invalid. */
 export function globOf(metadata: Metadata): KeyGlob | string | null {
   const pattern =
     metadata.get(ExtensionMetadata.KEY_GLOB_BIN) ?? metadata.get(ExtensionMetadata.KEY_GLOB);
@@ -27,12 +30,12 @@ export function globOf(metadata: Metadata): KeyGlob | string | null {
     : glob;
 }
 
-/** Of a request for more than one key, the part in which keys can match. */
+/** Narrows a range request to the part in which keys can match the pattern. */
 export function narrowed(request: RangeRequest, glob: KeyGlob | null): RangeRequest {
   if (glob === null || request.rangeEnd.length === 0) return request;
   const range = keyRangeOf(request.key, request.rangeEnd);
   const part = range === null ? null : glob.within(range);
-  // An end that is no higher than the key selects nothing.
+  // A range whose end equals its key is empty.
   if (part === null) return { ...request, rangeEnd: request.key };
   const rangeEnd = part.end === null ? Uint8Array.of(0) : fromByteString(part.end);
   return { ...request, key: fromByteString(part.key), rangeEnd };

@@ -1,9 +1,9 @@
 /**
- * What a KV request must be before it is read or proposed: the checks of etcd, in etcd's order, each
- * with its error. Null means: in order.
+ * Validates KV requests with etcd's checks, in etcd's order. Each check returns an error code, or
+ * null if the request is valid.
  *
- * A transaction within a transaction has what its parent's longest list left of the budget, so the
- * recursion is never deeper than the limit of operations.
+ * A nested transaction gets the operation budget that its parent's longest list leaves, which also
+ * bounds the recursion depth.
  */
 import {
   type Compare,
@@ -78,12 +78,12 @@ function checkOp({ request }: RequestOp, budget: number): Fault {
   }
 }
 
-/** Only ranges in both branches: answered without the log. */
+/** True if both branches contain only ranges, so the transaction needs no log entry. */
 export function isReadOnly(request: TxnRequest): boolean {
   return request.success.every(isRange) && request.failure.every(isRange);
 }
 
-/** Only serializable ranges, or nothing at all: answered from local state. */
+/** True if all operations are serializable ranges, so local state can serve the transaction. */
 export function isSerializable(request: TxnRequest): boolean {
   return request.success.every(isSerializableRange) && request.failure.every(isSerializableRange);
 }
@@ -96,7 +96,7 @@ function isSerializableRange({ request }: RequestOp): boolean {
   return request?.$case === 'requestRange' && request.requestRange.serializable;
 }
 
-/** Bytes that a key costs beside itself and its value, as etcd reckons. */
+/** etcd's estimate of the storage overhead per key. */
 const KEY_OVERHEAD_BYTES = 256;
 export const LEASE_COST_BYTES = 64;
 
@@ -104,7 +104,7 @@ export function putCost(request: PutRequest): number {
   return KEY_OVERHEAD_BYTES + request.key.length + request.value.length;
 }
 
-/** The dearer branch: puts summed, nested transactions too. */
+/** The quota cost of the more expensive branch, including nested transactions. */
 export function txnCost(request: TxnRequest): number {
   return Math.max(opsCost(request.success), opsCost(request.failure));
 }

@@ -56,7 +56,7 @@ function range(key: string): object {
 }
 
 describe('headers', () => {
-  test('a put answers with the revision it made, a read with the current one', () => {
+  test('a put returns its new revision, and a read the current revision', () => {
     const bench = new Bench();
     const header = { clusterId: CLUSTER_ID, memberId: MEMBER_ID, raftTerm: 2 };
     expect(bench.ok(PUT, { key: b('a') }).header).toEqual({ ...header, revision: 2 });
@@ -66,13 +66,13 @@ describe('headers', () => {
     expect(old.kvs[0]).toMatchObject({ modRevision: 2, version: 1 });
   });
 
-  test('deleting nothing and a txn that changes nothing keep the revision', () => {
+  test('a delete or transaction that changes nothing does not increment the revision', () => {
     const bench = new Bench();
     expect(bench.ok(DELETE, { key: b('x') }).header.revision).toBe(1);
     expect(bench.ok(TXN, { success: [del('x')] }).header.revision).toBe(1);
   });
 
-  test('inside a txn, answers carry only the revision; a nested txn an empty header', () => {
+  test('responses in a transaction have only a revision, and a nested transaction has an empty header', () => {
     const bench = new Bench();
     const answer = bench.ok(TXN, {
       success: [put('a'), get('a'), nested({ success: ops(put('c')) })],
@@ -84,7 +84,7 @@ describe('headers', () => {
     expect(third.response.responseTxn.header).toEqual({ ...bare, revision: 0 });
   });
 
-  test('a compaction answers with the current revision', () => {
+  test('a compaction returns the current revision', () => {
     const bench = new Bench();
     bench.ok(PUT, { key: b('a') });
     bench.ok(PUT, { key: b('a') });
@@ -137,12 +137,7 @@ describe('bad input: KV', () => {
     ['empty key before ignore_value', PUT, { value: b('v'), ignoreValue: true }, EMPTY],
     ['ignore_value of a missing key', PUT, { key: b('zz'), ignoreValue: true }, NOT_FOUND],
     ['ignore_lease of a missing key', PUT, { key: b('zz'), ignoreLease: true }, NOT_FOUND],
-    [
-      'lease not there',
-      PUT,
-      { key: b('a'), lease: 99n },
-      '5 etcdserver: requested lease not found',
-    ],
+    ['unknown lease', PUT, { key: b('a'), lease: 99n }, '5 etcdserver: requested lease not found'],
     ['129 operations', TXN, { success: many(129) }, TOO_MANY],
     [
       '129 compares',
@@ -198,7 +193,7 @@ describe('bad input: KV', () => {
     ['compacting revision -1', COMPACT, { revision: -1 }, COMPACTED],
     ['compacting the future', COMPACT, { revision: 99 }, FUTURE],
     ['compacting 2^63-1', COMPACT, { revision: MAX }, FUTURE],
-  ])('%s: %s is refused with its text', (_name, method, fields, expected) => {
+  ])('%s: %s is rejected with the etcd error', (_name, method, fields, expected) => {
     const bench = new Bench();
     for (let i = 0; i < 4; i++) bench.ok(PUT, { key: b('a') });
     bench.ok(COMPACT, { revision: 3 });
@@ -220,7 +215,7 @@ describe('bad input: KV', () => {
     ],
     ['128 operations', { success: many(128) }],
     ['127 in a nested txn', { success: [nested({ success: ops(...many(127)) })] }],
-  ])('accepted, as etcd does: %s', (_name, fields) => {
+  ])('accepts %s, as etcd does', (_name, fields) => {
     expect(new Bench().ok(TXN, fields).succeeded).toBe(true);
   });
 
@@ -230,14 +225,14 @@ describe('bad input: KV', () => {
     ['end below key', { key: b('b'), rangeEnd: b('a') }, 0],
     ['end at key', { key: b('b'), rangeEnd: b('b') }, 0],
     ['a key named __proto__', { key: b('__proto__') }, 1],
-  ])('a read with %s is answered', (_name, fields, count) => {
+  ])('accepts a read with %s', (_name, fields, count) => {
     const bench = new Bench();
     bench.ok(PUT, { key: b('__proto__') });
     bench.ok(PUT, { key: fromByteString('\xff\0\xfe') });
     expect(bench.ok(RANGE, fields).count).toBe(count);
   });
 
-  test('bytes that are no request: INTERNAL, and nothing is proposed', () => {
+  test('rejects a malformed request with INTERNAL and proposes nothing', () => {
     const bench = new Bench();
     for (const bytes of [
       [0x0a, 0x05, 0x61],
@@ -251,13 +246,13 @@ describe('bad input: KV', () => {
     expect(bench.replica.proposals).toEqual([]);
   });
 
-  test('a txn 1,000 deep is refused, not a crash', () => {
+  test('rejects a transaction nested 1,000 deep without overflowing the stack', () => {
     let txn = TxnRequest.create();
     for (let i = 0; i < 1_000; i++) txn = TxnRequest.create({ success: ops(nested(txn)) });
     expect(new Bench().refused(TXN, txn)).toBe(TOO_MANY);
   });
 
-  test('a txn of 54,000 nested puts and deletes is checked whole', () => {
+  test('validates all of a transaction with 54,000 nested puts and deletes', () => {
     let n = 0;
     const leaf = (): object =>
       nested({ success: ops(...Array.from({ length: 60 }, () => (n++ % 2 ? put : del)(`k${n}`))) });
@@ -269,8 +264,8 @@ describe('bad input: KV', () => {
   });
 });
 
-describe('how requests travel', () => {
-  test("a write's own bytes go into the log unchanged, unknown fields included", () => {
+describe('request processing', () => {
+  test('proposes the original bytes of a write, including unknown fields', () => {
     const bench = new Bench();
     const body = new Uint8Array([
       ...PutRequest.encode(PutRequest.create({ key: b('a') })),
@@ -282,7 +277,7 @@ describe('how requests travel', () => {
     expect(bench.replica.proposals).toMatchObject([{ field: RequestField.PUT, body }]);
   });
 
-  test('serializable reads and empty txns need no quorum, others do', () => {
+  test('needs a quorum except for serializable reads and empty transactions', () => {
     const bench = new Bench();
     bench.replica.failure = 'timeout';
     const timedOut = '14 etcdserver: request timed out';
@@ -296,7 +291,7 @@ describe('how requests travel', () => {
     expect(bench.replica.proposals).toHaveLength(1);
   });
 
-  test('a client that goes away is not answered, and its read is not made', () => {
+  test('does not respond to a cancelled read', () => {
     const bench = new Bench();
     const call = bench.open(RANGE);
     call.events?.message(PutRequest.encode(PutRequest.create({ key: b('a') })));
@@ -305,7 +300,7 @@ describe('how requests travel', () => {
     expect([call.messages, call.ended]).toEqual([[], null]);
   });
 
-  test('a write under a session is applied once and answered alike', () => {
+  test('applies a retried write once and returns the same response', () => {
     const bench = new Bench();
     const session = (sequence: number, lowest: number): Map<string, string> =>
       new Map([
@@ -335,27 +330,24 @@ describe('how requests travel', () => {
     ['00000000000000ff', '1', '2'],
     ['00000000000000ff', '-1', '1'],
     ['00000000000000ff', '9007199254740993', '1'],
-  ])(
-    'malformed session metadata (%s, %s, %s) is refused, never dropped',
-    (id, sequence, lowest) => {
-      const bench = new Bench();
-      const metadata = new Map([
-        ['conclave-session', id],
-        ['conclave-sequence', sequence],
-        ['conclave-lowest', lowest],
-      ]);
-      expect(bench.refused(PUT, { key: b('a') }, metadata)).toBe(
-        '3 conclave: session metadata is malformed',
-      );
-      expect(bench.replica.proposals).toEqual([]);
-    },
-  );
+  ])('rejects the malformed session metadata (%s, %s, %s)', (id, sequence, lowest) => {
+    const bench = new Bench();
+    const metadata = new Map([
+      ['conclave-session', id],
+      ['conclave-sequence', sequence],
+      ['conclave-lowest', lowest],
+    ]);
+    expect(bench.refused(PUT, { key: b('a') }, metadata)).toBe(
+      '3 conclave: session metadata is malformed',
+    );
+    expect(bench.replica.proposals).toEqual([]);
+  });
 });
 
 describe('quota', () => {
   const NO_SPACE = '8 etcdserver: mvcc: database space exceeded';
 
-  test('what would reach the quota is refused before every other check, and raises the alarm', () => {
+  test('rejects a write that would reach the quota before validating it, and raises the alarm', () => {
     const bench = new Bench({ quotaBytes: 1_000 });
     bench.size.inUse = 1_000 - 258;
     expect(bench.refused(PUT, { key: b('a'), value: b('v') })).toBe(NO_SPACE);
@@ -364,7 +356,7 @@ describe('quota', () => {
     expect(bench.replica.proposals).toHaveLength(1);
   });
 
-  test('one byte below the quota passes; requests without cost pass at any size', () => {
+  test('accepts a write one byte below the quota, and deletes at any size', () => {
     const bench = new Bench({ quotaBytes: 1_000 });
     bench.size.inUse = 1_000 - 259;
     bench.ok(PUT, { key: b('a'), value: b('v') });
@@ -375,7 +367,7 @@ describe('quota', () => {
     expect(bench.refused('/etcdserverpb.Lease/LeaseGrant', { TTL: 5 })).toBe(NO_SPACE);
   });
 
-  test('no alarm is raised while compactions give space back, unless that was not enough', () => {
+  test('raises the alarm only if pending compactions do not free enough space', () => {
     const bench = new Bench({ quotaBytes: 1_000 });
     const { replica, size } = bench;
     size.inUse = 2_000;
@@ -393,7 +385,7 @@ describe('quota', () => {
     expect(replica.machine.alarms).toEqual([{ memberId: MEMBER_ID, alarm: 1 }]);
   });
 
-  test('a negative quota is none', () => {
+  test('is disabled by a negative value', () => {
     const bench = new Bench({ quotaBytes: -1 });
     bench.size.inUse = 2 ** 50;
     bench.ok(PUT, { key: b('a') });
@@ -419,7 +411,7 @@ describe('RangeStream', () => {
     { sortTarget: 3 },
     { sortTarget: 4, limit: 25 },
     { sortTarget: 1, countOnly: true },
-  ])('all chunks together are the Range answer: %j', (more) => {
+  ])('returns chunks that merge into the Range response: %j', (more) => {
     const bench = filled(100);
     const whole = bench.ok(RANGE, { ...all, ...more });
     const call = bench.ask(STREAM, { ...all, ...more });
@@ -438,12 +430,12 @@ describe('RangeStream', () => {
     );
   });
 
-  test('the first chunk has at most 10 keys, the next twice as many', () => {
+  test('starts with 10 keys and doubles the chunk size', () => {
     const call = filled(100).ask(STREAM, all);
     expect(call.messages.map((m) => streamed(m).kvs.length)).toEqual([10, 20, 40, 30]);
   });
 
-  test('no message of several rows is larger than clients take', () => {
+  test('keeps messages with several keys below the size limit of clients', () => {
     const bench = new Bench();
     const value = new Uint8Array(900_000);
     for (const key of ['k1', 'k2', 'k3', 'k4', 'k5']) bench.ok(PUT, { key: b(key), value });
@@ -453,7 +445,7 @@ describe('RangeStream', () => {
     }
   });
 
-  test('the revision stays that of the first chunk, and the stream waits for credit', () => {
+  test('reads every chunk at the first revision, and applies backpressure', () => {
     const bench = filled(30);
     const call = bench.open(STREAM);
     call.credit = 1;
@@ -470,7 +462,7 @@ describe('RangeStream', () => {
     expect(streamed(call.messages.at(-1) as Uint8Array).header.revision).toBe(31);
   });
 
-  test('compacted meanwhile: the error comes after the chunks sent', () => {
+  test('fails after the chunks already sent if the revision is compacted', () => {
     const bench = filled(30);
     const call = bench.open(STREAM);
     call.credit = 1;
@@ -488,7 +480,7 @@ describe('RangeStream', () => {
     [{ sortTarget: 1, sortOrder: 1 }, '12 RangeStream does not support custom sort orders'],
     [{ minModRevision: 1 }, '12 RangeStream does not support revision filters'],
     [{ revision: 99 }, '11 etcdserver: mvcc: required revision is a future revision'],
-  ])('%j is refused', (more, expected) => {
+  ])('rejects %j', (more, expected) => {
     expect(filled(1).refused(STREAM, { ...all, ...more })).toBe(expected);
   });
 });

@@ -1,9 +1,9 @@
 /**
- * KV: Range, Put, DeleteRange, Txn, Compact.
+ * The KV service: Range, Put, DeleteRange, Txn and Compact.
  *
- * A write's own bytes go into the log unchanged, except for inverted ranges (see
- * `withoutInvertedRanges`); they are decoded once, for the checks. The size part
- * of the quota comes before every other check, as at etcd.
+ * A write is decoded only for validation. Its original bytes go into the log, unless it has an
+ * inverted range (see `withoutInvertedRanges`). As in etcd, the quota is checked before the request
+ * is validated.
  */
 import { hasInvertedRange, withoutInvertedRanges } from '@conclave/auth';
 import { ExtensionMetadata, Status } from '@conclave/base';
@@ -116,7 +116,10 @@ function startReadTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): vo
   else api.linearizable(call, () => readTxn(api, call, request));
 }
 
-/** Goes through the log also if it only reads, for there nested transactions are known. */
+/**
+ * Uses the log even for a read-only transaction, because the rewritten request has nested
+ * transactions.
+ */
 function txnTelling(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
   const body = TxnRequest.encode(askingWhich(request));
   api.write(call, RequestField.TXN, body, (answer, revision) => {
@@ -144,7 +147,7 @@ function serveTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
   });
 }
 
-/** The answer of a physical compaction waits for this member's own purge. */
+/** A physical compaction responds once this member has removed the compacted data. */
 export function compact(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = CompactionRequest.decode(body);
   api.write(call, RequestField.COMPACTION, body, (answer) => {

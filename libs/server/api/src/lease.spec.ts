@@ -29,7 +29,7 @@ const b = encodeUtf8;
 const keepAlive = (ID: bigint): Uint8Array => LeaseKeepAliveRequest.encode({ ID });
 const ttls = (call: TestCall): number[] => call.decoded(LeaseKeepAliveResponse).map((r) => r.TTL);
 
-/** The leader revokes what has ended, as its log would say. */
+/** Applies the entry with which the leader revokes an expired lease. */
 function expire(bench: Bench, id: bigint): void {
   const body = LeaseExpire.encode({ leaseID: [id], term: bench.replica.term });
   bench.replica.applyNow(RequestField.LEASE_EXPIRE, body);
@@ -47,7 +47,7 @@ describe('bad input: lease', () => {
     expect(new Bench().ok(GRANT, { TTL: asked, ID: 7n })).toMatchObject({ ID: 7n, TTL: granted });
   });
 
-  test('TTLs above the bound are refused, 2^63-1 too, but behind an id in use', () => {
+  test('rejects a TTL above the maximum, and a duplicate ID', () => {
     const bench = new Bench();
     const tooLarge = '11 etcdserver: too large lease TTL';
     expect(bench.refused(GRANT, { TTL: 9_000_000_001 })).toBe(tooLarge);
@@ -56,13 +56,13 @@ describe('bad input: lease', () => {
     expect(bench.refused(GRANT, { TTL: 5, ID: 7n })).toBe('9 etcdserver: lease already exists');
   });
 
-  test('id 0 means: choose a positive one; negative ids are taken', () => {
+  test('chooses a positive ID for ID 0, and accepts negative IDs', () => {
     const bench = new Bench();
     expect(bench.ok(GRANT, { TTL: 5 }).ID > 0n).toBe(true);
     expect(bench.ok(GRANT, { TTL: 5, ID: -9n }).ID).toBe(-9n);
   });
 
-  test('revoking twice, an unknown lease, lease 0: NOT_FOUND', () => {
+  test('returns NOT_FOUND when revoking a revoked lease or lease 0', () => {
     const bench = new Bench();
     const missing = '5 etcdserver: requested lease not found';
     bench.ok(GRANT, { TTL: 5, ID: 7n });
@@ -71,11 +71,11 @@ describe('bad input: lease', () => {
     expect(bench.refused(REVOKE, { ID: 0n })).toBe(missing);
   });
 
-  test('the shortest TTL is 1.5 election timeouts in whole seconds', () => {
+  test('has a minimum TTL of 1.5 election timeouts, rounded up to seconds', () => {
     expect([1_000, 100, 2_000, 50_000].map(minTtlSeconds)).toEqual([2, 1, 3, 75]);
   });
 
-  test('a revoke of a lease without keys keeps the revision, one with keys adds one', () => {
+  test('increments the revision on revoke only if the lease has keys', () => {
     const bench = new Bench();
     bench.ok(GRANT, { TTL: 5, ID: 7n });
     expect(bench.ok(REVOKE, { ID: 7n }).header.revision).toBe(1);
@@ -86,7 +86,7 @@ describe('bad input: lease', () => {
 });
 
 describe('TimeToLive and Leases', () => {
-  test('remaining seconds are floored; keys only if asked', () => {
+  test('rounds the remaining TTL down, and returns keys only on request', () => {
     const bench = new Bench();
     bench.ok(GRANT, { TTL: 600, ID: 7n });
     bench.ok(PUT, { key: b('a'), lease: 7n });
@@ -102,7 +102,7 @@ describe('TimeToLive and Leases', () => {
     ).toEqual(['a']);
   });
 
-  test('an unknown lease, and one that has ended: TTL -1 and no granted TTL', () => {
+  test('returns TTL -1 and no granted TTL for an unknown or expired lease', () => {
     const bench = new Bench();
     expect(bench.ok(TTL, { ID: 9n })).toMatchObject({ ID: 9n, TTL: -1, grantedTTL: 0 });
     bench.ok(GRANT, { TTL: 2, ID: 7n });
@@ -114,7 +114,7 @@ describe('TimeToLive and Leases', () => {
     });
   });
 
-  test('an applied index that does not catch up has its own text', () => {
+  test('reports a timeout if the applied index does not catch up', () => {
     const bench = new Bench();
     bench.replica.commitIndex = 1_000;
     expect(bench.refused(TTL, { ID: 7n })).toBe(
@@ -122,7 +122,7 @@ describe('TimeToLive and Leases', () => {
     );
   });
 
-  test('leases come in the order in which they end', () => {
+  test('lists leases in order of expiry', () => {
     const bench = new Bench();
     bench.ok(GRANT, { TTL: 90, ID: 1n });
     bench.ok(GRANT, { TTL: 30, ID: 2n });
@@ -131,7 +131,7 @@ describe('TimeToLive and Leases', () => {
 });
 
 describe('KeepAlive', () => {
-  test('renews to the full TTL; an unknown lease gets TTL 0 and the stream stays open', () => {
+  test('renews to the full TTL, and returns TTL 0 for an unknown lease without ending the stream', () => {
     const bench = new Bench();
     bench.ok(GRANT, { TTL: 10, ID: 7n });
     bench.replica.advance(8_000);
@@ -142,7 +142,7 @@ describe('KeepAlive', () => {
     expect(bench.ok(TTL, { ID: 7n }).TTL).toBe(2);
   });
 
-  test('half-closing ends it with OK, after all answers', () => {
+  test('ends with OK after the last response if the client half-closes', () => {
     const bench = new Bench();
     bench.ok(GRANT, { TTL: 10, ID: 7n });
     const call = bench.open(KEEP_ALIVE);
@@ -152,7 +152,7 @@ describe('KeepAlive', () => {
     expect([ttls(call), call.ended]).toEqual([[10], { code: 0, message: '' }]);
   });
 
-  test('nothing is renewed without a quorum after the request', () => {
+  test('does not renew unless a quorum confirms the leader after the request', () => {
     const bench = new Bench();
     bench.ok(GRANT, { TTL: 10, ID: 7n });
     bench.replica.advance(5_000);
@@ -162,7 +162,7 @@ describe('KeepAlive', () => {
     expect(bench.ok(TTL, { ID: 7n }).TTL).toBe(5);
   });
 
-  test('many requests share one confirmation and are answered in order', () => {
+  test('confirms many requests with one read and responds in order', () => {
     const bench = new Bench();
     for (let id = 1n; id <= 100n; id++) bench.ok(GRANT, { TTL: Number(id) + 9, ID: id });
     const call = bench.open(KEEP_ALIVE);
@@ -172,7 +172,7 @@ describe('KeepAlive', () => {
     expect(bench.replica.reads).toBe(2);
   });
 
-  test('requests that come at once when more are taken are answered as well, in order', () => {
+  test('keeps the order of requests that arrive while input is being resumed', () => {
     const bench = new Bench();
     const ids = Array.from({ length: 5_000 }, (_, i) => BigInt(i + 1));
     for (const ID of ids) bench.ok(GRANT, { TTL: Number(ID) + 9, ID });
@@ -191,7 +191,7 @@ describe('KeepAlive', () => {
     expect(ttls(call)).toEqual(ids.map((id) => Number(id) + 9));
   });
 
-  test('streams of one turn share a confirmation; who comes after it has another', () => {
+  test('shares one confirmation between the streams of an event-loop iteration', () => {
     const bench = new Bench();
     for (const ID of [1n, 2n, 3n]) bench.ok(GRANT, { TTL: 10, ID });
     const calls = [1n, 2n, 3n].map((id) => ({ id, call: bench.open(KEEP_ALIVE) }));
@@ -206,7 +206,7 @@ describe('KeepAlive', () => {
     expect(bench.replica.reads).toBe(before + 2);
   });
 
-  test("a confirmation that was asked for already is nobody else's", () => {
+  test('does not join a confirmation that has already been requested', () => {
     const bench = new Bench();
     for (const ID of [1n, 2n]) bench.ok(GRANT, { TTL: 10, ID });
     const [first, second] = [bench.open(KEEP_ALIVE), bench.open(KEEP_ALIVE)];
@@ -219,7 +219,7 @@ describe('KeepAlive', () => {
     expect(bench.replica.reads).toBe(before + 2);
   });
 
-  test('checkpoints are taken back in one entry for the whole round before it is renewed', () => {
+  test('clears the checkpoints of a round with one entry before renewing', () => {
     const bench = new Bench();
     bench.replica.raiseFeature(Feature.LEASE_CHECKPOINT);
     for (let id = 1n; id <= 3n; id++) bench.ok(GRANT, { TTL: 600, ID: id });
@@ -236,12 +236,12 @@ describe('KeepAlive', () => {
     bench.replica.tasks.run();
     expect(ttls(call)).toEqual([600, 600, 600, 600]);
     expect(bench.replica.proposals.map((p) => p.field)).toEqual([RequestField.LEASE_CHECKPOINT]);
-    // A next leader starts from the full term again.
+    // The next leader starts from the full TTL.
     leases.promote(bench.replica.nowMs, 0);
     expect(leases.view(1n, bench.replica.nowMs)?.remaining).toBe(600);
   });
 
-  test('without a leader to take a checkpoint back, nothing is renewed', () => {
+  test('does not renew if the checkpoint cannot be cleared', () => {
     const bench = new Bench();
     bench.replica.raiseFeature(Feature.LEASE_CHECKPOINT);
     bench.ok(GRANT, { TTL: 600, ID: 1n });
@@ -255,7 +255,7 @@ describe('KeepAlive', () => {
     expect(ttls(call)).toEqual([]);
   });
 
-  test('a lease past its deadline blocks until it is revoked, then TTL 0', () => {
+  test('waits for an expired lease to be revoked, and then returns TTL 0', () => {
     const bench = new Bench();
     bench.ok(GRANT, { TTL: 2, ID: 7n });
     bench.replica.advance(2_500);
@@ -267,7 +267,7 @@ describe('KeepAlive', () => {
     expect([ttls(call), call.ended]).toEqual([[0], null]);
   });
 
-  test('no more requests are taken while the client does not read', () => {
+  test('pauses input while the client is not reading', () => {
     const bench = new Bench();
     const call = bench.open(KEEP_ALIVE);
     call.credit = 1;
@@ -278,7 +278,7 @@ describe('KeepAlive', () => {
     expect(call.paused).toBe(false);
   });
 
-  test('a client that goes away stops what is under way', () => {
+  test('stops a renewal in progress if the client cancels', () => {
     const bench = new Bench();
     bench.ok(GRANT, { TTL: 10, ID: 7n });
     bench.replica.advance(5_000);
@@ -290,7 +290,7 @@ describe('KeepAlive', () => {
   });
 });
 
-/** A leader elsewhere: answers by script, in a later turn. */
+/** A remote leader with scripted responses, which arrive asynchronously. */
 class FakeLeader implements Channel {
   readonly asked: { method: string; forwarded: boolean; messages: Uint8Array[] }[] = [];
   answer: (messages: Uint8Array[]) => { messages?: Uint8Array[]; code?: StatusCode; text?: string };
@@ -331,8 +331,8 @@ class FakeLeader implements Channel {
   }
 }
 
-describe('a member that does not lead', () => {
-  test('sends keepalives on and answers with its own header', () => {
+describe('a follower', () => {
+  test('forwards keepalives and responds with its own header', () => {
     const bench = new Bench();
     new FakeLeader(bench, (messages) => ({
       messages: messages.map((message) => {
@@ -345,7 +345,7 @@ describe('a member that does not lead', () => {
     expect(answer).toMatchObject({ ID: 7n, TTL: 33, header: { memberId: MEMBER_ID, revision: 1 } });
   });
 
-  test('tries again while the one it asked does not lead', () => {
+  test('retries while the other member is not the leader', () => {
     const bench = new Bench();
     let tries = 0;
     new FakeLeader(bench, () => {
@@ -357,7 +357,7 @@ describe('a member that does not lead', () => {
     expect([ttls(call), tries]).toEqual([[33], 3]);
   });
 
-  test('takes over when it comes to lead itself', () => {
+  test('renews the lease itself if it becomes the leader', () => {
     const bench = new Bench();
     bench.ok(GRANT, { TTL: 10, ID: 7n });
     new FakeLeader(bench, () => ({ code: 14, text: 'etcdserver: no leader' }));
@@ -368,17 +368,20 @@ describe('a member that does not lead', () => {
     expect(ttls(call)).toEqual([10]);
   });
 
-  test.each([KEEP_ALIVE, TTL])('without a leader %s fails after the request timeout', (method) => {
-    const bench = new Bench();
-    bench.replica.lead(0n);
-    const call = bench.raw(method, keepAlive(7n));
-    bench.replica.advance(6_900);
-    expect(call.ended).toBeNull();
-    bench.replica.advance(200);
-    expect(call.ended).toEqual({ code: 14, message: 'etcdserver: no leader' });
-  });
+  test.each([KEEP_ALIVE, TTL])(
+    'fails %s after the request timeout if there is no leader',
+    (method) => {
+      const bench = new Bench();
+      bench.replica.lead(0n);
+      const call = bench.raw(method, keepAlive(7n));
+      bench.replica.advance(6_900);
+      expect(call.ended).toBeNull();
+      bench.replica.advance(200);
+      expect(call.ended).toEqual({ code: 14, message: 'etcdserver: no leader' });
+    },
+  );
 
-  test.each([KEEP_ALIVE, TTL])('never sends on what was sent on to it: %s', (method) => {
+  test.each([KEEP_ALIVE, TTL])('does not forward an already forwarded %s', (method) => {
     const bench = new Bench();
     const leader = new FakeLeader(bench, () => ({}));
     const call = bench.raw(method, keepAlive(7n), new Map([['conclave-forwarded', '1']]));
@@ -386,7 +389,7 @@ describe('a member that does not lead', () => {
     expect(leader.asked).toEqual([]);
   });
 
-  test('TimeToLive comes from the leader; an answer that is no message is asked for again', () => {
+  test('forwards TimeToLive, and retries if the response is malformed', () => {
     const bench = new Bench();
     let tries = 0;
     const leader = new FakeLeader(bench, () => {

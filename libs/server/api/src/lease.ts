@@ -1,9 +1,8 @@
 /**
- * Lease calls that have one answer: Grant, Revoke, TimeToLive, Leases. KeepAlive has a file
- * of its own.
+ * The unary methods of the Lease service. `keep-alive.ts` implements LeaseKeepAlive.
  *
- * The proposing member fixes a grant's id and raises its TTL before it is proposed: apply must give
- * the same TTL on every member, whatever their election timeouts.
+ * The proposing member chooses a grant's ID and applies the minimum TTL, because every member must
+ * apply the same TTL regardless of its own election timeout.
  */
 import { fromByteString } from '@conclave/base';
 import { MAX_TTL_SECONDS } from '@conclave/lease';
@@ -19,10 +18,10 @@ import { forwardUnary } from './forward.js';
 import { LEASE_COST_BYTES } from './kv-check.js';
 import type { UnaryCall } from './unary.js';
 
-/** The leader's own applied index may lag behind what it committed for so long. */
+/** How long to wait for the leader to apply its commit index. */
 const APPLIED_WAIT_MS = 1_000;
 
-/** Shorter TTLs are raised to it: 1.5 election timeouts, in whole seconds. */
+/** The minimum lease TTL: 1.5 election timeouts, rounded up to whole seconds. */
 export function minTtlSeconds(electionMs: number): number {
   return Math.max(1, Math.ceil((1.5 * electionMs) / 1_000));
 }
@@ -32,13 +31,13 @@ export function leaseGrant(api: ApiContext, call: UnaryCall, body: Uint8Array): 
   if (!api.hasRoomFor(call, LEASE_COST_BYTES)) return;
   const ID = request.ID === 0n ? newLeaseId(api) : request.ID;
   const TTL = Math.max(request.TTL, minTtlSeconds(api.replica.electionMs));
-  // A longer TTL than allowed is refused at apply, behind an id in use as at etcd.
+  // An excessive TTL is rejected when the entry is applied, so that the order of errors is etcd's.
   const bounded = Math.min(TTL, MAX_TTL_SECONDS + 1);
   const asked = LeaseGrantRequest.encode({ ID, TTL: bounded });
   api.write(call, RequestField.LEASE_GRANT, asked, (answer) => api.reply(call, answer));
 }
 
-/** A positive int63 that no lease of this member's state has. */
+/** Returns a random positive int64 that no lease on this member uses. */
 export function newLeaseId(api: ApiContext): bigint {
   for (;;) {
     const id = BigInt.asUintN(63, api.ports.random.uint64());
@@ -50,7 +49,7 @@ export function leaseRevoke(api: ApiContext, call: UnaryCall, body: Uint8Array):
   api.write(call, RequestField.LEASE_REVOKE, body, (answer) => api.reply(call, answer));
 }
 
-/** Answered by the leader, which alone knows when a lease ends. */
+/** Served by the leader, because only the leader knows the deadlines. */
 export function leaseTimeToLive(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = LeaseTimeToLiveRequest.decode(body);
   if (!api.replica.isLeader) {
@@ -71,7 +70,7 @@ export function leaseTimeToLive(api: ApiContext, call: UnaryCall, body: Uint8Arr
   );
 }
 
-/** An unknown lease, or one that has ended, is told by TTL -1. */
+/** Reports TTL -1 for an unknown or expired lease. */
 function remaining(api: ApiContext, request: LeaseTimeToLiveRequest): Uint8Array {
   const { ID, keys } = request;
   const view = api.replica.machine.leases.view(ID, api.replica.nowMs);
@@ -84,7 +83,10 @@ function remaining(api: ApiContext, request: LeaseTimeToLiveRequest): Uint8Array
   return LeaseTimeToLiveResponse.encode(response);
 }
 
-/** Of local state, as in etcd; while a snapshot takes its place (nothing is applied), that is waited for. */
+/**
+ * Reads local state, as etcd does. Waits if a snapshot is being loaded, during which the applied
+ * index is 0.
+ */
 export function leaseLeases(api: ApiContext, call: UnaryCall): void {
   call.hold(() =>
     api.replica.whenApplied(1, APPLIED_WAIT_MS, (applied) => {

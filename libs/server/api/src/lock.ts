@@ -1,7 +1,7 @@
 /**
- * The Lock service. Each waiter puts `<name>/<lease>`; the owner is whoever's key has the
- * lowest create revision. A lock alone does not keep two holders apart for ever, since a lease can
- * end unnoticed: what it guards should compare the create revision of the key.
+ * The Lock service. Each waiter puts the key `<name>/<lease>`, and the key with the lowest create
+ * revision holds the lock. A lease can expire without its holder noticing, so protected writes
+ * should compare the create revision of the lock key.
  */
 import { type RequestHeaders, EMPTY_BYTES } from '@conclave/base';
 import {
@@ -50,7 +50,7 @@ export function lock(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   });
 }
 
-/** The lock is ours if our key is still there. */
+/** After the wait, the caller holds the lock if its own key still exists. */
 function verify(api: ApiContext, call: UnaryCall, recipe: Recipe, key: Uint8Array): void {
   recipe.range(RangeRequest.create({ key }), (response, revision) => {
     if (response.kvs.length === 0) return recipe.fail('session-expired');
@@ -62,7 +62,7 @@ function answer(api: ApiContext, call: UnaryCall, key: Uint8Array, revision: num
   call.reply(api.answer(revision, LockResponse.encode({ header: null, key })));
 }
 
-/** The client went away while waiting: its place in the queue goes too. */
+/** Removes the queue entry of a client that stopped waiting. */
 export function giveUp(api: ApiContext, head: RequestHeaders, key: Uint8Array): void {
   const body = DeleteRangeRequest.encode(DeleteRangeRequest.create({ key }));
   const request = { field: RequestField.DELETE_RANGE, body };

@@ -1,9 +1,9 @@
 /**
- * Auth/Authenticate: a name and a password for a token.
+ * Auth/Authenticate: exchanges a username and password for a token.
  *
- * The password is checked here, beside everything else, against the newest state. A simple token is
- * then made known to every member through the log; a signed one needs nobody. If users changed
- * meanwhile, all of it is done again: the password may be another by now.
+ * The password is verified asynchronously, after a linearizable read. A simple token is then
+ * replicated through the log, while a JWT needs no entry. If users change in the meantime, the
+ * login restarts, because the password may have changed.
  */
 import { signJwt } from '@conclave/auth';
 import { decodeUtf8 } from '@conclave/base';
@@ -19,16 +19,18 @@ import { type ApiContext, bare } from './context.js';
 import type { AuthPorts } from './options.js';
 import type { UnaryCall } from './unary.js';
 
-/** What a client is told of a password that was not looked at. */
+/** Maps the reasons for not hashing or verifying a password to API errors. */
 export const PASSWORD_FAULTS = {
   busy: 'too-many-requests',
   'too-long': 'too-long',
   broken: 'no-passwords',
 } as const;
 
-/** Users that change faster than this many logins are told so. */
+/** How often a login is attempted while users keep changing, before it fails. */
 const TRIES = 4;
-/** Of no password. Whoever asks for an unknown user waits as long as for a known one. */
+/**
+ * A hash that matches no password. Verifying it makes an unknown user take as long as a known one.
+ */
 const DECOY = '$2a$10$AZQHeSBLyoscwVsxEqUG4Ow.Svmal.DqwuQ.j4T52vb.7VKfa8gE6';
 const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 
@@ -72,7 +74,7 @@ class Login {
     );
   }
 
-  /** The password is not part of the entry. */
+  /** Issues a simple token. The log entry does not contain the password. */
   #make(ports: AuthPorts, revision: number): void {
     const { name } = this.#request;
     const simpleToken = randomLetters(ports);
@@ -97,7 +99,7 @@ class Login {
   }
 }
 
-/** Each letter as likely as any other: bytes above the last whole alphabet are not used. */
+/** Uses rejection sampling, so that every letter is equally likely. */
 function randomLetters(ports: AuthPorts): string {
   const fair = 256 - (256 % LETTERS.length);
   let out = '';

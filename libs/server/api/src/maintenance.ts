@@ -1,4 +1,4 @@
-/** Maintenance: Status, Alarm, Hash, HashKV, Defragment, MoveLeader. */
+/** The Maintenance service: Status, Alarm, Hash, HashKV, Defragment and MoveLeader. */
 import { EMPTY_BYTES, type MetricName } from '@conclave/base';
 import {
   AlarmType,
@@ -17,13 +17,13 @@ import { type ApiContext, wireBytes } from './context.js';
 import { failureOf } from './error-table.js';
 import type { UnaryCall } from './unary.js';
 
-/** Local, without quorum. */
+/** Served locally, without a quorum. */
 export function status(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   StatusRequest.decode(body);
   api.reply(call, StatusResponse.encode(statusOf(api)));
 }
 
-/** Without header. */
+/** Returns the status without its header. */
 export function statusOf(api: ApiContext): StatusResponse {
   const { replica, options } = api;
   const { total, inUse } = api.ports.sizeBytes();
@@ -47,7 +47,7 @@ export function statusOf(api: ApiContext): StatusResponse {
   });
 }
 
-/** As etcd prints an alarm, trailing blank included; a zero field is left out. */
+/** Formats an alarm as etcd does, with a trailing space and without zero fields. */
 function alarmText({ memberId, alarm }: Alarm): string {
   const member = memberId === 0n ? '' : `memberID:${memberId} `;
   const name =
@@ -55,7 +55,7 @@ function alarmText({ memberId, alarm }: Alarm): string {
   return `${member}alarm:${name} `;
 }
 
-/** All three actions go through the log. */
+/** All three actions, including GET, go through the log. */
 export function alarm(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   api.write(call, RequestField.ALARM, body, (answer) => api.reply(call, answer));
 }
@@ -77,7 +77,7 @@ function hashed(api: ApiContext, metric: MetricName<'histogram'>, startMs: numbe
   api.ports.probe.observe(metric, (api.replica.nowMs - startMs) / 1_000);
 }
 
-/** What it covers is the server's own business; here the same as HashKV at this moment. */
+/** etcd leaves the hashed content unspecified. Here it equals HashKV at the current revision. */
 export function hash(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   HashRequest.decode(body);
   const startMs = api.replica.nowMs;
@@ -91,8 +91,9 @@ export function hash(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
 }
 
 /**
- * The space of compactions is given back without it; who asks gets it now, and is answered when it is there.
- * That goes on behind an answer in half the client's time, which is no failure. The answer has no header.
+ * Reclaims the space of past compactions immediately, which otherwise happens in the background.
+ * Responds without a header when that is done, or after half of the timeout, in which case the work
+ * continues.
  */
 export function defragment(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   DefragmentRequest.decode(body);

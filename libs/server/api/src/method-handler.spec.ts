@@ -28,7 +28,7 @@ const place = (sequence: number): WriteSequence => ({
   address: '10.0.0.1:80',
 });
 
-/** Hears how calls end, as `code text bytes`. */
+/** Records the result of each call as `code text bytes`. */
 class Answers implements UnaryResponder {
   readonly heard = new Map<number, string>();
 
@@ -59,7 +59,7 @@ const entranceOf = (bench: Bench, method: string, metadata: Metadata = SESSION) 
     'the method is unary',
   );
 
-test('ranges that come together are one linearizable read; a cancelled one is not answered', () => {
+test('confirms a batch of ranges with one read, and skips a cancelled one', () => {
   const bench = newBench();
   const answers = new Answers();
   const entrance = entranceOf(bench, RANGE);
@@ -72,7 +72,7 @@ test('ranges that come together are one linearizable read; a cancelled one is no
   expect([...answers.heard.keys()]).toEqual([1, 3]);
 });
 
-test('who leaves when their time is over is kept among the slow ones as such', () => {
+test('records a call that is cancelled at its deadline as DEADLINE_EXCEEDED in the slow-request log', () => {
   const bench = newBench();
   const entrance = entranceOf(bench, RANGE);
   const request = requestBytes(RANGE, { key: b('a') });
@@ -84,7 +84,7 @@ test('who leaves when their time is over is kept among the slow ones as such', (
   expect(codes.sort()).toEqual([Status.CANCELLED, Status.DEADLINE_EXCEEDED]);
 });
 
-test('a write that comes twice under its place is made once', () => {
+test('applies two writes with the same sequence number once', () => {
   const bench = newBench();
   const answers = new Answers();
   const entrance = entranceOf(bench, PUT);
@@ -96,7 +96,7 @@ test('a write that comes twice under its place is made once', () => {
   expect(bench.ok(RANGE, { key: b('a') }).kvs[0].version).toBe(1);
 });
 
-test('writes that come together are proposed as one; who has left by then is not among them', () => {
+test('proposes a batch of writes as one group, without those that were cancelled', () => {
   const bench = newBench();
   const answers = new Answers();
   const entrance = entranceOf(bench, PUT);
@@ -113,24 +113,27 @@ test('writes that come together are proposed as one; who has left by then is not
   expect(bench.ok(RANGE, { key: b('a') }).kvs[0].version).toBe(1);
 });
 
-test.each(['before', 'after'])('a write keeps its place if time is up %s it was made', (when) => {
-  const bench = newBench();
-  const answers = new Answers();
-  const entrance = entranceOf(bench, PUT);
-  const request = requestBytes(PUT, { key: b('a') });
-  const late = entrance.handle(answers, 1, request, 500, place(1));
-  entrance.flush();
-  if (when === 'before') late?.cancel();
-  bench.replica.tasks.run();
-  if (when === 'after') late?.cancel();
-  entrance.handle(answers, 2, request, 500, place(1));
-  entrance.handle(answers, 3, request, 500, place(2));
-  entrance.flush();
-  bench.replica.tasks.run();
-  expect(answers.heard.has(1)).toBe(when === 'after');
-  expect(answers.heard.get(2)).toMatch(/^0 /);
-  expect(bench.ok(RANGE, { key: b('a') }).kvs[0].version).toBe(2);
-});
+test.each(['before', 'after'])(
+  'applies a retried write once if it was cancelled %s it was applied',
+  (when) => {
+    const bench = newBench();
+    const answers = new Answers();
+    const entrance = entranceOf(bench, PUT);
+    const request = requestBytes(PUT, { key: b('a') });
+    const late = entrance.handle(answers, 1, request, 500, place(1));
+    entrance.flush();
+    if (when === 'before') late?.cancel();
+    bench.replica.tasks.run();
+    if (when === 'after') late?.cancel();
+    entrance.handle(answers, 2, request, 500, place(1));
+    entrance.handle(answers, 3, request, 500, place(2));
+    entrance.flush();
+    bench.replica.tasks.run();
+    expect(answers.heard.has(1)).toBe(when === 'after');
+    expect(answers.heard.get(2)).toMatch(/^0 /);
+    expect(bench.ok(RANGE, { key: b('a') }).kvs[0].version).toBe(2);
+  },
+);
 
 test('deduplicates a write whose sequence arrives once as an argument and once as metadata', () => {
   const bench = newBench();

@@ -1,10 +1,10 @@
 /**
- * Election/Observe: the present leader's key and value, then each later value and each new leader; waits
- * while there is none, never ends by itself.
+ * Election/Observe: sends the current leader's key and value, and then every new value and leader.
+ * It never ends by itself.
  *
- * States: `looking` (reads who leads), `waiting` (nobody leads: watches the prefix for a put),
- * `following` (watches the leader's key until it is deleted). A client that does not read stops the
- * stream: a watch is opened again from the revision behind the last value sent, nothing is queued.
+ * The stream reads the current leader. If there is none, it watches the prefix for a put. Otherwise
+ * it watches the leader's key until that is deleted. Nothing is queued for a slow client: the watch
+ * is closed, and later reopened after the last revision that was sent.
  */
 import { type ServerCall, type ServerCallEvents, Status } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
@@ -29,7 +29,7 @@ export class ObserveCall implements ServerCallEvents {
   #prefix: string | null = null;
   #ended = false;
   #cancel: Cancel | null = null;
-  /** What to do once the client has read what was sent. */
+  /** Runs when the client has read the pending messages. */
   #resume: (() => void) | null = null;
 
   constructor(api: ApiContext, call: ServerCall) {
@@ -89,7 +89,7 @@ export class ObserveCall implements ServerCallEvents {
 
   #wait(revision: number): void {
     this.#watch(prefixRange(this.#prefix as string), revision, (response) => {
-      // A delete would only make it look again in vain.
+      // Deletes are irrelevant while there is no leader.
       const put = response.events.find((event) => event.type === EventType.PUT);
       const kv = put?.kv ?? null;
       if (kv === null) return true;
@@ -141,7 +141,7 @@ export class ObserveCall implements ServerCallEvents {
     return this.#call.send(this.#api.answer(revision, LeaderResponse.encode({ header: null, kv })));
   }
 
-  /** The code of an inner failure is lost, as at etcd. */
+  /** Uses status UNKNOWN, because etcd loses the code of an internal failure. */
   #fail(code: ApiErrorCode): void {
     this.#end(Status.UNKNOWN, failureOf(code).message);
   }

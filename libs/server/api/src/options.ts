@@ -1,20 +1,20 @@
-/** What the api of one member is told at its start, and what it reaches the world through. */
+/** The configuration of the API, and the ports through which it reaches other components. */
 import type { JwtKeys } from '@conclave/auth';
 import type { Passwords, Probe, Random, Scheduler } from '@conclave/base';
 import type { ReplicaView, Trail } from '@conclave/replica';
 import type { BackupPiece, BackupsResponse, LoadHistory } from '@conclave/wire';
 
 export interface ApiOptions {
-  /** What Status reports; clients switch features on by it. */
+  /** The etcd version that Status reports. Clients enable features based on it. */
   readonly reportedVersion: string;
-  /** Largest proposal; also the measure of RangeStream's chunks. */
+  /** The maximum size of a proposal, and the target size of a RangeStream chunk. */
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;
-  /** 0: etcd's default of 2 GiB. Negative: no quota. */
+  /** 0 selects etcd's default of 2 GiB, and a negative value disables the quota. */
   readonly quotaBytes: number;
   readonly maxLearners: number;
   readonly strictReconfigCheck: boolean;
-  /** A read that takes longer is logged and counted; default 100. */
+  /** A read that takes longer is logged and counted. Defaults to 100. */
   readonly warningApplyMs?: number;
 }
 
@@ -27,24 +27,27 @@ export const API_DEFAULTS: ApiOptions = Object.freeze({
   strictReconfigCheck: true,
 });
 
-/** etcd's quota when none is set. */
+/** etcd's default quota. */
 export const QUOTA_BYTES_DEFAULT = 2 * 1024 * 1024 * 1024;
 
-/** A backup file being read; see `snapshot`. */
+/** A backup that is being read. The `snapshot` package implements it. */
 export interface BackupBytes {
   /**
-   * Of the whole file without its SHA-256 (an estimate above `offset` until the rows end), and where the next
-   * piece begins.
+   * The size of the file without its SHA-256. Until the last row has been read, it is an estimate
+   * that exceeds `offset`, where the next chunk begins.
    */
   readonly bytes: number;
   readonly offset: number;
   readonly sha256: Uint8Array;
-  /** One piece at a time; null bytes: that was all. */
+  /** Reads the next chunk. `bytes` is null at the end. Only one read may be in progress. */
   read(done: (failure: string | null, bytes: Uint8Array | null) => void): void;
 }
 
 export interface BackupSource {
-  /** A backup of this moment, or what is left of one from `place` on. */
+  /**
+   * Opens a new backup, or resumes an earlier one at `position`. Returns a function that cancels
+   * the attempt.
+   */
   open(
     place: { readonly id: string; readonly offset: number } | null,
     done: (
@@ -52,84 +55,91 @@ export interface BackupSource {
       reading: BackupBytes | null,
     ) => void,
   ): () => void;
-  /** `useful`: its reader may come back for the rest. */
+  /** If `mayResume` is true, the client may return for the rest. */
   close(reading: BackupBytes, useful: boolean): void;
 }
 
 export type BackupFilesResult<T> =
   | { readonly ok: true; readonly value: T }
-  /** Too many at a time; no such backup; a text that says what is wrong. */
+  /** `busy`: too many operations are in progress. `missing`: the backup does not exist. */
   | { readonly ok: false; readonly code: 'busy' | 'missing' | 'failed'; readonly text: string };
 
 export type BackupFilesDone<T> = (result: BackupFilesResult<T>) => void;
 
-/** The backup directory of this member. `take` and `check` answer once they have begun. */
+/**
+ * The backup directory of this member. `take` and `check` complete as soon as the work has started.
+ */
 export interface BackupFiles {
   list(done: BackupFilesDone<BackupsResponse>): void;
   take(done: BackupFilesDone<BackupsResponse>): void;
   check(name: string, done: BackupFilesDone<BackupsResponse>): void;
-  /** A piece of the file from `offset` on. */
+  /** Reads one chunk of a file, starting at `offset`. */
   read(name: string, offset: number, done: BackupFilesDone<BackupPiece>): void;
 }
 
-/** What authentication needs beside the log. */
+/** The ports that authentication needs. */
 export interface AuthPorts {
   readonly passwords: Passwords;
-  /** Tokens are signed with these keys and live so long; null: tokens are simple. */
+  /** The signing keys and TTL of JWTs, or null for simple tokens. */
   readonly jwt: { readonly keys: JwtKeys; readonly ttlMs: number } | null;
-  /** Nobody can foretell them. */
+  /** Must be cryptographically secure. */
   randomBytes(length: number): Uint8Array;
-  /** Milliseconds since 1970: when a signed token ends is told by the clock on the wall. */
+  /** Unix time in milliseconds, for the expiry of JWTs. */
   wallMs(): number;
 }
 
-/** What a process knows of itself and its machine, for whoever looks at the cluster. */
+/** Information about the process and its host, for diagnostics. */
 export interface ProcessView {
   /**
-   * The pages `/metrics` and `/debug/vars`, as of now. `wanted`: at least what tells of metrics whose names
-   * begin so; empty: all.
+   * Returns the content of `/metrics`. It includes at least the metrics whose names start with one
+   * of `wanted`, or all metrics if that is empty.
    */
   metrics(wanted: readonly string[]): string;
   vars(): string;
   /** The load samples that start at or after `sinceMs` (Unix milliseconds). */
   load(sinceMs: number): LoadHistory;
-  /** Of Conclave. */
+  /** The Conclave version. */
   readonly version: string;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly startedMs: number;
   wallMs(): number;
-  /** Clients must show a certificate. */
+  /** True if clients must present a certificate. */
   readonly wantsCertificate: boolean;
-  /** Bytes of the file system that holds the data; null: it does not tell. */
+  /** Reports the size in bytes of the file system that holds the data, or null if it is unknown. */
   disk(done: (space: { readonly free: number; readonly total: number } | null) => void): void;
-  /** What the page `/debug/top` answers; null: too many wait for it. Parts of a path, rows of a list. */
+  /**
+   * Returns the content of `/debug/top`, or null if too many requests are pending. `depth` is the
+   * number of path segments in a prefix, and `limit` the number of rows per list.
+   */
   top(depth: number, limit: number, done: (top: TopAnswer | null) => void): void;
 }
 
 export interface TopAnswer {
   readonly json: string;
-  /** For how long requests had been counted when it was asked. */
+  /** How long requests had been counted. */
   readonly countedMs: number;
 }
 
 export interface ApiPorts {
   readonly replica: ReplicaView;
   readonly probe: Probe;
-  /** Who changed what; absent: this member remembers nothing of it. */
+  /** The audit log. Without it, this member does not record the authors of changes. */
   readonly trail?: Trail;
-  /** Lease ids. */
+  /** Generates lease IDs. */
   readonly random: Random;
   readonly scheduler: Scheduler;
-  /** Of the state engine: bytes on disk, and those in use. */
+  /** The size of the state engine on disk, and the part of it that is in use. */
   readonly sizeBytes: () => { readonly total: number; readonly inUse: number };
-  /** What Maintenance.Snapshot streams. Without it the method is answered UNIMPLEMENTED. */
+  /** Without it, Maintenance.Snapshot returns UNIMPLEMENTED. */
   readonly backups?: BackupSource;
-  /** Absent: the member has no backup directory. */
+  /** Absent if the member has no backup directory. */
   readonly backupFiles?: BackupFiles;
-  /** Without it nobody can be given a password, nor log in with one. */
+  /** Without it, passwords can be neither set nor verified. */
   readonly auth?: AuthPorts;
-  /** Without it Insight.Report and Insight.Top are answered UNIMPLEMENTED. */
+  /** Without it, Insight.Report and Insight.Top return UNIMPLEMENTED. */
   readonly process?: ProcessView;
-  /** The id of a member that joins now: etcd's SHA-1 over sorted URLs and the wall clock's seconds. */
+  /**
+   * Returns the ID for a new member: as in etcd, a SHA-1 of the sorted URLs and the current time.
+   */
   readonly newMemberId: (peerURLs: readonly string[]) => bigint;
 }

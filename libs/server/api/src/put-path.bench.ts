@@ -1,16 +1,17 @@
 /**
- * CPU per request of everything behind the edge: api, replica, raft, log, state machine, store, engine.
+ * Measures the CPU cost per request below the client endpoints: API, replica, Raft, log, state
+ * machine, store and engine.
  *
  *     npx esbuild libs/server/api/src/put-path.bench.ts --bundle --platform=node --target=node20 \
  *       --conditions=@conclave/source --external:rocksdb-native --outfile=node_modules/.put-path.cjs \
  *       && UV_THREADPOOL_SIZE=16 node --expose-gc node_modules/.put-path.cjs
  *
- * Environment: `MEMBERS` (1; of 3 all run in this process), `TMPDIR` (where log and RocksDB are), `OPS`
- * (100,000), `DEPTH` (1,000 calls under way), `ROUNDS` (3; the best is told), `ONLY` (names of loads, comma
- * separated), `AUTH` (1: authentication is on, and a user with one role calls, by token). Told for each load:
- * microseconds of CPU per call of the whole process (all threads, all members), time the event loop was not
- * idle, the share of that spent collecting garbage, bytes allocated on the heap per call (0 without
- * --expose-gc), and calls per second.
+ * Environment: `MEMBERS` (default 1; all run in this process), `TMPDIR` (for the log and RocksDB),
+ * `OPS` (100,000), `DEPTH` (1,000 calls in flight), `ROUNDS` (3; the best is reported), `ONLY`
+ * (comma-separated workload names) and `AUTH` (1 enables authentication with a simple token).
+ *
+ * Reports per workload: process CPU time and event-loop time per call in microseconds, the share of
+ * garbage collection, heap bytes per call (0 without --expose-gc), and calls per second.
  */
 import {
   EMPTY_METADATA,
@@ -41,7 +42,10 @@ const ROUNDS = Number(process.env['ROUNDS'] ?? 3);
 const ONLY = (process.env['ONLY'] ?? '').split(',').filter((name) => name !== '');
 const AUTH = process.env['AUTH'] === '1';
 const KEYS = 10_000;
-/** Calls whose allocations are counted: few enough that no collection falls among them. */
+/**
+ * The number of calls whose allocations are counted. It is small enough to avoid a garbage
+ * collection.
+ */
 const COUNTED = 1_000;
 
 interface Load {
@@ -52,7 +56,7 @@ interface Load {
 
 const TOKEN: Metadata = new Map([['token', 'AbCdEfGhIjKlMnOp.1']]);
 
-/** One client: sends its next request once the one before is answered. */
+/** One client, which sends its next request after the previous response. */
 class Caller implements ServerCall {
   readonly headers;
   readonly #run: Run;
@@ -78,7 +82,10 @@ class Caller implements ServerCall {
   resumeInput(): void {}
 }
 
-/** `ops` calls of one load, `DEPTH` of them under way; answers free their callers for the next turn. */
+/**
+ * Runs `ops` calls with `DEPTH` in flight. A client sends its next request in the next event-loop
+ * iteration.
+ */
 class Run {
   readonly #api: Api;
   readonly #load: Load;
@@ -218,7 +225,7 @@ const LOADS: readonly Load[] = [
   { name: 'txn', method: '/etcdserverpb.KV/Txn', requests: keys.map(transaction) },
 ];
 
-/** Users root and ann, who may use the keys of the bench, and a token that is hers. */
+/** Creates the users root and ann, lets ann use the benchmark's keys, and issues her a token. */
 async function secure(cluster: BenchCluster): Promise<void> {
   const { api, replica } = cluster.leader;
   await cluster.until(() => replica.machine.feature >= Feature.AUTH);
@@ -244,7 +251,7 @@ async function secure(cluster: BenchCluster): Promise<void> {
 async function main(): Promise<void> {
   const cluster = await BenchCluster.start(MEMBERS);
   if (AUTH) await secure(cluster);
-  process.stdout.write(`members ${MEMBERS}, ${OPS} calls, ${DEPTH} under way\n`);
+  process.stdout.write(`members ${MEMBERS}, ${OPS} calls, ${DEPTH} in flight\n`);
   for (const load of LOADS) {
     if (!METHODS_BY_PATH.has(load.method)) throw new Error(load.method);
     if (ONLY.length > 0 && !ONLY.includes(load.name)) continue;

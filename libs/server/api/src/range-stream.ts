@@ -1,13 +1,12 @@
 /**
- * KV/RangeStream: a Range answered in many messages, all of one revision.
+ * KV/RangeStream: returns a range in several messages, all at one revision.
  *
- * The first chunk read fixes the revision; each next one begins behind the last key, and is read once the
- * one before has gone out: memory is bounded by one chunk. Each goes out in messages that every client
- * takes. Only the final message carries header, `more` and `count`, so that merging all of them gives the
- * Range answer.
+ * The first chunk fixes the revision. Each further chunk starts after the last key and is read once
+ * the previous one has been sent, so memory use is bounded by one chunk. Only the final message has
+ * a header, `more` and `count`, so merging all messages gives the Range response.
  *
- * A target to sort by without an order sorts, as for Range, and so makes one chunk of everything. (etcd
- * sorts each chunk by itself, and goes on behind the last one's last key: rows come twice, or never.)
+ * A sort target without a sort order sorts as Range does, and therefore reads everything as one
+ * chunk. (etcd sorts each chunk separately, which duplicates or skips keys.)
  */
 import {
   RESUMABLE,
@@ -35,7 +34,7 @@ import { checkRange } from './kv-check.js';
 
 const FIRST_CHUNK_KEYS = 10;
 const CHUNK_KEYS_MAX = 65_536;
-/** Of one message with several keys; most clients take 4 MiB. */
+/** The limit for a message with several keys. Most clients accept 4 MiB. */
 const MESSAGE_BYTES_MAX = 2 * 1024 * 1024;
 
 type Fields = Partial<RangeResponse>;
@@ -53,12 +52,12 @@ export class RangeStream implements ServerCallEvents {
   #count = 0;
   #sent = 0;
   #chunkKeys = FIRST_CHUNK_KEYS;
-  /** Rows read; those before `#at` are sent. */
+  /** The current chunk. The rows before `#at` have been sent. */
   #rows: readonly KeyValue[] = [];
   #at = 0;
-  /** A gateway is to hear at which revision all is read. */
+  /** True until the read revision has been sent to a gateway that may resume the stream. */
   #tellsRevision: boolean;
-  /** What the final message says besides rows; null while there are more to read. */
+  /** The fields of the final message, or null while there are more chunks to read. */
   #final: Fields | null = null;
 
   constructor(api: ApiContext, call: ServerCall) {
@@ -118,7 +117,7 @@ export class RangeStream implements ServerCallEvents {
     if (this.#storeRevision === 0) this.#storeRevision = store.revision;
     const revision = this.#revision;
     if (request.countOnly || request.sortTarget !== SortTarget.KEY) {
-      // Not in the order of keys: nobody can go on behind one.
+      // A result that is not in key order cannot be resumed.
       this.#tellsRevision = false;
       return store.range({ ...request, revision }, (result) => this.#whole(result), this.#glob);
     }
@@ -128,7 +127,7 @@ export class RangeStream implements ServerCallEvents {
     store.range({ ...request, revision, limit }, done, this.#glob);
   }
 
-  /** Of what is read; not the store's present one. */
+  /** The revision that is being read. */
   get #revision(): Revision {
     const asked = this.#request?.revision ?? 0;
     return asked > 0 ? asked : this.#storeRevision;
@@ -167,7 +166,7 @@ export class RangeStream implements ServerCallEvents {
     this.#send();
   }
 
-  /** One message, and the next one once there is credit. */
+  /** Sends one message, and schedules the next unless backpressure applies. */
   #send(): void {
     const kvs = this.#piece();
     if (this.#final !== null && this.#at === this.#rows.length) return this.#last(kvs, this.#final);
@@ -179,7 +178,7 @@ export class RangeStream implements ServerCallEvents {
     else this.#api.ports.scheduler.yieldTo(() => this.#next());
   }
 
-  /** The next rows that fit into a message, one at least if there is one. */
+  /** Takes as many rows as fit into a message, and at least one if any remain. */
   #piece(): KeyValue[] {
     const kvs: KeyValue[] = [];
     let bytes = 0;
@@ -198,7 +197,10 @@ export class RangeStream implements ServerCallEvents {
     else this.#read();
   }
 
-  /** Twice the keys while a chunk is below half of the measure, half of them when above its double. */
+  /**
+   * Doubles the chunk's key count if it was below half of the target size, and halves it if it was
+   * above twice that size.
+   */
   #resize(bytes: number, keys: number): void {
     const measure = this.#api.options.maxRequestBytes;
     if (bytes < measure / 2) this.#chunkKeys = Math.min(keys * 2, CHUNK_KEYS_MAX);

@@ -1,4 +1,3 @@
-/** Lock and Election. */
 import { encodeUtf8, toByteString } from '@conclave/base';
 import { LeaderRequest, LeaderResponse, LockResponse } from '@conclave/wire';
 import { Bench, type TestCall, answerOf, requestBytes } from './testing/bench.js';
@@ -30,7 +29,7 @@ describe('Lock', () => {
   const lock = (bench: Bench, lease: bigint): TestCall =>
     bench.ask(LOCK, { name: b('lck'), lease });
 
-  test('the key is name and lease in hex; the same lease locks again at once', () => {
+  test('names the key after the lock and the lease, and is reentrant for the same lease', () => {
     const bench = withLeases(1_002n);
     expect(lockKey(lock(bench, 1_002n))).toBe('lck/3ea');
     expect(lockKey(lock(bench, 1_002n))).toBe('lck/3ea');
@@ -40,7 +39,7 @@ describe('Lock', () => {
     });
   });
 
-  test('waiters get it one after the other, in the order in which they came', () => {
+  test('grants the lock to waiters in order', () => {
     const bench = withLeases(1n, 2n, 3n);
     lock(bench, 1n);
     const [second, third] = [lock(bench, 3n), lock(bench, 2n)];
@@ -54,7 +53,7 @@ describe('Lock', () => {
     expect(lockKey(third)).toBe('lck/2');
   });
 
-  test('one in the middle that leaves does not let the last one in', () => {
+  test('does not grant the lock when a waiter in the middle leaves', () => {
     const bench = withLeases(1n, 2n, 3n);
     lock(bench, 1n);
     lock(bench, 2n);
@@ -67,7 +66,7 @@ describe('Lock', () => {
     expect(lockKey(third)).toBe('lck/3');
   });
 
-  test('a caller that goes away while it waits loses its place', () => {
+  test('removes the key of a waiter that cancels', () => {
     const bench = withLeases(1n, 2n);
     lock(bench, 1n);
     const second = lock(bench, 2n);
@@ -78,7 +77,7 @@ describe('Lock', () => {
     expect(bench.replica.watches.streamCount).toBe(0);
   });
 
-  test('a waiter whose own key vanished is told so', () => {
+  test('fails a waiter whose own key was deleted', () => {
     const bench = withLeases(1n, 2n);
     lock(bench, 1n);
     const second = lock(bench, 2n);
@@ -89,7 +88,7 @@ describe('Lock', () => {
     expect(second.ended).toEqual({ code: 2, message: 'mutex: session is expired' });
   });
 
-  test('without a lease one of 60 seconds is granted', () => {
+  test('grants a 60-second lease if none is given', () => {
     const bench = new Bench();
     const key = lockKey(lock(bench, 0n));
     const lease = bench.ok(RANGE, { key: b(key) }).kvs[0].lease;
@@ -97,7 +96,7 @@ describe('Lock', () => {
     expect(bench.ok(TTL, { ID: lease }).grantedTTL).toBe(60);
   });
 
-  test('an unknown lease: the text without its code; unlocking a missing key is fine', () => {
+  test('reports an unknown lease as UNKNOWN, and allows unlocking a missing key', () => {
     const bench = new Bench();
     expect(bench.refused(LOCK, { name: b('x'), lease: 99n })).toBe(
       '2 etcdserver: requested lease not found',
@@ -110,11 +109,10 @@ describe('Lock', () => {
 describe('Election', () => {
   const campaign = (bench: Bench, lease: bigint, value = `v${lease}`): TestCall =>
     bench.ask(CAMPAIGN, { name: b('el'), lease, value: b(value) });
-  // Answers are looked into by name.
   const won = (call: TestCall): ReturnType<typeof answerOf> =>
     call.messages[0] === undefined ? null : answerOf(CAMPAIGN, call.messages[0]);
 
-  test('the winner gets its key and create revision; Leader tells its value', () => {
+  test('returns the key and create revision to the winner, and its value from Leader', () => {
     const bench = withLeases(1_002n);
     const { leader } = won(campaign(bench, 1_002n, 'me'));
     expect(leader).toEqual({ name: b('el'), key: b('el/3ea'), rev: 2, lease: 1_002n });
@@ -124,14 +122,14 @@ describe('Election', () => {
     });
   });
 
-  test('campaigning again with another value replaces it', () => {
+  test('replaces the value when the leader campaigns again', () => {
     const bench = withLeases(1n);
     campaign(bench, 1n, 'old');
     expect(won(campaign(bench, 1n, 'new')).leader.rev).toBe(2);
     expect(bench.ok(LEADER, { name: b('el') }).kv).toMatchObject({ value: b('new'), version: 2 });
   });
 
-  test('proclaim and resign work for the leader only, resign is always fine', () => {
+  test('lets only the leader proclaim, and never fails Resign', () => {
     const bench = withLeases(1n, 2n);
     const { leader } = won(campaign(bench, 1n));
     const second = campaign(bench, 2n);
@@ -145,7 +143,7 @@ describe('Election', () => {
     expect(bench.ok(LEADER, { name: b('el') }).kv.value).toEqual(b('v2'));
   });
 
-  test('nobody leads; a request without a leader', () => {
+  test('reports that there is no leader, and rejects a request without a leader key', () => {
     const bench = new Bench();
     expect(bench.refused(LEADER, { name: b('el') })).toBe('2 election: no leader');
     const missing = '2 "leader" field must be provided';
@@ -153,7 +151,7 @@ describe('Election', () => {
     expect(bench.refused(RESIGN, {})).toBe(missing);
   });
 
-  test('a candidate that goes away leaves the race', () => {
+  test('removes the key of a candidate that cancels', () => {
     const bench = withLeases(1n, 2n);
     campaign(bench, 1n);
     const second = campaign(bench, 2n);
@@ -163,7 +161,7 @@ describe('Election', () => {
     expect(bench.ok(RANGE, { key: b('el/2') }).count).toBe(0);
   });
 
-  test('Observe: waits for the first leader, then every value and every next leader', () => {
+  test('Observe waits for the first leader, and then sends every new value and leader', () => {
     const bench = withLeases(1n, 2n);
     const call = bench.open(OBSERVE);
     bench.send(call, LeaderRequest.encode({ name: b('el') }));
@@ -183,7 +181,7 @@ describe('Election', () => {
     expect(bench.replica.watches.streamCount).toBe(0);
   });
 
-  test('Observe: a client that does not read gets what it missed once it reads', () => {
+  test('Observe sends a slow client the values that it missed', () => {
     const bench = withLeases(1n);
     const { leader } = won(campaign(bench, 1n));
     const call = bench.open(OBSERVE);

@@ -1,9 +1,9 @@
 /**
- * What the Lock and Election services are made of: transactions, reads and waits for deletes, one after
- * the other, made by this member itself.
+ * The building blocks of the Lock and Election services: transactions, reads and waits for
+ * deletions, run sequentially by this member.
  *
- * The services are recipes that clients can run as well; etcd runs them inside the server, and its
- * errors lose their code on the way. So every failure here is UNKNOWN with its text.
+ * etcd implements these services by running its client-side recipes inside the server, which loses
+ * status codes. So every failure here is UNKNOWN with the original text.
  */
 import {
   EMPTY_BYTES,
@@ -39,7 +39,7 @@ import { type ApiErrorCode, failureOf } from './error-table.js';
 import { newLeaseId } from './lease.js';
 import type { UnaryCall } from './unary.js';
 
-/** TTL of the lease that is granted to a caller without one; nobody keeps it alive. */
+/** The TTL of the lease that is granted if the caller passes none. Nothing renews it. */
 const SESSION_TTL_SECONDS = 60;
 
 export class Recipe {
@@ -51,7 +51,7 @@ export class Recipe {
     this.#call = call;
   }
 
-  /** The caller's lease, or a new one when it gave none. */
+  /** Passes on the caller's lease, or grants a new one if `lease` is 0. */
   session(lease: bigint, next: (lease: bigint) => void): void {
     if (lease !== 0n) return next(lease);
     const ID = newLeaseId(this.#api);
@@ -59,7 +59,7 @@ export class Recipe {
     this.#propose(RequestField.LEASE_GRANT, body, () => next(ID));
   }
 
-  /** A transaction through the log; `revision` is that of its header. */
+  /** Proposes a transaction. `revision` is the revision of its response header. */
   txn(request: TxnRequest, next: (response: TxnResponse, revision: number) => void): void {
     this.#propose(RequestField.TXN, TxnRequest.encode(request), (body, revision) => {
       next(TxnResponse.decode(body), revision);
@@ -71,7 +71,7 @@ export class Recipe {
     this.#propose(RequestField.DELETE_RANGE, body, (_body, revision) => next(revision));
   }
 
-  /** A linearizable read; `revision` is the store's. */
+  /** Performs a linearizable read. `revision` is the store's revision. */
   range(request: RangeRequest, next: (response: RangeResponse, revision: number) => void): void {
     this.#call.hold(() =>
       this.#api.replica.linearizableRead(this.#api.requestTimeoutMs, (error) => {
@@ -88,11 +88,12 @@ export class Recipe {
   }
 
   /**
-   * Waits until no key under `prefix` with a create revision up to `revision` is left: each time for the
-   * newest of them, so whoever came first goes first. `next` is told the revision of the last look.
+   * Waits until no key under `prefix` has a create revision of `revision` or lower. It always
+   * watches the newest such key, so each deletion wakes only one waiter. `next` receives the
+   * revision of the last read.
    */
   waitDeletes(prefix: ByteString, revision: number, next: (revision: number) => void): void {
-    // Nothing has a create revision below 2; and 0 would mean "no bound".
+    // No key has a create revision below 2, and a limit of 0 would mean no limit.
     if (revision < 1) return next(0);
     const request = RangeRequest.create({
       ...prefixRange(prefix),
@@ -108,7 +109,7 @@ export class Recipe {
     });
   }
 
-  /** Ends the call as etcd's recipes do: the text of the failure, its code lost. */
+  /** Ends the call with status UNKNOWN and the error's text, as etcd does. */
   fail(code: ApiErrorCode): void {
     this.#call.end(Status.UNKNOWN, failureOf(code).message);
   }
@@ -153,9 +154,9 @@ export class Recipe {
 }
 
 /**
- * A watch by the member itself, with the rights of whoever calls. `visit` gets each response and
- * answers whether to go on; the Cancel ends it from outside. The stream is closed in a later turn,
- * never from within its own delivery.
+ * Opens an internal watch with the caller's permissions. `visit` receives each response and returns
+ * false to stop. The stream is closed in a later event-loop iteration, never during its own
+ * delivery.
  */
 export function watchFrom(
   api: ApiContext,
@@ -189,7 +190,10 @@ export function prefixRange(prefix: ByteString): { key: Uint8Array; rangeEnd: Ui
   return { key: fromByteString(prefix), rangeEnd: fromByteString(prefixEnd(prefix) ?? '\0') };
 }
 
-/** The key with the lowest create revision under `prefix`: whose turn it is. */
+/**
+ * A request for the key with the lowest create revision under `prefix`, which is the head of the
+ * queue.
+ */
 export function firstUnder(prefix: ByteString): RangeRequest {
   return RangeRequest.create({
     ...prefixRange(prefix),
@@ -199,7 +203,7 @@ export function firstUnder(prefix: ByteString): RangeRequest {
   });
 }
 
-/** `<name>/` and, below it, the key of a lease: `<name>/<lease in hex>`. */
+/** Returns `<name>/`. The queue's keys are `<name>/<lease ID in hex>`. */
 export function prefixOf(name: Uint8Array): ByteString {
   return `${toByteString(name)}/`;
 }
@@ -231,7 +235,7 @@ export function deleteOp(key: Uint8Array): RequestOp {
   return { request: { $case: 'requestDeleteRange', requestDeleteRange } };
 }
 
-/** The range answer at `at` of a transaction; empty when that operation was none. */
+/** Returns the range response at index `at`, or an empty one if that operation was not a range. */
 export function rangeOf(response: TxnResponse, at: number): RangeResponse {
   const op = response.responses[at]?.response;
   return op?.$case === 'responseRange' ? op.responseRange : RangeResponse.create();

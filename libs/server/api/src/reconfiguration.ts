@@ -1,14 +1,14 @@
 /**
- * Whether the cluster can bear a change of its members: etcd's strict reconfiguration check,
- * made by the member that proposes. A member has *started* once it published its name.
+ * etcd's strict reconfiguration check, made by the proposing member: rejects a membership change
+ * that would endanger the quorum. A member has *started* once it has published its name.
  */
 import type { MemberRecord } from '@conclave/statemachine';
 import type { ApiContext } from './context.js';
 import type { ApiErrorCode } from './error-table.js';
 
-/** A connection counts once it has held for so long. */
+/** A member counts as healthy once it has been connected for this long. */
 const HEALTHY_MS = 5_000;
-/** A learner is in sync from this part of the leader's log on. */
+/** A learner is in sync once it has this fraction of the leader's log. */
 const READY_FRACTION = 0.9;
 
 type Verdict = ApiErrorCode | null;
@@ -31,13 +31,13 @@ export function mayRemove(api: ApiContext, id: bigint): Verdict {
   const voters = votersOf(api);
   const staying = voters.filter((member) => member.id !== id);
   if (staying.filter(isStarted).length < quorum(staying.length)) return 'not-enough-started';
-  // One that is down is no part of the quorum that is there.
+  // Removing a member that is down does not reduce the active quorum.
   if (id !== api.replica.memberId && !api.replica.isConnected(id)) return null;
   if (countHealthy(api, voters) - 1 < quorum(voters.length - 1)) return 'unhealthy-cluster';
   return null;
 }
 
-/** On the leader only: it alone knows how far a learner has come. */
+/** Works only on the leader, which tracks the learner's progress. */
 export function mayPromote(api: ApiContext, id: bigint): Verdict {
   const { replica } = api;
   const match = replica.matchIndex(id);

@@ -1,6 +1,4 @@
-/**
- * What answers each method of the table in `wire`. A service's method without a handler does not compile.
- */
+/** Maps each RPC to its implementation. A service method without one is a compile error. */
 import { type ServerCall, type ServerCallEvents, assertDefined } from '@conclave/base';
 import {
   AuthService,
@@ -70,14 +68,14 @@ import { v2Stats } from './v2-stats.js';
 import { V2WaitCall } from './v2-wait.js';
 import { WatchCall } from './watch.js';
 
-/** A stream that can be told that its member has known no leader for too long. */
+/** The handler of a streaming call. */
 export interface StreamCall extends ServerCallEvents {
   lost(): void;
 }
 
 export type OpenStream = new (api: ApiContext, call: ServerCall) => StreamCall;
 
-/** One of the two answers it: a function for a call with one answer, a class for a stream. */
+/** A function implements a unary method, and a class implements a streaming method. */
 export type Served =
   | { readonly row: MethodRow; readonly unary: UnaryMethod; readonly stream: null }
   | { readonly row: MethodRow; readonly unary: null; readonly stream: OpenStream };
@@ -103,7 +101,7 @@ function serve<Of extends Service>(
   });
 }
 
-/** gRPC path to what answers it. The health service is the edge's. */
+/** The implementations by gRPC path. The client endpoints implement the health service. */
 export const SERVED: ReadonlyMap<string, Served> = new Map([
   ...serve(KvService, {
     range,

@@ -9,7 +9,7 @@ import {
 } from '@conclave/base';
 import type { Origin } from '@conclave/replica';
 
-/** The session's id; 0n: not under a session; null: malformed. */
+/** Returns the session ID, 0n if there is no session, or null if the ID is malformed. */
 export function sessionIdOf(metadata: Metadata): bigint | null {
   const text = metadata.get(SessionMetadata.SESSION);
   if (text === undefined) return 0n;
@@ -38,7 +38,7 @@ function isHexDigit(c: number): boolean {
   return (c >= 0x30 && c <= 0x39) || (c >= 0x61 && c <= 0x66);
 }
 
-/** A safe non-negative integer in decimal; null when it is none. */
+/** Parses a non-negative safe integer. Returns null if the text is not one. */
 function decimal(text: string | undefined): number | null {
   if (text === undefined || text.length === 0 || text.length > 16) return null;
   for (let i = 0; i < text.length; i++) {

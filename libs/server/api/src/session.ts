@@ -1,4 +1,4 @@
-/** Sessions for safe retry: opened and closed through the log. */
+/** Opens and closes, through the log, the sessions that make retried writes idempotent. */
 import { EMPTY_BYTES } from '@conclave/base';
 import { RequestField, SessionClose, SessionOpen } from '@conclave/wire';
 import { type ApiContext, bare } from './context.js';

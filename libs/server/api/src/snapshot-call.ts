@@ -1,13 +1,12 @@
 /**
- * Maintenance/Snapshot: a backup file in pieces, then its SHA-256.
+ * Maintenance/Snapshot: streams a backup in chunks, followed by its SHA-256.
  *
- * No message has a header. `remaining_bytes` is an estimate until the rows end, and 0 with the last
- * piece; the message with the hash comes last. One piece is read at a time and the next only when
- * the call has credit, so a slow client holds no more than that in memory. At most PIECES_A_TURN are
- * sent before others have their turn.
+ * No message has a header. `remaining_bytes` is an estimate until the last chunk, where it is 0.
+ * The next chunk is read only when the call has flow-control credit, which bounds the memory that a
+ * slow client holds.
  *
- * A client of ours whose connection broke names the backup and the offset in the metadata (`BACKUP_PLACE`)
- * and gets the rest, from the member that still keeps it.
+ * After a lost connection, a Conclave client can resume by sending the backup's ID and an offset as
+ * `BACKUP_POSITION` metadata to the member that still holds the backup.
  */
 import { BACKUP_POSITION, type ServerCall, Status } from '@conclave/base';
 import { DecodeError, SnapshotRequest, SnapshotResponse } from '@conclave/wire';
@@ -21,7 +20,7 @@ const REFUSALS = {
   failed: Status.UNAVAILABLE,
 } as const;
 
-/** Of 32 KiB: as much as a call has credit for. */
+/** Eight chunks of 32 KiB fill the flow-control window of a call. */
 const PIECES_A_TURN = 8;
 
 export class SnapshotCall {

@@ -1,6 +1,7 @@
 /**
- * Ends streams that asked for a leader (`hasleader: true`) once this member has known none for three
- * election timeouts. Reconnecting streams costs more than refusing a new call, hence the patience.
+ * Ends streams that require a leader (`hasleader: true`) once this member has had none for three
+ * election timeouts. New calls are rejected at once, but streams get this delay because
+ * reconnecting them is expensive.
  */
 import type { Cancel, ReplicaView } from '@conclave/replica';
 
@@ -16,7 +17,7 @@ export class LeaderLoss {
     this.#replica = replica;
   }
 
-  /** `lost` runs at most once; the returned Cancel is for a stream that ended by itself. */
+  /** Calls `lost` at most once. The result unregisters a stream that has ended. */
   watch(lost: () => void): Cancel {
     if (!this.#listening) {
       this.#listening = true;

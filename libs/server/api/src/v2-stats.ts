@@ -1,4 +1,7 @@
-/** `/v2/stats/self`, `leader` and `store` of etcd, as far as they are known here. */
+/**
+ * etcd's `/v2/stats/self`, `/v2/stats/leader` and `/v2/stats/store`, with the fields that apply to
+ * Conclave.
+ */
 import { hexId, quoteText } from '@conclave/base';
 import { timeText } from '@conclave/v2';
 import { V2StatsRequest, V2StatsResponse } from '@conclave/wire';
@@ -26,7 +29,7 @@ function self({ replica, v2Times }: ApiContext): string {
   );
 }
 
-/** Empty: this member does not lead. */
+/** Returns an empty string if this member is not the leader. */
 function leader({ replica }: ApiContext): string {
   if (!replica.isLeader) return '';
   const { machine, memberId } = replica;
@@ -58,7 +61,7 @@ function store({ replica, v2Times }: ApiContext): string {
   });
 }
 
-/** As Go writes a duration: `1h2m3.5s`. */
+/** Formats a duration as Go does, for example `1h2m3.5s`. */
 function uptimeText(ms: number): string {
   const hours = Math.floor(ms / 3_600_000);
   const minutes = Math.floor(ms / 60_000) % 60;

@@ -1,9 +1,9 @@
-/** What `/v2/stats` tells of this run of a member, and nothing else knows: since when, and how many reads. */
+/** The in-memory statistics of this process for `/v2/stats`: start times and read counts. */
 import type { ReplicaView } from '@conclave/replica';
 
 export class V2Times {
   readonly startedMs: number;
-  /** Since when there is this leader, by the clock on the wall. */
+  /** The wall-clock time of the last leader change. */
   leaderSinceMs: number;
   readonly gets = { success: 0, fail: 0 };
 

@@ -1,8 +1,9 @@
 /**
- * A wait for v2 keys: the index of this moment at once, then one event, or with `stream` all.
+ * A v2 watch (`wait=true`): sends the current index immediately, and then one event, or all events
+ * if `stream` is set.
  *
- * Nothing is queued for a client that does not read: what it missed is looked up in the history, and the
- * stream ends once that is not there any more.
+ * Nothing is queued for a slow client. Missed events are read from the history, and the stream ends
+ * if they are no longer there.
  */
 import { type ServerCall, type ServerCallEvents, Status, type StatusCode } from '@conclave/base';
 import { type V2Event, V2Fault, V2FaultCode, type WaitQuery, v2RequestFault } from '@conclave/v2';
@@ -17,7 +18,7 @@ export class V2WaitCall implements ServerCallEvents {
   readonly #api: ApiContext;
   readonly #call: ServerCall;
   #request: V2Request | null = null;
-  /** For the next event; null: not registered yet. */
+  /** The query for the next event, or null before the watch has started. */
   #query: WaitQuery | null = null;
   #isFull = false;
   #isOver = false;
@@ -43,7 +44,7 @@ export class V2WaitCall implements ServerCallEvents {
       if (isThere) this.#begin(request);
       else this.#fail('unknown-request');
     });
-    // It may have begun at once, and wait for an event by now.
+    // If the watch started synchronously, it has already set its own cancel function.
     this.#cancel ??= stop;
   }
 
@@ -79,7 +80,7 @@ export class V2WaitCall implements ServerCallEvents {
     this.#next();
   }
 
-  /** Looks for the next event, or waits for it. */
+  /** Sends the events that are in the history, and then waits for the next one. */
   #next(): void {
     const { v2 } = this.#api.replica.machine;
     while (!this.#isOver && !this.#isFull) {
@@ -101,7 +102,7 @@ export class V2WaitCall implements ServerCallEvents {
 
   #tell(event: V2Event): void {
     const { index, json } = event;
-    // What was written since the caller lost the right to it is not for it.
+    // A caller that has lost its permission must not see later events.
     const { access } = this.#api;
     const refusal = access.isOn ? access.methodRefusal('admin', this.#call.headers) : null;
     if (refusal !== null) return this.#fail(refusal);

@@ -18,7 +18,7 @@ function put(bench: Bench, path: string, fields: Partial<V2Request> = {}): V2Res
   return bench.ok(DO, { method: 'PUT', path, ...fields });
 }
 
-/** What a wait was told: its index, and of each answer behind the event or error. */
+/** Formats the responses of a watch: its start index, and then each event or error. */
 function told(call: TestCall): string[] {
   return call.decoded(V2Response).map(({ etcdIndex, event, error }) => {
     if (error !== null) return `${error.code} ${error.cause} [${error.index}]`;
@@ -28,7 +28,7 @@ function told(call: TestCall): string[] {
   });
 }
 
-test('a new cluster of one stands where an etcd of one does, and a write says where the log is', () => {
+test('starts at the same index as a single-member etcd, and returns the Raft index with a write', () => {
   const bench = newBench();
   expect(bench.ok(DO, { method: 'GET', path: '/' }).etcdIndex).toBe(3);
   const { etcdIndex, raftIndex, raftTerm, created, error } = put(bench, '/a');
@@ -42,7 +42,7 @@ test('a new cluster of one stands where an etcd of one does, and a write says wh
   expect(bench.replica.machine.store.revision).toBe(1);
 });
 
-test('a fault of the request is an answer with the index of the moment', () => {
+test('returns a store error as a response with the current index', () => {
   const bench = newBench();
   const { error } = bench.ok(DO, { method: 'DELETE', path: '/none' });
   expect(error).toEqual({ code: 100, cause: '/none', index: 3 });
@@ -52,7 +52,7 @@ test('a fault of the request is an answer with the index of the moment', () => {
   );
 });
 
-test('a time to live is counted by the clock of the member, not by that of the caller', () => {
+test('measures a TTL with the clock of the member instead of the caller', () => {
   const bench = newBench();
   bench.replica.clock.nowMs = 1_800_000_000_000;
   const theirs = 1_900_000_000n * S;
@@ -62,7 +62,7 @@ test('a time to live is counted by the clock of the member, not by that of the c
   });
 });
 
-test('a read looks at this member, or at the newest state if it is to', () => {
+test('reads locally unless quorum is set', () => {
   const bench = newBench();
   bench.ok(DO, { method: 'GET', path: '/' });
   expect(bench.replica.reads).toBe(0);
@@ -72,19 +72,19 @@ test('a read looks at this member, or at the newest state if it is to', () => {
   expect(bench.refused(DO, { method: 'GET', path: '/', quorum: true })).toContain('timed out');
 });
 
-test('without room nothing is added, and keys can be deleted', () => {
+test('rejects writes but allows deletes if the quota is exceeded', () => {
   const bench = newBench();
   put(bench, '/k');
   bench.size.inUse = 2 ** 40;
   const refusal = '8 etcdserver: mvcc: database space exceeded';
   expect(bench.refused(DO, { method: 'PUT', path: '/k' })).toBe(refusal);
   expect(bench.ok(DO, { method: 'DELETE', path: '/k' }).error).toBeNull();
-  // The alarm holds where another member has the room.
+  // The alarm also applies on a member that is below its quota.
   bench.size.inUse = 0;
   expect(bench.refused(DO, { method: 'POST', path: '/k' })).toBe(refusal);
 });
 
-test('who asks a cluster that was just founded waits until every member knows the v2 keys', () => {
+test('waits in a new cluster until every member supports the v2 API', () => {
   const bench = new Bench();
   const call = bench.ask(DO, { method: 'GET', path: '/' });
   const wait = bench.ask(WAIT, { path: '/' });
@@ -94,7 +94,7 @@ test('who asks a cluster that was just founded waits until every member knows th
   expect([call.ended?.code, told(wait)]).toEqual([0, ['at 3']]);
 });
 
-test('beside a member of an older build nobody waits for them', () => {
+test('fails immediately if a member runs an older release', () => {
   const bench = new Bench();
   bench.replica.raiseFeature(Feature.AUTH);
   const refusal = '12 conclave: this request is not supported by every member of the cluster';
@@ -102,8 +102,8 @@ test('beside a member of an older build nobody waits for them', () => {
   expect(bench.refused(WAIT, { path: '/' })).toBe(refusal);
 });
 
-describe('a wait', () => {
-  test('tells its index at once, then one event, and ends', () => {
+describe('a v2 watch', () => {
+  test('sends its index immediately, then one event, and ends', () => {
     const bench = newBench();
     const call = bench.ask(WAIT, { path: '/a', recursive: true });
     expect(told(call)).toEqual(['at 3']);
@@ -115,7 +115,7 @@ describe('a wait', () => {
     expect(bench.replica.machine.v2.waits.size).toBe(0);
   });
 
-  test('from the past has the first event at once; a stream all of them, and goes on', () => {
+  test('replays the first past event, or all of them for a stream', () => {
     const bench = newBench();
     for (const path of ['/a', '/b', '/a']) put(bench, path);
     expect(told(bench.ask(WAIT, { path: '/a', since: 5 }))).toEqual(['at 6', '6 /a']);
@@ -127,7 +127,7 @@ describe('a wait', () => {
     expect(bench.replica.machine.v2.waits.size).toBe(0);
   });
 
-  test('whose client goes away before any event leaves nothing behind', () => {
+  test('is unregistered if the client cancels before any event', () => {
     const bench = newBench();
     const call = bench.ask(WAIT, { path: '/a' });
     expect(bench.replica.machine.v2.waits.size).toBe(1);
@@ -135,7 +135,7 @@ describe('a wait', () => {
     expect(bench.replica.machine.v2.waits.size).toBe(0);
   });
 
-  test('from before the history is refused, with the index of now', () => {
+  test('fails with the current index if it starts before the retained history', () => {
     const bench = newBench();
     for (let i = 0; i < 1_000; i++) put(bench, '/a');
     expect(told(bench.ask(WAIT, { path: '/a', since: 3 }))).toEqual([
@@ -143,7 +143,7 @@ describe('a wait', () => {
     ]);
   });
 
-  test('of a slow client queues nothing: it gets what it missed, or is told that it is gone', () => {
+  test('replays missed events to a slow client, or fails if they are no longer retained', () => {
     const bench = newBench();
     const slow = bench.ask(WAIT, { path: '/a', stream: true });
     const slower = bench.ask(WAIT, { path: '/a', stream: true });
@@ -159,7 +159,7 @@ describe('a wait', () => {
     expect(slower.ended?.code).toBe(0);
   });
 
-  test('ends with the right to it, before it sees what was written later', () => {
+  test('ends without sending later events if the caller loses its permission', () => {
     const bench = new SecuredBench();
     const call = bench.ask(WAIT, { path: '/a' });
     bench.enable();
@@ -170,7 +170,7 @@ describe('a wait', () => {
   });
 });
 
-test('stats tell who leads since when, and count what was asked', () => {
+test('reports the leader, its uptime and operation counts in the stats', () => {
   const bench = newBench();
   const stats = (name: string): unknown =>
     JSON.parse(String((bench.ok(V2Service.stats.path, { name }) as { json?: string }).json));

@@ -1,6 +1,6 @@
 /**
- * etcd's v2 keys: everything but a wait. What the store answers, errors included, is an answer; a failure of
- * the cluster is the status of the call, as everywhere.
+ * etcd's v2 key API, except watches. Errors of the v2 store are part of the response, while cluster
+ * failures are the status of the call.
  */
 import { Listing, V2Fault, type V2Store, v2RequestFault } from '@conclave/v2';
 import { Feature } from '@conclave/statemachine';
@@ -10,7 +10,7 @@ import type { ApiContext } from './context.js';
 import type { UnaryCall } from './unary.js';
 
 const NS_PER_MS = 1_000_000n;
-/** All v2 keys are in memory, on every member. */
+/** Every member holds all v2 keys in memory. */
 const KEYS_BYTES_MAX = 512 * 1024 * 1024;
 const FEATURE_POLL_MS = 50;
 const EVENT_FIELD = 4;
@@ -27,8 +27,8 @@ export function doV2(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
 }
 
 /**
- * A cluster that was just founded has the v2 keys within a second, so who asks at once waits. Where a
- * member of an older build is, nobody waits for the day on which it is replaced.
+ * Waits until the cluster supports the v2 API, which takes about a second after bootstrap. Fails
+ * immediately if a member of an older release prevents it.
  */
 export function whenV2(api: ApiContext, done: (isThere: boolean) => void): () => void {
   const { replica, requestTimeoutMs } = api;
@@ -49,7 +49,7 @@ function nowNs(api: ApiContext): bigint {
   return BigInt(Math.floor(api.replica.clock.wallMs())) * NS_PER_MS;
 }
 
-/** `answer` with the place of this moment in the log. */
+/** Encodes a response with the current Raft index and term. */
 export function v2Answer(api: ApiContext, answer: Partial<V2Response>): Uint8Array {
   const { commitIndex, term } = api.replica;
   return V2Response.encode(
@@ -88,7 +88,10 @@ function read(api: ApiContext, call: UnaryCall, request: V2Request): void {
   call.hold(() => new Listing(options, scheduler, (answer) => call.reply(answer)).start(node));
 }
 
-/** What stands before the field `event` of a V2Response: a listing may be too large to be copied at once. */
+/**
+ * Encodes the tag and length of `V2Response.event`, so that a large listing can be appended in
+ * chunks.
+ */
 function eventTag(length: number): Uint8Array {
   const out = [EVENT_FIELD * 8 + 2];
   for (; length > 127; length = Math.floor(length / 128)) out.push((length & 127) | 128);
@@ -110,16 +113,16 @@ function change(api: ApiContext, call: UnaryCall, request: V2Request): void {
   }
   const body = V2Request.encode(byOurClock(request, nowNs(api)));
   api.write(call, RequestField.V2, body, (answer) => {
-    // Two pieces of one message: what apply said, and where the log is.
+    // Concatenating protobuf messages merges them: the applied result, and the Raft index and term.
     call.reply(concatBytes([answer, v2Answer(api, {})]));
   });
 }
 
-/** A time to live is counted by the clock of this member, whatever that of the caller says. */
+/** Rebases the expiration time from the caller's clock to this member's clock. */
 function byOurClock(request: V2Request, time: bigint): V2Request {
   const { expiration, time: theirs } = request;
   const isCounted = expiration !== 0n && theirs !== 0n;
-  // Both ends of what fits: a time to live that is too long comes out as etcd has it.
+  // Wraps around as an int64, so that an excessive TTL behaves as in etcd.
   const moved = isCounted ? BigInt.asIntN(64, expiration + time - theirs) : expiration;
   return { ...request, ID: 0n, time, expiration: moved };
 }

@@ -40,7 +40,7 @@ const outline = (call: TestCall): object[] =>
 const none = { created: false, canceled: false, cancelReason: '', compactRevision: 0 };
 
 describe('bad input: watch', () => {
-  test('ids as at etcd: auto, explicit, taken, negative, auto behind explicit ones', () => {
+  test('assigns automatic, explicit, duplicate and negative IDs as etcd does', () => {
     const bench = new Bench();
     const call = bench.open(WATCH);
     for (const watchId of [0, 5, 5, -3, 1, 0]) bench.send(call, create({ key: b('a'), watchId }));
@@ -56,7 +56,7 @@ describe('bad input: watch', () => {
     });
   });
 
-  test('an empty range is created and canceled', () => {
+  test('creates and cancels a watcher on an empty range', () => {
     const bench = new Bench();
     const call = bench.raw(WATCH, create({ key: b('b'), rangeEnd: b('a') }));
     settle(bench);
@@ -72,7 +72,7 @@ describe('bad input: watch', () => {
     ]);
   });
 
-  test('a start in the compacted past: created, then canceled with revision 0 and no reason', () => {
+  test('creates and then cancels a watcher that starts at a compacted revision', () => {
     const bench = new Bench();
     for (let i = 0; i < 4; i++) bench.ok(PUT, { key: b('a') });
     bench.ok(COMPACT, { revision: 4 });
@@ -84,7 +84,7 @@ describe('bad input: watch', () => {
     ]);
   });
 
-  test('a start at the compacted revision works', () => {
+  test('accepts a start at the compaction revision', () => {
     const bench = new Bench();
     for (const key of ['a', 'b', 'c']) bench.ok(PUT, { key: b(key) });
     bench.ok(COMPACT, { revision: 3 });
@@ -93,7 +93,7 @@ describe('bad input: watch', () => {
     expect(events(call)).toEqual(['put b', 'put c']);
   });
 
-  test('a start in the future: nothing below it is delivered', () => {
+  test('delivers nothing before a future start revision', () => {
     const bench = new Bench();
     const call = bench.raw(WATCH, create({ key: b('a'), rangeEnd: b('z'), startRevision: 4 }));
     for (const key of ['a', 'b', 'c', 'd']) bench.ok(PUT, { key: b(key) });
@@ -101,7 +101,7 @@ describe('bad input: watch', () => {
     expect(events(call)).toEqual(['put c', 'put d']);
   });
 
-  test('both filters: silence; cancelling an unknown id: silence', () => {
+  test('sends nothing if both filters are set, or when an unknown ID is cancelled', () => {
     const bench = new Bench();
     const call = bench.raw(WATCH, create({ key: b('a'), filters: [0, 1] }));
     bench.send(call, cancel(99));
@@ -111,7 +111,7 @@ describe('bad input: watch', () => {
     expect(outline(call)).toEqual([{ ...none, watchId: 0, created: true, revision: 1 }]);
   });
 
-  test('a request without a member is ignored; bytes that are none end the stream', () => {
+  test('ignores an empty request, and ends the stream on a malformed one', () => {
     const bench = new Bench();
     const call = bench.raw(WATCH, new Uint8Array(0));
     expect(call.ended).toBeNull();
@@ -123,7 +123,7 @@ describe('bad input: watch', () => {
 });
 
 describe('a watch stream', () => {
-  test('delivers puts and deletes live, with the values before when asked', () => {
+  test('delivers live puts and deletes, with previous values on request', () => {
     const bench = new Bench();
     bench.ok(PUT, { key: b('a'), value: b('1') });
     const call = bench.raw(WATCH, create({ key: b('a'), prevKv: true }));
@@ -136,7 +136,7 @@ describe('a watch stream', () => {
     expect(del?.header?.revision).toBe(4);
   });
 
-  test('a key range open to the end sees everything from its key on', () => {
+  test('watches all keys from a start key', () => {
     const bench = new Bench();
     const call = bench.raw(WATCH, create({ key: b('m'), rangeEnd: fromByteString('\0') }));
     for (const key of ['a', 'm', 'z']) bench.ok(PUT, { key: b(key) });
@@ -144,7 +144,7 @@ describe('a watch stream', () => {
     expect(events(call)).toEqual(['put m', 'put z']);
   });
 
-  test('a cancelled watcher says so and is silent; progress answers for the whole stream', () => {
+  test('confirms a cancelled watcher, and reports progress for the whole stream', () => {
     const bench = new Bench();
     const call = bench.raw(WATCH, create({ key: b('a') }));
     bench.send(call, create({ key: b('b') }));
@@ -158,7 +158,7 @@ describe('a watch stream', () => {
     ]);
   });
 
-  test('goes on when the client half-closes, and ends when it cancels', () => {
+  test('continues after a half-close, and ends on cancellation', () => {
     const bench = new Bench();
     const call = bench.raw(WATCH, create({ key: b('a') }));
     call.events?.halfClosed();
@@ -172,7 +172,7 @@ describe('a watch stream', () => {
     expect(bench.replica.watches.streamCount).toBe(0);
   });
 
-  test('a client that does not read gets everything once it reads, in order', () => {
+  test('delivers all events in order once a slow client reads', () => {
     const bench = new Bench();
     const call = bench.open(WATCH);
     call.credit = 1;

@@ -1,6 +1,6 @@
 /**
- * Watch/Watch: one client stream over the watch room, which knows the whole protocol. Here:
- * decoding, credit, and how a stream ends. The client closing its side does not end it.
+ * Watch/Watch: connects one client stream to the `watch` package, which implements the protocol.
+ * This file handles decoding, flow control and termination.
  */
 import { type ServerCall, type ServerCallEvents, Status, sendFramed } from '@conclave/base';
 import type { WatchStream } from '@conclave/watch';
@@ -24,7 +24,7 @@ export class WatchCall implements ServerCallEvents {
         send: (response, events) => this.#ended || this.#send(api, response, events),
         sendMany: (framed, count) => this.#ended || this.#sendMany(api, framed, count),
       },
-      // A response is put together from its header on.
+      // The header is encoded first, so this marks the start of building a response.
       (revision) => {
         this.#headerMs = api.replica.nowMs;
         return api.header(revision);
@@ -43,7 +43,7 @@ export class WatchCall implements ServerCallEvents {
     return goesOn;
   }
 
-  /** To the meter it is one response with `count` events. */
+  /** Measured as one response with `count` events. */
   #sendMany(api: ApiContext, framed: Uint8Array, count: number): boolean {
     const goesOn = sendFramed(this.#call, framed, count);
     api.durations.watchSent(count, api.replica.nowMs - this.#headerMs);
@@ -61,7 +61,7 @@ export class WatchCall implements ServerCallEvents {
       return this.#end(Status.INTERNAL, text);
     }
     this.#stream.request(request);
-    // Answers pile up that the client does not read: no more requests until it does.
+    // Apply backpressure while the client is not reading its responses.
     if (!this.#stream.accepting && !this.#paused && !this.#ended) {
       this.#paused = true;
       this.#call.pauseInput();
@@ -87,7 +87,6 @@ export class WatchCall implements ServerCallEvents {
     }
   }
 
-  /** No leader for too long, and the client asked to be told. */
   lost(): void {
     const failure = failureOf('no-leader');
     this.#end(failure.code, failure.message);

@@ -6,7 +6,7 @@ const BACKUPS = '/conclave.Insight/Backups';
 const MOVE = '/conclave.Insight/MoveLeader';
 const OTHER = 0xabn;
 
-/** Another member, that answers with a directory. */
+/** Another member, which responds with a backup directory. */
 class Other implements Channel {
   asked: { method: string; forwarded: boolean; memberID: bigint }[] = [];
 
@@ -42,7 +42,7 @@ function askAbout(bench: Bench, memberID: bigint, metadata = EMPTY_METADATA): Te
   return bench.raw(BACKUPS, BackupsRequest.encode({ memberID }), metadata);
 }
 
-test('a question about another member is answered by that one, once there is a link to it', () => {
+test('forwards a request about another member once a link to it exists', () => {
   const bench = benchOfTwo();
   const other = new Other();
   const call = askAbout(bench, OTHER);
@@ -54,7 +54,7 @@ test('a question about another member is answered by that one, once there is a l
   expect(other.asked).toEqual([{ method: BACKUPS, forwarded: true, memberID: OTHER }]);
 });
 
-test('one that is no member, and one that is away, are told apart', () => {
+test('distinguishes an unknown member from a disconnected one', () => {
   const bench = benchOfTwo();
   const stranger = askAbout(bench, 0xcdn);
   expect(stranger.ended).toEqual({
@@ -70,14 +70,14 @@ test('one that is no member, and one that is away, are told apart', () => {
   });
 });
 
-test('what was handed on is not handed on again', () => {
+test('does not forward a request twice', () => {
   const bench = benchOfTwo();
   bench.replica.others.set(OTHER, new Other());
   const call = askAbout(bench, OTHER, new Map([['conclave-forwarded', '1']]));
   expect(call.ended?.code).toBe(Status.NOT_FOUND);
 });
 
-test('the lead is moved by whoever has it, whichever member is asked', () => {
+test('routes MoveLeader to the leader from any member', () => {
   const bench = benchOfTwo();
   const ask = (): TestCall => {
     const call = bench.raw(MOVE, MoveLeaderRequest.encode({ targetID: OTHER }));
@@ -90,7 +90,7 @@ test('the lead is moved by whoever has it, whichever member is asked', () => {
   bench.replica.leader = other;
   bench.replica.lead(OTHER);
   expect(ask().ended?.code).toBe(Status.OK);
-  // A leader of an older release knows that name, too.
+  // Leaders of older releases also know this method.
   const method = '/etcdserverpb.Maintenance/MoveLeader';
   expect(other.asked).toMatchObject([{ method, forwarded: true }]);
   expect(bench.replica.transfers).toHaveLength(1);

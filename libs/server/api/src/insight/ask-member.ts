@@ -1,11 +1,10 @@
 /**
- * Requests that name the member they are about. Clients reach one member or a gateway, so whoever
- * is asked hands the request on to that member, which judges the caller itself, and the answer back
- * as it came.
+ * Routes a request that names a member to that member, which checks the caller's permissions
+ * itself. Its response is relayed unchanged.
  *
- * What was handed on is never handed on again: members may disagree about who is who. That a member
- * cannot be reached is told as FAILED_PRECONDITION, which nobody between here and the client takes
- * for a reason to try again.
+ * A forwarded request is never forwarded again, because members may disagree about the membership.
+ * An unreachable member is reported as FAILED_PRECONDITION, which gateways and clients do not
+ * retry.
  */
 import { type Channel, type Metadata, Status, hexId } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
@@ -17,13 +16,13 @@ import { whenLinked } from './member-link.js';
 const LINK_MS = 3_000;
 
 export interface HandingOn {
-  /** A member that stands still is given up then; absent: after the time that every request has. */
+  /** How long to wait for the member. Defaults to the request timeout. */
   readonly patienceMs?: number;
-  /** What the other member is asked; absent: the same. */
+  /** The method to call on the other member. Defaults to the call's own. */
   readonly method?: string;
 }
 
-/** `memberId` 0n: whoever is asked. */
+/** Runs `serve` if `memberId` is this member or 0n, and otherwise forwards the request. */
 export function atMember(
   api: ApiContext,
   call: UnaryCall,
@@ -74,7 +73,7 @@ function handOn(
     });
     asked.send(body);
     asked.halfClose();
-    // The link watches no time.
+    // Links do not enforce deadlines.
     late = replica.after(timeoutMs, () => {
       asked.cancel();
       unreached(api, call, memberId, `did not respond within ${Math.round(timeoutMs)} ms`);

@@ -1,6 +1,6 @@
 /**
- * What each member knows for itself, put together by the one that is asked. The others get the same
- * request; one that is down or of an older build adds nothing and is not waited for.
+ * Sends a request to all other members and collects their responses. Members that are down or run
+ * an older release contribute nothing.
  */
 import { type Channel, Status } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
@@ -10,12 +10,12 @@ import { decodeAnswer, forwardedMetadata, wasForwarded } from '../forward.js';
 import type { UnaryCall } from '../unary.js';
 import { whenLinked } from './member-link.js';
 
-/** Whoever waits looks at a page. */
+/** Short, because a user is waiting for the result. */
 const PATIENCE_MS = 1_000;
 
 /**
- * `done` gets the answers that came in time, and whether some did not; for a request of another
- * member there is nobody to ask.
+ * Passes `done` the responses that arrived in time, and whether any are missing. A request that was
+ * itself forwarded queries no other member.
  */
 export function askOthers<Request, Response>(
   api: ApiContext,
@@ -33,7 +33,7 @@ export function askOthers<Request, Response>(
   const answers: Response[] = [];
   const cancels: Cancel[] = [];
   let left = others.length;
-  /** Have not said what they know, or that they cannot. */
+  /** The members that have neither responded nor reported the method as unimplemented. */
   let silent = others.length;
   let isOver = false;
   const end = (): void => {

@@ -23,7 +23,7 @@ const PUT = '/etcdserverpb.KV/Put';
 const DELETE = '/etcdserverpb.KV/DeleteRange';
 const a1 = encodeUtf8('a1');
 
-/** Another member that answers the same to whatever it is asked; null: nothing. */
+/** Another member that always sends the same response, or none if it is null. */
 function other(answer: Uint8Array | null, code: number = Status.OK): Channel {
   return {
     open: (_method, _metadata, _timeoutMs, events: ClientCallEvents) => ({
@@ -59,7 +59,7 @@ const row = (fields: Partial<Author>): Author => ({
 });
 
 describe('Authors', () => {
-  test('tells of each change of a key who made it, the newest first', () => {
+  test('lists the author of each change to a key, newest first', () => {
     const bench = new SecuredBench().enable();
     bench.ok(PUT, { key: a1 }, bench.by('ann'));
     bench.ok(PUT, { key: encodeUtf8('a2') }, bench.by('ann'));
@@ -92,7 +92,7 @@ describe('Authors', () => {
     expect(authors[0]).toMatchObject({ method: 'LeaseExpire', user: '', deleted: true });
   });
 
-  test('of revisions that were asked for only those are told that changed this key', () => {
+  test('returns only the requested revisions that changed the key', () => {
     const bench = new Bench();
     bench.ok(PUT, { key: a1 });
     bench.ok(PUT, { key: encodeUtf8('b') });
@@ -101,7 +101,7 @@ describe('Authors', () => {
     expect(authors.map((one: Author) => one.revision)).toEqual([4, 2]);
   });
 
-  test('pages go back to what is compacted, which is said', () => {
+  test('pages back to the compaction revision and reports it', () => {
     const bench = new Bench();
     for (let i = 0; i < 5; i++) bench.ok(PUT, { key: a1 });
     bench.ok('/etcdserverpb.KV/Compact', { revision: 3 });
@@ -113,7 +113,7 @@ describe('Authors', () => {
     expect(rest.more).toBe(false);
   });
 
-  test('the member that a client asked knows where it is; one that does not answer is not waited for', () => {
+  test('gets the client address from the receiving member, and times out on a silent one', () => {
     const bench = new Bench();
     bench.replica.applyNow(RequestField.PUT, requestBytes(PUT, { key: a1 }));
     const known = { timeMs: FOUNDED_MS + 1_000, address: '10.0.0.7', gateway: 'g1' };
@@ -129,7 +129,7 @@ describe('Authors', () => {
     expect([told?.sinceMs, told?.partial]).toEqual([FOUNDED_MS - 1_000, false]);
   });
 
-  test('that a member which may know more did not answer is told, so that one can ask again', () => {
+  test('marks the response as partial if a member that may know more did not respond', () => {
     const bench = new Bench();
     bench.replica.applyNow(RequestField.PUT, requestBytes(PUT, { key: a1 }));
     join(bench, 11n, other(EMPTY_BYTES, Status.UNIMPLEMENTED));
@@ -140,7 +140,7 @@ describe('Authors', () => {
     expect(call.decoded(AuthorsResponse)[0]?.partial).toBe(true);
   });
 
-  test('a member to which there is no link yet is asked once there is one', () => {
+  test('queries a member once a link to it exists', () => {
     const bench = new Bench();
     bench.replica.applyNow(RequestField.PUT, requestBytes(PUT, { key: a1 }));
     const known = row({ address: '10.0.0.7' });
@@ -153,7 +153,7 @@ describe('Authors', () => {
     expect(call.decoded(AuthorsResponse)[0]?.authors).toEqual([known]);
   });
 
-  test('more than 1,000 revisions, and no key, are refused', () => {
+  test('rejects more than 1,000 revisions and an empty key', () => {
     const bench = new Bench();
     const revisions = Array.from({ length: 1_001 }, (_, i) => i);
     expect(bench.refused(AUTHORS, { key: a1, revisions })).toBe(
@@ -164,7 +164,7 @@ describe('Authors', () => {
 });
 
 describe('Moments', () => {
-  test('of a member that was down the time is held against what others say', () => {
+  test('corrects the times of a member that was down with those of other members', () => {
     const bench = new Bench();
     for (let i = 0; i < 4; i++) bench.ok(PUT, { key: a1 });
     const early = { moments: [{ revision: 4, timeMs: FOUNDED_MS - 60_000 }] };
@@ -178,7 +178,7 @@ describe('Moments', () => {
     ]);
   });
 
-  test('are as many as asked for, from the first to the last', () => {
+  test('returns the requested number of evenly spaced revisions', () => {
     const bench = new Bench();
     for (let i = 0; i < 50; i++) bench.ok(PUT, { key: a1 });
     const { moments } = bench.ok(MOMENTS, { minRevision: 10, maxRevision: 50, limit: 5 });

@@ -1,7 +1,7 @@
 /**
- * Who changed a key, and when. The store knows at which revisions, as far as they are not
- * compacted; the trails of the members know by whom. Only the member that a client asked knows
- * where that client is.
+ * Insight.Authors: reports who changed a key, and when. The store provides the revisions that are
+ * not compacted, and the members' audit logs provide the users. Only the member that received a
+ * request knows the client's address.
  */
 import { Status, toByteString } from '@conclave/base';
 import { type Version, changesOf } from '@conclave/mvcc';
@@ -63,7 +63,8 @@ function tell(api: ApiContext, call: UnaryCall, request: AuthorsRequest): void {
 }
 
 /**
- * Revisions that did not change the key are left out: what they changed the caller may not know.
+ * Omits revisions that did not change the key, because the caller may not be allowed to see what
+ * they changed.
  */
 function rowsOf(
   { replica }: ApiContext,
@@ -106,13 +107,14 @@ function withoutInternalUser(row: Author): Author {
   return row.method === LEASE_EXPIRE ? { ...row, user: '' } : row;
 }
 
-/** Another member may know more. */
+/** Reports whether another member may have more details. */
 function isVague({ timeMs, address, gateway, method }: Author): boolean {
   return timeMs === 0 || (address === '' && gateway === '' && method !== LEASE_EXPIRE);
 }
 
 /**
- * Whoever took the request knows best; of the others, who applied it first: one may have been down.
+ * Prefers the record of the member that received the request, and otherwise the earliest, because a
+ * member that was down applies entries late.
  */
 function isBetter(row: Author, than: Author): boolean {
   if (row.timeMs === 0 || than.timeMs === 0) return row.timeMs > 0;

@@ -1,8 +1,7 @@
 /**
- * The backup directory of a member: what is in it, one more, one read through, one downloaded piece by piece.
- *
- * To take or to read through a large backup takes longer than any call may, so these are answered once
- * they have begun, and `Backups` tells how they go on and ended.
+ * Lists, creates, verifies and downloads the backups in a member's backup directory. Creating or
+ * verifying a large backup can outlast a call, so those calls return once the work has started, and
+ * `Backups` reports its progress and result.
  */
 import { Status } from '@conclave/base';
 import {
@@ -21,7 +20,7 @@ import { atMember } from './ask-member.js';
 const REFUSALS = {
   busy: Status.RESOURCE_EXHAUSTED,
   missing: Status.NOT_FOUND,
-  // Nobody on the way to the client tries it again.
+  // Gateways and clients do not retry this status.
   failed: Status.FAILED_PRECONDITION,
 } as const;
 
@@ -31,7 +30,7 @@ const NO_DIRECTORY =
 export function backups(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   atMember(api, call, BackupsRequest.decode(body).memberID, body, () => {
     const { backupFiles } = api.ports;
-    // No fault: whoever lists the backups of all members learns that this one has no directory.
+    // Not an error, so that listing the backups of all members works if some have no directory.
     if (backupFiles === undefined) call.reply(BackupsResponse.encode(BackupsResponse.create({})));
     else backupFiles.list(answered(call, BackupsResponse));
   });

@@ -13,14 +13,14 @@ function remove(bench: Bench, key: string): void {
   bench.ok('/etcdserverpb.KV/DeleteRange', { key: encodeUtf8(key) });
 }
 
-/** `key from to` of each; `*`: it was deleted in between. */
+/** Formats each change as `key from to`, with `*` if the key was deleted in between. */
 function told({ changes }: Answer): readonly string[] {
   return changes.map(({ key, fromRevision, toRevision, recreated }: KeyChange) => {
     return `${Buffer.from(key).toString()} ${fromRevision} ${toRevision}${recreated ? ' *' : ''}`;
   });
 }
 
-test('keys that came, changed, went, or went and came again are told, and no others', () => {
+test('lists exactly the keys that were created, modified, deleted or recreated', () => {
   const bench = new Bench();
   put(bench, 'a/same', 'a/changed', 'a/gone', 'a/again', 'b');
   put(bench, 'a/changed', 'a/new', 'a/brief');
@@ -30,14 +30,14 @@ test('keys that came, changed, went, or went and came again are told, and no oth
   const answer = bench.ok(CHANGES, asked);
   expect(told(answer)).toEqual(['a/again 5 13 *', 'a/changed 3 7', 'a/gone 4 0', 'a/new 0 8']);
   expect([answer.next.length, answer.toRevision]).toEqual([0, 14]);
-  // The other way round, and up to a revision in between.
+  // In reverse, and up to an intermediate revision.
   expect(told(bench.ok(CHANGES, { ...asked, fromRevision: 8, toRevision: 6 }))).toEqual([
     'a/changed 7 3',
     'a/new 8 0',
   ]);
 });
 
-test('pages follow each other without a gap', () => {
+test('returns pages without gaps', () => {
   const bench = new Bench();
   put(bench, 'a', 'b', 'c', 'd', 'e');
   const keys: string[] = [];
@@ -50,7 +50,7 @@ test('pages follow each other without a gap', () => {
   expect(keys).toEqual(['a 0 2', 'b 0 3', 'c 0 4', 'd 0 5', 'e 0 6']);
 });
 
-test('a revision that is compacted, or not there yet, is refused', () => {
+test('rejects compacted and future revisions', () => {
   const bench = new Bench();
   put(bench, 'a', 'b', 'c');
   bench.ok('/etcdserverpb.KV/Compact', { revision: 3 });
@@ -59,7 +59,7 @@ test('a revision that is compacted, or not there yet, is refused', () => {
   expect(told(bench.ok(CHANGES, { fromRevision: 3 }))).toEqual(['c 0 4']);
 });
 
-test('what the caller may not read is left out, and that is said', () => {
+test('omits keys that the caller may not read, and reports that', () => {
   const bench = new SecuredBench();
   const before = bench.replica.machine.store.revision;
   put(bench, 'Z', 'a1', 'a2', 'b');
@@ -70,7 +70,7 @@ test('what the caller may not read is left out, and that is said', () => {
   expect(bench.refused(CHANGES, { prefix: encodeUtf8('a') }, bench.by('eve'))).toContain('denied');
 });
 
-test('however many parts of the keys a user may read, one answer looks at 20,000 keys', () => {
+test('examines at most 20,000 keys across all readable ranges', () => {
   const bench = new SecuredBench();
   for (let i = 0; i < 11_000; i++) put(bench, `a${i}`, `c${i}`);
   const perm = { permType: PermissionType.READ, key: encodeUtf8('c'), rangeEnd: encodeUtf8('d') };

@@ -1,6 +1,6 @@
 /**
- * Insight.Changes: which keys are not the same at two revisions. What may not be read is as if it were
- * not there, and the caller is told that this may be so.
+ * Insight.Changes: lists the keys that differ between two revisions. Keys that the caller may not
+ * read are omitted, and the response says that some may be hidden.
  */
 import { type ByteString, fromByteString, toByteString } from '@conclave/base';
 import { type KeyChange, type KeyRange, changesBetween, prefixEnd } from '@conclave/mvcc';
@@ -11,7 +11,7 @@ import type { UnaryCall } from '../unary.js';
 
 const ROWS_DEFAULT = 100;
 const ROWS_MAX = 1_000;
-/** A few milliseconds' worth. */
+/** The number of keys to examine per request, which takes a few milliseconds. */
 const KEYS_MAX = 20_000;
 
 export function changes(api: ApiContext, call: UnaryCall, body: Uint8Array): void {

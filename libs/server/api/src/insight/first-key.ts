@@ -1,4 +1,4 @@
-/** Which key a request is about: the first that it names, by which whoever sent it knows it again. */
+/** Extracts the first key that a request names, to identify it in the slow-request log. */
 import { EMPTY_BYTES, encodeUtf8 } from '@conclave/base';
 import {
   DecodeError,
@@ -9,12 +9,12 @@ import {
   V2Service,
 } from '@conclave/wire';
 
-/** Keys are kept that long; a copy, so that nothing keeps the request alive. */
+/** Longer keys are truncated. Keys are copied so that they do not retain the request. */
 const KEY_BYTES_MAX = 512;
 
 export interface FirstKey {
   readonly key: Uint8Array;
-  /** As in a RangeRequest; empty: one key. */
+  /** As in a RangeRequest: empty for a single key. */
   readonly rangeEnd: Uint8Array;
 }
 
@@ -41,7 +41,7 @@ export function firstKeyOf(path: string, body: Uint8Array): FirstKey {
   }
 }
 
-/** What a transaction compares is mostly what it changes. */
+/** Prefers a compared key, because a transaction usually changes the keys that it compares. */
 function ofTxn({ compare, success, failure }: TxnRequest): FirstKey {
   const [compared] = compare;
   if (compared !== undefined) return compared;

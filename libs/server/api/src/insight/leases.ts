@@ -1,8 +1,8 @@
 /**
- * Insight: Leases. What is on the leases of the cluster, in one answer, however many there are: they are
- * looked at in slices, and only what was found is told.
+ * Insight.Leases: searches the leases and their keys. The scan is spread over event-loop
+ * iterations, and only the matches are returned.
  *
- * The leader answers: it alone knows when a lease ends.
+ * The leader serves it, because only the leader knows the deadlines.
  */
 import { type ByteString, fromByteString, toByteString } from '@conclave/base';
 import {
@@ -16,7 +16,7 @@ import type { ApiContext } from '../context.js';
 import { forwardUnary } from '../forward.js';
 import type { UnaryCall } from '../unary.js';
 
-/** Leases and their keys that are looked at in one turn: half a millisecond. */
+/** The number of leases and keys to scan per event-loop iteration, which takes about 0.5 ms. */
 const SLICE_ROWS = 500;
 const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 1_000;
@@ -30,7 +30,8 @@ export function leases(api: ApiContext, call: UnaryCall, body: Uint8Array): void
   atLessor(api, call, body, LeasesResponse, () => {
     const response = LeasesResponse.create({ leaseCount: api.replica.machine.leases.size });
     const visit: LeaseVisit = (id, keys) => {
-      // Whatever is looked for: else one could find out, letter by letter, which keys there are.
+      // Independent of the search text. Otherwise a caller could discover hidden keys letter by
+      // letter.
       if (api.access.leaseRefusal(call.head, id, 'read') !== null) {
         response.hidesSome = true;
         return true;
@@ -45,7 +46,7 @@ export function leases(api: ApiContext, call: UnaryCall, body: Uint8Array): void
   });
 }
 
-/** Null: it was not asked for, or has just gone. */
+/** Returns null if the lease does not match or has just been revoked. */
 function rowOf(
   api: ApiContext,
   id: bigint,
@@ -70,7 +71,9 @@ function rowOf(
   });
 }
 
-/** Runs `answer` if this member leads and has applied what it committed; else the leader is asked. */
+/**
+ * Runs `serve` on the leader once it has applied its commit index. A follower forwards the request.
+ */
 export function atLessor<T extends { header: ResponseHeader | null }>(
   api: ApiContext,
   call: UnaryCall,
@@ -94,10 +97,10 @@ export function atLessor<T extends { header: ResponseHeader | null }>(
   );
 }
 
-/** False: that was enough. */
+/** Returns false to stop the scan. */
 export type LeaseVisit = (id: bigint, keys: readonly ByteString[]) => boolean;
 
-/** Shows the leases one by one; nothing follows once the client has gone. */
+/** Visits each lease. Stops without calling `done` if the call finishes first. */
 export function walkLeases(
   api: ApiContext,
   call: UnaryCall,

@@ -15,7 +15,7 @@ function grant(bench: Bench, ID: bigint, ...keys: readonly string[]): void {
   }
 }
 
-/** `name: who holds it, who waits …` */
+/** Formats each queue as `name: holder, waiters (count)`. */
 function queues({ locks }: LocksResponse): string[] {
   return locks.map(({ name, places, placeCount }) => {
     const values = places.map(({ value }) => decodeUtf8(value));
@@ -29,11 +29,11 @@ function rows({ leases }: LeasesResponse): string[] {
   });
 }
 
-test('locks are found by the leases of their keys, and stand in the order of the turns', () => {
+test('finds locks by their leases and lists each queue in order', () => {
   const bench = new SecuredBench();
   grant(bench, 0xbn, 'jobs/b', 'a/other');
   grant(bench, 0xan, 'jobs/a', 'leader/a', 'jobs/a/config');
-  // A key that only looks like a place in a queue: it hangs on another lease.
+  // This key is named like a queue entry but is attached to another lease.
   grant(bench, 0xcn, 'data/a');
   const answer: LocksResponse = bench.ok(LOCKS);
   expect(queues(answer)).toEqual(['jobs: of 11, of 10, of 10 (3)', 'leader: of 10 (1)']);
@@ -63,7 +63,7 @@ test('the number of holders comes from the transaction that joins the queue', ()
   ]);
 });
 
-test('a key without a lease in a queue is told, for it never leaves', () => {
+test('lists a key without a lease in a queue, because it blocks the queue forever', () => {
   const bench = new SecuredBench();
   bench.ok('/etcdserverpb.KV/Put', { key: b('jobs/readme') });
   grant(bench, 0xan, 'jobs/a');
@@ -71,7 +71,7 @@ test('a key without a lease in a queue is told, for it never leaves', () => {
   expect(locks[0]?.places.map(({ lease }) => lease)).toEqual([0n, 0xan]);
 });
 
-test('leases are found by the beginning of their id, and by a part of a key', () => {
+test('finds leases by ID prefix and by key substring', () => {
   const bench = new SecuredBench();
   grant(bench, 0xa1n, 'x/1', 'y/1');
   grant(bench, 0xa2n, 'x/2');
@@ -83,7 +83,7 @@ test('leases are found by the beginning of their id, and by a part of a key', ()
   expect(bench.ok(LEASES, { limit: 3 })).toMatchObject({ more: false });
 });
 
-test('who may not read the keys does not see the lease, nor the lock', () => {
+test('hides leases and locks whose keys the caller may not read', () => {
   const bench = new SecuredBench();
   grant(bench, 0xan, 'a/a');
   grant(bench, 0xbn, 'secret/b');
@@ -97,7 +97,7 @@ test('who may not read the keys does not see the lease, nor the lock', () => {
   }
 });
 
-test('what one looks for does not tell whether there is something that one may not see', () => {
+test('does not reveal through the search text whether a hidden key exists', () => {
   const bench = new SecuredBench();
   grant(bench, 0xan, 'a/a');
   grant(bench, 0xbn, 'secret/b');
@@ -111,7 +111,7 @@ test('what one looks for does not tell whether there is something that one may n
   }
 });
 
-test('a lease with many keys takes the turn of as many leases', () => {
+test('counts the keys of a lease towards the limit per event-loop iteration', () => {
   const bench = new SecuredBench();
   const { leases } = bench.replica.machine;
   for (let id = 1n; id <= 20n; id++) {
@@ -124,7 +124,7 @@ test('a lease with many keys takes the turn of as many leases', () => {
   expect(call.ended?.code).toBe(0);
 });
 
-test('a hundred thousand leases are looked at in many turns', () => {
+test('scans 100,000 leases over several event-loop iterations', () => {
   const bench = new SecuredBench();
   const { leases } = bench.replica.machine;
   for (let id = 1n; id <= 100_000n; id++) leases.grant(id, 60, 0);

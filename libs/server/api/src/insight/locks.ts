@@ -1,7 +1,7 @@
 /**
- * Insight: Locks. Locks, semaphores and elections of etcd's clients leave the same trace: keys
- * `name/<lease in hex>`, each on that very lease. So the leases tell where the queues are, without a look
- * at any other key.
+ * Insight.Locks: lists locks, semaphores and elections. etcd's clients implement all three with
+ * keys named `name/<lease ID in hex>` that are attached to that lease, so scanning the leases finds
+ * every queue without scanning the keys.
  */
 import { type ByteString, fromByteString, sortSliced, toByteString } from '@conclave/base';
 import { lockNameOf } from '@conclave/replica';
@@ -23,7 +23,7 @@ const LIMIT_DEFAULT = 50;
 const LIMIT_MAX = 200;
 const PLACES_MAX = 20;
 const VALUE_BYTES_MAX = 1_000;
-/** Of different names; whoever has more finds theirs by name. */
+/** The number of distinct names to collect. Others can still be found by searching. */
 const NAMES_MAX = 100_000;
 
 export function locks(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
@@ -40,7 +40,8 @@ export function locks(api: ApiContext, call: UnaryCall, body: Uint8Array): void 
         const isFound = name.includes(find);
         const places = waiting.get(name);
         if (places !== undefined) waiting.set(name, places + 1);
-        // Whatever is looked for: else one could find out, letter by letter, which locks there are.
+        // Independent of the search text. Otherwise a caller could discover hidden locks letter by
+        // letter.
         else if ((isFound || !response.hidesSome) && isHidden(api, call, name)) {
           response.hidesSome = true;
         } else if (isFound) waiting.set(name, 1);
@@ -67,7 +68,7 @@ function longestFirst([a, more]: Waiting, [b, less]: Waiting): number {
   return less - more || (a < b ? -1 : 1);
 }
 
-/** One after the other: many large answers at a time would be much to hold. */
+/** Reads the queues sequentially, to limit the memory held by large responses. */
 function readQueues(
   api: ApiContext,
   call: UnaryCall,
@@ -80,7 +81,7 @@ function readQueues(
     if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
     const { kvs, count } = RangeResponse.decode(result.body);
-    // It may have become empty since the leases were looked at.
+    // The queue may have emptied since the leases were scanned.
     if (kvs.length > 0) {
       const places = kvs.map((kv) => placeOf(api, kv));
       const maxHolders = api.ports.trail?.lockCapacities.get(name) ?? 0;
@@ -97,7 +98,7 @@ function queueOf(name: ByteString): RangeRequest {
 
 function placeOf(api: ApiContext, { key, lease, createRevision, value }: KeyValue): LockPlace {
   const view = api.replica.machine.leases.view(lease, api.replica.nowMs);
-  // Copies, which hold nothing of the large values that were read with them.
+  // Copies, so that the large buffer that was read is not retained.
   return LockPlace.create({
     key: key.slice(),
     lease,

@@ -1,10 +1,16 @@
-/** Links to other members are dialled by the first question, and again after they broke. */
+/**
+ * A link to another member is dialled on first use, and again after it breaks. This is the polling
+ * interval.
+ */
 import type { Channel } from '@conclave/base';
 import type { Cancel, ReplicaView } from '@conclave/replica';
 
 const LOOK_MS = 20;
 
-/** Gives `then` a channel to a member once there is one; null: there was none in time. */
+/**
+ * Passes `then` a channel to the member, or null if the member is disconnected or the timeout
+ * passes.
+ */
 export function whenLinked(
   replica: ReplicaView,
   memberId: bigint,

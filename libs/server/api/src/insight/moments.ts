@@ -1,4 +1,4 @@
-/** When the store came to its revisions, put together from what the trails of the members know. */
+/** Insight.Moments: maps revisions to times, using the audit logs of all members. */
 import { NUMBER_MAX } from '@conclave/base';
 import { type Moment, MomentsRequest, MomentsResponse } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
@@ -33,8 +33,8 @@ export function moments(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
 }
 
 /**
- * By revision, each once. A member that was down applied late, so what it says is held against what
- * the others say: nothing came to be after a revision that is newer.
+ * Sorts by revision and removes duplicates. A member that was down applied its entries late, so
+ * each time is capped by the times of later revisions.
  */
 function inOrder(known: readonly Moment[]): readonly Moment[] {
   const newestFirst = [...known].sort((a, b) => b.revision - a.revision);
@@ -49,7 +49,7 @@ function inOrder(known: readonly Moment[]): readonly Moment[] {
   return out.reverse();
 }
 
-/** The first and the last included. */
+/** Selects `limit` evenly spaced rows, including the first and the last. */
 function spread(rows: readonly Moment[], limit: number): readonly Moment[] {
   if (rows.length <= limit) return rows;
   const step = (rows.length - 1) / Math.max(1, limit - 1);

@@ -1,4 +1,4 @@
-/** Maintenance.MoveLeader where nobody knows who leads: etcd answers it at the leader alone. */
+/** MoveLeader for clients that do not know the leader. etcd's method works only on the leader. */
 import { MaintenanceService } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { moveLeader } from '../maintenance.js';
@@ -8,7 +8,7 @@ import { atMember } from './ask-member.js';
 export function moveLeaderFromAnywhere(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { leaderId } = api.replica;
   if (leaderId === 0n) return call.fail('no-leader');
-  // By etcd's name for it, which a leader of an older release knows, too.
+  // Uses etcd's method, which leaders of older releases also implement.
   const { path: method } = MaintenanceService.moveLeader;
   atMember(api, call, leaderId, body, () => moveLeader(api, call, body), { method });
 }

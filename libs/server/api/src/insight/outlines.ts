@@ -1,22 +1,24 @@
 /**
- * Outlines of the tree of keys: made once for everybody who looks at the same level at the same revision,
- * and kept while they scroll.
+ * Builds and caches outlines of the key tree. Callers that view the same level at the same revision
+ * share one, which stays cached while they scroll.
  *
- * `BUILDS_MAX` are made at a time, each in slices beside other work; who asks for more waits in line. One that
- * nobody waits for any more is given up.
+ * At most `BUILDS_MAX` outlines are built at a time, interleaved with other work, and further
+ * requests are queued. A build is cancelled when its last waiter leaves.
  */
 import type { Revision, Scheduler } from '@conclave/base';
 import type { Outline, OutlineResult, TreeLevel } from '@conclave/mvcc';
 import type { Cancel, ReplicaView } from '@conclave/replica';
 
-/** An outline of 1,000,000 keys takes some 300 kB. */
+/** An outline of 1,000,000 keys takes about 300 kB. */
 const KEPT_MAX = 16;
 const KEPT_MS = 30_000;
 const BUILDS_MAX = 4;
 const WAITING_MAX = 1_000;
 
 export interface Asker {
-  /** Called while the outline grows; true: what there is is enough, and `done` does not follow. */
+  /**
+   * Called as the outline grows. Return true to stop waiting, in which case `done` is not called.
+   */
   grown(outline: Outline): boolean;
   done(result: OutlineResult): void;
 }
@@ -27,7 +29,7 @@ interface Kept {
   readonly revision: Revision;
   readonly askers: Set<Asker>;
   outline: Outline | null;
-  /** Null: it waits in line, or is done. */
+  /** Cancels the build. Null while it is queued and after it has finished. */
   stop: Cancel | null;
   usedMs: number;
 }
@@ -35,7 +37,7 @@ interface Kept {
 export class Outlines {
   readonly #replica: Pick<ReplicaView, 'machine' | 'nowMs' | 'after'>;
   readonly #scheduler: Scheduler;
-  /** By what they are of; the one asked for longest ago comes first. */
+  /** By name, in least recently used order. */
   readonly #kept = new Map<string, Kept>();
   #line: Kept[] = [];
   #builds = 0;
@@ -47,7 +49,7 @@ export class Outlines {
     this.#scheduler = scheduler;
   }
 
-  /** `name` tells levels apart. Null: too many wait already. */
+  /** `name` identifies the level and revision. Returns null if there are too many waiters. */
   ask(name: string, level: TreeLevel, revision: Revision, asker: Asker): Cancel | null {
     let kept = this.#kept.get(name);
     if (kept?.outline?.isGood === false) kept = undefined;
@@ -102,7 +104,7 @@ export class Outlines {
   #grown(kept: Kept, outline: Outline): void {
     for (const asker of kept.askers) {
       if (!asker.grown(outline)) continue;
-      // Whoever has seen the first rows wants the counts next: the walk goes on.
+      // The build continues, because a caller that has the first rows requests the counts next.
       kept.askers.delete(asker);
       this.#waiting--;
     }
@@ -122,7 +124,7 @@ export class Outlines {
   #ended(kept: Kept): void {
     kept.stop = null;
     this.#builds--;
-    // In a turn of its own: the line may be long, and small ones are done at once.
+    // Deferred to avoid deep recursion, because small builds finish synchronously.
     if (this.#line.length > 0) this.#scheduler.yieldTo(() => this.#startNext());
   }
 
@@ -130,7 +132,7 @@ export class Outlines {
     if (this.#kept.get(kept.name) === kept) this.#kept.delete(kept.name);
   }
 
-  /** Of those that are done. */
+  /** Evicts the least recently used finished outline. */
   #dropOldest(): boolean {
     for (const kept of this.#kept.values()) {
       if (kept.outline === null) continue;

@@ -14,7 +14,7 @@ const REPORT = '/conclave.Insight/Report';
 const TOP = '/conclave.Insight/Top';
 const OTHER = 5n;
 
-/** A member that was asked, and what it was asked. */
+/** Another member, which records the calls that it receives. */
 class OtherMember implements Channel {
   readonly asked: { metadata: Metadata; bodies: Uint8Array[]; events: ClientCallEvents }[] = [];
   cancelled = 0;
@@ -42,7 +42,7 @@ function withOther<B extends Bench>(bench: B): B {
   return bench;
 }
 
-test('a member reports its pages, its disk and whom it is in touch with', () => {
+test('reports the metrics, variables, disk space and connected members', () => {
   const bench = withOther(new Bench());
   bench.replica.addMember(6n, 'three');
   expect(bench.ok(REPORT)).toMatchObject({
@@ -74,12 +74,12 @@ test('a member reports the alarms that are raised, without writing to the log', 
   expect(bench.replica.appliedIndex).toBe(appliedIndex);
 });
 
-test('of its metrics a member tells only what was asked for', () => {
+test('returns only the requested metrics', () => {
   const { metrics } = new Bench().ok(REPORT, { metrics: ['do', 'x'] });
   expect(metrics).toBe('down{a="b"} 2\n');
 });
 
-test('whoever asks learns as whom, and whether as an administrator', () => {
+test('reports the caller and whether it is an administrator', () => {
   const bench = new SecuredBench().enable();
   expect(bench.ok(REPORT, {}, bench.by('eve'))).toMatchObject({
     caller: 'eve',
@@ -88,14 +88,14 @@ test('whoever asks learns as whom, and whether as an administrator', () => {
   expect(bench.ok(REPORT, {}, bench.by('root'))).toMatchObject({ callerIsAdmin: true });
 });
 
-test('whom a certificate names is told before authentication is on, too', () => {
+test('reports the user of a certificate while authentication is disabled', () => {
   const metadata = new Map([[CallerMetadata.COMMON_NAME, 'root']]);
   expect(new Bench().ok(REPORT, {}, metadata)).toMatchObject({
     ...{ caller: '', certificateUser: 'root' },
   });
 });
 
-test('another member is dialled, asked in the name of the caller, and its answer is passed on', () => {
+test('forwards to another member with the identity of the caller and relays its response', () => {
   const bench = withOther(new SecuredBench().enable());
   const other = new OtherMember();
   const call = askOther(bench, bench.by('ann'));
@@ -110,7 +110,7 @@ test('another member is dialled, asked in the name of the caller, and its answer
   expect(call.decoded(ReportResponse)).toMatchObject([{ version: '9' }]);
 });
 
-test('a member that is down is named at once, and nobody is to ask again', () => {
+test('reports a disconnected member immediately, with a status that is not retried', () => {
   const bench = withOther(new Bench());
   bench.replica.connectedMs.delete(OTHER);
   expect(askOther(bench).ended).toEqual({
@@ -119,7 +119,7 @@ test('a member that is down is named at once, and nobody is to ask again', () =>
   });
 });
 
-test('a member that goes away or stands still while it is asked is named within two seconds', () => {
+test('reports within two seconds a member that disconnects or stalls during the request', () => {
   const bench = withOther(new Bench());
   const other = new OtherMember();
   bench.replica.others.set(OTHER, other);
@@ -137,7 +137,7 @@ test('a member that goes away or stands still while it is asked is named within 
   expect(other.cancelled).toBe(1);
 });
 
-test('a member that nobody knows is told as such', () => {
+test('reports an unknown member as not found', () => {
   expect(new Bench().refused(REPORT, { memberID: 99n })).toBe('5 conclave: member 63 not found');
 });
 
@@ -149,7 +149,7 @@ test('Top has defaults and limits', () => {
   expect(bench.refused(TOP, { limit: 1_001 })).toMatch(/^3 /);
 });
 
-test('a report of very many metrics is refused: each line would be held against each name', () => {
+test('rejects more than 100 metric names', () => {
   const metrics = Array.from({ length: 101 }, (_, i) => `m${i}`);
   expect(new Bench().refused(REPORT, { metrics })).toBe(
     '3 conclave: too many metric names in request: 101 (limit 100)',

@@ -1,4 +1,4 @@
-/** Insight: Report and Top. What a member tells of itself to whoever looks at the cluster. */
+/** Insight.Report and Insight.Top: the status, metrics and traffic of one member. */
 import { ReportRequest, ReportResponse, TopRequest, TopResponse } from '@conclave/wire';
 import { CallerMetadata, Status } from '@conclave/base';
 import type { ApiContext } from '../context.js';
@@ -7,9 +7,9 @@ import type { ProcessView } from '../options.js';
 import type { UnaryCall } from '../unary.js';
 import { atMember } from './ask-member.js';
 
-/** Who looks wants to see that a member stands still, not to wait for it. */
+/** Short, so that a stalled member is reported promptly. */
 const REPORT_MS = 2_000;
-/** Each line of the page is held against each of them. */
+/** Limited because every metric line is matched against every name. */
 const METRICS_MAX = 100;
 const DEPTH_DEFAULT = 2;
 const DEPTH_MAX = 8;
@@ -57,7 +57,7 @@ function reportOf(api: ApiContext, { head }: UnaryCall, process: ProcessView): R
   });
 }
 
-/** The lines of a page that tell of metrics which begin so. */
+/** Returns the sample lines whose metric name starts with one of `names`. */
 function samplesOf(page: string, names: readonly string[]): string {
   const isMeant = (line: string): boolean => names.some((name) => line.startsWith(name));
   return page
@@ -84,7 +84,7 @@ export function top(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   });
 }
 
-/** Only where a member runs without a process of its own, as in tests. */
+/** Used only if the member has no `ProcessView`, as in tests. */
 function untold(call: UnaryCall): void {
   call.end(Status.UNIMPLEMENTED, `unknown method ${call.head.method}`);
 }

@@ -1,10 +1,9 @@
 /**
- * Which calls of this member were slow. Writes, reads of keys, and the rest do not push each other out: who
- * looks for a slow write finds it, however many large listings there were.
+ * The slow-request log of this member. Writes, key reads and other calls are recorded separately,
+ * so that many large reads cannot displace a slow write.
  *
- * Streams are none of them, nor what takes its time by nature: waiting for a lock, or for an
- * election to be won. Whoever looks how the cluster is does not want to see themselves, so what pages and
- * tools ask for that is left out, too, and what gateways and members ask for themselves.
+ * It excludes streams, calls that wait by design (Lock and Campaign), monitoring calls, and the
+ * internal calls of gateways and members.
  */
 import type { RequestHeaders, StatusCode } from '@conclave/base';
 import type { Origin, ReplicaView } from '@conclave/replica';
@@ -36,7 +35,7 @@ export interface FinishedCall extends CallMoments {
   readonly request: Uint8Array;
 }
 
-/** Beside service Insight. */
+/** The monitoring calls outside the Insight service. */
 const LOOKS: ReadonlySet<string> = new Set([
   AuthService.authStatus.path,
   ClusterService.memberList.path,
@@ -48,7 +47,7 @@ const LONG_BY_NATURE: ReadonlySet<string> = new Set([
 ]);
 
 export class SlowCalls {
-  /** Milliseconds since 1970. */
+  /** When recording began, in Unix milliseconds. */
   readonly sinceMs: number;
   readonly #writes = new Slowest();
   readonly #reads = new Slowest();
@@ -62,7 +61,7 @@ export class SlowCalls {
     this.#access = access;
   }
 
-  /** False for all but a few; on the path of every request. */
+  /** A cheap filter that runs for every request and is false for almost all. */
   mayBeSlow(row: MethodRow, tookMs: number, nowMs: number): boolean {
     const kind = this.#kindOf(row);
     return tookMs > kind.floorMs || nowMs >= kind.endMs;

@@ -7,7 +7,7 @@ const KV = '/etcdserverpb.KV';
 const k = encodeUtf8;
 const MINUTE = 60_000;
 
-/** A call that is answered only after `tookMs`. */
+/** Makes a call that takes `tookMs`. */
 function slowly(bench: Bench, method: string, fields: object, tookMs: number): TestCall {
   const call = bench.open(method);
   call.events?.message(requestBytes(method, fields));
@@ -21,7 +21,7 @@ function slowest(bench: Bench, fields: object = {}): readonly SlowCall[] {
 }
 
 describe('Insight.Slow', () => {
-  test('tells of the slowest calls who asked what, and what came of it', () => {
+  test('reports the client, request and result of the slowest calls', () => {
     const bench = new Bench();
     bench.replica.clock.run(500);
     const cameMs = bench.replica.clock.wallMs();
@@ -50,7 +50,7 @@ describe('Insight.Slow', () => {
     expect(toByteString(calls[0]?.rangeEnd ?? k(''))).toBe('app0');
   });
 
-  test('a slow write is found behind any number of slower reads, and an hour later', () => {
+  test('retains a slow write despite slower reads, and for more than an hour', () => {
     const bench = new Bench();
     slowly(bench, `${KV}/Put`, { key: k('mine') }, 40);
     for (let i = 0; i < 100; i++) slowly(bench, `${KV}/Range`, { key: k('theirs') }, 100 + i);
@@ -65,27 +65,27 @@ describe('Insight.Slow', () => {
     expect(slowest(bench)).toEqual([]);
   });
 
-  test('slow reads of keys hide no other slow call', () => {
+  test('does not let slow key reads displace other slow calls', () => {
     const bench = new Bench();
     for (let i = 0; i < 30; i++) slowly(bench, `${KV}/Range`, { key: k('x') }, 100 + i);
     slowly(bench, '/etcdserverpb.Lease/LeaseLeases', {}, 50);
     expect(slowest(bench).filter(({ method }) => method.endsWith('LeaseLeases'))).toHaveLength(1);
   });
 
-  test('whoever looks how the cluster is does not see themselves', () => {
+  test('excludes monitoring calls', () => {
     const bench = new Bench();
     slowly(bench, '/etcdserverpb.Cluster/MemberList', { linearizable: true }, 50);
     expect(slowest(bench)).toEqual([]);
   });
 
-  test('only the slowest of a minute are kept, however many there are', () => {
+  test('retains only the slowest calls of each minute', () => {
     const bench = new Bench();
     for (let i = 1; i <= 300; i++) slowly(bench, `${KV}/Put`, { key: k('x') }, 2 + ((i * 7) % 300));
     const took = slowest(bench).map(({ tookUs }) => tookUs / 1_000);
     expect(took).toEqual(Array.from({ length: 20 }, (_, i) => 301 - i));
   });
 
-  test('can be asked of a time and a number', () => {
+  test('filters by time and limits the number of calls', () => {
     const bench = new Bench();
     slowly(bench, `${KV}/Put`, { key: k('early') }, 90);
     bench.replica.clock.run(1_000);
@@ -96,14 +96,14 @@ describe('Insight.Slow', () => {
     expect(slowest(bench, { limit: 2 })).toHaveLength(2);
   });
 
-  test('a slow login has the name of who logs in', () => {
+  test('records the username of a slow login', () => {
     const bench = new SecuredBench().enable();
     slowly(bench, '/etcdserverpb.Auth/Authenticate', { name: 'ann', password: 'ann' }, 90);
     const answer = bench.ok('/conclave.Insight/Slow', {}, bench.by('root')) as SlowResponse;
     expect(answer.calls[0]).toMatchObject({ user: 'ann', tookUs: 90_000 });
   });
 
-  test('a call that its client gave up is told with the status of that', () => {
+  test('records whether an abandoned call was cancelled or exceeded its deadline', () => {
     const bench = new Bench();
     const give = (timeoutMs: number | null): void => {
       bench.replica.stuck = true;
@@ -119,7 +119,7 @@ describe('Insight.Slow', () => {
     expect(slowest(bench)[0]?.phases).toEqual([{ name: 'propose', fromUs: 0, tookUs: 2_000_000 }]);
   });
 
-  test('who waits for a lock, or never asked, is not slow', () => {
+  test('excludes lock waits and calls without a request', () => {
     const bench = new Bench();
     bench.ok('/etcdserverpb.Lease/LeaseGrant', { ID: 7n, TTL: 600 });
     slowly(bench, '/v3lockpb.Lock/Lock', { name: k('l'), lease: 7n }, 5_000);

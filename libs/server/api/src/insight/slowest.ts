@@ -1,18 +1,18 @@
 /**
- * The slowest calls of one kind within a day: those of each of the last minutes, and of each hour before,
- * so that one bad hour is still there when somebody asks. The time comes with each call.
+ * Retains the slowest calls of one kind for a day: per minute for the most recent minutes, and per
+ * hour before that, so that an earlier incident stays visible. Callers pass in the time.
  *
- * Invariants: a period holds `KEPT_MAX` calls at most; a call is in one period; periods in order of time.
+ * Invariants: a period holds at most `CALLS_PER_PERIOD` calls, each call is in one period, and
+ * periods are in chronological order.
  */
 import type { SlowCall } from '@conclave/wire';
 
-/** Of each period. */
 const KEPT_MAX = 20;
 const MINUTE_MS = 60_000;
 const MINUTES_MAX = 15;
 const HOUR_MS = 3_600_000;
 const HOURS_MAX = 24;
-/** Whatever it did, it was not slow. */
+/** A call that takes no longer than this is never recorded. */
 const LEAST_MS = 1;
 
 interface Period {
@@ -22,7 +22,10 @@ interface Period {
 }
 
 export class Slowest {
-  /** A call that took no longer, and ended before `endMs`, is none of them: that is all most calls ask. */
+  /**
+   * A call that takes at most `floorMs` and ends before `endMs` is not among the slowest. Public
+   * for the check on the hot path.
+   */
   floorMs = LEAST_MS;
   endMs = 0;
   #now: SlowCall[] = [];
@@ -34,7 +37,7 @@ export class Slowest {
     return tookMs > this.floorMs;
   }
 
-  /** One that `admits` let in just now. */
+  /** Adds a call that `admits` has just accepted. */
   add(call: SlowCall): void {
     if (this.#now.length >= KEPT_MAX) this.#now.splice(leastOf(this.#now), 1);
     this.#now.push(call);
@@ -65,7 +68,7 @@ export class Slowest {
   }
 
   #toHour(minute: Period): void {
-    // The minute belongs to the hour in which it ended, but for its last moment.
+    // `endMs` is exclusive, so the minute's last millisecond selects the hour.
     const endMs = endOf(minute.endMs - 1, HOUR_MS);
     const hour = this.#hours[this.#hours.length - 1];
     if (hour?.endMs !== endMs) this.#hours.push({ endMs, calls: minute.calls });
@@ -81,7 +84,7 @@ function endOf(nowMs: number, periodMs: number): number {
   return (Math.floor(nowMs / periodMs) + 1) * periodMs;
 }
 
-/** Where the quickest of them is. */
+/** Returns the index of the fastest call. */
 function leastOf(calls: readonly SlowCall[]): number {
   let least = 0;
   for (let i = 1; i < calls.length; i++) {

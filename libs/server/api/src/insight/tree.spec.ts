@@ -1,4 +1,3 @@
-/** What a caller sees of the tree of keys, and when the answer comes. */
 import { type Metadata, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { PermissionType, TreeResponse } from '@conclave/wire';
 import { Bench, type TestCall, requestBytes } from '../testing/bench.js';
@@ -10,21 +9,21 @@ const AUTH = '/etcdserverpb.Auth';
 const put = (bench: Bench, key: string): void =>
   void bench.ok('/etcdserverpb.KV/Put', { key: encodeUtf8(key) });
 
-/** `folder/ 12` or `key`. */
+/** Formats each row as `folder/ 12` or `key`. */
 const rowsOf = ({ rows }: TreeResponse): string[] =>
   rows.map(({ name, keys }) => `${decodeUtf8(name)}${keys === 0 ? '' : ` ${keys}`}`);
 
 const look = (bench: Bench, fields: object, by?: Metadata): TreeResponse =>
   bench.ok(TREE, { delimiter: '/', ...fields }, by);
 
-/** So many that a walk over them takes several turns. */
+/** Enough keys that building an outline takes several event-loop iterations. */
 function wide(): Bench {
   const bench = new Bench();
   for (let i = 0; i < 6_000; i++) put(bench, `k${String(i).padStart(4, '0')}`);
   return bench;
 }
 
-test('keys that are alike up to the next delimiter are one folder, at any kept revision', () => {
+test('groups keys into folders by the delimiter, at any retained revision', () => {
   const bench = new Bench();
   for (const key of ['a/x', 'a/y/z', 'b', 'a/x']) put(bench, key);
   const { revision } = bench.replica.machine.store;
@@ -38,7 +37,7 @@ test('keys that are alike up to the next delimiter are one folder, at any kept r
   expect(rowsOf(before)).toEqual(['a/ 2', 'b']);
 });
 
-test('a compacted, a future revision and a broken pattern are refused as in a Range', () => {
+test('rejects compacted and future revisions and invalid patterns, as Range does', () => {
   const bench = new Bench();
   for (const key of ['a', 'b', 'c']) put(bench, key);
   expect(look(bench, { revision: 2 }).keyCount).toBe(1);
@@ -52,7 +51,7 @@ test('a compacted, a future revision and a broken pattern are refused as in a Ra
   );
 });
 
-test('a window begins at a number or at a name, and tells at which number', () => {
+test('starts a window at an offset or a name, and returns the offset', () => {
   const bench = wide();
   const middle = look(bench, { offset: 3_000, limit: 2 });
   expect(rowsOf(middle)).toEqual(['k3000', 'k3001']);
@@ -63,7 +62,7 @@ test('a window begins at a number or at a name, and tells at which number', () =
   expect(look(bench, { glob: encodeUtf8('other') })).toMatchObject({ rowCount: 0, keyCount: 0 });
 });
 
-test('who is in a hurry gets the first window before all is counted', () => {
+test('returns the first window before counting has finished if early is set', () => {
   const bench = wide();
   const first = look(bench, { early: true });
   expect(first).toMatchObject({ counting: true, revision: bench.replica.machine.store.revision });
@@ -74,7 +73,7 @@ test('who is in a hurry gets the first window before all is counted', () => {
   expect(whole).toMatchObject({ counting: false, rowCount: 6_000, rows: first.rows });
 });
 
-test('later windows of an old revision need no leader, the newest one does', () => {
+test('needs a leader for the current revision but not for an older one', () => {
   const bench = wide();
   const { revision } = look(bench, {});
   bench.replica.failure = 'no-leader';
@@ -82,7 +81,7 @@ test('later windows of an old revision need no leader, the newest one does', () 
   expect(bench.refused(TREE)).toBe('14 etcdserver: no leader');
 });
 
-test('a user sees the part that it may read, and that there may be more', () => {
+test('returns the keys that the user may read, and reports that others may be hidden', () => {
   const bench = new SecuredBench();
   for (const key of ['a/1', 'a/2', 'b/1', 'c/1', 'c/2', 'd']) put(bench, key);
   const [key, rangeEnd] = [encodeUtf8('c/2'), encodeUtf8('c/3')];
@@ -103,7 +102,7 @@ test('a user sees the part that it may read, and that there may be more', () => 
   expect(bench.refused(TREE, { revision }, bench.by('ann'))).toBe(denied);
 });
 
-test('a walk that its callers left is given up, and another one may begin', () => {
+test('cancels a build that has no waiters, and starts the next one', () => {
   const bench = wide();
   const calls = Array.from({ length: 6 }, () => bench.open(TREE));
   for (const [i, call] of calls.entries()) {
@@ -116,7 +115,7 @@ test('a walk that its callers left is given up, and another one may begin', () =
   expect(look(bench, {}).rowCount).toBe(6_000);
 });
 
-test('a compaction waits for a walk over the keys that is under way', () => {
+test('delays a compaction until a build in progress has finished', () => {
   const bench = wide();
   const { revision } = bench.replica.machine.store;
   const send = (method: string, fields: object): TestCall => {
@@ -138,7 +137,7 @@ test('a compaction waits for a walk over the keys that is under way', () => {
   expect(look(bench, {}).keyCount).toBe(6_001);
 });
 
-test('a thousand small walks that waited for large ones are done one after the other', () => {
+test('runs 1,000 small builds that were queued behind large ones', () => {
   const bench = wide();
   const calls = Array.from({ length: 1_000 }, (_, i) => {
     const call = bench.open(TREE);
@@ -151,7 +150,7 @@ test('a thousand small walks that waited for large ones are done one after the o
   expect(calls.filter(({ ended }) => ended?.code === 0)).toHaveLength(1_000);
 });
 
-test('a revision below 0 is the newest one, as in a Range', () => {
+test('treats a negative revision as the current one, as Range does', () => {
   const bench = new Bench();
   put(bench, 'a');
   expect(look(bench, { revision: -1 }).keyCount).toBe(1);

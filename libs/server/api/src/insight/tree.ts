@@ -1,8 +1,9 @@
 /**
- * Insight.Tree: a window into the keys below a prefix, at the newest revision or an older one.
+ * Insight.Tree: returns a window of the keys and folders under a prefix, at the current or an older
+ * revision.
  *
- * What may not be read is as if it were not there, and the caller is told that this may be so. A user without
- * a right to any of these keys is refused.
+ * Keys that the caller may not read are omitted, and the response says that some may be hidden. A
+ * user who may read none of them is rejected.
  */
 import { type Revision, Status, encodeUtf8, fromByteString, toByteString } from '@conclave/base';
 import { KeyGlob, type KeyRange, type Outline, type TreeRow, prefixEnd } from '@conclave/mvcc';
@@ -31,13 +32,13 @@ export function tree(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
     else new Reading(api, call, request, glob, part).start();
   };
   const { revision } = api.replica.machine.store;
-  // An old revision does not change, so that what is here of it will do, whoever leads.
+  // A past revision is immutable, so local data can serve it without a linearizable read.
   const isHere = request.revision > 0 && request.revision <= revision;
   if (isHere && typeof partOf(api, call, request, glob) !== 'string') read();
   else api.linearizable(call, read);
 }
 
-/** What the caller may see of it. */
+/** Returns the requested key ranges that the caller may read. */
 function partOf(
   api: ApiContext,
   call: UnaryCall,
@@ -104,7 +105,7 @@ class Reading {
     this.#call.hold(() => cancel);
   }
 
-  /** Enough, if the caller is in a hurry, once its whole window is there. */
+  /** If the request has `early` set, responds as soon as its window is complete. */
   #grown(outline: Outline): boolean {
     const { early, from, offset } = this.#request;
     if (!early || from.length > 0 || outline.rowCount < offset + this.#limit) return false;

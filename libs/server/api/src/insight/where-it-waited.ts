@@ -1,23 +1,24 @@
 /**
- * Where a call waited, told once it is over and was slow: from the few moments that it kept itself, and those
- * that the replica keeps for all calls together. The names are those of traces
- * (docs/guides/operators/monitoring.md).
+ * Splits the duration of a slow call into phases, using the call's own timestamps and the replica's
+ * timeline. The phases have the same names as trace spans (docs/guides/operators/monitoring.md).
  */
 import type { ReadRound, Timeline } from '@conclave/replica';
 import type { SlowPhase } from '@conclave/wire';
 
 const US_PER_MS = 1_000;
 
-/** What a call keeps of its own way; monotonic milliseconds, 0: it did not come so far. */
+/** The timing that a call records about itself. Times are monotonic milliseconds. */
 export interface CallMoments {
   readonly startMs: number;
-  /** What it waits for, or waited for last. */
+  /** The phase that the call is waiting in, or last waited in. */
   readonly awaited: Awaited;
-  /** Where a write stands in the log; 0: it was not applied. */
+  /** The log index of a write, or 0 if it was not applied. */
   readonly entry: number;
-  /** Of a linearizable read that was confirmed. */
+  /** Set once a linearizable read has been confirmed. */
   readonly round: ReadRound | null;
-  /** What the read of the store took, in microseconds; 0: there was none, or it was quick. */
+  /**
+   * The duration of the store read in microseconds, or 0 if there was none or it took under 1 ms.
+   */
   readonly engineUs: number;
 }
 
@@ -37,13 +38,14 @@ export function whereItWaited(
 }
 
 function ofWrite(call: CallMoments, phases: Phases, timeline: Timeline, isLeader: boolean): void {
-  // One without an answer is where those are that came at the same time, if this member leads.
+  // On the leader, an unapplied write is assumed to be as far along as the entries proposed at the
+  // same time.
   const unanswered = isLeader ? timeline.entrySince(call.startMs) : null;
   const entry = call.entry > 0 ? timeline.entry(call.entry) : unanswered;
   if (entry === null) return phases.next('propose', NOT_YET);
   const { handedMs, durableMs, committedMs } = entry;
   phases.next('propose', handedMs);
-  // A quorum may do without this member's disk.
+  // A quorum can commit the entry before this member has written it.
   const isFirst = durableMs > 0 && (committedMs === 0 || durableMs < committedMs);
   phases.next('log write', isFirst ? durableMs : committedMs);
   phases.next('replicate', committedMs);
@@ -60,7 +62,7 @@ function ofRead({ awaited, round, engineUs }: CallMoments, endMs: number, phases
 
 const NOT_YET = 0;
 
-/** One phase after the other. */
+/** Builds a list of consecutive phases. */
 class Phases {
   readonly all: SlowPhase[] = [];
   readonly #startMs: number;
@@ -73,7 +75,9 @@ class Phases {
     this.#atMs = startMs;
   }
 
-  /** The next phase ended at `ms`; `NOT_YET`: it went on until the call was over. */
+  /**
+   * Adds a phase that ended at `ms`, or that lasted until the end of the call if `ms` is `NOT_YET`.
+   */
   next(name: string, ms: number): void {
     const endMs = ms === NOT_YET ? this.#endMs : Math.min(ms, this.#endMs);
     const fromUs = Math.round((this.#atMs - this.#startMs) * US_PER_MS);
@@ -83,7 +87,7 @@ class Phases {
     this.#atMs = endMs;
   }
 
-  /** From `ms` until the call was over. */
+  /** Adds a phase from `ms` until the end of the call. */
   last(name: string, ms: number): void {
     this.#atMs = Math.max(this.#atMs, ms);
     this.next(name, NOT_YET);

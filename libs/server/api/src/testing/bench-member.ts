@@ -1,6 +1,6 @@
 /**
- * Whole members in one process for benches, over real files and RocksDB; raft frames are encoded and
- * decoded, but cross no socket.
+ * A cluster in one process for benchmarks, with real files and RocksDB. Raft frames are encoded and
+ * decoded, but use no sockets.
  */
 import fs from 'node:fs';
 import os from 'node:os';
@@ -28,7 +28,7 @@ const fatal = (message: string): never => {
   throw new Error(message);
 };
 
-/** A cluster that has a leader. */
+/** A running cluster with an elected leader. */
 export class BenchCluster {
   readonly members: Member[] = [];
   readonly #homes: MemberDirectory[] = [];
@@ -54,7 +54,7 @@ export class BenchCluster {
   get leader(): Member {
     return assertDefined(
       this.members.find((member) => member.replica.isLeader),
-      'somebody leads',
+      'the cluster has a leader',
     );
   }
 

@@ -1,4 +1,4 @@
-/** An api over a fake replica, and the client's side of its calls. */
+/** An `Api` on a fake replica, with helpers that act as its client. */
 import {
   assert,
   type RequestHeaders,
@@ -22,13 +22,13 @@ export interface Ended {
   readonly message: string;
 }
 
-/** One call as its client sees it. */
+/** Records what the client of a call receives. */
 export class TestCall implements ServerCall {
   readonly headers: RequestHeaders;
   readonly messages: Uint8Array[] = [];
   ended: Ended | null = null;
   paused = false;
-  /** Messages that may be sent before `send` answers false. */
+  /** The number of messages after which `send` returns false. */
   credit = Number.POSITIVE_INFINITY;
   events: ServerCallEvents | null = null;
 
@@ -76,7 +76,7 @@ export class Bench {
   readonly auth = new FakeAuth(this.replica.tasks);
   readonly api: Api;
   readonly size = { total: 0, inUse: 0 };
-  /** Histograms that were told something, by name and labels. */
+  /** The name and labels of each histogram observation. */
   readonly observed: string[] = [];
   memberIds = 100n;
 
@@ -112,7 +112,7 @@ export class Bench {
     return call;
   }
 
-  /** Sends one request message, already encoded, and lets everything run. */
+  /** Sends one encoded request message and runs all pending tasks. */
   raw(method: string, body: Uint8Array, metadata: Metadata = EMPTY_METADATA): TestCall {
     const call = this.open(method, metadata);
     this.send(call, body);
@@ -124,28 +124,28 @@ export class Bench {
     this.replica.tasks.run();
   }
 
-  /** A call of any method by field names, without types. */
+  /** Calls any method with untyped request fields. */
   ask(method: string, fields: object, metadata: Metadata = EMPTY_METADATA): TestCall {
     return this.raw(method, requestBytes(method, fields), metadata);
   }
 
-  /** The one answer of a call that must succeed, decoded. */
+  /** Makes a call that must succeed, and returns its decoded response. */
   ok(method: string, fields: object = {}, metadata: Metadata = EMPTY_METADATA): Answer {
     const call = this.ask(method, fields, metadata);
     const text = `${method} ${JSON.stringify(call.ended)}`;
     if (call.ended?.code !== 0) throw new Error(text);
-    assert(call.messages.length === 1, 'one answer');
+    assert(call.messages.length === 1, 'a unary call has one response');
     return answerOf(method, call.messages[0] as Uint8Array);
   }
 
-  /** How a call that must fail ended: `CODE text`. */
+  /** Makes a call and returns its status as `CODE text`. */
   refused(method: string, fields: object = {}, metadata: Metadata = EMPTY_METADATA): string {
     const { ended } = this.ask(method, fields, metadata);
-    return ended === null ? 'no answer' : `${ended.code} ${ended.message}`;
+    return ended === null ? 'no response' : `${ended.code} ${ended.message}`;
   }
 }
 
-// Tests look into answers of every kind by name.
+// Tests access the fields of any response type by name.
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type Answer = any;
 

@@ -1,4 +1,4 @@
-/** Passwords without work, randomness without chance, a clock that a test sets. */
+/** Instant password hashing, deterministic random bytes and a settable clock. */
 import type { PasswordRefusal, Passwords } from '@conclave/base';
 import type { TaskQueue } from '@conclave/testkit';
 import type { AuthPorts } from '../options.js';
@@ -7,7 +7,7 @@ export class FakeAuth implements AuthPorts {
   readonly passwords: Passwords;
   jwt: AuthPorts['jwt'] = null;
   nowMs = 1_000_000;
-  /** What the next passwords come to; null: they are looked at. */
+  /** If set, hashing and verification fail with this reason. */
   refusal: PasswordRefusal | null = null;
   #byte = 0;
 

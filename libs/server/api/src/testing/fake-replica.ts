@@ -1,6 +1,7 @@
 /**
- * A replica of one member, without raft: a proposal is applied in a later turn by the real state
- * machine, and its events go to the real watch room. Tests set what a cluster would decide.
+ * A single-member replica without Raft. The real state machine applies each proposal
+ * asynchronously, and events go to the real watch implementation. Tests set what a cluster would
+ * decide.
  */
 import { type Channel, NO_PROBE, Random, type Revision, assert } from '@conclave/base';
 import {
@@ -34,7 +35,7 @@ import {
 
 export const MEMBER_ID = 10n;
 export const CLUSTER_ID = 77n;
-/** On the clock on the wall. */
+/** The wall-clock time at which the cluster was bootstrapped. */
 export const FOUNDED_MS = 1_700_000_000_000;
 
 export class FakeReplica implements ReplicaView {
@@ -58,22 +59,22 @@ export class FakeReplica implements ReplicaView {
   lastIndex = 0;
   readonly electionMs = 1_000;
   readonly timeline = new Timeline();
-  /** What the next proposals and reads come to; null: they work. */
+  /** If set, proposals and reads fail with this error. */
   failure: ReplicaErrorCode | null = null;
-  /** The same for proposals alone. */
+  /** If set, proposals fail with this error. */
   proposalFailure: ReplicaErrorCode | null = null;
-  /** Nothing is answered while true. */
+  /** While true, proposals and reads never complete. */
   stuck = false;
   leader: Channel | null = null;
   readonly others = new Map<bigint, Channel>();
   connectedMs = new Map<bigint, number>();
   matches = new Map<bigint, number>();
   proposals: Proposal[] = [];
-  /** How many there were in each group. */
+  /** The size of each proposed group. */
   readonly groups: number[] = [];
   reads = 0;
   transfers: bigint[] = [];
-  /** Told by the test when space was given back; null: there is none to give. */
+  /** If not null, collects the callbacks of `freeSpace` for the test to run. */
   freeing: (() => void)[] | null = null;
   #requestId = 0n;
   readonly #listeners = new Set<() => void>();
@@ -198,7 +199,7 @@ export class FakeReplica implements ReplicaView {
     else this.freeing.push(done);
   }
 
-  /** Lets time pass in steps of 10 ms. */
+  /** Advances the clock in steps of 10 ms. */
   advance(ms: number): void {
     for (let leftMs = ms; leftMs > 0; leftMs -= 10) {
       this.clock.run(10);
@@ -212,7 +213,7 @@ export class FakeReplica implements ReplicaView {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Applies an entry at once, as if another member had proposed it. */
+  /** Applies an entry immediately, as if another member had proposed it. */
   applyNow(field: number, body: Uint8Array): void {
     const bare = { field, body, session: 0n, sequence: 0, lowestUnanswered: 0 };
     this.propose(bare, 0, () => undefined);
@@ -220,7 +221,7 @@ export class FakeReplica implements ReplicaView {
     this.tasks.run();
   }
 
-  /** As if every member supported `feature`, and the leader had raised the cluster's number to it. */
+  /** Makes every member support `feature`, and raises the cluster's feature number to it. */
   raiseFeature(feature: number): void {
     for (const { id, name, clientURLs } of this.machine.members) {
       const memberAttributes = { name, clientUrls: [...clientURLs] };
@@ -293,7 +294,7 @@ export class FakeReplica implements ReplicaView {
     this.lastIndex = entry.index;
     assert(
       this.machine.prefetch(entry, () => undefined),
-      'everything is in memory here',
+      'the in-memory engine needs no prefetch',
     );
     const applied = this.machine.apply(entry, this.nowMs);
     this.trail.applied(applied, origin);
@@ -302,7 +303,7 @@ export class FakeReplica implements ReplicaView {
       const learners = this.machine.members.filter((m) => m.isLearner).map((m) => m.id);
       const rest = { votersOutgoing: [], learnersNext: [], autoLeave: false };
       this.machine.confStateChanged({ voters, learners, ...rest });
-      // What the leader does with those that were demoted on their way out.
+      // As the leader does, remove the voters that were demoted for removal.
       for (const { id } of this.machine.leaving) {
         const context = MemberChange.encode(MemberChange.create());
         const changes = [{ type: ConfChangeType.REMOVE, id }];

@@ -1,6 +1,6 @@
 /**
- * A bench with users: root; ann, who may do anything with keys from `a` up to `b`; eve, who may do
- * nothing. Each has the own name for a password.
+ * A fixture with three users: root; ann, who may read and write the keys in [`a`, `b`); and eve,
+ * who has no permissions. Each password equals the username.
  */
 import { encodeUtf8, type Metadata } from '@conclave/base';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
@@ -28,7 +28,7 @@ export class SecuredBench extends Bench {
     return this;
   }
 
-  /** Metadata of a call by this user, who logs in for it. */
+  /** Logs in as this user and returns the metadata with the token. */
   by(name: string): Metadata {
     const { token } = this.ok(`${AUTH}/Authenticate`, { name, password: name });
     return new Map([['token', token]]);
