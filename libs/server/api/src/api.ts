@@ -74,7 +74,7 @@ export class Api implements CallHandler {
     const tracked = new TrackedCall(call);
     if (release !== null) tracked.onEnd(release);
     const stream = new Stream(this.#api, tracked);
-    if (scope.requiresLeader) tracked.onEnd(this.#leaderLoss.watch(() => stream.lost()));
+    if (scope.requiresLeader) tracked.onEnd(this.#leaderLoss.watch(() => stream.fail('no-leader')));
     return tracked.events(stream);
   }
 }

@@ -14,9 +14,10 @@ import {
   type TraceSpan,
 } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
-import { type Codec, DecodeError } from '@conclave/wire';
+import type { Codec } from '@conclave/wire';
 import type { ApiContext } from './context.js';
 import { type ApiErrorCode, failureOf } from './error-table.js';
+import { decodeAnswer } from './insight/member-link.js';
 import type { UnaryCall } from './unary.js';
 
 const FORWARDED = 'conclave-forwarded';
@@ -175,14 +176,4 @@ export function forwardUnary<T>(
       (code) => call.fail(code),
     ),
   );
-}
-
-/** Decodes a response from another member. Returns null if it is malformed. */
-export function decodeAnswer<T>(codec: Codec<T>, bytes: Uint8Array): T | null {
-  try {
-    return codec.decode(bytes);
-  } catch (error) {
-    if (error instanceof DecodeError) return null;
-    throw error;
-  }
 }

@@ -13,24 +13,18 @@
  * States: `idle`, `round` (a round is in progress, and further requests are queued) and `ended`.
  * Input is paused while `REQUESTS_MAX` requests are queued.
  */
-import {
-  EMPTY_BYTES,
-  type Revision,
-  type ServerCall,
-  type ServerCallEvents,
-  Status,
-} from '@conclave/base';
+import { EMPTY_BYTES, type Revision, Status } from '@conclave/base';
 import type { Cancel, ReplicaErrorCode } from '@conclave/replica';
 import {
-  DecodeError,
   LeaseCheckpointRequest,
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
   RequestField,
 } from '@conclave/wire';
-import { type ApiContext, type StreamReader, bare } from './context.js';
-import { type ApiErrorCode, failureOf } from './error-table.js';
-import { askLeader, decodeAnswer, isRetryable, retryAtLeader, wasForwarded } from './forward.js';
+import { type StreamReader, bare } from './context.js';
+import { askLeader, isRetryable, retryAtLeader, wasForwarded } from './forward.js';
+import { decodeAnswer } from './insight/member-link.js';
+import { StreamingCall } from './streaming-call.js';
 
 const REQUESTS_MAX = 1_024;
 /** The polling interval while waiting for a revocation or a new leader. */
@@ -42,9 +36,7 @@ interface Asked {
   readonly revision: Revision;
 }
 
-export class KeepAliveCall implements ServerCallEvents, StreamReader {
-  readonly #api: ApiContext;
-  readonly #call: ServerCall;
+export class KeepAliveCall extends StreamingCall implements StreamReader {
   #queue: Asked[] = [];
   #round: Asked[] = [];
   /** The last response without its header. Most streams renew the same lease repeatedly. */
@@ -57,22 +49,10 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
   #overCredit = false;
   #paused = false;
 
-  constructor(api: ApiContext, call: ServerCall) {
-    this.#api = api;
-    this.#call = call;
-  }
-
   message(bytes: Uint8Array): void {
-    if (this.#state === 'ended') return;
-    let id: bigint;
-    try {
-      id = LeaseKeepAliveRequest.decode(bytes).ID;
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      const text = `grpc: failed to unmarshal the received message: ${error.message}`;
-      return this.#end(Status.INTERNAL, text);
-    }
-    this.#queue.push({ id, revision: this.#api.replica.machine.store.revision });
+    const request = this.decode(LeaseKeepAliveRequest, bytes);
+    if (request === null) return;
+    this.#queue.push({ id: request.ID, revision: this.api.replica.machine.store.revision });
     this.#throttle();
     this.#next();
   }
@@ -82,7 +62,7 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
     this.#next();
   }
 
-  cancelled(): void {
+  protected release(): void {
     this.#state = 'ended';
     this.#cancel?.();
   }
@@ -92,59 +72,55 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
     this.#throttle();
   }
 
-  lost(): void {
-    this.#fail('no-leader');
-  }
-
   /**
    * Starts a round with all queued requests, or ends the stream if the client has half-closed it.
    */
   #next(): void {
     if (this.#state !== 'idle') return;
     if (this.#queue.length === 0) {
-      if (this.#halfClosed) this.#end(Status.OK, '');
+      if (this.#halfClosed) this.end(Status.OK, '');
       return;
     }
     this.#state = 'round';
     this.#round = this.#queue;
     this.#queue = [];
     this.#throttle();
-    this.#roundDeadlineMs = this.#api.replica.nowMs + this.#api.requestTimeoutMs;
+    this.#roundDeadlineMs = this.api.replica.nowMs + this.api.requestTimeoutMs;
     this.#begin();
   }
 
   #begin(): void {
-    if (this.#api.replica.isLeader) return this.#confirm();
-    if (wasForwarded(this.#call.headers.metadata)) return this.#fail('no-leader');
+    if (this.api.replica.isLeader) return this.#confirm();
+    if (wasForwarded(this.call.headers.metadata)) return this.fail('no-leader');
     this.#forward();
   }
 
   #confirm(): void {
-    this.#api.reads.add(this);
+    this.api.reads.add(this);
   }
 
   confirmed(error: ReplicaErrorCode | null): void {
     if (this.#state !== 'round') return;
     if (error === 'leader-changed' || error === 'no-leader') return this.#again();
-    if (error !== null) return this.#fail(error);
+    if (error !== null) return this.fail(error);
     this.#renew();
   }
 
   /** Renews the leases of the round in order, until one has to wait. */
   #renew(): void {
-    const { machine, nowMs } = this.#api.replica;
+    const { machine, nowMs } = this.api.replica;
     const { leases } = machine;
     while (this.#round.length > 0) {
       const { id, revision } = this.#round[0] as Asked;
-      const refusal = this.#api.access.leaseRefusal(this.#call.headers, id, 'write');
-      if (refusal !== null) return this.#fail(refusal);
+      const refusal = this.api.access.leaseRefusal(this.call.headers, id, 'write');
+      if (refusal !== null) return this.fail(refusal);
       const renewed = leases.renew(id, nowMs);
       if (renewed === 'not-primary') return this.#again();
       if (renewed === 'expired') return this.#waitUntilGone(id);
       if (renewed === 'checkpointed') return this.#reset();
       this.#round.shift();
       if (renewed !== 'not-found') {
-        this.#api.ports.probe.count('etcd_debugging_lease_renewed_total');
+        this.api.ports.probe.count('etcd_debugging_lease_renewed_total');
       }
       this.#answer(id, revision, renewed === 'not-found' ? 0 : renewed);
       if (this.#state !== 'round') return;
@@ -155,7 +131,7 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
 
   /** Clears the checkpoints of all leases in the round with one log entry. */
   #reset(): void {
-    const { machine, term } = this.#api.replica;
+    const { machine, term } = this.api.replica;
     const ids = new Set(this.#round.map(({ id }) => id));
     const checkpoints = [...ids]
       .filter((id) => machine.leases.needsReset(id))
@@ -163,27 +139,27 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
     const index = machine.appliedIndex;
     const body = LeaseCheckpointRequest.encode({ checkpoints, term, index });
     const request = bare(RequestField.LEASE_CHECKPOINT, body);
-    const leftMs = this.#roundDeadlineMs - this.#api.replica.nowMs;
-    if (leftMs <= 0) return this.#fail('timeout');
+    const leftMs = this.#roundDeadlineMs - this.api.replica.nowMs;
+    if (leftMs <= 0) return this.fail('timeout');
     this.#hold(() =>
-      this.#api.replica.propose(request, leftMs, (result) => {
+      this.api.replica.propose(request, leftMs, (result) => {
         if (this.#state !== 'round') return;
         if (result.ok) return this.#confirm();
         if (result.code === 'leader-changed' || result.code === 'no-leader') return this.#again();
-        this.#fail(result.code);
+        this.fail(result.code);
       }),
     );
   }
 
   #waitUntilGone(id: bigint): void {
-    const { replica } = this.#api;
+    const { replica } = this.api;
     this.#hold(() =>
       replica.after(GONE_POLL_MS, () => {
         if (this.#state !== 'round') return;
         const { leases } = replica.machine;
         if (!leases.primary) return this.#again();
         if (!leases.exists(id)) return this.#renew();
-        if (replica.nowMs >= this.#roundDeadlineMs) return this.#fail('timeout');
+        if (replica.nowMs >= this.#roundDeadlineMs) return this.fail('timeout');
         this.#waitUntilGone(id);
       }),
     );
@@ -192,9 +168,9 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
   /** Restarts the round after a leader change. */
   #again(): void {
     this.#hold(() =>
-      this.#api.replica.after(GONE_POLL_MS, () => {
+      this.api.replica.after(GONE_POLL_MS, () => {
         if (this.#state !== 'round') return;
-        if (this.#api.replica.nowMs >= this.#roundDeadlineMs) return this.#fail('timeout');
+        if (this.api.replica.nowMs >= this.#roundDeadlineMs) return this.fail('timeout');
         this.#begin();
       }),
     );
@@ -203,22 +179,22 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
   #forward(): void {
     this.#hold(() =>
       retryAtLeader(
-        this.#api,
+        this.api,
         (again) => {
-          if (this.#api.replica.isLeader) {
+          if (this.api.replica.isLeader) {
             this.#confirm();
             return () => undefined;
           }
           const requests = this.#round.map(({ id }) => LeaseKeepAliveRequest.encode({ ID: id }));
-          const { headers: head } = this.#call;
-          return askLeader(this.#api, head, requests, this.#api.requestTimeoutMs, (reached) => {
+          const { headers: head } = this.call;
+          return askLeader(this.api, head, requests, this.api.requestTimeoutMs, (reached) => {
             if (this.#state !== 'round') return;
             if (reached.ok && this.#relay(reached.messages)) return;
             if (reached.ok || isRetryable(reached.code, reached.message)) again();
-            else this.#end(reached.code, reached.message);
+            else this.end(reached.code, reached.message);
           });
         },
-        (code) => this.#fail(code),
+        (code) => this.fail(code),
       ),
     );
   }
@@ -246,7 +222,7 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
     if (ID !== this.#said.ID || TTL !== this.#said.TTL) {
       this.#said = { ID, TTL, body: LeaseKeepAliveResponse.encode({ header: null, ID, TTL }) };
     }
-    if (!this.#call.send(this.#api.answer(revision, this.#said.body))) {
+    if (!this.call.send(this.api.answer(revision, this.#said.body))) {
       this.#overCredit = true;
       this.#throttle();
     }
@@ -257,25 +233,13 @@ export class KeepAliveCall implements ServerCallEvents, StreamReader {
     const full = this.#overCredit || this.#queue.length >= REQUESTS_MAX;
     if (full === this.#paused) return;
     this.#paused = full;
-    if (full) this.#call.pauseInput();
-    else this.#call.resumeInput();
+    if (full) this.call.pauseInput();
+    else this.call.resumeInput();
   }
 
   #hold(begin: () => Cancel): void {
     const wait = ++this.#waits;
     const cancel = begin();
     if (wait === this.#waits) this.#cancel = cancel;
-  }
-
-  #fail(code: ApiErrorCode): void {
-    const failure = failureOf(code);
-    this.#end(failure.code, failure.message);
-  }
-
-  #end(code: Parameters<ServerCall['end']>[0], message: string): void {
-    if (this.#state === 'ended') return;
-    this.#state = 'ended';
-    this.#cancel?.();
-    this.#call.end(code, message);
   }
 }

@@ -7,6 +7,8 @@
 import { fromByteString } from '@conclave/base';
 import { MAX_TTL_SECONDS } from '@conclave/lease';
 import {
+  type Codec,
+  type ResponseHeader,
   LeaseGrantRequest,
   LeaseLeasesResponse,
   LeaseTimeToLiveRequest,
@@ -14,7 +16,6 @@ import {
   RequestField,
 } from '@conclave/wire';
 import type { ApiContext } from './context.js';
-import { forwardUnary } from './forward.js';
 import { LEASE_COST_BYTES } from './kv-check.js';
 import type { UnaryCall } from './unary.js';
 
@@ -52,20 +53,35 @@ export function leaseRevoke(api: ApiContext, call: UnaryCall, body: Uint8Array):
 /** Served by the leader, because only the leader knows the deadlines. */
 export function leaseTimeToLive(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = LeaseTimeToLiveRequest.decode(body);
-  if (!api.replica.isLeader) {
-    return forwardUnary(api, call, body, LeaseTimeToLiveResponse, (response) => {
-      api.reply(call, LeaseTimeToLiveResponse.encode({ ...response, header: null }));
+  atLessor(api, call, body, LeaseTimeToLiveResponse, () => {
+    const refusal = request.keys ? api.access.leaseRefusal(call.head, request.ID, 'read') : null;
+    if (refusal !== null) return call.fail(refusal);
+    api.reply(call, remaining(api, request));
+  });
+}
+
+/**
+ * Runs `serve` on the leader once it has applied its commit index. A follower forwards the request.
+ */
+export function atLessor<T extends { header: ResponseHeader | null }>(
+  api: ApiContext,
+  call: UnaryCall,
+  body: Uint8Array,
+  codec: Codec<T>,
+  answer: () => void,
+): void {
+  const { replica } = api;
+  if (!replica.isLeader) {
+    return forwardUnary(api, call, body, codec, (response) => {
+      api.reply(call, codec.encode({ ...response, header: null }));
     });
   }
-  const { commitIndex } = api.replica;
   call.hold(() =>
-    api.replica.whenApplied(commitIndex, APPLIED_WAIT_MS, (applied) => {
+    replica.whenApplied(replica.commitIndex, APPLIED_WAIT_MS, (applied) => {
       if (call.isFinished) return;
-      if (!applied) return call.fail('applied-index-slow');
-      if (!api.replica.machine.leases.primary) return call.fail('no-leader');
-      const refusal = request.keys ? api.access.leaseRefusal(call.head, request.ID, 'read') : null;
-      if (refusal !== null) return call.fail(refusal);
-      api.reply(call, remaining(api, request));
+      if (!applied) call.fail('applied-index-slow');
+      else if (!replica.machine.leases.primary) call.fail('no-leader');
+      else answer();
     }),
   );
 }

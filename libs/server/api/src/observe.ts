@@ -6,10 +6,9 @@
  * it watches the leader's key until that is deleted. Nothing is queued for a slow client: the watch
  * is closed, and later reopened after the last revision that was sent.
  */
-import { type ServerCall, type ServerCallEvents, Status } from '@conclave/base';
+import { Status } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
 import {
-  DecodeError,
   EventType,
   type KeyValue,
   LeaderRequest,
@@ -17,43 +16,25 @@ import {
   RangeResponse,
   type WatchResponse,
 } from '@conclave/wire';
-import type { ApiContext } from './context.js';
 import { type ApiErrorCode, failureOf } from './error-table.js';
 import { firstUnder, prefixOf, prefixRange, watchFrom } from './recipe.js';
+import { ServerStreamingCall } from './streaming-call.js';
 
 const NOTHING = new Uint8Array(0);
 
-export class ObserveCall implements ServerCallEvents {
-  readonly #api: ApiContext;
-  readonly #call: ServerCall;
-  #prefix: string | null = null;
-  #ended = false;
+export class ObserveCall extends ServerStreamingCall<LeaderRequest> {
+  protected readonly codec = LeaderRequest;
+  #prefix = '';
   #cancel: Cancel | null = null;
   /** Runs when the client has read the pending messages. */
   #resume: (() => void) | null = null;
 
-  constructor(api: ApiContext, call: ServerCall) {
-    this.#api = api;
-    this.#call = call;
-  }
-
-  message(bytes: Uint8Array): void {
-    if (this.#ended || this.#prefix !== null) return;
-    try {
-      this.#prefix = prefixOf(LeaderRequest.decode(bytes).name);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      return this.#end(Status.INTERNAL, `grpc: error unmarshalling request: ${error.message}`);
-    }
+  protected start({ name }: LeaderRequest): void {
+    this.#prefix = prefixOf(name);
     this.#look();
   }
 
-  halfClosed(): void {
-    if (this.#prefix === null) this.#end(Status.INTERNAL, 'unexpected EOF');
-  }
-
-  cancelled(): void {
-    this.#ended = true;
+  protected release(): void {
     this.#cancel?.();
     this.#cancel = null;
   }
@@ -61,34 +42,29 @@ export class ObserveCall implements ServerCallEvents {
   drained(): void {
     const resume = this.#resume;
     this.#resume = null;
-    if (resume !== null && !this.#ended) resume();
-  }
-
-  lost(): void {
-    const failure = failureOf('no-leader');
-    this.#end(failure.code, failure.message);
+    if (resume !== null && !this.isEnded) resume();
   }
 
   #look(): void {
     this.#cancel = null;
-    const cancel = this.#api.replica.linearizableRead(this.#api.requestTimeoutMs, (error) => {
-      if (this.#ended) return;
-      const request = firstUnder(this.#prefix as string);
-      const refusal = error ?? this.#api.access.keyRefusal(this.#call.headers, 'range', request);
-      if (refusal !== null) return this.#fail(refusal);
-      this.#api.replica.machine.store.range(request, (result) => {
-        if (this.#ended) return;
-        if (!result.ok) return this.#fail(result.code);
+    const cancel = this.api.replica.linearizableRead(this.api.requestTimeoutMs, (error) => {
+      if (this.isEnded) return;
+      const request = firstUnder(this.#prefix);
+      const refusal = error ?? this.api.access.keyRefusal(this.call.headers, 'range', request);
+      if (refusal !== null) return this.#failAsUnknown(refusal);
+      this.api.replica.machine.store.range(request, (result) => {
+        if (this.isEnded) return;
+        if (!result.ok) return this.#failAsUnknown(result.code);
         const kv = RangeResponse.decode(result.body).kvs[0];
         if (kv === undefined) this.#wait(result.revision);
         else this.#send(kv, result.revision, () => this.#follow(kv.key, result.revision + 1));
       });
     });
-    if (this.#cancel === null && !this.#ended) this.#cancel = cancel;
+    if (this.#cancel === null && !this.isEnded) this.#cancel = cancel;
   }
 
   #wait(revision: number): void {
-    this.#watch(prefixRange(this.#prefix as string), revision, (response) => {
+    this.#watch(prefixRange(this.#prefix), revision, (response) => {
       // Deletes are irrelevant while there is no leader.
       const put = response.events.find((event) => event.type === EventType.PUT);
       const kv = put?.kv ?? null;
@@ -122,8 +98,8 @@ export class ObserveCall implements ServerCallEvents {
     visit: (response: WatchResponse) => boolean,
   ): void {
     this.#cancel?.();
-    this.#cancel = watchFrom(this.#api, this.#call.headers, range, startRevision, (response) => {
-      if (this.#ended) return false;
+    this.#cancel = watchFrom(this.api, this.call.headers, range, startRevision, (response) => {
+      if (this.isEnded) return false;
       if (response.canceled) {
         this.#look();
         return false;
@@ -138,19 +114,11 @@ export class ObserveCall implements ServerCallEvents {
   }
 
   #sendNow(kv: KeyValue, revision: number): boolean {
-    return this.#call.send(this.#api.answer(revision, LeaderResponse.encode({ header: null, kv })));
+    return this.call.send(this.api.answer(revision, LeaderResponse.encode({ header: null, kv })));
   }
 
   /** Uses status UNKNOWN, because etcd loses the code of an internal failure. */
-  #fail(code: ApiErrorCode): void {
-    this.#end(Status.UNKNOWN, failureOf(code).message);
-  }
-
-  #end(code: Parameters<ServerCall['end']>[0], message: string): void {
-    if (this.#ended) return;
-    this.#ended = true;
-    this.#cancel?.();
-    this.#cancel = null;
-    this.#call.end(code, message);
+  #failAsUnknown(code: ApiErrorCode): void {
+    this.end(Status.UNKNOWN, failureOf(code).message);
   }
 }

@@ -8,17 +8,10 @@
  * A sort target without a sort order sorts as Range does, and therefore reads everything as one
  * chunk. (etcd sorts each chunk separately, which duplicates or skips keys.)
  */
-import {
-  RESUMABLE,
-  type Revision,
-  type ServerCall,
-  type ServerCallEvents,
-  Status,
-} from '@conclave/base';
+import { RESUMABLE, type Revision, type ServerCall, Status } from '@conclave/base';
 import type { KeyGlob, RangeResult } from '@conclave/mvcc';
 import type { Cancel } from '@conclave/replica';
 import {
-  DecodeError,
   KeyValue,
   RangeRequest,
   RangeResponse,
@@ -28,9 +21,10 @@ import {
   SortTarget,
 } from '@conclave/wire';
 import type { ApiContext } from './context.js';
-import { type ApiErrorCode, failureOf } from './error-table.js';
+import type { ApiErrorCode } from './error-table.js';
 import { globOf, narrowed } from './key-glob.js';
 import { checkRange } from './kv-check.js';
+import { ServerStreamingCall } from './streaming-call.js';
 
 const FIRST_CHUNK_KEYS = 10;
 const CHUNK_KEYS_MAX = 65_536;
@@ -39,12 +33,10 @@ const MESSAGE_BYTES_MAX = 2 * 1024 * 1024;
 
 type Fields = Partial<RangeResponse>;
 
-export class RangeStream implements ServerCallEvents {
-  readonly #api: ApiContext;
-  readonly #call: ServerCall;
+export class RangeStream extends ServerStreamingCall<RangeRequest> {
+  protected readonly codec = RangeRequest;
   #request: RangeRequest | null = null;
   #glob: KeyGlob | null = null;
-  #ended = false;
   #waitingForCredit = false;
   #cancel: Cancel | null = null;
   /** The store's revision when the stream began. */
@@ -61,41 +53,28 @@ export class RangeStream implements ServerCallEvents {
   #final: Fields | null = null;
 
   constructor(api: ApiContext, call: ServerCall) {
-    this.#api = api;
-    this.#call = call;
+    super(api, call);
     this.#tellsRevision = call.headers.metadata.has(RESUMABLE);
   }
 
-  message(bytes: Uint8Array): void {
-    if (this.#request !== null || this.#ended) return;
-    try {
-      this.#request = RangeRequest.decode(bytes);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      return this.#end(Status.INTERNAL, `grpc: error unmarshalling request: ${error.message}`);
-    }
-    const fault = faultOf(this.#request);
-    if (fault !== null) return this.#fail(fault);
-    const glob = globOf(this.#call.headers.metadata);
-    if (typeof glob === 'string') return this.#end(Status.INVALID_ARGUMENT, glob);
+  protected start(request: RangeRequest): void {
+    const fault = faultOf(request);
+    if (fault !== null) return this.fail(fault);
+    const glob = globOf(this.call.headers.metadata);
+    if (typeof glob === 'string') return this.end(Status.INVALID_ARGUMENT, glob);
     this.#glob = glob;
-    this.#request = narrowed(this.#request, glob);
+    this.#request = narrowed(request, glob);
     if (this.#request.serializable) return this.#read();
-    const cancel = this.#api.replica.linearizableRead(this.#api.requestTimeoutMs, (error) => {
+    const cancel = this.api.replica.linearizableRead(this.api.requestTimeoutMs, (error) => {
       this.#cancel = null;
-      if (this.#ended) return;
-      if (error !== null) this.#fail(error);
+      if (this.isEnded) return;
+      if (error !== null) this.fail(error);
       else this.#read();
     });
-    if (!this.#ended && this.#storeRevision === 0) this.#cancel = cancel;
+    if (!this.isEnded && this.#storeRevision === 0) this.#cancel = cancel;
   }
 
-  halfClosed(): void {
-    if (this.#request === null) this.#end(Status.INTERNAL, 'unexpected EOF');
-  }
-
-  cancelled(): void {
-    this.#ended = true;
+  protected release(): void {
     this.#cancel?.();
   }
 
@@ -105,15 +84,11 @@ export class RangeStream implements ServerCallEvents {
     this.#next();
   }
 
-  lost(): void {
-    this.#fail('no-leader');
-  }
-
   #read(): void {
     const request = this.#request as RangeRequest;
-    const refusal = this.#api.access.keyRefusal(this.#call.headers, 'range', request);
-    if (refusal !== null) return this.#fail(refusal);
-    const { store } = this.#api.replica.machine;
+    const refusal = this.api.access.keyRefusal(this.call.headers, 'range', request);
+    if (refusal !== null) return this.fail(refusal);
+    const { store } = this.api.replica.machine;
     if (this.#storeRevision === 0) this.#storeRevision = store.revision;
     const revision = this.#revision;
     if (request.countOnly || request.sortTarget !== SortTarget.KEY) {
@@ -134,15 +109,15 @@ export class RangeStream implements ServerCallEvents {
   }
 
   #whole(result: RangeResult): void {
-    if (this.#ended) return;
-    if (!result.ok) return this.#fail(result.code);
+    if (this.isEnded) return;
+    if (!result.ok) return this.fail(result.code);
     const { kvs, more, count } = RangeResponse.decode(result.body);
     this.#take(kvs, { more, count });
   }
 
   #chunk(result: RangeResult, asked: number): void {
-    if (this.#ended) return;
-    if (!result.ok) return this.#fail(result.code);
+    if (this.isEnded) return;
+    if (!result.ok) return this.fail(result.code);
     const request = this.#request as RangeRequest;
     const { kvs, more } = RangeResponse.decode(result.body);
     if (this.#sent === 0) this.#count = result.count;
@@ -173,9 +148,9 @@ export class RangeStream implements ServerCallEvents {
     const rangeResponse = RangeResponse.create({ kvs });
     const readRevision = this.#tellsRevision ? this.#revision : 0;
     this.#tellsRevision = false;
-    const sent = this.#call.send(RangeStreamResponse.encode({ rangeResponse, readRevision }));
+    const sent = this.call.send(RangeStreamResponse.encode({ rangeResponse, readRevision }));
     if (!sent) this.#waitingForCredit = true;
-    else this.#api.ports.scheduler.yieldTo(() => this.#next());
+    else this.api.ports.scheduler.yieldTo(() => this.#next());
   }
 
   /** Takes as many rows as fit into a message, and at least one if any remain. */
@@ -192,7 +167,7 @@ export class RangeStream implements ServerCallEvents {
   }
 
   #next(): void {
-    if (this.#ended) return;
+    if (this.isEnded) return;
     if (this.#at < this.#rows.length) this.#send();
     else this.#read();
   }
@@ -202,27 +177,16 @@ export class RangeStream implements ServerCallEvents {
    * above twice that size.
    */
   #resize(bytes: number, keys: number): void {
-    const measure = this.#api.options.maxRequestBytes;
+    const measure = this.api.options.maxRequestBytes;
     if (bytes < measure / 2) this.#chunkKeys = Math.min(keys * 2, CHUNK_KEYS_MAX);
     else if (bytes > measure * 2) this.#chunkKeys = Math.max(1, keys >>> 1);
   }
 
   #last(kvs: KeyValue[], fields: Fields): void {
-    const header = ResponseHeader.decode(this.#api.header(this.#storeRevision));
+    const header = ResponseHeader.decode(this.api.header(this.#storeRevision));
     const rangeResponse = RangeResponse.create({ ...fields, header, kvs });
-    this.#call.send(RangeStreamResponse.encode({ rangeResponse, readRevision: 0 }));
-    this.#end(Status.OK, '');
-  }
-
-  #fail(code: ApiErrorCode): void {
-    const failure = failureOf(code);
-    this.#end(failure.code, failure.message);
-  }
-
-  #end(code: Parameters<ServerCall['end']>[0], message: string): void {
-    if (this.#ended) return;
-    this.#ended = true;
-    this.#call.end(code, message);
+    this.call.send(RangeStreamResponse.encode({ rangeResponse, readRevision: 0 }));
+    this.end(Status.OK, '');
   }
 }
 

@@ -1,5 +1,5 @@
 /** Maps each RPC to its implementation. A service method without one is a compile error. */
-import { type ServerCall, type ServerCallEvents, assertDefined } from '@conclave/base';
+import { type ServerCall, assertDefined } from '@conclave/base';
 import {
   AuthService,
   ChangesService,
@@ -62,18 +62,14 @@ import { ObserveCall } from './observe.js';
 import { RangeStream } from './range-stream.js';
 import { sessionClose, sessionOpen } from './session.js';
 import { SnapshotCall } from './snapshot-call.js';
+import type { StreamingCall } from './streaming-call.js';
 import { fetchTokens, renewTokens } from './token-service.js';
 import { doV2 } from './v2.js';
 import { v2Stats } from './v2-stats.js';
 import { V2WaitCall } from './v2-wait.js';
 import { WatchCall } from './watch.js';
 
-/** The handler of a streaming call. */
-export interface StreamCall extends ServerCallEvents {
-  lost(): void;
-}
-
-export type OpenStream = new (api: ApiContext, call: ServerCall) => StreamCall;
+export type OpenStream = new (api: ApiContext, call: ServerCall) => StreamingCall;
 
 /** A function implements a unary method, and a class implements a streaming method. */
 export type Served =

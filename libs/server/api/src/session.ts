@@ -2,17 +2,16 @@
 import { EMPTY_BYTES } from '@conclave/base';
 import { RequestField, SessionClose, SessionOpen } from '@conclave/wire';
 import { type ApiContext, bare } from './context.js';
-import { sessionIdOf } from './session-metadata.js';
 import type { UnaryCall } from './unary.js';
 
 export function sessionOpen(api: ApiContext, call: UnaryCall): void {
-  const session = sessionIdOf(call.head.metadata);
+  const { session } = call.scope;
   if (session === null || session === 0n) return call.fail('bad-session');
   propose(api, call, RequestField.SESSION_OPEN, SessionOpen.encode({ session }));
 }
 
 export function sessionClose(api: ApiContext, call: UnaryCall): void {
-  const session = sessionIdOf(call.head.metadata);
+  const { session } = call.scope;
   if (session === null || session === 0n) return call.fail('bad-session');
   propose(api, call, RequestField.SESSION_CLOSE, SessionClose.encode({ session }));
 }

@@ -8,11 +8,10 @@
  * After a lost connection, a Conclave client can resume by sending the backup's ID and an offset as
  * `BACKUP_POSITION` metadata to the member that still holds the backup.
  */
-import { BACKUP_POSITION, type ServerCall, Status } from '@conclave/base';
-import { DecodeError, SnapshotRequest, SnapshotResponse } from '@conclave/wire';
-import type { ApiContext } from './context.js';
-import { failureOf } from './error-table.js';
+import { BACKUP_POSITION, Status, type StatusCode } from '@conclave/base';
+import { SnapshotRequest, SnapshotResponse } from '@conclave/wire';
 import type { BackupBytes, BackupSource } from './options.js';
+import { ServerStreamingCall } from './streaming-call.js';
 
 const REFUSALS = {
   'too-many': Status.RESOURCE_EXHAUSTED,
@@ -23,11 +22,8 @@ const REFUSALS = {
 /** Eight chunks of 32 KiB fill the flow-control window of a call. */
 const PIECES_A_TURN = 8;
 
-export class SnapshotCall {
-  readonly #api: ApiContext;
-  readonly #call: ServerCall;
-  #asked = false;
-  #ended = false;
+export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
+  protected readonly codec = SnapshotRequest;
   #startMs = 0;
   #waitingForCredit = false;
   #piecesThisTurn = 0;
@@ -35,42 +31,17 @@ export class SnapshotCall {
   #source: BackupSource | null = null;
   #reading: BackupBytes | null = null;
 
-  constructor(api: ApiContext, call: ServerCall) {
-    this.#api = api;
-    this.#call = call;
-  }
-
-  message(bytes: Uint8Array): void {
-    if (this.#asked || this.#ended) return;
-    this.#asked = true;
-    try {
-      SnapshotRequest.decode(bytes);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      return this.#end(Status.INTERNAL, `grpc: error unmarshalling request: ${error.message}`);
-    }
-    const source = this.#api.ports.backups;
+  protected start(): void {
+    const source = this.api.ports.backups;
     if (source === undefined) {
-      return this.#end(
-        Status.UNIMPLEMENTED,
-        'conclave: snapshots are not available on this member',
-      );
+      return this.end(Status.UNIMPLEMENTED, 'conclave: snapshots are not available on this member');
     }
-    const place = placeOf(this.#call.headers.metadata.get(BACKUP_POSITION));
+    const place = placeOf(this.call.headers.metadata.get(BACKUP_POSITION));
     if (place === 'bad') {
       const text = `conclave: metadata ${BACKUP_POSITION} must have the form <id>:<offset>`;
-      return this.#end(Status.INVALID_ARGUMENT, text);
+      return this.end(Status.INVALID_ARGUMENT, text);
     }
     this.#open(source, place);
-  }
-
-  halfClosed(): void {
-    if (!this.#asked) this.#end(Status.INTERNAL, 'unexpected EOF');
-  }
-
-  cancelled(): void {
-    this.#ended = true;
-    this.#letGo(true);
   }
 
   drained(): void {
@@ -79,36 +50,31 @@ export class SnapshotCall {
     this.#next();
   }
 
-  lost(): void {
-    const failure = failureOf('no-leader');
-    this.#end(failure.code, failure.message);
-  }
-
   #open(source: BackupSource, place: { id: string; offset: number } | null): void {
     this.#source = source;
-    this.#startMs = this.#api.replica.nowMs;
+    this.#startMs = this.api.replica.nowMs;
     const cancel = source.open(place, (refusal, reading) => {
       this.#cancel = null;
-      if (this.#ended) {
+      if (this.isEnded) {
         if (reading !== null) source.close(reading, false);
         return;
       }
       if (refusal !== null) {
-        return this.#end(REFUSALS[refusal.code], `conclave: snapshot: ${refusal.text}`);
+        return this.end(REFUSALS[refusal.code], `conclave: snapshot: ${refusal.text}`);
       }
       this.#reading = reading;
       this.#next();
     });
-    if (!this.#ended && this.#reading === null) this.#cancel = cancel;
+    if (!this.isEnded && this.#reading === null) this.#cancel = cancel;
   }
 
   #next(): void {
     const reading = this.#reading;
-    if (reading === null || this.#ended) return;
+    if (reading === null || this.isEnded) return;
     reading.read((failure, blob) => {
-      if (this.#ended) return;
+      if (this.isEnded) return;
       if (failure !== null) {
-        return this.#end(Status.UNAVAILABLE, `conclave: snapshot: ${failure}`);
+        return this.end(Status.UNAVAILABLE, `conclave: snapshot: ${failure}`);
       }
       if (blob === null) return this.#last(reading);
       const writable = this.#send(reading.bytes - reading.offset, blob);
@@ -119,7 +85,7 @@ export class SnapshotCall {
   }
 
   #yield(): void {
-    this.#api.ports.scheduler.yieldTo(() => {
+    this.api.ports.scheduler.yieldTo(() => {
       this.#piecesThisTurn = 0;
       this.#next();
     });
@@ -128,30 +94,23 @@ export class SnapshotCall {
   #last(reading: BackupBytes): void {
     this.#send(0, reading.sha256);
     this.#source?.close(reading, false);
-    const { replica, ports } = this.#api;
+    const { replica, ports } = this.api;
     const seconds = (replica.nowMs - this.#startMs) / 1_000;
     ports.probe.observe('etcd_disk_backend_snapshot_duration_seconds', seconds);
     this.#reading = null;
-    this.#end(Status.OK, '');
+    this.end(Status.OK, '');
   }
 
   #send(remainingBytes: number, blob: Uint8Array): boolean {
-    const version = this.#api.replica.machine.clusterVersion;
+    const version = this.api.replica.machine.clusterVersion;
     const message = SnapshotResponse.encode({ header: null, remainingBytes, blob, version });
-    return this.#call.send(message);
+    return this.call.send(message);
   }
 
-  #end(code: Parameters<ServerCall['end']>[0], message: string): void {
-    if (this.#ended) return;
-    this.#ended = true;
-    this.#letGo(code !== Status.OK);
-    this.#call.end(code, message);
-  }
-
-  #letGo(useful: boolean): void {
+  protected release(code: StatusCode): void {
     this.#cancel?.();
     this.#cancel = null;
-    if (this.#reading !== null) this.#source?.close(this.#reading, useful);
+    if (this.#reading !== null) this.#source?.close(this.#reading, code !== Status.OK);
     this.#reading = null;
   }
 }

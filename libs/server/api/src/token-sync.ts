@@ -24,8 +24,7 @@ import {
   TokensService,
 } from '@conclave/wire';
 import { loginIndexOf } from './access.js';
-import { decodeAnswer } from './forward.js';
-import { whenLinked } from './insight/member-link.js';
+import { decodeAnswer, whenLinked } from './insight/member-link.js';
 
 /** Uses are batched for this long. */
 const REPORT_DELAY_MS = 50;

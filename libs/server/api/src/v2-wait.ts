@@ -5,51 +5,31 @@
  * Nothing is queued for a slow client. Missed events are read from the history, and the stream ends
  * if they are no longer there.
  */
-import { type ServerCall, type ServerCallEvents, Status, type StatusCode } from '@conclave/base';
+import { Status } from '@conclave/base';
 import { type V2Event, V2Fault, V2FaultCode, type WaitQuery, v2RequestFault } from '@conclave/v2';
-import { DecodeError, V2Request } from '@conclave/wire';
-import type { ApiContext } from './context.js';
-import { type ApiErrorCode, failureOf } from './error-table.js';
+import { V2Request } from '@conclave/wire';
 import { v2Answer, v2Failure, whenV2 } from './v2.js';
+import { ServerStreamingCall } from './streaming-call.js';
 
 const WAITS_MAX = 131_072;
 
-export class V2WaitCall implements ServerCallEvents {
-  readonly #api: ApiContext;
-  readonly #call: ServerCall;
+export class V2WaitCall extends ServerStreamingCall<V2Request> {
+  protected readonly codec = V2Request;
   #request: V2Request | null = null;
   /** The query for the next event, or null before the watch has started. */
   #query: WaitQuery | null = null;
   #isFull = false;
-  #isOver = false;
   #cancel: (() => void) | null = null;
 
-  constructor(api: ApiContext, call: ServerCall) {
-    this.#api = api;
-    this.#call = call;
-  }
-
-  message(bytes: Uint8Array): void {
-    if (this.#isOver || this.#request !== null) return;
-    let request: V2Request;
-    try {
-      request = V2Request.decode(bytes);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      return this.#end(Status.INTERNAL, `grpc: error unmarshalling request: ${error.message}`);
-    }
+  protected start(request: V2Request): void {
     this.#request = request;
-    const stop = whenV2(this.#api, (isThere) => {
-      if (this.#isOver) return;
+    const stop = whenV2(this.api, (isThere) => {
+      if (this.isEnded) return;
       if (isThere) this.#begin(request);
-      else this.#fail('unknown-request');
+      else this.fail('unknown-request');
     });
     // If the watch started synchronously, it has already set its own cancel function.
     this.#cancel ??= stop;
-  }
-
-  halfClosed(): void {
-    if (this.#request === null) this.#end(Status.INTERNAL, 'unexpected EOF');
   }
 
   drained(): void {
@@ -58,32 +38,27 @@ export class V2WaitCall implements ServerCallEvents {
     this.#next();
   }
 
-  cancelled(): void {
-    this.#isOver = true;
+  protected release(): void {
     this.#cancel?.();
   }
 
-  lost(): void {
-    this.#fail('no-leader');
-  }
-
   #begin(request: V2Request): void {
-    const { v2 } = this.#api.replica.machine;
-    if (v2.waits.size >= WAITS_MAX) return this.#fail('too-many-requests');
+    const { v2 } = this.api.replica.machine;
+    if (v2.waits.size >= WAITS_MAX) return this.fail('too-many-requests');
     const fault = v2RequestFault(request);
     const query = v2.queryOf(request);
     const first = fault ?? v2.history.find(query);
     if (first instanceof V2Fault) return this.#refuse(first);
     this.#query = { ...query, isResumed: true };
-    this.#send(v2Answer(this.#api, { etcdIndex: v2.index }));
+    this.#send(v2Answer(this.api, { etcdIndex: v2.index }));
     if (first !== null) this.#tell(first);
     this.#next();
   }
 
   /** Sends the events that are in the history, and then waits for the next one. */
   #next(): void {
-    const { v2 } = this.#api.replica.machine;
-    while (!this.#isOver && !this.#isFull) {
+    const { v2 } = this.api.replica.machine;
+    while (!this.isEnded && !this.#isFull) {
       const query = this.#query as WaitQuery;
       const event = v2.history.find(query);
       if (event instanceof V2Fault) {
@@ -103,32 +78,20 @@ export class V2WaitCall implements ServerCallEvents {
   #tell(event: V2Event): void {
     const { index, json } = event;
     // A caller that has lost its permission must not see later events.
-    const { access } = this.#api;
-    const refusal = access.isOn ? access.methodRefusal('admin', this.#call.headers) : null;
-    if (refusal !== null) return this.#fail(refusal);
+    const { access } = this.api;
+    const refusal = access.isOn ? access.methodRefusal('admin', this.call.headers) : null;
+    if (refusal !== null) return this.fail(refusal);
     this.#query = { ...(this.#query as WaitQuery), since: index + 1 };
-    this.#send(v2Answer(this.#api, { etcdIndex: index, event: json }));
-    if (this.#request?.stream !== true) this.#end(Status.OK, '');
+    this.#send(v2Answer(this.api, { etcdIndex: index, event: json }));
+    if (this.#request?.stream !== true) this.end(Status.OK, '');
   }
 
   #send(answer: Uint8Array): void {
-    if (!this.#call.send(answer)) this.#isFull = true;
+    if (!this.call.send(answer)) this.#isFull = true;
   }
 
   #refuse(fault: V2Fault): void {
-    this.#send(v2Failure(this.#api, fault));
-    this.#end(Status.OK, '');
-  }
-
-  #fail(code: ApiErrorCode): void {
-    const failure = failureOf(code);
-    this.#end(failure.code, failure.message);
-  }
-
-  #end(code: StatusCode, message: string): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
-    this.#cancel?.();
-    this.#call.end(code, message);
+    this.#send(v2Failure(this.api, fault));
+    this.end(Status.OK, '');
   }
 }

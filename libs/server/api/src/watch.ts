@@ -2,27 +2,25 @@
  * Watch/Watch: connects one client stream to the `watch` package, which implements the protocol.
  * This file handles decoding, flow control and termination.
  */
-import { type ServerCall, type ServerCallEvents, Status, sendFramed } from '@conclave/base';
+import { type ServerCall, Status, sendFramed } from '@conclave/base';
 import type { WatchStream } from '@conclave/watch';
-import { DecodeError, WatchRequest } from '@conclave/wire';
+import { WatchRequest } from '@conclave/wire';
 import type { ApiContext } from './context.js';
-import { failureOf } from './error-table.js';
 import { globOf } from './key-glob.js';
+import { StreamingCall } from './streaming-call.js';
 
-export class WatchCall implements ServerCallEvents {
-  readonly #call: ServerCall;
+export class WatchCall extends StreamingCall {
   readonly #stream: WatchStream;
   #headerMs = 0;
-  #ended = false;
   #paused = false;
 
   constructor(api: ApiContext, call: ServerCall) {
-    this.#call = call;
+    super(api, call);
     const glob = globOf(call.headers.metadata);
     this.#stream = api.replica.watches.open(
       {
-        send: (response, events) => this.#ended || this.#send(api, response, events),
-        sendMany: (framed, count) => this.#ended || this.#sendMany(api, framed, count),
+        send: (response, events) => this.isEnded || this.#send(api, response, events),
+        sendMany: (framed, count) => this.isEnded || this.#sendMany(api, framed, count),
       },
       // The header is encoded first, so this marks the start of building a response.
       (revision) => {
@@ -32,39 +30,32 @@ export class WatchCall implements ServerCallEvents {
       api.access.watchRights(call.headers),
       typeof glob === 'string' ? null : glob,
     );
-    if (typeof glob === 'string') this.#end(Status.INVALID_ARGUMENT, glob);
+    if (typeof glob === 'string') this.end(Status.INVALID_ARGUMENT, glob);
   }
 
   #send(api: ApiContext, response: Uint8Array, events: number): boolean {
     const { replica, durations } = api;
     const startMs = events === 0 ? replica.nowMs : this.#headerMs;
-    const goesOn = this.#call.send(response);
+    const goesOn = this.call.send(response);
     durations.watchSent(events, replica.nowMs - startMs);
     return goesOn;
   }
 
   /** Measured as one response with `count` events. */
   #sendMany(api: ApiContext, framed: Uint8Array, count: number): boolean {
-    const goesOn = sendFramed(this.#call, framed, count);
+    const goesOn = sendFramed(this.call, framed, count);
     api.durations.watchSent(count, api.replica.nowMs - this.#headerMs);
     return goesOn;
   }
 
   message(bytes: Uint8Array): void {
-    if (this.#ended) return;
-    let request: WatchRequest;
-    try {
-      request = WatchRequest.decode(bytes);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      const text = `grpc: failed to unmarshal the received message: ${error.message}`;
-      return this.#end(Status.INTERNAL, text);
-    }
+    const request = this.decode(WatchRequest, bytes);
+    if (request === null) return;
     this.#stream.request(request);
     // Apply backpressure while the client is not reading its responses.
-    if (!this.#stream.accepting && !this.#paused && !this.#ended) {
+    if (!this.#stream.accepting && !this.#paused && !this.isEnded) {
       this.#paused = true;
-      this.#call.pauseInput();
+      this.call.pauseInput();
     }
   }
 
@@ -72,30 +63,16 @@ export class WatchCall implements ServerCallEvents {
     // The server keeps sending until the call is cancelled.
   }
 
-  cancelled(): void {
-    if (this.#ended) return;
-    this.#ended = true;
+  protected release(): void {
     this.#stream.close();
   }
 
   drained(): void {
-    if (this.#ended) return;
+    if (this.isEnded) return;
     this.#stream.drained();
     if (this.#paused && this.#stream.accepting) {
       this.#paused = false;
-      this.#call.resumeInput();
+      this.call.resumeInput();
     }
-  }
-
-  lost(): void {
-    const failure = failureOf('no-leader');
-    this.#end(failure.code, failure.message);
-  }
-
-  #end(code: Parameters<ServerCall['end']>[0], message: string): void {
-    if (this.#ended) return;
-    this.#ended = true;
-    this.#stream.close();
-    this.#call.end(code, message);
   }
 }

@@ -6,9 +6,9 @@ import { type Channel, Status } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
 import type { Codec } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
-import { decodeAnswer, forwardedMetadata, wasForwarded } from '../forward.js';
+import { forwardedMetadata, wasForwarded } from '../forward.js';
 import type { UnaryCall } from '../unary.js';
-import { whenLinked } from './member-link.js';
+import { decodeAnswer, whenLinked } from './member-link.js';
 
 /** Short, because a user is waiting for the result. */
 const PATIENCE_MS = 1_000;

@@ -5,15 +5,9 @@
  * The leader serves it, because only the leader knows the deadlines.
  */
 import { type ByteString, fromByteString, toByteString } from '@conclave/base';
-import {
-  type Codec,
-  LeaseRow,
-  LeasesRequest,
-  LeasesResponse,
-  type ResponseHeader,
-} from '@conclave/wire';
+import { LeaseRow, LeasesRequest, LeasesResponse } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
-import { forwardUnary } from '../forward.js';
+import { atLessor } from '../lease.js';
 import type { UnaryCall } from '../unary.js';
 
 /** The number of leases and keys to scan per event-loop iteration, which takes about 0.5 ms. */
@@ -21,7 +15,6 @@ const SLICE_ROWS = 500;
 const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 1_000;
 const KEYS_MAX = 20;
-const APPLIED_WAIT_MS = 1_000;
 
 export function leases(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = LeasesRequest.decode(body);
@@ -69,32 +62,6 @@ function rowOf(
     keys: found.sort().map(fromByteString),
     keyCount: keys.length,
   });
-}
-
-/**
- * Runs `serve` on the leader once it has applied its commit index. A follower forwards the request.
- */
-export function atLessor<T extends { header: ResponseHeader | null }>(
-  api: ApiContext,
-  call: UnaryCall,
-  body: Uint8Array,
-  codec: Codec<T>,
-  answer: () => void,
-): void {
-  const { replica } = api;
-  if (!replica.isLeader) {
-    return forwardUnary(api, call, body, codec, (response) => {
-      api.reply(call, codec.encode({ ...response, header: null }));
-    });
-  }
-  call.hold(() =>
-    replica.whenApplied(replica.commitIndex, APPLIED_WAIT_MS, (applied) => {
-      if (call.isFinished) return;
-      if (!applied) call.fail('applied-index-slow');
-      else if (!replica.machine.leases.primary) call.fail('no-leader');
-      else answer();
-    }),
-  );
 }
 
 /** Returns false to stop the scan. */

@@ -16,8 +16,9 @@ import {
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { firstUnder } from '../recipe.js';
+import { atLessor } from '../lease.js';
 import type { UnaryCall } from '../unary.js';
-import { type LeaseVisit, atLessor, walkLeases } from './leases.js';
+import { type LeaseVisit, walkLeases } from './leases.js';
 
 const LIMIT_DEFAULT = 50;
 const LIMIT_MAX = 200;

@@ -4,6 +4,7 @@
  */
 import type { Channel } from '@conclave/base';
 import type { Cancel, ReplicaView } from '@conclave/replica';
+import { type Codec, DecodeError } from '@conclave/wire';
 
 const LOOK_MS = 20;
 
@@ -27,4 +28,14 @@ export function whenLinked(
   };
   look();
   return () => cancel();
+}
+
+/** Decodes a response from another member. Returns null if it is malformed. */
+export function decodeAnswer<T>(codec: Codec<T>, bytes: Uint8Array): T | null {
+  try {
+    return codec.decode(bytes);
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
 }

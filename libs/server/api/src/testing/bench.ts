@@ -76,8 +76,6 @@ export class Bench {
   readonly auth = new FakeAuth(this.replica.tasks);
   readonly api: Api;
   readonly size = { total: 0, inUse: 0 };
-  /** The name and labels of each histogram observation. */
-  readonly observed: string[] = [];
   memberIds = 100n;
 
   constructor(options: Partial<ApiOptions> = {}, jwt: AuthPorts['jwt'] = null) {
@@ -87,11 +85,7 @@ export class Bench {
       {
         replica: this.replica,
         trail: this.replica.trail,
-        probe: {
-          ...NO_PROBE,
-          observe: (name, _value, labels) =>
-            void this.observed.push(`${name} ${JSON.stringify(labels)}`),
-        },
+        probe: NO_PROBE,
         random: new Random(7),
         scheduler: this.replica.tasks,
         sizeBytes: () => this.size,
