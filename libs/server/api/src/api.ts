@@ -15,16 +15,16 @@ import {
   rejectCall,
 } from '@conclave/base';
 import { METHODS } from '@conclave/wire';
-import { awaitAdmission, mayBegin } from './admission.js';
-import { CallScope } from './call-scope.js';
+import { awaitAdmission, mayBegin } from './call/admission.js';
+import { CallScope } from './call/call-scope.js';
 import { ApiContext } from './context.js';
 import { failureOf } from './error-table.js';
-import { HeldStream } from './held-stream.js';
-import { MethodHandler } from './method-handler.js';
+import { HeldStream } from './call/held-stream.js';
+import { MethodHandler } from './call/method-handler.js';
 import type { ApiOptions, ApiPorts } from './options.js';
-import { type OpenStream, SERVED } from './served.js';
-import { LeaderLoss } from './stream-gate.js';
-import { TrackedCall } from './tracked-call.js';
+import { type OpenStream, SERVED } from './methods.js';
+import { LeaderLoss } from './call/leader-loss.js';
+import { TrackedCall } from './call/tracked-call.js';
 
 const SERVICES: ReadonlySet<string> = new Set(METHODS.map((method) => method.service));
 

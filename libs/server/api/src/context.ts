@@ -20,18 +20,18 @@ import {
   memberProposal,
 } from '@conclave/replica';
 import { EtcdError, AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
-import { Access } from './access.js';
-import { Durations } from './durations.js';
-import { HeaderEncoder } from './header.js';
-import { Outlines } from './insight/outlines.js';
-import { SlowCalls } from './insight/slow-calls.js';
+import { Access } from './auth/access.js';
+import { Durations } from './call/durations.js';
+import { HeaderEncoder } from './call/header-encoder.js';
+import { Outlines } from './diagnostics/outlines.js';
+import { SlowCalls } from './diagnostics/slow-calls.js';
 import { type ApiOptions, type ApiPorts, QUOTA_BYTES_DEFAULT } from './options.js';
-import { originOf } from './session-metadata.js';
-import { SharedReads } from './shared-reads.js';
-import { TokenSync } from './token-sync.js';
-import type { CallRecorder, ReadStep, UnaryCall, Written } from './unary.js';
-import { V2Times } from './v2-times.js';
-import { PROPOSAL_ATTEMPTS_MAX, WriteBatcher } from './write-batcher.js';
+import { originOf } from './call/session-metadata.js';
+import { SharedReads } from './call/shared-reads.js';
+import { TokenSync } from './auth/token-sync.js';
+import type { CallRecorder, ReadStep, UnaryCall, Written } from './call/unary-call.js';
+import { V2Times } from './v2/v2-times.js';
+import { PROPOSAL_ATTEMPTS_MAX, WriteBatcher } from './call/write-batcher.js';
 
 /** etcd's request timeout is this plus two election timeouts. */
 const REQUEST_TIMEOUT_BASE_MS = 5_000;

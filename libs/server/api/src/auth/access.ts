@@ -1,0 +1,264 @@
+/**
+ * Identifies callers and checks their permissions. Requests that go through the log are checked
+ * again when they are applied.
+ *
+ * A caller is identified by its token or, without one, by the common name of its certificate. Both
+ * are ignored while authentication is disabled. Every check uses the current users and roles, so a
+ * revoked permission also affects calls in progress.
+ */
+import {
+  type AuthErrorCode,
+  type Caller,
+  type JwtClaims,
+  type JwtKeys,
+  type KeyRequest,
+  type KeyRights,
+  NOBODY,
+  allows,
+  coversLease,
+  readJwt,
+  withoutInvertedRanges,
+} from '@conclave/auth';
+import {
+  type ByteString,
+  type RequestHeaders,
+  CallerMetadata,
+  type Index,
+  type Metadata,
+  NUMBER_MAX,
+} from '@conclave/base';
+import type { KeyRange, RangeSet } from '@conclave/mvcc';
+import type { ProposalResult, ReplicaView } from '@conclave/replica';
+import type { WatchRights } from '@conclave/watch';
+import type { MethodRight, RangeRequest, TxnRequest } from '@conclave/wire';
+import { failureOf, statusText } from '../error-table.js';
+import type { AuthPorts } from '../options.js';
+
+export type AccessErrorCode = AuthErrorCode | 'bad-token';
+
+/** The number of letters before the index in a simple token. */
+export const TOKEN_LETTERS = 16;
+const CLAIMS_KEPT_MAX = 4_096;
+const BEARER = 'Bearer ';
+
+export class Access {
+  readonly #replica: Pick<ReplicaView, 'machine' | 'nowMs'>;
+  readonly #keys: JwtKeys | null;
+  readonly #wallMs: () => number;
+  /**
+   * Caches the claims of verified JWTs, because a signature check costs as much as many requests.
+   */
+  readonly #claims = new Map<string, JwtClaims>();
+  readonly #keysOf: (lease: bigint) => Iterable<ByteString>;
+
+  constructor(replica: Pick<ReplicaView, 'machine' | 'nowMs'>, ports: AuthPorts | undefined) {
+    this.#replica = replica;
+    this.#keys = ports?.jwt?.keys ?? null;
+    this.#wallMs = () => ports?.wallMs() ?? 0;
+    this.#keysOf = (lease) => replica.machine.leases.attached(lease);
+  }
+
+  /** True if permissions are enforced. */
+  get isOn(): boolean {
+    return this.#replica.machine.auth.isEnforced;
+  }
+
+  /** True while users and roles are being loaded from a snapshot. No call may begin meanwhile. */
+  get isLoading(): boolean {
+    return this.#replica.machine.auth.isLoading;
+  }
+
+  callerOf({ metadata }: RequestHeaders): Caller | AccessErrorCode {
+    const { enabled, revision } = this.#replica.machine.auth;
+    if (!enabled) return NOBODY;
+    const username = metadata.get(CallerMetadata.USER);
+    if (username !== undefined) return { username, revision };
+    const token = tokenOf(metadata);
+    if (token !== undefined) return this.#byToken(token, revision);
+    const commonName = metadata.get(CallerMetadata.COMMON_NAME);
+    if (commonName === undefined) return NOBODY;
+    return commonName === '' ? 'permission-denied' : { username: commonName, revision };
+  }
+
+  /**
+   * Returns why the caller may not use a method that requires `right`, or null. Permissions that
+   * depend on the request body are not checked.
+   */
+  methodRefusal(right: MethodRight, head: RequestHeaders): AccessErrorCode | null {
+    if (right === 'open' || right === 'inside') return null;
+    const caller = this.callerOf(head);
+    if (right === 'optional') return caller === 'bad-token' ? caller : null;
+    if (typeof caller === 'string') return caller;
+    const { auth } = this.#replica.machine;
+    return right === 'admin' ? auth.adminRefusal(caller) : auth.userRefusal(caller);
+  }
+
+  /** Returns null if the caller is an administrator or satisfies `isSelf`. */
+  selfRefusal(head: RequestHeaders, isSelf: (username: string) => boolean): AccessErrorCode | null {
+    const caller = this.callerOf(head);
+    if (typeof caller === 'string') return caller;
+    const refusal = this.#replica.machine.auth.adminRefusal(caller);
+    return refusal !== null && caller.username !== '' && isSelf(caller.username) ? null : refusal;
+  }
+
+  /** Checks the key permissions of a read that does not go through the log. */
+  keyRefusal(head: RequestHeaders, type: 'range', request: RangeRequest): AccessErrorCode | null;
+  keyRefusal(head: RequestHeaders, type: 'txn', request: TxnRequest): AccessErrorCode | null;
+  keyRefusal(head: RequestHeaders, type: 'range' | 'txn', request: object): AccessErrorCode | null {
+    if (!this.isOn) return null;
+    const rights = this.#rightsOf(head);
+    if (typeof rights === 'string') return rights;
+    const asked = withoutInvertedRanges({ type, request } as KeyRequest);
+    return allows(rights, asked, this.#keysOf) ? null : 'permission-denied';
+  }
+
+  /** Returns the keys that the caller may read, or null for all keys. */
+  readableKeys(head: RequestHeaders): RangeSet | AccessErrorCode | null {
+    if (!this.isOn) return null;
+    const rights = this.#rightsOf(head);
+    return typeof rights === 'string' ? rights : rights.read;
+  }
+
+  /**
+   * Listing the keys of a lease requires read permission on all of them. Renewing the lease
+   * requires write permission.
+   */
+  leaseRefusal(
+    head: RequestHeaders,
+    lease: bigint,
+    right: 'read' | 'write',
+  ): AccessErrorCode | null {
+    if (!this.isOn) return null;
+    const rights = this.#rightsOf(head);
+    if (typeof rights === 'string') return rights;
+    return coversLease(rights[right], lease, this.#keysOf) ? null : 'permission-denied';
+  }
+
+  /**
+   * Reports whether a proposal failed because users or roles changed, or authentication was
+   * enabled, before it was applied. Such a proposal had no effect and can be retried with the
+   * caller's current identity.
+   */
+  isOutdated(head: RequestHeaders, result: ProposalResult): boolean {
+    if (!result.ok || result.result.ok) return false;
+    const { code } = result.result;
+    if (code === 'old-auth-revision') return true;
+    if (code !== 'user-empty') return false;
+    const caller = this.callerOf(head);
+    return typeof caller !== 'string' && caller.username !== '';
+  }
+
+  watchRights(head: RequestHeaders): WatchRights {
+    return new WatcherRights(this.#replica, () => this.callerOf(head));
+  }
+
+  /**
+   * Returns the index of the entry that issued the caller's token if that entry is not applied here
+   * yet, and otherwise 0. A client that logged in on another member can arrive before the entry.
+   */
+  awaitedIndex(head: RequestHeaders): Index {
+    // The applied index is 0 until the snapshot has been loaded.
+    if (this.isLoading) return 1;
+    const token = this.simpleToken(head);
+    const index = token === undefined ? 0 : loginIndexOf(token);
+    return index > this.#replica.machine.appliedIndex ? index : 0;
+  }
+
+  /** The token that the caller sent, valid or not. Undefined if there is none or tokens are JWTs. */
+  simpleToken({ metadata }: RequestHeaders): string | undefined {
+    return this.#keys === null ? tokenOf(metadata) : undefined;
+  }
+
+  /** Returns the metadata that identifies the caller to another member. */
+  credentials(head: RequestHeaders): Metadata {
+    const caller = this.callerOf(head);
+    const out = new Map<string, string>();
+    if (typeof caller !== 'string' && caller.username !== '') {
+      return out.set(CallerMetadata.USER, caller.username);
+    }
+    for (const name of [...TOKEN_NAMES, CallerMetadata.COMMON_NAME]) {
+      const value = head.metadata.get(name);
+      if (value !== undefined) out.set(name, value);
+    }
+    return out;
+  }
+
+  #rightsOf(head: RequestHeaders): KeyRights | AccessErrorCode {
+    const caller = this.callerOf(head);
+    return typeof caller === 'string' ? caller : this.#replica.machine.auth.keyRights(caller);
+  }
+
+  #byToken(token: string, revision: number): Caller | AccessErrorCode {
+    if (this.#keys !== null) return this.#byJwt(this.#keys, token);
+    const username = this.#replica.machine.tokens.use(token, this.#replica.nowMs);
+    return username === null ? 'bad-token' : { username, revision };
+  }
+
+  #byJwt(keys: JwtKeys, token: string): Caller | AccessErrorCode {
+    const nowSeconds = this.#wallMs() / 1_000;
+    const kept = this.#claims.get(token);
+    if (kept !== undefined && (kept.exp === null || nowSeconds < kept.exp)) return kept;
+    this.#claims.delete(token);
+    const claims = readJwt(keys, token, nowSeconds);
+    if (claims === null) return 'bad-token';
+    if (this.#claims.size >= CLAIMS_KEPT_MAX) this.#claims.clear();
+    this.#claims.set(token, claims);
+    return claims;
+  }
+}
+
+/** The index of the log entry that issued a simple token; 0 if the token is malformed. */
+export function loginIndexOf(token: string): Index {
+  if (token.charAt(TOKEN_LETTERS) !== '.') return 0;
+  const index = Number(token.slice(TOKEN_LETTERS + 1));
+  return Number.isInteger(index) && index > 0 && index <= NUMBER_MAX ? index : 0;
+}
+
+const TOKEN_NAMES = ['token', 'authorization'] as const;
+
+function tokenOf(metadata: Metadata): string | undefined {
+  const token = metadata.get('token') ?? metadata.get('authorization');
+  return token?.startsWith(BEARER) ? token.slice(BEARER.length) : token;
+}
+
+/**
+ * The permissions of one watch stream. The username is remembered, because a watch depends on the
+ * user's permissions and outlives the token that created it.
+ */
+class WatcherRights implements WatchRights {
+  readonly #replica: Pick<ReplicaView, 'machine'>;
+  readonly #callerNow: () => Caller | AccessErrorCode;
+  #username = '';
+
+  constructor(replica: Pick<ReplicaView, 'machine'>, callerNow: () => Caller | AccessErrorCode) {
+    this.#replica = replica;
+    this.#callerNow = callerNow;
+  }
+
+  refusal(range: KeyRange): string | null {
+    const { isEnforced, isLoading } = this.#replica.machine.auth;
+    if (!isEnforced) return null;
+    // Clients and gateways respond to this reason by opening a new stream, which waits for the load.
+    if (isLoading) return reasonOf('bad-token');
+    const caller = this.#callerNow();
+    if (typeof caller === 'string') return reasonOf(caller);
+    this.#username = caller.username;
+    return this.#judge(range, caller.revision);
+  }
+
+  loss(range: KeyRange): string | null {
+    const { enabled, revision } = this.#replica.machine.auth;
+    return enabled ? this.#judge(range, revision) : null;
+  }
+
+  #judge(range: KeyRange, revision: number): string | null {
+    const rights = this.#replica.machine.auth.keyRights({ username: this.#username, revision });
+    if (typeof rights === 'string') return reasonOf(rights);
+    return rights.read.covers(range) ? null : reasonOf('permission-denied');
+  }
+}
+
+/** Formats the error as Go prints a status, because clients compare the full text. */
+function reasonOf(code: AccessErrorCode): string {
+  return statusText(failureOf(code));
+}

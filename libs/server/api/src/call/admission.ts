@@ -1,0 +1,83 @@
+/**
+ * Admits or rejects a call while authentication is enabled. Most calls begin at once. The others
+ * wait for up to three steps:
+ *
+ * 1. If the login that issued its token is not applied here yet, the call waits for that entry.
+ *    If the member is loading a snapshot, the call waits for the users and roles in it.
+ * 2. If this member does not have the token, it fetches the token from the other members.
+ * 3. Before a rejection, a linearizable read makes sure that a permission that was just granted on
+ *    another member is taken into account.
+ */
+import { Status } from '@conclave/base';
+import type { Cancel } from '@conclave/replica';
+import { KvService } from '@conclave/wire';
+import type { CallFailure } from '@conclave/replica';
+import type { AccessErrorCode } from '../auth/access.js';
+import type { CallScope } from './call-scope.js';
+import type { ApiContext } from '../context.js';
+import { type ApiErrorCode, failureOf } from '../error-table.js';
+
+/** Reports whether the call can begin without `awaitAdmission`. */
+export function mayBegin(api: ApiContext, scope: CallScope): boolean {
+  const { access } = api;
+  if (!access.isOn && !access.isLoading) return true;
+  if (access.awaitedIndex(scope.head) !== 0 || accessError(api, scope) !== null) return false;
+  // `accessError` has validated the token of every call but a watch stream.
+  return scope.row.rule.shape !== 'watch' || missingToken(api, scope) === undefined;
+}
+
+/** Calls `done` once, possibly synchronously, with null if the call is admitted. */
+export function awaitAdmission(
+  api: ApiContext,
+  scope: CallScope,
+  done: (failure: CallFailure | null) => void,
+): Cancel {
+  const { replica, access, requestTimeoutMs } = api;
+  let isCancelled = false;
+  const cancels: Cancel[] = [];
+
+  const reject = (error: ApiErrorCode): void => {
+    const { code, message } = failureOf(error);
+    // etcd runs the lock and election services as internal clients, which lose the status code.
+    done({ code: scope.row.service.startsWith('v3') ? Status.UNKNOWN : code, message });
+  };
+  const admit = (): void => (access.isLoading ? reject('timeout') : done(null));
+  // If there is no quorum, the read fails and the local state decides.
+  const decide = (): void => {
+    if (isCancelled) return;
+    const error = accessError(api, scope);
+    // Whether a transaction needs a user depends on its body, so its handler rejects it.
+    if (error === null || scope.row.path === KvService.txn.path) admit();
+    else reject(error);
+  };
+  const check = (): void => {
+    if (isCancelled) return;
+    if (accessError(api, scope) === null) admit();
+    else cancels.push(replica.linearizableRead(requestTimeoutMs, decide));
+  };
+  const fetchToken = (): void => {
+    if (isCancelled) return;
+    const token = missingToken(api, scope);
+    if (token === undefined) check();
+    else api.tokenSync.recover([token], check);
+  };
+
+  const index = access.awaitedIndex(scope.head);
+  if (index === 0) fetchToken();
+  else cancels.push(replica.whenApplied(index, requestTimeoutMs, fetchToken));
+  return () => {
+    isCancelled = true;
+    for (const cancel of cancels) cancel();
+  };
+}
+
+/** The caller's simple token, if the method needs it and this member does not have it. */
+function missingToken({ access }: ApiContext, { row, head }: CallScope): string | undefined {
+  if (row.right === 'open' || access.callerOf(head) !== 'bad-token') return undefined;
+  return access.simpleToken(head);
+}
+
+/** Anyone may open a watch stream, because each watcher on it is checked separately. */
+function accessError({ access }: ApiContext, { row, head }: CallScope): AccessErrorCode | null {
+  return row.rule.shape === 'watch' ? null : access.methodRefusal(row.right, head);
+}

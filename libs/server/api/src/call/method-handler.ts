@@ -1,0 +1,90 @@
+/** Admits the unary calls that share one set of request headers, and runs their method. */
+import { Status, type UnaryHandler, type UnaryResponder, type WriteSequence } from '@conclave/base';
+import { DecodeError, ElectionService, KvService, LockService, copyOf } from '@conclave/wire';
+import { awaitAdmission, mayBegin } from './admission.js';
+import type { CallScope } from './call-scope.js';
+import type { ApiContext, UnaryMethod } from '../context.js';
+import { UnaryCall } from './unary-call.js';
+
+const NO_TIME = -1;
+
+export class MethodHandler implements UnaryHandler {
+  readonly #api: ApiContext;
+  readonly #scope: CallScope;
+  readonly #method: UnaryMethod;
+  /** Requests outside the KV service may be retained for long, and must not pin a read buffer. */
+  readonly #copiesRequest: boolean;
+  /** A call may wait for longer than the TTL of its token. */
+  readonly #isLongLived: boolean;
+  /** Consecutive linearizable reads in a batch share one reading of the clock. */
+  #sharedStartMs = NO_TIME;
+
+  constructor(api: ApiContext, scope: CallScope, method: UnaryMethod) {
+    const { service, path } = scope.row;
+    this.#api = api;
+    this.#scope = scope;
+    this.#method = method;
+    this.#copiesRequest = service !== KvService.put.service;
+    this.#isLongLived = path === LockService.lock.path || path === ElectionService.campaign.path;
+  }
+
+  handle(
+    responder: UnaryResponder,
+    callId: number,
+    message: Uint8Array,
+    timeoutMs: number | null,
+    writeSequence: WriteSequence | null,
+  ): UnaryCall {
+    const api = this.#api;
+    const scope = this.#scope;
+    const startMs = this.#sharedStartMs === NO_TIME ? api.replica.nowMs : this.#sharedStartMs;
+    const request = this.#copiesRequest ? copyOf(message) : message;
+    const sequence = scope.session === 0n ? null : writeSequence;
+    const call = new UnaryCall(
+      api,
+      scope,
+      responder,
+      callId,
+      request,
+      timeoutMs,
+      sequence,
+      startMs,
+    );
+    const reason = scope.unavailableReason(api.replica, timeoutMs);
+    if (reason !== null) call.fail(reason);
+    else if (mayBegin(api, scope)) {
+      api.writes.isCollecting = true;
+      this.#run(call);
+      api.writes.isCollecting = false;
+    } else this.#runWhenAdmitted(call);
+    this.#sharedStartMs = call.read === null ? NO_TIME : startMs;
+    return call;
+  }
+
+  flush(): void {
+    this.#sharedStartMs = NO_TIME;
+    this.#api.writes.flush();
+  }
+
+  #runWhenAdmitted(call: UnaryCall): void {
+    call.hold(() =>
+      awaitAdmission(this.#api, this.#scope, (failure) => {
+        if (failure !== null) return call.end(failure.code, failure.message);
+        call.startMs = this.#api.replica.nowMs;
+        this.#run(call);
+      }),
+    );
+  }
+
+  #run(call: UnaryCall): void {
+    const release = this.#isLongLived ? this.#api.holdToken(this.#scope.head) : null;
+    if (release !== null) call.onFinished(release);
+    call.isStarted = true;
+    try {
+      this.#method(this.#api, call, call.request);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      call.end(Status.INTERNAL, `grpc: error unmarshalling request: ${error.message}`);
+    }
+  }
+}

@@ -1,0 +1,81 @@
+/** Proposes the writes that arrive together as one group, and reports the result of each. */
+import type { Caller } from '@conclave/auth';
+import type { RequestHeaders } from '@conclave/base';
+import { PROPOSAL_GROUP_MAX, type ProposalResult, type ReplicaView } from '@conclave/replica';
+import { operationOf } from '@conclave/statemachine';
+import type { Access, AccessErrorCode } from '../auth/access.js';
+import type { Durations } from './durations.js';
+import type { UnaryCall, Written } from './unary-call.js';
+
+/** How often a write is proposed while users and roles keep changing, before it fails. */
+export const PROPOSAL_ATTEMPTS_MAX = 4;
+
+export interface WriteBatcherHost {
+  readonly replica: ReplicaView;
+  readonly access: Access;
+  readonly durations: Durations;
+  readonly requestTimeoutMs: number;
+  settle(call: UnaryCall, result: ProposalResult, written: Written | null): void;
+}
+
+export class WriteBatcher {
+  /** True while a request is being dispatched, in which case a `flush` will follow. */
+  isCollecting = false;
+  readonly #host: WriteBatcherHost;
+  #pending: UnaryCall[] = [];
+
+  constructor(host: WriteBatcherHost) {
+    this.#host = host;
+  }
+
+  /** Queues a call whose proposal fields are set. */
+  add(call: UnaryCall): void {
+    this.#pending.push(call);
+    if (!this.isCollecting || this.#pending.length === PROPOSAL_GROUP_MAX) this.flush();
+  }
+
+  flush(): void {
+    const pending = this.#pending;
+    if (pending.length === 0) return;
+    this.#pending = [];
+    const { replica, access, requestTimeoutMs } = this.#host;
+    const group: UnaryCall[] = [];
+    // Consecutive calls usually share their headers, and so their caller.
+    let head: RequestHeaders | null = null;
+    let caller: Caller | AccessErrorCode = 'user-empty';
+    for (const call of pending) {
+      if (call.isFinished) continue;
+      if (call.scope.head !== head) {
+        head = call.scope.head;
+        caller = access.callerOf(head);
+      }
+      if (typeof caller === 'string') {
+        call.fail(caller);
+        continue;
+      }
+      call.caller = caller;
+      call.awaited = 'propose';
+      group.push(call);
+    }
+    if (group.length === 0) return;
+    const cancel = replica.proposeGroup(group, requestTimeoutMs, (result, index) =>
+      this.#complete(group[index] as UnaryCall, result),
+    );
+    for (let i = 0; i < group.length; i++) (group[i] as UnaryCall).holdProposal(cancel, i);
+  }
+
+  #complete(call: UnaryCall, result: ProposalResult): void {
+    const { replica, access, durations } = this.#host;
+    const isOk = result.ok && result.result.ok;
+    // The result is reported immediately after its entry is applied.
+    if (result.ok) call.entry = replica.appliedIndex;
+    const { nowMs } = replica;
+    durations.requestDone(operationOf(call.field), isOk, nowMs - (call.retry ?? call).startMs);
+    const attempt = call.retry?.attempt ?? 1;
+    if (!isOk && attempt < PROPOSAL_ATTEMPTS_MAX && access.isOutdated(call.scope.head, result)) {
+      call.retry = { attempt: attempt + 1, startMs: nowMs };
+      this.#pending.push(call);
+      this.flush();
+    } else this.#host.settle(call, result, call.written);
+  }
+}

@@ -1,0 +1,217 @@
+/**
+ * The Cluster service: lists and changes the membership. Its response headers have no revision.
+ *
+ * URL syntax and cluster health are checked before a change is proposed. Everything else is checked
+ * when it is applied, identically on every member. Only the client's deadline limits a change.
+ */
+import { parsePeerUrls } from '@conclave/base';
+import type { Cancel } from '@conclave/replica';
+import { Feature } from '@conclave/statemachine';
+import type { ConfChange } from '@conclave/wire';
+import {
+  ConfChangeTransition,
+  ConfChangeType,
+  type Member,
+  MemberAddRequest,
+  MemberAddResponse,
+  MemberChange,
+  MemberListRequest,
+  MemberListResponse,
+  MemberPromoteRequest,
+  MemberPromoteResponse,
+  MemberRemoveRequest,
+  MemberRemoveResponse,
+  MemberUpdate,
+  MemberUpdateRequest,
+  MemberUpdateResponse,
+  type MembershipMember,
+  RequestField,
+} from '@conclave/wire';
+import type { ApiContext } from '../context.js';
+import { failureOf } from '../error-table.js';
+import { forwardUnary } from '../forwarding/to-leader.js';
+import { mayAdd, mayPromote, mayRemove } from './reconfiguration.js';
+import type { UnaryCall } from '../call/unary-call.js';
+
+/** The timeout if the client sets none. It is longer than any client waits. */
+const PATIENCE_MS = 3_600_000;
+/** How often to check whether a demoted voter has been removed. */
+const GONE_LOOK_MS = 10;
+
+export function memberList(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const answer = (): void => {
+    const response = MemberListResponse.create({ members: membersOf(api) });
+    api.replyWithoutRevision(call, MemberListResponse.encode(response));
+  };
+  if (MemberListRequest.decode(body).linearizable) api.linearizable(call, answer);
+  else answer();
+}
+
+export function memberAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const { peerURLs, isLearner } = MemberAddRequest.decode(body);
+  const urls = parsePeerUrls(peerURLs);
+  if (urls === null) return call.fail('bad-member-urls');
+  const fault = mayAdd(api, isLearner);
+  if (fault !== null) return call.fail(fault);
+  const ID = api.ports.newMemberId(urls);
+  const type = isLearner ? ConfChangeType.ADD_LEARNER : ConfChangeType.ADD_VOTER;
+  const joining: MembershipMember = {
+    ID,
+    raftAttributes: { peerUrls: [...urls], isLearner },
+    memberAttributes: null,
+  };
+  change(api, call, type, ID, [joining], () => {
+    const member: Member = { ID, name: '', peerURLs: [...urls], clientURLs: [], isLearner };
+    const response = MemberAddResponse.create({ member, members: membersOf(api) });
+    api.replyWithoutRevision(call, MemberAddResponse.encode(response));
+  });
+}
+
+export function memberRemove(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const { ID } = MemberRemoveRequest.decode(body);
+  const fault = mayRemove(api, ID);
+  if (fault !== null) return call.fail(fault);
+  const remove = (): void => {
+    const answer = (): void => {
+      const response = MemberRemoveResponse.create({ members: membersOf(api) });
+      api.replyWithoutRevision(call, MemberRemoveResponse.encode(response));
+    };
+    const voter = api.replica.machine.members.some((m) => m.id === ID && !m.isLearner);
+    // Members of older releases would treat the demotion as permanent.
+    const joint = api.replica.machine.feature >= Feature.JOINT_REMOVAL;
+    if (!voter || !joint) return change(api, call, ConfChangeType.REMOVE, ID, [], answer);
+    const demoted = (): void => whenGone(api, call, ID, answer);
+    change(api, call, ConfChangeType.ADD_LEARNER, ID, [], demoted, true);
+  };
+  const heir = heirOf(api, ID);
+  if (heir === null) return remove();
+  api.replica.transferLeader(heir, Math.min(patience(call), api.requestTimeoutMs), (error) => {
+    if (error !== null) call.fail(error);
+    else if (!call.isFinished) remove();
+  });
+}
+
+/**
+ * Waits for the leader to remove a demoted voter, which it does once the joint configuration has
+ * ended. The response must wait, because the operator may stop the member as soon as it arrives.
+ */
+function whenGone(api: ApiContext, call: UnaryCall, id: bigint, answer: () => void): void {
+  const { replica } = api;
+  if (replica.machine.isRemoved(id)) return answer();
+  const deadlineMs = replica.nowMs + patience(call);
+  call.hold(() => {
+    let cancel: Cancel = () => undefined;
+    const look = (): void => {
+      if (replica.machine.isRemoved(id)) answer();
+      else if (replica.nowMs >= deadlineMs) call.fail('timeout');
+      else cancel = replica.after(GONE_LOOK_MS, look);
+    };
+    cancel = replica.after(GONE_LOOK_MS, look);
+    return () => cancel();
+  });
+}
+
+/**
+ * Returns the member that must become leader before `id` is removed, or null if no transfer is
+ * needed.
+ *
+ * If the leader of two voters removes itself, only it knows that the removal is committed. If it
+ * were then partitioned, the other voter would wait for its vote forever. So the remaining voter
+ * becomes leader first.
+ */
+function heirOf(api: ApiContext, id: bigint): bigint | null {
+  const { leaderId, machine } = api.replica;
+  const voters = machine.members.filter((member) => !member.isLearner);
+  if (id !== leaderId || voters.length !== 2) return null;
+  return voters.find((member) => member.id !== id)?.id ?? null;
+}
+
+export function memberPromote(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const { ID } = MemberPromoteRequest.decode(body);
+  const answer = (): void => {
+    const response = MemberPromoteResponse.create({ members: membersOf(api) });
+    api.replyWithoutRevision(call, MemberPromoteResponse.encode(response));
+  };
+  if (!api.replica.isLeader) {
+    const answered = (response: MemberPromoteResponse): void => {
+      const own = MemberPromoteResponse.encode({ ...response, header: null });
+      api.replyWithoutRevision(call, own);
+    };
+    // If the first response was lost, a retry finds that the member has already been promoted.
+    const isDone = 'member-not-learner';
+    const done = (): void => api.linearizable(call, answer);
+    return forwardUnary(api, call, body, MemberPromoteResponse, answered, { isDone, done });
+  }
+  const fault = mayPromote(api, ID);
+  if (fault !== null) {
+    const labels = { Reason: failureOf(fault).message };
+    api.ports.probe.count('etcd_server_learner_promote_failures', 1, labels);
+    return call.fail(fault);
+  }
+  change(api, call, ConfChangeType.ADD_VOTER, ID, [], () => {
+    api.ports.probe.count('etcd_server_learner_promote_successes');
+    answer();
+  });
+}
+
+/** Proposed as a normal entry, because it does not change the Raft configuration. */
+export function memberUpdate(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const { ID, peerURLs } = MemberUpdateRequest.decode(body);
+  const urls = parsePeerUrls(peerURLs);
+  if (urls === null) return call.fail('bad-member-urls');
+  const update = MemberUpdate.encode({ memberID: ID, peerUrls: [...urls] });
+  const request = { field: RequestField.MEMBER_UPDATE, body: update };
+  call.hold(() =>
+    api.ask(call.head, request, patience(call), (result) => {
+      api.settle(call, result, () => {
+        const response = MemberUpdateResponse.create({ members: membersOf(api) });
+        api.replyWithoutRevision(call, MemberUpdateResponse.encode(response));
+      });
+    }),
+  );
+}
+
+function change(
+  api: ApiContext,
+  call: UnaryCall,
+  type: ConfChangeType,
+  id: bigint,
+  members: MembershipMember[],
+  done: () => void,
+  leaving = false,
+): void {
+  // No member has ID 0, so there is nothing to propose.
+  if (id === 0n) return call.fail('member-not-found');
+  const requestID = api.replica.nextRequestId();
+  const context = MemberChange.encode({
+    requestID,
+    members,
+    learnersMax: api.options.maxLearners,
+    leaving,
+  });
+  const confChange: ConfChange = {
+    transition: leaving ? ConfChangeTransition.JOINT_AUTO_LEAVE : ConfChangeTransition.AUTO,
+    changes: [{ type, id }],
+    context,
+  };
+  call.hold(() =>
+    api.replica.proposeConfChange(confChange, requestID, patience(call), (result) => {
+      api.settle(call, result, done);
+    }),
+  );
+}
+
+function patience(call: UnaryCall): number {
+  return Math.min(call.head.timeoutMs ?? PATIENCE_MS, PATIENCE_MS);
+}
+
+/** Returns the members in their wire form, sorted by ID. */
+export function membersOf(api: ApiContext): Member[] {
+  return api.replica.machine.members.map((member) => ({
+    ID: member.id,
+    name: member.name,
+    peerURLs: [...member.peerURLs],
+    clientURLs: [...member.clientURLs],
+    isLearner: member.isLearner,
+  }));
+}

@@ -1,0 +1,124 @@
+/**
+ * Election/Observe: sends the current leader's key and value, and then every new value and leader.
+ * It never ends by itself.
+ *
+ * The stream reads the current leader. If there is none, it watches the prefix for a put. Otherwise
+ * it watches the leader's key until that is deleted. Nothing is queued for a slow client: the watch
+ * is closed, and later reopened after the last revision that was sent.
+ */
+import { Status } from '@conclave/base';
+import type { Cancel } from '@conclave/replica';
+import {
+  EventType,
+  type KeyValue,
+  LeaderRequest,
+  LeaderResponse,
+  RangeResponse,
+  type WatchResponse,
+} from '@conclave/wire';
+import { type ApiErrorCode, failureOf } from '../error-table.js';
+import { firstUnder, prefixOf, prefixRange, watchFrom } from './recipe.js';
+import { ServerStreamingCall } from '../call/streaming-call.js';
+
+const NOTHING = new Uint8Array(0);
+
+export class ObserveCall extends ServerStreamingCall<LeaderRequest> {
+  protected readonly codec = LeaderRequest;
+  #prefix = '';
+  #cancel: Cancel | null = null;
+  /** Runs when the client has read the pending messages. */
+  #resume: (() => void) | null = null;
+
+  protected start({ name }: LeaderRequest): void {
+    this.#prefix = prefixOf(name);
+    this.#look();
+  }
+
+  protected release(): void {
+    this.#cancel?.();
+    this.#cancel = null;
+  }
+
+  drained(): void {
+    const resume = this.#resume;
+    this.#resume = null;
+    if (resume !== null && !this.isEnded) resume();
+  }
+
+  #look(): void {
+    this.#cancel = null;
+    const cancel = this.api.replica.linearizableRead(this.api.requestTimeoutMs, (error) => {
+      if (this.isEnded) return;
+      const request = firstUnder(this.#prefix);
+      const refusal = error ?? this.api.access.keyRefusal(this.call.headers, 'range', request);
+      if (refusal !== null) return this.#failAsUnknown(refusal);
+      this.api.replica.machine.store.range(request, (result) => {
+        if (this.isEnded) return;
+        if (!result.ok) return this.#failAsUnknown(result.code);
+        const kv = RangeResponse.decode(result.body).kvs[0];
+        if (kv === undefined) this.#wait(result.revision);
+        else this.#send(kv, result.revision, () => this.#follow(kv.key, result.revision + 1));
+      });
+    });
+    if (this.#cancel === null && !this.isEnded) this.#cancel = cancel;
+  }
+
+  #wait(revision: number): void {
+    this.#watch(prefixRange(this.#prefix), revision, (response) => {
+      // Deletes are irrelevant while there is no leader.
+      const put = response.events.find((event) => event.type === EventType.PUT);
+      const kv = put?.kv ?? null;
+      if (kv === null) return true;
+      this.#send(kv, kv.modRevision, () => this.#follow(kv.key, kv.modRevision + 1));
+      return false;
+    });
+  }
+
+  #follow(key: Uint8Array, startRevision: number): void {
+    this.#watch({ key, rangeEnd: NOTHING }, startRevision, (response) => {
+      for (const { type, kv } of response.events) {
+        if (type === EventType.DELETE) {
+          this.#look();
+          return false;
+        }
+        if (kv === null) continue;
+        const next = kv.modRevision + 1;
+        if (!this.#sendNow(kv, kv.modRevision)) {
+          this.#resume = () => this.#follow(key, next);
+          return false;
+        }
+      }
+      return true;
+    });
+  }
+
+  #watch(
+    range: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array },
+    startRevision: number,
+    visit: (response: WatchResponse) => boolean,
+  ): void {
+    this.#cancel?.();
+    this.#cancel = watchFrom(this.api, this.call.headers, range, startRevision, (response) => {
+      if (this.isEnded) return false;
+      if (response.canceled) {
+        this.#look();
+        return false;
+      }
+      return visit(response);
+    });
+  }
+
+  #send(kv: KeyValue, revision: number, next: () => void): void {
+    if (this.#sendNow(kv, revision)) next();
+    else this.#resume = next;
+  }
+
+  #sendNow(kv: KeyValue, revision: number): boolean {
+    return this.call.send(this.api.answer(revision, LeaderResponse.encode({ header: null, kv })));
+  }
+
+  /** Uses status UNKNOWN, because etcd loses the code of an internal failure. */
+  #failAsUnknown(code: ApiErrorCode): void {
+    this.end(Status.UNKNOWN, failureOf(code).message);
+  }
+}

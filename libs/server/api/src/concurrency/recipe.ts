@@ -1,0 +1,242 @@
+/**
+ * The building blocks of the Lock and Election services: transactions, reads and waits for
+ * deletions, run sequentially by this member.
+ *
+ * etcd implements these services by running its client-side recipes inside the server, which loses
+ * status codes. So every failure here is UNKNOWN with the original text.
+ */
+import {
+  EMPTY_BYTES,
+  type ByteString,
+  type RequestHeaders,
+  Status,
+  fromByteString,
+  toByteString,
+} from '@conclave/base';
+import type { Cancel } from '@conclave/replica';
+import { prefixEnd } from '@conclave/mvcc';
+import {
+  Compare,
+  CompareResult,
+  CompareTarget,
+  DeleteRangeRequest,
+  EventType,
+  LeaseGrantRequest,
+  PutRequest,
+  RangeRequest,
+  RangeResponse,
+  RequestField,
+  RequestOp,
+  SortOrder,
+  SortTarget,
+  TxnRequest,
+  TxnResponse,
+  WatchCreateRequest,
+  WatchResponse,
+} from '@conclave/wire';
+import type { ApiContext } from '../context.js';
+import { type ApiErrorCode, failureOf } from '../error-table.js';
+import { newLeaseId } from '../lease/lease.js';
+import type { UnaryCall } from '../call/unary-call.js';
+
+/** The TTL of the lease that is granted if the caller passes none. Nothing renews it. */
+const SESSION_TTL_SECONDS = 60;
+
+export class Recipe {
+  readonly #api: ApiContext;
+  readonly #call: UnaryCall;
+
+  constructor(api: ApiContext, call: UnaryCall) {
+    this.#api = api;
+    this.#call = call;
+  }
+
+  /** Passes on the caller's lease, or grants a new one if `lease` is 0. */
+  session(lease: bigint, next: (lease: bigint) => void): void {
+    if (lease !== 0n) return next(lease);
+    const ID = newLeaseId(this.#api);
+    const body = LeaseGrantRequest.encode({ ID, TTL: SESSION_TTL_SECONDS });
+    this.#propose(RequestField.LEASE_GRANT, body, () => next(ID));
+  }
+
+  /** Proposes a transaction. `revision` is the revision of its response header. */
+  txn(request: TxnRequest, next: (response: TxnResponse, revision: number) => void): void {
+    this.#propose(RequestField.TXN, TxnRequest.encode(request), (body, revision) => {
+      next(TxnResponse.decode(body), revision);
+    });
+  }
+
+  deleteKey(key: Uint8Array, next: (revision: number) => void): void {
+    const body = DeleteRangeRequest.encode(DeleteRangeRequest.create({ key }));
+    this.#propose(RequestField.DELETE_RANGE, body, (_body, revision) => next(revision));
+  }
+
+  /** Performs a linearizable read. `revision` is the store's revision. */
+  range(request: RangeRequest, next: (response: RangeResponse, revision: number) => void): void {
+    this.#call.hold(() =>
+      this.#api.replica.linearizableRead(this.#api.requestTimeoutMs, (error) => {
+        if (this.#call.isFinished) return;
+        const refusal = error ?? this.#api.access.keyRefusal(this.#call.head, 'range', request);
+        if (refusal !== null) return this.fail(refusal);
+        this.#api.replica.machine.store.range(request, (result) => {
+          if (this.#call.isFinished) return;
+          if (!result.ok) return this.fail(result.code);
+          next(RangeResponse.decode(result.body), result.revision);
+        });
+      }),
+    );
+  }
+
+  /**
+   * Waits until no key under `prefix` has a create revision of `revision` or lower. It always
+   * watches the newest such key, so each deletion wakes only one waiter. `next` receives the
+   * revision of the last read.
+   */
+  waitDeletes(prefix: ByteString, revision: number, next: (revision: number) => void): void {
+    // No key has a create revision below 2, and a limit of 0 would mean no limit.
+    if (revision < 1) return next(0);
+    const request = RangeRequest.create({
+      ...prefixRange(prefix),
+      limit: 1,
+      sortOrder: SortOrder.DESCEND,
+      sortTarget: SortTarget.CREATE,
+      maxCreateRevision: revision,
+    });
+    this.range(request, (response, seen) => {
+      const newest = response.kvs[0];
+      if (newest === undefined) return next(seen);
+      this.#waitDelete(newest.key, seen, () => this.waitDeletes(prefix, revision, next));
+    });
+  }
+
+  /** Ends the call with status UNKNOWN and the error's text, as etcd does. */
+  fail(code: ApiErrorCode): void {
+    this.#call.end(Status.UNKNOWN, failureOf(code).message);
+  }
+
+  #waitDelete(key: Uint8Array, revision: number, next: () => void): void {
+    this.#call.hold(() =>
+      watchFrom(
+        this.#api,
+        this.#call.head,
+        { key, rangeEnd: EMPTY_BYTES },
+        revision,
+        (response) => {
+          if (this.#call.isFinished) return false;
+          if (response.canceled) {
+            this.fail('lost-watcher');
+            return false;
+          }
+          if (!response.events.some((event) => event.type === EventType.DELETE)) return true;
+          next();
+          return false;
+        },
+      ),
+    );
+  }
+
+  #propose(
+    field: number,
+    request: Uint8Array,
+    next: (body: Uint8Array, revision: number) => void,
+  ): void {
+    const { requestTimeoutMs } = this.#api;
+    this.#call.hold(() =>
+      this.#api.ask(this.#call.head, { field, body: request }, requestTimeoutMs, (result) => {
+        if (this.#call.isFinished) return;
+        if (!result.ok) return this.fail(result.code);
+        const applied = result.result;
+        if (!applied.ok) return this.fail(applied.code);
+        next(applied.body ?? EMPTY_BYTES, applied.revision);
+      }),
+    );
+  }
+}
+
+/**
+ * Opens an internal watch with the caller's permissions. `visit` receives each response and returns
+ * false to stop. The stream is closed in a later event-loop iteration, never during its own
+ * delivery.
+ */
+export function watchFrom(
+  api: ApiContext,
+  head: RequestHeaders,
+  range: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array },
+  startRevision: number,
+  visit: (response: WatchResponse) => boolean,
+): Cancel {
+  let over = false;
+  const stream = api.replica.watches.open(
+    {
+      send: (bytes) => {
+        if (!over && !visit(WatchResponse.decode(bytes))) end();
+        return true;
+      },
+    },
+    (revision) => api.header(revision),
+    api.access.watchRights(head),
+  );
+  const end = (): void => {
+    if (over) return;
+    over = true;
+    api.ports.scheduler.yieldTo(() => stream.close());
+  };
+  const createRequest = WatchCreateRequest.create({ ...range, startRevision });
+  stream.request({ requestUnion: { $case: 'createRequest', createRequest } });
+  return end;
+}
+
+export function prefixRange(prefix: ByteString): { key: Uint8Array; rangeEnd: Uint8Array } {
+  return { key: fromByteString(prefix), rangeEnd: fromByteString(prefixEnd(prefix) ?? '\0') };
+}
+
+/**
+ * A request for the key with the lowest create revision under `prefix`, which is the head of the
+ * queue.
+ */
+export function firstUnder(prefix: ByteString): RangeRequest {
+  return RangeRequest.create({
+    ...prefixRange(prefix),
+    limit: 1,
+    sortOrder: SortOrder.ASCEND,
+    sortTarget: SortTarget.CREATE,
+  });
+}
+
+/** Returns `<name>/`. The queue's keys are `<name>/<lease ID in hex>`. */
+export function prefixOf(name: Uint8Array): ByteString {
+  return `${toByteString(name)}/`;
+}
+
+export function keyOfLease(prefix: ByteString, lease: bigint): Uint8Array {
+  return fromByteString(prefix + lease.toString(16));
+}
+
+export function createdAt(key: Uint8Array, createRevision: number): Compare {
+  return Compare.create({
+    result: CompareResult.EQUAL,
+    target: CompareTarget.CREATE,
+    key,
+    targetUnion: { $case: 'createRevision', createRevision },
+  });
+}
+
+export function putOp(key: Uint8Array, value: Uint8Array, lease: bigint): RequestOp {
+  const requestPut = PutRequest.create({ key, value, lease });
+  return { request: { $case: 'requestPut', requestPut } };
+}
+
+export function rangeOp(requestRange: RangeRequest): RequestOp {
+  return { request: { $case: 'requestRange', requestRange } };
+}
+
+export function deleteOp(key: Uint8Array): RequestOp {
+  const requestDeleteRange = DeleteRangeRequest.create({ key });
+  return { request: { $case: 'requestDeleteRange', requestDeleteRange } };
+}
+
+/** Returns the range response at index `at`, or an empty one if that operation was not a range. */
+export function rangeOf(response: TxnResponse, at: number): RangeResponse {
+  const op = response.responses[at]?.response;
+  return op?.$case === 'responseRange' ? op.responseRange : RangeResponse.create();
+}

@@ -1,0 +1,123 @@
+/**
+ * Insight.Authors: reports who changed a key, and when. The store provides the revisions that are
+ * not compacted, and the members' audit logs provide the users. Only the member that received a
+ * request knows the client's address.
+ */
+import { Status, toByteString } from '@conclave/base';
+import { type Version, changesOf } from '@conclave/mvcc';
+import type { Change } from '@conclave/replica';
+import { type Author, AuthorsRequest, AuthorsResponse, RangeRequest } from '@conclave/wire';
+import type { ApiContext } from '../context.js';
+import { wasForwarded } from '../forwarding/to-leader.js';
+import type { UnaryCall } from '../call/unary-call.js';
+import { askOthers } from '../forwarding/to-all-members.js';
+
+const ROWS_MAX = 1_000;
+const ROWS_DEFAULT = 100;
+const CODECS = { request: AuthorsRequest, response: AuthorsResponse };
+const LEASE_EXPIRE = 'LeaseExpire';
+
+export function authors(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const request = AuthorsRequest.decode(body);
+  if (request.key.length === 0) return call.fail('empty-key');
+  if (request.revisions.length > ROWS_MAX) {
+    const text = `conclave: too many revisions in request: ${request.revisions.length} (limit ${ROWS_MAX})`;
+    return call.end(Status.INVALID_ARGUMENT, text);
+  }
+  if (wasForwarded(call.head.metadata)) tell(api, call, request);
+  else api.linearizable(call, () => tell(api, call, request));
+}
+
+function tell(api: ApiContext, call: UnaryCall, request: AuthorsRequest): void {
+  const { key } = request;
+  const refusal = api.access.keyRefusal(call.head, 'range', RangeRequest.create({ key }));
+  if (refusal !== null) return call.fail(refusal);
+  const { store } = api.replica.machine;
+  const trail = api.ports.trail;
+  const { changes, more } = rowsOf(api, request);
+  const rows = new Map(changes.map((one) => [one.main, author(one, trail?.at(one.main) ?? null)]));
+  let sinceMs = (trail?.since ?? 0) * 1_000;
+  const answer = (partial = false): void => {
+    const response = AuthorsResponse.create({
+      authors: [...rows.values()].map(withoutInternalUser),
+      sinceMs,
+      more,
+      compactRevision: Math.max(0, store.compactRevision),
+      partial,
+    });
+    api.reply(call, AuthorsResponse.encode(response));
+  };
+  const revisions = [...rows.values()].filter(isVague).map(({ revision }) => revision);
+  if (revisions.length === 0) return answer();
+  const question = AuthorsRequest.create({ key, revisions });
+  askOthers(api, call, CODECS, question, (answers, isPartial) => {
+    for (const other of answers) {
+      if (other.sinceMs > 0) sinceMs = Math.min(sinceMs || other.sinceMs, other.sinceMs);
+      for (const row of other.authors) {
+        const own = rows.get(row.revision);
+        if (own !== undefined && isBetter(row, own)) rows.set(row.revision, row);
+      }
+    }
+    answer(isPartial && [...rows.values()].some(isVague));
+  });
+}
+
+/**
+ * Omits revisions that did not change the key, because the caller may not be allowed to see what
+ * they changed.
+ */
+function rowsOf(
+  { replica }: ApiContext,
+  { key, revisions, maxRevision, limit }: AuthorsRequest,
+): { readonly changes: readonly Version[]; readonly more: boolean } {
+  const { store } = replica.machine;
+  const name = toByteString(key);
+  if (revisions.length > 0) {
+    const changes = [...new Set(revisions)]
+      .sort((a, b) => b - a)
+      .flatMap((revision) =>
+        changesOf(store, name, revision, 1).filter((v) => v.main === revision),
+      );
+    return { changes, more: false };
+  }
+  const rows = Math.min(limit || ROWS_DEFAULT, ROWS_MAX);
+  const changes = changesOf(store, name, maxRevision || store.revision, rows + 1);
+  return { changes: changes.slice(0, rows), more: changes.length > rows };
+}
+
+function author({ main, tombstone, version }: Version, change: Change | null): Author {
+  const [address = '', gateway = ''] = (change?.client ?? '').split(/ ?gateway (.*)/);
+  return {
+    revision: main,
+    timeMs: (change?.time ?? 0) * 1_000,
+    user: change?.user ?? '',
+    address,
+    method: change?.operation ?? '',
+    gateway,
+    deleted: tombstone,
+    version,
+  };
+}
+
+/**
+ * The leader proposes lease expiry as root in order to pass the permission check, but no user requested it.
+ * This is corrected on output because saved audit logs and older members also report root.
+ */
+function withoutInternalUser(row: Author): Author {
+  return row.method === LEASE_EXPIRE ? { ...row, user: '' } : row;
+}
+
+/** Reports whether another member may have more details. */
+function isVague({ timeMs, address, gateway, method }: Author): boolean {
+  return timeMs === 0 || (address === '' && gateway === '' && method !== LEASE_EXPIRE);
+}
+
+/**
+ * Prefers the record of the member that received the request, and otherwise the earliest, because a
+ * member that was down applies entries late.
+ */
+function isBetter(row: Author, than: Author): boolean {
+  if (row.timeMs === 0 || than.timeMs === 0) return row.timeMs > 0;
+  if (isVague(row) !== isVague(than)) return isVague(than);
+  return row.timeMs < than.timeMs;
+}

@@ -1,0 +1,111 @@
+/**
+ * Insight.Locks: lists locks, semaphores and elections. etcd's clients implement all three with
+ * keys named `name/<lease ID in hex>` that are attached to that lease, so scanning the leases finds
+ * every queue without scanning the keys.
+ */
+import { type ByteString, fromByteString, sortSliced, toByteString } from '@conclave/base';
+import { lockNameOf } from '@conclave/replica';
+import {
+  type KeyValue,
+  LockPlace,
+  LockQueue,
+  LocksRequest,
+  LocksResponse,
+  RangeRequest,
+  RangeResponse,
+} from '@conclave/wire';
+import type { ApiContext } from '../context.js';
+import { firstUnder } from '../concurrency/recipe.js';
+import { atLessor } from '../lease/lease.js';
+import type { UnaryCall } from '../call/unary-call.js';
+import { type LeaseVisit, walkLeases } from './leases.js';
+
+const LIMIT_DEFAULT = 50;
+const LIMIT_MAX = 200;
+const PLACES_MAX = 20;
+const VALUE_BYTES_MAX = 1_000;
+/** The number of distinct names to collect. Others can still be found by searching. */
+const NAMES_MAX = 100_000;
+
+export function locks(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const request = LocksRequest.decode(body);
+  const find = toByteString(request.find);
+  const limit = Math.min(request.limit || LIMIT_DEFAULT, LIMIT_MAX);
+  atLessor(api, call, body, LocksResponse, () => {
+    const response = LocksResponse.create({ leaseCount: api.replica.machine.leases.size });
+    const waiting = new Map<ByteString, number>();
+    const visit: LeaseVisit = (id, keys) => {
+      for (const key of keys) {
+        const name = lockNameOf(key, id);
+        if (name === null) continue;
+        const isFound = name.includes(find);
+        const places = waiting.get(name);
+        if (places !== undefined) waiting.set(name, places + 1);
+        // Independent of the search text. Otherwise a caller could discover hidden locks letter by
+        // letter.
+        else if ((isFound || !response.hidesSome) && isHidden(api, call, name)) {
+          response.hidesSome = true;
+        } else if (isFound) waiting.set(name, 1);
+      }
+      return waiting.size < NAMES_MAX;
+    };
+    walkLeases(api, call, visit, () => {
+      response.lockCount = waiting.size;
+      sortSliced([...waiting], longestFirst, api.ports.scheduler, (queues) => {
+        const names = queues.slice(0, limit).map(([name]) => name);
+        readQueues(api, call, names.sort(), response);
+      });
+    });
+  });
+}
+
+function isHidden(api: ApiContext, { head }: UnaryCall, name: ByteString): boolean {
+  return api.access.keyRefusal(head, 'range', queueOf(name)) !== null;
+}
+
+type Waiting = readonly [name: ByteString, places: number];
+
+function longestFirst([a, more]: Waiting, [b, less]: Waiting): number {
+  return less - more || (a < b ? -1 : 1);
+}
+
+/** Reads the queues sequentially, to limit the memory held by large responses. */
+function readQueues(
+  api: ApiContext,
+  call: UnaryCall,
+  names: readonly ByteString[],
+  response: LocksResponse,
+): void {
+  const [name, ...rest] = names;
+  if (name === undefined) return api.reply(call, LocksResponse.encode(response));
+  api.replica.machine.store.range(queueOf(name), (result) => {
+    if (call.isFinished) return;
+    if (!result.ok) return call.fail(result.code);
+    const { kvs, count } = RangeResponse.decode(result.body);
+    // The queue may have emptied since the leases were scanned.
+    if (kvs.length > 0) {
+      const places = kvs.map((kv) => placeOf(api, kv));
+      const maxHolders = api.ports.trail?.lockCapacities.get(name) ?? 0;
+      const queue = { name: fromByteString(name), places, placeCount: count, maxHolders };
+      response.locks.push(LockQueue.create(queue));
+    }
+    api.ports.scheduler.yieldTo(() => readQueues(api, call, rest, response));
+  });
+}
+
+function queueOf(name: ByteString): RangeRequest {
+  return { ...firstUnder(`${name}/`), limit: PLACES_MAX };
+}
+
+function placeOf(api: ApiContext, { key, lease, createRevision, value }: KeyValue): LockPlace {
+  const view = api.replica.machine.leases.view(lease, api.replica.nowMs);
+  // Copies, so that the large buffer that was read is not retained.
+  return LockPlace.create({
+    key: key.slice(),
+    lease,
+    createRevision,
+    value: value.slice(0, VALUE_BYTES_MAX),
+    grantedTtl: view?.ttl ?? 0,
+    ttl: view?.remaining ?? 0,
+  });
+}

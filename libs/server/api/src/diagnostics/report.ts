@@ -1,0 +1,90 @@
+/** Insight.Report and Insight.Top: the status, metrics and traffic of one member. */
+import { ReportRequest, ReportResponse, TopRequest, TopResponse } from '@conclave/wire';
+import { CallerMetadata, Status } from '@conclave/base';
+import type { ApiContext } from '../context.js';
+import { statusOf } from '../maintenance/maintenance.js';
+import type { ProcessView } from '../options.js';
+import type { UnaryCall } from '../call/unary-call.js';
+import { atMember } from '../forwarding/to-member.js';
+
+/** Short, so that a stalled member is reported promptly. */
+const REPORT_MS = 2_000;
+/** Limited because every metric line is matched against every name. */
+const METRICS_MAX = 100;
+const DEPTH_DEFAULT = 2;
+const DEPTH_MAX = 8;
+const LIMIT_DEFAULT = 20;
+const LIMIT_MAX = 1_000;
+
+export function report(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const { memberID, metrics, loadSinceMs } = ReportRequest.decode(body);
+  const { process } = api.ports;
+  if (process === undefined) return untold(call);
+  if (metrics.length > METRICS_MAX) {
+    const text = `conclave: too many metric names in request: ${metrics.length} (limit ${METRICS_MAX})`;
+    return call.end(Status.INVALID_ARGUMENT, text);
+  }
+  const answer = (): void => {
+    process.disk((disk) => {
+      if (call.isFinished) return;
+      const response = reportOf(api, call, process);
+      const page = process.metrics(metrics);
+      response.metrics = metrics.length === 0 ? page : samplesOf(page, metrics);
+      if (loadSinceMs > 0) response.load = process.load(loadSinceMs);
+      response.diskFreeBytes = disk?.free ?? 0;
+      response.diskTotalBytes = disk?.total ?? 0;
+      api.reply(call, ReportResponse.encode(response));
+    });
+  };
+  atMember(api, call, memberID, body, answer, { patienceMs: REPORT_MS });
+}
+
+function reportOf(api: ApiContext, { head }: UnaryCall, process: ProcessView): ReportResponse {
+  const { access, replica } = api;
+  const caller = access.callerOf(head);
+  return ReportResponse.create({
+    vars: process.vars(),
+    version: process.version,
+    startedMs: process.startedMs,
+    caller: typeof caller === 'string' ? '' : caller.username,
+    callerIsAdmin: access.methodRefusal('admin', head) === null,
+    wantsCertificate: process.wantsCertificate,
+    nowMs: process.wallMs(),
+    connected: replica.machine.members.map(({ id }) => id).filter((id) => replica.isConnected(id)),
+    status: statusOf(api),
+    alarms: replica.machine.alarms.map(({ memberId, alarm }) => ({ memberID: memberId, alarm })),
+    certificateUser: head.metadata.get(CallerMetadata.COMMON_NAME) ?? '',
+  });
+}
+
+/** Returns the sample lines whose metric name starts with one of `names`. */
+function samplesOf(page: string, names: readonly string[]): string {
+  const isMeant = (line: string): boolean => names.some((name) => line.startsWith(name));
+  return page
+    .split('\n')
+    .filter((line) => !line.startsWith('#') && isMeant(line))
+    .map((line) => `${line}\n`)
+    .join('');
+}
+
+export function top(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const { memberID, depth, limit } = TopRequest.decode(body);
+  const { process } = api.ports;
+  if (process === undefined) return untold(call);
+  if (depth > DEPTH_MAX || limit > LIMIT_MAX) {
+    const text = `conclave: depth must be at most ${DEPTH_MAX}, and limit at most ${LIMIT_MAX}`;
+    return call.end(Status.INVALID_ARGUMENT, text);
+  }
+  atMember(api, call, memberID, body, () => {
+    process.top(depth || DEPTH_DEFAULT, limit || LIMIT_DEFAULT, (answer) => {
+      if (answer !== null) call.reply(TopResponse.encode(TopResponse.create(answer)));
+      else
+        call.end(Status.RESOURCE_EXHAUSTED, 'conclave: too many pending requests; try again later');
+    });
+  });
+}
+
+/** Used only if the member has no `ProcessView`, as in tests. */
+function untold(call: UnaryCall): void {
+  call.end(Status.UNIMPLEMENTED, `unknown method ${call.head.method}`);
+}

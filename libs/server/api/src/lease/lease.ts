@@ -1,0 +1,120 @@
+/**
+ * The unary methods of the Lease service. `keep-alive.ts` implements LeaseKeepAlive.
+ *
+ * The proposing member chooses a grant's ID and applies the minimum TTL, because every member must
+ * apply the same TTL regardless of its own election timeout.
+ */
+import { fromByteString } from '@conclave/base';
+import { MAX_TTL_SECONDS } from '@conclave/lease';
+import {
+  type Codec,
+  type ResponseHeader,
+  LeaseGrantRequest,
+  LeaseLeasesResponse,
+  LeaseTimeToLiveRequest,
+  LeaseTimeToLiveResponse,
+  RequestField,
+} from '@conclave/wire';
+import type { ApiContext } from '../context.js';
+import { LEASE_COST_BYTES } from '../kv/validation.js';
+import type { UnaryCall } from '../call/unary-call.js';
+
+/** How long to wait for the leader to apply its commit index. */
+const APPLIED_WAIT_MS = 1_000;
+
+/** The minimum lease TTL: 1.5 election timeouts, rounded up to whole seconds. */
+export function minTtlSeconds(electionMs: number): number {
+  return Math.max(1, Math.ceil((1.5 * electionMs) / 1_000));
+}
+
+export function leaseGrant(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const request = LeaseGrantRequest.decode(body);
+  if (!api.hasRoomFor(call, LEASE_COST_BYTES)) return;
+  const ID = request.ID === 0n ? newLeaseId(api) : request.ID;
+  const TTL = Math.max(request.TTL, minTtlSeconds(api.replica.electionMs));
+  // An excessive TTL is rejected when the entry is applied, so that the order of errors is etcd's.
+  const bounded = Math.min(TTL, MAX_TTL_SECONDS + 1);
+  const asked = LeaseGrantRequest.encode({ ID, TTL: bounded });
+  api.write(call, RequestField.LEASE_GRANT, asked, (answer) => api.reply(call, answer));
+}
+
+/** Returns a random positive int64 that no lease on this member uses. */
+export function newLeaseId(api: ApiContext): bigint {
+  for (;;) {
+    const id = BigInt.asUintN(63, api.ports.random.uint64());
+    if (id !== 0n && !api.replica.machine.leases.exists(id)) return id;
+  }
+}
+
+export function leaseRevoke(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  api.write(call, RequestField.LEASE_REVOKE, body, (answer) => api.reply(call, answer));
+}
+
+/** Served by the leader, because only the leader knows the deadlines. */
+export function leaseTimeToLive(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const request = LeaseTimeToLiveRequest.decode(body);
+  atLessor(api, call, body, LeaseTimeToLiveResponse, () => {
+    const refusal = request.keys ? api.access.leaseRefusal(call.head, request.ID, 'read') : null;
+    if (refusal !== null) return call.fail(refusal);
+    api.reply(call, remaining(api, request));
+  });
+}
+
+/**
+ * Runs `serve` on the leader once it has applied its commit index. A follower forwards the request.
+ */
+export function atLessor<T extends { header: ResponseHeader | null }>(
+  api: ApiContext,
+  call: UnaryCall,
+  body: Uint8Array,
+  codec: Codec<T>,
+  answer: () => void,
+): void {
+  const { replica } = api;
+  if (!replica.isLeader) {
+    return forwardUnary(api, call, body, codec, (response) => {
+      api.reply(call, codec.encode({ ...response, header: null }));
+    });
+  }
+  call.hold(() =>
+    replica.whenApplied(replica.commitIndex, APPLIED_WAIT_MS, (applied) => {
+      if (call.isFinished) return;
+      if (!applied) call.fail('applied-index-slow');
+      else if (!replica.machine.leases.primary) call.fail('no-leader');
+      else answer();
+    }),
+  );
+}
+
+/** Reports TTL -1 for an unknown or expired lease. */
+function remaining(api: ApiContext, request: LeaseTimeToLiveRequest): Uint8Array {
+  const { ID, keys } = request;
+  const view = api.replica.machine.leases.view(ID, api.replica.nowMs);
+  const response = LeaseTimeToLiveResponse.create({ ID, TTL: -1 });
+  if (view !== null && view.remaining >= 0) {
+    response.TTL = view.remaining;
+    response.grantedTTL = view.ttl;
+    if (keys) response.keys = view.keys.map(fromByteString);
+  }
+  return LeaseTimeToLiveResponse.encode(response);
+}
+
+/**
+ * Reads local state, as etcd does. Waits if a snapshot is being loaded, during which the applied
+ * index is 0.
+ */
+export function leaseLeases(api: ApiContext, call: UnaryCall): void {
+  call.hold(() =>
+    api.replica.whenApplied(1, APPLIED_WAIT_MS, (applied) => {
+      if (call.isFinished) return;
+      if (!applied) return call.fail('applied-index-slow');
+      const ids = api.replica.machine.leases.ids();
+      for (const id of api.access.isOn ? ids : []) {
+        const refusal = api.access.leaseRefusal(call.head, id, 'read');
+        if (refusal !== null) return call.fail(refusal);
+      }
+      const leases = ids.map((ID) => ({ ID }));
+      api.reply(call, LeaseLeasesResponse.encode(LeaseLeasesResponse.create({ leases })));
+    }),
+  );
+}

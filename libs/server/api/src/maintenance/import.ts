@@ -1,0 +1,22 @@
+/**
+ * The Import service, which a live migration uses to fill this cluster. The state machine
+ * implements the steps.
+ */
+import { ImportResponse, ImportStateRequest, RequestField } from '@conclave/wire';
+import type { ApiContext } from '../context.js';
+import type { UnaryCall } from '../call/unary-call.js';
+
+export function importStep(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  if (api.hasRoomFor(call, body.length)) api.write(call, RequestField.IMPORT, body);
+}
+
+export function importState(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  ImportStateRequest.decode(body);
+  api.linearizable(call, () => {
+    const { importId: id, importPhase, store } = api.replica.machine;
+    const { revision, compactRevision } = store;
+    const copying = importPhase === 'copying';
+    const state = { id, copying, revision, compactRevision };
+    api.reply(call, ImportResponse.encode(ImportResponse.create(state)));
+  });
+}
