@@ -31,16 +31,16 @@ const b = encodeUtf8;
 describe('call admission', () => {
   test.each([
     ['/etcdserverpb.KV/Nope', 'unknown method Nope for service etcdserverpb.KV'],
-    ['/nobody.Knows/It', 'unknown service nobody.Knows'],
+    ['/no.Such/Method', 'unknown service no.Such'],
     ['nonsense', 'malformed method name: "nonsense"'],
   ])('%s is UNIMPLEMENTED', (method, text) => {
-    expect(new Bench().refused(method)).toBe(`12 ${text}`);
+    expect(new Bench().status(method)).toBe(`12 ${text}`);
   });
 
   test('implements every method except those of the health service', () => {
     const unknown = METHODS.filter(({ path, service }) => {
       if (service === 'grpc.health.v1.Health') return false;
-      const { ended } = new Bench().ask(path, {});
+      const { ended } = new Bench().call(path, {});
       return ended?.code === 12 && /^(unknown|malformed)/.test(ended.message);
     });
     expect(unknown.map((method) => method.path)).toEqual([]);
@@ -48,10 +48,10 @@ describe('call admission', () => {
 
   test('reports features that are not available on this member', () => {
     const bench = new Bench();
-    expect(bench.refused('/etcdserverpb.Maintenance/Snapshot')).toBe(
+    expect(bench.status('/etcdserverpb.Maintenance/Snapshot')).toBe(
       '12 conclave: snapshots are not available on this member',
     );
-    expect(bench.refused('/etcdserverpb.Auth/Authenticate', { name: 'root' })).toBe(
+    expect(bench.status('/etcdserverpb.Auth/Authenticate', { name: 'root' })).toBe(
       '9 etcdserver: authentication is not enabled',
     );
     expect(bench.ok('/etcdserverpb.Auth/AuthStatus')).toMatchObject({
@@ -67,7 +67,7 @@ describe('call admission', () => {
     expect(bench.ok(STATUS).isLearner).toBe(true);
     expect(bench.ok(RANGE, { key: b('a'), serializable: true }).count).toBe(0);
     for (const method of [RANGE, PUT, WATCH, LIST, HASH_KV, '/v3lockpb.Lock/Lock']) {
-      expect(`${method} ${bench.refused(method, { key: b('a') })}`).toBe(`${method} ${refused}`);
+      expect(`${method} ${bench.status(method, { key: b('a') })}`).toBe(`${method} ${refused}`);
     }
   });
 
@@ -77,9 +77,9 @@ describe('call admission', () => {
     bench.ok(RANGE, { key: b('a') }, metadata);
     bench.replica.lead(0n);
     const refused = '14 etcdserver: no leader';
-    expect(bench.refused(RANGE, { key: b('a'), serializable: true }, metadata)).toBe(refused);
-    expect(bench.refused(WATCH, {}, metadata)).toBe(refused);
-    expect(bench.refused(RANGE, { key: b('a'), serializable: true })).toBe('0 ');
+    expect(bench.status(RANGE, { key: b('a'), serializable: true }, metadata)).toBe(refused);
+    expect(bench.status(WATCH, {}, metadata)).toBe(refused);
+    expect(bench.status(RANGE, { key: b('a'), serializable: true })).toBe('0 ');
   });
 
   test('ends a stream with hasleader after three election timeouts without a leader', () => {
@@ -100,7 +100,7 @@ describe('call admission', () => {
   test('rejects a client-api-version that is not UTF-8', () => {
     const bench = new Bench();
     const version = (text: string): string =>
-      bench.refused(STATUS, {}, new Map([['client-api-version', text]]));
+      bench.status(STATUS, {}, new Map([['client-api-version', text]]));
     expect(version('3.5')).toBe('0 ');
     expect(version('\xff\xfe')).toBe('3 etcdserver: invalid client api version');
   });
@@ -137,7 +137,7 @@ describe('call admission', () => {
   ] as const)('maps the proposal failure "%s" to the etcd error', (code, expected) => {
     const bench = new Bench();
     bench.replica.failure = code;
-    expect(bench.refused(PUT, { key: b('a') })).toBe(expected);
+    expect(bench.status(PUT, { key: b('a') })).toBe(expected);
   });
 });
 
@@ -185,13 +185,13 @@ describe('Maintenance', () => {
     const bench = new Bench();
     const nospace = { memberID: 1n, alarm: 1 };
     expect(bench.ok(ALARM, { action: 1, ...nospace }).alarms).toEqual([nospace]);
-    expect(bench.refused(PUT, { key: b('a') })).toBe('8 etcdserver: mvcc: database space exceeded');
+    expect(bench.status(PUT, { key: b('a') })).toBe('8 etcdserver: mvcc: database space exceeded');
     expect(bench.ok(ALARM, {}).alarms).toEqual([nospace]);
     expect(bench.ok(ALARM, { action: 2, ...nospace }).alarms).toEqual([nospace]);
     expect(bench.ok(ALARM, { action: 2, ...nospace }).alarms).toEqual([]);
     expect(bench.ok(ALARM, { action: 7, ...nospace }).alarms).toEqual([]);
     bench.ok(ALARM, { action: 1, memberID: 1n, alarm: 2 });
-    expect(bench.refused(PUT, { key: b('a') })).toBe('15 etcdserver: corrupt cluster');
+    expect(bench.status(PUT, { key: b('a') })).toBe('15 etcdserver: corrupt cluster');
     expect(bench.ok(RANGE, { key: b('a') }).count).toBe(0);
   });
 
@@ -202,11 +202,11 @@ describe('Maintenance', () => {
     expect(now).toMatchObject({ compactRevision: -1, hashRevision: 4, header: { revision: 4 } });
     expect(bench.ok(HASH_KV, { revision: 4 }).hash).toBe(now.hash);
     expect(bench.ok(HASH_KV, { revision: -1 }).hash).toBe(1_084_519_789);
-    expect(bench.refused(HASH_KV, { revision: 9 })).toBe(
+    expect(bench.status(HASH_KV, { revision: 9 })).toBe(
       '11 etcdserver: mvcc: required revision is a future revision',
     );
     bench.ok('/etcdserverpb.KV/Compact', { revision: 3 });
-    expect(bench.refused(HASH_KV, { revision: 2 })).toBe(
+    expect(bench.status(HASH_KV, { revision: 2 })).toBe(
       '11 etcdserver: mvcc: required revision has been compacted',
     );
   });
@@ -221,20 +221,22 @@ describe('Maintenance', () => {
 
   test('Downgrade validates the format, target and action, and cancelling always succeeds', () => {
     const bench = new Bench();
-    const ask = (action: number, version = ''): string =>
-      bench.refused('/etcdserverpb.Maintenance/Downgrade', { action, version });
+    const downgrade = (action: number, version = ''): string =>
+      bench.status('/etcdserverpb.Maintenance/Downgrade', { action, version });
     const { VALIDATE, ENABLE, CANCEL } = DowngradeAction;
     const missing = '9 etcdserver: cluster version not found during downgrade';
-    expect(ask(VALIDATE, '3.5')).toBe(missing);
+    expect(downgrade(VALIDATE, '3.5')).toBe(missing);
     decideVersion(bench);
     for (const version of ['', '3', 'v3.5', '3.5.0.1', '3.x']) {
-      expect(ask(ENABLE, version)).toBe('3 etcdserver: wrong downgrade target version format');
+      expect(downgrade(ENABLE, version)).toBe(
+        '3 etcdserver: wrong downgrade target version format',
+      );
     }
     for (const version of ['3.5', '3.5.0', '3.4', '3.6', '9.9.9']) {
-      expect(ask(VALIDATE, version)).toBe('3 etcdserver: invalid downgrade target version');
-      expect(ask(ENABLE, version)).toBe('3 etcdserver: invalid downgrade target version');
+      expect(downgrade(VALIDATE, version)).toBe('3 etcdserver: invalid downgrade target version');
+      expect(downgrade(ENABLE, version)).toBe('3 etcdserver: invalid downgrade target version');
     }
-    expect(ask(7, '3.5')).toBe('2 etcdserver: unknown method');
+    expect(downgrade(7, '3.5')).toBe('2 etcdserver: unknown method');
     const cancelled = bench.ok('/etcdserverpb.Maintenance/Downgrade', { action: CANCEL });
     expect(cancelled.version).toBe('3.7');
   });
@@ -243,14 +245,14 @@ describe('Maintenance', () => {
     const bench = new Bench();
     bench.replica.addMember(20n, 'two', true);
     const bad = '9 etcdserver: bad leader transferee';
-    expect(bench.refused(MOVE, { targetID: 99n })).toBe(bad);
-    expect(bench.refused(MOVE, { targetID: 20n })).toBe(bad);
+    expect(bench.status(MOVE, { targetID: 99n })).toBe(bad);
+    expect(bench.status(MOVE, { targetID: 20n })).toBe(bad);
     bench.replica.failure = 'transfer-timeout';
-    expect(bench.refused(MOVE, { targetID: MEMBER_ID })).toBe(
+    expect(bench.status(MOVE, { targetID: MEMBER_ID })).toBe(
       '2 etcdserver: request timed out, leader transfer took too long',
     );
     bench.replica.lead(20n);
-    expect(bench.refused(MOVE, { targetID: 99n })).toBe('9 etcdserver: not leader');
+    expect(bench.status(MOVE, { targetID: 99n })).toBe('9 etcdserver: not leader');
   });
 });
 
@@ -269,9 +271,9 @@ describe('Cluster', () => {
   test('MemberList is serializable by default, and its header has no revision', () => {
     const bench = new Bench();
     bench.ok(PUT, { key: b('a') });
-    const answer = bench.ok(LIST);
-    expect(answer.header).toMatchObject({ memberId: MEMBER_ID, revision: 0 });
-    expect(answer.members).toEqual([
+    const response = bench.ok(LIST);
+    expect(response.header).toMatchObject({ memberId: MEMBER_ID, revision: 0 });
+    expect(response.members).toEqual([
       {
         ID: 10n,
         name: 'one',
@@ -282,20 +284,20 @@ describe('Cluster', () => {
     ]);
     bench.replica.failure = 'timeout';
     bench.ok(LIST);
-    expect(bench.refused(LIST, { linearizable: true })).toBe('14 etcdserver: request timed out');
+    expect(bench.status(LIST, { linearizable: true })).toBe('14 etcdserver: request timed out');
   });
 
   test('MemberAdd returns the new member and all members', () => {
-    const answer = new Bench().ok(ADD, { peerURLs: ['http://b:2', 'http://a:1'] });
-    expect(answer.member).toEqual({
+    const response = new Bench().ok(ADD, { peerURLs: ['http://b:2', 'http://a:1'] });
+    expect(response.member).toEqual({
       ID: 100n,
       name: '',
       peerURLs: ['http://a:1', 'http://b:2'],
       clientURLs: [],
       isLearner: false,
     });
-    expect(answer.members.map((m: { ID: bigint }) => m.ID)).toEqual([10n, 100n]);
-    expect(answer.header.revision).toBe(0);
+    expect(response.members.map((m: { ID: bigint }) => m.ID)).toEqual([10n, 100n]);
+    expect(response.header.revision).toBe(0);
   });
 
   test.each([
@@ -312,8 +314,8 @@ describe('Cluster', () => {
     [['http://a b:1']],
   ])('rejects the peer URLs %j', (peerURLs) => {
     const invalid = '3 etcdserver: given member URLs are invalid';
-    expect(new Bench().refused(ADD, { peerURLs })).toBe(invalid);
-    expect(new Bench().refused(UPDATE, { ID: 10n, peerURLs })).toBe(invalid);
+    expect(new Bench().status(ADD, { peerURLs })).toBe(invalid);
+    expect(new Bench().status(UPDATE, { ID: 10n, peerURLs })).toBe(invalid);
   });
 
   test.each([
@@ -327,17 +329,17 @@ describe('Cluster', () => {
 
   test('MemberAdd rejects a duplicate URL, an unstarted cluster and too many learners', () => {
     const bench = new Bench();
-    expect(bench.refused(ADD, { peerURLs: ['http://m10:2380'] })).toBe(
+    expect(bench.status(ADD, { peerURLs: ['http://m10:2380'] })).toBe(
       '9 etcdserver: Peer URLs already exists',
     );
     bench.ok(ADD, { peerURLs: ['http://l:1'], isLearner: true });
     bench.replica.connectedMs.set(100n, HEALTHY);
-    expect(bench.refused(ADD, { peerURLs: ['http://k:1'], isLearner: true })).toMatch(
+    expect(bench.status(ADD, { peerURLs: ['http://k:1'], isLearner: true })).toMatch(
       /unhealthy cluster|too many learner/,
     );
     const young = new Bench();
     young.ok(ADD, { peerURLs: ['http://b:1'] });
-    expect(young.refused(ADD, { peerURLs: ['http://c:1'] })).toBe(
+    expect(young.status(ADD, { peerURLs: ['http://c:1'] })).toBe(
       '2 etcdserver: re-configuration failed due to not enough started members',
     );
   });
@@ -345,7 +347,7 @@ describe('Cluster', () => {
   test('checks the learner limit of the proposer when the change is applied', () => {
     const bench = trio();
     bench.ok(ADD, { peerURLs: ['http://l:1'], isLearner: true });
-    expect(bench.refused(ADD, { peerURLs: ['http://k:1'], isLearner: true })).toBe(
+    expect(bench.status(ADD, { peerURLs: ['http://k:1'], isLearner: true })).toBe(
       '9 etcdserver: too many learner members in cluster',
     );
   });
@@ -359,7 +361,7 @@ describe('Cluster', () => {
   test('MemberAdd requires a quorum of the new size to be connected for five seconds', () => {
     const bench = trio();
     bench.replica.connectedMs.set(30n, HEALTHY - 1);
-    expect(bench.refused(ADD, { peerURLs: ['http://d:1'] })).toBe(
+    expect(bench.status(ADD, { peerURLs: ['http://d:1'] })).toBe(
       '14 etcdserver: unhealthy cluster',
     );
     bench.replica.connectedMs.set(30n, HEALTHY);
@@ -367,16 +369,16 @@ describe('Cluster', () => {
   });
 
   test('MemberRemove protects the last member and the quorum, and allows removing a stopped member', () => {
-    expect(new Bench().refused(REMOVE, { ID: 10n })).toBe(
+    expect(new Bench().status(REMOVE, { ID: 10n })).toBe(
       '2 etcdserver: re-configuration failed due to not enough started members',
     );
     const bench = trio();
-    expect(bench.refused(REMOVE, { ID: 99n })).toBe('5 etcdserver: member not found');
-    expect(bench.refused(REMOVE, { ID: 0n })).toBe('5 etcdserver: member not found');
+    expect(bench.status(REMOVE, { ID: 99n })).toBe('5 etcdserver: member not found');
+    expect(bench.status(REMOVE, { ID: 0n })).toBe('5 etcdserver: member not found');
     bench.replica.connectedMs.delete(30n);
-    expect(bench.refused(REMOVE, { ID: 20n })).toBe('14 etcdserver: unhealthy cluster');
+    expect(bench.status(REMOVE, { ID: 20n })).toBe('14 etcdserver: unhealthy cluster');
     expect(bench.ok(REMOVE, { ID: 30n }).members).toHaveLength(2);
-    expect(bench.refused(REMOVE, { ID: 30n })).toBe('5 etcdserver: member not found');
+    expect(bench.status(REMOVE, { ID: 30n })).toBe('5 etcdserver: member not found');
   });
 
   test('MemberRemove uses joint consensus only once every member supports it', () => {
@@ -420,12 +422,12 @@ describe('Cluster', () => {
     const bench = new Bench({ strictReconfigCheck: false });
     bench.replica.addMember(20n, 'b');
     bench.replica.failure = 'transfer-timeout';
-    expect(bench.refused(REMOVE, { ID: 10n })).toMatch(/leader transfer/);
+    expect(bench.status(REMOVE, { ID: 10n })).toMatch(/leader transfer/);
     expect(bench.replica.machine.members).toHaveLength(2);
   });
 
   test('does not remove the last voter even without the strict reconfiguration check', () => {
-    expect(new Bench({ strictReconfigCheck: false }).refused(REMOVE, { ID: 10n })).toBe(
+    expect(new Bench({ strictReconfigCheck: false }).status(REMOVE, { ID: 10n })).toBe(
       '2 etcdserver: re-configuration failed due to not enough started members',
     );
   });
@@ -438,11 +440,11 @@ describe('Cluster', () => {
       [20n, 100],
       [40n, 89],
     ]);
-    expect(bench.refused(PROMOTE, { ID: 99n })).toBe('5 etcdserver: member not found');
-    expect(bench.refused(PROMOTE, { ID: 40n })).toBe(
+    expect(bench.status(PROMOTE, { ID: 99n })).toBe('5 etcdserver: member not found');
+    expect(bench.status(PROMOTE, { ID: 40n })).toBe(
       '9 etcdserver: can only promote a learner member which is in sync with leader',
     );
-    expect(bench.refused(PROMOTE, { ID: 20n })).toBe(
+    expect(bench.status(PROMOTE, { ID: 20n })).toBe(
       '9 etcdserver: can only promote a learner member',
     );
     bench.replica.matches.set(40n, 90);
@@ -452,16 +454,16 @@ describe('Cluster', () => {
   test('MemberUpdate changes only the peer URLs', () => {
     const bench = trio();
     bench.replica.addMember(40n, 'l', true);
-    const answer = bench.ok(UPDATE, { ID: 40n, peerURLs: ['http://new:1'] });
-    expect(answer.members[3]).toMatchObject({
+    const response = bench.ok(UPDATE, { ID: 40n, peerURLs: ['http://new:1'] });
+    expect(response.members[3]).toMatchObject({
       peerURLs: ['http://new:1'],
       isLearner: true,
       name: 'l',
     });
-    expect(bench.refused(UPDATE, { ID: 40n, peerURLs: ['http://m10:2380'] })).toBe(
+    expect(bench.status(UPDATE, { ID: 40n, peerURLs: ['http://m10:2380'] })).toBe(
       '9 etcdserver: Peer URLs already exists',
     );
-    expect(bench.refused(UPDATE, { ID: 99n, peerURLs: ['http://z:1'] })).toBe(
+    expect(bench.status(UPDATE, { ID: 99n, peerURLs: ['http://z:1'] })).toBe(
       '5 etcdserver: member not found',
     );
   });

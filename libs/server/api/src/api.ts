@@ -22,7 +22,7 @@ import { failureOf } from './error-table.js';
 import { HeldStream } from './call/held-stream.js';
 import { MethodHandler } from './call/method-handler.js';
 import type { ApiOptions, ApiPorts } from './options.js';
-import { type OpenStream, SERVED } from './methods.js';
+import { type StreamingCallClass, METHOD_IMPLEMENTATIONS } from './methods.js';
 import { LeaderLoss } from './call/leader-loss.js';
 import { TrackedCall } from './call/tracked-call.js';
 
@@ -38,7 +38,7 @@ export class Api implements CallHandler {
   }
 
   unary(head: RequestHeaders): UnaryHandler | null {
-    const served = SERVED.get(head.method);
+    const served = METHOD_IMPLEMENTATIONS.get(head.method);
     if (served === undefined || served.unary === null) return null;
     return new MethodHandler(this.#api, new CallScope(served.row, head), served.unary);
   }
@@ -46,7 +46,7 @@ export class Api implements CallHandler {
   open(call: ServerCall): ServerCallEvents {
     const api = this.#api;
     const { method, timeoutMs } = call.headers;
-    const served = SERVED.get(method);
+    const served = METHOD_IMPLEMENTATIONS.get(method);
     if (served === undefined) {
       return rejectCall(call, Status.UNIMPLEMENTED, unknownMethodText(method));
     }
@@ -68,7 +68,7 @@ export class Api implements CallHandler {
     this.#api.tokenSync.poll();
   }
 
-  #startStream(Stream: OpenStream, scope: CallScope, call: ServerCall): ServerCallEvents {
+  #startStream(Stream: StreamingCallClass, scope: CallScope, call: ServerCall): ServerCallEvents {
     const release = scope.row.rule.kind === 'stream' ? this.#api.holdToken(scope.head) : null;
     if (release === null && !scope.requiresLeader) return new Stream(this.#api, call);
     const tracked = new TrackedCall(call);

@@ -21,9 +21,9 @@ test('counts and logs a read that reaches the warning threshold, without its key
   const ports = { probe, replica } as unknown as ApiPorts;
   const call = { engineUs: 0 };
   const api = new ApiContext({ ...API_DEFAULTS, warningApplyMs: 50 }, ports);
-  api.readDone(call, 'range', 49, 7);
+  api.recordRead(call, 'range', 49, 7);
   expect([counted, lines]).toEqual([[], []]);
-  api.readDone(call, 'range', 50, 7);
+  api.recordRead(call, 'range', 50, 7);
   expect(counted).toEqual(['etcd_server_slow_apply_total']);
   const fields = {
     took: '50.000ms',

@@ -29,7 +29,7 @@ import { type ApiOptions, type ApiPorts, QUOTA_BYTES_DEFAULT } from './options.j
 import { originOf } from './call/session-metadata.js';
 import { SharedReads } from './call/shared-reads.js';
 import { TokenSync } from './auth/token-sync.js';
-import type { CallRecorder, ReadStep, UnaryCall, Written } from './call/unary-call.js';
+import type { CallRecorder, ReadStep, UnaryCall, WriteCallback } from './call/unary-call.js';
 import { V2Times } from './v2/v2-times.js';
 import { PROPOSAL_ATTEMPTS_MAX, WriteBatcher } from './call/write-batcher.js';
 
@@ -63,7 +63,7 @@ export class ApiContext implements CallRecorder {
   /** When the most recent call finished. */
   #lastFinishMs = 0;
   readonly #headers: HeaderEncoder;
-  #alarmUnderWay = false;
+  #isRaisingAlarm = false;
 
   constructor(options: ApiOptions, ports: ApiPorts) {
     this.options = options;
@@ -103,7 +103,7 @@ export class ApiContext implements CallRecorder {
   /** Keeps the caller's simple token, if there is one, from expiring until the result is called. */
   holdToken(head: RequestHeaders): Cancel | null {
     const { access } = this;
-    const token = access.isOn ? access.simpleToken(head) : undefined;
+    const token = access.isEnforced ? access.simpleToken(head) : undefined;
     return token === undefined ? null : this.tokenSync.hold(token);
   }
 
@@ -125,25 +125,30 @@ export class ApiContext implements CallRecorder {
   }
 
   /** Encodes a response that consists of a header at `revision`, followed by `body`. */
-  answer(revision: Revision, body: Uint8Array): Uint8Array {
-    return this.#headers.answer(revision, this.replica.term, body);
+  encodeResponse(revision: Revision, body: Uint8Array): Uint8Array {
+    return this.#headers.encodeResponse(revision, this.replica.term, body);
   }
 
   /** Responds with a header at the store's current revision. */
   reply(call: UnaryCall, body: Uint8Array): void {
-    call.reply(this.answer(this.replica.machine.store.revision, body));
+    call.reply(this.encodeResponse(this.replica.machine.store.revision, body));
   }
 
   /** Responds with a header that has no revision, as the Cluster service does. */
   replyWithoutRevision(call: UnaryCall, body: Uint8Array): void {
-    call.reply(this.answer(0, body));
+    call.reply(this.encodeResponse(0, body));
   }
 
   /**
    * Proposes a request in the call's session, and passes the result to `written`. Without
    * `written`, the result is sent as the response. A failure ends the call.
    */
-  write(call: UnaryCall, field: number, body: Uint8Array, written: Written | null = null): void {
+  write(
+    call: UnaryCall,
+    field: number,
+    body: Uint8Array,
+    written: WriteCallback | null = null,
+  ): void {
     const { session } = call.scope;
     // Applying the write without its session would lose the protection against duplicates.
     const isMalformed = session === null || (session !== 0n && call.writeSequence === null);
@@ -155,7 +160,7 @@ export class ApiContext implements CallRecorder {
   }
 
   /** Proposes a request outside any session, with the caller's permissions. */
-  ask(
+  proposeAsCaller(
     head: RequestHeaders,
     { field, body }: Pick<Proposal, 'field' | 'body'>,
     timeoutMs: number,
@@ -164,11 +169,11 @@ export class ApiContext implements CallRecorder {
   ): Cancel {
     const known = this.access.callerOf(head);
     const caller = typeof known === 'string' ? NOBODY : known;
-    const proposal = { ...bare(field, body), caller, origin: originOf(head) };
+    const proposal = { ...bareProposal(field, body), caller, origin: originOf(head) };
     let cancel: Cancel | null = null;
     const first = this.replica.propose(proposal, timeoutMs, (result) => {
       if (tries === 1 || !this.access.isOutdated(head, result)) return done(result);
-      cancel = this.ask(head, proposal, timeoutMs, done, tries - 1);
+      cancel = this.proposeAsCaller(head, proposal, timeoutMs, done, tries - 1);
     });
     return () => (cancel ?? first)();
   }
@@ -177,14 +182,14 @@ export class ApiContext implements CallRecorder {
    * Passes the result of a proposal to `written`, or sends it as the response. A failure ends the
    * call.
    */
-  settle(call: UnaryCall, result: ProposalResult, written: Written | null): void {
+  settle(call: UnaryCall, result: ProposalResult, written: WriteCallback | null): void {
     if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
     const applied = result.result;
     if (!applied.ok) return call.fail(applied.code);
-    if (applied.body === null) return call.fail('answer-dropped');
+    if (applied.body === null) return call.fail('response-dropped');
     if (written !== null) written(applied.body, applied.revision);
-    else call.reply(this.answer(applied.revision, applied.body));
+    else call.reply(this.encodeResponse(applied.revision, applied.body));
   }
 
   /**
@@ -224,7 +229,7 @@ export class ApiContext implements CallRecorder {
   }
 
   /** Records the duration of a store read, and logs and counts it if it was slow. */
-  readDone(
+  recordRead(
     call: Pick<UnaryCall, 'engineUs'>,
     what: 'range' | 'txn',
     tookMs: number,
@@ -249,15 +254,15 @@ export class ApiContext implements CallRecorder {
    * and returns false. The quota cannot be checked when an entry is applied, because sizes differ
    * between members.
    */
-  hasRoomFor(call: Pick<UnaryCall, 'fail'>, costBytes: number): boolean {
+  checkQuota(call: Pick<UnaryCall, 'fail'>, costBytes: number): boolean {
     if (costBytes === 0) return true;
     if (this.#fits(costBytes)) return true;
     call.fail('no-space');
-    if (this.#alarmUnderWay) return false;
-    this.#alarmUnderWay = true;
+    if (this.#isRaisingAlarm) return false;
+    this.#isRaisingAlarm = true;
     // An alarm stays until it is disarmed, so first reclaim the space of pending compactions.
     this.replica.freeSpace(() => {
-      this.#alarmUnderWay = false;
+      this.#isRaisingAlarm = false;
       if (!this.#fits(costBytes)) this.#raiseNoSpace();
     });
     return false;
@@ -272,8 +277,8 @@ export class ApiContext implements CallRecorder {
     const raised = machine.alarms.some(
       (alarm) => alarm.memberId === memberId && alarm.alarm === AlarmType.NOSPACE,
     );
-    if (raised || this.#alarmUnderWay) return;
-    this.#alarmUnderWay = true;
+    if (raised || this.#isRaisingAlarm) return;
+    this.#isRaisingAlarm = true;
     this.ports.probe.log('warn', 'message exceeded backend quota; raising alarm', {
       'quota-size-bytes': this.quotaBytes,
       error: EtcdError.NO_SPACE_ALARM,
@@ -282,13 +287,13 @@ export class ApiContext implements CallRecorder {
     this.replica.propose(
       memberProposal(RequestField.ALARM, AlarmRequest.encode(request)),
       this.requestTimeoutMs,
-      () => void (this.#alarmUnderWay = false),
+      () => void (this.#isRaisingAlarm = false),
     );
   }
 }
 
 /** Returns a proposal with no session and no caller. */
-export function bare(field: number, body: Uint8Array): Proposal {
+export function bareProposal(field: number, body: Uint8Array): Proposal {
   return { field, body, session: 0n, sequence: 0, lowestUnanswered: 0 };
 }
 

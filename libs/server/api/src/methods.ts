@@ -75,15 +75,15 @@ import { v2Stats } from './v2/v2-stats.js';
 import { V2WaitCall } from './v2/v2-wait.js';
 import { WatchCall } from './watch/watch.js';
 
-export type OpenStream = new (api: ApiContext, call: ServerCall) => StreamingCall;
+export type StreamingCallClass = new (api: ApiContext, call: ServerCall) => StreamingCall;
 
 /** A function implements a unary method, and a class implements a streaming method. */
-export type Served =
+export type MethodImplementation =
   | { readonly row: MethodRow; readonly unary: UnaryMethod; readonly stream: null }
-  | { readonly row: MethodRow; readonly unary: null; readonly stream: OpenStream };
+  | { readonly row: MethodRow; readonly unary: null; readonly stream: StreamingCallClass };
 
 interface Stream {
-  readonly stream: OpenStream;
+  readonly stream: StreamingCallClass;
 }
 
 type Service = Readonly<Record<string, { readonly path: string }>>;
@@ -91,11 +91,11 @@ type Service = Readonly<Record<string, { readonly path: string }>>;
 function serve<Of extends Service>(
   service: Of,
   handlers: Readonly<Record<keyof Of, UnaryMethod | Stream>>,
-): [string, Served][] {
+): [string, MethodImplementation][] {
   return Object.entries(service).map(([name, { path }]) => {
     const row = assertDefined(METHOD_ROWS_BY_PATH.get(path), 'every method has a row');
     const by = handlers[name as keyof Of];
-    const served: Served =
+    const served: MethodImplementation =
       typeof by === 'function'
         ? { row, unary: by, stream: null }
         : { row, unary: null, stream: by.stream };
@@ -104,7 +104,7 @@ function serve<Of extends Service>(
 }
 
 /** The implementations by gRPC path. The client endpoints implement the health service. */
-export const SERVED: ReadonlyMap<string, Served> = new Map([
+export const METHOD_IMPLEMENTATIONS: ReadonlyMap<string, MethodImplementation> = new Map([
   ...serve(KvService, {
     range,
     rangeStream: { stream: RangeStream },

@@ -49,14 +49,14 @@ export interface BackupSource {
    * the attempt.
    */
   open(
-    place: { readonly id: string; readonly offset: number } | null,
+    position: { readonly id: string; readonly offset: number } | null,
     done: (
-      refusal: { readonly code: 'too-many' | 'gone' | 'failed'; readonly text: string } | null,
+      error: { readonly code: 'too-many' | 'gone' | 'failed'; readonly text: string } | null,
       reading: BackupBytes | null,
     ) => void,
   ): () => void;
   /** If `mayResume` is true, the client may return for the rest. */
-  close(reading: BackupBytes, useful: boolean): void;
+  close(reading: BackupBytes, mayResume: boolean): void;
 }
 
 export type BackupFilesResult<T> =

@@ -93,7 +93,7 @@ class Run {
   #left: number;
   #open = 0;
   #free: Caller[] = [];
-  #asked = false;
+  #isScheduled = false;
   #next = 0;
 
   constructor(api: Api, load: Load, ops: number, done: () => void) {
@@ -102,21 +102,21 @@ class Run {
     this.#left = ops;
     this.#done = done;
     for (let i = 0; i < DEPTH; i++) this.#free.push(new Caller(load.method, this));
-    this.#turn();
+    this.#sendRequests();
   }
 
   ended(caller: Caller): void {
     this.#open--;
     this.#free.push(caller);
     if (this.#open === 0 && this.#left === 0) this.#done();
-    else if (!this.#asked && this.#left > 0) {
-      this.#asked = true;
-      setImmediate(() => this.#turn());
+    else if (!this.#isScheduled && this.#left > 0) {
+      this.#isScheduled = true;
+      setImmediate(() => this.#sendRequests());
     }
   }
 
-  #turn(): void {
-    this.#asked = false;
+  #sendRequests(): void {
+    this.#isScheduled = false;
     const free = this.#free;
     this.#free = [];
     const { requests } = this.#load;
@@ -229,20 +229,20 @@ const LOADS: readonly Load[] = [
 async function secure(cluster: BenchCluster): Promise<void> {
   const { api, replica } = cluster.leader;
   await cluster.until(() => replica.machine.feature >= Feature.AUTH);
-  const ask = (method: string, fields: object): Promise<void> => {
+  const call = (method: string, fields: object): Promise<void> => {
     const codec = METHODS_BY_PATH.get(`/etcdserverpb.Auth/${method}`) as MethodDescriptor;
     const requests = [codec.request.encode(codec.request.create(fields))];
     return run(api, { name: method, method: codec.path, requests }, 1);
   };
   const options = { noPassword: true };
-  await ask('UserAdd', { name: 'root', options });
-  await ask('UserAdd', { name: 'ann', options });
-  await ask('RoleAdd', { name: 'bench' });
+  await call('UserAdd', { name: 'root', options });
+  await call('UserAdd', { name: 'ann', options });
+  await call('RoleAdd', { name: 'bench' });
   const perm = { permType: 2, key: Buffer.from('0'), rangeEnd: Buffer.from('1') };
-  await ask('RoleGrantPermission', { name: 'bench', perm });
-  await ask('UserGrantRole', { user: 'root', role: 'root' });
-  await ask('UserGrantRole', { user: 'ann', role: 'bench' });
-  await ask('AuthEnable', {});
+  await call('RoleGrantPermission', { name: 'bench', perm });
+  await call('UserGrantRole', { user: 'root', role: 'root' });
+  await call('UserGrantRole', { user: 'ann', role: 'bench' });
+  await call('AuthEnable', {});
   for (const { replica } of cluster.members) {
     replica.machine.tokens.add(TOKEN.get('token') as string, 'ann', performance.now());
   }

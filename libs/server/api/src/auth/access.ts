@@ -38,7 +38,7 @@ export type AccessErrorCode = AuthErrorCode | 'bad-token';
 
 /** The number of letters before the index in a simple token. */
 export const TOKEN_LETTERS = 16;
-const CLAIMS_KEPT_MAX = 4_096;
+const CLAIMS_CACHED_MAX = 4_096;
 const BEARER = 'Bearer ';
 
 export class Access {
@@ -59,7 +59,7 @@ export class Access {
   }
 
   /** True if permissions are enforced. */
-  get isOn(): boolean {
+  get isEnforced(): boolean {
     return this.#replica.machine.auth.isEnforced;
   }
 
@@ -84,7 +84,7 @@ export class Access {
    * Returns why the caller may not use a method that requires `right`, or null. Permissions that
    * depend on the request body are not checked.
    */
-  methodRefusal(right: MethodRight, head: RequestHeaders): AccessErrorCode | null {
+  checkMethod(right: MethodRight, head: RequestHeaders): AccessErrorCode | null {
     if (right === 'open' || right === 'inside') return null;
     const caller = this.callerOf(head);
     if (right === 'optional') return caller === 'bad-token' ? caller : null;
@@ -94,44 +94,43 @@ export class Access {
   }
 
   /** Returns null if the caller is an administrator or satisfies `isSelf`. */
-  selfRefusal(head: RequestHeaders, isSelf: (username: string) => boolean): AccessErrorCode | null {
+  checkSelfOrAdmin(
+    head: RequestHeaders,
+    isSelf: (username: string) => boolean,
+  ): AccessErrorCode | null {
     const caller = this.callerOf(head);
     if (typeof caller === 'string') return caller;
-    const refusal = this.#replica.machine.auth.adminRefusal(caller);
-    return refusal !== null && caller.username !== '' && isSelf(caller.username) ? null : refusal;
+    const denial = this.#replica.machine.auth.adminRefusal(caller);
+    return denial !== null && caller.username !== '' && isSelf(caller.username) ? null : denial;
   }
 
   /** Checks the key permissions of a read that does not go through the log. */
-  keyRefusal(head: RequestHeaders, type: 'range', request: RangeRequest): AccessErrorCode | null;
-  keyRefusal(head: RequestHeaders, type: 'txn', request: TxnRequest): AccessErrorCode | null;
-  keyRefusal(head: RequestHeaders, type: 'range' | 'txn', request: object): AccessErrorCode | null {
-    if (!this.isOn) return null;
-    const rights = this.#rightsOf(head);
-    if (typeof rights === 'string') return rights;
-    const asked = withoutInvertedRanges({ type, request } as KeyRequest);
-    return allows(rights, asked, this.#keysOf) ? null : 'permission-denied';
+  checkKeys(head: RequestHeaders, type: 'range', request: RangeRequest): AccessErrorCode | null;
+  checkKeys(head: RequestHeaders, type: 'txn', request: TxnRequest): AccessErrorCode | null;
+  checkKeys(head: RequestHeaders, type: 'range' | 'txn', request: object): AccessErrorCode | null {
+    if (!this.isEnforced) return null;
+    const permissions = this.#permissions(head);
+    if (typeof permissions === 'string') return permissions;
+    const checked = withoutInvertedRanges({ type, request } as KeyRequest);
+    return allows(permissions, checked, this.#keysOf) ? null : 'permission-denied';
   }
 
   /** Returns the keys that the caller may read, or null for all keys. */
   readableKeys(head: RequestHeaders): RangeSet | AccessErrorCode | null {
-    if (!this.isOn) return null;
-    const rights = this.#rightsOf(head);
-    return typeof rights === 'string' ? rights : rights.read;
+    if (!this.isEnforced) return null;
+    const permissions = this.#permissions(head);
+    return typeof permissions === 'string' ? permissions : permissions.read;
   }
 
   /**
    * Listing the keys of a lease requires read permission on all of them. Renewing the lease
    * requires write permission.
    */
-  leaseRefusal(
-    head: RequestHeaders,
-    lease: bigint,
-    right: 'read' | 'write',
-  ): AccessErrorCode | null {
-    if (!this.isOn) return null;
-    const rights = this.#rightsOf(head);
-    if (typeof rights === 'string') return rights;
-    return coversLease(rights[right], lease, this.#keysOf) ? null : 'permission-denied';
+  checkLease(head: RequestHeaders, lease: bigint, right: 'read' | 'write'): AccessErrorCode | null {
+    if (!this.isEnforced) return null;
+    const permissions = this.#permissions(head);
+    if (typeof permissions === 'string') return permissions;
+    return coversLease(permissions[right], lease, this.#keysOf) ? null : 'permission-denied';
   }
 
   /**
@@ -148,8 +147,8 @@ export class Access {
     return typeof caller !== 'string' && caller.username !== '';
   }
 
-  watchRights(head: RequestHeaders): WatchRights {
-    return new WatcherRights(this.#replica, () => this.callerOf(head));
+  watchPermissions(head: RequestHeaders): WatchRights {
+    return new WatchStreamPermissions(this.#replica, () => this.callerOf(head));
   }
 
   /**
@@ -183,7 +182,7 @@ export class Access {
     return out;
   }
 
-  #rightsOf(head: RequestHeaders): KeyRights | AccessErrorCode {
+  #permissions(head: RequestHeaders): KeyRights | AccessErrorCode {
     const caller = this.callerOf(head);
     return typeof caller === 'string' ? caller : this.#replica.machine.auth.keyRights(caller);
   }
@@ -196,12 +195,12 @@ export class Access {
 
   #byJwt(keys: JwtKeys, token: string): Caller | AccessErrorCode {
     const nowSeconds = this.#wallMs() / 1_000;
-    const kept = this.#claims.get(token);
-    if (kept !== undefined && (kept.exp === null || nowSeconds < kept.exp)) return kept;
+    const cached = this.#claims.get(token);
+    if (cached !== undefined && (cached.exp === null || nowSeconds < cached.exp)) return cached;
     this.#claims.delete(token);
     const claims = readJwt(keys, token, nowSeconds);
     if (claims === null) return 'bad-token';
-    if (this.#claims.size >= CLAIMS_KEPT_MAX) this.#claims.clear();
+    if (this.#claims.size >= CLAIMS_CACHED_MAX) this.#claims.clear();
     this.#claims.set(token, claims);
     return claims;
   }
@@ -225,7 +224,7 @@ function tokenOf(metadata: Metadata): string | undefined {
  * The permissions of one watch stream. The username is remembered, because a watch depends on the
  * user's permissions and outlives the token that created it.
  */
-class WatcherRights implements WatchRights {
+class WatchStreamPermissions implements WatchRights {
   readonly #replica: Pick<ReplicaView, 'machine'>;
   readonly #callerNow: () => Caller | AccessErrorCode;
   #username = '';
@@ -239,26 +238,29 @@ class WatcherRights implements WatchRights {
     const { isEnforced, isLoading } = this.#replica.machine.auth;
     if (!isEnforced) return null;
     // Clients and gateways respond to this reason by opening a new stream, which waits for the load.
-    if (isLoading) return reasonOf('bad-token');
+    if (isLoading) return cancelReason('bad-token');
     const caller = this.#callerNow();
-    if (typeof caller === 'string') return reasonOf(caller);
+    if (typeof caller === 'string') return cancelReason(caller);
     this.#username = caller.username;
-    return this.#judge(range, caller.revision);
+    return this.#check(range, caller.revision);
   }
 
   loss(range: KeyRange): string | null {
     const { enabled, revision } = this.#replica.machine.auth;
-    return enabled ? this.#judge(range, revision) : null;
+    return enabled ? this.#check(range, revision) : null;
   }
 
-  #judge(range: KeyRange, revision: number): string | null {
-    const rights = this.#replica.machine.auth.keyRights({ username: this.#username, revision });
-    if (typeof rights === 'string') return reasonOf(rights);
-    return rights.read.covers(range) ? null : reasonOf('permission-denied');
+  #check(range: KeyRange, revision: number): string | null {
+    const permissions = this.#replica.machine.auth.keyRights({
+      username: this.#username,
+      revision,
+    });
+    if (typeof permissions === 'string') return cancelReason(permissions);
+    return permissions.read.covers(range) ? null : cancelReason('permission-denied');
   }
 }
 
 /** Formats the error as Go prints a status, because clients compare the full text. */
-function reasonOf(code: AccessErrorCode): string {
+function cancelReason(code: AccessErrorCode): string {
   return statusText(failureOf(code));
 }

@@ -61,20 +61,20 @@ describe('login', () => {
       kind === 'no-password'
         ? '2 auth: authentication failed, password was given for no password user'
         : '3 etcdserver: authentication failed, invalid user ID or password';
-    expect(bench.refused(`${AUTH}/Authenticate`, request)).toBe(text);
+    expect(bench.status(`${AUTH}/Authenticate`, request)).toBe(text);
   });
 
   test('is rejected immediately while too many logins are in progress', () => {
     const bench = new SecuredBench().enable();
     bench.auth.refusal = 'busy';
     const request = { name: 'ann', password: 'ann' };
-    expect(bench.refused(`${AUTH}/Authenticate`, request)).toBe('2 etcdserver: too many requests');
+    expect(bench.status(`${AUTH}/Authenticate`, request)).toBe('2 etcdserver: too many requests');
   });
 
   test('keeps passwords and client-supplied hashes out of the log', () => {
     const bench = new SecuredBench().enable();
     bench.replica.proposals = [];
-    const metadata = bench.by('root');
+    const metadata = bench.loginAs('root');
     const hashedPassword = 'c2VjcmV0';
     const secret = { name: 'bob', password: 'secret', hashedPassword };
     bench.ok(`${AUTH}/UserAdd`, secret, metadata);
@@ -104,32 +104,32 @@ describe('login', () => {
 describe('JWTs', () => {
   test('are valid without a log entry until users or roles change', () => {
     const bench = new SecuredBench({ keys: HMAC, ttlMs: 60_000 }).enable();
-    const ann = bench.by('ann');
-    const root = bench.by('root');
+    const ann = bench.loginAs('ann');
+    const root = bench.loginAs('root');
     expect(bench.replica.machine.tokens.size).toBe(0);
     expect(bench.ok(RANGE, { key: b('a') }, ann).count).toBe(0);
     bench.ok(`${AUTH}/RoleAdd`, { name: 'new' }, root);
     const old = '3 etcdserver: revision of auth store is old';
-    expect(bench.refused(RANGE, { key: b('a') }, ann)).toBe(old);
-    expect(bench.refused(PUT, { key: b('a') }, ann)).toBe(old);
+    expect(bench.status(RANGE, { key: b('a') }, ann)).toBe(old);
+    expect(bench.status(PUT, { key: b('a') }, ann)).toBe(old);
     // An administrator's token remains valid for administration.
     expect(bench.ok(`${AUTH}/RoleList`, {}, root).roles).toEqual(['a', 'new']);
   });
 
   test('expire after their TTL', () => {
     const bench = new SecuredBench({ keys: HMAC, ttlMs: 60_000 }).enable();
-    const ann = bench.by('ann');
+    const ann = bench.loginAs('ann');
     bench.auth.nowMs += 59_000;
     expect(bench.ok(RANGE, { key: b('a') }, ann).count).toBe(0);
     bench.auth.nowMs += 1_000;
-    expect(bench.refused(RANGE, { key: b('a') }, ann)).toBe('16 etcdserver: invalid auth token');
+    expect(bench.status(RANGE, { key: b('a') }, ann)).toBe('16 etcdserver: invalid auth token');
   });
 
   test('are not issued by a member that has only the public key', () => {
     const keys = { ...HMAC, sign: () => null };
     const bench = new SecuredBench({ keys, ttlMs: 60_000 }).enable();
     const request = { name: 'ann', password: 'ann' };
-    expect(bench.refused(`${AUTH}/Authenticate`, request)).toBe(
+    expect(bench.status(`${AUTH}/Authenticate`, request)).toBe(
       '2 auth: token signing attempted with verify-only key',
     );
   });
@@ -142,13 +142,13 @@ describe('certificates', () => {
     const bench = new SecuredBench().enable();
     const denied = '7 etcdserver: permission denied';
     expect(bench.ok(RANGE, { key: b('a') }, named('ann')).count).toBe(0);
-    expect(bench.refused(RANGE, { key: b('a') }, named('eve'))).toBe(denied);
-    expect(bench.refused(RANGE, { key: b('a') }, named(''))).toBe(denied);
-    expect(bench.refused(`${AUTH}/UserList`, {}, named('bob'))).toBe(
+    expect(bench.status(RANGE, { key: b('a') }, named('eve'))).toBe(denied);
+    expect(bench.status(RANGE, { key: b('a') }, named(''))).toBe(denied);
+    expect(bench.status(`${AUTH}/UserList`, {}, named('bob'))).toBe(
       '9 etcdserver: user name not found',
     );
-    const both = new Map([...named('root'), ...bench.by('eve')]);
-    expect(bench.refused(RANGE, { key: b('a') }, both)).toBe(denied);
+    const both = new Map([...named('root'), ...bench.loginAs('eve')]);
+    expect(bench.status(RANGE, { key: b('a') }, both)).toBe(denied);
   });
 
   test('of a gateway do not identify a user (CVE-2018-16886)', () => {
@@ -174,19 +174,19 @@ describe('certificates', () => {
 describe('reading users and roles', () => {
   test('lets users read their own record and roles', () => {
     const bench = new SecuredBench().enable();
-    const ann = bench.by('ann');
-    const eve = bench.by('eve');
+    const ann = bench.loginAs('ann');
+    const eve = bench.loginAs('eve');
     expect(bench.ok(`${AUTH}/UserGet`, { name: 'ann' }, ann).roles).toEqual(['a']);
     expect(bench.ok(`${AUTH}/RoleGet`, { role: 'a' }, ann).perm).toHaveLength(1);
     const denied = '7 etcdserver: permission denied';
-    expect(bench.refused(`${AUTH}/UserGet`, { name: 'ann' }, eve)).toBe(denied);
-    expect(bench.refused(`${AUTH}/RoleGet`, { role: 'a' }, eve)).toBe(denied);
+    expect(bench.status(`${AUTH}/UserGet`, { name: 'ann' }, eve)).toBe(denied);
+    expect(bench.status(`${AUTH}/RoleGet`, { role: 'a' }, eve)).toBe(denied);
   });
 
   test('reports the root role with access to all keys once it exists', () => {
     const bench = new SecuredBench();
     const missing = '9 etcdserver: role name not found';
-    expect(bench.refused(`${AUTH}/RoleGet`, { role: 'root' })).toBe(missing);
+    expect(bench.status(`${AUTH}/RoleGet`, { role: 'root' })).toBe(missing);
     bench.ok(`${AUTH}/RoleAdd`, { name: 'root' });
     const { perm } = bench.ok(`${AUTH}/RoleGet`, { role: 'root' });
     expect(perm).toEqual([{ permType: 2, key: b(''), rangeEnd: b('\0') }]);
@@ -194,12 +194,12 @@ describe('reading users and roles', () => {
 
   test('rejects a new user after a short wait if a member does not support authentication', () => {
     const bench = new Bench();
-    const call = bench.ask(`${AUTH}/UserAdd`, { name: 'ann', password: 'x' });
+    const call = bench.call(`${AUTH}/UserAdd`, { name: 'ann', password: 'x' });
     bench.replica.advance(1_000);
     expect(call.ended).toBeNull();
     bench.replica.advance(2_100);
     expect(call.ended?.message).toBe('etcdserver: not capable');
-    const other = bench.ask(`${AUTH}/UserAdd`, { name: 'ann', password: 'x' });
+    const other = bench.call(`${AUTH}/UserAdd`, { name: 'ann', password: 'x' });
     bench.replica.raiseFeature(Feature.AUTH);
     bench.replica.advance(100);
     expect(other.ended?.code).toBe(0);
@@ -208,14 +208,14 @@ describe('reading users and roles', () => {
 
 test('does not extend the permission on a key to all later keys (GHSA-xg4h)', () => {
   const bench = new SecuredBench().enable();
-  const call = bench.open(WATCH, bench.by('ann'));
+  const call = bench.open(WATCH, bench.loginAs('ann'));
   const createRequest = WatchCreateRequest.create({ key: b('a'), rangeEnd: b('\0') });
   const create = { requestUnion: { $case: 'createRequest', createRequest } } as const;
   bench.send(call, WatchRequest.encode(create));
   const denied = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied';
   expect(call.decoded(WatchResponse)).toMatchObject([{ watchId: -1, cancelReason: denied }]);
   const range = { key: b('a'), rangeEnd: b('\0') };
-  expect(bench.refused(RANGE, range, bench.by('ann'))).toBe('7 etcdserver: permission denied');
+  expect(bench.status(RANGE, range, bench.loginAs('ann'))).toBe('7 etcdserver: permission denied');
 });
 
 describe('revoking a permission', () => {
@@ -242,8 +242,8 @@ describe('revoking a permission', () => {
     ['UserDelete', { name: 'ann' }, 'PermissionDenied desc = etcdserver: permission denied'],
   ])('by %s immediately cancels the watches that depend on it', (method, request, reason) => {
     const bench = new SecuredBench().enable();
-    const root = bench.by('root');
-    const seen = watching(bench, bench.by('ann'));
+    const root = bench.loginAs('root');
+    const seen = watching(bench, bench.loginAs('ann'));
     const others = watching(bench, root);
     bench.ok(PUT, { key: b('a1') }, root);
     bench.ok(`${AUTH}/${method}`, request, root);
@@ -254,7 +254,7 @@ describe('revoking a permission', () => {
 
   test('by a snapshot cancels the watch when the snapshot is installed', () => {
     const bench = new SecuredBench().enable();
-    const seen = watching(bench, bench.by('ann'));
+    const seen = watching(bench, bench.loginAs('ann'));
     bench.replica.machine.auth.change({ type: 'role-delete', request: { role: 'a' } });
     bench.replica.watches.restored();
     bench.replica.tasks.run();
@@ -265,7 +265,7 @@ describe('revoking a permission', () => {
     const bench = new SecuredBench();
     const seen = watching(bench, new Map());
     bench.enable();
-    bench.ok(PUT, { key: b('a1') }, bench.by('root'));
+    bench.ok(PUT, { key: b('a1') }, bench.loginAs('root'));
     const reason = 'rpc error: code = InvalidArgument desc = etcdserver: user name is empty';
     expect(seen()).toEqual(['0', reason]);
   });
@@ -282,8 +282,8 @@ test.each([
     [SessionMetadata.LOWEST, '1'],
   ]);
   if (open) bench.ok('/conclave.Session/Open', {}, session);
-  const root = bench.by('root');
-  const ann = new Map([...bench.by('ann'), ...(open ? session : [])]);
+  const root = bench.loginAs('root');
+  const ann = new Map([...bench.loginAs('ann'), ...(open ? session : [])]);
   const change = bench.open(`${AUTH}/RoleAdd`, root);
   const put = bench.open(PUT, ann);
   change.events?.message(requestBytes(`${AUTH}/RoleAdd`, { name: 'new' }));
@@ -311,7 +311,7 @@ test('checks the caller of a write if authentication is enabled concurrently', (
 describe('a call that is forwarded to the leader', () => {
   test('carries the username instead of the token', () => {
     const bench = new SecuredBench().enable();
-    const ann = bench.by('ann');
+    const ann = bench.loginAs('ann');
     const opened: Metadata[] = [];
     const leader: Channel = {
       open: (_method, metadata, _timeoutMs, events) => {
@@ -337,32 +337,32 @@ describe('a call that is forwarded to the leader', () => {
 
   test('returns the keys of a lease only to a user who may read them all (CVE-2023-32082)', () => {
     const bench = new SecuredBench().enable();
-    const root = bench.by('root');
+    const root = bench.loginAs('root');
     bench.ok('/etcdserverpb.Lease/LeaseGrant', { ID: 7n, TTL: 60 }, root);
     for (const key of ['a1', 'b1']) bench.ok(PUT, { key: b(key), lease: 7n }, root);
     const ttl = '/etcdserverpb.Lease/LeaseTimeToLive';
-    const ann = bench.by('ann');
-    expect(bench.refused(ttl, { ID: 7n, keys: true }, ann)).toBe('7 etcdserver: permission denied');
+    const ann = bench.loginAs('ann');
+    expect(bench.status(ttl, { ID: 7n, keys: true }, ann)).toBe('7 etcdserver: permission denied');
     expect(bench.ok(ttl, { ID: 7n }, ann)).toMatchObject({ TTL: 60, keys: [] });
   });
 });
 
 test('returns a response header with the token', () => {
   const bench = new SecuredBench().enable();
-  const call = bench.ask(`${AUTH}/Authenticate`, { name: 'ann', password: 'ann' });
+  const call = bench.call(`${AUTH}/Authenticate`, { name: 'ann', password: 'ann' });
   expect(call.decoded(AuthenticateResponse)[0]?.header?.revision).toBe(1);
 });
 
 test('an inverted range is proposed in a form that every release permits for its key alone', () => {
   const bench = new SecuredBench().enable();
-  const ann = bench.by('ann');
+  const ann = bench.loginAs('ann');
   bench.ok(PUT, { key: b('a1') }, ann);
   const remove = '/etcdserverpb.KV/DeleteRange';
   expect(bench.ok(remove, { key: b('a1'), rangeEnd: b('0') }, ann).deleted).toBe(0);
   const proposed = DeleteRangeRequest.decode(bench.replica.proposals.at(-1)?.body as Uint8Array);
   expect(proposed).toMatchObject({ key: b('a1'), rangeEnd: b('a1') });
   const outside = { key: b('c'), rangeEnd: b('a1') };
-  expect(bench.refused(remove, outside, ann)).toBe('7 etcdserver: permission denied');
+  expect(bench.status(remove, outside, ann)).toBe('7 etcdserver: permission denied');
 });
 
 test('an anonymous transaction is never proposed and never raises an alarm', () => {
@@ -372,15 +372,15 @@ test('an anonymous transaction is never proposed and never raises an alarm', () 
   const txn = '/etcdserverpb.KV/Txn';
   const put = { request: { $case: 'requestPut', requestPut: PutRequest.create({ key: b('a') }) } };
   expect(bench.ok(txn).succeeded).toBe(true);
-  expect(bench.refused(txn, { success: [put] })).toBe('3 etcdserver: user name is empty');
+  expect(bench.status(txn, { success: [put] })).toBe('3 etcdserver: user name is empty');
   expect(bench.replica.proposals).toEqual([]);
 });
 
 test('permissions are enforced while users and roles are being loaded from a snapshot', () => {
   const bench = new SecuredBench().enable();
   const request = { key: b('a'), serializable: true };
-  const openedBefore = bench.open(RANGE, bench.by('eve'));
-  const startedBefore = bench.open(RANGE, bench.by('root'));
+  const openedBefore = bench.open(RANGE, bench.loginAs('eve'));
+  const startedBefore = bench.open(RANGE, bench.loginAs('root'));
   startedBefore.events?.message(requestBytes(RANGE, { key: b('a') }));
   const watch = bench.open(WATCH);
   bench.replica.machine.auth.reset();
@@ -395,6 +395,6 @@ test('permissions are enforced while users and roles are being loaded from a sna
   // The fake replica does not wait, so the held calls time out.
   expect(openedBefore.ended?.message).toBe('etcdserver: request timed out');
   for (const method of [RANGE, '/etcdserverpb.Maintenance/Hash']) {
-    expect(bench.refused(method, request)).toBe('14 etcdserver: request timed out');
+    expect(bench.status(method, request)).toBe('14 etcdserver: request timed out');
   }
 });

@@ -33,12 +33,12 @@ import {
 } from '@conclave/wire';
 import type { AccessErrorCode } from './access.js';
 import type { ApiContext, UnaryMethod } from '../context.js';
-import { PASSWORD_FAULTS } from './login.js';
+import { PASSWORD_ERRORS } from './login.js';
 import type { UnaryCall } from '../call/unary-call.js';
 
 /** A new cluster agrees on its feature number within about a second. */
 const CAPABLE_WAIT_MS = 3_000;
-const CAPABLE_LOOK_MS = 50;
+const CAPABLE_POLL_MS = 50;
 
 /** Returns a method that validates a request by decoding it, and proposes its original bytes. */
 function change<T>(field: number, codec: Codec<T>): UnaryMethod {
@@ -74,7 +74,7 @@ export function userAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
   };
   whenCapable(api, call, () => {
     if (options?.noPassword) add('');
-    else hashed(api, call, password, add);
+    else hashPassword(api, call, password, add);
   });
 }
 
@@ -91,7 +91,7 @@ export function userChangePassword(api: ApiContext, call: UnaryCall, body: Uint8
   };
   whenCapable(api, call, () => {
     if (password === '') set(hashedPassword);
-    else hashed(api, call, password, set);
+    else hashPassword(api, call, password, set);
   });
 }
 
@@ -151,35 +151,35 @@ const EVERYTHING = Object.freeze({
   rangeEnd: new Uint8Array(1),
 });
 
-function read(api: ApiContext, call: UnaryCall, right: MethodRight, answer: () => void): void {
-  judged(api, call, () => api.access.methodRefusal(right, call.head), answer);
+function read(api: ApiContext, call: UnaryCall, right: MethodRight, respond: () => void): void {
+  readAuthorized(api, call, () => api.access.checkMethod(right, call.head), respond);
 }
 
 function readOwn(
   api: ApiContext,
   call: UnaryCall,
   isOwn: (username: string) => boolean,
-  answer: () => void,
+  respond: () => void,
 ): void {
-  judged(api, call, () => api.access.selfRefusal(call.head, isOwn), answer);
+  readAuthorized(api, call, () => api.access.checkSelfOrAdmin(call.head, isOwn), respond);
 }
 
 /** Performs a linearizable read, and checks permissions against the state that is read. */
-function judged(
+function readAuthorized(
   api: ApiContext,
   call: UnaryCall,
-  refusalOf: () => AccessErrorCode | null,
-  answer: () => void,
+  check: () => AccessErrorCode | null,
+  respond: () => void,
 ): void {
   api.linearizable(call, () => {
-    const refusal = refusalOf();
-    if (refusal !== null) call.fail(refusal);
-    else answer();
+    const error = check();
+    if (error !== null) call.fail(error);
+    else respond();
   });
 }
 
 /** Hashes the password and encodes the hash in base64, as etcd does in its log. */
-function hashed(
+function hashPassword(
   api: ApiContext,
   call: UnaryCall,
   password: string,
@@ -188,9 +188,9 @@ function hashed(
   const { auth } = api.ports;
   if (auth === undefined) return call.fail('no-passwords');
   call.hold(() =>
-    auth.passwords.hash(password, (refusal, hash) => {
+    auth.passwords.hash(password, (error, hash) => {
       if (call.isFinished) return;
-      if (refusal !== null) call.fail(PASSWORD_FAULTS[refusal]);
+      if (error !== null) call.fail(PASSWORD_ERRORS[error]);
       else next(encodeBase64(encodeUtf8(hash)));
     }),
   );
@@ -202,11 +202,11 @@ function whenCapable(api: ApiContext, call: UnaryCall, next: () => void): void {
   const isCapable = (): boolean => replica.machine.feature >= Feature.AUTH;
   if (isCapable()) return next();
   const deadlineMs = replica.nowMs + CAPABLE_WAIT_MS;
-  const look = (): void => {
+  const poll = (): void => {
     if (call.isFinished) return;
     if (isCapable()) next();
     else if (replica.nowMs >= deadlineMs) call.fail('not-capable');
-    else call.hold(() => replica.after(CAPABLE_LOOK_MS, look));
+    else call.hold(() => replica.after(CAPABLE_POLL_MS, poll));
   };
-  look();
+  poll();
 }

@@ -119,23 +119,23 @@ const REQUESTS: Readonly<Record<string, object>> = {
 /** The client endpoints implement the health service. */
 const ROWS = METHOD_ROWS.filter(({ service }) => service !== 'grpc.health.v1.Health');
 
-type Who = 'nobody' | 'stranger' | 'eve' | 'ann' | 'root';
+type CallerKind = 'anonymous' | 'invalid token' | 'eve' | 'ann' | 'root';
 
 /** Returns the expected error, or null if the result is the same as without authentication. */
-function refusalOf({ right }: MethodRow, who: Who): string | null {
-  if (right === 'open' || right === 'inside' || who === 'root') return null;
-  if (right === 'optional' && who !== 'stranger') return null;
-  if (who === 'nobody') return 'etcdserver: user name is empty';
-  if (who === 'stranger') return 'etcdserver: invalid auth token';
+function expectedError({ right }: MethodRow, caller: CallerKind): string | null {
+  if (right === 'open' || right === 'inside' || caller === 'root') return null;
+  if (right === 'optional' && caller !== 'invalid token') return null;
+  if (caller === 'anonymous') return 'etcdserver: user name is empty';
+  if (caller === 'invalid token') return 'etcdserver: invalid auth token';
   if (right === 'user') return null;
-  const isAllowed = who === 'ann' && (right === 'keys' || right === 'self-or-admin');
+  const isAllowed = caller === 'ann' && (right === 'keys' || right === 'self-or-admin');
   return isAllowed ? null : 'etcdserver: permission denied';
 }
 
-function metadataOf(bench: SecuredBench, who: Who): Metadata {
-  if (who === 'nobody') return EMPTY_METADATA;
-  if (who === 'stranger') return new Map([['token', 'AbCdEfGhIjKlMnOp.3']]);
-  return bench.by(who);
+function metadataOf(bench: SecuredBench, caller: CallerKind): Metadata {
+  if (caller === 'anonymous') return EMPTY_METADATA;
+  if (caller === 'invalid token') return new Map([['token', 'AbCdEfGhIjKlMnOp.3']]);
+  return bench.loginAs(caller);
 }
 
 /** Returns the outcome of a call as text. A stream that has not ended is `open`. */
@@ -170,24 +170,28 @@ describe.each([
 ])('%s', (_name, alarm) => {
   test.each(ROWS.map((row) => [row.path, row] as const))('%s', (path, row) => {
     const open = outcome(benchWith(false, alarm), path, EMPTY_METADATA);
-    const stranger = metadataOf(benchWith(false, alarm), 'stranger');
+    const stranger = metadataOf(benchWith(false, alarm), 'invalid token');
     // Tokens are ignored while authentication is disabled.
     expect(outcome(benchWith(false, alarm), path, stranger)).toBe(open);
-    for (const who of ['nobody', 'stranger', 'eve', 'ann', 'root'] as const) {
+    for (const caller of ['anonymous', 'invalid token', 'eve', 'ann', 'root'] as const) {
       const bench = benchWith(true, alarm);
-      const metadata = metadataOf(bench, who);
+      const metadata = metadataOf(bench, caller);
       const { revision } = bench.replica.machine.auth;
       const before = bench.replica.machine.store.revision;
       const v2Before = bench.replica.machine.v2.counts.deleteFail;
       const actual = outcome(bench, path, metadata);
-      const refusal = refusalOf(row, who);
-      if (refusal === null) {
-        if (path !== '/etcdserverpb.Auth/Authenticate') expect([who, actual]).toEqual([who, open]);
+      const expected = expectedError(row, caller);
+      if (expected === null) {
+        if (path !== '/etcdserverpb.Auth/Authenticate')
+          expect([caller, actual]).toEqual([caller, open]);
         continue;
       }
       // The alarm is checked before permissions. The call has no effect either way.
-      const isBarred = open === 'etcdserver: mvcc: database space exceeded' && who === 'eve';
-      expect([who, actual]).toEqual([who, expect.stringContaining(isBarred ? open : refusal)]);
+      const isOverQuota = open === 'etcdserver: mvcc: database space exceeded' && caller === 'eve';
+      expect([caller, actual]).toEqual([
+        caller,
+        expect.stringContaining(isOverQuota ? open : expected),
+      ]);
       expect(bench.replica.machine.auth.revision).toBe(revision);
       expect(bench.replica.machine.auth.enabled).toBe(true);
       expect(bench.replica.machine.store.revision).toBe(before);

@@ -15,19 +15,19 @@ import {
   RequestField,
 } from '@conclave/wire';
 import { TOKEN_LETTERS } from './access.js';
-import { type ApiContext, bare } from '../context.js';
+import { type ApiContext, bareProposal } from '../context.js';
 import type { AuthPorts } from '../options.js';
 import type { UnaryCall } from '../call/unary-call.js';
 
 /** Maps the reasons for not hashing or verifying a password to API errors. */
-export const PASSWORD_FAULTS = {
+export const PASSWORD_ERRORS = {
   busy: 'too-many-requests',
   'too-long': 'too-long',
   broken: 'no-passwords',
 } as const;
 
 /** How often a login is attempted while users keep changing, before it fails. */
-const TRIES = 4;
+const ATTEMPTS_MAX = 4;
 /**
  * A hash that matches no password. Verifying it makes an unknown user take as long as a known one.
  */
@@ -43,7 +43,7 @@ class Login {
   readonly #api: ApiContext;
   readonly #call: UnaryCall;
   readonly #request: AuthenticateRequest;
-  #tries = 0;
+  #attempts = 0;
 
   constructor(api: ApiContext, call: UnaryCall, request: AuthenticateRequest) {
     this.#api = api;
@@ -57,30 +57,30 @@ class Login {
     const ports = this.#api.ports.auth;
     if (!auth.enabled) return this.#call.fail('auth-not-enabled');
     if (ports === undefined) return this.#call.fail('no-passwords');
-    if (++this.#tries > TRIES) return this.#call.fail('old-auth-revision');
+    if (++this.#attempts > ATTEMPTS_MAX) return this.#call.fail('old-auth-revision');
     const user = auth.user(name);
     if (user?.noPassword) return this.#call.fail('no-password-user');
     const { revision } = auth;
     const hash = user === null ? DECOY : decodeUtf8(user.password) || DECOY;
     this.#call.hold(() =>
-      ports.passwords.verify(password, hash, (refusal, isRight) => {
+      ports.passwords.verify(password, hash, (error, isMatch) => {
         if (this.#call.isFinished) return;
-        if (refusal !== null) return this.#call.fail(PASSWORD_FAULTS[refusal]);
-        if (!isRight || user === null) return this.#call.fail('login-failed');
+        if (error !== null) return this.#call.fail(PASSWORD_ERRORS[error]);
+        if (!isMatch || user === null) return this.#call.fail('login-failed');
         if (auth.revision !== revision) this.check();
-        else if (ports.jwt === null) this.#make(ports, revision);
-        else this.#sign(ports, ports.jwt, revision);
+        else if (ports.jwt === null) this.#issueSimpleToken(ports, revision);
+        else this.#issueJwt(ports, ports.jwt, revision);
       }),
     );
   }
 
   /** Issues a simple token. The log entry does not contain the password. */
-  #make(ports: AuthPorts, revision: number): void {
+  #issueSimpleToken(ports: AuthPorts, revision: number): void {
     const { name } = this.#request;
     const simpleToken = randomLetters(ports);
     const body = InternalAuthenticateRequest.encode({ name, password: '', simpleToken });
     const caller = { username: '', revision };
-    const proposal = { ...bare(RequestField.AUTHENTICATE, body), caller };
+    const proposal = { ...bareProposal(RequestField.AUTHENTICATE, body), caller };
     const done = (result: ProposalResult): void => {
       if (this.#call.isFinished) return;
       const isOld = result.ok && !result.result.ok && result.result.code === 'old-auth-revision';
@@ -91,7 +91,7 @@ class Login {
     this.#call.hold(() => replica.propose(proposal, requestTimeoutMs, done));
   }
 
-  #sign(ports: AuthPorts, jwt: NonNullable<AuthPorts['jwt']>, revision: number): void {
+  #issueJwt(ports: AuthPorts, jwt: NonNullable<AuthPorts['jwt']>, revision: number): void {
     const exp = Math.floor((ports.wallMs() + jwt.ttlMs) / 1_000);
     const token = signJwt(jwt.keys, { username: this.#request.name, revision, exp });
     if (token === null) return this.#call.fail('verify-only');

@@ -32,7 +32,7 @@ class Members {
       bench.enable();
     }
     this.advance(STEP_MS);
-    const [token] = this.all.map((bench) => bench.by('ann').get('token') as string);
+    const [token] = this.all.map((bench) => bench.loginAs('ann').get('token') as string);
     this.token = token as string;
   }
 
@@ -78,7 +78,7 @@ class Members {
   changePassword(i: number): void {
     const bench = this.member(i);
     const request = { name: 'ann', password: 'new' };
-    bench.ok('/etcdserverpb.Auth/UserChangePassword', request, bench.by('root'));
+    bench.ok('/etcdserverpb.Auth/UserChangePassword', request, bench.loginAs('root'));
   }
 
   /** A member that is down never responds. */
@@ -188,9 +188,9 @@ test('a token survives a rolling restart during which it is not used', () => {
 
 test('logins that are replayed at start-up do not make their tokens valid again', () => {
   const bench = new SecuredBench().enable();
-  const replayed = bench.by('ann');
+  const replayed = bench.loginAs('ann');
   bench.api.poll();
-  expect(bench.refused(RANGE, KEY, replayed)).toBe(INVALID);
+  expect(bench.status(RANGE, KEY, replayed)).toBe(INVALID);
 });
 
 test('a member that has not applied a revocation cannot undo it on the others', () => {

@@ -24,7 +24,7 @@ import {
   TokensService,
 } from '@conclave/wire';
 import { loginIndexOf } from './access.js';
-import { decodeAnswer, whenLinked } from '../forwarding/member-link.js';
+import { decodeResponse, whenLinked } from '../forwarding/member-link.js';
 
 /** Uses are batched for this long. */
 const REPORT_DELAY_MS = 50;
@@ -128,7 +128,7 @@ export class TokenSync {
     let isDone = false;
     const received = (bytes: Uint8Array | null): void => {
       if (--pending === 0) this.#fetchesInFlight--;
-      const response = bytes === null ? null : decodeAnswer(TokenFetchResponse, bytes);
+      const response = bytes === null ? null : decodeResponse(TokenFetchResponse, bytes);
       if (tokens.revocations !== revocations) result = 'stale';
       else if (response !== null) {
         result = 'done';

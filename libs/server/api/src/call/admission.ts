@@ -20,7 +20,7 @@ import { type ApiErrorCode, failureOf } from '../error-table.js';
 /** Reports whether the call can begin without `awaitAdmission`. */
 export function mayBegin(api: ApiContext, scope: CallScope): boolean {
   const { access } = api;
-  if (!access.isOn && !access.isLoading) return true;
+  if (!access.isEnforced && !access.isLoading) return true;
   if (access.awaitedIndex(scope.head) !== 0 || accessError(api, scope) !== null) return false;
   // `accessError` has validated the token of every call but a watch stream.
   return scope.row.rule.shape !== 'watch' || missingToken(api, scope) === undefined;
@@ -79,5 +79,5 @@ function missingToken({ access }: ApiContext, { row, head }: CallScope): string 
 
 /** Anyone may open a watch stream, because each watcher on it is checked separately. */
 function accessError({ access }: ApiContext, { row, head }: CallScope): AccessErrorCode | null {
-  return row.rule.shape === 'watch' ? null : access.methodRefusal(row.right, head);
+  return row.rule.shape === 'watch' ? null : access.checkMethod(row.right, head);
 }

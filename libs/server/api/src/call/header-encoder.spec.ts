@@ -10,8 +10,8 @@ function both(revision: number, term: number): [Uint8Array, Uint8Array] {
   const encoder = new HeaderEncoder(IDS.clusterId, IDS.memberId);
   const expected = ResponseHeader.encode({ ...IDS, revision, raftTerm: term });
   const body = new Uint8Array([7, 8, 9]);
-  const answer = encoder.answer(revision, term, body);
-  expect(answer).toEqual(new Uint8Array([0x0a, expected.length, ...expected, ...body]));
+  const response = encoder.encodeResponse(revision, term, body);
+  expect(response).toEqual(new Uint8Array([0x0a, expected.length, ...expected, ...body]));
   return [encoder.encode(revision, term), expected];
 }
 

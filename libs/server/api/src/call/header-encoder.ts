@@ -32,7 +32,7 @@ export class HeaderEncoder {
   }
 
   /** Returns the header as field 1, followed by `body`, in one allocation. */
-  answer(revision: Revision, term: Term, body: Uint8Array): Uint8Array {
+  encodeResponse(revision: Revision, term: Term, body: Uint8Array): Uint8Array {
     const size = this.#size(revision, term);
     const out = allocate(2 + size + body.length);
     out[0] = TAG_HEADER;

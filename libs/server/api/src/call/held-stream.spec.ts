@@ -2,17 +2,17 @@ import type { ServerCall, ServerCallEvents } from '@conclave/base';
 import { HeldStream } from './held-stream.js';
 
 test('delivers buffered messages before the input that resuming releases', () => {
-  const told: string[] = [];
+  const events: string[] = [];
   let applied = (): void => undefined;
   const handler: ServerCallEvents = {
-    message: ([first]) => void told.push(`message ${first}`),
-    halfClosed: () => void told.push('end'),
-    cancelled: () => void told.push('cancelled'),
+    message: ([first]) => void events.push(`message ${first}`),
+    halfClosed: () => void events.push('end'),
+    cancelled: () => void events.push('cancelled'),
     drained: () => undefined,
   };
   // Like a gRPC call, this delivers pending input synchronously when it is resumed.
   const call = {
-    pauseInput: () => void told.push('pause'),
+    pauseInput: () => void events.push('pause'),
     resumeInput: () => {
       held.message(Uint8Array.of(2));
       held.halfClosed();
@@ -27,7 +27,7 @@ test('delivers buffered messages before the input that resuming releases', () =>
     () => handler,
   );
   held.message(Uint8Array.of(1));
-  expect(told).toEqual(['pause']);
+  expect(events).toEqual(['pause']);
   applied();
-  expect(told).toEqual(['pause', 'message 1', 'message 2', 'end']);
+  expect(events).toEqual(['pause', 'message 1', 'message 2', 'end']);
 });

@@ -35,8 +35,8 @@ export class LeaderLoss {
       return;
     }
     if (this.#timer !== null || this.#streams.size === 0) return;
-    const patienceMs = ELECTIONS_WITHOUT_LEADER * this.#replica.electionMs;
-    this.#timer = this.#replica.after(patienceMs, () => {
+    const waitMs = ELECTIONS_WITHOUT_LEADER * this.#replica.electionMs;
+    this.#timer = this.#replica.after(waitMs, () => {
       this.#timer = null;
       const streams = [...this.#streams];
       this.#streams.clear();

@@ -24,10 +24,10 @@ import type { MethodRow, RangeRequest } from '@conclave/wire';
 import type { CallScope } from './call-scope.js';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
 import type { FinishedCall } from '../diagnostics/slow-calls.js';
-import type { Awaited } from '../diagnostics/call-phases.js';
+import type { WaitPhase } from '../diagnostics/call-phases.js';
 
 /** Receives the result of a write: the response without its header, and the header's revision. */
-export type Written = (body: Uint8Array, revision: Revision) => void;
+export type WriteCallback = (body: Uint8Array, revision: Revision) => void;
 
 /** Reads the store once a linearizable read is confirmed. `Context` is always `ApiContext`. */
 export type ReadStep<Context> = (api: Context, call: UnaryCall, nowMs: number) => void;
@@ -53,7 +53,7 @@ export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall {
 
   // Timing details for the slow-request log.
   startMs: number;
-  awaited: Awaited = '';
+  awaited: WaitPhase = '';
   entry = 0;
   round: ReadRound | null = null;
   engineUs = 0;
@@ -62,7 +62,7 @@ export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall {
   field = 0;
   body: Uint8Array = EMPTY_BYTES;
   caller: Caller = NOBODY;
-  written: Written | null = null;
+  written: WriteCallback | null = null;
   /** Set if the write was proposed again. */
   retry: { readonly attempt: number; readonly startMs: number } | null = null;
 

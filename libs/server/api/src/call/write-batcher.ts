@@ -5,7 +5,7 @@ import { PROPOSAL_GROUP_MAX, type ProposalResult, type ReplicaView } from '@conc
 import { operationOf } from '@conclave/statemachine';
 import type { Access, AccessErrorCode } from '../auth/access.js';
 import type { Durations } from './durations.js';
-import type { UnaryCall, Written } from './unary-call.js';
+import type { UnaryCall, WriteCallback } from './unary-call.js';
 
 /** How often a write is proposed while users and roles keep changing, before it fails. */
 export const PROPOSAL_ATTEMPTS_MAX = 4;
@@ -15,7 +15,7 @@ export interface WriteBatcherHost {
   readonly access: Access;
   readonly durations: Durations;
   readonly requestTimeoutMs: number;
-  settle(call: UnaryCall, result: ProposalResult, written: Written | null): void;
+  settle(call: UnaryCall, result: ProposalResult, written: WriteCallback | null): void;
 }
 
 export class WriteBatcher {

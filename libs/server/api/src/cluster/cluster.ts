@@ -34,25 +34,25 @@ import { mayAdd, mayPromote, mayRemove } from './reconfiguration.js';
 import type { UnaryCall } from '../call/unary-call.js';
 
 /** The timeout if the client sets none. It is longer than any client waits. */
-const PATIENCE_MS = 3_600_000;
+const TIMEOUT_MS = 3_600_000;
 /** How often to check whether a demoted voter has been removed. */
-const GONE_LOOK_MS = 10;
+const REMOVAL_POLL_MS = 10;
 
 export function memberList(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  const answer = (): void => {
+  const respond = (): void => {
     const response = MemberListResponse.create({ members: membersOf(api) });
     api.replyWithoutRevision(call, MemberListResponse.encode(response));
   };
-  if (MemberListRequest.decode(body).linearizable) api.linearizable(call, answer);
-  else answer();
+  if (MemberListRequest.decode(body).linearizable) api.linearizable(call, respond);
+  else respond();
 }
 
 export function memberAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { peerURLs, isLearner } = MemberAddRequest.decode(body);
   const urls = parsePeerUrls(peerURLs);
   if (urls === null) return call.fail('bad-member-urls');
-  const fault = mayAdd(api, isLearner);
-  if (fault !== null) return call.fail(fault);
+  const error = mayAdd(api, isLearner);
+  if (error !== null) return call.fail(error);
   const ID = api.ports.newMemberId(urls);
   const type = isLearner ? ConfChangeType.ADD_LEARNER : ConfChangeType.ADD_VOTER;
   const joining: MembershipMember = {
@@ -69,44 +69,48 @@ export function memberAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): v
 
 export function memberRemove(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { ID } = MemberRemoveRequest.decode(body);
-  const fault = mayRemove(api, ID);
-  if (fault !== null) return call.fail(fault);
+  const rejection = mayRemove(api, ID);
+  if (rejection !== null) return call.fail(rejection);
   const remove = (): void => {
-    const answer = (): void => {
+    const respond = (): void => {
       const response = MemberRemoveResponse.create({ members: membersOf(api) });
       api.replyWithoutRevision(call, MemberRemoveResponse.encode(response));
     };
     const voter = api.replica.machine.members.some((m) => m.id === ID && !m.isLearner);
     // Members of older releases would treat the demotion as permanent.
     const joint = api.replica.machine.feature >= Feature.JOINT_REMOVAL;
-    if (!voter || !joint) return change(api, call, ConfChangeType.REMOVE, ID, [], answer);
-    const demoted = (): void => whenGone(api, call, ID, answer);
+    if (!voter || !joint) return change(api, call, ConfChangeType.REMOVE, ID, [], respond);
+    const demoted = (): void => whenRemoved(api, call, ID, respond);
     change(api, call, ConfChangeType.ADD_LEARNER, ID, [], demoted, true);
   };
-  const heir = heirOf(api, ID);
-  if (heir === null) return remove();
-  api.replica.transferLeader(heir, Math.min(patience(call), api.requestTimeoutMs), (error) => {
-    if (error !== null) call.fail(error);
-    else if (!call.isFinished) remove();
-  });
+  const successor = requiredSuccessor(api, ID);
+  if (successor === null) return remove();
+  api.replica.transferLeader(
+    successor,
+    Math.min(changeTimeoutMs(call), api.requestTimeoutMs),
+    (error) => {
+      if (error !== null) call.fail(error);
+      else if (!call.isFinished) remove();
+    },
+  );
 }
 
 /**
  * Waits for the leader to remove a demoted voter, which it does once the joint configuration has
  * ended. The response must wait, because the operator may stop the member as soon as it arrives.
  */
-function whenGone(api: ApiContext, call: UnaryCall, id: bigint, answer: () => void): void {
+function whenRemoved(api: ApiContext, call: UnaryCall, id: bigint, respond: () => void): void {
   const { replica } = api;
-  if (replica.machine.isRemoved(id)) return answer();
-  const deadlineMs = replica.nowMs + patience(call);
+  if (replica.machine.isRemoved(id)) return respond();
+  const deadlineMs = replica.nowMs + changeTimeoutMs(call);
   call.hold(() => {
     let cancel: Cancel = () => undefined;
-    const look = (): void => {
-      if (replica.machine.isRemoved(id)) answer();
+    const poll = (): void => {
+      if (replica.machine.isRemoved(id)) respond();
       else if (replica.nowMs >= deadlineMs) call.fail('timeout');
-      else cancel = replica.after(GONE_LOOK_MS, look);
+      else cancel = replica.after(REMOVAL_POLL_MS, poll);
     };
-    cancel = replica.after(GONE_LOOK_MS, look);
+    cancel = replica.after(REMOVAL_POLL_MS, poll);
     return () => cancel();
   });
 }
@@ -119,7 +123,7 @@ function whenGone(api: ApiContext, call: UnaryCall, id: bigint, answer: () => vo
  * were then partitioned, the other voter would wait for its vote forever. So the remaining voter
  * becomes leader first.
  */
-function heirOf(api: ApiContext, id: bigint): bigint | null {
+function requiredSuccessor(api: ApiContext, id: bigint): bigint | null {
   const { leaderId, machine } = api.replica;
   const voters = machine.members.filter((member) => !member.isLearner);
   if (id !== leaderId || voters.length !== 2) return null;
@@ -128,29 +132,29 @@ function heirOf(api: ApiContext, id: bigint): bigint | null {
 
 export function memberPromote(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { ID } = MemberPromoteRequest.decode(body);
-  const answer = (): void => {
+  const respond = (): void => {
     const response = MemberPromoteResponse.create({ members: membersOf(api) });
     api.replyWithoutRevision(call, MemberPromoteResponse.encode(response));
   };
   if (!api.replica.isLeader) {
-    const answered = (response: MemberPromoteResponse): void => {
+    const onResponse = (response: MemberPromoteResponse): void => {
       const own = MemberPromoteResponse.encode({ ...response, header: null });
       api.replyWithoutRevision(call, own);
     };
     // If the first response was lost, a retry finds that the member has already been promoted.
     const isDone = 'member-not-learner';
-    const done = (): void => api.linearizable(call, answer);
-    return forwardUnary(api, call, body, MemberPromoteResponse, answered, { isDone, done });
+    const done = (): void => api.linearizable(call, respond);
+    return forwardUnary(api, call, body, MemberPromoteResponse, onResponse, { isDone, done });
   }
-  const fault = mayPromote(api, ID);
-  if (fault !== null) {
-    const labels = { Reason: failureOf(fault).message };
+  const error = mayPromote(api, ID);
+  if (error !== null) {
+    const labels = { Reason: failureOf(error).message };
     api.ports.probe.count('etcd_server_learner_promote_failures', 1, labels);
-    return call.fail(fault);
+    return call.fail(error);
   }
   change(api, call, ConfChangeType.ADD_VOTER, ID, [], () => {
     api.ports.probe.count('etcd_server_learner_promote_successes');
-    answer();
+    respond();
   });
 }
 
@@ -162,7 +166,7 @@ export function memberUpdate(api: ApiContext, call: UnaryCall, body: Uint8Array)
   const update = MemberUpdate.encode({ memberID: ID, peerUrls: [...urls] });
   const request = { field: RequestField.MEMBER_UPDATE, body: update };
   call.hold(() =>
-    api.ask(call.head, request, patience(call), (result) => {
+    api.proposeAsCaller(call.head, request, changeTimeoutMs(call), (result) => {
       api.settle(call, result, () => {
         const response = MemberUpdateResponse.create({ members: membersOf(api) });
         api.replyWithoutRevision(call, MemberUpdateResponse.encode(response));
@@ -195,14 +199,14 @@ function change(
     context,
   };
   call.hold(() =>
-    api.replica.proposeConfChange(confChange, requestID, patience(call), (result) => {
+    api.replica.proposeConfChange(confChange, requestID, changeTimeoutMs(call), (result) => {
       api.settle(call, result, done);
     }),
   );
 }
 
-function patience(call: UnaryCall): number {
-  return Math.min(call.head.timeoutMs ?? PATIENCE_MS, PATIENCE_MS);
+function changeTimeoutMs(call: UnaryCall): number {
+  return Math.min(call.head.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS);
 }
 
 /** Returns the members in their wire form, sorted by ID. */

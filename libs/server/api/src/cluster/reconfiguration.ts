@@ -11,9 +11,9 @@ const HEALTHY_MS = 5_000;
 /** A learner is in sync once it has this fraction of the leader's log. */
 const READY_FRACTION = 0.9;
 
-type Verdict = ApiErrorCode | null;
+type CheckResult = ApiErrorCode | null;
 
-export function mayAdd(api: ApiContext, isLearner: boolean): Verdict {
+export function mayAdd(api: ApiContext, isLearner: boolean): CheckResult {
   if (!api.options.strictReconfigCheck) return null;
   const voters = votersOf(api);
   if (!isLearner) {
@@ -25,7 +25,7 @@ export function mayAdd(api: ApiContext, isLearner: boolean): Verdict {
   return countHealthy(api, voters) < quorum(voters.length + 1) ? 'unhealthy-cluster' : null;
 }
 
-export function mayRemove(api: ApiContext, id: bigint): Verdict {
+export function mayRemove(api: ApiContext, id: bigint): CheckResult {
   const leaving = api.replica.machine.members.find((member) => member.id === id);
   if (!api.options.strictReconfigCheck || leaving?.isLearner === true) return null;
   const voters = votersOf(api);
@@ -38,7 +38,7 @@ export function mayRemove(api: ApiContext, id: bigint): Verdict {
 }
 
 /** Works only on the leader, which tracks the learner's progress. */
-export function mayPromote(api: ApiContext, id: bigint): Verdict {
+export function mayPromote(api: ApiContext, id: bigint): CheckResult {
   const { replica } = api;
   const match = replica.matchIndex(id);
   if (match === null) return replica.isLeader ? 'member-not-found' : 'not-leader';

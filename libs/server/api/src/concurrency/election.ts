@@ -15,7 +15,7 @@ import {
   TxnRequest,
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
-import { giveUp } from './lock.js';
+import { leaveQueue } from './lock.js';
 import {
   Recipe,
   createdAt,
@@ -40,7 +40,7 @@ export function campaign(api: ApiContext, call: UnaryCall, body: Uint8Array): vo
       success: [putOp(key, value, session)],
       failure: [rangeOp(RangeRequest.create({ key }))],
     });
-    call.onCancelled(() => giveUp(api, call.head, key));
+    call.onCancelled(() => leaveQueue(api, call.head, key));
     recipe.txn(enter, (response, revision) => {
       const present = rangeOf(response, 0).kvs[0];
       const rev = response.succeeded ? revision : present?.createRevision;
@@ -49,7 +49,7 @@ export function campaign(api: ApiContext, call: UnaryCall, body: Uint8Array): vo
       const wait = (): void => {
         recipe.waitDeletes(prefix, rev - 1, () => {
           const won = CampaignResponse.encode({ header: null, leader });
-          call.reply(api.answer(revision, won));
+          call.reply(api.encodeResponse(revision, won));
         });
       };
       // If the key already exists with another value, update it.
@@ -65,7 +65,7 @@ export function proclaim(api: ApiContext, call: UnaryCall, body: Uint8Array): vo
   if (leader === null) return recipe.fail('leader-missing');
   recipe.session(leader.lease, (session) => {
     replace(recipe, leader, session, value, (revision) => {
-      call.reply(api.answer(revision, EMPTY_BYTES));
+      call.reply(api.encodeResponse(revision, EMPTY_BYTES));
     });
   });
 }
@@ -102,7 +102,9 @@ export function resign(api: ApiContext, call: UnaryCall, body: Uint8Array): void
       compare: [createdAt(key, rev)],
       success: [deleteOp(key)],
     });
-    recipe.txn(request, (_response, revision) => call.reply(api.answer(revision, EMPTY_BYTES)));
+    recipe.txn(request, (_response, revision) =>
+      call.reply(api.encodeResponse(revision, EMPTY_BYTES)),
+    );
   });
 }
 
@@ -112,6 +114,6 @@ export function electionLeader(api: ApiContext, call: UnaryCall, body: Uint8Arra
   recipe.range(firstUnder(prefixOf(name)), (response, revision) => {
     const kv = response.kvs[0];
     if (kv === undefined) return recipe.fail('election-no-leader');
-    call.reply(api.answer(revision, LeaderResponse.encode({ header: null, kv })));
+    call.reply(api.encodeResponse(revision, LeaderResponse.encode({ header: null, kv })));
   });
 }

@@ -37,13 +37,13 @@ export function lock(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
       success: [putOp(key, EMPTY_BYTES, session), rangeOp(firstUnder(prefix))],
       failure: [rangeOp(RangeRequest.create({ key })), rangeOp(firstUnder(prefix))],
     });
-    call.onCancelled(() => giveUp(api, call.head, key));
+    call.onCancelled(() => leaveQueue(api, call.head, key));
     recipe.txn(acquire, (response, revision) => {
       const own = response.succeeded ? revision : rangeOf(response, 0).kvs[0]?.createRevision;
       const owner = rangeOf(response, 1).kvs[0];
       if (own === undefined) return recipe.fail('session-expired');
       if (owner === undefined || owner.createRevision === own) {
-        return answer(api, call, key, revision);
+        return replyWithKey(api, call, key, revision);
       }
       recipe.waitDeletes(prefix, own - 1, () => verify(api, call, recipe, key));
     });
@@ -54,24 +54,24 @@ export function lock(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
 function verify(api: ApiContext, call: UnaryCall, recipe: Recipe, key: Uint8Array): void {
   recipe.range(RangeRequest.create({ key }), (response, revision) => {
     if (response.kvs.length === 0) return recipe.fail('session-expired');
-    answer(api, call, key, revision);
+    replyWithKey(api, call, key, revision);
   });
 }
 
-function answer(api: ApiContext, call: UnaryCall, key: Uint8Array, revision: number): void {
-  call.reply(api.answer(revision, LockResponse.encode({ header: null, key })));
+function replyWithKey(api: ApiContext, call: UnaryCall, key: Uint8Array, revision: number): void {
+  call.reply(api.encodeResponse(revision, LockResponse.encode({ header: null, key })));
 }
 
 /** Removes the queue entry of a client that stopped waiting. */
-export function giveUp(api: ApiContext, head: RequestHeaders, key: Uint8Array): void {
+export function leaveQueue(api: ApiContext, head: RequestHeaders, key: Uint8Array): void {
   const body = DeleteRangeRequest.encode(DeleteRangeRequest.create({ key }));
   const request = { field: RequestField.DELETE_RANGE, body };
-  api.ask(head, request, api.requestTimeoutMs, () => undefined);
+  api.proposeAsCaller(head, request, api.requestTimeoutMs, () => undefined);
 }
 
 export function unlock(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { key } = UnlockRequest.decode(body);
   const recipe = new Recipe(api, call);
   if (key.length === 0) return recipe.fail('empty-key');
-  recipe.deleteKey(key, (revision) => call.reply(api.answer(revision, EMPTY_BYTES)));
+  recipe.deleteKey(key, (revision) => call.reply(api.encodeResponse(revision, EMPTY_BYTES)));
 }

@@ -50,7 +50,7 @@ export class ObserveCall extends ServerStreamingCall<LeaderRequest> {
     const cancel = this.api.replica.linearizableRead(this.api.requestTimeoutMs, (error) => {
       if (this.isEnded) return;
       const request = firstUnder(this.#prefix);
-      const refusal = error ?? this.api.access.keyRefusal(this.call.headers, 'range', request);
+      const refusal = error ?? this.api.access.checkKeys(this.call.headers, 'range', request);
       if (refusal !== null) return this.#failAsUnknown(refusal);
       this.api.replica.machine.store.range(request, (result) => {
         if (this.isEnded) return;
@@ -114,7 +114,9 @@ export class ObserveCall extends ServerStreamingCall<LeaderRequest> {
   }
 
   #sendNow(kv: KeyValue, revision: number): boolean {
-    return this.call.send(this.api.answer(revision, LeaderResponse.encode({ header: null, kv })));
+    return this.call.send(
+      this.api.encodeResponse(revision, LeaderResponse.encode({ header: null, kv })),
+    );
   }
 
   /** Uses status UNKNOWN, because etcd loses the code of an internal failure. */

@@ -1,6 +1,6 @@
 import { encodeUtf8, toByteString } from '@conclave/base';
 import { LeaderRequest, LeaderResponse, LockResponse } from '@conclave/wire';
-import { Bench, type TestCall, answerOf, requestBytes } from '../testing/bench.js';
+import { Bench, type TestCall, decodeAnyResponse, requestBytes } from '../testing/bench.js';
 
 const LOCK = '/v3lockpb.Lock/Lock';
 const UNLOCK = '/v3lockpb.Lock/Unlock';
@@ -27,7 +27,7 @@ const lockKey = (call: TestCall): string =>
 
 describe('Lock', () => {
   const lock = (bench: Bench, lease: bigint): TestCall =>
-    bench.ask(LOCK, { name: b('lck'), lease });
+    bench.call(LOCK, { name: b('lck'), lease });
 
   test('names the key after the lock and the lease, and is reentrant for the same lease', () => {
     const bench = withLeases(1_002n);
@@ -98,19 +98,19 @@ describe('Lock', () => {
 
   test('reports an unknown lease as UNKNOWN, and allows unlocking a missing key', () => {
     const bench = new Bench();
-    expect(bench.refused(LOCK, { name: b('x'), lease: 99n })).toBe(
+    expect(bench.status(LOCK, { name: b('x'), lease: 99n })).toBe(
       '2 etcdserver: requested lease not found',
     );
     expect(bench.ok(UNLOCK, { key: b('nothing') }).header.revision).toBe(1);
-    expect(bench.refused(UNLOCK, {})).toBe('2 etcdserver: key is not provided');
+    expect(bench.status(UNLOCK, {})).toBe('2 etcdserver: key is not provided');
   });
 });
 
 describe('Election', () => {
   const campaign = (bench: Bench, lease: bigint, value = `v${lease}`): TestCall =>
-    bench.ask(CAMPAIGN, { name: b('el'), lease, value: b(value) });
-  const won = (call: TestCall): ReturnType<typeof answerOf> =>
-    call.messages[0] === undefined ? null : answerOf(CAMPAIGN, call.messages[0]);
+    bench.call(CAMPAIGN, { name: b('el'), lease, value: b(value) });
+  const won = (call: TestCall): ReturnType<typeof decodeAnyResponse> =>
+    call.messages[0] === undefined ? null : decodeAnyResponse(CAMPAIGN, call.messages[0]);
 
   test('returns the key and create revision to the winner, and its value from Leader', () => {
     const bench = withLeases(1_002n);
@@ -138,17 +138,17 @@ describe('Election', () => {
     bench.ok(RESIGN, { leader });
     settle(bench);
     expect(won(second).leader.key).toEqual(b('el/2'));
-    expect(bench.refused(PROCLAIM, { leader, value: b('late') })).toBe('2 election: not leader');
+    expect(bench.status(PROCLAIM, { leader, value: b('late') })).toBe('2 election: not leader');
     bench.ok(RESIGN, { leader });
     expect(bench.ok(LEADER, { name: b('el') }).kv.value).toEqual(b('v2'));
   });
 
   test('reports that there is no leader, and rejects a request without a leader key', () => {
     const bench = new Bench();
-    expect(bench.refused(LEADER, { name: b('el') })).toBe('2 election: no leader');
+    expect(bench.status(LEADER, { name: b('el') })).toBe('2 election: no leader');
     const missing = '2 "leader" field must be provided';
-    expect(bench.refused(PROCLAIM, {})).toBe(missing);
-    expect(bench.refused(RESIGN, {})).toBe(missing);
+    expect(bench.status(PROCLAIM, {})).toBe(missing);
+    expect(bench.status(RESIGN, {})).toBe(missing);
   });
 
   test('removes the key of a candidate that cancels', () => {

@@ -76,7 +76,7 @@ export class Recipe {
     this.#call.hold(() =>
       this.#api.replica.linearizableRead(this.#api.requestTimeoutMs, (error) => {
         if (this.#call.isFinished) return;
-        const refusal = error ?? this.#api.access.keyRefusal(this.#call.head, 'range', request);
+        const refusal = error ?? this.#api.access.checkKeys(this.#call.head, 'range', request);
         if (refusal !== null) return this.fail(refusal);
         this.#api.replica.machine.store.range(request, (result) => {
           if (this.#call.isFinished) return;
@@ -142,13 +142,18 @@ export class Recipe {
   ): void {
     const { requestTimeoutMs } = this.#api;
     this.#call.hold(() =>
-      this.#api.ask(this.#call.head, { field, body: request }, requestTimeoutMs, (result) => {
-        if (this.#call.isFinished) return;
-        if (!result.ok) return this.fail(result.code);
-        const applied = result.result;
-        if (!applied.ok) return this.fail(applied.code);
-        next(applied.body ?? EMPTY_BYTES, applied.revision);
-      }),
+      this.#api.proposeAsCaller(
+        this.#call.head,
+        { field, body: request },
+        requestTimeoutMs,
+        (result) => {
+          if (this.#call.isFinished) return;
+          if (!result.ok) return this.fail(result.code);
+          const applied = result.result;
+          if (!applied.ok) return this.fail(applied.code);
+          next(applied.body ?? EMPTY_BYTES, applied.revision);
+        },
+      ),
     );
   }
 }
@@ -174,7 +179,7 @@ export function watchFrom(
       },
     },
     (revision) => api.header(revision),
-    api.access.watchRights(head),
+    api.access.watchPermissions(head),
   );
   const end = (): void => {
     if (over) return;

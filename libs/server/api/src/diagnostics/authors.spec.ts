@@ -14,7 +14,7 @@ import {
   RequestField,
 } from '@conclave/wire';
 import { Bench, requestBytes } from '../testing/bench.js';
-import { FOUNDED_MS } from '../testing/fake-replica.js';
+import { BOOTSTRAP_MS } from '../testing/fake-replica.js';
 import { SecuredBench } from '../testing/secured-bench.js';
 
 const AUTHORS = '/conclave.Insight/Authors';
@@ -24,13 +24,13 @@ const DELETE = '/etcdserverpb.KV/DeleteRange';
 const a1 = encodeUtf8('a1');
 
 /** Another member that always sends the same response, or none if it is null. */
-function other(answer: Uint8Array | null, code: number = Status.OK): Channel {
+function other(response: Uint8Array | null, code: number = Status.OK): Channel {
   return {
     open: (_method, _metadata, _timeoutMs, events: ClientCallEvents) => ({
       send: () => true,
       halfClose() {
-        if (answer === null) return;
-        if (code === Status.OK) events.message(answer);
+        if (response === null) return;
+        if (code === Status.OK) events.message(response);
         events.ended(code as 0, '');
       },
       cancel() {},
@@ -48,7 +48,7 @@ function join(bench: Bench, id: bigint, channel: Channel): void {
 
 const row = (fields: Partial<Author>): Author => ({
   revision: 2,
-  timeMs: FOUNDED_MS,
+  timeMs: BOOTSTRAP_MS,
   user: '',
   address: '',
   method: 'Put',
@@ -61,15 +61,15 @@ const row = (fields: Partial<Author>): Author => ({
 describe('Authors', () => {
   test('lists the author of each change to a key, newest first', () => {
     const bench = new SecuredBench().enable();
-    bench.ok(PUT, { key: a1 }, bench.by('ann'));
-    bench.ok(PUT, { key: encodeUtf8('a2') }, bench.by('ann'));
+    bench.ok(PUT, { key: a1 }, bench.loginAs('ann'));
+    bench.ok(PUT, { key: encodeUtf8('a2') }, bench.loginAs('ann'));
     bench.replica.advance(90_000);
-    bench.ok(DELETE, { key: a1 }, bench.by('root'));
-    const { authors, sinceMs, more } = bench.ok(AUTHORS, { key: a1 }, bench.by('ann'));
+    bench.ok(DELETE, { key: a1 }, bench.loginAs('root'));
+    const { authors, sinceMs, more } = bench.ok(AUTHORS, { key: a1 }, bench.loginAs('ann'));
     expect(authors).toEqual([
       row({
         revision: 4,
-        timeMs: FOUNDED_MS + 90_000,
+        timeMs: BOOTSTRAP_MS + 90_000,
         user: 'root',
         address: 'test',
         method: 'DeleteRange',
@@ -78,7 +78,7 @@ describe('Authors', () => {
       }),
       row({ revision: 2, user: 'ann', address: 'test' }),
     ]);
-    expect([sinceMs, more]).toEqual([FOUNDED_MS, false]);
+    expect([sinceMs, more]).toEqual([BOOTSTRAP_MS, false]);
   });
 
   test('a deletion by lease expiry has no user, although the leader proposes it as root', () => {
@@ -116,17 +116,17 @@ describe('Authors', () => {
   test('gets the client address from the receiving member, and times out on a silent one', () => {
     const bench = new Bench();
     bench.replica.applyNow(RequestField.PUT, requestBytes(PUT, { key: a1 }));
-    const known = { timeMs: FOUNDED_MS + 1_000, address: '10.0.0.7', gateway: 'g1' };
-    const answer = { authors: [row(known)], sinceMs: FOUNDED_MS - 1_000 };
-    join(bench, 11n, other(AuthorsResponse.encode(AuthorsResponse.create(answer))));
+    const known = { timeMs: BOOTSTRAP_MS + 1_000, address: '10.0.0.7', gateway: 'g1' };
+    const response = { authors: [row(known)], sinceMs: BOOTSTRAP_MS - 1_000 };
+    join(bench, 11n, other(AuthorsResponse.encode(AuthorsResponse.create(response))));
     join(bench, 12n, other(EMPTY_BYTES, Status.UNIMPLEMENTED));
     join(bench, 13n, other(null));
-    const call = bench.ask(AUTHORS, { key: a1 });
+    const call = bench.call(AUTHORS, { key: a1 });
     expect(call.ended).toBeNull();
     bench.replica.advance(1_000);
-    const [told] = call.decoded(AuthorsResponse);
-    expect(told?.authors).toEqual([row(known)]);
-    expect([told?.sinceMs, told?.partial]).toEqual([FOUNDED_MS - 1_000, false]);
+    const [decoded] = call.decoded(AuthorsResponse);
+    expect(decoded?.authors).toEqual([row(known)]);
+    expect([decoded?.sinceMs, decoded?.partial]).toEqual([BOOTSTRAP_MS - 1_000, false]);
   });
 
   test('marks the response as partial if a member that may know more did not respond', () => {
@@ -135,7 +135,7 @@ describe('Authors', () => {
     join(bench, 11n, other(EMPTY_BYTES, Status.UNIMPLEMENTED));
     expect(bench.ok(AUTHORS, { key: a1 }).partial).toBe(false);
     join(bench, 12n, other(null));
-    const call = bench.ask(AUTHORS, { key: a1 });
+    const call = bench.call(AUTHORS, { key: a1 });
     bench.replica.advance(1_000);
     expect(call.decoded(AuthorsResponse)[0]?.partial).toBe(true);
   });
@@ -146,9 +146,9 @@ describe('Authors', () => {
     const known = row({ address: '10.0.0.7' });
     bench.replica.addMember(11n, 'm11');
     bench.replica.connectedMs.set(11n, 1);
-    const call = bench.ask(AUTHORS, { key: a1 });
-    const answer = AuthorsResponse.create({ authors: [known] });
-    bench.replica.others.set(11n, other(AuthorsResponse.encode(answer)));
+    const call = bench.call(AUTHORS, { key: a1 });
+    const response = AuthorsResponse.create({ authors: [known] });
+    bench.replica.others.set(11n, other(AuthorsResponse.encode(response)));
     bench.replica.advance(100);
     expect(call.decoded(AuthorsResponse)[0]?.authors).toEqual([known]);
   });
@@ -156,10 +156,10 @@ describe('Authors', () => {
   test('rejects more than 1,000 revisions and an empty key', () => {
     const bench = new Bench();
     const revisions = Array.from({ length: 1_001 }, (_, i) => i);
-    expect(bench.refused(AUTHORS, { key: a1, revisions })).toBe(
+    expect(bench.status(AUTHORS, { key: a1, revisions })).toBe(
       '3 conclave: too many revisions in request: 1001 (limit 1000)',
     );
-    expect(bench.refused(AUTHORS)).toContain('key is not provided');
+    expect(bench.status(AUTHORS)).toContain('key is not provided');
   });
 });
 
@@ -167,14 +167,14 @@ describe('Moments', () => {
   test('corrects the times of a member that was down with those of other members', () => {
     const bench = new Bench();
     for (let i = 0; i < 4; i++) bench.ok(PUT, { key: a1 });
-    const early = { moments: [{ revision: 4, timeMs: FOUNDED_MS - 60_000 }] };
+    const early = { moments: [{ revision: 4, timeMs: BOOTSTRAP_MS - 60_000 }] };
     join(bench, 11n, other(MomentsResponse.encode(MomentsResponse.create(early))));
     const { moments } = bench.ok(MOMENTS);
     expect(moments).toEqual([
-      { revision: 2, timeMs: FOUNDED_MS - 60_000 },
-      { revision: 3, timeMs: FOUNDED_MS - 60_000 },
-      { revision: 4, timeMs: FOUNDED_MS - 60_000 },
-      { revision: 5, timeMs: FOUNDED_MS },
+      { revision: 2, timeMs: BOOTSTRAP_MS - 60_000 },
+      { revision: 3, timeMs: BOOTSTRAP_MS - 60_000 },
+      { revision: 4, timeMs: BOOTSTRAP_MS - 60_000 },
+      { revision: 5, timeMs: BOOTSTRAP_MS },
     ]);
   });
 

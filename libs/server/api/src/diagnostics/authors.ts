@@ -10,7 +10,7 @@ import { type Author, AuthorsRequest, AuthorsResponse, RangeRequest } from '@con
 import type { ApiContext } from '../context.js';
 import { wasForwarded } from '../forwarding/to-leader.js';
 import type { UnaryCall } from '../call/unary-call.js';
-import { askOthers } from '../forwarding/to-all-members.js';
+import { queryOtherMembers } from '../forwarding/to-all-members.js';
 
 const ROWS_MAX = 1_000;
 const ROWS_DEFAULT = 100;
@@ -24,20 +24,20 @@ export function authors(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
     const text = `conclave: too many revisions in request: ${request.revisions.length} (limit ${ROWS_MAX})`;
     return call.end(Status.INVALID_ARGUMENT, text);
   }
-  if (wasForwarded(call.head.metadata)) tell(api, call, request);
-  else api.linearizable(call, () => tell(api, call, request));
+  if (wasForwarded(call.head.metadata)) listAuthors(api, call, request);
+  else api.linearizable(call, () => listAuthors(api, call, request));
 }
 
-function tell(api: ApiContext, call: UnaryCall, request: AuthorsRequest): void {
+function listAuthors(api: ApiContext, call: UnaryCall, request: AuthorsRequest): void {
   const { key } = request;
-  const refusal = api.access.keyRefusal(call.head, 'range', RangeRequest.create({ key }));
-  if (refusal !== null) return call.fail(refusal);
+  const denial = api.access.checkKeys(call.head, 'range', RangeRequest.create({ key }));
+  if (denial !== null) return call.fail(denial);
   const { store } = api.replica.machine;
   const trail = api.ports.trail;
   const { changes, more } = rowsOf(api, request);
   const rows = new Map(changes.map((one) => [one.main, author(one, trail?.at(one.main) ?? null)]));
   let sinceMs = (trail?.since ?? 0) * 1_000;
-  const answer = (partial = false): void => {
+  const respond = (partial = false): void => {
     const response = AuthorsResponse.create({
       authors: [...rows.values()].map(withoutInternalUser),
       sinceMs,
@@ -47,18 +47,18 @@ function tell(api: ApiContext, call: UnaryCall, request: AuthorsRequest): void {
     });
     api.reply(call, AuthorsResponse.encode(response));
   };
-  const revisions = [...rows.values()].filter(isVague).map(({ revision }) => revision);
-  if (revisions.length === 0) return answer();
-  const question = AuthorsRequest.create({ key, revisions });
-  askOthers(api, call, CODECS, question, (answers, isPartial) => {
-    for (const other of answers) {
+  const revisions = [...rows.values()].filter(isIncomplete).map(({ revision }) => revision);
+  if (revisions.length === 0) return respond();
+  const query = AuthorsRequest.create({ key, revisions });
+  queryOtherMembers(api, call, CODECS, query, (responses, isPartial) => {
+    for (const other of responses) {
       if (other.sinceMs > 0) sinceMs = Math.min(sinceMs || other.sinceMs, other.sinceMs);
       for (const row of other.authors) {
         const own = rows.get(row.revision);
         if (own !== undefined && isBetter(row, own)) rows.set(row.revision, row);
       }
     }
-    answer(isPartial && [...rows.values()].some(isVague));
+    respond(isPartial && [...rows.values()].some(isIncomplete));
   });
 }
 
@@ -108,7 +108,7 @@ function withoutInternalUser(row: Author): Author {
 }
 
 /** Reports whether another member may have more details. */
-function isVague({ timeMs, address, gateway, method }: Author): boolean {
+function isIncomplete({ timeMs, address, gateway, method }: Author): boolean {
   return timeMs === 0 || (address === '' && gateway === '' && method !== LEASE_EXPIRE);
 }
 
@@ -118,6 +118,6 @@ function isVague({ timeMs, address, gateway, method }: Author): boolean {
  */
 function isBetter(row: Author, than: Author): boolean {
   if (row.timeMs === 0 || than.timeMs === 0) return row.timeMs > 0;
-  if (isVague(row) !== isVague(than)) return isVague(than);
+  if (isIncomplete(row) !== isIncomplete(than)) return isIncomplete(than);
   return row.timeMs < than.timeMs;
 }

@@ -15,9 +15,9 @@ import {
 import type { ApiContext } from '../context.js';
 import type { BackupFiles, BackupFilesDone } from '../options.js';
 import type { UnaryCall } from '../call/unary-call.js';
-import { atMember } from '../forwarding/to-member.js';
+import { serveAtMember } from '../forwarding/to-member.js';
 
-const REFUSALS = {
+const ERROR_CODES = {
   busy: Status.RESOURCE_EXHAUSTED,
   missing: Status.NOT_FOUND,
   // Gateways and clients do not retry this status.
@@ -28,31 +28,31 @@ const NO_DIRECTORY =
   'conclave: backups are not enabled on this member; start it with --backup-dir DIR';
 
 export function backups(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  atMember(api, call, BackupsRequest.decode(body).memberID, body, () => {
+  serveAtMember(api, call, BackupsRequest.decode(body).memberID, body, () => {
     const { backupFiles } = api.ports;
     // Not an error, so that listing the backups of all members works if some have no directory.
     if (backupFiles === undefined) call.reply(BackupsResponse.encode(BackupsResponse.create({})));
-    else backupFiles.list(answered(call, BackupsResponse));
+    else backupFiles.list(respondWith(call, BackupsResponse));
   });
 }
 
 export function takeBackup(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   inDirectory(api, call, BackupsRequest.decode(body), body, (files) => {
-    files.take(answered(call, BackupsResponse));
+    files.take(respondWith(call, BackupsResponse));
   });
 }
 
 export function checkBackup(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = BackupRequest.decode(body);
   inDirectory(api, call, request, body, (files) => {
-    files.check(request.name, answered(call, BackupsResponse));
+    files.check(request.name, respondWith(call, BackupsResponse));
   });
 }
 
 export function readBackup(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = ReadBackupRequest.decode(body);
   inDirectory(api, call, request, body, (files) => {
-    files.read(request.name, request.offset, answered(call, BackupPiece));
+    files.read(request.name, request.offset, respondWith(call, BackupPiece));
   });
 }
 
@@ -61,18 +61,18 @@ function inDirectory(
   call: UnaryCall,
   { memberID }: { readonly memberID: bigint },
   body: Uint8Array,
-  answer: (files: BackupFiles) => void,
+  serve: (files: BackupFiles) => void,
 ): void {
-  atMember(api, call, memberID, body, () => {
+  serveAtMember(api, call, memberID, body, () => {
     const { backupFiles } = api.ports;
     if (backupFiles === undefined) call.end(Status.FAILED_PRECONDITION, NO_DIRECTORY);
-    else answer(backupFiles);
+    else serve(backupFiles);
   });
 }
 
-function answered<T>(call: UnaryCall, codec: Codec<T>): BackupFilesDone<T> {
+function respondWith<T>(call: UnaryCall, codec: Codec<T>): BackupFilesDone<T> {
   return (result) => {
     if (result.ok) call.reply(codec.encode(result.value));
-    else call.end(REFUSALS[result.code], `conclave: ${result.text}`);
+    else call.end(ERROR_CODES[result.code], `conclave: ${result.text}`);
   };
 }

@@ -1,11 +1,11 @@
 import { Timeline } from '@conclave/replica';
-import { type CallMoments, whereItWaited } from './call-phases.js';
+import { type CallTiming, callPhases } from './call-phases.js';
 
-const CALL: CallMoments = { startMs: 100, awaited: '', entry: 0, round: null, engineUs: 0 };
+const CALL: CallTiming = { startMs: 100, awaited: '', entry: 0, round: null, engineUs: 0 };
 
 /** Formats each phase as `name milliseconds`. */
-function waited(call: Partial<CallMoments>, endMs: number, timeline = new Timeline()): string {
-  const phases = whereItWaited({ ...CALL, ...call }, endMs, timeline, true);
+function waited(call: Partial<CallTiming>, endMs: number, timeline = new Timeline()): string {
+  const phases = callPhases({ ...CALL, ...call }, endMs, timeline, true);
   let atUs = 0;
   for (const { fromUs, tookUs } of phases) {
     expect(fromUs).toBeGreaterThanOrEqual(atUs);

@@ -8,10 +8,10 @@ import type { SlowPhase } from '@conclave/wire';
 const US_PER_MS = 1_000;
 
 /** The timing that a call records about itself. Times are monotonic milliseconds. */
-export interface CallMoments {
+export interface CallTiming {
   readonly startMs: number;
   /** The phase that the call is waiting in, or last waited in. */
-  readonly awaited: Awaited;
+  readonly awaited: WaitPhase;
   /** The log index of a write, or 0 if it was not applied. */
   readonly entry: number;
   /** Set once a linearizable read has been confirmed. */
@@ -22,10 +22,10 @@ export interface CallMoments {
   readonly engineUs: number;
 }
 
-export type Awaited = '' | 'propose' | 'read index' | 'ask leader';
+export type WaitPhase = '' | 'propose' | 'read index' | 'ask leader';
 
-export function whereItWaited(
-  call: CallMoments,
+export function callPhases(
+  call: CallTiming,
   endMs: number,
   timeline: Timeline,
   isLeader: boolean,
@@ -37,7 +37,7 @@ export function whereItWaited(
   return phases.all;
 }
 
-function ofWrite(call: CallMoments, phases: Phases, timeline: Timeline, isLeader: boolean): void {
+function ofWrite(call: CallTiming, phases: Phases, timeline: Timeline, isLeader: boolean): void {
   // On the leader, an unapplied write is assumed to be as far along as the entries proposed at the
   // same time.
   const unanswered = isLeader ? timeline.entrySince(call.startMs) : null;
@@ -52,7 +52,7 @@ function ofWrite(call: CallMoments, phases: Phases, timeline: Timeline, isLeader
   phases.next('apply', NOT_YET);
 }
 
-function ofRead({ awaited, round, engineUs }: CallMoments, endMs: number, phases: Phases): void {
+function ofRead({ awaited, round, engineUs }: CallTiming, endMs: number, phases: Phases): void {
   if (awaited === 'read index') {
     phases.next('read index', round === null ? NOT_YET : round.knownMs);
     if (round !== null) phases.next('apply wait', round.appliedMs);

@@ -26,7 +26,7 @@ export function firstKeyOf(path: string, body: Uint8Array): FirstKey {
   try {
     const request = method.request.decode(body);
     const named = path === KvService.txn.path ? ofTxn(request as TxnRequest) : ofRequest(request);
-    return { key: kept(named.key), rangeEnd: kept(named.rangeEnd) };
+    return { key: truncatedCopy(named.key), rangeEnd: truncatedCopy(named.rangeEnd) };
   } catch (error) {
     if (error instanceof DecodeError) return NONE;
     throw error;
@@ -64,6 +64,6 @@ function ofOperation({ request }: RequestOp): FirstKey {
   }
 }
 
-function kept(bytes: Uint8Array): Uint8Array {
+function truncatedCopy(bytes: Uint8Array): Uint8Array {
   return bytes.slice(0, KEY_BYTES_MAX);
 }

@@ -7,7 +7,7 @@
 import { type ByteString, fromByteString, toByteString } from '@conclave/base';
 import { LeaseRow, LeasesRequest, LeasesResponse } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
-import { atLessor } from '../lease/lease.js';
+import { serveAtLessor } from '../lease/lease.js';
 import type { UnaryCall } from '../call/unary-call.js';
 
 /** The number of leases and keys to scan per event-loop iteration, which takes about 0.5 ms. */
@@ -20,12 +20,12 @@ export function leases(api: ApiContext, call: UnaryCall, body: Uint8Array): void
   const request = LeasesRequest.decode(body);
   const find = toByteString(request.find);
   const limit = Math.min(request.limit || LIMIT_DEFAULT, LIMIT_MAX);
-  atLessor(api, call, body, LeasesResponse, () => {
+  serveAtLessor(api, call, body, LeasesResponse, () => {
     const response = LeasesResponse.create({ leaseCount: api.replica.machine.leases.size });
     const visit: LeaseVisit = (id, keys) => {
       // Independent of the search text. Otherwise a caller could discover hidden keys letter by
       // letter.
-      if (api.access.leaseRefusal(call.head, id, 'read') !== null) {
+      if (api.access.checkLease(call.head, id, 'read') !== null) {
         response.hidesSome = true;
         return true;
       }
@@ -46,13 +46,13 @@ function rowOf(
   keys: readonly ByteString[],
   find: ByteString,
 ): LeaseRow | null {
-  const isMeant = id.toString(16).startsWith(find);
+  const matchesId = id.toString(16).startsWith(find);
   const found: ByteString[] = [];
   for (const key of keys) {
     if (found.length === KEYS_MAX) break;
-    if (isMeant || key.includes(find)) found.push(key);
+    if (matchesId || key.includes(find)) found.push(key);
   }
-  if (!isMeant && found.length === 0) return null;
+  if (!matchesId && found.length === 0) return null;
   const view = api.replica.machine.leases.view(id, api.replica.nowMs);
   if (view === null) return null;
   return LeaseRow.create({

@@ -35,10 +35,10 @@ test('finds locks by their leases and lists each queue in order', () => {
   grant(bench, 0xan, 'jobs/a', 'leader/a', 'jobs/a/config');
   // This key is named like a queue entry but is attached to another lease.
   grant(bench, 0xcn, 'data/a');
-  const answer: LocksResponse = bench.ok(LOCKS);
-  expect(queues(answer)).toEqual(['jobs: of 11, of 10, of 10 (3)', 'leader: of 10 (1)']);
-  expect(answer).toMatchObject({ lockCount: 2, leaseCount: 3, hidesSome: false });
-  expect(answer.locks[0]?.places[0]).toMatchObject({ lease: 0xbn, grantedTtl: 60, ttl: 60 });
+  const response: LocksResponse = bench.ok(LOCKS);
+  expect(queues(response)).toEqual(['jobs: of 11, of 10, of 10 (3)', 'leader: of 10 (1)']);
+  expect(response).toMatchObject({ lockCount: 2, leaseCount: 3, hidesSome: false });
+  expect(response.locks[0]?.places[0]).toMatchObject({ lease: 0xbn, grantedTtl: 60, ttl: 60 });
   expect(queues(bench.ok(LOCKS, { find: b('ead') }))).toEqual(['leader: of 10 (1)']);
   expect(queues(bench.ok(LOCKS, { limit: 1 }))).toEqual(['jobs: of 11, of 10, of 10 (3)']);
 });
@@ -88,12 +88,12 @@ test('hides leases and locks whose keys the caller may not read', () => {
   grant(bench, 0xan, 'a/a');
   grant(bench, 0xbn, 'secret/b');
   bench.enable();
-  expect(bench.ok(LEASES, {}, bench.by('root')).leases).toHaveLength(2);
-  for (const who of ['eve', 'ann']) {
-    const { leases, hidesSome }: LeasesResponse = bench.ok(LEASES, {}, bench.by(who));
-    expect([who, leases.length, hidesSome]).toEqual([who, who === 'ann' ? 1 : 0, true]);
-    const { locks, lockCount }: LocksResponse = bench.ok(LOCKS, {}, bench.by(who));
-    expect([locks.length, lockCount]).toEqual(who === 'ann' ? [1, 1] : [0, 0]);
+  expect(bench.ok(LEASES, {}, bench.loginAs('root')).leases).toHaveLength(2);
+  for (const user of ['eve', 'ann']) {
+    const { leases, hidesSome }: LeasesResponse = bench.ok(LEASES, {}, bench.loginAs(user));
+    expect([user, leases.length, hidesSome]).toEqual([user, user === 'ann' ? 1 : 0, true]);
+    const { locks, lockCount }: LocksResponse = bench.ok(LOCKS, {}, bench.loginAs(user));
+    expect([locks.length, lockCount]).toEqual(user === 'ann' ? [1, 1] : [0, 0]);
   }
 });
 
@@ -102,7 +102,7 @@ test('does not reveal through the search text whether a hidden key exists', () =
   grant(bench, 0xan, 'a/a');
   grant(bench, 0xbn, 'secret/b');
   bench.enable();
-  const ann = bench.by('ann');
+  const ann = bench.loginAs('ann');
   for (const method of [LEASES, LOCKS]) {
     const hides = ['secret', 'secrex', 'a'].map((find) => {
       return bench.ok(method, { find: b(find) }, ann).hidesSome;

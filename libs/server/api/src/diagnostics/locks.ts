@@ -16,13 +16,13 @@ import {
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { firstUnder } from '../concurrency/recipe.js';
-import { atLessor } from '../lease/lease.js';
+import { serveAtLessor } from '../lease/lease.js';
 import type { UnaryCall } from '../call/unary-call.js';
 import { type LeaseVisit, walkLeases } from './leases.js';
 
 const LIMIT_DEFAULT = 50;
 const LIMIT_MAX = 200;
-const PLACES_MAX = 20;
+const ENTRIES_MAX = 20;
 const VALUE_BYTES_MAX = 1_000;
 /** The number of distinct names to collect. Others can still be found by searching. */
 const NAMES_MAX = 100_000;
@@ -31,7 +31,7 @@ export function locks(api: ApiContext, call: UnaryCall, body: Uint8Array): void 
   const request = LocksRequest.decode(body);
   const find = toByteString(request.find);
   const limit = Math.min(request.limit || LIMIT_DEFAULT, LIMIT_MAX);
-  atLessor(api, call, body, LocksResponse, () => {
+  serveAtLessor(api, call, body, LocksResponse, () => {
     const response = LocksResponse.create({ leaseCount: api.replica.machine.leases.size });
     const waiting = new Map<ByteString, number>();
     const visit: LeaseVisit = (id, keys) => {
@@ -60,7 +60,7 @@ export function locks(api: ApiContext, call: UnaryCall, body: Uint8Array): void 
 }
 
 function isHidden(api: ApiContext, { head }: UnaryCall, name: ByteString): boolean {
-  return api.access.keyRefusal(head, 'range', queueOf(name)) !== null;
+  return api.access.checkKeys(head, 'range', queueRange(name)) !== null;
 }
 
 type Waiting = readonly [name: ByteString, places: number];
@@ -78,13 +78,13 @@ function readQueues(
 ): void {
   const [name, ...rest] = names;
   if (name === undefined) return api.reply(call, LocksResponse.encode(response));
-  api.replica.machine.store.range(queueOf(name), (result) => {
+  api.replica.machine.store.range(queueRange(name), (result) => {
     if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
     const { kvs, count } = RangeResponse.decode(result.body);
     // The queue may have emptied since the leases were scanned.
     if (kvs.length > 0) {
-      const places = kvs.map((kv) => placeOf(api, kv));
+      const places = kvs.map((kv) => queueEntry(api, kv));
       const maxHolders = api.ports.trail?.lockCapacities.get(name) ?? 0;
       const queue = { name: fromByteString(name), places, placeCount: count, maxHolders };
       response.locks.push(LockQueue.create(queue));
@@ -93,11 +93,11 @@ function readQueues(
   });
 }
 
-function queueOf(name: ByteString): RangeRequest {
-  return { ...firstUnder(`${name}/`), limit: PLACES_MAX };
+function queueRange(name: ByteString): RangeRequest {
+  return { ...firstUnder(`${name}/`), limit: ENTRIES_MAX };
 }
 
-function placeOf(api: ApiContext, { key, lease, createRevision, value }: KeyValue): LockPlace {
+function queueEntry(api: ApiContext, { key, lease, createRevision, value }: KeyValue): LockPlace {
   const view = api.replica.machine.leases.view(lease, api.replica.nowMs);
   // Copies, so that the large buffer that was read is not retained.
   return LockPlace.create({

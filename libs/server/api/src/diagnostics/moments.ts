@@ -3,7 +3,7 @@ import { NUMBER_MAX } from '@conclave/base';
 import { type Moment, MomentsRequest, MomentsResponse } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import type { UnaryCall } from '../call/unary-call.js';
-import { askOthers } from '../forwarding/to-all-members.js';
+import { queryOtherMembers } from '../forwarding/to-all-members.js';
 
 const ROWS_MAX = 1_000;
 const ROWS_DEFAULT = 200;
@@ -22,8 +22,8 @@ export function moments(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
     revision,
     timeMs: time * 1_000,
   }));
-  askOthers(api, call, CODECS, request, (answers) => {
-    for (const { moments: others } of answers) known.push(...others);
+  queryOtherMembers(api, call, CODECS, request, (responses) => {
+    for (const { moments: others } of responses) known.push(...others);
     const response = MomentsResponse.create({
       moments: [...spread(inOrder(known), limit)],
       compactRevision: Math.max(0, store.compactRevision),

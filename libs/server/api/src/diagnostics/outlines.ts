@@ -10,12 +10,12 @@ import type { Outline, OutlineResult, TreeLevel } from '@conclave/mvcc';
 import type { Cancel, ReplicaView } from '@conclave/replica';
 
 /** An outline of 1,000,000 keys takes about 300 kB. */
-const KEPT_MAX = 16;
-const KEPT_MS = 30_000;
+const CACHED_MAX = 16;
+const CACHE_TTL_MS = 30_000;
 const BUILDS_MAX = 4;
 const WAITING_MAX = 1_000;
 
-export interface Asker {
+export interface OutlineWaiter {
   /**
    * Called as the outline grows. Return true to stop waiting, in which case `done` is not called.
    */
@@ -23,11 +23,11 @@ export interface Asker {
   done(result: OutlineResult): void;
 }
 
-interface Kept {
+interface CacheEntry {
   readonly name: string;
   readonly level: TreeLevel;
   readonly revision: Revision;
-  readonly askers: Set<Asker>;
+  readonly waiters: Set<OutlineWaiter>;
   outline: Outline | null;
   /** Cancels the build. Null while it is queued and after it has finished. */
   stop: Cancel | null;
@@ -38,8 +38,8 @@ export class Outlines {
   readonly #replica: Pick<ReplicaView, 'machine' | 'nowMs' | 'after'>;
   readonly #scheduler: Scheduler;
   /** By name, in least recently used order. */
-  readonly #kept = new Map<string, Kept>();
-  #line: Kept[] = [];
+  readonly #cache = new Map<string, CacheEntry>();
+  #queue: CacheEntry[] = [];
   #builds = 0;
   #waiting = 0;
   #isSweeping = false;
@@ -50,93 +50,98 @@ export class Outlines {
   }
 
   /** `name` identifies the level and revision. Returns null if there are too many waiters. */
-  ask(name: string, level: TreeLevel, revision: Revision, asker: Asker): Cancel | null {
-    let kept = this.#kept.get(name);
-    if (kept?.outline?.isGood === false) kept = undefined;
-    if (kept === undefined) {
+  request(
+    name: string,
+    level: TreeLevel,
+    revision: Revision,
+    waiter: OutlineWaiter,
+  ): Cancel | null {
+    let entry = this.#cache.get(name);
+    if (entry?.outline?.isGood === false) entry = undefined;
+    if (entry === undefined) {
       if (this.#waiting >= WAITING_MAX) return null;
-      kept = { name, level, revision, askers: new Set(), outline: null, stop: null, usedMs: 0 };
-      this.#line.push(kept);
+      entry = { name, level, revision, waiters: new Set(), outline: null, stop: null, usedMs: 0 };
+      this.#queue.push(entry);
     }
-    this.#kept.delete(name);
-    this.#kept.set(name, kept);
-    kept.usedMs = this.#replica.nowMs;
-    if (kept.outline !== null) {
-      asker.done({ ok: true, outline: kept.outline });
+    this.#cache.delete(name);
+    this.#cache.set(name, entry);
+    entry.usedMs = this.#replica.nowMs;
+    if (entry.outline !== null) {
+      waiter.done({ ok: true, outline: entry.outline });
       return () => undefined;
     }
-    const asked = kept;
-    asked.askers.add(asker);
+    const requested = entry;
+    requested.waiters.add(waiter);
     this.#waiting++;
     this.#startNext();
     this.#sweepLater();
-    return () => this.#leave(asked, asker);
+    return () => this.#leave(requested, waiter);
   }
 
-  #leave(kept: Kept, asker: Asker): void {
-    if (!kept.askers.delete(asker)) return;
+  #leave(entry: CacheEntry, waiter: OutlineWaiter): void {
+    if (!entry.waiters.delete(waiter)) return;
     this.#waiting--;
-    if (kept.askers.size > 0 || kept.outline !== null) return;
-    this.#forget(kept);
-    if (kept.stop === null) this.#line = this.#line.filter((one) => one !== kept);
+    if (entry.waiters.size > 0 || entry.outline !== null) return;
+    this.#forget(entry);
+    if (entry.stop === null) this.#queue = this.#queue.filter((one) => one !== entry);
     else {
-      kept.stop();
-      this.#ended(kept);
+      entry.stop();
+      this.#ended(entry);
     }
   }
 
   #startNext(): void {
     if (this.#builds >= BUILDS_MAX) return;
-    const kept = this.#line.shift();
-    if (kept === undefined) return;
+    const entry = this.#queue.shift();
+    if (entry === undefined) return;
     this.#builds++;
     let isDone = false;
-    const stop = this.#replica.machine.store.outline(kept.level, kept.revision, {
-      grown: (outline) => this.#grown(kept, outline),
+    const stop = this.#replica.machine.store.outline(entry.level, entry.revision, {
+      grown: (outline) => this.#grown(entry, outline),
       done: (result) => {
         isDone = true;
-        this.#done(kept, result);
+        this.#done(entry, result);
       },
     });
-    if (!isDone) kept.stop = stop;
+    if (!isDone) entry.stop = stop;
   }
 
-  #grown(kept: Kept, outline: Outline): void {
-    for (const asker of kept.askers) {
-      if (!asker.grown(outline)) continue;
+  #grown(entry: CacheEntry, outline: Outline): void {
+    for (const waiter of entry.waiters) {
+      if (!waiter.grown(outline)) continue;
       // The build continues, because a caller that has the first rows requests the counts next.
-      kept.askers.delete(asker);
+      entry.waiters.delete(waiter);
       this.#waiting--;
     }
   }
 
-  #done(kept: Kept, result: OutlineResult): void {
-    const askers = [...kept.askers];
-    kept.askers.clear();
-    this.#waiting -= askers.length;
-    if (result.ok) kept.outline = result.outline;
-    else this.#forget(kept);
-    this.#ended(kept);
-    for (const asker of askers) asker.done(result);
-    while (this.#kept.size > KEPT_MAX && this.#dropOldest());
+  #done(entry: CacheEntry, result: OutlineResult): void {
+    const waiters = [...entry.waiters];
+    entry.waiters.clear();
+    this.#waiting -= waiters.length;
+    if (result.ok) entry.outline = result.outline;
+    else this.#forget(entry);
+    this.#ended(entry);
+    for (const waiter of waiters) waiter.done(result);
+    while (this.#cache.size > CACHED_MAX && this.#dropOldest());
   }
 
-  #ended(kept: Kept): void {
-    kept.stop = null;
+  #ended(entry: CacheEntry): void {
+    entry.stop = null;
     this.#builds--;
     // Deferred to avoid deep recursion, because small builds finish synchronously.
-    if (this.#line.length > 0) this.#scheduler.yieldTo(() => this.#startNext());
+    if (this.#queue.length > 0) this.#scheduler.yieldTo(() => this.#startNext());
   }
 
-  #forget(kept: Kept): void {
-    if (this.#kept.get(kept.name) === kept) this.#kept.delete(kept.name);
+  #forget(entry: CacheEntry): void {
+    if (this.#cache.get(entry.name) === entry) this.#cache.delete(entry.name);
   }
 
   /** Evicts the least recently used finished outline. */
   #dropOldest(): boolean {
-    for (const kept of this.#kept.values()) {
-      if (kept.outline === null) continue;
-      this.#forget(kept);
+    for (const entry of this.#cache.values()) {
+      if (entry.outline === null) continue;
+      this.#forget(entry);
       return true;
     }
     return false;
@@ -145,13 +150,13 @@ export class Outlines {
   #sweepLater(): void {
     if (this.#isSweeping) return;
     this.#isSweeping = true;
-    this.#replica.after(KEPT_MS, () => {
+    this.#replica.after(CACHE_TTL_MS, () => {
       this.#isSweeping = false;
-      const oldestMs = this.#replica.nowMs - KEPT_MS;
-      for (const kept of this.#kept.values()) {
-        if (kept.outline !== null && kept.usedMs <= oldestMs) this.#forget(kept);
+      const oldestMs = this.#replica.nowMs - CACHE_TTL_MS;
+      for (const entry of this.#cache.values()) {
+        if (entry.outline !== null && entry.usedMs <= oldestMs) this.#forget(entry);
       }
-      if (this.#kept.size > 0) this.#sweepLater();
+      if (this.#cache.size > 0) this.#sweepLater();
     });
   }
 }

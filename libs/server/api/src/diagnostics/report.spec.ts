@@ -16,12 +16,12 @@ const OTHER = 5n;
 
 /** Another member, which records the calls that it receives. */
 class OtherMember implements Channel {
-  readonly asked: { metadata: Metadata; bodies: Uint8Array[]; events: ClientCallEvents }[] = [];
+  readonly calls: { metadata: Metadata; bodies: Uint8Array[]; events: ClientCallEvents }[] = [];
   cancelled = 0;
 
   open(_: string, metadata: Metadata, __: number | null, events: ClientCallEvents) {
     const bodies: Uint8Array[] = [];
-    this.asked.push({ metadata, bodies, events });
+    this.calls.push({ metadata, bodies, events });
     return {
       send: (bytes: Uint8Array) => bodies.push(bytes) > 0,
       halfClose: () => undefined,
@@ -32,7 +32,7 @@ class OtherMember implements Channel {
   }
 }
 
-function askOther(bench: Bench, metadata?: Metadata): TestCall {
+function reportOfOther(bench: Bench, metadata?: Metadata): TestCall {
   return bench.raw(REPORT, requestBytes(REPORT, { memberID: OTHER }), metadata);
 }
 
@@ -81,11 +81,11 @@ test('returns only the requested metrics', () => {
 
 test('reports the caller and whether it is an administrator', () => {
   const bench = new SecuredBench().enable();
-  expect(bench.ok(REPORT, {}, bench.by('eve'))).toMatchObject({
+  expect(bench.ok(REPORT, {}, bench.loginAs('eve'))).toMatchObject({
     caller: 'eve',
     callerIsAdmin: false,
   });
-  expect(bench.ok(REPORT, {}, bench.by('root'))).toMatchObject({ callerIsAdmin: true });
+  expect(bench.ok(REPORT, {}, bench.loginAs('root'))).toMatchObject({ callerIsAdmin: true });
 });
 
 test('reports the user of a certificate while authentication is disabled', () => {
@@ -98,22 +98,22 @@ test('reports the user of a certificate while authentication is disabled', () =>
 test('forwards to another member with the identity of the caller and relays its response', () => {
   const bench = withOther(new SecuredBench().enable());
   const other = new OtherMember();
-  const call = askOther(bench, bench.by('ann'));
-  expect(other.asked).toHaveLength(0);
+  const call = reportOfOther(bench, bench.loginAs('ann'));
+  expect(other.calls).toHaveLength(0);
   bench.replica.others.set(OTHER, other);
   bench.replica.advance(50);
-  const [asked] = other.asked;
-  expect([...(asked?.metadata.values() ?? [])]).toContain('ann');
-  expect(ReportRequest.decode(asked?.bodies[0] as Uint8Array).memberID).toBe(OTHER);
-  asked?.events.message(ReportResponse.encode(ReportResponse.create({ version: '9' })));
-  asked?.events.ended(Status.OK, '');
+  const [forwarded] = other.calls;
+  expect([...(forwarded?.metadata.values() ?? [])]).toContain('ann');
+  expect(ReportRequest.decode(forwarded?.bodies[0] as Uint8Array).memberID).toBe(OTHER);
+  forwarded?.events.message(ReportResponse.encode(ReportResponse.create({ version: '9' })));
+  forwarded?.events.ended(Status.OK, '');
   expect(call.decoded(ReportResponse)).toMatchObject([{ version: '9' }]);
 });
 
 test('reports a disconnected member immediately, with a status that is not retried', () => {
   const bench = withOther(new Bench());
   bench.replica.connectedMs.delete(OTHER);
-  expect(askOther(bench).ended).toEqual({
+  expect(reportOfOther(bench).ended).toEqual({
     code: Status.FAILED_PRECONDITION,
     message: 'conclave: member two is not connected (reported by one)',
   });
@@ -123,12 +123,12 @@ test('reports within two seconds a member that disconnects or stalls during the 
   const bench = withOther(new Bench());
   const other = new OtherMember();
   bench.replica.others.set(OTHER, other);
-  const lost = askOther(bench);
-  other.asked[0]?.events.ended(Status.UNAVAILABLE, 'the link was lost', 'lost');
+  const lost = reportOfOther(bench);
+  other.calls[0]?.events.ended(Status.UNAVAILABLE, 'the link was lost', 'lost');
   expect(lost.ended?.message).toBe(
     'conclave: member two disconnected during the request (reported by one)',
   );
-  const still = askOther(bench);
+  const still = reportOfOther(bench);
   bench.replica.advance(2_100);
   expect(still.ended).toEqual({
     code: Status.FAILED_PRECONDITION,
@@ -138,20 +138,20 @@ test('reports within two seconds a member that disconnects or stalls during the 
 });
 
 test('reports an unknown member as not found', () => {
-  expect(new Bench().refused(REPORT, { memberID: 99n })).toBe('5 conclave: member 63 not found');
+  expect(new Bench().status(REPORT, { memberID: 99n })).toBe('5 conclave: member 63 not found');
 });
 
 test('Top has defaults and limits', () => {
   const bench = new Bench();
   expect(bench.ok(TOP)).toEqual({ json: '{"depth":2,"limit":20}', countedMs: 0 });
   expect(bench.ok(TOP, { depth: 1, limit: 5 }).json).toBe('{"depth":1,"limit":5}');
-  expect(bench.refused(TOP, { depth: 9 })).toMatch(/^3 .*depth must be at most 8/);
-  expect(bench.refused(TOP, { limit: 1_001 })).toMatch(/^3 /);
+  expect(bench.status(TOP, { depth: 9 })).toMatch(/^3 .*depth must be at most 8/);
+  expect(bench.status(TOP, { limit: 1_001 })).toMatch(/^3 /);
 });
 
 test('rejects more than 100 metric names', () => {
   const metrics = Array.from({ length: 101 }, (_, i) => `m${i}`);
-  expect(new Bench().refused(REPORT, { metrics })).toBe(
+  expect(new Bench().status(REPORT, { metrics })).toBe(
     '3 conclave: too many metric names in request: 101 (limit 100)',
   );
 });

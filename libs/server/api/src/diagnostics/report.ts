@@ -5,7 +5,7 @@ import type { ApiContext } from '../context.js';
 import { statusOf } from '../maintenance/maintenance.js';
 import type { ProcessView } from '../options.js';
 import type { UnaryCall } from '../call/unary-call.js';
-import { atMember } from '../forwarding/to-member.js';
+import { serveAtMember } from '../forwarding/to-member.js';
 
 /** Short, so that a stalled member is reported promptly. */
 const REPORT_MS = 2_000;
@@ -19,12 +19,12 @@ const LIMIT_MAX = 1_000;
 export function report(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { memberID, metrics, loadSinceMs } = ReportRequest.decode(body);
   const { process } = api.ports;
-  if (process === undefined) return untold(call);
+  if (process === undefined) return failUnimplemented(call);
   if (metrics.length > METRICS_MAX) {
     const text = `conclave: too many metric names in request: ${metrics.length} (limit ${METRICS_MAX})`;
     return call.end(Status.INVALID_ARGUMENT, text);
   }
-  const answer = (): void => {
+  const respond = (): void => {
     process.disk((disk) => {
       if (call.isFinished) return;
       const response = reportOf(api, call, process);
@@ -36,7 +36,7 @@ export function report(api: ApiContext, call: UnaryCall, body: Uint8Array): void
       api.reply(call, ReportResponse.encode(response));
     });
   };
-  atMember(api, call, memberID, body, answer, { patienceMs: REPORT_MS });
+  serveAtMember(api, call, memberID, body, respond, { waitMs: REPORT_MS });
 }
 
 function reportOf(api: ApiContext, { head }: UnaryCall, process: ProcessView): ReportResponse {
@@ -47,7 +47,7 @@ function reportOf(api: ApiContext, { head }: UnaryCall, process: ProcessView): R
     version: process.version,
     startedMs: process.startedMs,
     caller: typeof caller === 'string' ? '' : caller.username,
-    callerIsAdmin: access.methodRefusal('admin', head) === null,
+    callerIsAdmin: access.checkMethod('admin', head) === null,
     wantsCertificate: process.wantsCertificate,
     nowMs: process.wallMs(),
     connected: replica.machine.members.map(({ id }) => id).filter((id) => replica.isConnected(id)),
@@ -59,10 +59,10 @@ function reportOf(api: ApiContext, { head }: UnaryCall, process: ProcessView): R
 
 /** Returns the sample lines whose metric name starts with one of `names`. */
 function samplesOf(page: string, names: readonly string[]): string {
-  const isMeant = (line: string): boolean => names.some((name) => line.startsWith(name));
+  const isRequested = (line: string): boolean => names.some((name) => line.startsWith(name));
   return page
     .split('\n')
-    .filter((line) => !line.startsWith('#') && isMeant(line))
+    .filter((line) => !line.startsWith('#') && isRequested(line))
     .map((line) => `${line}\n`)
     .join('');
 }
@@ -70,14 +70,14 @@ function samplesOf(page: string, names: readonly string[]): string {
 export function top(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { memberID, depth, limit } = TopRequest.decode(body);
   const { process } = api.ports;
-  if (process === undefined) return untold(call);
+  if (process === undefined) return failUnimplemented(call);
   if (depth > DEPTH_MAX || limit > LIMIT_MAX) {
     const text = `conclave: depth must be at most ${DEPTH_MAX}, and limit at most ${LIMIT_MAX}`;
     return call.end(Status.INVALID_ARGUMENT, text);
   }
-  atMember(api, call, memberID, body, () => {
-    process.top(depth || DEPTH_DEFAULT, limit || LIMIT_DEFAULT, (answer) => {
-      if (answer !== null) call.reply(TopResponse.encode(TopResponse.create(answer)));
+  serveAtMember(api, call, memberID, body, () => {
+    process.top(depth || DEPTH_DEFAULT, limit || LIMIT_DEFAULT, (result) => {
+      if (result !== null) call.reply(TopResponse.encode(TopResponse.create(result)));
       else
         call.end(Status.RESOURCE_EXHAUSTED, 'conclave: too many pending requests; try again later');
     });
@@ -85,6 +85,6 @@ export function top(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
 }
 
 /** Used only if the member has no `ProcessView`, as in tests. */
-function untold(call: UnaryCall): void {
+function failUnimplemented(call: UnaryCall): void {
   call.end(Status.UNIMPLEMENTED, `unknown method ${call.head.method}`);
 }

@@ -23,12 +23,12 @@ import {
 import type { Access } from '../auth/access.js';
 import { firstKeyOf } from './first-key.js';
 import { Slowest } from './slowest.js';
-import { type CallMoments, whereItWaited } from './call-phases.js';
+import { type CallTiming, callPhases } from './call-phases.js';
 
 const US_PER_MS = 1_000;
 const NAME_LENGTH_MAX = 256;
 
-export interface FinishedCall extends CallMoments {
+export interface FinishedCall extends CallTiming {
   readonly head: RequestHeaders;
   readonly row: MethodRow;
   readonly origin: Origin;
@@ -36,12 +36,12 @@ export interface FinishedCall extends CallMoments {
 }
 
 /** The monitoring calls outside the Insight service. */
-const LOOKS: ReadonlySet<string> = new Set([
+const MONITORING_METHODS: ReadonlySet<string> = new Set([
   AuthService.authStatus.path,
   ClusterService.memberList.path,
   MaintenanceService.status.path,
 ]);
-const LONG_BY_NATURE: ReadonlySet<string> = new Set([
+const BLOCKING_METHODS: ReadonlySet<string> = new Set([
   LockService.lock.path,
   ElectionService.campaign.path,
 ]);
@@ -70,7 +70,7 @@ export class SlowCalls {
   /** Records a finished call if it is among the slowest of its kind. */
   keepIfSlow(call: FinishedCall, tookMs: number, code: StatusCode, answerBytes: number): void {
     const { path, service, right } = call.row;
-    if (LONG_BY_NATURE.has(path) || LOOKS.has(path) || right === 'inside') return;
+    if (BLOCKING_METHODS.has(path) || MONITORING_METHODS.has(path) || right === 'inside') return;
     if (service === InsightService.slow.service) return;
     const endMs = call.startMs + tookMs;
     const kind = this.#kindOf(call.row);
@@ -87,7 +87,7 @@ export class SlowCalls {
       answerBytes,
       code,
       tookUs: Math.round(tookMs * US_PER_MS),
-      phases: whereItWaited(call, endMs, timeline, isLeader),
+      phases: callPhases(call, endMs, timeline, isLeader),
       stalledUs: Math.round(timeline.stalledMs(call.startMs, endMs) * US_PER_MS),
       stalledBeforeUs: Math.round(timeline.stalledBeforeMs(call.startMs) * US_PER_MS),
     });

@@ -24,7 +24,7 @@ describe('Insight.Slow', () => {
   test('reports the client, request and result of the slowest calls', () => {
     const bench = new Bench();
     bench.replica.clock.run(500);
-    const cameMs = bench.replica.clock.wallMs();
+    const startMs = bench.replica.clock.wallMs();
     slowly(bench, `${KV}/Put`, { key: k('app/x'), value: k('12345') }, 30);
     slowly(bench, `${KV}/Range`, { key: k('app/'), rangeEnd: k('app0') }, 70);
     const requestPut = PutRequest.create({ key: k('changed') });
@@ -38,7 +38,7 @@ describe('Insight.Slow', () => {
       ['app/x', 30_000],
     ]);
     expect(calls[2]).toMatchObject({
-      timeMs: cameMs,
+      timeMs: startMs,
       method: `${KV}/Put`,
       address: 'test',
       user: '',
@@ -99,8 +99,8 @@ describe('Insight.Slow', () => {
   test('records the username of a slow login', () => {
     const bench = new SecuredBench().enable();
     slowly(bench, '/etcdserverpb.Auth/Authenticate', { name: 'ann', password: 'ann' }, 90);
-    const answer = bench.ok('/conclave.Insight/Slow', {}, bench.by('root')) as SlowResponse;
-    expect(answer.calls[0]).toMatchObject({ user: 'ann', tookUs: 90_000 });
+    const response = bench.ok('/conclave.Insight/Slow', {}, bench.loginAs('root')) as SlowResponse;
+    expect(response.calls[0]).toMatchObject({ user: 'ann', tookUs: 90_000 });
   });
 
   test('records whether an abandoned call was cancelled or exceeded its deadline', () => {

@@ -7,13 +7,13 @@
  */
 import type { SlowCall } from '@conclave/wire';
 
-const KEPT_MAX = 20;
+const CALLS_PER_PERIOD = 20;
 const MINUTE_MS = 60_000;
 const MINUTES_MAX = 15;
 const HOUR_MS = 3_600_000;
 const HOURS_MAX = 24;
 /** A call that takes no longer than this is never recorded. */
-const LEAST_MS = 1;
+const DURATION_MS_MIN = 1;
 
 interface Period {
   /** Monotonic milliseconds. */
@@ -26,36 +26,36 @@ export class Slowest {
    * A call that takes at most `floorMs` and ends before `endMs` is not among the slowest. Public
    * for the check on the hot path.
    */
-  floorMs = LEAST_MS;
+  floorMs = DURATION_MS_MIN;
   endMs = 0;
   #now: SlowCall[] = [];
   readonly #minutes: Period[] = [];
   readonly #hours: Period[] = [];
 
   admits(tookMs: number, nowMs: number): boolean {
-    this.#turn(nowMs);
+    this.#rotate(nowMs);
     return tookMs > this.floorMs;
   }
 
   /** Adds a call that `admits` has just accepted. */
   add(call: SlowCall): void {
-    if (this.#now.length >= KEPT_MAX) this.#now.splice(leastOf(this.#now), 1);
+    if (this.#now.length >= CALLS_PER_PERIOD) this.#now.splice(indexOfFastest(this.#now), 1);
     this.#now.push(call);
-    if (this.#now.length < KEPT_MAX) return;
-    const least = this.#now[leastOf(this.#now)] as SlowCall;
-    this.floorMs = Math.max(LEAST_MS, least.tookUs / 1_000);
+    if (this.#now.length < CALLS_PER_PERIOD) return;
+    const least = this.#now[indexOfFastest(this.#now)] as SlowCall;
+    this.floorMs = Math.max(DURATION_MS_MIN, least.tookUs / 1_000);
   }
 
   all(nowMs: number): SlowCall[] {
-    this.#turn(nowMs);
+    this.#rotate(nowMs);
     return [...this.#hours, ...this.#minutes, { calls: this.#now }].flatMap(({ calls }) => calls);
   }
 
-  #turn(nowMs: number): void {
+  #rotate(nowMs: number): void {
     if (nowMs < this.endMs) return;
     if (this.#now.length > 0) this.#minutes.push({ endMs: this.endMs, calls: this.#now });
     this.#now = [];
-    this.floorMs = LEAST_MS;
+    this.floorMs = DURATION_MS_MIN;
     this.endMs = endOf(nowMs, MINUTE_MS);
     for (;;) {
       const first = this.#minutes[0];
@@ -72,7 +72,7 @@ export class Slowest {
     const endMs = endOf(minute.endMs - 1, HOUR_MS);
     const hour = this.#hours[this.#hours.length - 1];
     if (hour?.endMs !== endMs) this.#hours.push({ endMs, calls: minute.calls });
-    else hour.calls = slowestFirst([...hour.calls, ...minute.calls]).slice(0, KEPT_MAX);
+    else hour.calls = slowestFirst([...hour.calls, ...minute.calls]).slice(0, CALLS_PER_PERIOD);
   }
 }
 
@@ -85,7 +85,7 @@ function endOf(nowMs: number, periodMs: number): number {
 }
 
 /** Returns the index of the fastest call. */
-function leastOf(calls: readonly SlowCall[]): number {
+function indexOfFastest(calls: readonly SlowCall[]): number {
   let least = 0;
   for (let i = 1; i < calls.length; i++) {
     if ((calls[i] as SlowCall).tookUs < (calls[least] as SlowCall).tookUs) least = i;

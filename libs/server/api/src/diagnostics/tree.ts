@@ -15,7 +15,7 @@ import type { UnaryCall } from '../call/unary-call.js';
 const LIMIT = 100;
 const LIMIT_MAX = 1_000;
 
-interface Part {
+interface VisibleRanges {
   readonly parts: readonly KeyRange[];
   readonly hidesSome: boolean;
 }
@@ -27,43 +27,43 @@ export function tree(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   if (typeof glob === 'string')
     return call.end(Status.INVALID_ARGUMENT, `invalid pattern: ${glob}`);
   const read = (): void => {
-    const part = partOf(api, call, request, glob);
+    const part = visibleRanges(api, call, request, glob);
     if (typeof part === 'string') call.fail(part);
-    else new Reading(api, call, request, glob, part).start();
+    else new TreeRead(api, call, request, glob, part).start();
   };
   const { revision } = api.replica.machine.store;
   // A past revision is immutable, so local data can serve it without a linearizable read.
   const isHere = request.revision > 0 && request.revision <= revision;
-  if (isHere && typeof partOf(api, call, request, glob) !== 'string') read();
+  if (isHere && typeof visibleRanges(api, call, request, glob) !== 'string') read();
   else api.linearizable(call, read);
 }
 
 /** Returns the requested key ranges that the caller may read. */
-function partOf(
+function visibleRanges(
   api: ApiContext,
   call: UnaryCall,
   request: TreeRequest,
   glob: KeyGlob | null,
-): Part | AccessErrorCode {
+): VisibleRanges | AccessErrorCode {
   const prefix = toByteString(request.prefix);
   // The empty key is not a client's key: it holds the marker of a revision bump.
   const all = { key: prefix === '' ? '\0' : prefix, end: prefixEnd(prefix) };
   const matching = glob === null ? all : glob.within(all);
   const readable = api.access.readableKeys(call.head);
   if (typeof readable === 'string') return readable;
-  const asked = matching ?? all;
-  const parts = readable === null ? [asked] : readable.within(asked);
+  const requested = matching ?? all;
+  const parts = readable === null ? [requested] : readable.within(requested);
   if (parts.length === 0) return 'permission-denied';
-  const hidesSome = readable !== null && !readable.covers(asked);
+  const hidesSome = readable !== null && !readable.covers(requested);
   return { parts: matching === null ? [] : parts, hidesSome };
 }
 
-class Reading {
+class TreeRead {
   readonly #api: ApiContext;
   readonly #call: UnaryCall;
   readonly #request: TreeRequest;
   readonly #glob: KeyGlob | null;
-  readonly #part: Part;
+  readonly #part: VisibleRanges;
   readonly #limit: number;
 
   constructor(
@@ -71,7 +71,7 @@ class Reading {
     call: UnaryCall,
     request: TreeRequest,
     glob: KeyGlob | null,
-    part: Part,
+    part: VisibleRanges,
   ) {
     this.#api = api;
     this.#call = call;
@@ -94,7 +94,7 @@ class Reading {
     };
     const pattern = toByteString(this.#request.glob);
     const name = JSON.stringify([revision, level.prefix, delimiter, pattern, parts]);
-    const cancel = this.#api.outlines.ask(name, level, revision, {
+    const cancel = this.#api.outlines.request(name, level, revision, {
       grown: (outline) => this.#grown(outline),
       done: (result) => {
         if (result.ok) this.#reply(result.outline, false);
@@ -114,9 +114,9 @@ class Reading {
   }
 
   #reply(outline: Outline, counting: boolean): void {
-    const { from, offset: asked } = this.#request;
-    const offset = from.length > 0 ? outline.numberOf(toByteString(from)) : asked;
-    const answer = TreeResponse.create({
+    const { from, offset: requested } = this.#request;
+    const offset = from.length > 0 ? outline.numberOf(toByteString(from)) : requested;
+    const response = TreeResponse.create({
       revision: outline.revision,
       rows: outline.window(offset, this.#limit).map(wireRow),
       offset,
@@ -125,7 +125,7 @@ class Reading {
       hidesSome: this.#part.hidesSome,
       counting,
     });
-    this.#api.reply(this.#call, TreeResponse.encode(answer));
+    this.#api.reply(this.#call, TreeResponse.encode(response));
   }
 }
 

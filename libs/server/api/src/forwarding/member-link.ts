@@ -6,7 +6,7 @@ import type { Channel } from '@conclave/base';
 import type { Cancel, ReplicaView } from '@conclave/replica';
 import { type Codec, DecodeError } from '@conclave/wire';
 
-const LOOK_MS = 20;
+const POLL_MS = 20;
 
 /**
  * Passes `then` a channel to the member, or null if the member is disconnected or the timeout
@@ -20,18 +20,18 @@ export function whenLinked(
 ): Cancel {
   const deadlineMs = replica.nowMs + timeoutMs;
   let cancel: Cancel = () => undefined;
-  const look = (): void => {
+  const poll = (): void => {
     const channel = replica.memberChannel(memberId);
     const isHopeless = !replica.isConnected(memberId) || replica.nowMs >= deadlineMs;
     if (channel !== null || isHopeless) return then(channel);
-    cancel = replica.after(LOOK_MS, look);
+    cancel = replica.after(POLL_MS, poll);
   };
-  look();
+  poll();
   return () => cancel();
 }
 
 /** Decodes a response from another member. Returns null if it is malformed. */
-export function decodeAnswer<T>(codec: Codec<T>, bytes: Uint8Array): T | null {
+export function decodeResponse<T>(codec: Codec<T>, bytes: Uint8Array): T | null {
   try {
     return codec.decode(bytes);
   } catch (error) {

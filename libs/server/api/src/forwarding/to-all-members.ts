@@ -8,21 +8,21 @@ import type { Codec } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { forwardedMetadata, wasForwarded } from './to-leader.js';
 import type { UnaryCall } from '../call/unary-call.js';
-import { decodeAnswer, whenLinked } from './member-link.js';
+import { decodeResponse, whenLinked } from './member-link.js';
 
 /** Short, because a user is waiting for the result. */
-const PATIENCE_MS = 1_000;
+const TIMEOUT_MS = 1_000;
 
 /**
  * Passes `done` the responses that arrived in time, and whether any are missing. A request that was
  * itself forwarded queries no other member.
  */
-export function askOthers<Request, Response>(
+export function queryOtherMembers<Request, Response>(
   api: ApiContext,
   call: UnaryCall,
   codecs: { readonly request: Codec<Request>; readonly response: Codec<Response> },
   request: Request,
-  done: (answers: readonly Response[], isPartial: boolean) => void,
+  done: (responses: readonly Response[], isPartial: boolean) => void,
 ): void {
   const { replica } = api;
   const others = wasForwarded(call.head.metadata)
@@ -30,7 +30,7 @@ export function askOthers<Request, Response>(
     : replica.machine.members.filter(
         ({ id }) => id !== replica.memberId && replica.isConnected(id),
       );
-  const answers: Response[] = [];
+  const responses: Response[] = [];
   const cancels: Cancel[] = [];
   let left = others.length;
   /** The members that have neither responded nor reported the method as unimplemented. */
@@ -40,20 +40,20 @@ export function askOthers<Request, Response>(
     if (isOver) return;
     isOver = true;
     for (const cancel of cancels) cancel();
-    done(answers, silent > 0);
+    done(responses, silent > 0);
   };
   if (left === 0) return end();
   call.hold(() => {
     const body = codecs.request.encode(request);
     const metadata = forwardedMetadata(api, call.head, undefined);
-    cancels.push(replica.after(PATIENCE_MS, end));
+    cancels.push(replica.after(TIMEOUT_MS, end));
     const isLast = (): boolean => --left === 0;
-    const ask = (channel: Channel | null): void => {
+    const query = (channel: Channel | null): void => {
       if (channel === null) return void (isLast() && end());
-      const asked = channel.open(call.head.method, metadata, PATIENCE_MS, {
+      const peerCall = channel.open(call.head.method, metadata, TIMEOUT_MS, {
         message: (bytes) => {
-          const answer = decodeAnswer(codecs.response, bytes);
-          if (answer !== null) answers.push(answer);
+          const response = decodeResponse(codecs.response, bytes);
+          if (response !== null) responses.push(response);
         },
         ended: (code) => {
           if (code === Status.OK || code === Status.UNIMPLEMENTED) silent--;
@@ -61,11 +61,11 @@ export function askOthers<Request, Response>(
         },
         drained: () => undefined,
       });
-      asked.send(body);
-      asked.halfClose();
-      cancels.push(() => asked.cancel());
+      peerCall.send(body);
+      peerCall.halfClose();
+      cancels.push(() => peerCall.cancel());
     };
-    for (const { id } of others) cancels.push(whenLinked(replica, id, PATIENCE_MS, ask));
+    for (const { id } of others) cancels.push(whenLinked(replica, id, TIMEOUT_MS, query));
     return () => {
       isOver = true;
       for (const cancel of cancels) cancel();

@@ -17,7 +17,7 @@ import type { Cancel } from '@conclave/replica';
 import type { Codec } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
-import { decodeAnswer } from './member-link.js';
+import { decodeResponse } from './member-link.js';
 import type { UnaryCall } from '../call/unary-call.js';
 
 const FORWARDED = 'conclave-forwarded';
@@ -29,7 +29,7 @@ export function wasForwarded(metadata: Metadata): boolean {
   return metadata.has(FORWARDED);
 }
 
-export type Reached =
+export type LeaderCallResult =
   | { readonly ok: true; readonly messages: readonly Uint8Array[] }
   | { readonly ok: false; readonly code: StatusCode; readonly message: string };
 
@@ -37,12 +37,12 @@ export type Reached =
  * Sends `requests` to the leader in one call and collects as many responses. Returns null if there
  * is no link to a leader.
  */
-export function askLeader(
+export function callLeader(
   api: ApiContext,
   head: RequestHeaders,
   requests: readonly Uint8Array[],
   timeoutMs: number,
-  done: (reached: Reached) => void,
+  done: (result: LeaderCallResult) => void,
 ): Cancel | null {
   const channel = api.replica.memberChannel(api.replica.leaderId);
   if (channel === null) return null;
@@ -50,11 +50,11 @@ export function askLeader(
   const metadata = forwardedMetadata(api, head, span);
   const messages: Uint8Array[] = [];
   let over = false;
-  const finish = (reached: Reached): void => {
+  const finish = (result: LeaderCallResult): void => {
     if (over) return;
     over = true;
-    span?.end(reached.ok ? '' : reached.message);
-    done(reached);
+    span?.end(result.ok ? '' : result.message);
+    done(result);
   };
   const call = channel.open(head.method, metadata, timeoutMs, {
     message: (bytes) => void (messages.length < requests.length && messages.push(bytes)),
@@ -109,12 +109,12 @@ export function retryAtLeader(
       stopped = true;
       return expired(leaderSeen ? 'timeout' : 'no-leader');
     }
-    let answered = false;
+    let isRetrying = false;
     const cancel = attempt(() => {
-      answered = true;
+      isRetrying = true;
       current = replica.after(RETRY_MS, round);
     });
-    if (answered) {
+    if (isRetrying) {
       leaderSeen = true;
       return;
     }
@@ -138,7 +138,7 @@ export function isRetryable(code: StatusCode, message: string): boolean {
 }
 
 /** Lets a retry detect that an earlier attempt succeeded although its response was lost. */
-export interface Repeated {
+export interface RetryDetection {
   /** The error that the leader returns in that case. */
   readonly isDone: ApiErrorCode;
   done(): void;
@@ -150,8 +150,8 @@ export function forwardUnary<T>(
   call: UnaryCall,
   body: Uint8Array,
   codec: Codec<T>,
-  answered: (response: T) => void,
-  repeated: Repeated | null = null,
+  onResponse: (response: T) => void,
+  repeated: RetryDetection | null = null,
 ): void {
   let isRepeated = false;
   if (wasForwarded(call.head.metadata)) return call.fail('no-leader');
@@ -160,18 +160,18 @@ export function forwardUnary<T>(
     retryAtLeader(
       api,
       (again) =>
-        askLeader(api, call.head, [body], api.requestTimeoutMs, (reached) => {
+        callLeader(api, call.head, [body], api.requestTimeoutMs, (result) => {
           if (call.isFinished) return;
-          if (!reached.ok && !isRetryable(reached.code, reached.message)) {
+          if (!result.ok && !isRetryable(result.code, result.message)) {
             const done = isRepeated ? repeated : null;
-            const isDone = done !== null && failureOf(done.isDone).message === reached.message;
-            return isDone ? done.done() : call.end(reached.code, reached.message);
+            const isDone = done !== null && failureOf(done.isDone).message === result.message;
+            return isDone ? done.done() : call.end(result.code, result.message);
           }
           isRepeated = true;
-          const message = reached.ok ? reached.messages[0] : undefined;
-          const response = message === undefined ? null : decodeAnswer(codec, message);
+          const message = result.ok ? result.messages[0] : undefined;
+          const response = message === undefined ? null : decodeResponse(codec, message);
           if (response === null) again();
-          else answered(response);
+          else onResponse(response);
         }),
       (code) => call.fail(code),
     ),

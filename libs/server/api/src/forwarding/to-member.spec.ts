@@ -8,7 +8,7 @@ const OTHER = 0xabn;
 
 /** Another member, which responds with a backup directory. */
 class Other implements Channel {
-  asked: { method: string; forwarded: boolean; memberID: bigint }[] = [];
+  peerCall: { method: string; forwarded: boolean; memberID: bigint }[] = [];
 
   open(
     method: string,
@@ -19,7 +19,7 @@ class Other implements Channel {
     return {
       send: (body: Uint8Array) => {
         const { memberID } = BackupsRequest.decode(body);
-        this.asked.push({ method, forwarded: metadata.has('conclave-forwarded'), memberID });
+        this.peerCall.push({ method, forwarded: metadata.has('conclave-forwarded'), memberID });
         return true;
       },
       halfClose: () => {
@@ -51,7 +51,7 @@ test('forwards a request about another member once a link to it exists', () => {
   bench.replica.others.set(OTHER, other);
   bench.replica.advance(100);
   expect(call.decoded(BackupsResponse)).toMatchObject([{ directory: '/there' }]);
-  expect(other.asked).toEqual([{ method: BACKUPS, forwarded: true, memberID: OTHER }]);
+  expect(other.peerCall).toEqual([{ method: BACKUPS, forwarded: true, memberID: OTHER }]);
 });
 
 test('distinguishes an unknown member from a disconnected one', () => {
@@ -79,21 +79,21 @@ test('does not forward a request twice', () => {
 
 test('routes MoveLeader to the leader from any member', () => {
   const bench = benchOfTwo();
-  const ask = (): TestCall => {
+  const query = (): TestCall => {
     const call = bench.raw(MOVE, MoveLeaderRequest.encode({ targetID: OTHER }));
     bench.replica.advance(10);
     return call;
   };
-  expect(ask().ended?.code).toBe(Status.OK);
+  expect(query().ended?.code).toBe(Status.OK);
   expect(bench.replica.transfers).toEqual([OTHER]);
   const other = new Other();
   bench.replica.leader = other;
   bench.replica.lead(OTHER);
-  expect(ask().ended?.code).toBe(Status.OK);
+  expect(query().ended?.code).toBe(Status.OK);
   // Leaders of older releases also know this method.
   const method = '/etcdserverpb.Maintenance/MoveLeader';
-  expect(other.asked).toMatchObject([{ method, forwarded: true }]);
+  expect(other.peerCall).toMatchObject([{ method, forwarded: true }]);
   expect(bench.replica.transfers).toHaveLength(1);
   bench.replica.lead(0n);
-  expect(ask().ended?.message).toBe('etcdserver: no leader');
+  expect(query().ended?.message).toBe('etcdserver: no leader');
 });

@@ -15,77 +15,77 @@ import { whenLinked } from './member-link.js';
 
 const LINK_MS = 3_000;
 
-export interface HandingOn {
+export interface ForwardOptions {
   /** How long to wait for the member. Defaults to the request timeout. */
-  readonly patienceMs?: number;
+  readonly waitMs?: number;
   /** The method to call on the other member. Defaults to the call's own. */
   readonly method?: string;
 }
 
 /** Runs `serve` if `memberId` is this member or 0n, and otherwise forwards the request. */
-export function atMember(
+export function serveAtMember(
   api: ApiContext,
   call: UnaryCall,
   memberId: bigint,
   body: Uint8Array,
-  answer: () => void,
-  how: HandingOn = {},
+  serve: () => void,
+  options: ForwardOptions = {},
 ): void {
   const { replica } = api;
-  if (memberId === 0n || memberId === replica.memberId) return answer();
+  if (memberId === 0n || memberId === replica.memberId) return serve();
   const isKnown = replica.machine.members.some(({ id }) => id === memberId);
   if (!isKnown || wasForwarded(call.head.metadata)) {
     return call.end(Status.NOT_FOUND, `conclave: member ${hexId(memberId)} not found`);
   }
   call.hold(() =>
     whenLinked(replica, memberId, LINK_MS, (channel) => {
-      if (channel === null) unreached(api, call, memberId, 'is not connected');
-      else handOn(api, call, memberId, body, channel, how);
+      if (channel === null) failUnreachable(api, call, memberId, 'is not connected');
+      else forward(api, call, memberId, body, channel, options);
     }),
   );
 }
 
-function handOn(
+function forward(
   api: ApiContext,
   call: UnaryCall,
   memberId: bigint,
   body: Uint8Array,
   channel: Channel,
-  { patienceMs = Number.POSITIVE_INFINITY, method = call.head.method }: HandingOn,
+  { waitMs = Number.POSITIVE_INFINITY, method = call.head.method }: ForwardOptions,
 ): void {
   const { replica, requestTimeoutMs } = api;
   const metadata: Metadata = forwardedMetadata(api, call.head, undefined);
-  const timeoutMs = Math.min(call.head.timeoutMs ?? requestTimeoutMs, requestTimeoutMs, patienceMs);
-  let answered: Uint8Array | null = null;
+  const timeoutMs = Math.min(call.head.timeoutMs ?? requestTimeoutMs, requestTimeoutMs, waitMs);
+  let response: Uint8Array | null = null;
   let late: Cancel = () => undefined;
   call.hold(() => {
-    const asked = channel.open(method, metadata, timeoutMs, {
-      message: (bytes) => void (answered = bytes),
+    const peerCall = channel.open(method, metadata, timeoutMs, {
+      message: (bytes) => void (response = bytes),
       ended: (code, message, origin) => {
         late();
         if (origin === 'lost' || origin === 'unsent') {
-          unreached(api, call, memberId, 'disconnected during the request');
+          failUnreachable(api, call, memberId, 'disconnected during the request');
         } else if (code !== Status.OK) call.end(code, message);
-        else if (answered === null) call.end(Status.INTERNAL, 'the member sent no response');
-        else call.reply(answered);
+        else if (response === null) call.end(Status.INTERNAL, 'the member sent no response');
+        else call.reply(response);
       },
       drained: () => undefined,
     });
-    asked.send(body);
-    asked.halfClose();
+    peerCall.send(body);
+    peerCall.halfClose();
     // Links do not enforce deadlines.
     late = replica.after(timeoutMs, () => {
-      asked.cancel();
-      unreached(api, call, memberId, `did not respond within ${Math.round(timeoutMs)} ms`);
+      peerCall.cancel();
+      failUnreachable(api, call, memberId, `did not respond within ${Math.round(timeoutMs)} ms`);
     });
     return () => {
       late();
-      asked.cancel();
+      peerCall.cancel();
     };
   });
 }
 
-function unreached(api: ApiContext, call: UnaryCall, memberId: bigint, what: string): void {
+function failUnreachable(api: ApiContext, call: UnaryCall, memberId: bigint, what: string): void {
   const { machine, memberId: ownId } = api.replica;
   const nameOf = (id: bigint): string => {
     const name = machine.members.find((member) => member.id === id)?.name ?? '';

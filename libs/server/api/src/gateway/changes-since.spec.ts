@@ -46,7 +46,7 @@ test('reports an open store only while authentication is disabled', () => {
 test('returns the readable keys once per user, and rejects invalid credentials', () => {
   const bench = new SecuredBench().enable();
   grant(bench, 'write-only', PermissionType.WRITE);
-  const valid = [bench.by('ann'), bench.by('eve'), certificate('ann'), ROOT];
+  const valid = [bench.loginAs('ann'), bench.loginAs('eve'), certificate('ann'), ROOT];
   // As for a Range, a token takes precedence over a certificate even if it is empty.
   const invalid = [new Map(), certificate(''), certificate('x'), new Map([...ROOT, ['token', '']])];
   const response = since(bench, [...valid, ...invalid]);
@@ -63,7 +63,7 @@ test('returns the readable keys once per user, and rejects invalid credentials',
 
 test('omits the readable keys until a permission changes', () => {
   const bench = new SecuredBench().enable();
-  const ann = bench.by('ann');
+  const ann = bench.loginAs('ann');
   const { authVersion } = since(bench, [ann]);
   const unchanged = since(bench, [ann], authVersion);
   expect([[...unchanged.accepted], unchanged.readable]).toEqual([[1], []]);
@@ -80,7 +80,7 @@ describe.each([
     ['UserDelete', { name: 'ann' }],
   ])('is rejected after %s', (method, request) => {
     const bench = new SecuredBench(jwt).enable();
-    const ann = bench.by('ann');
+    const ann = bench.loginAs('ann');
     const { accepted, authVersion } = since(bench, [ann]);
     bench.ok(`${AUTH}/${method}`, request, ROOT);
     expect([...accepted, ...since(bench, [ann], authVersion).accepted]).toEqual([1, 0]);
@@ -88,7 +88,7 @@ describe.each([
 
   test('is rejected after it expires', () => {
     const bench = new SecuredBench(jwt).enable();
-    const ann = bench.by('ann');
+    const ann = bench.loginAs('ann');
     const { accepted, authVersion } = since(bench, [ann]);
     bench.replica.advance(TOKEN_TTL_MS);
     bench.auth.nowMs += TOKEN_TTL_MS;
@@ -98,7 +98,7 @@ describe.each([
 
 test('renews a simple token, as a Range does', () => {
   const bench = new SecuredBench().enable();
-  const [used, idle] = [bench.by('ann'), bench.by('ann')];
+  const [used, idle] = [bench.loginAs('ann'), bench.loginAs('ann')];
   for (let i = 0; i < 3; i++) {
     bench.replica.advance(TOKEN_TTL_MS / 2);
     since(bench, [used]);

@@ -33,8 +33,8 @@ export function changesSince(api: ApiContext, call: UnaryCall, body: Uint8Array)
       const keys = store.changedSince(revision);
       response.isComplete = keys !== null;
       response.keys = keys ?? EMPTY_BYTES;
-      response.isOpen = !api.access.isOn;
-      if (api.access.isOn) {
+      response.isOpen = !api.access.isEnforced;
+      if (api.access.isEnforced) {
         // On the wire, 0 means that there is no version.
         response.authVersion = auth.version + 1;
         authorize(api, call, readers.slice(0, READERS_MAX), response);

@@ -1,7 +1,7 @@
 /** Opens and closes, through the log, the sessions that make retried writes idempotent. */
 import { EMPTY_BYTES } from '@conclave/base';
 import { RequestField, SessionClose, SessionOpen } from '@conclave/wire';
-import { type ApiContext, bare } from '../context.js';
+import { type ApiContext, bareProposal } from '../context.js';
 import type { UnaryCall } from '../call/unary-call.js';
 
 export function sessionOpen(api: ApiContext, call: UnaryCall): void {
@@ -18,7 +18,7 @@ export function sessionClose(api: ApiContext, call: UnaryCall): void {
 
 function propose(api: ApiContext, call: UnaryCall, field: number, body: Uint8Array): void {
   call.hold(() =>
-    api.replica.propose(bare(field, body), api.requestTimeoutMs, (result) => {
+    api.replica.propose(bareProposal(field, body), api.requestTimeoutMs, (result) => {
       api.settle(call, result, () => call.reply(EMPTY_BYTES));
     }),
   );

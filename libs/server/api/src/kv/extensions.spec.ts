@@ -18,7 +18,7 @@ import {
   WatchRequest,
   WatchResponse,
 } from '@conclave/wire';
-import { type Answer, Bench } from '../testing/bench.js';
+import { type AnyResponse, Bench } from '../testing/bench.js';
 
 const KV = '/etcdserverpb.KV';
 const WATCH = '/etcdserverpb.Watch/Watch';
@@ -39,7 +39,7 @@ describe('key patterns', () => {
 
   test('apply to the keys, count and limit of a Range', () => {
     const bench = filled();
-    const read = (fields: object, pattern: string): Answer =>
+    const read = (fields: object, pattern: string): AnyResponse =>
       bench.ok(`${KV}/Range`, { ...ALL, ...fields }, glob(pattern));
     const both = read({}, 'app/*/config');
     expect(keysOf(both.kvs)).toEqual(['app/a/config', 'app/b/config']);
@@ -61,14 +61,14 @@ describe('key patterns', () => {
   });
 
   test('apply to RangeStream', () => {
-    const call = filled().ask(`${KV}/RangeStream`, ALL, glob('**/config'));
-    const answers = call.decoded(RangeStreamResponse).map((one) => one.rangeResponse);
-    expect(answers.flatMap((one) => keysOf(one?.kvs ?? []))).toEqual([
+    const call = filled().call(`${KV}/RangeStream`, ALL, glob('**/config'));
+    const responses = call.decoded(RangeStreamResponse).map((one) => one.rangeResponse);
+    expect(responses.flatMap((one) => keysOf(one?.kvs ?? []))).toEqual([
       'app/a/config',
       'app/b/config',
       'zoo/a/config',
     ]);
-    expect(answers.at(-1)).toMatchObject({ count: 3 });
+    expect(responses.at(-1)).toMatchObject({ count: 3 });
   });
 
   test('filter both historical and live watch events', () => {
@@ -82,11 +82,11 @@ describe('key patterns', () => {
     bench.ok(`${KV}/Put`, { key: b('app/c/config') });
     bench.ok(`${KV}/DeleteRange`, ALL);
     bench.replica.advance(500);
-    const told = call.decoded(WatchResponse).map(({ header, events }) => {
+    const received = call.decoded(WatchResponse).map(({ header, events }) => {
       return [header?.revision, events.map((event) => toByteString(event.kv?.key ?? b('')))];
     });
     const all = ['app/a/config', 'app/b/config', 'app/c/config'];
-    expect(told).toEqual([
+    expect(received).toEqual([
       [6, []],
       [6, all.slice(0, 2)],
       [8, all.slice(2)],
@@ -97,17 +97,17 @@ describe('key patterns', () => {
   test('are rejected if they are invalid or the method does not support them', () => {
     const bench = new Bench();
     const text = '3 conclave: invalid metadata key-glob: the pattern ends with an unescaped \\';
-    expect(bench.refused(`${KV}/Range`, ALL, glob('a\\'))).toBe(text);
-    expect(bench.refused(`${KV}/RangeStream`, ALL, glob('a\\'))).toBe(text);
+    expect(bench.status(`${KV}/Range`, ALL, glob('a\\'))).toBe(text);
+    expect(bench.status(`${KV}/RangeStream`, ALL, glob('a\\'))).toBe(text);
     expect(bench.open(WATCH, glob('a\\')).ended).toEqual({ code: 3, message: text.slice(2) });
     const only = '3 conclave: metadata key-glob is supported only by Range, RangeStream and Watch';
-    expect(bench.refused(`${KV}/DeleteRange`, ALL, glob('a'))).toBe(only);
-    expect(bench.refused(`${KV}/Txn`, {}, glob('a'))).toBe(only);
+    expect(bench.status(`${KV}/DeleteRange`, ALL, glob('a'))).toBe(only);
+    expect(bench.status(`${KV}/Txn`, {}, glob('a'))).toBe(only);
   });
 });
 
 describe('failed compares', () => {
-  const ASKED: Metadata = new Map([[ExtensionMetadata.FAILED_COMPARES, 'true']]);
+  const FAILED_COMPARES: Metadata = new Map([[ExtensionMetadata.FAILED_COMPARES, 'true']]);
   const version = (key: string, wanted: number, rangeEnd = ''): object => ({
     target: CompareTarget.VERSION,
     result: CompareResult.EQUAL,
@@ -138,7 +138,7 @@ describe('failed compares', () => {
     };
     const plain = bench.ok(`${KV}/Txn`, request);
     expect(plain.responses).toHaveLength(1);
-    const { responses, succeeded, header } = bench.ok(`${KV}/Txn`, request, ASKED);
+    const { responses, succeeded, header } = bench.ok(`${KV}/Txn`, request, FAILED_COMPARES);
     expect([succeeded, header.revision, responses.length]).toEqual([false, 7, 2]);
     expect(responses[0]).toEqual({
       response: { $case: 'responsePut', responsePut: expect.anything() },
@@ -154,7 +154,7 @@ describe('failed compares', () => {
     const bench = new Bench();
     const inner = { compare: [version('x', 0), version('y', 1)], success: [], failure: [put('y')] };
     const request = { compare: [version('x', 0)], success: [put('x'), nested(inner)], failure: [] };
-    const { succeeded, responses } = bench.ok(`${KV}/Txn`, request, ASKED);
+    const { succeeded, responses } = bench.ok(`${KV}/Txn`, request, FAILED_COMPARES);
     expect([succeeded, responses.length]).toEqual([true, 2]);
     const { responseTxn } = responses[1].response;
     expect([responseTxn.succeeded, responseTxn.responses.length]).toEqual([false, 2]);
@@ -164,7 +164,7 @@ describe('failed compares', () => {
   test('are the same for a retried write, regardless of later changes', () => {
     const bench = new Bench();
     const session = new Map([
-      ...ASKED,
+      ...FAILED_COMPARES,
       [SessionMetadata.SESSION, '00000000000000ff'],
       [SessionMetadata.SEQUENCE, '1'],
       [SessionMetadata.LOWEST, '1'],
@@ -185,14 +185,14 @@ describe('failed compares', () => {
       { compare: [version('a', 0)], success: [read], failure: [] },
       { compare: [], success: [put('p')], failure: [] },
     ]) {
-      const answers = [ASKED, EMPTY_METADATA].map((metadata) => {
+      const responses = [FAILED_COMPARES, EMPTY_METADATA].map((metadata) => {
         const { header: _, ...rest } = new Bench().ok(`${KV}/Txn`, request, metadata);
         return rest;
       });
-      expect(answers[0]).toEqual(answers[1]);
+      expect(responses[0]).toEqual(responses[1]);
     }
-    const asked = { compare: [version('a', 1)], success: [], failure: [read] };
-    const { header, responses } = bench.ok(`${KV}/Txn`, asked, ASKED);
+    const failing = { compare: [version('a', 1)], success: [], failure: [read] };
+    const { header, responses } = bench.ok(`${KV}/Txn`, failing, FAILED_COMPARES);
     expect([header.revision, responses.length]).toEqual([1, 2]);
     expect(failed(responses[1])).toEqual([['0', 'a', 0, 0]]);
   });

@@ -25,16 +25,16 @@ import {
 } from '@conclave/wire';
 
 /** Rewrites a request, including its nested transactions, for the log. */
-export function askingWhich(request: TxnRequest): TxnRequest {
+export function withCompareProbes(request: TxnRequest): TxnRequest {
   const { compare } = request;
-  const success = request.success.map(nestedAsking);
-  const failure = request.failure.map(nestedAsking);
-  if (compare.length > 0) failure.unshift(txnOp({ success: compare.map(questionOf) }));
+  const success = request.success.map(withNestedProbes);
+  const failure = request.failure.map(withNestedProbes);
+  if (compare.length > 0) failure.unshift(txnOp({ success: compare.map(compareProbe) }));
   return { compare, success, failure };
 }
 
 /** Converts the response to `withCompareProbes(request)` into the response to `request`. */
-export function tellingWhich(
+export function withFailedCompares(
   request: TxnRequest,
   response: TxnResponse,
   revision: Revision,
@@ -44,12 +44,12 @@ export function tellingWhich(
   const responses = [...response.responses];
   const found = succeeded || request.compare.length === 0 ? undefined : responses.shift();
   responses.forEach((op, at) => {
-    const asked = ops[at]?.request;
-    if (asked?.$case !== 'requestTxn' || op.response?.$case !== 'responseTxn') return;
-    const responseTxn = tellingWhich(asked.requestTxn, op.response.responseTxn, revision);
+    const original = ops[at]?.request;
+    if (original?.$case !== 'requestTxn' || op.response?.$case !== 'responseTxn') return;
+    const responseTxn = withFailedCompares(original.requestTxn, op.response.responseTxn, revision);
     responses[at] = { response: { $case: 'responseTxn', responseTxn } };
   });
-  if (found !== undefined) responses.push(failedOf(request.compare, found, revision));
+  if (found !== undefined) responses.push(failedComparesResponse(request.compare, found, revision));
   return { ...response, responses };
 }
 
@@ -57,29 +57,33 @@ function txnOp(fields: Partial<TxnRequest>): RequestOp {
   return { request: { $case: 'requestTxn', requestTxn: TxnRequest.create(fields) } };
 }
 
-function nestedAsking(op: RequestOp): RequestOp {
-  return op.request?.$case === 'requestTxn' ? txnOp(askingWhich(op.request.requestTxn)) : op;
+function withNestedProbes(op: RequestOp): RequestOp {
+  return op.request?.$case === 'requestTxn' ? txnOp(withCompareProbes(op.request.requestTxn)) : op;
 }
 
 /**
  * Returns an operation that reads the compare's key if the compare fails. A range is not read,
  * because it may be large.
  */
-function questionOf(compare: Compare): RequestOp {
+function compareProbe(compare: Compare): RequestOp {
   const { key, rangeEnd } = compare;
   const requestRange = RangeRequest.create({ key, keysOnly: true });
   const read: RequestOp = { request: { $case: 'requestRange', requestRange } };
   return txnOp({ compare: [compare], failure: rangeEnd.length === 0 ? [read] : [] });
 }
 
-function failedOf(compares: readonly Compare[], found: ResponseOp, revision: Revision): ResponseOp {
+function failedComparesResponse(
+  compares: readonly Compare[],
+  found: ResponseOp,
+  revision: Revision,
+): ResponseOp {
   const each = found.response?.$case === 'responseTxn' ? found.response.responseTxn.responses : [];
   const kvs = each.flatMap(({ response }, at) => {
     if (response?.$case !== 'responseTxn' || response.responseTxn.succeeded) return [];
     const read = response.responseTxn.responses[0]?.response;
-    const there = read?.$case === 'responseRange' ? read.responseRange.kvs[0] : undefined;
+    const current = read?.$case === 'responseRange' ? read.responseRange.kvs[0] : undefined;
     const value = encodeUtf8(String(at));
-    return [KeyValue.create({ key: (compares[at] as Compare).key, ...there, value })];
+    return [KeyValue.create({ key: (compares[at] as Compare).key, ...current, value })];
   });
   const header = ResponseHeader.create({ revision });
   const responseRange = RangeResponse.create({ header, kvs, count: kvs.length });

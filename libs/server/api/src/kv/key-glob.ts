@@ -31,7 +31,7 @@ export function globOf(metadata: Metadata): KeyGlob | string | null {
 }
 
 /** Narrows a range request to the part in which keys can match the pattern. */
-export function narrowed(request: RangeRequest, glob: KeyGlob | null): RangeRequest {
+export function narrowToGlob(request: RangeRequest, glob: KeyGlob | null): RangeRequest {
   if (glob === null || request.rangeEnd.length === 0) return request;
   const range = keyRangeOf(request.key, request.rangeEnd);
   const part = range === null ? null : glob.within(range);

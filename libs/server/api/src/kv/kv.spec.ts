@@ -1,7 +1,7 @@
 import { encodeUtf8, fromByteString, toByteString } from '@conclave/base';
 import { Compare, PutRequest, RangeResponse, RequestField, TxnRequest } from '@conclave/wire';
 import { checkTxn } from './validation.js';
-import { type Answer, Bench, answerOf } from '../testing/bench.js';
+import { type AnyResponse, Bench, decodeAnyResponse } from '../testing/bench.js';
 import { CLUSTER_ID, MEMBER_ID } from '../testing/fake-replica.js';
 
 const RANGE = '/etcdserverpb.KV/Range';
@@ -74,14 +74,14 @@ describe('headers', () => {
 
   test('responses in a transaction have only a revision, and a nested transaction has an empty header', () => {
     const bench = new Bench();
-    const answer = bench.ok(TXN, {
+    const response = bench.ok(TXN, {
       success: [put('a'), get('a'), nested({ success: ops(put('c')) })],
     });
-    const [first, second, third] = answer.responses;
-    const bare = { clusterId: 0n, memberId: 0n, raftTerm: 0 };
-    expect(first.response.responsePut.header).toEqual({ ...bare, revision: 2 });
-    expect(second.response.responseRange.header).toEqual({ ...bare, revision: 2 });
-    expect(third.response.responseTxn.header).toEqual({ ...bare, revision: 0 });
+    const [first, second, third] = response.responses;
+    const bareProposal = { clusterId: 0n, memberId: 0n, raftTerm: 0 };
+    expect(first.response.responsePut.header).toEqual({ ...bareProposal, revision: 2 });
+    expect(second.response.responseRange.header).toEqual({ ...bareProposal, revision: 2 });
+    expect(third.response.responseTxn.header).toEqual({ ...bareProposal, revision: 0 });
   });
 
   test('a compaction returns the current revision', () => {
@@ -197,7 +197,7 @@ describe('bad input: KV', () => {
     const bench = new Bench();
     for (let i = 0; i < 4; i++) bench.ok(PUT, { key: b('a') });
     bench.ok(COMPACT, { revision: 3 });
-    expect(bench.refused(method, fields)).toBe(expected);
+    expect(bench.status(method, fields)).toBe(expected);
     expect(bench.ok(RANGE, { key: b('a') }).header.revision).toBe(5);
   });
 
@@ -249,7 +249,7 @@ describe('bad input: KV', () => {
   test('rejects a transaction nested 1,000 deep without overflowing the stack', () => {
     let txn = TxnRequest.create();
     for (let i = 0; i < 1_000; i++) txn = TxnRequest.create({ success: ops(nested(txn)) });
-    expect(new Bench().refused(TXN, txn)).toBe(TOO_MANY);
+    expect(new Bench().status(TXN, txn)).toBe(TOO_MANY);
   });
 
   test('validates all of a transaction with 54,000 nested puts and deletes', () => {
@@ -284,10 +284,10 @@ describe('request processing', () => {
     expect(bench.ok(RANGE, { key: b('a'), serializable: true }).count).toBe(0);
     expect(bench.ok(TXN, {}).succeeded).toBe(true);
     expect(bench.ok(TXN, { success: [get('a', { serializable: true })] }).succeeded).toBe(true);
-    expect(bench.refused(RANGE, { key: b('a') })).toBe(timedOut);
-    expect(bench.refused(TXN, { success: [get('a')] })).toBe(timedOut);
+    expect(bench.status(RANGE, { key: b('a') })).toBe(timedOut);
+    expect(bench.status(TXN, { success: [get('a')] })).toBe(timedOut);
     expect(bench.replica.proposals).toEqual([]);
-    expect(bench.refused(TXN, { success: [nested({})] })).toBe(timedOut);
+    expect(bench.status(TXN, { success: [nested({})] })).toBe(timedOut);
     expect(bench.replica.proposals).toHaveLength(1);
   });
 
@@ -309,17 +309,17 @@ describe('request processing', () => {
         ['conclave-lowest', String(lowest)],
       ]);
     const fields = { key: b('a'), value: b('1') };
-    expect(bench.refused(PUT, fields, session(1, 1))).toBe('9 conclave: session unknown');
-    expect(bench.ask('/conclave.Session/Open', {}, session(1, 1)).ended?.code).toBe(0);
+    expect(bench.status(PUT, fields, session(1, 1))).toBe('9 conclave: session unknown');
+    expect(bench.call('/conclave.Session/Open', {}, session(1, 1)).ended?.code).toBe(0);
     const first = bench.ok(PUT, fields, session(1, 1));
     expect(bench.ok(PUT, fields, session(1, 1))).toEqual(first);
     bench.ok(PUT, fields, session(3, 3));
-    expect(bench.refused(PUT, fields, session(2, 2))).toBe(
+    expect(bench.status(PUT, fields, session(2, 2))).toBe(
       '9 conclave: sequence below the lowest unanswered',
     );
     expect(bench.ok(RANGE, { key: b('a') }).kvs[0].version).toBe(2);
-    expect(bench.ask('/conclave.Session/Close', {}, session(1, 1)).ended?.code).toBe(0);
-    expect(bench.refused(PUT, fields, session(4, 4))).toBe('9 conclave: session unknown');
+    expect(bench.call('/conclave.Session/Close', {}, session(1, 1)).ended?.code).toBe(0);
+    expect(bench.status(PUT, fields, session(4, 4))).toBe('9 conclave: session unknown');
   });
 
   test.each([
@@ -337,7 +337,7 @@ describe('request processing', () => {
       ['conclave-sequence', sequence],
       ['conclave-lowest', lowest],
     ]);
-    expect(bench.refused(PUT, { key: b('a') }, metadata)).toBe(
+    expect(bench.status(PUT, { key: b('a') }, metadata)).toBe(
       '3 conclave: session metadata is malformed',
     );
     expect(bench.replica.proposals).toEqual([]);
@@ -350,8 +350,8 @@ describe('quota', () => {
   test('rejects a write that would reach the quota before validating it, and raises the alarm', () => {
     const bench = new Bench({ quotaBytes: 1_000 });
     bench.size.inUse = 1_000 - 258;
-    expect(bench.refused(PUT, { key: b('a'), value: b('v') })).toBe(NO_SPACE);
-    expect(bench.refused(PUT, { value: b('vv') })).toBe(NO_SPACE);
+    expect(bench.status(PUT, { key: b('a'), value: b('v') })).toBe(NO_SPACE);
+    expect(bench.status(PUT, { value: b('vv') })).toBe(NO_SPACE);
     expect(bench.replica.machine.alarms).toEqual([{ memberId: MEMBER_ID, alarm: 1 }]);
     expect(bench.replica.proposals).toHaveLength(1);
   });
@@ -363,8 +363,8 @@ describe('quota', () => {
     bench.size.inUse = 5_000;
     bench.ok(DELETE, { key: b('a') });
     bench.ok(TXN, { success: [del('a')] });
-    expect(bench.refused(TXN, { failure: [nested({ success: ops(put('x')) })] })).toBe(NO_SPACE);
-    expect(bench.refused('/etcdserverpb.Lease/LeaseGrant', { TTL: 5 })).toBe(NO_SPACE);
+    expect(bench.status(TXN, { failure: [nested({ success: ops(put('x')) })] })).toBe(NO_SPACE);
+    expect(bench.status('/etcdserverpb.Lease/LeaseGrant', { TTL: 5 })).toBe(NO_SPACE);
   });
 
   test('raises the alarm only if pending compactions do not free enough space', () => {
@@ -372,14 +372,14 @@ describe('quota', () => {
     const { replica, size } = bench;
     size.inUse = 2_000;
     replica.freeing = [];
-    for (let i = 0; i < 3; i++) expect(bench.refused(PUT, { key: b('a') })).toBe(NO_SPACE);
+    for (let i = 0; i < 3; i++) expect(bench.status(PUT, { key: b('a') })).toBe(NO_SPACE);
     expect(replica.freeing).toHaveLength(1);
     size.inUse = 100;
     replica.freeing.pop()?.();
     bench.ok(PUT, { key: b('a') });
     expect(replica.machine.alarms).toEqual([]);
     size.inUse = 2_000;
-    expect(bench.refused(PUT, { key: b('a') })).toBe(NO_SPACE);
+    expect(bench.status(PUT, { key: b('a') })).toBe(NO_SPACE);
     replica.freeing.pop()?.();
     replica.tasks.run();
     expect(replica.machine.alarms).toEqual([{ memberId: MEMBER_ID, alarm: 1 }]);
@@ -414,7 +414,7 @@ describe('RangeStream', () => {
   ])('returns chunks that merge into the Range response: %j', (more) => {
     const bench = filled(100);
     const whole = bench.ok(RANGE, { ...all, ...more });
-    const call = bench.ask(STREAM, { ...all, ...more });
+    const call = bench.call(STREAM, { ...all, ...more });
     expect(call.ended).toEqual({ code: 0, message: '' });
     const merged = RangeResponse.create();
     const chunks = call.messages.map((m) => streamed(m));
@@ -431,7 +431,7 @@ describe('RangeStream', () => {
   });
 
   test('starts with 10 keys and doubles the chunk size', () => {
-    const call = filled(100).ask(STREAM, all);
+    const call = filled(100).call(STREAM, all);
     expect(call.messages.map((m) => streamed(m).kvs.length)).toEqual([10, 20, 40, 30]);
   });
 
@@ -440,7 +440,7 @@ describe('RangeStream', () => {
     const value = new Uint8Array(900_000);
     for (const key of ['k1', 'k2', 'k3', 'k4', 'k5']) bench.ok(PUT, { key: b(key), value });
     for (const more of [{}, { sortTarget: 2 }]) {
-      const call = bench.ask(STREAM, { ...all, ...more });
+      const call = bench.call(STREAM, { ...all, ...more });
       expect(call.messages.map((m) => streamed(m).kvs.length)).toEqual([2, 2, 1]);
     }
   });
@@ -481,12 +481,12 @@ describe('RangeStream', () => {
     [{ minModRevision: 1 }, '12 RangeStream does not support revision filters'],
     [{ revision: 99 }, '11 etcdserver: mvcc: required revision is a future revision'],
   ])('rejects %j', (more, expected) => {
-    expect(filled(1).refused(STREAM, { ...all, ...more })).toBe(expected);
+    expect(filled(1).status(STREAM, { ...all, ...more })).toBe(expected);
   });
 });
 
-function streamed(message: Uint8Array): Answer {
-  return answerOf(STREAM, message).rangeResponse;
+function streamed(message: Uint8Array): AnyResponse {
+  return decodeAnyResponse(STREAM, message).rangeResponse;
 }
 
 function requestOf(fields: { key: Uint8Array; rangeEnd: Uint8Array }): Uint8Array {

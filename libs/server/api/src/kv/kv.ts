@@ -18,8 +18,8 @@ import {
   TxnResponse,
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
-import { askingWhich, tellingWhich } from './failed-compares.js';
-import { GLOB_READS_ONLY, narrowed } from './key-glob.js';
+import { withCompareProbes, withFailedCompares } from './failed-compares.js';
+import { GLOB_READS_ONLY, narrowToGlob } from './key-glob.js';
 import {
   checkDelete,
   checkPut,
@@ -39,7 +39,7 @@ export function range(api: ApiContext, call: UnaryCall, body: Uint8Array): void 
   if (error !== null) return call.fail(error);
   const { glob } = call.scope;
   if (typeof glob === 'string') return call.end(Status.INVALID_ARGUMENT, glob);
-  call.range = narrowed(request, glob);
+  call.range = narrowToGlob(request, glob);
   call.metricType = 'Range';
   if (request.serializable) readRange(api, call, call.startMs);
   else api.linearizable(call, readRange);
@@ -49,17 +49,17 @@ function readRange(api: ApiContext, call: UnaryCall, startMs: number): void {
   const request = call.range as RangeRequest;
   const { head, glob } = call.scope;
   // Checked after the read is confirmed, because permissions may have changed in the meantime.
-  const refusal = api.access.keyRefusal(head, 'range', request);
-  if (refusal !== null) return call.fail(refusal);
+  const denial = api.access.checkKeys(head, 'range', request);
+  if (denial !== null) return call.fail(denial);
   const span = head.trace?.child('engine read');
   const done = (result: RangeResult): void => {
     span?.end(result.ok ? '' : result.code);
     const { nowMs } = api.replica;
     const bytes = result.ok ? (result.long ?? result.body).length : 0;
-    api.readDone(call, 'range', nowMs - startMs, bytes, result.ok);
+    api.recordRead(call, 'range', nowMs - startMs, bytes, result.ok);
     if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
-    const response = api.answer(result.revision, result.body);
+    const response = api.encodeResponse(result.revision, result.body);
     call.reply(result.long === undefined ? response : result.long.behind(response), nowMs);
   };
   api.replica.machine.store.range(request, done, glob as KeyGlob | null, true);
@@ -67,18 +67,18 @@ function readRange(api: ApiContext, call: UnaryCall, startMs: number): void {
 
 export function put(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = PutRequest.decode(body);
-  if (!api.hasRoomFor(call, putCost(request))) return;
-  const fault = checkPut(request);
-  if (fault !== null) return call.fail(fault);
+  if (!api.checkQuota(call, putCost(request))) return;
+  const error = checkPut(request);
+  if (error !== null) return call.fail(error);
   api.write(call, RequestField.PUT, body);
 }
 
 export function deleteRange(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   if (call.scope.hasGlob) return call.end(Status.INVALID_ARGUMENT, GLOB_READS_ONLY);
   const request = DeleteRangeRequest.decode(body);
-  const fault = checkDelete(request);
-  if (fault !== null) return call.fail(fault);
-  const write = api.access.isOn ? ({ type: 'delete-range', request } as const) : null;
+  const error = checkDelete(request);
+  if (error !== null) return call.fail(error);
+  const write = api.access.isEnforced ? ({ type: 'delete-range', request } as const) : null;
   const isRewritten = write !== null && hasInvertedRange(write);
   const entry = isRewritten
     ? DeleteRangeRequest.encode(withoutInvertedRanges(write).request)
@@ -87,22 +87,22 @@ export function deleteRange(api: ApiContext, call: UnaryCall, body: Uint8Array):
 }
 
 export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  const refusal = api.access.methodRefusal('keys', call.scope.head);
-  if (refusal !== null) {
+  const denial = api.access.checkMethod('keys', call.scope.head);
+  if (denial !== null) {
     // As in etcd, a transaction without operations needs no user.
-    const isAllowed = refusal !== 'bad-token' && body.length === 0;
-    return isAllowed ? serveTxn(api, call, TxnRequest.create()) : call.fail(refusal);
+    const isAllowed = denial !== 'bad-token' && body.length === 0;
+    return isAllowed ? serveTxn(api, call, TxnRequest.create()) : call.fail(denial);
   }
   if (call.scope.hasGlob) return call.end(Status.INVALID_ARGUMENT, GLOB_READS_ONLY);
   const request = TxnRequest.decode(body);
-  if (!api.hasRoomFor(call, txnCost(request))) return;
-  const fault = checkTxn(request, api.options.maxTxnOps);
-  if (fault !== null) return call.fail(fault);
-  const proposed = api.access.isOn
+  if (!api.checkQuota(call, txnCost(request))) return;
+  const error = checkTxn(request, api.options.maxTxnOps);
+  if (error !== null) return call.fail(error);
+  const proposed = api.access.isEnforced
     ? withoutInvertedRanges({ type: 'txn', request }).request
     : request;
   if (call.scope.head.metadata.get(ExtensionMetadata.FAILED_COMPARES) === 'true')
-    return txnTelling(api, call, proposed);
+    return txnWithFailedCompares(api, call, proposed);
   if (!isReadOnly(request)) {
     const entry = proposed === request ? body : TxnRequest.encode(proposed);
     return api.write(call, RequestField.TXN, entry);
@@ -120,17 +120,17 @@ function startReadTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): vo
  * Uses the log even for a read-only transaction, because the rewritten request has nested
  * transactions.
  */
-function txnTelling(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
-  const body = TxnRequest.encode(askingWhich(request));
-  api.write(call, RequestField.TXN, body, (answer, revision) => {
-    const response = tellingWhich(request, TxnResponse.decode(answer), revision);
-    call.reply(api.answer(revision, TxnResponse.encode(response)));
+function txnWithFailedCompares(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
+  const body = TxnRequest.encode(withCompareProbes(request));
+  api.write(call, RequestField.TXN, body, (result, revision) => {
+    const response = withFailedCompares(request, TxnResponse.decode(result), revision);
+    call.reply(api.encodeResponse(revision, TxnResponse.encode(response)));
   });
 }
 
 function readTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
-  const refusal = api.access.keyRefusal(call.scope.head, 'txn', request);
-  if (refusal !== null) call.fail(refusal);
+  const denial = api.access.checkKeys(call.scope.head, 'txn', request);
+  if (denial !== null) call.fail(denial);
   else serveTxn(api, call, request);
 }
 
@@ -140,19 +140,19 @@ function serveTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
   api.replica.machine.store.readTxn(request, (result) => {
     span?.end(result.ok ? '' : result.code);
     const bytes = result.ok ? (result.body?.length ?? 0) : 0;
-    api.readDone(call, 'txn', api.replica.nowMs - startMs, bytes);
+    api.recordRead(call, 'txn', api.replica.nowMs - startMs, bytes);
     if (call.isFinished) return;
     if (!result.ok) call.fail(result.code);
-    else call.reply(api.answer(result.revision, result.body));
+    else call.reply(api.encodeResponse(result.revision, result.body));
   });
 }
 
 /** A physical compaction responds once this member has removed the compacted data. */
 export function compact(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = CompactionRequest.decode(body);
-  api.write(call, RequestField.COMPACTION, body, (answer) => {
-    if (!request.physical) return api.reply(call, answer);
+  api.write(call, RequestField.COMPACTION, body, (result) => {
+    if (!request.physical) return api.reply(call, result);
     const { store } = api.replica.machine;
-    store.whenCompacted(request.revision, () => api.reply(call, answer));
+    store.whenCompacted(request.revision, () => api.reply(call, result));
   });
 }

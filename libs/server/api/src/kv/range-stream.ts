@@ -22,7 +22,7 @@ import {
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import type { ApiErrorCode } from '../error-table.js';
-import { globOf, narrowed } from './key-glob.js';
+import { globOf, narrowToGlob } from './key-glob.js';
 import { checkRange } from './validation.js';
 import { ServerStreamingCall } from '../call/streaming-call.js';
 
@@ -48,22 +48,22 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
   #rows: readonly KeyValue[] = [];
   #at = 0;
   /** True until the read revision has been sent to a gateway that may resume the stream. */
-  #tellsRevision: boolean;
+  #sendsRevision: boolean;
   /** The fields of the final message, or null while there are more chunks to read. */
   #final: Fields | null = null;
 
   constructor(api: ApiContext, call: ServerCall) {
     super(api, call);
-    this.#tellsRevision = call.headers.metadata.has(RESUMABLE);
+    this.#sendsRevision = call.headers.metadata.has(RESUMABLE);
   }
 
   protected start(request: RangeRequest): void {
-    const fault = faultOf(request);
-    if (fault !== null) return this.fail(fault);
+    const invalid = validate(request);
+    if (invalid !== null) return this.fail(invalid);
     const glob = globOf(this.call.headers.metadata);
     if (typeof glob === 'string') return this.end(Status.INVALID_ARGUMENT, glob);
     this.#glob = glob;
-    this.#request = narrowed(request, glob);
+    this.#request = narrowToGlob(request, glob);
     if (this.#request.serializable) return this.#read();
     const cancel = this.api.replica.linearizableRead(this.api.requestTimeoutMs, (error) => {
       this.#cancel = null;
@@ -86,15 +86,19 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
 
   #read(): void {
     const request = this.#request as RangeRequest;
-    const refusal = this.api.access.keyRefusal(this.call.headers, 'range', request);
-    if (refusal !== null) return this.fail(refusal);
+    const denial = this.api.access.checkKeys(this.call.headers, 'range', request);
+    if (denial !== null) return this.fail(denial);
     const { store } = this.api.replica.machine;
     if (this.#storeRevision === 0) this.#storeRevision = store.revision;
     const revision = this.#revision;
     if (request.countOnly || request.sortTarget !== SortTarget.KEY) {
       // A result that is not in key order cannot be resumed.
-      this.#tellsRevision = false;
-      return store.range({ ...request, revision }, (result) => this.#whole(result), this.#glob);
+      this.#sendsRevision = false;
+      return store.range(
+        { ...request, revision },
+        (result) => this.#onFullResult(result),
+        this.#glob,
+      );
     }
     const left = request.limit > 0 ? request.limit - this.#sent : Number.POSITIVE_INFINITY;
     const limit = Math.min(this.#chunkKeys, left);
@@ -104,18 +108,18 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
 
   /** The revision that is being read. */
   get #revision(): Revision {
-    const asked = this.#request?.revision ?? 0;
-    return asked > 0 ? asked : this.#storeRevision;
+    const requested = this.#request?.revision ?? 0;
+    return requested > 0 ? requested : this.#storeRevision;
   }
 
-  #whole(result: RangeResult): void {
+  #onFullResult(result: RangeResult): void {
     if (this.isEnded) return;
     if (!result.ok) return this.fail(result.code);
     const { kvs, more, count } = RangeResponse.decode(result.body);
     this.#take(kvs, { more, count });
   }
 
-  #chunk(result: RangeResult, asked: number): void {
+  #chunk(result: RangeResult, requested: number): void {
     if (this.isEnded) return;
     if (!result.ok) return this.fail(result.code);
     const request = this.#request as RangeRequest;
@@ -130,7 +134,7 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
     const key = new Uint8Array(last.key.length + 1);
     key.set(last.key);
     this.#request = { ...request, key };
-    this.#resize(result.body.length, asked);
+    this.#resize(result.body.length, requested);
     this.#take(kvs, null);
   }
 
@@ -143,18 +147,18 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
 
   /** Sends one message, and schedules the next unless backpressure applies. */
   #send(): void {
-    const kvs = this.#piece();
+    const kvs = this.#takeMessageRows();
     if (this.#final !== null && this.#at === this.#rows.length) return this.#last(kvs, this.#final);
     const rangeResponse = RangeResponse.create({ kvs });
-    const readRevision = this.#tellsRevision ? this.#revision : 0;
-    this.#tellsRevision = false;
+    const readRevision = this.#sendsRevision ? this.#revision : 0;
+    this.#sendsRevision = false;
     const sent = this.call.send(RangeStreamResponse.encode({ rangeResponse, readRevision }));
     if (!sent) this.#waitingForCredit = true;
     else this.api.ports.scheduler.yieldTo(() => this.#next());
   }
 
   /** Takes as many rows as fit into a message, and at least one if any remain. */
-  #piece(): KeyValue[] {
+  #takeMessageRows(): KeyValue[] {
     const kvs: KeyValue[] = [];
     let bytes = 0;
     for (; this.#at < this.#rows.length; this.#at++) {
@@ -177,9 +181,9 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
    * above twice that size.
    */
   #resize(bytes: number, keys: number): void {
-    const measure = this.api.options.maxRequestBytes;
-    if (bytes < measure / 2) this.#chunkKeys = Math.min(keys * 2, CHUNK_KEYS_MAX);
-    else if (bytes > measure * 2) this.#chunkKeys = Math.max(1, keys >>> 1);
+    const targetBytes = this.api.options.maxRequestBytes;
+    if (bytes < targetBytes / 2) this.#chunkKeys = Math.min(keys * 2, CHUNK_KEYS_MAX);
+    else if (bytes > targetBytes * 2) this.#chunkKeys = Math.max(1, keys >>> 1);
   }
 
   #last(kvs: KeyValue[], fields: Fields): void {
@@ -190,9 +194,9 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
   }
 }
 
-function faultOf(request: RangeRequest): ApiErrorCode | null {
-  const fault = checkRange(request);
-  if (fault !== null) return fault;
+function validate(request: RangeRequest): ApiErrorCode | null {
+  const error = checkRange(request);
+  if (error !== null) return error;
   const { sortOrder, sortTarget } = request;
   const isNatural = sortOrder === SortOrder.ASCEND && sortTarget === SortTarget.KEY;
   if (sortOrder !== SortOrder.NONE && !isNatural) return 'stream-sort';

@@ -18,9 +18,9 @@ import {
 import { checkDuplicates } from './duplicate-keys.js';
 import type { RequestErrorCode } from '../error-table.js';
 
-type Fault = RequestErrorCode | 'invalid-sort-option' | null;
+type ValidationError = RequestErrorCode | 'invalid-sort-option' | null;
 
-export function checkRange(request: RangeRequest): Fault {
+export function checkRange(request: RangeRequest): ValidationError {
   if (request.key.length === 0) return 'empty-key';
   const { sortOrder, sortTarget } = request;
   const order = sortOrder >= SortOrder.NONE && sortOrder <= SortOrder.DESCEND;
@@ -28,22 +28,22 @@ export function checkRange(request: RangeRequest): Fault {
   return order && target ? null : 'invalid-sort-option';
 }
 
-export function checkPut(request: PutRequest): Fault {
+export function checkPut(request: PutRequest): ValidationError {
   if (request.key.length === 0) return 'empty-key';
   if (request.ignoreValue && request.value.length !== 0) return 'value-provided';
   if (request.ignoreLease && request.lease !== 0n) return 'lease-provided';
   return null;
 }
 
-export function checkDelete(request: DeleteRangeRequest): Fault {
+export function checkDelete(request: DeleteRangeRequest): ValidationError {
   return request.key.length === 0 ? 'empty-key' : null;
 }
 
-export function checkTxn(request: TxnRequest, maxOps: number): Fault {
+export function checkTxn(request: TxnRequest, maxOps: number): ValidationError {
   return checkTxnOps(request, maxOps) ?? checkDuplicates(request);
 }
 
-function checkTxnOps(request: TxnRequest, budget: number): Fault {
+function checkTxnOps(request: TxnRequest, budget: number): ValidationError {
   const { compare, success, failure } = request;
   const longest = Math.max(compare.length, success.length, failure.length);
   if (longest > budget) return 'too-many-operations';
@@ -55,15 +55,15 @@ function emptyKey(compare: Compare): boolean {
   return compare.key.length === 0;
 }
 
-function checkOps(ops: readonly RequestOp[], budget: number): Fault {
+function checkOps(ops: readonly RequestOp[], budget: number): ValidationError {
   for (const op of ops) {
-    const fault = checkOp(op, budget);
-    if (fault !== null) return fault;
+    const error = checkOp(op, budget);
+    if (error !== null) return error;
   }
   return null;
 }
 
-function checkOp({ request }: RequestOp, budget: number): Fault {
+function checkOp({ request }: RequestOp, budget: number): ValidationError {
   switch (request?.$case) {
     case 'requestRange':
       return checkRange(request.requestRange);

@@ -21,26 +21,26 @@ import {
   LeaseKeepAliveResponse,
   RequestField,
 } from '@conclave/wire';
-import { type StreamReader, bare } from '../context.js';
-import { askLeader, isRetryable, retryAtLeader, wasForwarded } from '../forwarding/to-leader.js';
-import { decodeAnswer } from '../forwarding/member-link.js';
+import { type StreamReader, bareProposal } from '../context.js';
+import { callLeader, isRetryable, retryAtLeader, wasForwarded } from '../forwarding/to-leader.js';
+import { decodeResponse } from '../forwarding/member-link.js';
 import { StreamingCall } from '../call/streaming-call.js';
 
 const REQUESTS_MAX = 1_024;
 /** The polling interval while waiting for a revocation or a new leader. */
-const GONE_POLL_MS = 50;
+const POLL_MS = 50;
 
-interface Asked {
+interface PendingRenewal {
   readonly id: bigint;
   /** The store's revision before the renewal, as in etcd. */
   readonly revision: Revision;
 }
 
 export class KeepAliveCall extends StreamingCall implements StreamReader {
-  #queue: Asked[] = [];
-  #round: Asked[] = [];
+  #queue: PendingRenewal[] = [];
+  #round: PendingRenewal[] = [];
   /** The last response without its header. Most streams renew the same lease repeatedly. */
-  #said = { ID: 0n, TTL: 0, body: EMPTY_BYTES };
+  #lastResponse = { ID: 0n, TTL: 0, body: EMPTY_BYTES };
   #roundDeadlineMs = 0;
   #state: 'idle' | 'round' | 'ended' = 'idle';
   #cancel: Cancel | null = null;
@@ -101,7 +101,7 @@ export class KeepAliveCall extends StreamingCall implements StreamReader {
 
   confirmed(error: ReplicaErrorCode | null): void {
     if (this.#state !== 'round') return;
-    if (error === 'leader-changed' || error === 'no-leader') return this.#again();
+    if (error === 'leader-changed' || error === 'no-leader') return this.#retry();
     if (error !== null) return this.fail(error);
     this.#renew();
   }
@@ -111,18 +111,18 @@ export class KeepAliveCall extends StreamingCall implements StreamReader {
     const { machine, nowMs } = this.api.replica;
     const { leases } = machine;
     while (this.#round.length > 0) {
-      const { id, revision } = this.#round[0] as Asked;
-      const refusal = this.api.access.leaseRefusal(this.call.headers, id, 'write');
-      if (refusal !== null) return this.fail(refusal);
+      const { id, revision } = this.#round[0] as PendingRenewal;
+      const denial = this.api.access.checkLease(this.call.headers, id, 'write');
+      if (denial !== null) return this.fail(denial);
       const renewed = leases.renew(id, nowMs);
-      if (renewed === 'not-primary') return this.#again();
-      if (renewed === 'expired') return this.#waitUntilGone(id);
-      if (renewed === 'checkpointed') return this.#reset();
+      if (renewed === 'not-primary') return this.#retry();
+      if (renewed === 'expired') return this.#waitForRevocation(id);
+      if (renewed === 'checkpointed') return this.#clearCheckpoints();
       this.#round.shift();
       if (renewed !== 'not-found') {
         this.api.ports.probe.count('etcd_debugging_lease_renewed_total');
       }
-      this.#answer(id, revision, renewed === 'not-found' ? 0 : renewed);
+      this.#respond(id, revision, renewed === 'not-found' ? 0 : renewed);
       if (this.#state !== 'round') return;
     }
     this.#state = 'idle';
@@ -130,7 +130,7 @@ export class KeepAliveCall extends StreamingCall implements StreamReader {
   }
 
   /** Clears the checkpoints of all leases in the round with one log entry. */
-  #reset(): void {
+  #clearCheckpoints(): void {
     const { machine, term } = this.api.replica;
     const ids = new Set(this.#round.map(({ id }) => id));
     const checkpoints = [...ids]
@@ -138,37 +138,37 @@ export class KeepAliveCall extends StreamingCall implements StreamReader {
       .map((id) => ({ ID: id, remainingTTL: 0 }));
     const index = machine.appliedIndex;
     const body = LeaseCheckpointRequest.encode({ checkpoints, term, index });
-    const request = bare(RequestField.LEASE_CHECKPOINT, body);
+    const request = bareProposal(RequestField.LEASE_CHECKPOINT, body);
     const leftMs = this.#roundDeadlineMs - this.api.replica.nowMs;
     if (leftMs <= 0) return this.fail('timeout');
     this.#hold(() =>
       this.api.replica.propose(request, leftMs, (result) => {
         if (this.#state !== 'round') return;
         if (result.ok) return this.#confirm();
-        if (result.code === 'leader-changed' || result.code === 'no-leader') return this.#again();
+        if (result.code === 'leader-changed' || result.code === 'no-leader') return this.#retry();
         this.fail(result.code);
       }),
     );
   }
 
-  #waitUntilGone(id: bigint): void {
+  #waitForRevocation(id: bigint): void {
     const { replica } = this.api;
     this.#hold(() =>
-      replica.after(GONE_POLL_MS, () => {
+      replica.after(POLL_MS, () => {
         if (this.#state !== 'round') return;
         const { leases } = replica.machine;
-        if (!leases.primary) return this.#again();
+        if (!leases.primary) return this.#retry();
         if (!leases.exists(id)) return this.#renew();
         if (replica.nowMs >= this.#roundDeadlineMs) return this.fail('timeout');
-        this.#waitUntilGone(id);
+        this.#waitForRevocation(id);
       }),
     );
   }
 
   /** Restarts the round after a leader change. */
-  #again(): void {
+  #retry(): void {
     this.#hold(() =>
-      this.api.replica.after(GONE_POLL_MS, () => {
+      this.api.replica.after(POLL_MS, () => {
         if (this.#state !== 'round') return;
         if (this.api.replica.nowMs >= this.#roundDeadlineMs) return this.fail('timeout');
         this.#begin();
@@ -187,11 +187,11 @@ export class KeepAliveCall extends StreamingCall implements StreamReader {
           }
           const requests = this.#round.map(({ id }) => LeaseKeepAliveRequest.encode({ ID: id }));
           const { headers: head } = this.call;
-          return askLeader(this.api, head, requests, this.api.requestTimeoutMs, (reached) => {
+          return callLeader(this.api, head, requests, this.api.requestTimeoutMs, (result) => {
             if (this.#state !== 'round') return;
-            if (reached.ok && this.#relay(reached.messages)) return;
-            if (reached.ok || isRetryable(reached.code, reached.message)) again();
-            else this.end(reached.code, reached.message);
+            if (result.ok && this.#relay(result.messages)) return;
+            if (result.ok || isRetryable(result.code, result.message)) again();
+            else this.end(result.code, result.message);
           });
         },
         (code) => this.fail(code),
@@ -204,11 +204,11 @@ export class KeepAliveCall extends StreamingCall implements StreamReader {
    */
   #relay(messages: readonly Uint8Array[]): boolean {
     for (const message of messages) {
-      const asked = this.#round[0];
-      const answer = decodeAnswer(LeaseKeepAliveResponse, message);
-      if (asked === undefined || answer === null) break;
+      const pending = this.#round[0];
+      const response = decodeResponse(LeaseKeepAliveResponse, message);
+      if (pending === undefined || response === null) break;
       this.#round.shift();
-      this.#answer(asked.id, asked.revision, answer.TTL);
+      this.#respond(pending.id, pending.revision, response.TTL);
     }
     if (this.#round.length > 0) return false;
     if (this.#state === 'round') {
@@ -218,11 +218,15 @@ export class KeepAliveCall extends StreamingCall implements StreamReader {
     return true;
   }
 
-  #answer(ID: bigint, revision: Revision, TTL: number): void {
-    if (ID !== this.#said.ID || TTL !== this.#said.TTL) {
-      this.#said = { ID, TTL, body: LeaseKeepAliveResponse.encode({ header: null, ID, TTL }) };
+  #respond(ID: bigint, revision: Revision, TTL: number): void {
+    if (ID !== this.#lastResponse.ID || TTL !== this.#lastResponse.TTL) {
+      this.#lastResponse = {
+        ID,
+        TTL,
+        body: LeaseKeepAliveResponse.encode({ header: null, ID, TTL }),
+      };
     }
-    if (!this.call.send(this.api.answer(revision, this.#said.body))) {
+    if (!this.call.send(this.api.encodeResponse(revision, this.#lastResponse.body))) {
       this.#overCredit = true;
       this.#throttle();
     }

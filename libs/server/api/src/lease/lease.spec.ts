@@ -43,17 +43,20 @@ describe('bad input: lease', () => {
     [1, 2],
     [600, 600],
     [9_000_000_000, 9_000_000_000],
-  ])('a TTL of %d is granted as %d', (asked, granted) => {
-    expect(new Bench().ok(GRANT, { TTL: asked, ID: 7n })).toMatchObject({ ID: 7n, TTL: granted });
+  ])('a TTL of %d is granted as %d', (requested, granted) => {
+    expect(new Bench().ok(GRANT, { TTL: requested, ID: 7n })).toMatchObject({
+      ID: 7n,
+      TTL: granted,
+    });
   });
 
   test('rejects a TTL above the maximum, and a duplicate ID', () => {
     const bench = new Bench();
     const tooLarge = '11 etcdserver: too large lease TTL';
-    expect(bench.refused(GRANT, { TTL: 9_000_000_001 })).toBe(tooLarge);
-    expect(bench.refused(GRANT, { TTL: Number.MAX_SAFE_INTEGER })).toBe(tooLarge);
+    expect(bench.status(GRANT, { TTL: 9_000_000_001 })).toBe(tooLarge);
+    expect(bench.status(GRANT, { TTL: Number.MAX_SAFE_INTEGER })).toBe(tooLarge);
     bench.ok(GRANT, { TTL: 5, ID: 7n });
-    expect(bench.refused(GRANT, { TTL: 5, ID: 7n })).toBe('9 etcdserver: lease already exists');
+    expect(bench.status(GRANT, { TTL: 5, ID: 7n })).toBe('9 etcdserver: lease already exists');
   });
 
   test('chooses a positive ID for ID 0, and accepts negative IDs', () => {
@@ -67,8 +70,8 @@ describe('bad input: lease', () => {
     const missing = '5 etcdserver: requested lease not found';
     bench.ok(GRANT, { TTL: 5, ID: 7n });
     bench.ok(REVOKE, { ID: 7n });
-    expect(bench.refused(REVOKE, { ID: 7n })).toBe(missing);
-    expect(bench.refused(REVOKE, { ID: 0n })).toBe(missing);
+    expect(bench.status(REVOKE, { ID: 7n })).toBe(missing);
+    expect(bench.status(REVOKE, { ID: 0n })).toBe(missing);
   });
 
   test('has a minimum TTL of 1.5 election timeouts, rounded up to seconds', () => {
@@ -117,7 +120,7 @@ describe('TimeToLive and Leases', () => {
   test('reports a timeout if the applied index does not catch up', () => {
     const bench = new Bench();
     bench.replica.commitIndex = 1_000;
-    expect(bench.refused(TTL, { ID: 7n })).toBe(
+    expect(bench.status(TTL, { ID: 7n })).toBe(
       '14 etcdserver: request timed out, waiting for the applied index took too long',
     );
   });
@@ -292,13 +295,17 @@ describe('KeepAlive', () => {
 
 /** A remote leader with scripted responses, which arrive asynchronously. */
 class FakeLeader implements Channel {
-  readonly asked: { method: string; forwarded: boolean; messages: Uint8Array[] }[] = [];
-  answer: (messages: Uint8Array[]) => { messages?: Uint8Array[]; code?: StatusCode; text?: string };
+  readonly requested: { method: string; forwarded: boolean; messages: Uint8Array[] }[] = [];
+  response: (messages: Uint8Array[]) => {
+    messages?: Uint8Array[];
+    code?: StatusCode;
+    text?: string;
+  };
   readonly #bench: Bench;
 
-  constructor(bench: Bench, answer: FakeLeader['answer']) {
+  constructor(bench: Bench, response: FakeLeader['response']) {
     this.#bench = bench;
-    this.answer = answer;
+    this.response = response;
     bench.replica.leader = this;
     bench.replica.machine.leases.demote();
     bench.replica.lead(20n);
@@ -315,12 +322,12 @@ class FakeLeader implements Channel {
       forwarded: metadata.has('conclave-forwarded'),
       messages: [] as Uint8Array[],
     };
-    this.asked.push(call);
+    this.requested.push(call);
     return {
       send: (message) => call.messages.push(message) > 0,
       halfClose: () =>
         this.#bench.replica.tasks.yieldTo(() => {
-          const { messages = [], code = 0, text = '' } = this.answer(call.messages);
+          const { messages = [], code = 0, text = '' } = this.response(call.messages);
           for (const message of messages) events.message(message);
           events.ended(code, text);
         }),
@@ -341,8 +348,12 @@ describe('a follower', () => {
       }),
     }));
     const call = bench.raw(KEEP_ALIVE, keepAlive(7n));
-    const [answer] = call.decoded(LeaseKeepAliveResponse);
-    expect(answer).toMatchObject({ ID: 7n, TTL: 33, header: { memberId: MEMBER_ID, revision: 1 } });
+    const [response] = call.decoded(LeaseKeepAliveResponse);
+    expect(response).toMatchObject({
+      ID: 7n,
+      TTL: 33,
+      header: { memberId: MEMBER_ID, revision: 1 },
+    });
   });
 
   test('retries while the other member is not the leader', () => {
@@ -386,7 +397,7 @@ describe('a follower', () => {
     const leader = new FakeLeader(bench, () => ({}));
     const call = bench.raw(method, keepAlive(7n), new Map([['conclave-forwarded', '1']]));
     expect(call.ended).toEqual({ code: 14, message: 'etcdserver: no leader' });
-    expect(leader.asked).toEqual([]);
+    expect(leader.requested).toEqual([]);
   });
 
   test('forwards TimeToLive, and retries if the response is malformed', () => {
@@ -397,13 +408,13 @@ describe('a follower', () => {
       const response = LeaseTimeToLiveResponse.create({ ID: 7n, TTL: 4, grantedTTL: 9 });
       return { messages: [LeaseTimeToLiveResponse.encode(response)] };
     });
-    const call = bench.ask(TTL, { ID: 7n });
+    const call = bench.call(TTL, { ID: 7n });
     bench.replica.advance(100);
     expect(call.decoded(LeaseTimeToLiveResponse)[0]).toMatchObject({
       TTL: 4,
       grantedTTL: 9,
       header: { memberId: MEMBER_ID },
     });
-    expect(leader.asked.every((one) => one.forwarded)).toBe(true);
+    expect(leader.requested.every((one) => one.forwarded)).toBe(true);
   });
 });

@@ -16,6 +16,7 @@ import {
   RequestField,
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
+import { forwardUnary } from '../forwarding/to-leader.js';
 import { LEASE_COST_BYTES } from '../kv/validation.js';
 import type { UnaryCall } from '../call/unary-call.js';
 
@@ -29,13 +30,13 @@ export function minTtlSeconds(electionMs: number): number {
 
 export function leaseGrant(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = LeaseGrantRequest.decode(body);
-  if (!api.hasRoomFor(call, LEASE_COST_BYTES)) return;
+  if (!api.checkQuota(call, LEASE_COST_BYTES)) return;
   const ID = request.ID === 0n ? newLeaseId(api) : request.ID;
   const TTL = Math.max(request.TTL, minTtlSeconds(api.replica.electionMs));
   // An excessive TTL is rejected when the entry is applied, so that the order of errors is etcd's.
   const bounded = Math.min(TTL, MAX_TTL_SECONDS + 1);
-  const asked = LeaseGrantRequest.encode({ ID, TTL: bounded });
-  api.write(call, RequestField.LEASE_GRANT, asked, (answer) => api.reply(call, answer));
+  const encoded = LeaseGrantRequest.encode({ ID, TTL: bounded });
+  api.write(call, RequestField.LEASE_GRANT, encoded, (response) => api.reply(call, response));
 }
 
 /** Returns a random positive int64 that no lease on this member uses. */
@@ -47,15 +48,15 @@ export function newLeaseId(api: ApiContext): bigint {
 }
 
 export function leaseRevoke(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  api.write(call, RequestField.LEASE_REVOKE, body, (answer) => api.reply(call, answer));
+  api.write(call, RequestField.LEASE_REVOKE, body, (response) => api.reply(call, response));
 }
 
 /** Served by the leader, because only the leader knows the deadlines. */
 export function leaseTimeToLive(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = LeaseTimeToLiveRequest.decode(body);
-  atLessor(api, call, body, LeaseTimeToLiveResponse, () => {
-    const refusal = request.keys ? api.access.leaseRefusal(call.head, request.ID, 'read') : null;
-    if (refusal !== null) return call.fail(refusal);
+  serveAtLessor(api, call, body, LeaseTimeToLiveResponse, () => {
+    const denial = request.keys ? api.access.checkLease(call.head, request.ID, 'read') : null;
+    if (denial !== null) return call.fail(denial);
     api.reply(call, remaining(api, request));
   });
 }
@@ -63,12 +64,12 @@ export function leaseTimeToLive(api: ApiContext, call: UnaryCall, body: Uint8Arr
 /**
  * Runs `serve` on the leader once it has applied its commit index. A follower forwards the request.
  */
-export function atLessor<T extends { header: ResponseHeader | null }>(
+export function serveAtLessor<T extends { header: ResponseHeader | null }>(
   api: ApiContext,
   call: UnaryCall,
   body: Uint8Array,
   codec: Codec<T>,
-  answer: () => void,
+  serve: () => void,
 ): void {
   const { replica } = api;
   if (!replica.isLeader) {
@@ -81,7 +82,7 @@ export function atLessor<T extends { header: ResponseHeader | null }>(
       if (call.isFinished) return;
       if (!applied) call.fail('applied-index-slow');
       else if (!replica.machine.leases.primary) call.fail('no-leader');
-      else answer();
+      else serve();
     }),
   );
 }
@@ -109,9 +110,9 @@ export function leaseLeases(api: ApiContext, call: UnaryCall): void {
       if (call.isFinished) return;
       if (!applied) return call.fail('applied-index-slow');
       const ids = api.replica.machine.leases.ids();
-      for (const id of api.access.isOn ? ids : []) {
-        const refusal = api.access.leaseRefusal(call.head, id, 'read');
-        if (refusal !== null) return call.fail(refusal);
+      for (const id of api.access.isEnforced ? ids : []) {
+        const denial = api.access.checkLease(call.head, id, 'read');
+        if (denial !== null) return call.fail(denial);
       }
       const leases = ids.map((ID) => ({ ID }));
       api.reply(call, LeaseLeasesResponse.encode(LeaseLeasesResponse.create({ leases })));

@@ -13,8 +13,8 @@ import type { UnaryCall } from '../call/unary-call.js';
 
 export function downgrade(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { action, version } = DowngradeRequest.decode(body);
-  const early = refusal(action, version);
-  if (early !== null) return call.fail(early);
+  const error = validate(action, version);
+  if (error !== null) return call.fail(error);
   api.linearizable(call, () => {
     const { clusterVersion } = api.replica.machine;
     if (clusterVersion === '') return call.fail('cluster-version-not-found');
@@ -26,7 +26,7 @@ export function downgrade(api: ApiContext, call: UnaryCall, body: Uint8Array): v
 }
 
 /** Validates the action and the version format. */
-function refusal(action: DowngradeAction, version: string): ApiErrorCode | null {
+function validate(action: DowngradeAction, version: string): ApiErrorCode | null {
   switch (action) {
     case DowngradeAction.VALIDATE:
     case DowngradeAction.ENABLE:

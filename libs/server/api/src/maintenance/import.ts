@@ -7,7 +7,7 @@ import type { ApiContext } from '../context.js';
 import type { UnaryCall } from '../call/unary-call.js';
 
 export function importStep(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  if (api.hasRoomFor(call, body.length)) api.write(call, RequestField.IMPORT, body);
+  if (api.checkQuota(call, body.length)) api.write(call, RequestField.IMPORT, body);
 }
 
 export function importState(api: ApiContext, call: UnaryCall, body: Uint8Array): void {

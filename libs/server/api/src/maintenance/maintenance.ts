@@ -57,23 +57,27 @@ function alarmText({ memberId, alarm }: Alarm): string {
 
 /** All three actions, including GET, go through the log. */
 export function alarm(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  api.write(call, RequestField.ALARM, body, (answer) => api.reply(call, answer));
+  api.write(call, RequestField.ALARM, body, (response) => api.reply(call, response));
 }
 
 export function hashKv(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { revision } = HashKVRequest.decode(body);
   const startMs = api.replica.nowMs;
   api.replica.machine.store.hashKv(revision, (result) => {
-    hashed(api, 'etcd_mvcc_hash_rev_duration_seconds', startMs);
+    recordHashDuration(api, 'etcd_mvcc_hash_rev_duration_seconds', startMs);
     if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
     const { hash, hashRevision, compactRevision } = result;
     const response = HashKVResponse.create({ hash, hashRevision, compactRevision });
-    call.reply(api.answer(result.revision, HashKVResponse.encode(response)));
+    call.reply(api.encodeResponse(result.revision, HashKVResponse.encode(response)));
   });
 }
 
-function hashed(api: ApiContext, metric: MetricName<'histogram'>, startMs: number): void {
+function recordHashDuration(
+  api: ApiContext,
+  metric: MetricName<'histogram'>,
+  startMs: number,
+): void {
   api.ports.probe.observe(metric, (api.replica.nowMs - startMs) / 1_000);
 }
 
@@ -82,11 +86,11 @@ export function hash(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   HashRequest.decode(body);
   const startMs = api.replica.nowMs;
   api.replica.machine.store.hashKv(0, (result) => {
-    hashed(api, 'etcd_mvcc_hash_duration_seconds', startMs);
+    recordHashDuration(api, 'etcd_mvcc_hash_duration_seconds', startMs);
     if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
     const response = HashResponse.create({ hash: result.hash });
-    call.reply(api.answer(result.revision, HashResponse.encode(response)));
+    call.reply(api.encodeResponse(result.revision, HashResponse.encode(response)));
   });
 }
 
@@ -97,12 +101,12 @@ export function hash(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
  */
 export function defragment(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   DefragmentRequest.decode(body);
-  const answer = (): void => {
+  const respond = (): void => {
     if (!call.isFinished) call.reply(EMPTY_BYTES);
   };
   const timeoutMs = Math.min(call.head.timeoutMs ?? api.requestTimeoutMs, api.requestTimeoutMs);
-  call.hold(() => api.replica.after(timeoutMs / 2, answer));
-  api.replica.freeSpace(answer);
+  call.hold(() => api.replica.after(timeoutMs / 2, respond));
+  api.replica.freeSpace(respond);
 }
 
 export function moveLeader(api: ApiContext, call: UnaryCall, body: Uint8Array): void {

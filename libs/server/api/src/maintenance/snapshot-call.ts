@@ -13,20 +13,20 @@ import { SnapshotRequest, SnapshotResponse } from '@conclave/wire';
 import type { BackupBytes, BackupSource } from '../options.js';
 import { ServerStreamingCall } from '../call/streaming-call.js';
 
-const REFUSALS = {
+const ERROR_CODES = {
   'too-many': Status.RESOURCE_EXHAUSTED,
   gone: Status.FAILED_PRECONDITION,
   failed: Status.UNAVAILABLE,
 } as const;
 
 /** Eight chunks of 32 KiB fill the flow-control window of a call. */
-const PIECES_A_TURN = 8;
+const CHUNKS_PER_ITERATION = 8;
 
 export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
   protected readonly codec = SnapshotRequest;
   #startMs = 0;
   #waitingForCredit = false;
-  #piecesThisTurn = 0;
+  #chunksThisIteration = 0;
   #cancel: (() => void) | null = null;
   #source: BackupSource | null = null;
   #reading: BackupBytes | null = null;
@@ -36,12 +36,12 @@ export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
     if (source === undefined) {
       return this.end(Status.UNIMPLEMENTED, 'conclave: snapshots are not available on this member');
     }
-    const place = placeOf(this.call.headers.metadata.get(BACKUP_POSITION));
-    if (place === 'bad') {
+    const position = parsePosition(this.call.headers.metadata.get(BACKUP_POSITION));
+    if (position === 'bad') {
       const text = `conclave: metadata ${BACKUP_POSITION} must have the form <id>:<offset>`;
       return this.end(Status.INVALID_ARGUMENT, text);
     }
-    this.#open(source, place);
+    this.#open(source, position);
   }
 
   drained(): void {
@@ -50,17 +50,17 @@ export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
     this.#next();
   }
 
-  #open(source: BackupSource, place: { id: string; offset: number } | null): void {
+  #open(source: BackupSource, position: { id: string; offset: number } | null): void {
     this.#source = source;
     this.#startMs = this.api.replica.nowMs;
-    const cancel = source.open(place, (refusal, reading) => {
+    const cancel = source.open(position, (error, reading) => {
       this.#cancel = null;
       if (this.isEnded) {
         if (reading !== null) source.close(reading, false);
         return;
       }
-      if (refusal !== null) {
-        return this.end(REFUSALS[refusal.code], `conclave: snapshot: ${refusal.text}`);
+      if (error !== null) {
+        return this.end(ERROR_CODES[error.code], `conclave: snapshot: ${error.text}`);
       }
       this.#reading = reading;
       this.#next();
@@ -79,14 +79,14 @@ export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
       if (blob === null) return this.#last(reading);
       const writable = this.#send(reading.bytes - reading.offset, blob);
       if (!writable) this.#waitingForCredit = true;
-      else if (++this.#piecesThisTurn < PIECES_A_TURN) this.#next();
+      else if (++this.#chunksThisIteration < CHUNKS_PER_ITERATION) this.#next();
       else this.#yield();
     });
   }
 
   #yield(): void {
     this.api.ports.scheduler.yieldTo(() => {
-      this.#piecesThisTurn = 0;
+      this.#chunksThisIteration = 0;
       this.#next();
     });
   }
@@ -115,7 +115,7 @@ export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
   }
 }
 
-function placeOf(text: string | undefined): { id: string; offset: number } | 'bad' | null {
+function parsePosition(text: string | undefined): { id: string; offset: number } | 'bad' | null {
   if (text === undefined) return null;
   const match = /^([0-9a-f]{1,16}):(\d{1,15})$/.exec(text);
   if (match === null) return 'bad';

@@ -38,12 +38,12 @@ export class BenchCluster {
 
   static async start(members: number): Promise<BenchCluster> {
     const cluster = new BenchCluster();
-    const founders = Array.from({ length: members }, (_, i) => ({
+    const initialMembers = Array.from({ length: members }, (_, i) => ({
       id: BigInt(i + 1),
       name: `m${i + 1}`,
       peerURLs: [`http://127.0.0.1:${2_001 + i}`],
     }));
-    for (const { id } of founders) await cluster.#start(id, founders);
+    for (const { id } of initialMembers) await cluster.#start(id, initialMembers);
     cluster.#timer = setInterval(() => setImmediate(() => cluster.#beat()), 10);
     await cluster.until(() => cluster.members.some((m) => m.replica.isLeader));
     const { leader } = cluster;
@@ -78,7 +78,7 @@ export class BenchCluster {
     for (const member of this.members) member.beat();
   }
 
-  async #start(id: bigint, founders: readonly KnownPeer[]): Promise<void> {
+  async #start(id: bigint, initialMembers: readonly KnownPeer[]): Promise<void> {
     const home = await MemberDirectory.open(path.join(this.#directory, String(id)));
     this.#homes.push(home);
     const ports = { scheduler: SCHEDULER, probe: NO_PROBE, fatal };
@@ -87,7 +87,7 @@ export class BenchCluster {
         home,
         {
           identity: { clusterId: 77n, memberId: id, incarnation: id },
-          beginning: foundedWith(founders),
+          beginning: foundedWith(initialMembers),
         },
         {
           logSegmentBytes: SEGMENT_BYTES_DEFAULT,
@@ -100,7 +100,7 @@ export class BenchCluster {
     );
     const random = new Random(Number(id));
     const aboutPeers = new MemoryBlobStore(SCHEDULER);
-    const given = { ...ports, clock: CLOCK, random, aboutPeers, known: founders };
+    const given = { ...ports, clock: CLOCK, random, aboutPeers, known: initialMembers };
     this.members.push(new Member(opened, OPTIONS, localPorts(id, this.#network, given)));
   }
 }

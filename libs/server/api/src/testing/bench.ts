@@ -119,35 +119,35 @@ export class Bench {
   }
 
   /** Calls any method with untyped request fields. */
-  ask(method: string, fields: object, metadata: Metadata = EMPTY_METADATA): TestCall {
+  call(method: string, fields: object, metadata: Metadata = EMPTY_METADATA): TestCall {
     return this.raw(method, requestBytes(method, fields), metadata);
   }
 
   /** Makes a call that must succeed, and returns its decoded response. */
-  ok(method: string, fields: object = {}, metadata: Metadata = EMPTY_METADATA): Answer {
-    const call = this.ask(method, fields, metadata);
+  ok(method: string, fields: object = {}, metadata: Metadata = EMPTY_METADATA): AnyResponse {
+    const call = this.call(method, fields, metadata);
     const text = `${method} ${JSON.stringify(call.ended)}`;
     if (call.ended?.code !== 0) throw new Error(text);
     assert(call.messages.length === 1, 'a unary call has one response');
-    return answerOf(method, call.messages[0] as Uint8Array);
+    return decodeAnyResponse(method, call.messages[0] as Uint8Array);
   }
 
   /** Makes a call and returns its status as `CODE text`. */
-  refused(method: string, fields: object = {}, metadata: Metadata = EMPTY_METADATA): string {
-    const { ended } = this.ask(method, fields, metadata);
+  status(method: string, fields: object = {}, metadata: Metadata = EMPTY_METADATA): string {
+    const { ended } = this.call(method, fields, metadata);
     return ended === null ? 'no response' : `${ended.code} ${ended.message}`;
   }
 }
 
 // Tests access the fields of any response type by name.
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
-export type Answer = any;
+export type AnyResponse = any;
 
 export function requestBytes(method: string, fields: object): Uint8Array {
   const codec = METHODS_BY_PATH.get(method)?.request as Codec<object> | undefined;
   return codec === undefined ? new Uint8Array(0) : codec.encode(codec.create(fields));
 }
 
-export function answerOf(method: string, bytes: Uint8Array): Answer {
+export function decodeAnyResponse(method: string, bytes: Uint8Array): AnyResponse {
   return METHODS_BY_PATH.get(method)?.response.decode(bytes);
 }

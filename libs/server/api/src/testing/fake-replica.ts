@@ -36,13 +36,13 @@ import {
 export const MEMBER_ID = 10n;
 export const CLUSTER_ID = 77n;
 /** The wall-clock time at which the cluster was bootstrapped. */
-export const FOUNDED_MS = 1_700_000_000_000;
+export const BOOTSTRAP_MS = 1_700_000_000_000;
 
 export class FakeReplica implements ReplicaView {
   readonly tasks = new TaskQueue();
   readonly clock = new VirtualClock();
   readonly trail = new Trail({
-    clock: { monotonicMs: () => this.nowMs, wallMs: () => FOUNDED_MS + this.nowMs },
+    clock: { monotonicMs: () => this.nowMs, wallMs: () => BOOTSTRAP_MS + this.nowMs },
     file: null,
     probe: NO_PROBE,
     lastIndex: 0,
@@ -95,7 +95,7 @@ export class FakeReplica implements ReplicaView {
       },
       { store: this.machine.store, scheduler: this.tasks, probe: NO_PROBE, random: new Random(1) },
     );
-    this.#found();
+    this.#bootstrap();
   }
 
   get hasUsableLeader(): boolean {
@@ -215,8 +215,8 @@ export class FakeReplica implements ReplicaView {
 
   /** Applies an entry immediately, as if another member had proposed it. */
   applyNow(field: number, body: Uint8Array): void {
-    const bare = { field, body, session: 0n, sequence: 0, lowestUnanswered: 0 };
-    this.propose(bare, 0, () => undefined);
+    const bareProposal = { field, body, session: 0n, sequence: 0, lowestUnanswered: 0 };
+    this.propose(bareProposal, 0, () => undefined);
     this.proposals.pop();
     this.tasks.run();
   }
@@ -266,7 +266,7 @@ export class FakeReplica implements ReplicaView {
     );
   }
 
-  #found(): void {
+  #bootstrap(): void {
     this.addMember(MEMBER_ID, 'one');
     this.machine.leases.promote(0, 0);
   }

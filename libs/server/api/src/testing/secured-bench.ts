@@ -29,7 +29,7 @@ export class SecuredBench extends Bench {
   }
 
   /** Logs in as this user and returns the metadata with the token. */
-  by(name: string): Metadata {
+  loginAs(name: string): Metadata {
     const { token } = this.ok(`${AUTH}/Authenticate`, { name, password: name });
     return new Map([['token', token]]);
   }

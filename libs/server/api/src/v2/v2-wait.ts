@@ -8,7 +8,7 @@
 import { Status } from '@conclave/base';
 import { type V2Event, V2Fault, V2FaultCode, type WaitQuery, v2RequestFault } from '@conclave/v2';
 import { V2Request } from '@conclave/wire';
-import { v2Answer, v2Failure, whenV2 } from './v2.js';
+import { v2Response, v2Failure, whenV2 } from './v2.js';
 import { ServerStreamingCall } from '../call/streaming-call.js';
 
 const WAITS_MAX = 131_072;
@@ -23,9 +23,9 @@ export class V2WaitCall extends ServerStreamingCall<V2Request> {
 
   protected start(request: V2Request): void {
     this.#request = request;
-    const stop = whenV2(this.api, (isThere) => {
+    const stop = whenV2(this.api, (isSupported) => {
       if (this.isEnded) return;
-      if (isThere) this.#begin(request);
+      if (isSupported) this.#begin(request);
       else this.fail('unknown-request');
     });
     // If the watch started synchronously, it has already set its own cancel function.
@@ -45,13 +45,13 @@ export class V2WaitCall extends ServerStreamingCall<V2Request> {
   #begin(request: V2Request): void {
     const { v2 } = this.api.replica.machine;
     if (v2.waits.size >= WAITS_MAX) return this.fail('too-many-requests');
-    const fault = v2RequestFault(request);
+    const error = v2RequestFault(request);
     const query = v2.queryOf(request);
-    const first = fault ?? v2.history.find(query);
-    if (first instanceof V2Fault) return this.#refuse(first);
+    const first = error ?? v2.history.find(query);
+    if (first instanceof V2Fault) return this.#endWithError(first);
     this.#query = { ...query, isResumed: true };
-    this.#send(v2Answer(this.api, { etcdIndex: v2.index }));
-    if (first !== null) this.#tell(first);
+    this.#send(v2Response(this.api, { etcdIndex: v2.index }));
+    if (first !== null) this.#sendEvent(first);
     this.#next();
   }
 
@@ -62,36 +62,36 @@ export class V2WaitCall extends ServerStreamingCall<V2Request> {
       const query = this.#query as WaitQuery;
       const event = v2.history.find(query);
       if (event instanceof V2Fault) {
-        return this.#refuse(new V2Fault(V2FaultCode.WATCHER_CLEARED, event.cause));
+        return this.#endWithError(new V2Fault(V2FaultCode.WATCHER_CLEARED, event.cause));
       }
       if (event === null) {
-        this.#cancel = v2.waits.park(query, (told) => {
-          if (told !== null) this.#tell(told);
+        this.#cancel = v2.waits.park(query, (parkedEvent) => {
+          if (parkedEvent !== null) this.#sendEvent(parkedEvent);
           this.#next();
         });
         return;
       }
-      this.#tell(event);
+      this.#sendEvent(event);
     }
   }
 
-  #tell(event: V2Event): void {
+  #sendEvent(event: V2Event): void {
     const { index, json } = event;
     // A caller that has lost its permission must not see later events.
     const { access } = this.api;
-    const refusal = access.isOn ? access.methodRefusal('admin', this.call.headers) : null;
-    if (refusal !== null) return this.fail(refusal);
+    const denial = access.isEnforced ? access.checkMethod('admin', this.call.headers) : null;
+    if (denial !== null) return this.fail(denial);
     this.#query = { ...(this.#query as WaitQuery), since: index + 1 };
-    this.#send(v2Answer(this.api, { etcdIndex: index, event: json }));
+    this.#send(v2Response(this.api, { etcdIndex: index, event: json }));
     if (this.#request?.stream !== true) this.end(Status.OK, '');
   }
 
-  #send(answer: Uint8Array): void {
-    if (!this.call.send(answer)) this.#isFull = true;
+  #send(response: Uint8Array): void {
+    if (!this.call.send(response)) this.#isFull = true;
   }
 
-  #refuse(fault: V2Fault): void {
-    this.#send(v2Failure(this.api, fault));
+  #endWithError(error: V2Fault): void {
+    this.#send(v2Failure(this.api, error));
     this.end(Status.OK, '');
   }
 }

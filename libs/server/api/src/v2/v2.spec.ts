@@ -19,7 +19,7 @@ function put(bench: Bench, path: string, fields: Partial<V2Request> = {}): V2Res
 }
 
 /** Formats the responses of a watch: its start index, and then each event or error. */
-function told(call: TestCall): string[] {
+function received(call: TestCall): string[] {
   return call.decoded(V2Response).map(({ etcdIndex, event, error }) => {
     if (error !== null) return `${error.code} ${error.cause} [${error.index}]`;
     if (event.length === 0) return `at ${etcdIndex}`;
@@ -47,7 +47,7 @@ test('returns a store error as a response with the current index', () => {
   const { error } = bench.ok(DO, { method: 'DELETE', path: '/none' });
   expect(error).toEqual({ code: 100, cause: '/none', index: 3 });
   expect(bench.ok(DO, { method: 'GET', path: '/none' }).error).toEqual(error);
-  expect(bench.refused(DO, { method: 'SYNC', time: 2n ** 62n })).toBe(
+  expect(bench.status(DO, { method: 'SYNC', time: 2n ** 62n })).toBe(
     '2 etcdserver: unknown method',
   );
 });
@@ -69,48 +69,48 @@ test('reads locally unless quorum is set', () => {
   bench.ok(DO, { method: 'GET', path: '/', quorum: true });
   expect(bench.replica.reads).toBe(1);
   bench.replica.failure = 'timeout';
-  expect(bench.refused(DO, { method: 'GET', path: '/', quorum: true })).toContain('timed out');
+  expect(bench.status(DO, { method: 'GET', path: '/', quorum: true })).toContain('timed out');
 });
 
 test('rejects writes but allows deletes if the quota is exceeded', () => {
   const bench = newBench();
   put(bench, '/k');
   bench.size.inUse = 2 ** 40;
-  const refusal = '8 etcdserver: mvcc: database space exceeded';
-  expect(bench.refused(DO, { method: 'PUT', path: '/k' })).toBe(refusal);
+  const expected = '8 etcdserver: mvcc: database space exceeded';
+  expect(bench.status(DO, { method: 'PUT', path: '/k' })).toBe(expected);
   expect(bench.ok(DO, { method: 'DELETE', path: '/k' }).error).toBeNull();
   // The alarm also applies on a member that is below its quota.
   bench.size.inUse = 0;
-  expect(bench.refused(DO, { method: 'POST', path: '/k' })).toBe(refusal);
+  expect(bench.status(DO, { method: 'POST', path: '/k' })).toBe(expected);
 });
 
 test('waits in a new cluster until every member supports the v2 API', () => {
   const bench = new Bench();
-  const call = bench.ask(DO, { method: 'GET', path: '/' });
-  const wait = bench.ask(WAIT, { path: '/' });
-  expect([call.ended, told(wait)]).toEqual([null, []]);
+  const call = bench.call(DO, { method: 'GET', path: '/' });
+  const wait = bench.call(WAIT, { path: '/' });
+  expect([call.ended, received(wait)]).toEqual([null, []]);
   bench.replica.raiseFeature(FEATURE_SUPPORTED);
   bench.replica.advance(100);
-  expect([call.ended?.code, told(wait)]).toEqual([0, ['at 3']]);
+  expect([call.ended?.code, received(wait)]).toEqual([0, ['at 3']]);
 });
 
 test('fails immediately if a member runs an older release', () => {
   const bench = new Bench();
   bench.replica.raiseFeature(Feature.AUTH);
-  const refusal = '12 conclave: this request is not supported by every member of the cluster';
-  expect(bench.refused(DO, { method: 'GET', path: '/' })).toBe(refusal);
-  expect(bench.refused(WAIT, { path: '/' })).toBe(refusal);
+  const expected = '12 conclave: this request is not supported by every member of the cluster';
+  expect(bench.status(DO, { method: 'GET', path: '/' })).toBe(expected);
+  expect(bench.status(WAIT, { path: '/' })).toBe(expected);
 });
 
 describe('a v2 watch', () => {
   test('sends its index immediately, then one event, and ends', () => {
     const bench = newBench();
-    const call = bench.ask(WAIT, { path: '/a', recursive: true });
-    expect(told(call)).toEqual(['at 3']);
+    const call = bench.call(WAIT, { path: '/a', recursive: true });
+    expect(received(call)).toEqual(['at 3']);
     put(bench, '/b');
     put(bench, '/a/1');
     put(bench, '/a/2');
-    expect(told(call)).toEqual(['at 3', '5 /a/1']);
+    expect(received(call)).toEqual(['at 3', '5 /a/1']);
     expect(call.ended?.code).toBe(0);
     expect(bench.replica.machine.v2.waits.size).toBe(0);
   });
@@ -118,10 +118,10 @@ describe('a v2 watch', () => {
   test('replays the first past event, or all of them for a stream', () => {
     const bench = newBench();
     for (const path of ['/a', '/b', '/a']) put(bench, path);
-    expect(told(bench.ask(WAIT, { path: '/a', since: 5 }))).toEqual(['at 6', '6 /a']);
-    const stream = bench.ask(WAIT, { path: '/a', since: 1, stream: true });
+    expect(received(bench.call(WAIT, { path: '/a', since: 5 }))).toEqual(['at 6', '6 /a']);
+    const stream = bench.call(WAIT, { path: '/a', since: 1, stream: true });
     put(bench, '/a');
-    expect(told(stream)).toEqual(['at 6', '4 /a', '6 /a', '7 /a']);
+    expect(received(stream)).toEqual(['at 6', '4 /a', '6 /a', '7 /a']);
     expect(stream.ended).toBeNull();
     stream.events?.cancelled();
     expect(bench.replica.machine.v2.waits.size).toBe(0);
@@ -129,7 +129,7 @@ describe('a v2 watch', () => {
 
   test('is unregistered if the client cancels before any event', () => {
     const bench = newBench();
-    const call = bench.ask(WAIT, { path: '/a' });
+    const call = bench.call(WAIT, { path: '/a' });
     expect(bench.replica.machine.v2.waits.size).toBe(1);
     call.events?.cancelled();
     expect(bench.replica.machine.v2.waits.size).toBe(0);
@@ -138,34 +138,34 @@ describe('a v2 watch', () => {
   test('fails with the current index if it starts before the retained history', () => {
     const bench = newBench();
     for (let i = 0; i < 1_000; i++) put(bench, '/a');
-    expect(told(bench.ask(WAIT, { path: '/a', since: 3 }))).toEqual([
+    expect(received(bench.call(WAIT, { path: '/a', since: 3 }))).toEqual([
       '401 the requested history has been cleared [4/3] [1003]',
     ]);
   });
 
   test('replays missed events to a slow client, or fails if they are no longer retained', () => {
     const bench = newBench();
-    const slow = bench.ask(WAIT, { path: '/a', stream: true });
-    const slower = bench.ask(WAIT, { path: '/a', stream: true });
+    const slow = bench.call(WAIT, { path: '/a', stream: true });
+    const slower = bench.call(WAIT, { path: '/a', stream: true });
     for (const call of [slow, slower]) call.credit = 1;
     for (let i = 0; i < 3; i++) put(bench, '/a');
-    expect(told(slow)).toEqual(['at 3', '4 /a']);
+    expect(received(slow)).toEqual(['at 3', '4 /a']);
     slow.credit = 100;
     slow.events?.drained();
-    expect(told(slow)).toEqual(['at 3', '4 /a', '5 /a', '6 /a']);
+    expect(received(slow)).toEqual(['at 3', '4 /a', '5 /a', '6 /a']);
     for (let i = 0; i < 1_000; i++) put(bench, '/b');
     slower.events?.drained();
-    expect(told(slower).at(-1)).toMatch(/^400 .* \[1006\]$/);
+    expect(received(slower).at(-1)).toMatch(/^400 .* \[1006\]$/);
     expect(slower.ended?.code).toBe(0);
   });
 
   test('ends without sending later events if the caller loses its permission', () => {
     const bench = new SecuredBench();
-    const call = bench.ask(WAIT, { path: '/a' });
+    const call = bench.call(WAIT, { path: '/a' });
     bench.enable();
-    const root = bench.by('root');
+    const root = bench.loginAs('root');
     bench.ok(DO, { method: 'PUT', path: '/a' }, root);
-    expect(told(call)).toEqual(['at 3']);
+    expect(received(call)).toEqual(['at 3']);
     expect(call.ended?.message).toBe('etcdserver: user name is empty');
   });
 });

@@ -18,8 +18,8 @@ const EVENT_FIELD = 4;
 export function doV2(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = V2Request.decode(body);
   call.hold(() =>
-    whenV2(api, (isThere) => {
-      if (!isThere) call.fail('unknown-request');
+    whenV2(api, (isSupported) => {
+      if (!isSupported) call.fail('unknown-request');
       else if (request.method === 'GET' || request.method === 'HEAD') get(api, call, request);
       else change(api, call, request);
     }),
@@ -30,18 +30,18 @@ export function doV2(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
  * Waits until the cluster supports the v2 API, which takes about a second after bootstrap. Fails
  * immediately if a member of an older release prevents it.
  */
-export function whenV2(api: ApiContext, done: (isThere: boolean) => void): () => void {
+export function whenV2(api: ApiContext, done: (isSupported: boolean) => void): () => void {
   const { replica, requestTimeoutMs } = api;
   const endMs = replica.nowMs + requestTimeoutMs;
   let cancel = (): void => undefined;
-  const look = (): void => {
+  const poll = (): void => {
     const { feature, members } = replica.machine;
     if (feature >= Feature.V2) return done(true);
     const isOld = members.some((member) => member.feature > 0 && member.feature < Feature.V2);
     if (isOld || replica.nowMs >= endMs) return done(false);
-    cancel = replica.after(FEATURE_POLL_MS, look);
+    cancel = replica.after(FEATURE_POLL_MS, poll);
   };
-  look();
+  poll();
   return () => cancel();
 }
 
@@ -50,16 +50,16 @@ function nowNs(api: ApiContext): bigint {
 }
 
 /** Encodes a response with the current Raft index and term. */
-export function v2Answer(api: ApiContext, answer: Partial<V2Response>): Uint8Array {
+export function v2Response(api: ApiContext, response: Partial<V2Response>): Uint8Array {
   const { commitIndex, term } = api.replica;
   return V2Response.encode(
-    V2Response.create({ ...answer, raftIndex: commitIndex, raftTerm: term }),
+    V2Response.create({ ...response, raftIndex: commitIndex, raftTerm: term }),
   );
 }
 
 export function v2Failure(api: ApiContext, { code, cause }: V2Fault): Uint8Array {
   const { index } = api.replica.machine.v2;
-  return v2Answer(api, { etcdIndex: index, error: { code, cause, index } });
+  return v2Response(api, { etcdIndex: index, error: { code, cause, index } });
 }
 
 function get(api: ApiContext, call: UnaryCall, request: V2Request): void {
@@ -82,10 +82,11 @@ function read(api: ApiContext, call: UnaryCall, request: V2Request): void {
     isRecursive: request.recursive,
     isSorted: request.sorted,
     nowNs: nowNs(api),
-    head: (length: number) => concatBytes([v2Answer(api, { etcdIndex: index }), eventTag(length)]),
+    head: (length: number) =>
+      concatBytes([v2Response(api, { etcdIndex: index }), eventTag(length)]),
   };
   const { scheduler } = api.ports;
-  call.hold(() => new Listing(options, scheduler, (answer) => call.reply(answer)).start(node));
+  call.hold(() => new Listing(options, scheduler, (response) => call.reply(response)).start(node));
 }
 
 /**
@@ -104,25 +105,25 @@ function change(api: ApiContext, call: UnaryCall, request: V2Request): void {
   if (method !== 'PUT' && method !== 'POST' && method !== 'DELETE') {
     return call.fail('unknown-method');
   }
-  const fault = v2RequestFault(request);
-  if (fault !== null) return call.reply(v2Failure(api, fault));
+  const error = v2RequestFault(request);
+  if (error !== null) return call.reply(v2Failure(api, error));
   if (method !== 'DELETE') {
     const cost = request.path.length + request.val.length;
-    if (!api.hasRoomFor(call, cost)) return;
+    if (!api.checkQuota(call, cost)) return;
     if (api.replica.machine.v2.bytes + cost > KEYS_BYTES_MAX) return call.fail('no-space');
   }
-  const body = V2Request.encode(byOurClock(request, nowNs(api)));
-  api.write(call, RequestField.V2, body, (answer) => {
+  const body = V2Request.encode(rebaseExpiration(request, nowNs(api)));
+  api.write(call, RequestField.V2, body, (response) => {
     // Concatenating protobuf messages merges them: the applied result, and the Raft index and term.
-    call.reply(concatBytes([answer, v2Answer(api, {})]));
+    call.reply(concatBytes([response, v2Response(api, {})]));
   });
 }
 
 /** Rebases the expiration time from the caller's clock to this member's clock. */
-function byOurClock(request: V2Request, time: bigint): V2Request {
-  const { expiration, time: theirs } = request;
-  const isCounted = expiration !== 0n && theirs !== 0n;
+function rebaseExpiration(request: V2Request, time: bigint): V2Request {
+  const { expiration, time: callerTime } = request;
+  const isCounted = expiration !== 0n && callerTime !== 0n;
   // Wraps around as an int64, so that an excessive TTL behaves as in etcd.
-  const moved = isCounted ? BigInt.asIntN(64, expiration + time - theirs) : expiration;
+  const moved = isCounted ? BigInt.asIntN(64, expiration + time - callerTime) : expiration;
   return { ...request, ID: 0n, time, expiration: moved };
 }

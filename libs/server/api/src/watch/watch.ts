@@ -27,7 +27,7 @@ export class WatchCall extends StreamingCall {
         this.#headerMs = api.replica.nowMs;
         return api.header(revision);
       },
-      api.access.watchRights(call.headers),
+      api.access.watchPermissions(call.headers),
       typeof glob === 'string' ? null : glob,
     );
     if (typeof glob === 'string') this.end(Status.INVALID_ARGUMENT, glob);
@@ -36,16 +36,16 @@ export class WatchCall extends StreamingCall {
   #send(api: ApiContext, response: Uint8Array, events: number): boolean {
     const { replica, durations } = api;
     const startMs = events === 0 ? replica.nowMs : this.#headerMs;
-    const goesOn = this.call.send(response);
+    const isWritable = this.call.send(response);
     durations.watchSent(events, replica.nowMs - startMs);
-    return goesOn;
+    return isWritable;
   }
 
   /** Measured as one response with `count` events. */
   #sendMany(api: ApiContext, framed: Uint8Array, count: number): boolean {
-    const goesOn = sendFramed(this.call, framed, count);
+    const isWritable = sendFramed(this.call, framed, count);
     api.durations.watchSent(count, api.replica.nowMs - this.#headerMs);
-    return goesOn;
+    return isWritable;
   }
 
   message(bytes: Uint8Array): void {
