@@ -45,7 +45,7 @@ export const CALLS = [
     draw: { ...ofWholeCalls, kinds: ['reset', 'kill', 'gateway-pause'] },
     patches: [
       patch(
-        'libs/server/api/src/unary.ts',
+        'libs/server/api/src/call/unary-call.ts',
         'return this.scope.session ?? 0n;',
         'return this.callId % 8 > 0 ? (this.scope.session ?? 0n) : 0n;',
       ),
@@ -110,7 +110,7 @@ export const CALLS = [
     limit: 100,
     draw: { override: { ...ofWholeCalls.override, changesRights: true } },
     patches: [
-      patch('libs/server/api/src/kv.ts', "api.access.keyRefusal(head, 'range', request)", 'null'),
+      patch('libs/server/api/src/kv/kv.ts', "api.access.checkKeys(head, 'range', request)", 'null'),
     ],
   },
 ];

@@ -51,7 +51,7 @@ export const KEPT = [
     what: 'a gateway uses a stale permission, because the auth version does not change',
     limit: 40,
     draw: drawWithAuth,
-    patches: [patch('libs/server/api/src/changes-since.ts', 'auth.version + 1', '1')],
+    patches: [patch('libs/server/api/src/gateway/changes-since.ts', 'auth.version + 1', '1')],
   },
   {
     id: '107',

@@ -233,8 +233,8 @@ export const MUTANTS_TWO = [
     draw: { override: { leases: 6 } },
     patches: [
       patch(
-        'libs/server/api/src/keep-alive.ts',
-        'this.#api.reads.add(this);',
+        'libs/server/api/src/lease/keep-alive.ts',
+        'this.api.reads.add(this);',
         'this.confirmed(null);',
       ),
     ],

@@ -152,9 +152,9 @@ export const WIRING = [
     ),
     patches: [
       patch(
-        'libs/server/api/src/cluster.ts',
-        'if (heir === null) return remove();',
-        'if (heir === null) return remove();\n' +
+        'libs/server/api/src/cluster/cluster.ts',
+        'if (successor === null) return remove();',
+        'if (successor === null) return remove();\n' +
           '  if (!api.replica.isLeader) {\n' +
           '    return forwardUnary(api, call, body, MemberRemoveResponse, (response) => {\n' +
           '      const own = MemberRemoveResponse.encode({ ...response, header: null });\n' +
@@ -326,9 +326,9 @@ export const WIRING = [
     draw: RIGHTS,
     patches: [
       patch(
-        'libs/server/api/src/access.ts',
-        'return enabled ? this.#judge(range, revision) : null;',
-        'return enabled && revision < 0 ? this.#judge(range, revision) : null;',
+        'libs/server/api/src/auth/access.ts',
+        'return enabled ? this.#check(range, revision) : null;',
+        'return enabled && revision < 0 ? this.#check(range, revision) : null;',
       ),
     ],
   },
@@ -339,9 +339,9 @@ export const WIRING = [
     draw: STALE_RIGHTS,
     patches: [
       patch(
-        'libs/server/api/src/kv.ts',
+        'libs/server/api/src/kv/kv.ts',
         'else api.linearizable(call, readRange);',
-        "else if (api.access.keyRefusal(call.head, 'range', request)) call.fail('permission-denied');\n" +
+        "else if (api.access.checkKeys(call.head, 'range', request)) call.fail('permission-denied');\n" +
           '  else api.linearizable(call, readRange);',
       ),
     ],

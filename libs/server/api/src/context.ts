@@ -187,7 +187,7 @@ export class ApiContext implements CallRecorder {
     if (!result.ok) return call.fail(result.code);
     const applied = result.result;
     if (!applied.ok) return call.fail(applied.code);
-    if (applied.body === null) return call.fail('response-dropped');
+    if (applied.body === null) return call.fail('answer-dropped');
     if (written !== null) written(applied.body, applied.revision);
     else call.reply(this.encodeResponse(applied.revision, applied.body));
   }

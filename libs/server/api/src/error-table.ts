@@ -42,7 +42,7 @@ export type RequestErrorCode =
   | 'stream-sort'
   | 'stream-filters'
   | 'bad-session'
-  | 'response-dropped'
+  | 'answer-dropped'
   | 'lease-not-primary'
   | 'election-not-leader'
   | 'election-no-leader'
@@ -171,7 +171,7 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
   'session-unknown': row(Status.FAILED_PRECONDITION, SESSION_UNKNOWN),
   'sequence-too-low': row(Status.FAILED_PRECONDITION, SEQUENCE_BELOW_MARK),
   'bad-session': row(Status.INVALID_ARGUMENT, 'conclave: session metadata is malformed'),
-  'response-dropped': row(
+  'answer-dropped': row(
     Status.DATA_LOSS,
     'conclave: the request was already applied, but its response is no longer cached',
   ),
