@@ -1,24 +1,23 @@
 /**
- * Virtual time in whole microseconds. The world has one true time, that of its event queue; each
- * member reads it through a clock of its own, which may run fast or slow and whose wall time may
- * jump. Nothing here asks the machine.
+ * Virtual time in whole microseconds. The event queue defines true time. Each member reads it
+ * through its own clock, which may drift and whose wall time may jump.
  */
 import { assert, type Clock } from '@conclave/base';
 
 export const MS = 1_000;
 export const SECOND = 1_000_000;
 
-/** Where true time comes from: an `EventQueue`. */
+/** The source of true time, normally an `EventQueue`. */
 export interface TrueTime {
   readonly now: number;
 }
 
 export class DriftingClock implements Clock {
   readonly #time: TrueTime;
-  /** Microseconds of this clock in a true million: 1,000,000 is exact. */
+  /** Local microseconds per million true microseconds; 1,000,000 means no drift. */
   #rate: number;
   #base = 0;
-  /** Its rate before it was frozen; null: it runs. */
+  /** The rate before the clock was frozen, or null while it runs. */
   #frozenRate: number | null = null;
   #since = 0;
   #wallOffsetMs: number;
@@ -31,24 +30,24 @@ export class DriftingClock implements Clock {
     this.#wallOffsetMs = wallOffsetMs;
   }
 
-  /** Microseconds of this clock since the beginning of the run; never goes back. */
+  /** Local microseconds since the start of the run. Never decreases. */
   get localUs(): number {
     return this.#base + Math.floor(((this.#time.now - this.#since) * this.#rate) / 1_000_000);
   }
 
-  /** True microseconds that pass while this clock counts `localUs`; at least one. */
+  /** Converts a local duration to true microseconds. Returns at least 1. */
   trueUs(localUs: number): number {
     return Math.max(1, Math.floor((localUs * 1_000_000) / this.#rate));
   }
 
-  /** Runs at another speed from now on. */
+  /** Changes the drift from now on. */
   drift(driftPpm: number): void {
     this.#base = this.localUs;
     this.#since = this.#time.now;
     this.#rate = 1_000_000 + driftPpm;
   }
 
-  /** Stands still, as the clocks of a suspended machine do; what passes meanwhile is lost to it. */
+  /** Stops the clock, as on a suspended machine. It does not catch up after `thaw`. */
   freeze(): void {
     if (this.#frozenRate !== null) return;
     this.#base = this.localUs;
@@ -64,7 +63,7 @@ export class DriftingClock implements Clock {
     this.#frozenRate = null;
   }
 
-  /** Somebody sets the wall clock; the monotonic one does not notice. */
+  /** Steps the wall clock. The monotonic clock is not affected. */
   stepWall(byMs: number): void {
     this.#wallOffsetMs += byMs;
   }

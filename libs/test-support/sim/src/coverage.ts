@@ -1,6 +1,6 @@
 /**
- * How often each thing happened that ought to happen sometimes. A simulation in which something never
- * happens proves nothing about it, so the runner lists what stayed at zero.
+ * Counts the situations that should occur in some runs. A simulation proves nothing about a
+ * situation that never occurs, so the runner lists the counters that stay at zero.
  */
 export class Coverage {
   readonly counts = new Map<string, number>();

@@ -1,8 +1,8 @@
 /**
- * What is to happen, ordered by (time, sequence): a binary heap over three parallel arrays.
+ * Pending events, ordered by (time, sequence) in a binary heap over three parallel arrays.
  *
- * Two events of the same time come out in the order they were put in, so a run is a function of its
- * seed alone. Bounded: a loop that breeds events shows as an error, not as a hang.
+ * Events with the same time are returned in insertion order, which keeps runs deterministic. The
+ * queue is bounded, so runaway scheduling fails instead of hanging.
  */
 import { assert, assertLe } from '@conclave/base';
 
@@ -22,7 +22,7 @@ export class EventQueue<E> {
     return this.#events.length;
   }
 
-  /** The time of the event taken last, in microseconds. */
+  /** The time of the last popped event, in microseconds. */
   get now(): number {
     return this.#now;
   }
@@ -32,7 +32,7 @@ export class EventQueue<E> {
     return this.#times.length === 0 ? Infinity : (this.#times[0] as number);
   }
 
-  /** `at`: whole microseconds, not before `now`. */
+  /** `at` is in whole microseconds and must not be before `now`. */
   push(at: number, event: E): void {
     assert(this.#events.length < this.#eventsMax, 'EventQueue: bound reached');
     assertLe(this.#now, at, 'EventQueue: nothing happens in the past');
@@ -44,7 +44,7 @@ export class EventQueue<E> {
     times.push(at);
     sequences.push(sequence);
     events.push(event);
-    // The newest has the highest sequence, so among equal times it stays below.
+    // The new event has the highest sequence, so it stays below events with the same time.
     while (hole > 0) {
       const parent = (hole - 1) >> 1;
       if ((times[parent] as number) <= at) break;
@@ -58,7 +58,7 @@ export class EventQueue<E> {
     events[hole] = event;
   }
 
-  /** Takes the next event and moves time to it; undefined if there is none. */
+  /** Removes the next event and advances time to it. Returns undefined if the queue is empty. */
   pop(): E | undefined {
     const times = this.#times;
     const n = times.length - 1;
@@ -72,7 +72,7 @@ export class EventQueue<E> {
     return top;
   }
 
-  /** Puts an event into the hole at the top of a heap of `n`. */
+  /** Sifts an event down from the empty root of a heap of size `n`. */
   #sink(n: number, at: number, sequence: number, event: E): void {
     const times = this.#times;
     const sequences = this.#sequences;

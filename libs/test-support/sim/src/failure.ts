@@ -1,6 +1,6 @@
 /**
- * How a run can fail, kept apart by kind: each has an exit code of its own, so that a script can tell
- * a crash from a wrong answer.
+ * The ways in which a run can fail. Each has its own exit code, so that scripts can distinguish
+ * them.
  */
 
 /**
@@ -17,7 +17,7 @@ export const ExitCode = {
 } as const;
 export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
 
-/** A judge found something. `rule`: the invariant, e.g. `I5`, `C5`, `C6`. */
+/** Thrown by a checker. `rule` is the ID of the invariant, such as `I5` or `C6`. */
 export class Verdict extends Error {
   override readonly name = 'Verdict';
   readonly exitCode: ExitCode;
@@ -34,7 +34,7 @@ export function unsafe(rule: string, what: string): never {
   throw new Verdict(ExitCode.SAFETY, rule, what);
 }
 
-/** `rule`: which promise of C5. */
+/** `rule` names the part of C5 that was violated. */
 export function stuck(rule: string, what: string): never {
   throw new Verdict(ExitCode.LIVENESS, rule, what);
 }

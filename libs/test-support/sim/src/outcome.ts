@@ -1,20 +1,20 @@
-/** How a run went, and how it may be asked for; the same for both levels. */
+/** The options and outcome of a run, shared by both levels. */
 import type { Coverage } from './coverage.js';
 import type { ExitCode } from './failure.js';
 
 export interface RunOptions {
-  /** Stop after so many events. */
+  /** Stops the run after this many events. */
   readonly until?: number;
-  /** Gets a line for each thing that happens. */
+  /** Receives each line of the transcript. */
   readonly trace?: (line: string) => void;
 }
 
 export interface Outcome {
   readonly exitCode: ExitCode;
-  /** The invariant that failed; `crash` for an exception; empty when all is well. */
+  /** The violated invariant, `crash` or `assert` for an exception, or empty on success. */
   readonly rule: string;
   readonly message: string;
-  /** A run that fails ends with the event that shows it. */
+  /** The number of events run. A failing run stops at the event that exposes the failure. */
   readonly events: number;
   /** Virtual time at the end, in microseconds. */
   readonly virtualUs: number;

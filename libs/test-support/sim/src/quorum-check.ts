@@ -1,7 +1,7 @@
-/** Majorities, counted once more and on purpose differently from the raft room: by brute force. */
+/** Brute-force quorum checks, deliberately independent of the implementation in `raft`. */
 import type { SlotConfState } from '@conclave/raft';
 
-/** True if those for whom `has` holds are a majority of each half. */
+/** Whether the slots that satisfy `has` form a majority of both voter sets. */
 export function reachesQuorum(
   { voters, votersOutgoing }: SlotConfState,
   has: (slot: number) => boolean,
@@ -16,7 +16,7 @@ function reachesMajority(voters: readonly number[], has: (slot: number) => boole
   return n * 2 > voters.length;
 }
 
-/** True if every quorum of `a` shares a member with every quorum of `b`: tries all sets. */
+/** Whether every quorum of `a` intersects every quorum of `b`. Tries all subsets. */
 export function quorumsOverlap(a: SlotConfState, b: SlotConfState): boolean {
   const all = new Set([...a.voters, ...a.votersOutgoing, ...b.voters, ...b.votersOutgoing]);
   const slots = [...all];

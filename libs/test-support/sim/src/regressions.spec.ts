@@ -1,4 +1,4 @@
-/** Kept scripts: scenarios that once failed. */
+/** Replays saved scenarios that once failed. */
 import fs from 'node:fs';
 import path from 'node:path';
 import * as cluster from './cluster/index.js';
@@ -7,7 +7,7 @@ import * as consensus from './consensus/index.js';
 const DIRECTORY = path.join(__dirname, '../testdata/regressions');
 
 test.each(fs.readdirSync(DIRECTORY).sort())(
-  '%s stays mended',
+  '%s passes',
   (name) => {
     const scenario = JSON.parse(fs.readFileSync(path.join(DIRECTORY, name), 'utf8'));
     const { runScenario } = name.startsWith('l2-') ? cluster : consensus;

@@ -1,6 +1,6 @@
 /**
- * Makes a failing scenario small while it still fails by the same rule. Greedy, with a bound on the runs
- * it takes. What may be left out or calmed is each level's to say.
+ * Minimizes a failing scenario while it still violates the same rule. The search is greedy and has
+ * a limit on runs. Each level defines its own simplifications.
  */
 import { ExitCode } from './failure.js';
 import type { Outcome } from './outcome.js';
@@ -14,7 +14,7 @@ export interface ShrinkReport<S> {
 export class Shrinker<S extends { readonly faults: readonly unknown[] }> {
   readonly #run: (scenario: S) => Outcome;
   readonly #runsMax: number;
-  /** The smallest so far that fails. */
+  /** The smallest failing scenario so far. */
   scenario: S;
   outcome: Outcome;
   #runs = 1;
@@ -26,7 +26,7 @@ export class Shrinker<S extends { readonly faults: readonly unknown[] }> {
     this.outcome = run(first);
   }
 
-  /** Goes through `round` until it changes nothing more. */
+  /** Repeats `round` until it makes no progress or the run limit is reached. */
   repeat(round: () => void): ShrinkReport<S> {
     let before: S | null = this.outcome.exitCode === ExitCode.OK ? this.scenario : null;
     while (before !== this.scenario && this.#runs < this.#runsMax) {
@@ -36,7 +36,7 @@ export class Shrinker<S extends { readonly faults: readonly unknown[] }> {
     return { scenario: this.scenario, outcome: this.outcome, runs: this.#runs };
   }
 
-  /** Takes `changes` over if the scenario still fails in the same way with them. */
+  /** Keeps `changes` if the scenario still fails in the same way with them. */
   attempt(changes: Partial<S>): boolean {
     const smaller = { ...this.scenario, ...changes };
     const isSame = JSON.stringify(smaller) === JSON.stringify(this.scenario);
@@ -50,7 +50,10 @@ export class Shrinker<S extends { readonly faults: readonly unknown[] }> {
     return true;
   }
 
-  /** Leaves out parts of the schedule, half of it first, then less and less. */
+  /**
+   * Tries to remove blocks of faults, starting with half of the schedule and halving the block
+   * size.
+   */
   dropFaults(): void {
     for (let size = Math.ceil(this.scenario.faults.length / 2); size >= 1; size >>= 1) {
       for (let at = 0; at < this.scenario.faults.length;) {

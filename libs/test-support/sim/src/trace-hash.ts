@@ -1,12 +1,12 @@
 /**
- * A fingerprint of a whole run: two 32-bit lanes over everything that happened, in order. The same
- * seed must give the same fingerprint, on any machine and in any process.
+ * An order-dependent hash of a run, in two 32-bit lanes. A seed must produce the same hash on every
+ * machine and in every process.
  */
 export class TraceHash {
   #a = 0x9e3779b9 | 0;
   #b = 0x85ebca6b | 0;
 
-  /** Takes the low 32 bits of `x` and, for larger numbers, those above them. */
+  /** Mixes in the low 32 bits of `x`. */
   mix(x: number): void {
     const low = x | 0;
     this.#a = Math.imul(this.#a ^ low, 0x9e3779b1);

@@ -1,6 +1,7 @@
 /**
- * What is between the members of one process: raft frames through the real codec and snapshot streams, each
- * a turn later. Nobody says hello. What happens to it is the owner's doing: `cut`, `slowFrames`, `leave`.
+ * An in-process peer network. Raft frames, in the production encoding, and snapshot streams are
+ * delivered in a later event-loop iteration. There is no hello exchange. Tests inject faults with
+ * `cut`, `slowFrames` and `leave`.
  */
 import type { Scheduler } from '@conclave/base';
 import type { PeerNetwork, PeerSide } from '@conclave/member';
@@ -10,17 +11,17 @@ import { type RaftMessage, decodeRaftFrame, encodeRaftFrames } from '@conclave/w
 /** A snapshot stream between two members. */
 interface Stream {
   readonly ends: readonly bigint[];
-  /** Both ends are told; what is on its way is lost. */
+  /** Notifies both ends and discards the frames in flight. */
   end(reason: string): void;
 }
 
 export class LocalNetwork {
-  /** `${from}>${to}`: nothing arrives. */
+  /** Blocked directions, as `${from}>${to}`. */
   readonly cut = new Set<string>();
-  /** When set, what a sender of a snapshot sends waits here for whoever calls it. */
+  /** If set, outgoing snapshot frames are queued here until the test runs them. */
   slowFrames: (() => void)[] | null = null;
   readonly scheduler: Scheduler;
-  /** Of running members. */
+  /** The ends of the running members. */
   readonly ends = new Map<bigint, LocalEnd>();
   readonly #streams = new Set<Stream>();
 
@@ -28,25 +29,25 @@ export class LocalNetwork {
     this.scheduler = scheduler;
   }
 
-  /** The process of a member begins. */
+  /** Connects a member that has started. */
   join(id: bigint, side: PeerSide): LocalEnd {
     const end = new LocalEnd(this, id, side);
     this.ends.set(id, end);
     return end;
   }
 
-  /** It is dead. */
+  /** Disconnects a member that has crashed. */
   leave(id: bigint): void {
     this.ends.delete(id);
     for (const stream of this.#streams) if (stream.ends.includes(id)) stream.end('crash');
   }
 
-  /** Tells each member whose connection came or went. */
+  /** Notifies each member of peers that have connected or disconnected. */
   sweep(): void {
     for (const end of this.ends.values()) end.sweep();
   }
 
-  /** Who gets what `from` sends to `to` now. */
+  /** Returns the end of `to`, or null if `from` cannot reach it. */
   at(from: bigint, to: bigint): LocalEnd | null {
     return this.cut.has(`${from}>${to}`) ? null : (this.ends.get(to) ?? null);
   }
@@ -103,9 +104,9 @@ export class LocalNetwork {
   }
 }
 
-/** One member's end. */
+/** One member's end of a `LocalNetwork`. */
 export class LocalEnd implements PeerNetwork {
-  /** Where the others are reached, as this member was told last. */
+  /** The peer URLs that this member last set. */
   readonly urls = new Map<bigint, readonly string[]>();
   readonly side: PeerSide;
   readonly #network: LocalNetwork;
@@ -128,7 +129,7 @@ export class LocalEnd implements PeerNetwork {
   }
 
   changed(): void {
-    // Nobody is told: there are no gateways here.
+    // There are no gateways to notify.
   }
 
   channel(): null {

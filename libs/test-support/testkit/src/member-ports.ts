@@ -1,4 +1,4 @@
-/** What a member is given that has its peers in the same process, and takes no backups. */
+/** Ports for a member whose peers run in the same process. Backups are not supported. */
 import type { MemberPorts } from '@conclave/member';
 import type { LocalNetwork } from './local-network.js';
 
@@ -15,7 +15,7 @@ export function localPorts(
   return {
     ...given,
     network: (side) => network.join(id, side),
-    // Snapshots leave at any pace.
+    // Snapshots are not rate limited.
     later: (task) => given.scheduler.yieldTo(task),
     told: [],
     seeds: [],

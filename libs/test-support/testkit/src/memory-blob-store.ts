@@ -1,6 +1,6 @@
 /**
- * `BlobStore` in memory. A finished `replace` survives `crash()`; one under way leaves the old bytes or
- * the new ones, never a mixture, as a rename does.
+ * An in-memory `BlobStore`. A completed `replace` survives `crash()`. One in flight is atomic, like
+ * a rename: it leaves either the old or the new bytes.
  */
 import {
   type BlobStore,
@@ -51,7 +51,7 @@ export class MemoryBlobStore implements BlobStore {
     return copy;
   }
 
-  /** The process died; each change under way happened or did not, as `chance` says. */
+  /** Simulates a crash. `fate` decides whether each change in flight took effect. */
   crash(chance: Random | CrashFate): void {
     this.#epoch++;
     this.#failure = null;
@@ -62,7 +62,7 @@ export class MemoryBlobStore implements BlobStore {
     this.#pending.length = 0;
   }
 
-  /** From now on every operation fails, until a crash. */
+  /** Fails every operation until the next crash. */
   fail(failure: DiskFailure): void {
     this.#failure = failure;
   }

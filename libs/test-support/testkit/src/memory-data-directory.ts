@@ -1,7 +1,7 @@
 /**
- * `DataDirectory` in memory: numbered engines and the one that counts. A finished `switchTo` survives
- * `crash()`, one under way did or did not happen; then states that are not current are gone, as the
- * start of a real member removes them, but for the highest above it: that one may be half received.
+ * An in-memory `DataDirectory`: numbered engines, of which one is current. A completed `switchTo`
+ * survives `crash()`, and one in flight may or may not. As at the start of a real member, other
+ * states are then removed, except the highest one, which may be a partially received snapshot.
  */
 import {
   type Current,
@@ -39,7 +39,7 @@ export class MemoryDataDirectory implements DataDirectory {
     return this.#halfReceived;
   }
 
-  /** Of all states there are. */
+  /** The numbers of all existing states. */
   get numbers(): readonly number[] {
     return [...this.#engines.keys()];
   }
@@ -48,7 +48,7 @@ export class MemoryDataDirectory implements DataDirectory {
     return this.#open.has(stateNumber);
   }
 
-  /** The engine of a state, open or not, for looking at it. */
+  /** Returns the engine of a state for inspection, whether or not it is open. */
   engine(stateNumber: number): MemoryEngine | null {
     return this.#engines.get(stateNumber) ?? null;
   }
@@ -89,7 +89,7 @@ export class MemoryDataDirectory implements DataDirectory {
     });
   }
 
-  /** Another directory with what is durable in this one now: a copy that somebody made of it. */
+  /** Returns a copy of the durable contents. */
   copy(): MemoryDataDirectory {
     const copy = new MemoryDataDirectory(this.#scheduler, this.#current);
     const { stateNumber } = this.#current;
@@ -98,7 +98,10 @@ export class MemoryDataDirectory implements DataDirectory {
     return copy;
   }
 
-  /** The process died. Its engines are back at their last flush; `chance` decides what was under way. */
+  /**
+   * Simulates a crash. Engines revert to their last flush, and `fate` decides whether operations in
+   * flight took effect.
+   */
   crash(chance: Random | CrashFate): void {
     const happened = (): boolean => {
       return typeof chance === 'string' ? chance === 'all' : chance.chance(0.5);
@@ -117,7 +120,7 @@ export class MemoryDataDirectory implements DataDirectory {
     }
   }
 
-  /** From now on every operation fails, until a crash. */
+  /** Fails every operation until the next crash. */
   fail(failure: DiskFailure): void {
     this.#failure = failure;
   }

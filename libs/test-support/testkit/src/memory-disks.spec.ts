@@ -6,7 +6,7 @@ import { TaskQueue } from './task-queue.js';
 
 const fives = (length: number): Uint8Array => new Uint8Array(length).fill(5);
 
-test('a finished write survives the loss of power, one under way may be lost or torn by pages', () => {
+test('a completed write survives power loss, and each page of a write in flight may be lost or torn', () => {
   const seen = new Set<string>();
   for (let seed = 1; seed <= 200; seed++) {
     const turns = new TaskQueue();
@@ -33,7 +33,7 @@ test('a finished write survives the loss of power, one under way may be lost or 
   expect(seen.size).toBe(9);
 });
 
-test('what a killed process left readable is durable only after a sync', () => {
+test('data that a killed process left readable is durable only after a sync', () => {
   let lost = 0;
   for (let seed = 1; seed <= 50; seed++) {
     for (const sync of [false, true]) {
@@ -53,7 +53,7 @@ test('what a killed process left readable is durable only after a sync', () => {
   expect(lost).toBeGreaterThan(5);
 });
 
-test('an injected failure is answered in a later turn and leaves a prefix at most', () => {
+test('an injected failure is reported asynchronously', () => {
   const turns = new TaskQueue();
   const disk = new MemoryLogDisk(turns, new Random(1));
   disk.createSync('a', 4096);
@@ -67,7 +67,7 @@ test('an injected failure is answered in a later turn and leaves a prefix at mos
   expect(() => disk.readSync('b', 0, 1)).toThrow('no such file: b');
 });
 
-test('a blob is replaced whole or not at all', () => {
+test('a blob is replaced atomically', () => {
   const seen = new Set<string>();
   for (let seed = 1; seed <= 20; seed++) {
     const turns = new TaskQueue();
@@ -88,7 +88,7 @@ test('a blob is replaced whole or not at all', () => {
   expect([...seen].sort()).toEqual(['1', '2']);
 });
 
-test('after a crash only the current state is there, at its last flush', () => {
+test('a crash leaves only the current state, as of its last flush', () => {
   const turns = new TaskQueue();
   const directory = new MemoryDataDirectory(turns, { stateNumber: 1, firstSegment: 1 });
   for (const stateNumber of [1, 2]) {
@@ -109,7 +109,7 @@ test('after a crash only the current state is there, at its last flush', () => {
   turns.run();
 });
 
-test('a state that was closed opens again without what was not flushed', () => {
+test('a closed state reopens without its unflushed writes', () => {
   const turns = new TaskQueue();
   const directory = new MemoryDataDirectory(turns, { stateNumber: 1, firstSegment: 1 });
   let rows = -1;
@@ -125,7 +125,7 @@ test('a state that was closed opens again without what was not flushed', () => {
   expect(rows).toBe(0);
 });
 
-test('tasks that breed tasks without end are an error, not a hang', () => {
+test('endlessly scheduled tasks fail instead of hanging', () => {
   const turns = new TaskQueue(10);
   const breed = (): void => turns.yieldTo(breed);
   breed();

@@ -33,14 +33,14 @@ function setup() {
   return { turns, engine, write, flush, show };
 }
 
-test('a batch applies its operations in order, and rows come out in key order', () => {
+test('a batch applies its operations in order, and rows are returned in key order', () => {
   const { write, show } = setup();
   write(put('b', '1'), put('a', '2'), put('c', '3'));
   write({ type: 'delete-range', lo: encodeUtf8('b'), hi: encodeUtf8('c') }, put('d', '4'));
   expect(show()).toBe('a=2 c=3 d=4');
 });
 
-test('a crash returns to the last finished flush', () => {
+test('a crash reverts to the last completed flush', () => {
   const { turns, engine, write, flush, show } = setup();
   write(put('a', '1'));
   flush();
@@ -53,7 +53,7 @@ test('a crash returns to the last finished flush', () => {
   expect(show()).toBe('a=1');
 });
 
-test('a flush covers what was written before it was asked for and nothing later', () => {
+test('a flush covers only the writes that completed before it was called', () => {
   const { turns, engine, write, show } = setup();
   write(put('a', '1'));
   engine.flush(() => {});
@@ -64,7 +64,7 @@ test('a flush covers what was written before it was asked for and nothing later'
   expect(show()).toBe('a=1');
 });
 
-test('a snapshot does not move', () => {
+test('a snapshot does not see later writes', () => {
   const { turns, engine, write } = setup();
   write(put('a', '1'));
   const snapshot = engine.snapshot();
@@ -79,7 +79,7 @@ test('a snapshot does not move', () => {
   expect(engine.openSnapshots).toBe(0);
 });
 
-test('two batches in flight are a broken invariant', () => {
+test('a second batch in flight fails an assertion', () => {
   const { engine } = setup();
   engine.write([], () => {});
   expect(() => engine.write([], () => {})).toThrow('one batch in flight');

@@ -1,11 +1,10 @@
 /**
- * `Engine` in memory, for tests and the simulator: a sorted list of byte-string keys over a Map.
+ * An in-memory `Engine`: a Map with a sorted list of byte-string keys.
  *
- * It keeps the promises of the real one and no more: batches are atomic and one at a time, a snapshot
- * does not move, and what a finished `flush` covered survives `crash()`; a flush under way may have
- * finished or not. Completions run through
- * the given scheduler, so always in a later turn. A row's bytes are copied in and handed out shared:
- * readers must not change them.
+ * It gives exactly the guarantees of the real engine. Batches are atomic and run one at a time.
+ * Snapshots are immutable. A completed `flush` survives `crash()`, and one in flight may or may
+ * not. Callbacks run through the scheduler, never synchronously. Values are copied on write and
+ * shared on read, so readers must not modify them.
  */
 import {
   type ByteString,
@@ -25,11 +24,11 @@ import {
 
 const ROWS_MAX = 1_000;
 
-/** Rows at one moment. Shared between the engine and its snapshots; whoever writes copies first. */
+/** The rows at one point in time. The engine and its snapshots share them copy-on-write. */
 class Rows {
   readonly map: Map<ByteString, Uint8Array>;
   readonly keys: ByteString[];
-  /** Holders besides the engine itself. */
+  /** The number of references besides the engine's own. */
   shares = 0;
 
   constructor(map: Map<ByteString, Uint8Array>, keys: ByteString[]) {
@@ -45,7 +44,7 @@ class Rows {
     return new Rows(new Map(this.map), this.keys.slice());
   }
 
-  /** The place of the first key >= `key`. */
+  /** Returns the position of the first key >= `key`. */
   lowerBound(key: ByteString): number {
     let lo = 0;
     let hi = this.keys.length;
@@ -103,11 +102,11 @@ export class MemoryEngine implements Engine {
   #closed = false;
   #failure: DiskFailure | null = null;
   #snapshots = 0;
-  /** Of all rows put since the last `reclaim`, deleted or not. */
+  /** The size of all rows, including those overwritten or deleted since the last `reclaim`. */
   #putBytes = 0;
-  /** Covered by the flush under way. */
+  /** The rows that the flush in flight covers. */
   #flushing: Rows | null = null;
-  /** Asked before each operation: what it fails with. A crash takes it away. */
+  /** Called before each operation; returns the failure to inject, if any. A crash clears it. */
   inject: ((operation: EngineOperation) => DiskFailure | null) | null = null;
   #onClose: () => void = () => {};
 
@@ -117,7 +116,7 @@ export class MemoryEngine implements Engine {
     this.#rows.shares = 1;
   }
 
-  /** Snapshots not yet released: a test may ask for none to leak. */
+  /** The number of unreleased snapshots, for leak checks. */
   get openSnapshots(): number {
     return this.#snapshots;
   }
@@ -180,7 +179,7 @@ export class MemoryEngine implements Engine {
   }
 
   flush(done: DiskDone): void {
-    // What is durable is what was there when the flush was asked for.
+    // A flush covers only the writes that completed before it was called.
     const rows = this.#rows;
     rows.shares++;
     this.#flushing = rows;
@@ -211,7 +210,7 @@ export class MemoryEngine implements Engine {
     this.#later('measure', (failure) => done(failure, held));
   }
 
-  /** As the real one: what was not flushed is gone afterwards. */
+  /** Like the real engine, discards unflushed writes. */
   close(done: DiskDone): void {
     this.#later('close', (failure) => {
       const closed = this.#onClose;
@@ -222,15 +221,15 @@ export class MemoryEngine implements Engine {
     });
   }
 
-  /** Opens a closed engine again; `onClose` is told when it is closed. */
+  /** Reopens a closed engine. `onClose` is called when it closes again. */
   reopen(onClose: () => void = () => {}): void {
     this.#closed = false;
     this.#onClose = onClose;
   }
 
   /**
-   * The process died: back to the last finished flush, or with `flushed` to the one under way; whatever
-   * was under way never completes.
+   * Simulates a crash. Reverts to the last completed flush, or to the flush in flight if `flushed`
+   * is set. Operations in flight never complete.
    */
   crash(flushed = false): void {
     this.#epoch++;
@@ -245,7 +244,7 @@ export class MemoryEngine implements Engine {
     this.#snapshots = 0;
   }
 
-  /** Another engine with what is durable in this one now. */
+  /** Returns a copy of the durable contents. */
   copy(): MemoryEngine {
     const copy = new MemoryEngine(this.#scheduler);
     copy.#durable = this.#durable.copy();
@@ -253,12 +252,12 @@ export class MemoryEngine implements Engine {
     return copy;
   }
 
-  /** From now on every operation fails, until a crash. */
+  /** Fails every operation until the next crash. */
   fail(failure: DiskFailure): void {
     this.#failure = failure;
   }
 
-  /** All rows, for comparing two engines. */
+  /** Returns all rows, for comparing engines. */
   dump(): EngineRow[] {
     return this.#rows.scan(new Uint8Array(0), null, Number.MAX_SAFE_INTEGER);
   }

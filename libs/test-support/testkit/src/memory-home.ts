@@ -1,6 +1,6 @@
 /**
- * The data directory of a member (`MemberHome`) in memory: log, states, identity, and the small files about
- * other members. What is durable survives `crash()`.
+ * An in-memory `MemberHome`: the log, states, identity and peer records of a member. Durable data
+ * survives `crash()`.
  */
 import type { Current, DataDirectory, DiskDone, Random, Scheduler } from '@conclave/base';
 import type { Identity, MemberHome } from '@conclave/member';
@@ -11,10 +11,10 @@ import { type CrashFate, MemoryLogDisk } from './memory-log-disk.js';
 const FIRST: Current = { stateNumber: 1, firstSegment: 1 };
 
 export interface HomePorts {
-  /** Operations of the log disk complete by this one, all others by that. */
+  /** Completes log disk operations. `state` completes all others. */
   readonly log: Scheduler;
   readonly state: Scheduler;
-  /** Decides only what a crash leaves. */
+  /** Used only to decide what survives a crash. */
   readonly random: Random;
 }
 
@@ -65,7 +65,7 @@ export class MemoryHome implements MemberHome {
     this.states.removeState(stateNumber, done);
   }
 
-  /** Somebody removes all of it. */
+  /** Deletes all contents. */
   wipe(): void {
     const { log, state, random } = this.#ports;
     this.#identity = null;
@@ -74,7 +74,7 @@ export class MemoryHome implements MemberHome {
     this.aboutPeers = new MemoryBlobStore(state);
   }
 
-  /** What somebody who copies it now would get. */
+  /** Returns a copy of the durable contents. */
   copy(): MemoryHome {
     const copy = new MemoryHome(this.#ports);
     copy.#identity = this.#identity;
@@ -85,8 +85,8 @@ export class MemoryHome implements MemberHome {
   }
 
   /**
-   * The process died, with the machine's power or without. `fate` says what became of operations under way;
-   * null: chance does.
+   * Simulates a process crash, or a power loss if `power` is set. `fate` determines how much of
+   * each operation in flight survives; if it is null, that is random.
    */
   crash(power: boolean, fate: CrashFate | null = null): void {
     const { random } = this.#ports;

@@ -1,11 +1,11 @@
 /**
- * `LogDisk` in memory, which can lose power.
+ * An in-memory `LogDisk` that simulates crashes and power loss.
  *
- * Each file is kept twice: what a read shows, and what is on the disk. A finished write is in both; one
- * under way reaches neither until its turn. `kill()` leaves a prefix of each such write readable but
- * not durable, as a killed process does; `losePower()` then decides page by page (4 KiB): kept, lost,
- * or torn at some byte. Files being created or removed may be there or not. After either the object
- * is the disk of the restarted process: what waited before never completes.
+ * Each file has a readable and a durable copy. A completed write is in both, and a write in flight
+ * is in neither. `kill()` makes a prefix of each write in flight readable but not durable.
+ * `losePower()` additionally keeps, loses or tears each 4 KiB page that is not durable. Files that
+ * were being created or removed may or may not exist. After either, the restarted process uses the
+ * same object, and earlier operations never complete.
  */
 import {
   ConclaveError,
@@ -30,7 +30,7 @@ type Pending =
   | { readonly type: 'create'; readonly name: string; readonly bytes: number }
   | { readonly type: 'remove'; readonly name: string };
 
-/** What a crash leaves of an operation under way. */
+/** How much of an operation in flight survives a crash. */
 export type CrashFate = 'none' | 'half' | 'all';
 
 export type DiskOperation = 'create' | 'write' | 'read' | 'remove';
@@ -42,14 +42,16 @@ export class MemoryLogDisk implements LogDisk {
   readonly #pending = new Set<Pending>();
   #epoch = 0;
   #closed = false;
-  /** Asked before each operation that completes later; a failed write leaves a prefix behind. */
+  /**
+   * Called before each asynchronous operation to inject a failure. A failed write leaves a prefix.
+   */
   inject: ((operation: DiskOperation, name: string) => DiskFailure | null) | null = null;
-  /** Asked for what each read that completes later gives: a disk that reads wrongly. */
+  /** Transforms the result of each asynchronous read, to simulate corrupt reads. */
   alter: ((name: string, offset: number, bytes: Uint8Array) => Uint8Array) | null = null;
-  /** Finished writes, for tests that count them. */
+  /** The number of completed writes. */
   writes = 0;
 
-  /** `random` decides only what a crash leaves. */
+  /** `random` is used only to decide what survives a crash or a failed write. */
   constructor(scheduler: Scheduler, random: Random) {
     this.#scheduler = scheduler;
     this.#random = random;
@@ -152,7 +154,7 @@ export class MemoryLogDisk implements LogDisk {
     });
   }
 
-  /** Another disk with what is durable on this one now: a copy that somebody made of it. */
+  /** Returns a copy of the durable contents. */
   copy(): MemoryLogDisk {
     const copy = new MemoryLogDisk(this.#scheduler, this.#random);
     for (const [name, { durable }] of this.#files) {
@@ -161,20 +163,22 @@ export class MemoryLogDisk implements LogDisk {
     return copy;
   }
 
-  /** The process died, the machine did not. */
+  /** Simulates a process crash without power loss. */
   kill(): void {
     for (const pending of this.#pending) this.#half(pending);
     this.#restart();
   }
 
-  /** The machine lost its power. */
   losePower(): void {
     for (const pending of this.#pending) this.#half(pending);
     for (const file of this.#files.values()) this.#tear(file);
     this.#restart();
   }
 
-  /** Power is lost and every operation under way has come exactly so far; for enumerating crashes. */
+  /**
+   * Simulates a power loss in which every operation in flight has the given fate. Used to enumerate
+   * crash points.
+   */
   cut(fate: CrashFate): void {
     for (const pending of this.#pending) {
       const parts = { none: 0, half: 1, all: 2 };
@@ -194,12 +198,12 @@ export class MemoryLogDisk implements LogDisk {
     this.#restart();
   }
 
-  /** Operations under way. */
+  /** The number of writes, creations and removals in flight. */
   get pending(): number {
     return this.#pending.size;
   }
 
-  /** Flips the bits of `mask` in one byte, on the disk and readable. */
+  /** Flips the bits of `mask` in one byte of both the readable and the durable copy. */
   flip(name: string, offset: number, mask: number): void {
     const file = this.#file(name);
     assert(offset < file.readable.length, 'flip is within the file');
@@ -239,7 +243,7 @@ export class MemoryLogDisk implements LogDisk {
     this.alter = null;
   }
 
-  /** What a write, creation or removal under way leaves when the process dies. */
+  /** Applies a random part of an operation that a crash interrupted. */
   #half(pending: Pending): void {
     switch (pending.type) {
       case 'write':

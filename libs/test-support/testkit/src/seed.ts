@@ -1,6 +1,6 @@
 /**
- * The seed of a random test: `SEED` where somebody wants one again, else `FRESH_SEED`, which continuous
- * integration draws for each run, else always the same. A test prints or names it. Pass `process.env`.
+ * Returns the seed for a randomized test, given `process.env`: `SEED` to reproduce a run, otherwise
+ * `FRESH_SEED`, which CI sets per run, otherwise 1. The test should print it.
  */
 export function seedOf(environment: Readonly<Record<string, string | undefined>>): number {
   return Number(environment['SEED'] ?? environment['FRESH_SEED'] ?? 1);

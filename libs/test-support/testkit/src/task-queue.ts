@@ -1,8 +1,6 @@
 /**
- * The later turns of a test: what a port promised to do later waits here until the test runs it.
- *
- * Order is first in, first out. A simulator that wants latencies passes a `Scheduler` of its own
- * instead. Bounded, so that a loop between two ports shows as an error and not as a hang.
+ * A FIFO `Scheduler` whose tasks run only when the test runs them. It is bounded, so an endless
+ * loop between two ports fails instead of hanging. To model latency, use another `Scheduler`.
  */
 import { assert, type Scheduler } from '@conclave/base';
 
@@ -23,7 +21,7 @@ export class TaskQueue implements Scheduler {
     this.#tasks.push(task);
   }
 
-  /** Runs the oldest task; false when there is none. */
+  /** Runs the oldest task. Returns false if there is none. */
   runOne(): boolean {
     const task = this.#tasks.shift();
     if (task === undefined) return false;
@@ -31,7 +29,9 @@ export class TaskQueue implements Scheduler {
     return true;
   }
 
-  /** Runs until nothing waits; fails after `stepsMax` tasks. Answers how many ran. */
+  /**
+   * Runs tasks until the queue is empty and returns their number. Throws after `stepsMax` tasks.
+   */
   run(stepsMax = 1_000_000): number {
     let steps = 0;
     while (this.runOne()) {
@@ -41,7 +41,7 @@ export class TaskQueue implements Scheduler {
     return steps;
   }
 
-  /** Forgets what waits, as a killed process does. */
+  /** Discards all pending tasks, as a crash does. */
   clear(): void {
     this.#tasks.length = 0;
   }

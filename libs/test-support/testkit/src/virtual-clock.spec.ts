@@ -1,6 +1,6 @@
 import { VirtualClock } from './virtual-clock.js';
 
-test('tasks run at their time, in the order in which they were asked for, unless called off', () => {
+test('runs tasks in time and insertion order, unless they are canceled', () => {
   const clock = new VirtualClock(100);
   const seen: [string, number][] = [];
   const task = (name: string) => () => void seen.push([name, clock.monotonicMs()]);

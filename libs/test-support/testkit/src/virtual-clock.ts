@@ -1,4 +1,4 @@
-/** Time that passes when a test says so, and what is to happen in its course. */
+/** A clock with timers that advances only when the test calls `run`. */
 import { type Clock, assert } from '@conclave/base';
 
 const STEPS_MAX = 5_000_000;
@@ -10,14 +10,14 @@ interface Task {
 
 export class VirtualClock implements Clock {
   nowMs: number;
-  /** By time; those of one moment in the order in which they were asked for. */
+  /** Sorted by time, then by insertion. */
   readonly #tasks: Task[] = [];
 
   constructor(nowMs = 0) {
     this.nowMs = nowMs;
   }
 
-  /** How many tasks wait. */
+  /** The number of pending tasks. */
   get waiting(): number {
     return this.#tasks.length;
   }
@@ -30,7 +30,7 @@ export class VirtualClock implements Clock {
     return this.nowMs;
   }
 
-  /** Runs a task once `ms` have passed, unless the answer is called before. */
+  /** Runs a task after `ms`. Returns a function that cancels it. */
   after(ms: number, run: () => void): () => void {
     const task = { atMs: this.nowMs + ms, run };
     this.#tasks.splice(this.#tasks.findLastIndex((t) => t.atMs <= task.atMs) + 1, 0, task);
@@ -40,7 +40,7 @@ export class VirtualClock implements Clock {
     };
   }
 
-  /** Lets `ms` pass, and everything happen that is due meanwhile. */
+  /** Advances time by `ms` and runs the tasks that become due. */
   run(ms: number): void {
     const endMs = this.nowMs + ms;
     for (let steps = 0; (this.#tasks[0]?.atMs ?? Infinity) <= endMs; steps++) {

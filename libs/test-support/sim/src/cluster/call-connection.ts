@@ -1,7 +1,7 @@
 /**
- * A client's connection to the edge of a member or gateway, whatever protocol it speaks. Each call has byte
- * credit in each direction, a deadline that the edge keeps, ends once, and tells its opener whether it
- * may have been received.
+ * A protocol-independent model of a client's connection to a member or gateway. Each call has flow
+ * control in both directions and a deadline that the server enforces. It ends once, and reports
+ * whether the server may have received it.
  */
 import {
   type CallHandler,
@@ -20,12 +20,12 @@ import type { Host } from './host.js';
 import type { Pipe } from './network.js';
 
 export interface CallConnectionOptions {
-  /** Credit of a call in each direction. */
+  /** Flow-control credit per call and direction. */
   readonly creditBytes: number;
   readonly peer: string;
 }
 
-/** From `open` until its bytes leave the opener's process. */
+/** Time from `open` until the request leaves the client process. */
 const LEAVE_MS = 0.01;
 
 export class CallConnection implements Channel {
@@ -35,7 +35,7 @@ export class CallConnection implements Channel {
   readonly #ports: ConnectionPorts;
   readonly #calls = new Set<SimCall>();
   #isOpen = true;
-  /** Stamp at which the server ended the call whose end the client hears of right now. */
+  /** The stamp at which the server ended the call whose end is being delivered to the client. */
   saidAt = 0;
 
   constructor(
@@ -52,7 +52,7 @@ export class CallConnection implements Channel {
     this.connection = new Connection(ports, opener, server, {
       openerClosed: () => {
         this.#isOpen = false;
-        // The owner of the channel hears of it before its calls end, as over a real link.
+        // As on a real link, the channel's owner is notified before its calls end.
         closed();
         for (const call of [...this.#calls]) call.lost();
       },
@@ -95,12 +95,12 @@ export class CallConnection implements Channel {
   }
 }
 
-/** Messages of one direction of a call, against credit. */
+/** One direction of a call, with flow control. */
 class Flow {
   readonly #pipe: Pipe;
   readonly #creditBytes: number;
   readonly #receive: (bytes: Uint8Array) => void;
-  /** Tells the sender, in its own process, that there is room again. */
+  /** Notifies the sending process that credit is available again. */
   readonly #drained: () => void;
   #queuedBytes = 0;
   #isBehind = false;
@@ -134,7 +134,7 @@ class Flow {
     return !this.#isBehind;
   }
 
-  /** Runs at the receiver behind everything sent before. */
+  /** Runs `run` at the receiver, after everything that was sent earlier. */
   inOrder(run: () => void): void {
     this.#pipe.send(() => {
       if (this.#isPaused || this.#held.length > 0) this.#held.push(run);
@@ -208,7 +208,7 @@ class SimCall {
     this.#up.inOrder(() => this.#accept());
   }
 
-  /** The connection is gone, as the opener sees it. */
+  /** Called when the client notices that the connection is lost. */
   lost(): void {
     const events = this.#clientEvents;
     if (events === null) return;

@@ -1,8 +1,7 @@
 /**
- * A link in the simulated network, in place of the `link` room's sockets: Calls as production carries them
- * (room `calls`), frame by frame, over a connection that breaks, stalls and falls behind.
- *
- * Both ends are processes of ours: one that calls the other broken has found a fault, and the run ends.
+ * A link in the simulated network. It replaces the sockets of `peer-links` and carries the
+ * production frames of `call-mux` over a connection that can break, stall and build a backlog. Both
+ * ends run production code, so a protocol error is a bug and ends the run.
  */
 import { type CallHandler, assert, peerAt } from '@conclave/base';
 import {
@@ -26,7 +25,9 @@ export interface LinkWorld {
   hasUnaryFrames(host: Host): boolean;
 }
 
-/** As production has them, but for the bytes of one Call; with little of these all else is small, too. */
+/**
+ * Returns the production options, except that per-call limits are derived from `callCreditBytes`.
+ */
 export function linkOptions(callCreditBytes: number): CallsOptions {
   return {
     callCreditBytes,
@@ -77,13 +78,13 @@ export class CallLink {
     this.answerer.allowUnary();
   }
 
-  /** The opener has no use for it any more. */
+  /** Closes the link from the opener's side. */
   close(reason: string): void {
     this.#openerEnd.close(reason);
   }
 }
 
-/** One end. What has not arrived yet counts as not taken by the system. */
+/** One end of a link. Bytes count as buffered until they arrive. */
 class SimSocket implements MessageSocket {
   readonly rttMs = -1;
   isClosed = false;
@@ -132,7 +133,7 @@ class SimSocket implements MessageSocket {
 
   close(reason: string): void {
     if (this.isClosed) return;
-    // Behind all that was sent.
+    // Queued after all earlier sends.
     this.#out.send(() => this.#connection.break());
     this.#end(reason);
   }
@@ -141,7 +142,7 @@ class SimSocket implements MessageSocket {
     assert(false, `a link between processes of ours: ${reason}`);
   }
 
-  /** The connection is gone, and this end has noticed. */
+  /** Called when this end notices that the connection is lost. */
   lost(): void {
     if (!this.isClosed) this.#end('connection lost');
   }

@@ -1,6 +1,6 @@
 /**
- * A client process: one connection at a time to some endpoint, calls over it, and a record of each. It
- * never repeats a call by itself; that is the gateway's business.
+ * A client process. It has one connection at a time and records every unary call. It never retries
+ * a call; retries are the gateway's job.
  */
 import {
   type ClientCall,
@@ -18,11 +18,11 @@ import { Host, type HostPorts } from './host.js';
 import type { Operation, Outcome } from './judges/history.js';
 import type { Trace } from './trace.js';
 
-/** Revisions that clients tell each other of, because something interesting happened there. */
+/** Revisions that clients share so that requests hit edge cases. */
 export interface Hints {
-  /** Of a recent deletion. */
+  /** The revision of a recent deletion. */
   deleted: number;
-  /** Of the last compaction. */
+  /** The revision of the last compaction. */
   compacted: number;
 }
 
@@ -33,13 +33,13 @@ export interface ClientWorld {
   readonly trace: Trace;
   readonly coverage: Coverage;
   readonly operations: Operation[];
-  /** Credit of one call on a client's connection. */
+  /** Flow-control credit per call on a client connection. */
   readonly clientCreditBytes: number;
-  /** The next stamp of the order of calls and returns. */
+  /** Returns the next stamp in the total order of calls and returns. */
   stamp(): number;
-  /** Endpoints that serve now. */
+  /** Returns all endpoints, including those that are down. */
   endpoints(): readonly Endpoint[];
-  /** No new work: the run is ending. */
+  /** Whether the run is ending. If so, clients start no new work. */
   readonly isEnding: boolean;
   readonly nowMs: number;
 }
@@ -48,12 +48,12 @@ export class SimClient {
   readonly host: Host;
   readonly world: ClientWorld;
   readonly random: Random;
-  /** Only endpoints that this accepts: gateways, members, or one of them. */
+  /** Selects the endpoints that this client may connect to. */
   readonly #accepts: (endpoint: Endpoint) => boolean;
-  /** What its certificate says. */
+  /** The identity in the client's certificate. */
   readonly #identity: Metadata;
   #connection: CallConnection | null = null;
-  /** The process at its other end. */
+  /** Identifies the process at the other end of the connection. */
   #door = '';
   readonly #whenConnected: (() => void)[] = [];
   #pending = 0;
@@ -73,7 +73,7 @@ export class SimClient {
     this.host.start();
   }
 
-  /** Calls under way. */
+  /** The number of unary calls in flight. */
   get pending(): number {
     return this.#pending;
   }
@@ -89,12 +89,12 @@ export class SimClient {
     if (this.#whenConnected.length === 1) this.#dial();
   }
 
-  /** Goes to another endpoint. */
+  /** Breaks the connection, so that the next `connect` picks an endpoint again. */
   disconnect(): void {
     this.#connection?.connection.break();
   }
 
-  /** Opens a call; null: there is no connection. */
+  /** Opens a call. Returns null if the client is not connected. */
   open(
     method: string,
     timeoutMs: number | null,
@@ -104,7 +104,7 @@ export class SimClient {
     return this.#connection?.open(method, metadata, timeoutMs, events) ?? null;
   }
 
-  /** One request, one answer, on record. `label` says which variant it is, for the coverage. */
+  /** Makes a unary call and records it. `label` names the variant in coverage counters. */
   unary(
     label: string,
     method: string,
@@ -137,7 +137,7 @@ export class SimClient {
     const opened = this.open(method, timeoutMs, {
       message: (bytes) => void (answer ??= bytes),
       ended: (code, message, origin) => {
-        // Not the end of the time that the client gave it.
+        // Excludes the client's own deadline.
         const isTold = origin === 'handler' && message.startsWith('etcdserver: ');
         finish(outcomeOf(code, message, answer, origin), isTold);
       },
@@ -148,7 +148,7 @@ export class SimClient {
     }
     opened.send(request);
     opened.halfClose();
-    // A client's own clock ends the call as well: nobody waits for ever.
+    // The client has its own timeout, so no call waits forever.
     this.host.after((timeoutMs ?? 15_000) + 100, () => {
       if (isOver) return;
       opened.cancel();
@@ -187,7 +187,7 @@ export class SimClient {
   }
 }
 
-/** What an end says about the effect of a call. */
+/** Classifies a finished call by whether it can have taken effect. */
 export function outcomeOf(
   code: StatusCode,
   message: string,

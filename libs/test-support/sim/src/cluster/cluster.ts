@@ -1,6 +1,6 @@
 /**
- * A whole cluster with its gateways and clients in virtual time: builds it from a scenario, lets time
- * pass, and keeps the first failure.
+ * A simulated cluster with its gateways and clients. It is built from a scenario, advances virtual
+ * time, and records the first failure.
  */
 import { CallerMetadata, Random } from '@conclave/base';
 import type { KnownPeer } from '@conclave/member';
@@ -43,9 +43,9 @@ export interface Failure {
   readonly text: string;
 }
 
-/** A crash at a named point of a member's work. */
+/** Crashes a member shortly after it logs `message`. */
 export interface Ambush {
-  /** Only this member; null: whoever comes by. */
+  /** The member to crash, or null for the first one that logs the message. */
   readonly member: SimMember | null;
   readonly message: string;
   readonly delayMs: number;
@@ -54,7 +54,7 @@ export interface Ambush {
 }
 
 const SWEEP_MS = 200;
-/** Watching clients more, where many watch the same. */
+/** Extra watch clients in scenarios where many clients watch the same range. */
 const CROWD = 5;
 const CLUSTER_ID = 77n;
 
@@ -77,21 +77,21 @@ export class Cluster {
   readonly queueSights: QueueSight[] = [];
   readonly sights: Sight[] = [];
   operator: Operator | null = null;
-  /** Told of each machine that is set up while the cluster runs, before its process starts. */
+  /** Called for each member that is added at run time, before its process starts. */
   onLaunch: (() => void) | null = null;
   readonly random: Random;
   failure: Failure | null = null;
   isEnding = false;
-  /** One thing goes wrong at a time now: no ambush is sprung. */
+  /** Set while a fault must be the only one. Other faults and crash triggers are suppressed. */
   isCalm = false;
-  /** Leaders seen, each term once. */
+  /** The number of terms that had a leader. */
   elections = 0;
   readonly #ledTerms = new Map<number, bigint>();
   readonly #ambushes: Ambush[] = [];
   readonly #acknowledged = new Acknowledged();
-  /** Whoever runs the gateways goes by the last list that a member gave. */
+  /** The last known member list, used to configure gateways when no member is available. */
   #lastKnown: readonly KnownPeer[] = [];
-  /** Stop before this event; for replays. */
+  /** Stops the run before this event. Used for replays. */
   untilEvent = Number.POSITIVE_INFINITY;
   #stamp = 0;
   readonly #links: ConnectionPorts;
@@ -133,7 +133,7 @@ export class Cluster {
     return tickMs * electionTicks;
   }
 
-  /** Machines that a partition may set apart: members, gateways, clients. */
+  /** All hosts that a partition can separate: members, gateways and clients. */
   get machines(): readonly Host[] {
     return [
       ...this.members.map((m) => m.host),
@@ -146,7 +146,7 @@ export class Cluster {
     return ++this.#stamp;
   }
 
-  /** Lets time pass until `endMs`, or until something failed; false: the latter. */
+  /** Advances time to `endMs`. Returns false if the run failed or reached `untilEvent`. */
   runUntil(endMs: number): boolean {
     while (this.failure === null && this.timeline.executed < this.untilEvent) {
       try {
@@ -168,18 +168,18 @@ export class Cluster {
     return this.members.find((m) => m.id === id);
   }
 
-  /** Who listens there for members and gateways. */
+  /** Returns the member that advertises this peer URL. */
   at(url: string): SimMember | undefined {
     return this.members.find((m) => m.flags.advertisePeerURLs.includes(url));
   }
 
-  /** Machine or data directory of this member are lost: it cannot be counted on any more. */
+  /** Whether the member has permanently lost its machine or its data. */
   isGone(id: bigint): boolean {
     const member = this.member(id);
     return member !== undefined && (member.isLost || member.isWiped || member.wentBack);
   }
 
-  /** Could the cluster do without `id` from now on, until it is replaced? */
+  /** Whether the cluster keeps a quorum without `id` until that member is replaced. */
   canSpare(id: bigint): boolean {
     const { newest } = this.oracle.configurations;
     if (newest === null || this.operator?.isSettled === false) return false;
@@ -187,14 +187,14 @@ export class Cluster {
     return !ids.some((one) => this.isGone(one)) && canDecide(newest, (one) => one !== id);
   }
 
-  /** Its operator moves the process to where the list of members says that it is. */
+  /** Restarts the member at the URLs in the member list, if it runs elsewhere. */
   settle(id: bigint, peerURLs: readonly string[]): void {
     const member = this.member(id);
     if (member === undefined || member.isRemoved || this.isGone(id)) return;
     if (member.flags.advertisePeerURLs.join() !== peerURLs.join()) member.moveTo(peerURLs);
   }
 
-  /** A machine for a member that the cluster has added; its process starts now, if it ever may. */
+  /** Starts a member that was added to the cluster, creating its host if necessary. */
   launch(id: bigint): void {
     let member = this.member(id);
     if (member === undefined) {
@@ -206,7 +206,7 @@ export class Cluster {
     member.start();
   }
 
-  /** Megabytes at once, if the scenario has them: who is away now has much to catch up. */
+  /** Writes the scenario's bulk data, which gives a disconnected member a large backlog. */
   writeBulk(): void {
     const { bulkBytes = 0 } = this.scenario;
     const client = this.newClient(`b${this.clients.length}`, () => true);
@@ -376,14 +376,13 @@ export class Cluster {
     return member;
   }
 
-  /** The next member that logs this dies shortly after. */
   layAmbush(ambush: Ambush): void {
     this.#ambushes.push(ambush);
   }
 
   #logged(member: SimMember, message: string): void {
     const at = this.#ambushes.findIndex((one) => {
-      // Raft's lines have their words between ids.
+      // In Raft log lines, the text appears between member IDs.
       const isSaid = message === one.message || message.includes(` ${one.message} `);
       return isSaid && (one.member ?? member) === member;
     });
@@ -422,7 +421,7 @@ export class Cluster {
     return driftPpm === 0 ? 0 : this.random.below(2 * driftPpm + 1) - driftPpm;
   }
 
-  /** As whoever is furthest tells one that joins; null: nobody can. */
+  /** Returns the member list of the most up-to-date running member, or null if there is none. */
   knownMembers(): readonly KnownPeer[] | null {
     let newest: SimMember | null = null;
     for (const member of this.members) {
@@ -434,7 +433,7 @@ export class Cluster {
     return members.length === 0 ? null : members;
   }
 
-  /** A member ended itself. Right after a disk error, wrong otherwise. */
+  /** Handles a member's fatal exit, which is expected only after an injected disk fault. */
   #fatal(member: SimMember, message: string): void {
     if (member.isWiped && message.includes('wiped data directory')) {
       this.coverage.count('a wiped member found itself out');
@@ -452,7 +451,7 @@ export class Cluster {
     }
     this.coverage.count('member ended by its disk');
     const { life } = member.host;
-    // It is still inside its own code: the process ends with this turn.
+    // The member's code is still on the stack, so kill the process in a separate event.
     this.timeline.after(0, () => {
       if (member.host.life === life) member.crash(this.random.chance(0.5));
       this.timeline.after(100, () => member.start());
@@ -465,7 +464,7 @@ export class Cluster {
     this.fail(ExitCode.CRASH, 'crash', `${who}: ${text}`);
   }
 
-  /** Does it still know what it said that it knew? */
+  /** Checks that the member still has every entry that it acknowledged. */
   #judgeMemory({ isServing, isWiped, log, host: { name } }: SimMember): void {
     if (!isServing || isWiped || log === null) return;
     const { lastIndex } = log;

@@ -1,7 +1,7 @@
 /**
- * The configurations of the cluster, one after the other as entries made them: the same on every member
- * (I5), each sharing a member of every quorum with the next (I10), and nobody comes back who was
- * removed (I26).
+ * The sequence of cluster configurations. Checks that all members apply the same sequence (I5),
+ * that quorums of consecutive configurations intersect (I10), and that a removed member never
+ * returns (I26).
  */
 import type { ConfState } from '@conclave/wire';
 import { unsafe } from '../failure.js';
@@ -13,22 +13,25 @@ export class ConfHistory {
   /** By index, ascending. */
   readonly #at = new Map<number, string>();
   #last: { readonly index: number; readonly conf: Slots } | null = null;
-  /** The configuration of the highest index; null: none yet. */
+  /** The configuration with the highest index, or null before the first one. */
   newest: ConfState | null = null;
   readonly #members = new Set<bigint>();
   readonly #removed = new Set<bigint>();
 
-  /** Who was a member once and is none any more. */
+  /** The IDs of former members. */
   get removed(): ReadonlySet<bigint> {
     return this.#removed;
   }
 
-  /** How many there were. */
+  /** The number of configurations so far. */
   get count(): number {
     return this.#at.size;
   }
 
-  /** `who` applied the entry at `index`; true: it is the first to do so. */
+  /**
+   * Records that `memberName` applied the entry at `index`. Returns true if it is the first to do
+   * so.
+   */
   configured(who: string, index: number, confState: ConfState): boolean {
     const text = textOf(confState);
     const known = this.#at.get(index);
@@ -67,14 +70,14 @@ export function idsOf(confState: ConfState): bigint[] {
   return [...voters, ...learners, ...votersOutgoing, ...learnersNext];
 }
 
-/** True if those for whom `has` holds can decide alone: a majority of each half. */
+/** Whether the members that satisfy `has` form a majority of both voter sets. */
 export function canDecide({ voters, votersOutgoing }: ConfState, has: (id: bigint) => boolean) {
   return [voters, votersOutgoing].every((half) => {
     return half.length === 0 || 2 * half.filter(has).length > half.length;
   });
 }
 
-/** Ids of the simulator are small numbers. */
+/** Simulated member IDs are small enough to serve as slots. */
 function slotsOf(confState: ConfState): Slots {
   const small = (ids: readonly bigint[]): number[] => ids.map(Number);
   return {

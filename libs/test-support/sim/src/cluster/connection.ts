@@ -1,7 +1,7 @@
 /**
- * A connection between two processes: a pipe each way, and an end that both sides learn of in their own
- * time. It ends when a side closes it, when a process dies, when a direction is blocked for too
- * long (neither side hears the other's beats), or when a fault resets it.
+ * A connection between two processes, with one pipe per direction. It ends when a side closes it, a
+ * process dies, a direction is blocked past the heartbeat timeout, or a fault resets it. Each side
+ * notices after its own delay.
  */
 import type { Host } from './host.js';
 import { type Network, Pipe } from './network.js';
@@ -11,17 +11,17 @@ export interface ConnectionPorts {
   readonly network: Network;
   readonly timeline: Timeline;
   readonly connections: Set<Connection>;
-  /** The next stamp of the order of everything that is on record. */
+  /** Returns the next stamp in the total order of recorded events. */
   stamp(): number;
 }
 
 export interface ConnectionEnds {
-  /** The opener's process is told that the connection is gone. */
+  /** Runs in the opener's process when it notices that the connection is closed. */
   openerClosed(): void;
   serverClosed(): void;
 }
 
-/** Without a sign of the other side for so long, a connection is given up. */
+/** A connection that is blocked for this long is closed. */
 const SILENCE_MS = 3_000;
 
 export class Connection {
@@ -57,7 +57,7 @@ export class Connection {
     return this.#isOpen;
   }
 
-  /** Looks after the connection; the world calls it every few hundred milliseconds. */
+  /** Detects dead peers and timeouts. The cluster calls this every few hundred milliseconds. */
   sweep(): void {
     if (!this.#isOpen) return;
     const { network, timeline } = this.#ports;
@@ -73,7 +73,7 @@ export class Connection {
     if (timeline.nowMs - this.#blockedSinceMs >= SILENCE_MS) this.break();
   }
 
-  /** The connection is gone; what is under way in either direction is lost. */
+  /** Closes the connection and discards the data in flight in both directions. */
   break(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;

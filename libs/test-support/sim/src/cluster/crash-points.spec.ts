@@ -1,10 +1,10 @@
 /**
- * Crash points, one after the other: each short play is run once to count what its victim
- * does to its disks, then again with a death right after each of these operations, what is under way
- * having reached the disk not at all, by half, or whole without the process knowing. It starts again, and all
- * invariants of the level hold: nothing acknowledged is lost, it starts, all states are one.
+ * Enumerates crash points. Each script runs once to count the victim's disk operations. It then
+ * runs again with a crash after each operation, where writes in flight reach the disk not at all,
+ * halfway or completely. The victim must restart, keep all acknowledged writes and converge with
+ * the other members.
  *
- * `ALL=1` dies at every operation; else at so many of them, spread evenly.
+ * `ALL=1` tests every operation. By default, a few evenly spaced ones are tested.
  */
 import type { CrashFate } from '@conclave/testkit';
 import type { SimMember } from './member.js';
@@ -17,13 +17,13 @@ const DOWN_MS = 120;
 
 interface Play {
   readonly members: number;
-  /** Before operations count; null: they count from the first one on. */
+  /** Setup whose disk operations are not counted. If null, counting includes the bootstrap. */
   readonly before: ((stage: Stage) => void) | null;
   readonly victim: (stage: Stage) => SimMember | undefined;
   readonly act: (stage: Stage) => void;
 }
 
-/** Runs the play; the victim dies after operation `point`. How many operations it had. */
+/** Runs the script and crashes the victim after operation `point`. Returns the operation count. */
 function perform(play: Play, point: number, fate: CrashFate): number {
   const stage = new Stage(SEED, play.members);
   if (play.before !== null) play.before(stage);
@@ -40,7 +40,7 @@ function perform(play: Play, point: number, fate: CrashFate): number {
     };
   };
   watch();
-  // A victim that comes only during the play: a joiner.
+  // The victim is a new member that does not exist yet.
   if (victim === null) stage.cluster.onLaunch = watch;
   play.act(stage);
   if (victim !== null) (victim as SimMember).disk.afterOperation = null;
@@ -71,7 +71,7 @@ function loaded(stage: Stage): void {
   for (let i = 0; i < 4; i++) stage.put(`k/${i}`);
 }
 
-/** One follower missed so much that it needs the whole state. */
+/** Leaves one follower so far behind that it needs a snapshot. */
 function behind(stage: Stage): SimMember {
   loaded(stage);
   const away = stage.follower as SimMember;
@@ -155,7 +155,7 @@ const PLAYS: Readonly<Record<string, Play>> = {
 };
 
 test.each(Object.keys(PLAYS))(
-  'a death at any operation loses nothing: %s',
+  'loses nothing after a crash at any disk operation: %s',
   (name) => {
     const { operations, deaths } = enumerate(PLAYS[name] as Play);
     console.log(`SEED=${SEED} ${name}: ${operations} operations, ${deaths} deaths`);

@@ -48,7 +48,7 @@ test.each([1, 3])('keepalives are served while the disk is stalled, %i members',
   write();
   stage.pass(OUTAGE_MS - 100);
   expect(responses.length).toBeGreaterThanOrEqual(OUTAGE_MS / 500 - 2);
-  // The only voter keeps leading; otherwise another member takes over.
+  // A sole voter remains the leader; otherwise another member takes over.
   expect(stage.leader).toBeDefined();
   expect(stage.leader === leader).toBe(members === 1);
   expect(leader.replica?.hasUsableLeader).toBe(members === 1);

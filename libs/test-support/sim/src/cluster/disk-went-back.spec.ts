@@ -1,6 +1,6 @@
 /**
- * One member's disk goes back in time while another one lags. Both together are a majority that lacks what
- * was acknowledged: would the first one vote as if nothing had happened, it would be lost.
+ * One member's disk is rolled back while another member lags. Together they form a majority that
+ * lacks acknowledged writes, which would be lost if the rolled-back member voted.
  */
 import type { SimMember } from './member.js';
 import { Stage } from './testing/stage.js';
@@ -14,7 +14,7 @@ interface Act {
   readonly back: SimMember;
 }
 
-/** Up to the moment when `back` starts on an old copy of its disk and can reach both others. */
+/** Runs until `rolledBack` starts from an old disk image and can reach both other members. */
 function act(between: (act: Act) => void): Act {
   const stage = new Stage(SEED, 3);
   const { cluster } = stage;
@@ -44,18 +44,18 @@ function found({ stage, back }: Act): void {
   expect(stage.verdict()).toBe('');
 }
 
-test('with the leader there, it ends, and no acknowledged write is lost', () => {
+test('a rolled-back member exits and no acknowledged write is lost', () => {
   found(act(() => undefined));
 });
 
-test('with a leader that could not lead on, it ends as well', () => {
+test('a rolled-back member exits after the leader has stepped down', () => {
   found(act(({ stage, leader }) => stage.until('no leader', () => !leader.replica?.isLeader)));
 });
 
-test('with everybody restarted meanwhile, it ends as well', () => {
+test('a rolled-back member exits after all other members have restarted', () => {
   found(
     act(({ stage, leader, lagging }) => {
-      // Time enough to notice that the other one is away.
+      // Gives the leader time to notice that the member is down.
       stage.pass(100);
       leader.crash(true);
       lagging.crash(true);

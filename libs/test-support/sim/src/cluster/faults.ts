@@ -1,4 +1,4 @@
-/** What goes wrong while a run lasts: the schedule of the scenario, carried out. */
+/** Injects the faults of a scenario on schedule. */
 import { Random } from '@conclave/base';
 import { MessageType } from '@conclave/wire';
 import type { Host } from './host.js';
@@ -6,7 +6,7 @@ import type { SimMember } from './member.js';
 import type { Cluster } from './cluster.js';
 import type { FaultKind } from './scenario.js';
 
-/** Points of a member's work at which it may be worth dying. */
+/** Log messages that mark interesting moments for a crash. */
 const POINTS: readonly string[] = [
   'receiving snapshot',
   'flushed partial snapshot',
@@ -44,7 +44,7 @@ const MUTABLE: readonly MessageType[] = [
 
 export class FaultDriver {
   readonly #cluster: Cluster;
-  /** Of the fault being carried out. */
+  /** Seeded from the salt of the fault that is being injected. */
   #random = new Random(0);
   #isOver = false;
 
@@ -59,7 +59,7 @@ export class FaultDriver {
     }
   }
 
-  /** Nothing more goes wrong; what has gone wrong is healed by somebody else. */
+  /** Stops injecting faults. `Recovery` undoes those that are still active. */
   stop(): void {
     this.#isOver = true;
   }
@@ -135,7 +135,7 @@ export class FaultDriver {
     }
   }
 
-  /** Somebody who is up; the leader more often than others. */
+  /** Picks a running member, with a bias toward the leader. */
   #victim(alive: readonly SimMember[]): SimMember | null {
     if (alive.length === 0) return null;
     const leader = alive.find((m) => m.replica?.isLeader === true);
@@ -152,7 +152,10 @@ export class FaultDriver {
     this.#cluster.timeline.after(delay, () => member.start());
   }
 
-  /** As people do after members came and went: the flags that found a cluster are kept up, or let go. */
+  /**
+   * Restarts a member with an unchanged, updated or self-only initial cluster, as operators do
+   * after membership changes.
+   */
   #otherFlags(member: SimMember): void {
     const present = member.machine?.members ?? [];
     member.crash(false);
@@ -185,7 +188,7 @@ export class FaultDriver {
     else disk.failState(this.#random.pick(['flush', 'flush', 'write', 'get', 'scan', 'close']));
   }
 
-  /** A follower misses so much that it needs the whole state; on the way to it, it may die. */
+  /** Isolates a follower until it needs a snapshot, and may crash it during the transfer. */
   #lag(): void {
     const { members, machines, network, timeline, trace } = this.#cluster;
     const able = members.filter((m) => m.replica !== null && !m.replica.isLeader);
@@ -207,7 +210,7 @@ export class FaultDriver {
     });
   }
 
-  /** One kind of message gets lost between all members. */
+  /** Drops one Raft message type between all members. */
   #mute(): void {
     const { network, timeline, trace } = this.#cluster;
     const type = this.#random.pick(MUTABLE);
@@ -237,8 +240,8 @@ export class FaultDriver {
   }
 
   /**
-   * Only where the others can do without it: until the operator has replaced it, or for ever if nobody
-   * changes members.
+   * Wipes a member only if the others keep a quorum. The member is unusable until the operator
+   * replaces it, or permanently in a scenario without membership changes.
    */
   #wipe(): void {
     const { members, scenario } = this.#cluster;
@@ -259,7 +262,7 @@ export class FaultDriver {
     this.#cluster.timeline.after(this.#span(1, 500), () => member.start());
   }
 
-  /** Only with somebody who replaces it. */
+  /** Destroys a machine, but only in scenarios where an operator replaces it. */
   #lose(member: SimMember): void {
     if (!this.#cluster.scenario.changesMembers || !this.#cluster.canSpare(member.id)) return;
     this.#cluster.coverage.count('member lost');
@@ -267,8 +270,8 @@ export class FaultDriver {
   }
 
   /**
-   * A minority misses what the others write; then one of those is wiped and the leader dies. Were the
-   * wiped one to vote, the minority could win with it and lose what was acknowledged.
+   * A minority misses some writes; then an up-to-date member is wiped and the leader crashes. If
+   * the wiped member voted, the minority could win the election and lose acknowledged writes.
    */
   #wipeAtWorst(leader: SimMember, member: SimMember): void {
     const { members, machines, timeline, trace } = this.#cluster;
@@ -307,9 +310,10 @@ export class FaultDriver {
   }
 
   /**
-   * A minority misses what the others write; then one of those gets an earlier copy of its disk, and can
-   * reach everybody. Whoever led knows what it held, also after a restart of its own. Nothing else goes wrong
-   * meanwhile: were the one that knows away as well, nobody could tell.
+   * A minority misses some writes; then an up-to-date member restarts from an older disk image and
+   * can reach every member. The leader remembers what that member acknowledged, even across its own
+   * restart. No other fault runs meanwhile, because the rollback is undetectable without the
+   * leader.
    */
   #rollBack(): void {
     const cluster = this.#cluster;
@@ -318,7 +322,8 @@ export class FaultDriver {
     const isWell = members.every((m) => m.isServing && !m.host.isPaused);
     if (leader === undefined || !isWell || !network.isWhole(scenario.network)) return;
     if (members.length < 3 || scenario.changesMembers) return;
-    // Whoever does not answer within an election timeout is not waited for: a lost hello is enough.
+    // A starting member waits only one election timeout for its peers, so one lost hello could hide
+    // the rollback.
     if (scenario.network.lossChance > 0) return;
     const others = members.filter((m) => m !== leader);
     const member = this.#random.pick(others);
@@ -331,7 +336,7 @@ export class FaultDriver {
     trace.note('net', `${behind.map((m) => m.host.name).join(' ')} fall behind`);
     this.#cut(behind, machines, true);
     timeline.after(this.#span(400, 1_500), () => {
-      // One that wrote nothing since is as good with the copy as without.
+      // The image is not a rollback unless the member has written since.
       const isOlder = member.replica?.lastIndex !== held;
       if (!this.#isOver && isOlder && leader.host.life === life) {
         cluster.coverage.count('disk went back');
@@ -349,7 +354,7 @@ export class FaultDriver {
     });
   }
 
-  /** `leader` has noticed that `member` is away, and is there again when that starts. */
+  /** Restarts `leader` after it has noticed that `member` is down, and before `member` starts. */
   #restartFirst(leader: SimMember, member: SimMember, behind: readonly SimMember[]): void {
     const { timeline, coverage } = this.#cluster;
     const back = (): void => {
@@ -389,7 +394,7 @@ export class FaultDriver {
     for (const a of hosts) {
       for (const b of hosts) {
         if (!left.has(a) || left.has(b)) continue;
-        // Which of the links of a one-way fault are hit is drawn as well: it may be one only.
+        // A one-way fault cuts a random subset of the links, possibly only one.
         if (fault === 'one-way' && this.#random.chance(0.3)) continue;
         if (fault !== 'one-way' || !inward) cut.push([a, b]);
         if (fault !== 'one-way' || inward) cut.push([b, a]);

@@ -1,6 +1,6 @@
 /**
- * Somebody who stores more than the quota allows, and then does what an operator is told to do: delete,
- * compact, defragment, disarm. After that the store must take writes again.
+ * A client that exceeds the quota and then follows the documented procedure: delete, compact,
+ * defragment and disarm the alarm. The store must accept writes again afterwards.
  */
 import {
   AlarmAction,
@@ -47,7 +47,7 @@ export class Filler {
   }
 }
 
-/** Each step until it is answered. `done`: all were. */
+/** Retries each step until it succeeds, then calls `done`. */
 export function freeSpace(client: SimClient, done: () => void): void {
   const insist = (
     label: string,
@@ -59,7 +59,7 @@ export function freeSpace(client: SimClient, done: () => void): void {
       client.unary(label, method, body, 5_000, (outcome) => {
         const isOver = outcome.type === 'ok' || outcome.message.includes('compacted');
         if (isOver) return next(outcome);
-        // A learner does not take it: somebody else may.
+        // A learner rejects the request, so try another endpoint.
         client.disconnect();
         client.host.after(100, () => insist(label, method, body, next));
       });

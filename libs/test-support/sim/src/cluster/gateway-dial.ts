@@ -1,6 +1,7 @@
 /**
- * How a gateway reaches members in the simulated network, in place of `gatewayDial` and `LinkHost` of the
- * `link` room: one URL, dialled again after each end, and over the link what the member tells.
+ * Connects a gateway to a member in the simulated network, replacing `gatewayDial` and `LinkHost`
+ * of `peer-links`. It redials one URL whenever the link closes, and forwards the member's status
+ * reports.
  */
 import type { CallOpenerEvents } from '@conclave/call-mux';
 import type { DialOwner, Dialling, LinkOwner } from '@conclave/router';
@@ -10,7 +11,7 @@ import type { SimMember } from './member.js';
 
 export interface DialWorld extends LinkWorld {
   readonly clusterId: bigint;
-  /** Who listens there for members and gateways. */
+  /** Returns the member that advertises this peer URL. */
   at(url: string): SimMember | undefined;
 }
 
@@ -40,11 +41,11 @@ export class SimDial implements Dialling {
 
   close(reason: string): void {
     this.isClosed = true;
-    // Later: we may be inside a call of the link.
+    // Deferred because the link may be on the stack.
     this.#host.scheduler.yieldTo(() => this.#link?.calls.close(reason));
   }
 
-  /** A member has something new to say of itself; runs in the member's process. */
+  /** Sends a member's changed status. Runs in the member's process. */
   report(member: SimMember): void {
     if (this.#link?.member === member) this.#tell(this.#link, true);
   }
@@ -92,11 +93,11 @@ export class SimDial implements Dialling {
     const { host } = link.member;
     if (!link.calls.connection.isOpen || host.life !== life) return;
     this.#world.links.timeline.after(REPORT_MS, () => this.#beat(link, life));
-    // A member that stands still says nothing, and has said nothing when it goes on.
+    // A paused member skips its heartbeats; they are not queued.
     if (!host.isPaused) host.deliver(life, () => this.#tell(link, false));
   }
 
-  /** As a beat it says nothing of who there is: that is told at once when it changes. */
+  /** Heartbeats omit the member list, which is sent immediately when it changes. */
   #tell({ member, calls }: Link, isWhole: boolean): void {
     const frame = member.network?.side.members();
     if (frame === undefined) return;

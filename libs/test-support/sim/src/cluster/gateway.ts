@@ -1,7 +1,4 @@
-/**
- * A gateway: the router and links of production, and clients in front. It keeps nothing over the death of its
- * process.
- */
+/** A gateway process that runs the production router and links. It has no persistent state. */
 import {
   type CallHandler,
   NO_PROBE,
@@ -18,19 +15,19 @@ import type { SimMember } from './member.js';
 export interface GatewayWorld extends DialWorld {
   readonly hostPorts: HostPorts;
   readonly electionMs: number;
-  /** What is kept for clients that share a watch; 0: as production has it. */
+  /** The buffer limit for shared watches. 0 selects the production default. */
   readonly sharedBytesMax: number;
-  /** Undefined: as production has it. */
+  /** Undefined selects the production default. */
   readonly readsAtLeader: number | undefined;
-  /** As members have it. */
+  /** The same value as on the members. */
   readonly fragmentBytesMax: number;
   /** According to the last entry that any member applied. For coverage only. */
   isAuthEnabled(): boolean;
-  /** Peer URLs that a gateway started now is told of on its command line. */
+  /** Returns the peer URLs for the command line of a gateway that starts now. */
   endpoints(): readonly string[];
 }
 
-/** Something clients connect to: a gateway, or a member's own edge. */
+/** A gateway or member that clients can connect to. */
 export interface Endpoint {
   readonly host: Host;
   readonly handler: CallHandler;
@@ -73,7 +70,7 @@ export class SimGateway implements Endpoint {
     const options = {
       ...{ ...usual, idleProgressMs: 3_000 },
       ...{ sharedBytesMax, readsAtLeader, fragmentBytesMax },
-      // Few clients of a run ever come in the same turn.
+      // Simulated clients rarely send requests in the same event-loop iteration.
       ...{ readsBeforeCache: 0, cacheBytesMax: 64 * 1024 },
     };
     const core = new GatewayCore(
@@ -96,7 +93,7 @@ export class SimGateway implements Endpoint {
     host.every(options.tickMs, () => core.tick());
   }
 
-  /** What is worth counting of what it tells. */
+  /** Returns a probe that turns selected metrics into coverage counters. */
   #probe(): Probe {
     const { coverage } = this.#world;
     return {
@@ -122,13 +119,13 @@ export class SimGateway implements Endpoint {
     this.#dials = [];
   }
 
-  /** True if it knows one of these, so that it can hear of the others. */
+  /** Whether the gateway dials one of these members, and can therefore discover the others. */
   knowsOneOf(ids: readonly bigint[]): boolean {
     const known = this.#dials.map((dial) => !dial.isClosed && this.#world.at(dial.url)?.id);
     return ids.some((id) => known.includes(id));
   }
 
-  /** A member has something new to say of itself; runs in the member's process. */
+  /** Sends a member's changed status. Runs in the member's process. */
   report(member: SimMember): void {
     for (const dial of this.#dials) dial.report(member);
   }

@@ -1,6 +1,6 @@
 /**
- * Authentication switched on and off, and a user whose rights come and go: the warden changes them, the
- * guest reads, writes and watches a few keys all the while. Everybody else is the administrator.
+ * The authentication workload. `AuthAdmin` toggles authentication and changes the guest's
+ * permissions, while `Guest` reads, writes and watches a few keys. All other clients run as root.
  */
 import { encodeUtf8, toByteString } from '@conclave/base';
 import {
@@ -27,7 +27,7 @@ import type { Sight } from './judges/rights.js';
 import { Method, deleteRequest, getRequest, putRequest } from './requests.js';
 
 export const GUEST = 'guest';
-/** What the guest's rights are about. */
+/** The keys on which the guest's permissions change. */
 export const GUEST_KEYS = ['s/0', 's/1', 's/2'] as const;
 
 type Step = readonly [label: string, method: string, body: Uint8Array];
@@ -64,7 +64,7 @@ const DISABLE: Step = ['disable auth', Method.AUTH_DISABLE, AuthDisableRequest.e
 export class Warden {
   readonly #client: SimClient;
 
-  /** `ready`: the guest is known. */
+  /** Calls `ready` once the guest user exists. */
   constructor(client: SimClient, ready: () => void) {
     this.#client = client;
     this.#setUp([...SETUP], ready);
@@ -168,7 +168,7 @@ export class Guest {
     });
   }
 
-  /** Ends with the right, or with the connection. */
+  /** The watch ends when the permission is revoked or the connection closes. */
   #watch(): void {
     const { random, world } = this.#client;
     const key = encodeUtf8(random.pick(GUEST_KEYS));

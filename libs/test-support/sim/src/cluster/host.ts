@@ -1,26 +1,26 @@
 /**
- * A process on a machine of its own: it runs, stands still (SIGSTOP), or is dead. All that reaches its
- * code comes through `deliver`, so nothing of an earlier life runs in a later one, what arrives during
- * a pause waits, and an exception is one of this process.
+ * A process on its own machine. It is running, paused (as by SIGSTOP) or down.
  *
- * Its monotonic clock has a rate and a beginning of its own and goes on while it stands still.
+ * All of its code is entered through `deliver`. As a result, tasks of an earlier generation never
+ * run after a restart, tasks wait during a pause, and exceptions are attributed to this process.
+ * Its monotonic clock has its own rate and keeps running during a pause.
  */
 import { type Scheduler, assert, assertLt } from '@conclave/base';
 import { DriftingClock } from '../clock.js';
 import type { Timeline } from './timeline.js';
 import type { Trace } from './trace.js';
 
-/** A turn of an event loop. Constant, so that turns of one process keep their order. */
+/** The duration of an event-loop iteration. It is constant, so a process's tasks stay in order. */
 const TURN_MS = 0.02;
-/** Wall clocks begin here: ids that are made of them look like real ones. */
+/** The initial wall time, chosen so that time-based IDs look realistic. */
 const WALL_MS = 1_700_000_000_000;
-/** Tasks that wait for a process that stands still. */
+/** The maximum number of tasks queued for a paused process. */
 const BACKLOG_MAX = 200_000;
 
 export interface HostPorts {
   readonly timeline: Timeline;
   readonly trace: Trace;
-  /** The process threw: an assertion or worse. */
+  /** Called when the process throws an exception. */
   crashed(host: Host, error: unknown): void;
 }
 
@@ -40,7 +40,7 @@ export class Host {
     this.scheduler = { yieldTo: (task) => this.after(TURN_MS, task) };
   }
 
-  /** Names the present process; another number is another process on the same machine. */
+  /** Identifies the current process on this host. Changes at every start and kill. */
   get life(): number {
     return this.#life;
   }
@@ -83,7 +83,7 @@ export class Host {
     for (const task of backlog) this.scheduler.yieldTo(task);
   }
 
-  /** Hands something to process `life`: now, after its pause, or never. */
+  /** Runs `task` in process `generation`: now, after its pause, or never if it has died. */
   deliver(life: number, task: () => void): void {
     if (life !== this.#life || this.#state === 'down') return;
     if (this.#state === 'paused') {
@@ -98,13 +98,13 @@ export class Host {
     }
   }
 
-  /** A completion or timer of the present process. */
+  /** Schedules a task in the current process. */
   after(delayMs: number, task: () => void): void {
     const life = this.#life;
     this.#ports.timeline.after(delayMs, () => this.deliver(life, task));
   }
 
-  /** The same, with what calls it off. */
+  /** Like `after`, but returns a function that cancels the task. */
   later(delayMs: number, task: () => void): () => void {
     let isOff = false;
     this.after(delayMs, () => {
@@ -113,7 +113,7 @@ export class Host {
     return () => void (isOff = true);
   }
 
-  /** A timer that only asks for a turn: after a pause it fires once, not as often as it was missed. */
+  /** Starts an interval timer. Ticks that are missed during a pause are coalesced into one. */
   every(periodMs: number, task: () => void): void {
     const life = this.#life;
     const { timeline } = this.#ports;

@@ -1,4 +1,6 @@
-/** Level 2: all rooms, gateways and clients. The same surface as level 1, for the runner. */
+/**
+ * Level 2 simulates complete members, gateways and clients. It has the same interface as level 1.
+ */
 export { runScenario } from './run-cluster.js';
 export { type DrawOptions, type Fault, type Scenario, drawScenario } from './scenario.js';
 export { shrinkScenario } from './shrink-cluster.js';

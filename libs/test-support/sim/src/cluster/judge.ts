@@ -1,4 +1,4 @@
-/** All judges over what a run has recorded; the first finding is the failure. */
+/** Runs all checkers on the recorded history. The first finding becomes the run's failure. */
 import { encodeUtf8, toByteString } from '@conclave/base';
 import { DecodeError } from '@conclave/wire';
 import { ExitCode, type ExitCode as Code } from '../failure.js';
@@ -21,7 +21,7 @@ import type { LockRecord } from './lock-client.js';
 import { Method, prefixEnd } from './requests.js';
 import { QUEUE } from './v2-client.js';
 
-/** `atHead`: the cluster had time to bring every watcher up to date. */
+/** `atHead` means that every watcher has had time to catch up. */
 export function judge(cluster: Cluster, atHead: boolean): void {
   try {
     judgeAll(cluster, atHead);
@@ -61,7 +61,7 @@ function codeOf(rule: string): Code {
   return rule === 'C6' || rule === 'C8' || rule === 'I13' ? ExitCode.CORRECTNESS : ExitCode.SAFETY;
 }
 
-/** As whoever is furthest has it; all are equal in the end. */
+/** Reads the queue from the most up-to-date member. All members have converged by now. */
 function queueOf({ members }: Cluster): QueueItem[] {
   const applied = (member: SimMember): number => member.replica?.appliedIndex ?? -1;
   const [newest] = members.toSorted((a, b) => applied(b) - applied(a));
@@ -72,7 +72,7 @@ function queueOf({ members }: Cluster): QueueItem[] {
     .sort((a, b) => a.index - b.index);
 }
 
-/** Whoever was told that the lock is his had the first key of all that waited. */
+/** Checks that each client that acquired a lock owned the oldest key under the lock's prefix. */
 export function judgeLocks(store: ModelStore, records: readonly LockRecord[]): Finding[] {
   const findings: Finding[] = [];
   for (const { client, prefix, key, revision } of records) {

@@ -1,6 +1,6 @@
 /**
- * A client with a lease: grants, puts keys on it, keeps it alive, and then dies, revokes it, or falls
- * silent for a while; then begins anew.
+ * A client that repeatedly grants a lease, attaches keys, sends keepalives for a while, and then
+ * revokes the lease or lets it expire.
  */
 import type { ClientCall } from '@conclave/base';
 import {
@@ -65,7 +65,7 @@ export class LeaseClient {
 
   #live(id: bigint, ttl: number, renewals: Renewal[]): void {
     const { random, world, host } = this.#client;
-    // Which renewal an answer belongs to: they come in the order of their requests.
+    // Send times of pending keepalives. Responses arrive in request order.
     const asked: number[] = [];
     let isGone = false;
     const call = this.#client.open(Method.KEEP_ALIVE, null, {
@@ -89,14 +89,14 @@ export class LeaseClient {
       if (isGone) return this.#again();
       if (rounds-- <= 0 || world.isEnding) return this.#leave(id);
       if (this.#stream === null) {
-        // The stream broke: another one, if there is time.
+        // The stream broke, so open a new one.
         this.#client.connect(() => this.#live(id, ttl, renewals));
         return;
       }
       asked.push(world.nowMs);
       this.#stream.send(LeaseKeepAliveRequest.encode({ ID: id }));
       if (random.chance(0.2)) this.#put(id, () => undefined);
-      // Now and then it comes late, perhaps too late.
+      // Some keepalives are sent after the TTL has passed.
       const pace = random.chance(0.1) ? 1_200 : 250 + random.below(150);
       host.after(ttl * pace, round);
     };

@@ -1,4 +1,4 @@
-/** A client that takes a lock, holds it for a moment and lets go; what the lock promises is judged. */
+/** A client that acquires a lock, holds it briefly and releases it. */
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import {
   LeaseGrantRequest,
@@ -10,7 +10,7 @@ import {
 import type { SimClient } from './client.js';
 import { Method } from './requests.js';
 
-/** A lock that was answered: at `revision` this key was there and the first of its kind. */
+/** An acquired lock. At `revision`, `key` must be the oldest key under `prefix`. */
 export interface LockRecord {
   readonly client: string;
   readonly prefix: string;

@@ -1,7 +1,7 @@
 /**
- * What one member keeps over the death of its process: log disk, state directories, identity. All
- * operations take time, drawn from the disk's own chance; the disk can stall, be slow for its states,
- * fail once, or be full for a while, deaths of the process included.
+ * A member's persistent storage: the log disk, state directories and identity. Operations have
+ * random latency. The disk can stall, slow down state operations, fail once, or stay full across
+ * restarts.
  */
 import type { DiskFailure, Random } from '@conclave/base';
 import { type CrashFate, type EngineOperation, MemoryHome } from '@conclave/testkit';
@@ -9,7 +9,7 @@ import type { Host } from './host.js';
 import { EXPONENTIAL } from './network.js';
 
 export interface DiskShape {
-  /** Of one durable write. */
+  /** The latency of one durable write. */
   readonly minMs: number;
   readonly meanMs: number;
 }
@@ -29,7 +29,7 @@ export class MemberDisk {
   #fullEndMs = 0;
   #nowMs: () => number;
   home: MemoryHome;
-  /** Told after each operation that has completed. */
+  /** Called after each completed operation. */
   afterOperation: (() => void) | null = null;
 
   constructor(host: Host, nowMs: () => number, shape: DiskShape, random: Random) {
@@ -48,22 +48,22 @@ export class MemberDisk {
     this.home.wipe();
   }
 
-  /** What somebody who copies the disk now would get. */
+  /** Returns a copy of the durable contents. */
   image(): DiskImage {
     return this.home.copy();
   }
 
-  /** An earlier image takes the place of what there is. */
+  /** Replaces the contents with an earlier image. */
   restore(image: DiskImage): void {
     this.home = image;
   }
 
-  /** Nothing finishes before then. */
+  /** Delays new operations until `forMs` from now. */
   stall(forMs: number): void {
     this.#stallEndMs = Math.max(this.#stallEndMs, this.#nowMs() + forMs);
   }
 
-  /** The next log operation fails; the process must not go on. */
+  /** Fails the next log operation, which must be fatal to the process. */
   failOnce(): void {
     let isDue = true;
     this.home.logDisk.inject = () => {
@@ -73,7 +73,7 @@ export class MemberDisk {
     };
   }
 
-  /** The next operation of this kind fails on the newest state that there is. */
+  /** Fails the next operation of this kind on the newest state. */
   failState(operation: EngineOperation): void {
     const engine = this.home.states.engine(Math.max(...this.home.states.numbers));
     if (engine === null) return;
@@ -85,7 +85,7 @@ export class MemberDisk {
     };
   }
 
-  /** No room for the log: whatever grows it fails, in every process until then. */
+  /** Fails every operation that grows the log for `forMs`, even across restarts. */
   fillUp(forMs: number): void {
     this.#fullEndMs = Math.max(this.#fullEndMs, this.#nowMs() + forMs);
     this.home.logDisk.inject = (operation) => {
@@ -94,13 +94,13 @@ export class MemberDisk {
     };
   }
 
-  /** Each operation of a state takes so much longer. */
+  /** Adds up to `byMs` to each state operation for `forMs`. */
   slowState(byMs: number, forMs: number): void {
     this.#slowByMs = byMs;
     this.#slowEndMs = this.#nowMs() + forMs;
   }
 
-  /** Nothing is wrong with it any more; what stalls goes on to its end. */
+  /** Clears all faults, except that a stall runs to its end. */
   heal(): void {
     this.#slowEndMs = 0;
     this.#fullEndMs = 0;
@@ -111,7 +111,7 @@ export class MemberDisk {
     }
   }
 
-  /** The process died; with `power` the machine did as well. `fate`: see `SimMember.crash`. */
+  /** Simulates a process crash, or a power loss if `power` is set. See `SimMember.crash`. */
   crash(power: boolean, fate: CrashFate | null): void {
     this.home.crash(power, fate);
     this.#stallEndMs = 0;

@@ -1,4 +1,4 @@
-/** What a seed draws of a member, and what it means for its rooms. */
+/** The randomized settings of a member, and their translation to `MemberOptions`. */
 import { assert } from '@conclave/base';
 import {
   type MemberOptions,
@@ -8,7 +8,7 @@ import {
 } from '@conclave/member';
 import type { DiskShape } from './member-disk.js';
 
-/** Settings that a seed draws; the same on every member unless said otherwise. */
+/** Settings drawn from the seed. They are the same on every member. */
 export interface MemberShape {
   readonly tickMs: number;
   readonly electionTicks: number;
@@ -24,7 +24,7 @@ export interface MemberShape {
   readonly streamQueueBytesMax: number;
   readonly historyRowsMax: number;
   readonly fragmentBytesMax: number;
-  /** etcd's check before a change of members. */
+  /** Enables etcd's strict reconfiguration check. */
   readonly strictReconfig: boolean;
   readonly maxLearners: number;
   /** Absent or 0: no quota. */
@@ -32,7 +32,7 @@ export interface MemberShape {
   readonly disk: DiskShape;
 }
 
-/** As production has it, but for what was drawn. */
+/** Returns the production options, overridden by the drawn settings. */
 export function optionsOf(
   shape: MemberShape,
   name: string,
@@ -51,7 +51,7 @@ export function optionsOf(
     maxLearners: shape.maxLearners,
     strictReconfigCheck: shape.strictReconfig,
     watchProgressMs: 5_000,
-    // The shortest there is, so that leases of a few seconds have checkpoints.
+    // The minimum interval, so that leases of a few seconds get checkpoints.
     leaseCheckpointMs: 1_000,
   };
   const usual = memberOptions(settings, '3.6.9');
@@ -77,17 +77,20 @@ export function peerURL(id: bigint): string {
   return `http://10.0.0.${id}:2380`;
 }
 
-/** Where clients reach a member that moved: elsewhere as well. */
+/** Derives client URLs from peer URLs, so that they change when a member moves. */
 export function clientURLs(peerURLs: readonly string[]): readonly string[] {
   return peerURLs.map((url) => url.replace('10.0.0.', '10.0.1.'));
 }
 
-/** Another port on the same machine. */
+/** Returns the URL with the next port number. */
 export function nextURL(url: string): string {
   return url.replace(/\d+$/, (port) => String(Number(port) + 1));
 }
 
-/** In the simulator a member's id is in its address, so that a repeated MemberAdd adds it once. */
+/**
+ * Extracts the member ID from a peer URL. With derived IDs, a retried MemberAdd adds the member
+ * only once.
+ */
 export function memberOfURL(url: string): bigint {
   const digits = url.split('10.0.0.')[1]?.split(':')[0] ?? '';
   assert(digits !== '', 'a peer URL of the simulator');

@@ -1,6 +1,6 @@
 /**
- * One member as a process on a machine: the real `Member`, over simulated ports. What it keeps over its
- * death is in `MemberDisk`; everything else is made new by `start`.
+ * A member process: the production `Member` on simulated ports. `MemberDisk` holds its persistent
+ * state; `start` recreates everything else.
  */
 import { type CallHandler, NO_PROBE, type Probe, Random, crc32c } from '@conclave/base';
 import {
@@ -31,28 +31,29 @@ import { type PeersWorld, SimPeerNetwork } from './peer-network.js';
 export interface MemberWorld extends PeersWorld {
   readonly hostPorts: HostPorts;
   readonly shape: MemberShape;
-  /** Some values are large. */
+  /** Whether the workload includes large values. */
   readonly isBulky: boolean;
   readonly observer: ApplyObserver;
-  /** Who there is, as a running member tells one that joins; null: nobody answers. */
+  /**
+   * Returns the member list that a joining member would fetch, or null if no member is available.
+   */
   knownMembers(): readonly KnownPeer[] | null;
-  /** Whoever starts it knows that it was removed. */
   wasRemoved(id: bigint): boolean;
-  /** The member's process ended by its own will; it may be started again. */
+  /** Called when the member exits with a fatal error. It may be restarted. */
   fatal(member: SimMember, message: string): void;
-  /** It cannot start, though nothing was done to its disk that it must not survive. */
+  /** Called when the member fails to start. */
   unbootable(member: SimMember, message: string): void;
-  /** A member wrote a line to its log: it is at a point that has a name. */
+  /** Called for each log line. Crash triggers match on the message. */
   logged(member: SimMember, message: string): void;
-  /** Leader or term changed at this member: those linked are told. */
+  /** Called when the member's leader or term changes. */
   reported(member: SimMember): void;
-  /** It published itself: clients and gateways may come. */
+  /** Called when the member has published itself and can serve clients and gateways. */
   serving(member: SimMember): void;
 }
 
-/** A row of the workload, previous value and all, is smaller. */
+/** An upper bound on the size of a workload row, including its previous value. */
 const ROW_BYTES = 3_000;
-/** And one of those written in bulk. */
+/** An upper bound on the size of a bulk value. */
 export const BULK_ROW_BYTES = 100_000;
 const SWEEP_MS = 100;
 
@@ -60,22 +61,22 @@ export class SimMember {
   readonly id: bigint;
   readonly host: Host;
   readonly disk: MemberDisk;
-  /** Answers calls with whatever process there is. */
+  /** Dispatches calls to the current process. */
   readonly handler: CallHandler;
   readonly #world: MemberWorld;
   readonly #random: Random;
   readonly #founders: readonly KnownPeer[] | null;
-  /** The flags of its process, which name this member among others. */
+  /** The bootstrap flags of the process. */
   flags: FoundingFlags;
-  /** Its data directory was lost: nobody takes it for itself any more. */
+  /** Whether its data directory was wiped. Its peers must reject it from then on. */
   isWiped = false;
-  /** An earlier copy took the place of its disk: it must find that out, and end. */
+  /** Whether its disk was replaced by an older image. The member must detect that and exit. */
   wentBack = false;
-  /** Removed from the cluster: it never comes back. */
+  /** Whether it was removed from the cluster. It never starts again. */
   isRemoved = false;
-  /** Its machine is lost, disk and all: it never starts again. */
+  /** Whether its machine and disk were destroyed. It never starts again. */
   isLost = false;
-  /** It began with an empty log and has not got a snapshot since. */
+  /** Whether it started with an empty log and has not installed a snapshot yet. */
   #isJoining: boolean;
   #running: Member | null = null;
   #network: SimPeerNetwork | null = null;
@@ -83,7 +84,7 @@ export class SimMember {
   #wasServing = false;
   #isInstalling = false;
 
-  /** `founders` null: it joins a cluster that runs. */
+  /** `initialMembers` is null for a member that joins a running cluster. */
   constructor(
     world: MemberWorld,
     id: bigint,
@@ -119,7 +120,7 @@ export class SimMember {
     return (this.#running?.opened.machine ?? null) as ObservedMachine | null;
   }
 
-  /** Its end of what is between members; null until it listens. */
+  /** Its side of the peer network, or null until it listens. */
   get network(): SimPeerNetwork | null {
     return this.#isListening ? this.#network : null;
   }
@@ -129,18 +130,18 @@ export class SimMember {
     return this.replica?.published === true;
   }
 
-  /** This process of it, as clients name the door that they came through. */
+  /** Identifies the current process in recorded operations. */
   get door(): string {
     return `${this.host.name} ${this.host.life}`;
   }
 
-  /** What it holds in memory for others, and how much of it is allowed (I25). `clients`: how many ask. */
+  /** Returns its memory use and the limits (I25) for the given number of clients. */
   holdings(clients: number): Holding[] {
     if (this.#running === null) return [];
     const { replica, watches } = this.#running;
     const { shape } = this.#world;
     const who = this.host.name;
-    // Over the bound comes one slice of history, and one revision for each watcher.
+    // A queue may exceed its limit by one history batch, plus one revision per watcher.
     const rowBytes = this.#world.isBulky ? BULK_ROW_BYTES + ROW_BYTES : ROW_BYTES;
     const slice = rowBytes * (shape.historyRowsMax + 100);
     const queueMax = shape.streamQueueBytesMax + slice;
@@ -164,8 +165,8 @@ export class SimMember {
   }
 
   /**
-   * The process dies, with the machine's power or without; `fate` says what the disk has of operations
-   * under way, else chance does.
+   * Kills the process, with a power loss if `power` is set. `fate` determines how much of each disk
+   * operation in flight survives; if it is null, that is random.
    */
   crash(power: boolean, fate: CrashFate | null = null): void {
     if (!this.host.isUp) return;
@@ -179,7 +180,7 @@ export class SimMember {
     this.disk.crash(power, fate);
   }
 
-  /** Somebody removes the data directory of a member that is down, or kills it for that. */
+  /** Crashes the member and deletes its data directory. */
   wipe(): void {
     this.crash(true);
     this.disk.wipe();
@@ -187,7 +188,7 @@ export class SimMember {
     this.#world.trace.note(this.host.name, 'is wiped');
   }
 
-  /** Somebody puts an earlier copy of its disk in place. */
+  /** Crashes the member and replaces its disk with an older image. */
   goBack(image: DiskImage): void {
     this.crash(true);
     this.disk.restore(image);
@@ -195,12 +196,12 @@ export class SimMember {
     this.#world.trace.note(this.host.name, 'has an earlier copy of its disk');
   }
 
-  /** Started with an empty directory it would not ask anybody, but found a cluster anew. */
+  /** Such a member bootstraps a new cluster from an empty directory without contacting any peer. */
   get foundedAlone(): boolean {
     return this.#founders?.length === 1;
   }
 
-  /** Its operator starts it elsewhere, with the same directory. */
+  /** Restarts the member at other peer URLs with the same data directory. */
   moveTo(advertisePeerURLs: readonly string[]): void {
     this.crash(false);
     this.flags = { ...this.flags, advertisePeerURLs };
@@ -209,19 +210,19 @@ export class SimMember {
     this.start();
   }
 
-  /** The machine burns: process and disk are gone for good. */
+  /** Permanently destroys the machine and its disk. */
   lose(): void {
     this.crash(true);
     this.isLost = true;
     this.#world.trace.note(this.host.name, 'is lost');
   }
 
-  /** Can it hear of the others by one of these? */
+  /** Whether it dials one of these members, and can therefore discover the others. */
   knowsOneOf(ids: readonly bigint[]): boolean {
     return this.#network?.findsOneOf(ids) === true;
   }
 
-  /** Leader, term or members changed. */
+  /** Called when the leader, term or member list changes. */
   reported(): void {
     this.#world.reported(this);
     if (this.#wasServing || !this.isServing) return;
@@ -229,7 +230,7 @@ export class SimMember {
     this.#world.serving(this);
   }
 
-  /** The cluster has removed this member. */
+  /** Called when the member learns that it was removed. */
   #toldRemoved(lastWordsMs: number): void {
     if (this.isRemoved) return;
     this.isRemoved = true;
@@ -241,7 +242,7 @@ export class SimMember {
   #beBorn(): void {
     const known = this.#founders ?? this.#world.knownMembers();
     if (known === null || !known.some((one) => one.id === this.id)) {
-      // Not there yet, or not any more: the process ends, and whoever started it tries again.
+      // The member is not in the list: it was either removed or not added yet.
       if (this.#world.wasRemoved(this.id)) return this.#toldRemoved(0);
       this.host.after(1_000, () => this.#beBorn());
       return;
@@ -325,7 +326,9 @@ export class SimMember {
     };
   }
 
-  /** Log lines of the member become lines of the transcript; some are worth counting. */
+  /**
+   * Returns a probe that copies log lines to the transcript and counts some of them for coverage.
+   */
   #probe(): Probe {
     const { trace, coverage } = this.#world;
     return {
@@ -350,10 +353,10 @@ export class SimMember {
   }
 }
 
-/** In the simulator a member's id is in its address. */
+/** A simulated member's ID is part of its address. */
 const idOf = (peerURLs: readonly string[]): bigint => memberOfURL(peerURLs[0] ?? '');
 
-/** Enough to tell a changed backup here. */
+/** A cheap substitute for SHA-256 that is good enough to detect a changed backup. */
 function checksum(): ReturnType<MemberPorts['sha256']> {
   let crc = 0;
   return {

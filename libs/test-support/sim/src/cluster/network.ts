@@ -1,9 +1,9 @@
 /**
- * The network between machines: who can send to whom now, how long it takes, what gets lost.
+ * Models reachability, latency and loss between hosts.
  *
- * Directions are blocked one by one, so a partition may be one-way. A blocked direction swallows datagrams
- * (peer frames); a stream (`Pipe`) holds what is sent until the direction opens or the connection is
- * given up.
+ * Each direction is blocked separately, so a partition can be one-way. A blocked direction drops
+ * datagrams (peer frames). A stream (`Pipe`) holds its data until the direction is unblocked or the
+ * connection times out.
  */
 import type { Random } from '@conclave/base';
 import type { Host } from './host.js';
@@ -12,15 +12,18 @@ import type { Timeline } from './timeline.js';
 export interface NetworkShape {
   readonly minMs: number;
   readonly meanMs: number;
-  /** Of datagrams. */
+  /** Probabilities per datagram. */
   readonly lossChance: number;
   readonly duplicateChance: number;
   readonly reorderChance: number;
-  /** Of datagrams that come once more, up to ten seconds late. */
+  /** The probability that a datagram arrives again, up to 10 seconds late. */
   readonly replayChance: number;
 }
 
-/** Quantiles of the exponential distribution of mean 1: no float function that machines disagree on. */
+/**
+ * Quantiles of the exponential distribution with mean 1. A table avoids platform-dependent
+ * floating-point functions.
+ */
 export const EXPONENTIAL: readonly number[] = [
   0.03, 0.1, 0.17, 0.25, 0.33, 0.42, 0.52, 0.63, 0.76, 0.9, 1.06, 1.27, 1.52, 1.86, 2.37, 4,
 ];
@@ -33,7 +36,7 @@ export class Network {
   readonly #blocked = new Set<string>();
   readonly #listeners = new Set<() => void>();
   shape: NetworkShape;
-  /** Raft messages of this type get lost; -1: none. */
+  /** The Raft message type to drop, or -1 for none. */
   mutedType = -1;
 
   constructor(timeline: Timeline, random: Random, shape: NetworkShape) {
@@ -51,7 +54,7 @@ export class Network {
     this.#changed();
   }
 
-  /** Nothing is cut off or muted, and it is as the scenario has it. */
+  /** Whether no network fault is active. */
   isWhole(usual: NetworkShape): boolean {
     return this.#blocked.size === 0 && this.mutedType < 0 && this.shape === usual;
   }
@@ -66,7 +69,7 @@ export class Network {
     return this.#blocked.size > 0 && this.#blocked.has(`${from.name}>${to.name}`);
   }
 
-  /** Told whenever a direction opens. */
+  /** Calls `listener` whenever a direction is unblocked. Returns a function that unsubscribes. */
   onOpen(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -77,7 +80,7 @@ export class Network {
     return minMs + meanMs * this.#random.pick(EXPONENTIAL);
   }
 
-  /** One datagram: `arrive` is called once, or never, or (`mayRepeat`) twice. */
+  /** Sends a datagram. `arrive` runs at most once, unless `mayRepeat` allows duplicates. */
   send(from: Host, to: Host, delayMs: number, mayRepeat: boolean, arrive: () => void): void {
     const { lossChance, duplicateChance, replayChance } = this.shape;
     if (this.isBlocked(from, to) || this.#random.chance(lossChance)) return;
@@ -103,7 +106,7 @@ export class Network {
   }
 }
 
-/** One direction of a connection: everything arrives, in order, or the connection is over. */
+/** One direction of a connection. Delivery is reliable and ordered until the connection closes. */
 export class Pipe {
   readonly #network: Network;
   readonly #timeline: Timeline;
@@ -130,7 +133,7 @@ export class Pipe {
     this.#timeline.after(atMs - this.#timeline.nowMs, () => this.pump());
   }
 
-  /** Hands over what has arrived by now. */
+  /** Delivers everything that is due. */
   pump(): void {
     while (!this.#closed && this.#queue.length > 0) {
       const first = this.#queue[0] as { atMs: number; run: () => void };

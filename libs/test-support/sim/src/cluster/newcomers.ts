@@ -1,6 +1,6 @@
 /**
- * One fault at a time, and after each somebody who was not there before: a new client, and at times a new
- * gateway. Its first write, and the first event of its first watch, must come soon (C7).
+ * Injects one fault at a time. New clients, and sometimes a new gateway, start after each fault.
+ * Their first write and first watch event must complete within a deadline (C7).
  */
 import { Random, encodeUtf8 } from '@conclave/base';
 import { PutRequest, WatchCreateRequest, WatchRequest, WatchResponse } from '@conclave/wire';
@@ -11,9 +11,11 @@ import { type Endpoint, SimGateway } from './gateway.js';
 import type { Host } from './host.js';
 import { Method, putRequest } from './requests.js';
 
-/** Election timeouts within which a newcomer is served, from the fault on or from when it comes. */
+/** The number of election timeouts within which a new client must be served. */
 export const SERVED_WITHIN = 6;
-/** Faults are so many election timeouts apart: half of it to be served, half of it to get well. */
+/**
+ * Election timeouts between faults. A fault lasts for half of them, and the rest is for recovery.
+ */
 const APART = 24;
 
 type LoneFault = 'kill' | 'power' | 'pause' | 'isolate' | 'gateway' | 'reset';
@@ -75,15 +77,15 @@ export class Newcomers {
     const faultMs = timeline.nowMs;
     for (let n = 0; n < 3; n++) {
       const door = this.#random.pick(doors);
-      // A member alone cannot know what became of a write that it sent to a leader who died: only a
-      // gateway may send it again. So to members one comes when there is another leader.
+      // Only a gateway can retry a write that was sent to a failed leader. A client that connects
+      // directly to a member therefore starts after the election.
       const earliestMs = door instanceof SimGateway ? 0 : 3 * electionMs;
       const delayMs = earliestMs + this.#random.below(3 * electionMs);
       timeline.after(delayMs, () => this.#come(door, faultMs));
     }
   }
 
-  /** A gateway that knows nothing yet. */
+  /** Restarts a gateway, which discards its knowledge of the cluster. */
   #replaceGateway(gateways: readonly SimGateway[]): void {
     if (gateways.length === 0) return;
     const gateway = this.#random.pick(gateways);
@@ -126,7 +128,7 @@ export class Newcomers {
     });
   }
 
-  /** Asked again where it is not known what became of it, as people do. */
+  /** Retries with a new key until a write succeeds. */
   #write(client: SimClient, round: number, done: () => void): void {
     const key = `u/${client.host.name}/${round}`;
     const body = PutRequest.encode(putRequest(key, `${client.host.name}-${round}`));
@@ -147,9 +149,9 @@ export class Newcomers {
       const call = client.open(Method.WATCH, null, {
         message: (bytes) => {
           const { events, canceled, compactRevision } = WatchResponse.decode(bytes);
-          // What was before may have been compacted: then there is nothing to wait for.
+          // If the start revision was compacted, there is no event to wait for.
           if (events.length > 0 || (canceled && compactRevision > 0)) return done();
-          // Authentication was switched on, and the watch began without a user.
+          // A watch that began without a user is canceled when authentication is enabled.
           if (!canceled) return;
           call?.cancel();
           again();

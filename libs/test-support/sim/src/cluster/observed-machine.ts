@@ -1,4 +1,4 @@
-/** The real state machine, with somebody who is told of each application and configuration. */
+/** The production state machine, with an observer of every applied entry and configuration. */
 import type { Applied, StateMachineOptions, StateMachinePorts } from '@conclave/statemachine';
 import { StateMachine } from '@conclave/statemachine';
 import type { ConfState, Entry } from '@conclave/wire';
@@ -6,7 +6,7 @@ import type { SimMember } from './member.js';
 
 export interface ApplyObserver {
   applied(member: SimMember, machine: ObservedMachine, entry: Entry, applied: Applied): void;
-  /** The entry applied last made this the configuration. */
+  /** Called when the last applied entry has changed the configuration. */
   configured(member: SimMember, machine: ObservedMachine, confState: ConfState): void;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Somebody who runs the cluster: moves leadership, adds a member as a learner or voter, starts it,
- * promotes it once it has caught up, removes one in turn, and replaces one whose machine or directory is
- * lost under a new id. All of it through the api, with what it answers.
+ * A client that administers the cluster through the public API. It transfers leadership, adds and
+ * starts learners and voters, promotes and removes members, and replaces a member that lost its
+ * machine or data with one that has a new ID.
  */
 import {
   HashKVRequest,
@@ -30,11 +30,11 @@ export interface OperatorShape {
 }
 
 export interface OperatorWorld {
-  /** A machine for a member that was added; its process starts now. */
+  /** Starts the process of a member that was added. */
   launch(id: bigint): void;
-  /** Its machine or its data directory is lost. */
+  /** Whether the member has permanently lost its machine or its data. */
   isGone(id: bigint): boolean;
-  /** Its process is started where the list of members says that it is, if it is elsewhere. */
+  /** Restarts the member at the URLs in the member list, if it runs elsewhere. */
   settle(id: bigint, peerURLs: readonly string[]): void;
 }
 
@@ -43,7 +43,7 @@ export class Operator {
   readonly #shape: OperatorShape;
   readonly #world: OperatorWorld;
   #nextId: bigint;
-  /** Removals that were asked for and may still happen. */
+  /** Requested removals that may still take effect. */
   #openRemovals = 0;
 
   constructor(client: SimClient, shape: OperatorShape, world: OperatorWorld, nextId: bigint) {
@@ -54,7 +54,10 @@ export class Operator {
     this.#again();
   }
 
-  /** Nobody is about to leave: another member may be lost, and the rest is still a quorum. */
+  /**
+   * Whether no removal is pending. A pending removal could cost the quorum if another member is
+   * lost.
+   */
   get isSettled(): boolean {
     return this.#openRemovals === 0;
   }
@@ -72,7 +75,7 @@ export class Operator {
     const body = MemberListRequest.encode({ linearizable: true });
     this.#client.unary('member list', Method.MEMBER_LIST, body, 5_000, (outcome) => {
       if (outcome.type !== 'ok') {
-        // A learner or one that is cut off: somebody else may know.
+        // The endpoint may be a learner or partitioned, so try another one.
         this.#client.disconnect();
         return this.#again();
       }
@@ -104,14 +107,16 @@ export class Operator {
     this.#add();
   }
 
-  /** First the lost one goes or first the new one comes; nobody else is removed meanwhile. */
+  /**
+   * Either removes the lost member or first adds a new one. No other member is removed meanwhile.
+   */
   #replace(lost: Member, voters: readonly Member[]): void {
     const isSpare = voters.length > this.#shape.membersMax;
     if (!isSpare && this.#client.random.chance(0.3)) return this.#add();
     this.#remove(lost.ID, 'replace');
   }
 
-  /** A new address at times; else the one it has: nothing changes, by a way of its own through the log. */
+  /** Updates a member's peer URL. An unchanged URL still exercises the path through the log. */
   #update({ ID, peerURLs: [url = ''] }: Member): void {
     const isMoved = this.#shape.movesMembers && this.#client.random.chance(0.8);
     const peerURLs = [isMoved ? nextURL(url) : url];
@@ -163,7 +168,7 @@ export class Operator {
   }
 }
 
-/** Told before anything was proposed. */
+/** Whether the error is returned before anything is proposed. */
 function isRefusal(message: string): boolean {
   return message.includes('unhealthy cluster') || message.includes('not enough started members');
 }

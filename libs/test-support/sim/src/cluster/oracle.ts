@@ -1,7 +1,8 @@
 /**
- * What the cluster as a whole has applied: the first member to apply an entry says what it does, and
- * every other must say the same (I5, I14), also after a crash, a replay or a snapshot. Runs after
- * every application, in constant time but for a hash of the whole state each `HASH_EVERY` entries.
+ * The reference record of applied entries. The first member to apply an entry defines its result,
+ * and every other member must match it (I5, I14), including after a crash, replay or snapshot. The
+ * check runs after every apply. It takes constant time, except for a full state hash every
+ * `HASH_EVERY` entries.
  */
 import { type ByteString, crc32c, encodeUtf8 } from '@conclave/base';
 import type { Applied } from '@conclave/statemachine';
@@ -43,16 +44,16 @@ export class Oracle implements ApplyObserver {
   readonly #timeline: Timeline;
   readonly #trace: Trace;
   readonly #stamp: () => number;
-  /** By index; index 0 is nothing. */
+  /** By log index. Index 0 is a placeholder. */
   readonly #entries: AppliedEntry[] = [{ term: 0, digest: 0, revision: 1, hash: null }];
   readonly commits: Commit[] = [];
   readonly compactions: Compaction[] = [];
   readonly leaseEnds: LeaseEnd[] = [];
-  /** Of the guest, each change. */
+  /** Every change of the guest's permissions. */
   readonly rights: Rights[] = [EVERYTHING];
-  /** Revision of users and rights, and whether they count. */
+  /** The auth revision, and whether authentication is enabled. */
   #authState = '';
-  /** Leases there are, and the keys on each (I16). */
+  /** The current leases and their attached keys (I16). */
   readonly #leases = new Map<bigint, Set<ByteString>>();
   readonly #leaseOfKey = new Map<ByteString, bigint>();
   hashesCompared = 0;
@@ -74,7 +75,7 @@ export class Oracle implements ApplyObserver {
     return this.#entries.length - 1;
   }
 
-  /** Of the committed entry there; null: there is none yet. */
+  /** Returns the term of the committed entry at `index`, or null if there is none yet. */
   termAt(index: number): number | null {
     return this.#entries[index]?.term ?? null;
   }
@@ -104,7 +105,7 @@ export class Oracle implements ApplyObserver {
     } else if (known.digest !== digest) {
       unsafe('I5', `${member.host.name} applied index ${index} otherwise than another member did`);
     }
-    // A configuration entry is not whole before raft has answered it.
+    // A configuration entry is not fully applied until Raft has returned the new configuration.
     if (index % HASH_EVERY === 0 && entry.type === EntryType.NORMAL) {
       this.hash(member, machine, index);
     }
@@ -120,7 +121,9 @@ export class Oracle implements ApplyObserver {
     }
   }
 
-  /** Compares the whole state at `index`, where `machine` stands, with that of the others (I14). */
+  /**
+   * Compares the state of `machine`, which has applied `index`, with that of other members (I14).
+   */
   hash(member: SimMember, machine: ObservedMachine, index: number): void {
     machine.stateHash((hash) => {
       const entry = this.#entries[index] as AppliedEntry;
@@ -203,7 +206,7 @@ export class Oracle implements ApplyObserver {
     this.#leaseOfKey.set(key, lease);
   }
 
-  /** Follows grants and ends of leases; the request's field number. */
+  /** Tracks lease grants, revocations and expiries. Returns the request's field number. */
   #leaseCommand(entry: Entry, applied: Applied): number {
     if (entry.type !== EntryType.NORMAL || entry.data.length === 0) return 0;
     const { field, body } = decodeInternalRaftRequest(entry.data);
@@ -212,7 +215,7 @@ export class Oracle implements ApplyObserver {
     switch (field) {
       case RequestField.LEASE_GRANT: {
         const { ID } = LeaseGrantRequest.decode(body);
-        // The kept answer of a repeated grant is no new grant.
+        // The cached response to a retried grant does not create a lease.
         if (!this.#leases.has(ID) && !this.#ended.has(ID)) this.#leases.set(ID, new Set());
         return field;
       }
@@ -242,7 +245,7 @@ export class Oracle implements ApplyObserver {
     this.leaseEnds.push({ id, atMs: this.#timeline.nowMs, byTime });
   }
 
-  /** A lease that ended in this entry holds no key after it. */
+  /** Checks that no keys remain attached to a lease that this entry ended. */
   #judgeLeases(): void {
     for (const id of this.#ending) {
       const keys = this.#leases.get(id);

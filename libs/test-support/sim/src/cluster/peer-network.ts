@@ -1,6 +1,7 @@
 /**
- * What is between members in place of the `link` room: who reaches whom by URL, hellos that the real rules
- * judge, raft frames as datagrams through the real codec, snapshot streams and calls over connections.
+ * The simulated peer transport, which replaces `peer-links`. Members dial by URL and validate
+ * hellos with the production rules. Raft frames are datagrams in the production encoding; snapshots
+ * and calls use connections.
  */
 import type { Channel } from '@conclave/base';
 import type { MemberPorts, PeerNetwork, PeerSide } from '@conclave/member';
@@ -22,13 +23,13 @@ import type { Trace } from './trace.js';
 export interface PeersWorld extends LinkWorld {
   readonly clusterId: bigint;
   readonly trace: Trace;
-  /** A member says that it has everything up to this index, durably. */
+  /** Called when a member acknowledges that its log is durable up to `index`. */
   acknowledged(member: SimMember, index: number): void;
-  /** Who listens there now, process or not. */
+  /** Returns the member that advertises this peer URL, even if it is down. */
   at(url: string): SimMember | undefined;
 }
 
-/** A process of another member that took our hello, or whose hello we took. */
+/** A peer process with which a hello exchange has succeeded. */
 interface Session {
   readonly member: SimMember;
   readonly life: number;
@@ -36,16 +37,16 @@ interface Session {
 
 interface Peer {
   urls: readonly string[];
-  /** Frames go there. */
+  /** The session for outgoing frames. */
   session: Session | null;
-  /** A hello is on its way, and is not repeated before then. */
+  /** When the pending hello was sent. It is not repeated within `HELLO_MS`. */
   greetedMs: number;
   calls: CallLink | null;
-  /** When the last frame arrives; without reordering the next comes behind it. */
+  /** The arrival time of the last frame. Unless it is reordered, the next frame arrives later. */
   lastArrivalMs: number;
 }
 
-/** How long the answer to a hello may take. */
+/** The timeout for a hello response. */
 const HELLO_MS = 1_000;
 
 export class SimPeerNetwork implements PeerNetwork {
@@ -53,7 +54,7 @@ export class SimPeerNetwork implements PeerNetwork {
   readonly #self: SimMember;
   readonly #side: PeerSide;
   readonly #peers = new Map<bigint, Peer>();
-  /** By member id: whose frames are let in. */
+  /** By member ID, the sessions whose frames are accepted. */
   readonly #incoming = new Map<bigint, Session>();
 
   constructor(world: PeersWorld, self: SimMember, side: PeerSide) {
@@ -62,12 +63,12 @@ export class SimPeerNetwork implements PeerNetwork {
     this.#side = side;
   }
 
-  /** Answers calls of gateways and members. */
+  /** The member's handlers for gateways and peers. */
   get side(): PeerSide {
     return this.#side;
   }
 
-  /** Is one of them where this member looks for peers? Those that moved may not be. */
+  /** Whether one of these members is at a known peer URL. A member that moved may not be. */
   findsOneOf(ids: readonly bigint[]): boolean {
     const urls = [...this.#peers.values()].flatMap((peer) => peer.urls);
     return urls.some((url) => ids.includes(this.#world.at(url)?.id ?? 0n));
@@ -94,7 +95,7 @@ export class SimPeerNetwork implements PeerNetwork {
     this.#self.reported();
   }
 
-  /** Time passes: connections that are gone are noticed, and those that are missing dialled. */
+  /** Detects lost sessions and dials peers that are not connected. */
   sweep(): void {
     for (const [id, peer] of this.#peers) {
       const { session } = peer;
@@ -106,7 +107,7 @@ export class SimPeerNetwork implements PeerNetwork {
     }
   }
 
-  /** Neither its process nor its will to hear us is gone, and it is not out of reach. */
+  /** Whether the peer's process is alive, is reachable and still accepts this member's frames. */
   #isThere({ member, life }: Session): boolean {
     if (member.host.life !== life || !this.#isOpen(member)) return false;
     return member.network?.hears(this.#self) === true;
@@ -131,7 +132,7 @@ export class SimPeerNetwork implements PeerNetwork {
     });
   }
 
-  /** Who answers at one of these URLs, tried in turn. */
+  /** Returns the first reachable member at these URLs. */
   #reached(urls: readonly string[]): SimMember | null {
     for (const url of urls) {
       const target = this.#world.at(url);
@@ -147,7 +148,7 @@ export class SimPeerNetwork implements PeerNetwork {
     return !network.isBlocked(host, target.host) && !network.isBlocked(target.host, host);
   }
 
-  /** Says hello and hears the answer, unless one of them gets lost. A wrong one at that place is let go. */
+  /** Exchanges hellos. `done` is not called if a message is lost or the wrong member responds. */
   #greet(
     id: bigint,
     target: SimMember,
@@ -198,7 +199,8 @@ export class SimPeerNetwork implements PeerNetwork {
       if (trace.isOn) {
         for (const m of messages) trace.line(host.name, `${describe(m)} to m${to}`);
       }
-      // A connection never repeats a frame. Raft bears it but for proposals, which would count twice.
+      // A real connection never duplicates a frame. Raft tolerates duplicates, except that a
+      // proposal would be applied twice.
       const mayRepeat = messages.every((m) => m.type !== MessageType.PROPOSE);
       network.send(host, session.member.host, atMs - timeline.nowMs, mayRepeat, () =>
         session.member.network?.receive(from, life, frame),
@@ -206,7 +208,7 @@ export class SimPeerNetwork implements PeerNetwork {
     }
   }
 
-  /** A frame of process `life` of a member; only of one whose hello was taken. */
+  /** Receives a frame, if the hello of that member and `generation` was accepted. */
   receive(from: bigint, life: number, frame: Uint8Array): void {
     const slot = this.#side.slotOf(from);
     if (slot === 0 || this.#incoming.get(from)?.life !== life) return;
@@ -224,7 +226,7 @@ export class SimPeerNetwork implements PeerNetwork {
     return peer.calls.opener;
   }
 
-  /** `MemberPorts.askMembers`: the first that can be reached tells, also if it is behind. */
+  /** Fetches the member list from the first reachable member, even if that list is stale. */
   askMembers: MemberPorts['askMembers'] = (urls, done) => {
     const { network } = this.#world.links;
     const target = this.#reached(urls);
@@ -250,7 +252,7 @@ export class SimPeerNetwork implements PeerNetwork {
   }
 }
 
-/** A raft message as a transcript shows it. */
+/** Formats a Raft message for the transcript. */
 function describe(m: RaftMessage): string {
   const entries = m.entries.length > 0 ? ` ${m.entries.length} entries` : '';
   const snapshot = m.snapshot === null ? '' : ` snapshot ${m.snapshot.index}`;

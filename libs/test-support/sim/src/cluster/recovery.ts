@@ -1,7 +1,7 @@
 /**
- * The liveness phase (C5): the world is whole again but for what is lost for good, and the cluster must
- * get well: one leader, everybody serves, what is lost is replaced, whoever was removed has stopped,
- * every door takes a write, all states are one and nothing stirs.
+ * The liveness phase (C5). All faults end, except for permanent losses. The cluster must then elect
+ * one leader, serve from every member, replace lost members, stop removed ones, accept a write at
+ * every endpoint, converge and stay stable.
  */
 import {
   MemberAddRequest,
@@ -22,7 +22,7 @@ import { clientURLs, peerURL } from './member-shape.js';
 import { Method, putRequest } from './requests.js';
 import { QUICK } from './scenario.js';
 
-/** A healed cluster is given so long for each step (true time). */
+/** The time limit for each step, in true time. */
 const SETTLE_MS = 60_000;
 const LOOK_MS = 100;
 
@@ -38,7 +38,7 @@ export class Recovery {
     cluster.isEnding = true;
     this.#heal();
     const { electionMs } = cluster;
-    // C5: a leader within 10 election timeouts; a member that replays its log takes its time.
+    // C5 allows 10 election timeouts. The extra time is for log replay.
     const leaderMs = 10 * electionMs + 10_000;
     return (
       this.#until('one leader that all follow', leaderMs, () => this.#hasLeader()) &&
@@ -73,7 +73,7 @@ export class Recovery {
     for (const gateway of gateways) {
       gateway.host.clock.thaw();
       gateway.host.resume();
-      // Its operator tells one anew that knew only members that are gone by now.
+      // An operator reconfigures a gateway whose known members have all been removed.
       if (!gateway.knowsOneOf(this.#configuredIds())) gateway.crash();
       gateway.start();
     }
@@ -108,13 +108,13 @@ export class Recovery {
     return `${parts.join(', ')}; waiting ${pending.join(' ')}; leases ${this.#cluster.oracle.leaseCount}`;
   }
 
-  /** Ids of the newest configuration that anybody has applied. */
+  /** Returns the IDs in the newest applied configuration. */
   #configuredIds(): readonly bigint[] {
     const { newest } = this.#cluster.oracle.configurations;
     return newest === null ? [] : idsOf(newest);
   }
 
-  /** Its members, but for those that are lost for good. */
+  /** Returns the members of that configuration, except those that are permanently lost. */
   #configured(): SimMember[] {
     const cluster = this.#cluster;
     const ids = this.#configuredIds();
@@ -136,7 +136,7 @@ export class Recovery {
     return this.#configured().every((m) => m.isServing);
   }
 
-  /** Space that was freed is there for others, whoever filled it before. */
+  /** Frees space and disarms the quota alarm, so that writes are accepted again. */
   #takesWritesAgain(): boolean {
     const cluster = this.#cluster;
     if ((cluster.scenario.member.quotaBytes ?? 0) === 0) return true;
@@ -161,7 +161,7 @@ export class Recovery {
     });
   }
 
-  /** An operator replaces who is lost for good: removes it and adds another under a new id. */
+  /** Removes permanently lost members and adds one with a new ID. */
   #replaceLost(): boolean {
     const cluster = this.#cluster;
     if (!cluster.scenario.changesMembers) return true;
@@ -182,7 +182,7 @@ export class Recovery {
     });
   }
 
-  /** One step after the other, each as often as it takes. */
+  /** Performs the next step of the replacement, and repeats until it is complete. */
   #operate(client: SimClient, lost: readonly bigint[], id: bigint): void {
     const again = (): void => client.host.after(300, () => this.#operate(client, lost, id));
     const ask = (label: string, method: string, body: Uint8Array): void =>
@@ -197,7 +197,7 @@ export class Recovery {
         if (gone !== undefined) {
           return ask('replace', Method.MEMBER_REMOVE, MemberRemoveRequest.encode({ ID: gone.ID }));
         }
-        // A place for a learner may be taken by one that was added before: it is promoted first.
+        // An earlier learner may count against the learner limit, so promote it first.
         if (learner !== undefined) {
           this.#cluster.launch(learner.ID);
           const body = MemberPromoteRequest.encode({ ID: learner.ID });
@@ -211,9 +211,9 @@ export class Recovery {
   }
 
   /**
-   * Whoever was removed has learnt of it and stopped (I26). One that only ever knew members that are gone
-   * as well, or where others were, hears of nothing any more: it
-   * has no leader, and takes no writes.
+   * Whether every removed member has stopped (I26). A member whose known peers have all left or
+   * moved cannot learn of its removal. It may keep running, because it has no leader and accepts no
+   * writes.
    */
   #leftStopped(): boolean {
     const { removed } = this.#cluster.oracle.configurations;
@@ -224,7 +224,7 @@ export class Recovery {
     });
   }
 
-  /** A write at every door that is open: each gateway, each voter. */
+  /** Writes through every gateway and every voter. */
   #probes(): boolean {
     const cluster = this.#cluster;
     const doors = [...cluster.gateways, ...this.#configured().filter((m) => this.#isVoter(m))];
@@ -233,7 +233,7 @@ export class Recovery {
       const client = cluster.newClient(`p${i}`, (endpoint) => endpoint === door);
       this.#write(client, door.host.name, 1, written);
     });
-    // A removal that was asked for before may take effect only now.
+    // An earlier removal request may take effect only now.
     const isDone = (door: (typeof doors)[number]): boolean =>
       written.has(door.host.name) || (door instanceof SimMember && door.isRemoved);
     return this.#until('a write at every door', SETTLE_MS, () => doors.every(isDone));
@@ -263,7 +263,9 @@ export class Recovery {
     return Math.max(...this.#configured().map((m) => m.replica?.term ?? 0));
   }
 
-  /** Nothing stirs any more: no new terms, all states are one, watchers have had their time. */
+  /**
+   * Checks that the term is stable and all states are equal, and gives watchers time to catch up.
+   */
   #staysWell(): boolean {
     const cluster = this.#cluster;
     const term = this.#term();

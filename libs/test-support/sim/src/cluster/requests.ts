@@ -1,4 +1,4 @@
-/** Requests of the workload, encoded, with plain arguments. */
+/** Request builders for the workload. */
 import { encodeUtf8 } from '@conclave/base';
 import {
   Compare,
@@ -88,7 +88,7 @@ export function deleteOp(key: string): RequestOp {
   });
 }
 
-/** Puts `value` if `expected` is there (null: nothing is), else reads. */
+/** Puts `value` if the key holds `expected` (null for absent), and reads the key otherwise. */
 export function casByValue(key: string, expected: string | null, value: string): TxnRequest {
   const compare =
     expected === null
@@ -104,7 +104,10 @@ export function casByValue(key: string, expected: string | null, value: string):
   });
 }
 
-/** Puts all values if each key was last changed at its `modRevision`, else reads the keys. Reads `also`. */
+/**
+ * Puts all values if each key still has its `modRevision`, and reads the keys otherwise. Both
+ * branches read `also`.
+ */
 export function putAllUnchanged(
   puts: readonly { readonly key: string; readonly modRevision: number; readonly value: string }[],
   also: readonly string[],
@@ -123,7 +126,7 @@ export function putAllUnchanged(
   });
 }
 
-/** Puts `value` if the key was last changed at `modRevision`, else reads. */
+/** Puts `value` if the key still has `modRevision`, and reads the key otherwise. */
 export function casByRevision(key: string, modRevision: number, value: string): TxnRequest {
   const compare = Compare.create({
     result: CompareResult.EQUAL,

@@ -1,8 +1,8 @@
-/** Members of whom nobody wants anything wake up rarely, and still know who leads. */
+/** Idle members wake up rarely, but must still maintain leadership. */
 import { Stage } from './testing/stage.js';
 
 test.each([1, 3])(
-  'members at rest keep their leader, and have another one soon after its death; seed %i',
+  'an idle cluster keeps its leader and replaces it quickly after a crash; seed %i',
   (seed) => {
     const stage = new Stage(seed, 3);
     stage.until('a leader', () => stage.leader !== undefined);

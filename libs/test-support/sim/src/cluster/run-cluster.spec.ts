@@ -11,14 +11,14 @@ function run(seed: number, durationMsMax: number, trace?: (line: string) => void
   return runScenario(scenario, trace === undefined ? {} : { trace });
 }
 
-test(`seeds ${FIRST} to ${FIRST + SEEDS - 1}, shortened, keep every promise`, () => {
+test(`shortened runs of seeds ${FIRST} to ${FIRST + SEEDS - 1} violate no invariant`, () => {
   for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
     const { exitCode, message, events } = run(seed, SHORT_MS);
     expect(exitCode === 0 ? '' : `seed ${seed}, event ${events}, ${message}`).toBe('');
   }
 }, 180_000);
 
-test('the same seed is the same run', () => {
+test('the same seed produces the same run', () => {
   for (const seed of [FIRST + 1, FIRST + 3]) {
     const first = run(seed, 1_500);
     const lines: string[] = [];

@@ -1,6 +1,6 @@
 /**
- * One run: chaos for as long as the scenario says, then the world heals and the cluster must get well
- * (C5), then the judges read what was recorded.
+ * Runs one scenario: injects faults for its duration, requires recovery (C5), and then checks the
+ * recorded history.
  */
 import { ExitCode } from '../failure.js';
 import type { Outcome, RunOptions } from '../outcome.js';
@@ -24,7 +24,7 @@ export function runScenario(scenario: Scenario, options: RunOptions = {}): Outco
   }
   const stuck = cluster.failure;
   if (until === undefined && (stuck === null || stuck.exitCode === ExitCode.LIVENESS)) {
-    // What was wrong before it got stuck tells more.
+    // A safety violation is more informative than the liveness failure that followed it.
     cluster.failure = null;
     judge(cluster, isWell);
     cluster.failure ??= stuck;

@@ -1,7 +1,7 @@
 /**
- * Everything that decides a run of whole clusters, drawn from a seed in swarm style: each family of
- * faults is in or out, so that some seeds have one kind only. Plain data: shrinking edits it, and the
- * same scenario is the same run.
+ * A scenario is plain data that fully determines a level 2 run, so the shrinker can edit it. It is
+ * drawn from a seed as in swarm testing: each kind of fault is enabled or disabled for the whole
+ * run.
  */
 import { Random } from '@conclave/base';
 import type { MemberShape } from './member-shape.js';
@@ -37,7 +37,7 @@ export const FAULTS = [
 ] as const;
 export type FaultKind = (typeof FAULTS)[number];
 
-/** A fault of the schedule. `salt` decides whom it hits and for how long. */
+/** A scheduled fault. `salt` seeds the choice of target and duration. */
 export interface Fault {
   readonly atMs: number;
   readonly kind: FaultKind;
@@ -48,57 +48,63 @@ export interface Scenario {
   readonly seed: number;
   readonly members: number;
   readonly gateways: number;
-  /** Clients of each kind. */
+  /** The number of clients of each kind. */
   readonly workers: number;
   readonly watchers: number;
   readonly leases: number;
   readonly lockers: number;
   readonly changesMembers: boolean;
   readonly movesLeader: boolean;
-  /** Members get other URLs. */
+  /** Whether members move to other URLs. */
   readonly movesMembers?: boolean;
-  /** Authentication goes on and off, and a user's rights come and go. */
+  /** Whether authentication is toggled and a user's permissions change. */
   readonly changesRights?: boolean;
-  /** Clients of the v2 keys. */
+  /** The number of v2 API clients. */
   readonly v2Clients?: number;
-  /** One fault at a time, each with newcomers, in place of `faults`. */
+  /** Whether `SingleFaultDriver` runs instead of `faults`. */
   readonly newcomers?: boolean;
-  /** Bytes that are written at once while a member is away; 0: none. */
+  /** Bytes written in bulk while a member is isolated. */
   readonly bulkBytes?: number;
-  /** Between two looks of the operator, about. */
+  /** The mean interval between operator actions. */
   readonly operatorPaceMs: number;
-  /** Virtual time under faults. */
+  /** The duration of the fault phase, in virtual time. */
   readonly durationMs: number;
-  /** By time. */
+  /** Sorted by time. */
   readonly faults: readonly Fault[];
   readonly network: NetworkShape;
   readonly member: MemberShape;
   readonly work: WorkShape;
-  /** Clocks run fast or slow by up to so many millionths. */
+  /** The maximum clock drift, in parts per million. */
   readonly driftPpm: number;
   readonly clientCreditBytes: number;
   readonly linkCreditBytes: number;
-  /** Processes are of two builds, drawn at each start: older ones know no whole Calls in one frame. */
+  /** Whether each process start picks one of two builds. The older build has no unary frames. */
   readonly mixesBuilds?: boolean;
-  /** Many clients watch the same range, and gateways keep so many bytes for those that share a watch. */
+  /**
+   * If positive, many clients watch the same range, and this is the gateways' buffer limit for
+   * shared watches.
+   */
   readonly crowdBytes?: number;
-  /** With so many linearizable reads under way, gateways share them out; missing: as production has it. */
+  /**
+   * The number of linearizable reads in flight at which gateways start to use followers. Defaults
+   * to the production value.
+   */
   readonly readsAtLeader?: number;
   readonly readerStallChance: number;
-  /** Directly at members only, at gateways only, or both. */
+  /** The endpoints that clients connect to. */
   readonly access: 'members' | 'gateways' | 'both';
 }
 
 export interface DrawOptions {
-  /** Runs are no longer than this under faults. */
+  /** The maximum duration of the fault phase. */
   readonly durationMsMax?: number;
-  /** Take the place of what was drawn, so that what is looked for is likelier. */
+  /** Overrides drawn values, to make a particular situation more likely. */
   readonly override?: Partial<Omit<Scenario, 'member' | 'faults'>>;
   readonly member?: Partial<MemberShape>;
   readonly kinds?: readonly FaultKind[];
 }
 
-/** So that a member that is away for a moment needs a snapshot, of many chunks. */
+/** Makes even a short outage require a snapshot of many chunks. */
 const LAGGING: Partial<MemberShape> = {
   snapshotCount: 5,
   catchUpEntries: 5,
@@ -106,7 +112,7 @@ const LAGGING: Partial<MemberShape> = {
   chunkBytes: 256,
 };
 
-/** A state of megabytes goes in larger pieces. */
+/** Larger chunks and segments for a state of several megabytes. */
 const BULKY: Partial<MemberShape> = {
   ...{ chunkBytes: 128 * 1024, segmentBytes: 1024 * 1024, quotaBytes: 0 },
 };
@@ -131,7 +137,7 @@ export function drawScenario(seed: number, options: DrawOptions = {}): Scenario 
   const durationMs = Math.min(drawn, options.durationMsMax ?? drawn);
   const faultEveryMs = 300 + random.below(3_000);
   const { override } = options;
-  // Of its own, so that what was drawn before stays as it was.
+  // A separate generator, so that newer options do not change the earlier draws.
   const late = new Random(seed ^ 0x5eed_0004);
   const isBulky = late.chance(0.1);
   const scenario: Scenario = {
@@ -174,7 +180,7 @@ export function drawScenario(seed: number, options: DrawOptions = {}): Scenario 
     readerStallChance: random.pick([0, 0.02, 0.2]),
     access: gateways === 0 ? 'members' : random.pick(['members', 'gateways', 'both', 'both']),
     movesMembers: late.chance(0.3),
-    // These worlds have none of the faults that somebody asked for.
+    // Single-fault scenarios would ignore the requested fault kinds.
     newcomers: late.chance(0.15) && members > 2 && options.kinds === undefined,
     bulkBytes: isBulky ? 3_000_000 : 0,
     changesRights: late.chance(0.3),
@@ -210,7 +216,7 @@ function drawMember(random: Random, late: Random): MemberShape {
   };
 }
 
-/** Nothing goes wrong but what `Newcomers` does. */
+/** Disables all faults except those of `SingleFaultDriver`. */
 function calm(scenario: Scenario): Scenario {
   return {
     ...scenario,

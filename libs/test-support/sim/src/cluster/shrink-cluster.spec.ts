@@ -4,7 +4,7 @@ import type { Outcome } from '../outcome.js';
 import { type Scenario, drawScenario } from './scenario.js';
 import { shrinkScenario } from './shrink-cluster.js';
 
-/** Fails if a follower is killed while a client writes and snapshots are frequent. */
+/** Fails if the scenario has a kill, a worker and frequent snapshots. */
 function failing({ faults, workers, member }: Scenario): Outcome {
   const fails = workers > 0 && member.snapshotCount === 5 && faults.some((f) => f.kind === 'kill');
   return {
@@ -15,7 +15,7 @@ function failing({ faults, workers, member }: Scenario): Outcome {
   };
 }
 
-test('what does not matter for a failure is left out, what matters stays', () => {
+test('removes everything that the failure does not depend on', () => {
   const faults: Scenario['faults'] = Array.from({ length: 20 }, (_, i) => ({
     ...{ atMs: i * 100, salt: i, kind: i === 7 ? 'kill' : 'pause' },
   }));
@@ -30,7 +30,7 @@ test('what does not matter for a failure is left out, what matters stays', () =>
   expect(runs).toBeLessThan(500);
 });
 
-test('a scenario that does not fail is left as it is', () => {
+test('leaves a passing scenario unchanged', () => {
   const scenario = { ...drawScenario(3), faults: [] };
   expect(shrinkScenario(scenario, 10, failing)).toMatchObject({ scenario, runs: 1 });
 });

@@ -1,10 +1,12 @@
-/** What is left out of a failing run of a cluster, and calmed: faults, time, clients, machines, settings. */
+/**
+ * Shrinks a failing level 2 scenario by reducing its faults, duration, clients, hosts and settings.
+ */
 import type { Outcome } from '../outcome.js';
 import { type ShrinkReport, Shrinker } from '../shrink.js';
 import { runScenario } from './run-cluster.js';
 import type { Scenario } from './scenario.js';
 
-/** In place of what was drawn, each by itself. */
+/** Simpler settings, each tried separately. */
 const CALMER: readonly Partial<Scenario>[] = [
   { changesMembers: false },
   { movesLeader: false },

@@ -11,7 +11,7 @@ import { Connection, type ConnectionPorts } from './connection.js';
 import type { Host } from './host.js';
 import type { SimMember } from './member.js';
 
-/** Chunks a stream takes before it asks its sender to wait. */
+/** The number of queued chunks at which the stream applies backpressure. */
 const CHUNKS_QUEUED_MAX = 4;
 
 export class SnapshotStream implements OutgoingStream {
@@ -31,7 +31,7 @@ export class SnapshotStream implements OutgoingStream {
     this.#events = events;
   }
 
-  /** Its hello was taken. */
+  /** Called when the receiver has accepted the hello. */
   connect(target: SimMember, from: bigint): void {
     if (this.#isClosedHere) return;
     const connection = new Connection(this.#links, this.#sender, target.host, {
@@ -55,7 +55,7 @@ export class SnapshotStream implements OutgoingStream {
     const connection = this.#connection;
     if (this.#isClosedHere || connection === null) return true;
     this.#queued++;
-    // Borrowed until return: encoded or copied at once.
+    // The data is only borrowed until this method returns.
     const copy = frame.type === 'snapshot-chunk' ? { ...frame, data: frame.data.slice() } : frame;
     connection.there.send(() => {
       if (!this.#isClosedThere && this.#receiver !== null) {

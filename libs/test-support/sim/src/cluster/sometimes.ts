@@ -1,6 +1,6 @@
 /**
- * What a large enough set of seeds must have seen, as beginnings of what is counted: a generator that
- * stops producing something is noticed, and so is a fault that never strikes.
+ * Prefixes of the coverage counters that a large enough set of seeds must hit. They reveal a
+ * generator or fault that has stopped working.
  */
 import { FAULTS } from './scenario.js';
 

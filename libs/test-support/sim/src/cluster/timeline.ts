@@ -1,6 +1,6 @@
 /**
- * Virtual time for whole processes: tasks in order of (time, the order they were asked in). Nothing
- * else moves time, so the same requests in the same order give the same course.
+ * Runs tasks in virtual time, ordered by time and then by insertion. Nothing else advances time, so
+ * the same inputs produce the same run.
  */
 import { assert, assertLe } from '@conclave/base';
 import { MS } from '../clock.js';
@@ -10,7 +10,7 @@ export class Timeline {
   readonly #queue = new EventQueue<() => void>();
   #executed = 0;
 
-  /** Milliseconds since the beginning of the run. */
+  /** Milliseconds since the start of the run. */
   get nowMs(): number {
     return this.#queue.now / MS;
   }
@@ -20,7 +20,7 @@ export class Timeline {
     return this.#queue.now;
   }
 
-  /** Events run so far: the clock of a trace. */
+  /** The number of events run so far, which identifies positions in a trace. */
   get executed(): number {
     return this.#executed;
   }
@@ -30,7 +30,7 @@ export class Timeline {
     this.#queue.push(this.#queue.now + Math.round(delayMs * MS), run);
   }
 
-  /** Runs the next event if it is due before `endMs`; false: none is. */
+  /** Runs the next event if it is due before `endMs`. Returns false if none is. */
   step(endMs: number): boolean {
     if (this.#queue.nextAt >= endMs * MS) return false;
     const run = this.#queue.pop();

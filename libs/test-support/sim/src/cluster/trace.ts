@@ -1,6 +1,6 @@
 /**
- * What happened, twice over: a running hash of everything, which two runs of one seed must share, and on
- * request lines that read like a protocol transcript.
+ * Records a run as a hash, which must be the same for every run of a seed, and optionally as a
+ * readable transcript.
  */
 import { TraceHash } from '../trace-hash.js';
 import type { Timeline } from './timeline.js';
@@ -19,7 +19,7 @@ export class Trace {
     return this.#hash.toString();
   }
 
-  /** True: lines are wanted, so it is worth making them. */
+  /** Whether a transcript is being printed. If not, callers can skip formatting. */
   get isOn(): boolean {
     return this.#print !== null;
   }
@@ -28,7 +28,7 @@ export class Trace {
     this.#hash.mix(n);
   }
 
-  /** An event worth a line: always part of the hash. */
+  /** Adds a line to the transcript and to the hash. Changing its text changes trace hashes. */
   note(who: string, what: string): void {
     for (let i = 0; i < who.length; i++) this.mix(who.charCodeAt(i));
     for (let i = 0; i < what.length; i++) this.mix(what.charCodeAt(i));
@@ -36,7 +36,7 @@ export class Trace {
     this.line(who, what);
   }
 
-  /** A line for readers only. */
+  /** Adds a line to the transcript only. */
   line(who: string, what: string): void {
     if (this.#print === null) return;
     const { executed, nowMs } = this.#timeline;

@@ -1,6 +1,6 @@
 /**
- * A client of the v2 keys: appends to one queue, each value once, and watches it as the edge does for who
- * asks over HTTP: from the next index on, again and again.
+ * A v2 API client. It appends unique values to one queue and watches that queue as the HTTP
+ * endpoint does, resuming from the next index.
  */
 import { Status, decodeUtf8 } from '@conclave/base';
 import { V2Request, V2Response } from '@conclave/wire';
@@ -38,7 +38,7 @@ export class V2Client {
     });
   }
 
-  /** `sight`: what was seen so far without a gap; null: a new look, from now on. */
+  /** Resumes after `observation`, or starts a new watch at the current index if it is null. */
   #watch(sight: QueueSight | null): void {
     this.#client.connect(() => this.#open(sight));
   }

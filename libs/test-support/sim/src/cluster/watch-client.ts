@@ -1,6 +1,6 @@
 /**
- * A client that watches: opens a stream, creates watchers from the past, the present and the future,
- * reads slowly at times, and takes up what broke off where it broke off.
+ * A client that opens watch streams with past, current and future start revisions. It sometimes
+ * reads slowly, and resumes watchers whose stream was lost.
  */
 import { type ClientCall, encodeUtf8 } from '@conclave/base';
 import { FilterType, WatchCreateRequest, WatchRequest, WatchResponse } from '@conclave/wire';
@@ -11,16 +11,16 @@ import { Method, prefixEnd } from './requests.js';
 
 export interface WatchShape {
   readonly watchersMax: number;
-  /** Ranges that clients watch. */
+  /** The key prefixes to watch. */
   readonly prefixes: readonly string[];
-  /** Chance per look that the reader stops reading for a while. */
+  /** The probability, per poll, that the client stops reading for a while. */
   readonly stallChance: number;
   readonly stallMs: number;
-  /** What a client that asked for fragments can take. */
+  /** The response size limit for a client that requested fragments. */
   readonly fragmentBytesMax: number;
 }
 
-/** A stream's life before the client goes elsewhere, at most. */
+/** The maximum random lifetime of a stream. */
 const STREAM_MS = 20_000;
 const LOOK_MS = 250;
 
@@ -28,7 +28,7 @@ export class WatchClient {
   readonly #client: SimClient;
   readonly #shape: WatchShape;
   readonly #records: WatchRecord[];
-  /** The highest revision it knows of, as a start for the next. */
+  /** The highest revision seen. New watchers start near it. */
   #revision = 1;
   #stream: Stream | null = null;
   #count = 0;
@@ -40,7 +40,7 @@ export class WatchClient {
     this.#begin();
   }
 
-  /** The run is ending: reads on, opens nothing more. */
+  /** Resumes reading at the end of the run. */
   settle(): void {
     this.#stream?.resume();
   }
@@ -123,10 +123,10 @@ export class WatchClient {
 class Stream {
   readonly #client: SimClient;
   readonly #records = new Map<number, WatchRecord>();
-  /** In the order of their creates: the answers come in that order. */
+  /** Watchers that await their `created` responses, which arrive in request order. */
   readonly #waiting: WatchRecord[] = [];
   readonly #seen: (revision: number) => void;
-  /** Responses being put together, by watcher. */
+  /** By watcher, the revision from which to resume. */
   readonly #next = new Map<WatchRecord, number>();
   #call: ClientCall | null = null;
   endText = '';
@@ -177,7 +177,10 @@ class Stream {
     return this.#call !== null;
   }
 
-  /** A create that goes on behind the last response of a watcher that was lost; null: there is none. */
+  /**
+   * Returns a request that resumes a lost watcher after its last response, or null if there is
+   * none.
+   */
   resumeOf(): WatchCreateRequest | null {
     const lost = [...this.#records.values()].find((r) => r.state === 'lost');
     if (lost === undefined) return null;
@@ -237,7 +240,7 @@ class Stream {
     }
     if (response.created) return this.#created(response, revision);
     if (response.watchId === -1) {
-      // Progress of the whole stream.
+      // A progress notification for the whole stream.
       world.coverage.count('watch progress of all');
       for (const record of this.#records.values()) this.#take(record, response);
       return;
@@ -247,8 +250,8 @@ class Stream {
   }
 
   /**
-   * One event goes whole, however large it is, and without fragments one revision; several only if they
-   * fit (I25).
+   * Checks the response size (I25). Only a single event, or a single revision if fragments are
+   * disabled, may exceed the limit.
    */
   #judgeSize({ watchId, events }: WatchResponse, bytes: number): void {
     if (bytes <= this.fragmentBytesMax) return;

@@ -1,6 +1,6 @@
 /**
- * A client that does one thing after the other: reads, writes, compares, compacts. Every value it
- * writes is unique, so each can be traced to one operation.
+ * A client that issues reads, writes, transactions and compactions one at a time. Every written
+ * value is unique, so it identifies its operation.
  */
 import { decodeUtf8 } from '@conclave/base';
 import {
@@ -35,12 +35,12 @@ export interface WorkShape {
   readonly registers: number;
   readonly counters: number;
   readonly thinkMs: number;
-  /** Bytes added to values at most. */
+  /** The maximum number of padding bytes in a value. */
   readonly paddingMax: number;
   readonly compacts: boolean;
 }
 
-/** Weights as etcd's own robustness tests have them, and a few kinds more. */
+/** The weights of etcd's robustness tests, plus a few more operations. */
 const WEIGHTS: readonly (readonly [string, number])[] = [
   ['get', 15],
   ['list', 10],
@@ -68,12 +68,12 @@ export class Worker {
   #sequence = 0;
   /** The highest revision it has seen. */
   #revision = 1;
-  /** What it last saw in each register; for comparisons that have a chance. */
+  /** The last value seen in each register, so that comparisons often succeed. */
   readonly #seen = new Map<string, string | null>();
-  /** Lists as it last saw them, by key; and the list in use of each lane. */
+  /** The last value seen of each list. `#generations` selects the current list of each lane. */
   readonly #lists = new Map<string, { readonly value: string; readonly modRevision: number }>();
   readonly #generations = [0, 0, 0];
-  /** What it has just got it often gets again: gateways keep answers. */
+  /** The key of the last get. It is often read again, to exercise gateway caches. */
   #again: string | null = null;
   readonly #counters = new Map<string, { readonly n: number; readonly modRevision: number }>();
 
@@ -194,7 +194,7 @@ export class Worker {
     if (random.chance(0.3)) options.limit = 1 + random.below(4);
     if (random.chance(0.3)) {
       options.sortOrder = random.pick([SortOrder.ASCEND, SortOrder.DESCEND]);
-      // By revision only: equal versions and values have no order of their own.
+      // Versions and values can tie, which leaves their order unspecified.
       options.sortTarget = random.pick([SortTarget.KEY, SortTarget.MOD]);
     }
     if (random.chance(0.2)) options.keysOnly = true;
@@ -270,7 +270,7 @@ export class Worker {
     });
   }
 
-  /** Of the keys put once: the registers are judged key by key, which a range would blur. */
+  /** Deletes only write-once keys, because the register checker does not handle range deletions. */
   #deleteRange(): void {
     const prefix = `u/${this.#client.host.name}/`;
     const { key, rangeEnd } = listRequest(prefix);
@@ -278,7 +278,7 @@ export class Worker {
     this.#call('delete range', Method.DELETE, body, () => undefined);
   }
 
-  /** Several keys at once, in one revision; or one read, one deleted. */
+  /** Writes several keys in one revision, and sometimes deletes another. */
   #txn(): void {
     const { random } = this.#client;
     const keys = new Set<string>();
@@ -315,7 +315,7 @@ export class Worker {
     });
   }
 
-  /** Raises a counter that all clients share; its value is the count and who made it. */
+  /** Increments a shared counter. Its value is the count followed by a unique suffix. */
   #count(): void {
     const key = `n/${this.#client.random.below(this.#shape.counters)}`;
     const seen = this.#counters.get(key) ?? { n: 0, modRevision: 0 };
@@ -338,7 +338,7 @@ export class Worker {
     });
   }
 
-  /** Appends to a list or two what nobody else appends, looking at another one on the way. */
+  /** Appends a unique element to one or two lists, and sometimes reads another list. */
   #append(): void {
     const { random, host } = this.#client;
     const lanes = [0, 1, 2];
@@ -371,7 +371,7 @@ export class Worker {
     });
   }
 
-  /** The list of a lane that is in use: a long one is left for the next. */
+  /** Returns the current list of a lane, and starts a new one once it is too long. */
   #listKey(lane: number): string {
     const generation = this.#generations[lane] as number;
     const key = `a/${lane}/${generation}`;
@@ -382,7 +382,7 @@ export class Worker {
 
   #compact(): void {
     const { random, world } = this.#client;
-    // Right at a deletion its tombstone is the last thing that stays.
+    // Compacting exactly at a deletion is an edge case: the tombstone must be retained.
     const isEdge = world.hints.deleted > 0 && random.chance(0.5);
     const back = Math.max(1, this.#revision - random.below(60));
     const revision = isEdge ? world.hints.deleted : back;

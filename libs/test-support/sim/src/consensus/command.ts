@@ -1,24 +1,26 @@
-/** What model clients propose, as the bytes of a log entry. Small and of fixed layout. */
+/** The commands that model clients propose, and their fixed-layout encoding in log entries. */
 import { assert } from '@conclave/base';
 
 export const Op = { PUT: 1, DELETE: 2, ADD: 3, CAS: 4, COMPACT: 5 } as const;
 export type Op = (typeof Op)[keyof typeof Op];
 
-/** One operation of a client's session: `sequence` rises with each, repeats keep theirs. */
+/**
+ * One operation in a client session. `sequence` increases with each operation; retries reuse it.
+ */
 export interface Command {
   readonly op: Op;
   readonly client: number;
   readonly sequence: number;
   readonly key: number;
-  /** The value put, the amount added, or the revision compacted at. */
+  /** The value to put, the amount to add, or the revision to compact at. */
   readonly value: number;
-  /** CAS: the modification revision the key must have. */
+  /** For CAS, the expected modification revision. */
   readonly expected: number;
 }
 
 export const COMMAND_BYTES = 13;
 
-/** `padding`: zero bytes behind, so that entries differ in size. */
+/** Appends `padding` zero bytes, so that entries vary in size. */
 export function encodeCommand(command: Command, padding: number): Uint8Array {
   const { op, client, sequence, key, value, expected } = command;
   assert(client < 0x100 && sequence < 0x1_0000 && key < 0x100, 'encodeCommand: fields fit');
@@ -45,7 +47,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
   };
 }
 
-/** Fields of an encoded command, without making an object. */
+/** Reads a field of an encoded command without allocating. */
 export function commandClient(bytes: Uint8Array): number {
   return bytes[1] as number;
 }

@@ -1,10 +1,12 @@
-/** Configurations between slots and the wire: at level 1 a member's id is its slot. */
+/**
+ * Converts configurations between slots and the wire format. At level 1, a member's ID is its slot.
+ */
 import type { SlotConfChange, SlotSnapshotMeta } from '@conclave/raft';
 import { type SnapshotMeta, decodeConfChange, encodeConfChange } from '@conclave/wire';
 
 const NO_BYTES = new Uint8Array(0);
 
-/** Without changes the entry is empty: leave the joint configuration. */
+/** No changes encode as an empty entry, which leaves the joint configuration. */
 export function encodeChange({ transition, changes }: SlotConfChange): Uint8Array {
   if (changes.length === 0) return NO_BYTES;
   const wire = changes.map(({ type, slot }) => ({ type, id: BigInt(slot) }));

@@ -1,53 +1,56 @@
 /**
- * The durable Raft log of one member as level 1 sees it, and its model: a disk with one group of
- * writes in flight, latency, stalls, failures, and crashes that lose what was not synced.
+ * The durable Raft log interface of level 1, and a model implementation. The model has one write
+ * group in flight, and simulates latency, stalls, failures and crashes.
  *
- * A group is written as a whole; a crash keeps a prefix of its writes, and of one that replaces the
- * log either all or nothing. What was completed is never lost, unless a fault says so.
+ * A crash preserves a prefix of the group's writes. A write that replaces the log is atomic. A
+ * completed write is lost only through an injected fault.
  */
 import { assert, assertLe, type Index, type Random, type Term } from '@conclave/base';
 import type { BadRead, Damage } from './raft-scenario.js';
 import type { Append, SlotConfState, SlotHardState, SlotSnapshotMeta } from '@conclave/raft';
 import type { Entry } from '@conclave/wire';
 
-/** What a log gives back at start. */
+/** The contents of a log at startup. */
 export interface Recovered {
   readonly hardState: SlotHardState;
   readonly cut: SlotSnapshotMeta;
   readonly entries: readonly Entry[];
 }
 
-/** A durable log. Callbacks come later, in order, and never after a crash. */
+/** A durable log. Callbacks run asynchronously, in order, and never after a crash. */
 export interface MemberStore {
   append(append: Append, done: () => void): void;
-  /** Everything up to `index` is given up. */
+  /** Discards the entries up to and including `index`. */
   cutTo(index: Index, term: Term, confState: SlotConfState, done: () => void): void;
-  /** Starts over behind `cut`. `publish` is called at the moment that decides: also at a crash. */
+  /**
+   * Replaces the log with an empty one after `cut`. `publish` is called when the switch becomes
+   * durable, which may be during a crash.
+   */
   reset(cut: SlotSnapshotMeta, publish: () => void, done: () => void): void;
   read(lo: Index, hi: Index, bytesMax: number, done: (entries: readonly Entry[]) => void): void;
   readonly appendsInFlight: number;
-  /** The process dies; `power`: the machine does too. */
+  /** Simulates a process crash, or a power loss if `power` is set. */
   crash(power: boolean): void;
-  /** Null: the log refuses to open. */
+  /** Returns null if the log cannot be opened. */
   recover(): Recovered | null;
-  /** The next write fails; the member must die of it. */
+  /** Fails the next write, which must be fatal to the member. */
   failNextWrite(): void;
-  /** Damages what is durable, while the process is down: never to be taken for what was written. */
+  /** Corrupts the durable data while the process is down. Corrupt data must never be served. */
   damage(how: Damage): void;
-  /** Set by `damage`; unset by whoever found everything there. */
+  /** Set by `damage`. The member clears it after recovering a complete log. */
   damaged: Damage | null;
-  /** The next read gives other bytes than were written; the member must notice and die. */
+  /** Corrupts the next read. The member must detect that and exit. */
   spoilNextRead(how: BadRead): void;
 }
 
 export interface DiskPorts {
-  /** Runs `task` after a delay, unless the process dies before. */
+  /** Runs `task` after a delay, unless the process dies first. */
   later(delayUs: number, task: () => void): void;
-  /** How long the next group takes, with stalls. */
+  /** Returns the latency of the next group, including stalls. */
   latencyUs(): number;
-  /** A write failed for good, or a read gave what was not written. */
+  /** Reports a failed write or a corrupt read. */
   fatal(): void;
-  /** Something happened that ought to happen sometimes. */
+  /** Increments a coverage counter. */
   see(name: string): void;
 }
 
@@ -77,7 +80,7 @@ export class ModelDisk implements MemberStore {
   #spoiled = false;
   appendsInFlight = 0;
 
-  /** `groupMax`: writes joined into one group at most. */
+  /** `groupMax` is the maximum number of writes in a group. */
   constructor(initial: Recovered, groupMax: number, random: Random, ports: DiskPorts) {
     this.#hardState = initial.hardState;
     this.#cut = initial.cut;
@@ -147,7 +150,7 @@ export class ModelDisk implements MemberStore {
     const group = this.#group;
     for (const write of group) this.#persist(write);
     this.#group = [];
-    // What follows is on its way before anybody acts on what is done.
+    // Start the next group before running the completion callbacks.
     this.#kick();
     for (const write of group) {
       if (write.type === 'append') this.appendsInFlight--;
@@ -208,7 +211,7 @@ export class ModelDisk implements MemberStore {
     this.#failing = true;
   }
 
-  /** Checksums and the mark beside the log tell, so it refuses to open. */
+  /** The model assumes that checksums and the log's mark detect all damage, so `recover` fails. */
   damage(how: Damage): void {
     this.damaged = how;
   }

@@ -1,6 +1,6 @@
 /**
- * Draws a scenario from a seed, swarm style: each family of faults is on or off for
- * the whole seed, so that some worlds know one kind of trouble only, and rare mixtures come up too.
+ * Draws a scenario from a seed as in swarm testing. Each family of faults is enabled or disabled
+ * for the whole run, which yields both single-fault runs and rare combinations.
  */
 import { Random } from '@conclave/base';
 import type {
@@ -14,15 +14,15 @@ import type {
 } from './raft-scenario.js';
 
 export interface DrawOptions {
-  /** Chaos at most this long, in milliseconds; for quick runs. */
+  /** The maximum duration of the fault phase, for quick runs. */
   readonly durationMsMax?: number;
-  /** The real log room in this share of the seeds. */
+  /** The fraction of seeds that use the production log. */
   readonly realLogShare?: number;
-  /** Without trouble of disks and clocks and without unusual behaviour of ports. */
+  /** Omits the additional disk and clock faults, and unusual port behavior. */
   readonly plain?: boolean;
 }
 
-/** Families of faults. */
+/** The enabled families of faults. */
 interface Families {
   readonly crash: boolean;
   readonly power: boolean;
@@ -73,7 +73,7 @@ export function drawScenario(seed: number, options: DrawOptions = {}): Scenario 
   return { seed, knobs, faults: all };
 }
 
-/** How much a member is given before it is asked what is to be done. */
+/** Draws how much input a member batches before it processes a Ready. */
 function drawTurns(r: Random) {
   return {
     turnUs: r.chance(0.25) ? r.pick([100, 5_000, 50_000]) : 0,
@@ -96,7 +96,7 @@ function drawReports(r: Random, { durationMs, voters, spares }: Knobs): Fault[] 
   }));
 }
 
-/** Points where the code under test may be made to behave unusually; most worlds have none. */
+/** Draws unusual but legal port behavior. Most scenarios have none. */
 function drawMore(r: Random) {
   const on = (): boolean => r.chance(0.25);
   return {
@@ -107,7 +107,7 @@ function drawMore(r: Random) {
   };
 }
 
-/** Trouble of disks and clocks, beside all other faults and with chance of its own. */
+/** Draws additional disk and clock faults from a separate generator. */
 function drawMoreFaults(r: Random, knobs: Knobs, families: Families): Fault[] {
   const faults: Fault[] = [];
   const timeoutMs = knobs.electionTicks * knobs.tickMs;
@@ -215,7 +215,7 @@ function drawFaults(r: Random, knobs: Knobs, families: Families): Fault[] {
   const slots = knobs.voters + knobs.spares;
   const node = (): number => (r.chance(0.4) ? 0 : 1 + r.below(slots));
   const timeoutMs = knobs.electionTicks * knobs.tickMs;
-  /** Short and long against an election timeout. */
+  /** Returns a duration that may be shorter or longer than an election timeout. */
   const span = (): number => 1 + Math.floor(timeoutMs * r.pick([0.05, 0.3, 1, 2, 5]));
   if (families.crash) {
     const crash = (at: number): Fault => ({ type: 'crash', at, node: node(), downMs: span() });
@@ -237,7 +237,7 @@ function drawFaults(r: Random, knobs: Knobs, families: Families): Fault[] {
     if (families.leaderPartition) {
       const side = (): 'both' | 'in' | 'out' => r.pick(['both', 'both', 'in', 'out']);
       makers.push((at) => ({ type: 'isolate-leader', at, forMs: span(), side: side() }));
-      // Long enough for another leader, short enough for the old one not to have given up.
+      // Long enough to elect a new leader, but short enough that the old one has not stepped down.
       const strand = (): number => Math.ceil(timeoutMs * (1 + r.fraction()));
       makers.push((at) => ({ type: 'strand-leader', at, forMs: strand() }));
     }
@@ -259,7 +259,7 @@ function schedule(
 ): Fault[] {
   const faults: Fault[] = [];
   const pace = timeoutMs * r.pick([0.5, 1, 3]);
-  // A quiet beginning now and then, so that there is something to lose.
+  // Some runs start without faults, so that there is data to lose.
   let at = r.chance(0.5) ? 2 * timeoutMs : 0;
   while (faults.length < FAULTS_MAX) {
     at += 1 + r.below(Math.floor(2 * pace) + 1);
@@ -272,13 +272,13 @@ function schedule(
 
 const FAULTS_MAX = 300;
 
-/** Within the budget: never more than a minority, and only where the voters stay the same. */
+/** Adds log damage on at most a minority. The caller must ensure that the voters never change. */
 function withLostLog(r: Random, knobs: Knobs, faults: Fault[], times = 1): Fault[] {
   const budget = Math.floor((knobs.voters - 1) / 2);
   if (budget === 0 || knobs.durationMs < 3_000) return faults;
   const lost: Fault[] = [];
   for (let n = 1 + r.below(budget); n > 0; n--) {
-    // What did no harm may happen again.
+    // Damage may be harmless, so it can be repeated.
     for (let k = 0; k < times; k++) {
       const at = 2_000 + r.below(knobs.durationMs - 2_000);
       lost.push({ type: 'lose-log', at, node: n, how: r.pick(DAMAGES) });
@@ -301,7 +301,7 @@ function drawAdmin(r: Random, at: number, slots: number): Fault {
   }
 }
 
-/** Halves, one alone, a bridge, a ring, any set of directions. */
+/** Draws a partition: two halves, an isolated member, a bridge, a ring, or random directions. */
 function drawPartition(r: Random, at: number, slots: number, forMs: number): Fault {
   const shape = r.below(5);
   const side: boolean[] = [];
@@ -334,7 +334,10 @@ function drawClog(r: Random, at: number, slots: number, forMs: number): Fault {
   return { type: 'clog', at, forMs, from, to };
 }
 
-/** Who was removed never comes back under the same slot; the leader decides what is possible. */
+/**
+ * Draws configuration changes, which the leader may reject. A removed slot is reused only if
+ * `returning` is set.
+ */
 function confChanges(r: Random, knobs: Knobs): (at: number) => Fault | null {
   const removed = new Set<number>();
   const slots = knobs.voters + knobs.spares;

@@ -1,4 +1,4 @@
-/** Carries out the faults of a scenario in a world, each at its time. */
+/** Injects the faults of a scenario on schedule. */
 import { assert, unreachable } from '@conclave/base';
 import type { RawNode, SlotConfChange } from '@conclave/raft';
 import { MS } from '../clock.js';
@@ -6,7 +6,7 @@ import type { RaftMember } from './raft-member.js';
 import type { Fault, Report } from './raft-scenario.js';
 import type { World } from './world.js';
 
-/** Puts all faults into the world's queue; `stop` makes those still to come void. */
+/** The constructor schedules all faults. `stop` cancels those that have not started. */
 export class FaultPlan {
   readonly #world: World;
   #stopped = false;
@@ -20,12 +20,12 @@ export class FaultPlan {
     }
   }
 
-  /** No more faults; those that last are undone by whoever stops them. */
+  /** Stops injecting faults. The caller must undo those that are still active. */
   stop(): void {
     this.#stopped = true;
   }
 
-  /** A fault ends by itself after a while, unless all have ended before. */
+  /** Schedules the end of a fault, unless the plan is stopped first. */
   #later(ms: number, task: () => void): void {
     this.#world.at(this.#world.now + ms * MS, () => {
       if (!this.#stopped) task();
@@ -161,8 +161,8 @@ export class FaultPlan {
     const leaves = change.changes.some(({ type, slot }) => type === 1 && slot === leader?.slot);
     const other = voters.find((slot) => slot !== leader?.slot);
     if (leaves && voters.length === 2 && other !== undefined) {
-      // As the api: whoever leads two voters lets the other one lead before it goes, or that one may
-      // wait for its vote for ever.
+      // As in the API, the leader of two voters transfers leadership before it is removed.
+      // Otherwise the other voter could wait forever for its vote.
       leader?.node.transferLeader(other);
       return;
     }
@@ -170,7 +170,7 @@ export class FaultPlan {
     member.changeMembers(change);
   }
 
-  /** Node 0 is whoever leads, or else the first that runs. */
+  /** Node 0 selects the leader, or the first running member if there is none. */
   #target(node: number): RaftMember | undefined {
     const world = this.#world;
     const member = node === 0 ? (world.leader ?? world.born.find((m) => m.alive)) : undefined;
@@ -205,7 +205,7 @@ export class FaultPlan {
     this.#cut(links, forMs);
   }
 
-  /** Late answers to an old leader: it must not take them for answers to what it asks now. */
+  /** Delays responses to an old leader, which must not match them to its newer requests. */
   #strandLeader(forMs: number): void {
     const world = this.#world;
     const { leader, born, network } = world;

@@ -1,6 +1,6 @@
 /**
- * How a world begins: the founders with the same first log, the oracle that knows it, and newcomers
- * with nothing at all.
+ * Creates the initial members, which share a log that the oracle also starts from, and new members,
+ * which start empty.
  */
 import type { Random } from '@conclave/base';
 import { EMPTY_CONF_STATE, type SlotConfState } from '@conclave/raft';
@@ -34,7 +34,7 @@ function votersOf(knobs: Knobs): SlotConfState {
   return { ...EMPTY_CONF_STATE, voters };
 }
 
-/** The log the founders share: their own addition, one after the other. */
+/** Returns the initial log, with one entry that adds each initial member. */
 function foundersLog(knobs: Knobs): Entry[] {
   const entries: Entry[] = [];
   for (let slot = 1; slot <= knobs.voters; slot++) {
@@ -44,7 +44,7 @@ function foundersLog(knobs: Knobs): Entry[] {
   return entries;
 }
 
-/** How all founders begin, and the judges that know it. */
+/** The state that all initial members start from, and the checkers initialized with it. */
 export interface Founding {
   readonly oracle: RaftOracle;
   readonly judge: RaftJudge;
@@ -77,7 +77,7 @@ export function found(scenario: Scenario): Founding {
   return { oracle, judge, initial, image: machine.image() };
 }
 
-/** What a member needs of its world. */
+/** The parts of the simulation that are needed to create a member. */
 export interface Surroundings {
   readonly scenario: Scenario;
   readonly seeds: Random;
@@ -94,7 +94,7 @@ export function createFounder(
   return createMember(slot, initial, image, around);
 }
 
-/** A member that was never anywhere: no configuration, no log. */
+/** Creates a member with no configuration and an empty log. */
 export function createNewcomer(slot: number, around: Surroundings): RaftMember {
   const { keys, clients } = around.scenario.knobs;
   const initial: Recovered = {

@@ -16,30 +16,38 @@ import type { World } from './world.js';
 
 const LEADER_TIMEOUTS = 10;
 const WRITE_TIMEOUTS = 20;
-/** Without PreVote a member with an old log and a fast clock keeps setting the others' timers back, so
- *  that each round is won by chance alone. */
+/**
+ * Without PreVote, a member with an old log and a fast clock keeps resetting the others' election
+ * timers, so elections succeed only by luck. This factor extends the limits.
+ */
 const WITHOUT_PRE_VOTE = 5;
-/** Terms must stand still for so long, all together within the second number. */
+/** The term must be stable for `QUIET_TIMEOUTS`, starting within `QUIET_WITHIN_TIMEOUTS`. */
 const QUIET_TIMEOUTS = 6;
 const QUIET_WITHIN_TIMEOUTS = 40;
 const EQUAL_WITHIN = 60 * SECOND;
 
 export class Healing {
   readonly #world: World;
-  /** One randomised election timeout at its longest. */
+  /** The longest randomized election timeout. */
   readonly #timeoutUs: number;
   readonly #begun: number;
   readonly #appliedBefore: number;
   #shape: HealShape = 'all';
-  /** Slots outside the core. */
+  /** Slots that remain faulty during recovery. */
   readonly #broken = new Set<number>();
   #phase: 'leader' | 'write' | 'quiet' | 'equal' | 'done' = 'leader';
   #quietTerm = 0;
   #quietSince = 0;
-  /** What the core's logs lacked of the longest when faults stopped, and how much of it has come since. */
+  /**
+   * The end of the longest healthy log when the write phase began. `#caughtUp` measures progress
+   * toward it.
+   */
   #backlogEnd = 0;
   #caughtUp = 0;
-  /** Timeouts in which it came on: with a window of one small message a long backlog takes its time. */
+  /**
+   * Timeouts during which the backlog shrank. A long backlog is slow with a window of one small
+   * message.
+   */
   #excused = 0;
 
   constructor(world: World, plan: FaultPlan) {
@@ -56,7 +64,7 @@ export class Healing {
     world.frozenUntil.fill(0);
     for (const member of world.born) member.pausedUntil = 0;
     if (knobs.mixed === true) {
-      // The upgrade ends: each process starts once more.
+      // Finish the upgrade by restarting every process.
       for (const member of world.born) world.crash(member, false);
     }
     for (const member of world.born) world.restart(member);
@@ -71,7 +79,7 @@ export class Healing {
     return this.#phase === 'done';
   }
 
-  /** Every configuration that some member is in must keep its quorum. */
+  /** Chooses what remains faulty. Every configuration in use must keep its quorum. */
   #choose(): void {
     const world = this.#world;
     const { healShape, preVote, checkQuorum } = world.scenario.knobs;
@@ -103,7 +111,7 @@ export class Healing {
   #break(): void {
     const { network, born, random } = this.#world;
     if (this.#shape === 'all') return;
-    // What is on its way would keep alive what is to be broken.
+    // Messages in flight would mask the faults that start now.
     for (const { slot } of born) network.resetAll(slot, true);
     if (this.#shape === 'minority-dead') {
       for (const slot of this.#broken) this.#endFor(this.#world.members[slot] as RaftMember);
@@ -126,7 +134,7 @@ export class Healing {
     }
   }
 
-  /** Dead for good, also where a failed disk was to bring it back. */
+  /** Stops a member permanently, even if a restart is already scheduled. */
   #endFor(member: RaftMember): void {
     this.#world.crash(member, false);
     this.#world.keptDown.add(member.slot);
@@ -173,7 +181,7 @@ export class Healing {
     }
   }
 
-  /** Timeouts that passed while the backlog from before the healing came on; no more than it is long. */
+  /** Returns the number of timeouts in which the backlog shrank, which is bounded by its length. */
   #catchUp(): number {
     const logs = this.#core().map((m) => m.node.lastIndex);
     if (this.#backlogEnd === 0) this.#backlogEnd = Math.max(...logs, 1);
@@ -183,7 +191,9 @@ export class Healing {
     return this.#excused;
   }
 
-  /** Who leads with a quorum behind it. One that it cannot reach may wait in a later term. */
+  /**
+   * Returns a leader that a quorum follows. A member that it cannot reach may have a later term.
+   */
   #leader(): RaftMember | undefined {
     const core = this.#core();
     return core.find(({ slot, node, confState }) => {
@@ -192,7 +202,7 @@ export class Healing {
     });
   }
 
-  /** Whoever is a member, as far as anybody knows, and not broken. */
+  /** Returns the running, healthy members of the newest applied configuration. */
   #core(): readonly RaftMember[] {
     const { born } = this.#world;
     let newest: RaftMember | undefined;
@@ -208,9 +218,9 @@ export class Healing {
   }
 
   /**
-   * What an operator does with processes that are no members any more. Without `stepDownOnRemoval` a
-   * removed leader goes on leading; without a lease a removed member that does not know it disturbs
-   * the others for ever (thesis 4.2.3). Those must be stopped; all others may run on.
+   * Stops removed members as an operator would. Without `stepDownOnRemoval`, a removed leader keeps
+   * leading. Without CheckQuorum, a member that has not learned of its removal disrupts the cluster
+   * forever (Raft thesis, 4.2.3). Other removed members may keep running.
    */
   #stopRemoved(): void {
     const world = this.#world;
@@ -227,7 +237,7 @@ export class Healing {
     }
   }
 
-  /** Who entered a joint configuration by hand leaves it by hand. */
+  /** Leaves a joint configuration that was entered without auto-leave. */
   #leaveJoint(leader: RaftMember): void {
     if (!isJoint(leader.confState) || leader.confState.autoLeave) return;
     leader.changeMembers({ transition: 0, changes: [] });
@@ -260,7 +270,7 @@ export class Healing {
     this.#phase = 'equal';
   }
 
-  /** All members of the leader's configuration that it can talk to. */
+  /** Whether all members that the leader can reach have converged on the oracle's state. */
   #isEqual(leader: RaftMember): boolean {
     const { oracle } = this.#world;
     if (leader.node.commit !== oracle.commit) return false;

@@ -1,4 +1,7 @@
-/** Level 1: Raft and its log around a model state machine. The same surface as level 2, for the runner. */
+/**
+ * Level 1 simulates Raft and its log with a model state machine. It has the same interface as level
+ * 2.
+ */
 export { type DrawOptions, drawScenario } from './draw-scenario.js';
 export { type Fault, type HealShape, type Knobs, type Scenario } from './raft-scenario.js';
 export { SOMETIMES } from './raft-sometimes.js';

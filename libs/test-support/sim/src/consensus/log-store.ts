@@ -1,6 +1,6 @@
 /**
- * The real log room as a member's store, on a model disk of bytes: segments, groups, mark, recovery.
- * Slower than `ModelDisk`, so only some worlds use it.
+ * A `MemberStore` that runs the production log on an in-memory disk. It is slower than `ModelDisk`,
+ * so only some scenarios use it.
  */
 import {
   assert,
@@ -21,9 +21,9 @@ import type { BadRead, Damage } from './raft-scenario.js';
 
 const SEGMENT_BYTES = 64 * 1024;
 const ENTRY_BYTES_MAX = 16 * 1024;
-/** The segment's own head; the first group comes behind it. */
+/** The size of the segment header, which precedes the first group. */
 const HEAD_BYTES = 4096;
-/** As much as one write of the file system's cache. */
+/** One page of the file system cache. */
 const MISPLACED_BYTES = 4096;
 const TICK_US = 25 * MS;
 const READ_BYTES_MAX = 1024 * 1024 * 1024;
@@ -33,7 +33,7 @@ export class LogStore implements MemberStore {
   readonly #time: TrueTime;
   readonly #disk: MemoryLogDisk;
   readonly #damageRandom: Random;
-  /** Files as they were when this life began. */
+  /** The file contents at the start of the current process. */
   #earlier = new Map<string, Uint8Array>();
   readonly #options: Parameters<typeof openLog>[1];
   #firstSegment = FIRST_SEGMENT;
@@ -41,7 +41,7 @@ export class LogStore implements MemberStore {
   damaged: Damage | null = null;
   appendsInFlight = 0;
 
-  /** A world's log never begins with entries. */
+  /** `initial` must have no entries. */
   constructor(
     slot: number,
     initial: Recovered,
@@ -162,7 +162,7 @@ export class LogStore implements MemberStore {
   failNextWrite(): void {
     this.#disk.inject = (operation) => {
       if (operation !== 'write') return null;
-      // The next one succeeds, as on Linux.
+      // Later writes succeed, as on Linux.
       this.#disk.inject = null;
       return { code: 'EIO', message: 'injected' };
     };
@@ -205,7 +205,7 @@ export class LogStore implements MemberStore {
     }
   }
 
-  /** Where the first group of the oldest segment was. */
+  /** Corrupts the first group of the oldest segment. */
   #makeHole(): void {
     const name = assertDefined(
       this.#disk.list().find((file) => file.endsWith('.log')),
@@ -214,7 +214,7 @@ export class LogStore implements MemberStore {
     for (let at = HEAD_BYTES; at < HEAD_BYTES + 64; at++) this.#disk.flip(name, at, 0xff);
   }
 
-  /** Somewhere below the last byte that was written; often in the head, where little things count. */
+  /** Returns a random offset in the written part of a file, with a bias toward the header. */
   #usedOffset(name: string): number {
     const bytes = this.#bytes(name);
     let end = bytes.length;

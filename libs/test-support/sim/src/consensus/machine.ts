@@ -1,15 +1,15 @@
 /**
- * The model state machine of level 1: a few keys with revisions, a counter, compaction, and sessions
- * that answer a repeated command from memory. Small enough to copy at each flush, rich enough that a
- * command applied twice, skipped or out of order shows in its hash.
+ * The model state machine of level 1. It has a few keys with revisions, compaction, and sessions
+ * that deduplicate retried commands. It is small enough to copy at every flush, and its hash
+ * changes if a command is repeated, skipped or reordered.
  *
- * Invariants: revision rises by one with each write that has an effect; compactRevision <= revision.
+ * Invariants: each effective write increments the revision by one; compactRevision <= revision.
  */
 import { assertLe } from '@conclave/base';
 import type { SlotConfState } from '@conclave/raft';
 import { COMMAND_BYTES, Op, get32 } from './command.js';
 
-/** The whole state at one applied index; never changed once made. */
+/** An immutable copy of the state at one applied index. */
 export interface Image {
   readonly index: number;
   readonly term: number;
@@ -31,11 +31,11 @@ export class ModelMachine {
   confState: SlotConfState;
   revision = 1;
   compactRevision = 0;
-  /** Over everything that was applied, in order, and its effects. */
+  /** A running hash of all applied entries and their effects. */
   hash = 0x1234_5678;
   values: Int32Array;
   modRevisions: Int32Array;
-  /** By client: the last sequence applied, and what it answered (revision, value, ok). */
+  /** By client, the last applied sequence number. `results` holds its (revision, value, ok). */
   sequences: Int32Array;
   results: Int32Array;
 
@@ -47,13 +47,13 @@ export class ModelMachine {
     this.confState = confState;
   }
 
-  /** The entry at `index` that is not a command (a leader's first, a configuration change). */
+  /** Applies an entry that is not a command: a leader's empty entry or a configuration change. */
   skip(index: number, term: number): void {
     this.#advance(index, term);
     this.#mix(term);
   }
 
-  /** Applies an encoded command; false if its session had it already. */
+  /** Applies an encoded command. Returns false if it is a duplicate. */
   apply(index: number, term: number, data: Uint8Array): boolean {
     this.#advance(index, term);
     assertLe(COMMAND_BYTES, data.length, 'ModelMachine.apply: a whole command');
@@ -124,7 +124,7 @@ export class ModelMachine {
     this.hash = (Math.imul(this.hash ^ x, 0x9e3779b1) + (this.hash >>> 13)) | 0;
   }
 
-  /** A hash of the state itself, however it came about. */
+  /** Returns a hash of the complete current state. */
   stateHash(): number {
     let h = Math.imul(this.revision, 0x85ebca6b) ^ this.compactRevision ^ this.hash;
     for (const part of [this.values, this.modRevisions, this.sequences, this.results]) {

@@ -1,4 +1,4 @@
-/** A fingerprint of what a message says: it is the same when it is sent and when it arrives. */
+/** Hashes a message, to detect modification between sending and delivery. */
 import type { RaftMessage } from '@conclave/wire';
 
 export function markOf(m: RaftMessage): number {

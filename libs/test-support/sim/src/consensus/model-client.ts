@@ -1,29 +1,29 @@
 /**
- * Model clients: each has a session and one operation at a time, asks a member, waits, and asks
- * another one with the same sequence number when nothing comes back. Their members answer in memory.
+ * A model client has a session and one operation at a time. After a timeout, it retries with the
+ * same sequence number, possibly at another member. Responses bypass the network.
  */
 import type { Random } from '@conclave/base';
 import { type Command, Op } from './command.js';
 import type { Asked } from './judges/history-judge.js';
 import type { Knobs } from './raft-scenario.js';
 
-/** Something a client wants done, over all its attempts. */
+/** A client operation, across all of its attempts. */
 export interface Operation {
   readonly command: Command;
   readonly asked: Asked;
   readonly read: boolean;
-  /** A write that moves the revision if it succeeds. */
+  /** Whether it increments the revision if it succeeds. */
   readonly writes: boolean;
 }
 
-/** What the world knows when an operation begins. */
+/** The cluster's progress when an operation starts. */
 export interface Present {
   readonly answered: number;
   readonly commit: number;
   readonly revision: number;
 }
 
-/** Attempts before a client gives up and leaves its operation's fate unknown. */
+/** After this many attempts, the client abandons the operation and its outcome is unknown. */
 const ATTEMPTS_MAX = 12;
 
 export class ModelClient {
@@ -32,10 +32,10 @@ export class ModelClient {
   readonly #random: Random;
   #sequence = 0;
   operation: Operation | null = null;
-  /** The member it asked last; 0 for none. */
+  /** The slot that received the last attempt, or 0. */
   asking = 0;
   attempts = 0;
-  /** Guards timers: a timer of an earlier attempt is void. */
+  /** Incremented to invalidate the timers of earlier attempts. */
   turn = 0;
 
   constructor(id: number, knobs: Knobs, random: Random) {
@@ -48,7 +48,7 @@ export class ModelClient {
     return this.attempts >= ATTEMPTS_MAX;
   }
 
-  /** What it does next; `readShare` of its operations read. */
+  /** Starts the next operation, which is a read with probability `readShare`. */
   begin(present: Present, readShare: number): Operation {
     const k = this.#knobs;
     const r = this.#random;
@@ -75,7 +75,7 @@ export class ModelClient {
     return this.operation;
   }
 
-  /** A read may be asked again as if it were new; a write stays what it was. */
+  /** Prepares a retry. A read counts as a new request; a write is unchanged. */
   again(present: Present): Operation {
     const operation = this.operation as Operation;
     if (!operation.read) return operation;
@@ -94,7 +94,7 @@ export class ModelClient {
     return (this.id << 16) | (this.#sequence & 0xffff);
   }
 
-  /** Whom to ask: mostly whoever seems to lead, now and then anybody. */
+  /** Picks the member to contact: usually the leader, and sometimes a random one. */
   choose(leader: number, members: readonly number[]): number {
     if (leader !== 0 && this.attempts < 3 && this.#random.chance(0.7)) return leader;
     return this.#random.pick(members);
@@ -104,13 +104,13 @@ export class ModelClient {
     return this.#knobs.paddingMax === 0 ? 0 : this.#random.below(this.#knobs.paddingMax);
   }
 
-  /** Pause before the next operation, or the next attempt, in microseconds. */
+  /** Returns the pause before the next operation, in microseconds. */
   thinkUs(): number {
     return 1 + this.#random.below(2 * this.#knobs.thinkMs * 1_000);
   }
 }
 
-/** As often as they stand here. */
+/** Repetitions act as weights. */
 const OPS: readonly Op[] = [
   Op.PUT,
   Op.PUT,

@@ -1,4 +1,4 @@
-/** The pieces of a world, alone: queue, clock, network, disk, machine, quorums. */
+/** Unit tests of the level 1 components: queue, clock, network, disk, state machine and quorums. */
 import { Random } from '@conclave/base';
 import { EMPTY_CONF_STATE } from '@conclave/raft';
 import { EntryType } from '@conclave/wire';
@@ -12,7 +12,7 @@ import { ModelMachine } from './machine.js';
 import { CALM_NETWORK, RaftNetwork } from './raft-network.js';
 
 describe('EventQueue', () => {
-  test('gives events in order of time, and of arrival among equals', () => {
+  test('orders events by time and then by insertion', () => {
     const random = new Random(Number(process.env['SEED'] ?? 5));
     const queue = new EventQueue<number>();
     const expected: { at: number; n: number }[] = [];
@@ -28,7 +28,7 @@ describe('EventQueue', () => {
     expect(queue.now).toBe(expected[999]?.at);
   });
 
-  test('refuses the past, and more than its bound', () => {
+  test('rejects events in the past and beyond its capacity', () => {
     const queue = new EventQueue<number>(2);
     queue.push(5, 1);
     queue.pop();
@@ -40,7 +40,7 @@ describe('EventQueue', () => {
 });
 
 describe('DriftingClock', () => {
-  test('runs fast or slow, keeps what it showed when its speed changes', () => {
+  test('drifts, and does not jump when its rate changes', () => {
     const time = { now: 0 };
     const clock = new DriftingClock(time, 100_000);
     time.now = 10 * SECOND;
@@ -51,7 +51,7 @@ describe('DriftingClock', () => {
     expect(clock.trueUs(9)).toBe(10);
   });
 
-  test('a step of the wall clock does not move the monotonic one', () => {
+  test('does not change monotonic time when the wall clock is stepped', () => {
     const clock = new DriftingClock({ now: SECOND }, 0, 5_000);
     clock.stepWall(-86_400_000);
     expect(clock.monotonicMs()).toBe(1_000);
@@ -66,7 +66,7 @@ describe('RaftNetwork', () => {
     return times;
   };
 
-  test('cuts one direction only, as often as it was cut', () => {
+  test('cuts one direction until every cut is undone', () => {
     const network = new RaftNetwork(3, CALM_NETWORK, new Random(1));
     network.cut(1, 2);
     network.cut(1, 2);
@@ -77,7 +77,7 @@ describe('RaftNetwork', () => {
     expect(arrivals(network, 0)).toHaveLength(1);
   });
 
-  test('keeps order on a link unless told otherwise', () => {
+  test('preserves order on a link unless reordering is enabled', () => {
     const ordered = new RaftNetwork(2, { ...CALM_NETWORK, delayMean: 1_000 }, new Random(3));
     const times = Array.from({ length: 200 }, (_, i) => arrivals(ordered, i)[0] as number);
     expect(times).toEqual([...times].sort((a, b) => a - b));
@@ -86,7 +86,7 @@ describe('RaftNetwork', () => {
     expect(loose).not.toEqual([...loose].sort((a, b) => a - b));
   });
 
-  test('holds a clogged link back, loses chosen types, doubles, and counts epochs', () => {
+  test('delays clogged links, drops message types, duplicates messages and counts epochs', () => {
     const network = new RaftNetwork(2, { ...CALM_NETWORK, duplicate: 1 }, new Random(1));
     network.clog(1, 2, 9_000_000);
     expect(arrivals(network, 0)).toEqual([9_000_000, 9_000_000]);
@@ -126,7 +126,7 @@ describe('ModelDisk', () => {
     return { disk, tasks, append, died: () => died };
   };
 
-  test('has one group in flight; what was completed survives, what follows may in part', () => {
+  test('keeps completed writes and a prefix of the group in flight after a crash', () => {
     const kept = new Set<number>();
     for (let seed = 1; seed < 40; seed++) {
       const { disk, tasks, append } = make(seed);
@@ -143,7 +143,7 @@ describe('ModelDisk', () => {
     expect([...kept].sort()).toEqual([1, 2, 3]);
   });
 
-  test('a failed write ends the process and reports nothing durable', () => {
+  test('treats a failed write as fatal and does not complete it', () => {
     const { disk, tasks, append, died } = make(1);
     disk.failNextWrite();
     append(1, () => {
@@ -153,7 +153,7 @@ describe('ModelDisk', () => {
     expect(died()).toBe(1);
   });
 
-  test('a read of other bytes than were written ends the process and gives nothing', () => {
+  test('treats a corrupt read as fatal and returns no entries', () => {
     const { disk, tasks, append, died } = make(1);
     append(1, () => undefined);
     tasks.shift()?.();
@@ -165,7 +165,7 @@ describe('ModelDisk', () => {
     expect(died()).toBe(1);
   });
 
-  test('a damaged log does not open', () => {
+  test('does not open a damaged log', () => {
     const { disk } = make(1);
     disk.crash(true);
     disk.damage('hole');
@@ -208,7 +208,7 @@ describe('LogStore', () => {
     return { store, run, seen };
   };
 
-  test.each(['flip', 'stale', 'misplaced'] as const)('a read that is %s is noticed', (how) => {
+  test.each(['flip', 'stale', 'misplaced'] as const)('detects a corrupt read (%s)', (how) => {
     const { store, run, seen } = make(3);
     store.spoilNextRead(how);
     store.read(1, 5, 1_000, () => {
@@ -219,7 +219,7 @@ describe('LogStore', () => {
   });
 
   const damages = ['hole', 'flip', 'truncate', 'delete', 'rollback', 'misplaced'] as const;
-  test.each(damages)('a log with damage (%s) does not open, or gives what was written', (how) => {
+  test.each(damages)('rejects a damaged log (%s) or returns only written entries', (how) => {
     const outcomes = new Set<string>();
     for (let seed = 1; seed <= 30; seed++) {
       const { store } = make(seed);
@@ -243,14 +243,14 @@ describe('ModelMachine', () => {
       encodeCommand({ op, client: 0, sequence, key: 0, value, expected: 0 }, 5),
     );
 
-  test('applies a repeated command once and answers it from memory', () => {
+  test('applies a repeated command once and returns the cached result', () => {
     const machine = new ModelMachine(2, 1, EMPTY_CONF_STATE);
     expect(run(machine, 1, Op.ADD, 1)).toBe(true);
     expect(run(machine, 2, Op.ADD, 1)).toBe(false);
     expect([machine.values[0], machine.revision, machine.resultRevision(0)]).toEqual([1, 2, 2]);
   });
 
-  test('an image brings the whole state back', () => {
+  test('restores the complete state from an image', () => {
     const machine = new ModelMachine(2, 1, EMPTY_CONF_STATE);
     run(machine, 1, Op.PUT, 1, 7);
     const image = machine.image();
@@ -261,27 +261,27 @@ describe('ModelMachine', () => {
     expect(machine.stateHash()).toBe(before);
   });
 
-  test('a command survives its encoding', () => {
+  test('round-trips an encoded command', () => {
     const command = { op: Op.CAS, client: 9, sequence: 700, key: 3, value: -5, expected: 9e8 };
     expect(decodeCommand(encodeCommand(command, 3))).toEqual(command);
   });
 });
 
-describe('quorums by brute force', () => {
+describe('brute-force quorum checks', () => {
   const voters = (...slots: number[]) => ({ ...EMPTY_CONF_STATE, voters: slots });
 
-  test('half of an even number is none', () => {
+  test('exactly half of the voters is not a quorum', () => {
     expect(reachesQuorum(voters(1, 2, 3, 4), (s) => s <= 2)).toBe(false);
     expect(reachesQuorum(voters(1, 2, 3, 4), (s) => s <= 3)).toBe(true);
   });
 
-  test('a joint configuration needs both halves', () => {
+  test('a joint configuration requires both majorities', () => {
     const joint = { ...voters(1, 2, 3), votersOutgoing: [4, 5, 6] };
     expect(reachesQuorum(joint, (s) => s <= 3)).toBe(false);
     expect(reachesQuorum(joint, (s) => s !== 1 && s !== 4)).toBe(true);
   });
 
-  test('changes of one voter overlap, changes of two need not', () => {
+  test('quorums overlap after adding one voter, but not after adding two', () => {
     expect(quorumsOverlap(voters(1, 2, 3), voters(1, 2, 3, 4))).toBe(true);
     expect(quorumsOverlap(voters(1, 2, 3), voters(1, 2, 3, 4, 5))).toBe(false);
   });

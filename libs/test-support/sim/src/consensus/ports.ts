@@ -1,4 +1,4 @@
-/** What a member of the world may ask of the world around it. */
+/** The services that the simulation provides to a member. */
 import type { RaftEvent } from '@conclave/raft';
 import type { RaftMessage } from '@conclave/wire';
 import type { BoundsJudge } from './judges/bounds-judge.js';
@@ -7,7 +7,7 @@ import type { RaftJudge } from './judges/raft-judge.js';
 import type { Image } from './machine.js';
 import type { Operation } from './model-client.js';
 
-/** Labels of work that is done later, for the trace. */
+/** Kinds of deferred work. They are part of the trace hash. */
 export const Work = { DISK: 1, APPLY: 2, SNAPSHOT: 3, INSTALL: 4, TURN: 5 } as const;
 export type Work = (typeof Work)[keyof typeof Work];
 
@@ -15,24 +15,23 @@ export interface MemberPorts {
   readonly raftJudge: RaftJudge;
   readonly historyJudge: HistoryJudge;
   readonly boundsJudge: BoundsJudge;
-  /** Something happened that ought to happen sometimes. */
+  /** Increments a coverage counter. */
   see(name: string): void;
-  /** The world heals. */
+  /** Whether the recovery phase has started. */
   isCalm(): boolean;
-  /** A message leaves. */
   send(message: RaftMessage): void;
   event(slot: number, event: RaftEvent): void;
-  /** Runs `task` at the member after a delay, unless it dies before. */
+  /** Runs `task` in the member after a delay, unless it crashes first. */
   later(slot: number, work: Work, delayUs: number, task: () => void): void;
-  /** How long a batch to apply waits; 0: it is applied at once. */
+  /** Returns the delay before a batch is applied; 0 applies it immediately. */
   applyDelayUs(): number;
   diskLatencyUs(slot: number): number;
-  /** How much a read of the log gives, where so much is asked for. */
+  /** Returns the size limit for a log read, which may be less than requested. */
   readBytesMax(bytesMax: number): number;
-  /** A snapshot goes to another member: true once it is there, false if it got lost. */
+  /** Sends a snapshot to another member. `done` reports whether it arrived. */
   transfer(from: number, to: number, image: Image, done: (ok: boolean) => void): void;
-  /** An operation is over; `ok` false: it was not taken, or its fate is unknown. */
+  /** Ends an attempt. `ok` is false if it was rejected or its outcome is unknown. */
   finished(operation: Operation, ok: boolean): void;
-  /** The member's disk failed: it dies. */
+  /** Crashes the member after a disk failure. */
   fatal(slot: number): void;
 }

@@ -1,9 +1,9 @@
 /**
- * One member of a level 1 world: a real `RawNode` with a durable log, a model machine, and what the
- * replica room does around them: it carries each Ready out, applies in order, answers clients.
+ * A level 1 member: a production `RawNode` with a durable log and a model state machine. Like
+ * `replica`, it processes each Ready, applies entries in order, and installs snapshots.
  *
- * Invariants: messages that vouch for a write leave after it is durable; the state is flushed at or
- * behind what is applied, the log is cut at or before the flush.
+ * Invariants: a message that acknowledges a write is sent only after the write is durable; cut
+ * index <= flushed index <= applied index.
  */
 import { assert, assertEq, assertLt, type Index } from '@conclave/base';
 import {
@@ -24,10 +24,10 @@ import { type Image, ModelMachine } from './machine.js';
 import { type MemberPorts, Work } from './ports.js';
 import type { Knobs } from './raft-scenario.js';
 
-/** Snapshots received and not yet installed. */
+/** The maximum number of received snapshots that await installation. */
 const RECEIVED_MAX = 4;
 
-/** Readies that one event may lead to. */
+/** The maximum number of Readies that one event may cause. */
 const TURNS_MAX = 100_000;
 
 const EMPTY_ENTRY = Object.freeze({ type: EntryType.NORMAL, data: new Uint8Array(0) });
@@ -44,28 +44,28 @@ export class RaftMember {
   readonly store: MemberStore;
   readonly machine: ModelMachine;
   node: RawNode;
-  /** The settings of this life. */
+  /** The settings of the current process. */
   config: RaftConfig;
-  /** The state as flushed: what a crash leaves. */
+  /** The last flushed state, which survives a crash. */
   flushed: Image;
   alive = true;
-  /** Its log refused to open: it never comes back. */
+  /** Whether its log could not be recovered. It never restarts. */
   lost = false;
-  /** Counts the lives of the process; work of an earlier one is void. */
+  /** Incremented at each crash, which invalidates pending work. */
   run = 1;
-  /** Stopped (as by SIGSTOP) until then. */
+  /** The process is paused, as by SIGSTOP, until this time. */
   pausedUntil = 0;
-  /** What comes before then is acted on then. */
+  /** Input that arrives before this time is processed in one batch at this time. */
   turnEnd = 0;
   #applyQueue: Entry[] = [];
   #applyHead = 0;
   #applyQueueBytes = 0;
   #applyScheduled = false;
   #installing: SlotSnapshotMeta | null = null;
-  /** The image to switch to once all earlier appends are done. */
+  /** The image to switch to once all earlier appends have completed. */
   #switching: Image | null = null;
   #cutting = false;
-  /** Appends that are durable and not yet known to be. */
+  /** Durable appends whose completion has not been delivered yet. */
   #acks: Append[] = [];
   #received: Image[] = [];
   readonly #writes = new Map<number, Operation>();
@@ -103,8 +103,8 @@ export class RaftMember {
 
   #begin({ hardState, cut, entries }: Recovered, restarted = false): RawNode {
     const { index: applied, confState } = this.flushed;
-    // As the replica: the applied entry (for its term), what follows it, and the last in any case.
-    // Other versions may give more of what lies before.
+    // Like `replica`, pass the applied entry (for its term) and all later ones, and always at least
+    // the last entry. Other versions may pass more of the earlier entries.
     const more = this.#knobs.mixed === true ? this.config.seed & 6 : 0;
     const from = Math.max(0, Math.min(applied - cut.index, entries.length) - 1 - more);
     const initial = { hardState, cut, confState, applied, entries: entries.slice(from), restarted };
@@ -113,7 +113,10 @@ export class RaftMember {
     return new RawNode(this.config, initial, { event: (e) => ports.event(slot, e) });
   }
 
-  /** In a mixed world half of all lives are of another version, until the world heals. */
+  /**
+   * In a mixed-version scenario, half of all process starts use other settings until recovery
+   * begins.
+   */
   #configure(seed: number): RaftConfig {
     const k = this.#knobs;
     const usual = this.#usual(seed);
@@ -150,7 +153,7 @@ export class RaftMember {
     };
   }
 
-  /** The process dies: what is not durable is lost. */
+  /** Kills the process. Everything that is not durable is lost. */
   crash(power: boolean): void {
     assert(this.alive, 'crash: it runs');
     this.alive = false;
@@ -175,11 +178,11 @@ export class RaftMember {
     this.#waiting = [];
   }
 
-  /** A new life from what is durable; false if the log refuses. */
+  /** Restarts from durable state. Returns false if the log cannot be recovered. */
   restart(seed: number): boolean {
     assert(!this.alive, 'restart: it is down');
     const { damaged } = this.store;
-    // A hole before later writes is always noticed: what opens then is judged as any other log.
+    // A hole before later writes is always detected, so a log that opens gets the normal checks.
     const doubtful = damaged !== null && damaged !== 'hole';
     const recovered = this.store.recover();
     if (recovered === null || (doubtful && !this.#isWhole(recovered))) {
@@ -197,7 +200,7 @@ export class RaftMember {
     return true;
   }
 
-  /** A damaged log that opens is whole, or an earlier one, which the others know better. */
+  /** A damaged log that opens is either complete or an earlier state, which peers would detect. */
   #isWhole({ hardState, cut, entries }: Recovered): boolean {
     const last = cut.index + entries.length;
     const whole = this.#ports.raftJudge.isWhole(this.slot, hardState, last, entries);
@@ -205,7 +208,7 @@ export class RaftMember {
     return whole;
   }
 
-  /** Carries out everything the node wants done, until it wants nothing more. */
+  /** Processes Readies until there are none left. */
   drain(): void {
     for (let turns = 0; this.node.hasReady(); turns++) {
       assertLt(turns, TURNS_MAX, 'drain: an end in sight');
@@ -224,7 +227,7 @@ export class RaftMember {
       this.store.read(lo, hi, bytes, (entries) => this.node.entriesRead(id, entries));
     }
     if (committed.length > 0) {
-      // What is committed is judged before anybody acts on it.
+      // Check the commit before it has any effect.
       this.#ports.raftJudge.observe(this);
       this.#toApply(committed);
     }
@@ -247,7 +250,7 @@ export class RaftMember {
         return;
       }
       this.#acks.push(append);
-      // In order even where a pause that ended early shifts the tasks.
+      // The queue preserves order even if a pause that ended early reorders the tasks.
       this.#ports.later(this.slot, Work.DISK, ackDelayUs, () => {
         this.#appended(this.#acks.shift() as Append);
       });
@@ -326,7 +329,7 @@ export class RaftMember {
     this.#ports.boundsJudge.confChanged(this.slot, this.machine.confState);
   }
 
-  /** The state up to now becomes durable, and the log behind it may go. */
+  /** Makes the applied state durable and compacts the log. */
   flush(): void {
     if (this.#installing !== null || this.machine.index === this.flushed.index) return;
     this.flushed = this.machine.image();
@@ -339,7 +342,8 @@ export class RaftMember {
     const { slot } = this;
     const term = this.#ports.raftJudge.termAt(slot, index);
     this.#cutting = true;
-    // What the cut carries is the configuration as of the flush: it is only read beside the state.
+    // The cut stores the configuration as of the flush, because it is only read together with that
+    // state.
     this.store.cutTo(index, term, this.flushed.confState, () => {
       this.#cutting = false;
       this.node.logCut(index, term);
@@ -374,7 +378,7 @@ export class RaftMember {
     this.#switchIfIdle();
   }
 
-  /** Earlier appends are finished first, as the replica does. */
+  /** Like `replica`, waits for earlier appends to complete first. */
   #switchIfIdle(): void {
     const meta = this.#installing;
     const image = this.#switching;
@@ -402,7 +406,9 @@ export class RaftMember {
 
   // Clients.
 
-  /** Takes a command; `finished` comes later, whatever becomes of it. */
+  /**
+   * Proposes a command. `finished` is called when it is applied or rejected, or the member crashes.
+   */
   propose(operation: Operation, padding: number): void {
     const data = encodeCommand(operation.command, padding);
     const entries = [{ type: EntryType.NORMAL, data }];
@@ -428,7 +434,7 @@ export class RaftMember {
     this.#ports.historyJudge.staleReadAnswered(asked, this.machine.revision, value);
   }
 
-  /** The client has given up waiting here. */
+  /** Drops an operation whose client has timed out. */
   forget(operation: Operation): void {
     const { client } = operation.command;
     if (this.#writes.get(client) === operation) this.#writes.delete(client);
@@ -488,7 +494,7 @@ export class RaftMember {
     }
   }
 
-  // What the world does to it.
+  // Inputs from the simulation.
 
   step(message: RaftMessage): void {
     this.node.step(message, message.snapshot === null ? null : toSlotMeta(message.snapshot));

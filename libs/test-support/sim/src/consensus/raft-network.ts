@@ -1,28 +1,31 @@
 /**
- * A network between members, as a judge of fates: for each message it says when copies of it arrive.
- * It holds no messages; the world puts them in its event queue.
+ * Decides when, and how many times, each message arrives. The simulation's event queue holds the
+ * messages.
  *
- * A link is a direction between two members. It can be cut, clogged (held back until a time, then all
- * at once), lossy, doubling, slow, or out of order; each connection (a pair of links) has an epoch,
- * and a message whose connection was reset meanwhile is lost.
+ * A link is one direction between two members. It can be cut or clogged (held until a given time),
+ * and it can drop, duplicate, delay and reorder messages. Each link has an epoch; a message is lost
+ * if the epoch changes while it is in flight.
  */
 import { assert, type Random } from '@conclave/base';
 import { MS, SECOND } from '../clock.js';
 
 export interface NetworkOptions {
-  /** Smallest delay and mean of the exponential part, in microseconds. */
+  /** The minimum delay and the mean of the exponential part, in microseconds. */
   readonly delayMin: number;
   readonly delayMean: number;
   /** Probabilities. */
   readonly drop: number;
   readonly duplicate: number;
-  /** A copy arrives again up to 10 s later. */
+  /** The probability that a copy arrives up to 10 s later. */
   readonly replay: number;
-  /** Without: what is sent first on a link arrives first. */
+  /** If false, each link delivers in order. */
   readonly reorder: boolean;
 }
 
-/** Quantiles of the exponential distribution of mean 1,000, so that no float function is needed. */
+/**
+ * Quantiles of the exponential distribution with mean 1,000. A table avoids floating-point
+ * functions.
+ */
 const EXPONENTIAL: readonly number[] = [
   16, 48, 81, 116, 151, 188, 226, 266, 307, 350, 395, 442, 491, 542, 596, 653, 714, 778, 846, 919,
   998, 1083, 1175, 1276, 1387, 1512, 1653, 1816, 2010, 2250, 2577, 3100, 4159,
@@ -34,9 +37,9 @@ export class RaftNetwork {
   readonly #random: Random;
   readonly #size: number;
   options: NetworkOptions;
-  /** By link: how many faults cut it now. */
+  /** By link, the number of active cuts. */
   readonly #cuts: Int32Array;
-  /** By link: bits of the message types that are lost. */
+  /** By link, a bit mask of the message types to drop. */
   readonly #typeCuts: Int32Array;
   readonly #clogs: Float64Array;
   readonly #epochs: Int32Array;
@@ -81,7 +84,7 @@ export class RaftNetwork {
     this.#cuts[link] = (this.#cuts[link] as number) - 1;
   }
 
-  /** Messages of the types in `mask` (bit number = type) are lost from now on. */
+  /** Drops the message types in `mask` (bit number = type) from now on. */
   cutTypes(from: number, to: number, mask: number): void {
     this.#typeCuts[this.#link(from, to)] = mask;
   }
@@ -90,7 +93,7 @@ export class RaftNetwork {
     this.#clogs[this.#link(from, to)] = until;
   }
 
-  /** Both directions lose what is on its way. */
+  /** Drops the messages in flight in both directions. */
   reset(a: number, b: number): void {
     for (const link of [this.#link(a, b), this.#link(b, a)]) {
       this.#epochs[link] = (this.#epochs[link] as number) + 1;
@@ -98,7 +101,7 @@ export class RaftNetwork {
     }
   }
 
-  /** A process died: what is on its way to it, and, with `outbound`, from it, is lost. */
+  /** Drops the messages in flight to `member`, and also those from it if `outbound` is set. */
   resetAll(member: number, outbound: boolean): void {
     for (let other = 1; other < this.#size; other++) {
       const inbound = this.#link(other, member);
@@ -113,7 +116,7 @@ export class RaftNetwork {
     return this.#epochs[this.#link(from, to)] as number;
   }
 
-  /** All faults end; what is on its way stays so. */
+  /** Ends all faults. Messages in flight are not affected. */
   heal(options: NetworkOptions): void {
     this.#cuts.fill(0);
     this.#typeCuts.fill(0);
@@ -121,7 +124,7 @@ export class RaftNetwork {
     this.options = options;
   }
 
-  /** Calls `arrive` with the time of each copy: none, one, or several. */
+  /** Calls `arrive` with the arrival time of each copy, of which there may be none or several. */
   route(
     from: number,
     to: number,
@@ -171,7 +174,7 @@ export class RaftNetwork {
   }
 }
 
-/** What a healthy network does. */
+/** The options of a healthy network. */
 export const CALM_NETWORK: NetworkOptions = Object.freeze({
   delayMin: 100,
   delayMean: 1 * MS,

@@ -1,24 +1,24 @@
 /**
- * A scenario: everything that decides a run, as plain data. Drawn from a seed, or read from a small
- * script; shrinking edits it. Same scenario, same run.
+ * A scenario is plain data that fully determines a level 1 run. It is drawn from a seed or read
+ * from a script, and the shrinker edits it.
  */
 import { assert, assertLe } from '@conclave/base';
 import type { ConfChangeType } from '@conclave/wire';
 
-/** The numbers of one world. Times are in milliseconds. */
+/** The parameters of a scenario. */
 export interface Knobs {
-  /** Voters at birth: slots 1 to `voters`. */
+  /** The number of initial voters, in slots 1 to `voters`. */
   readonly voters: number;
-  /** Slots behind them that may join later. */
+  /** The number of further slots that may join later. */
   readonly spares: number;
-  /** Founders begin with their own addition in the log, instead of behind a cut. */
+  /** Whether the log starts with the entries that add the initial members, instead of a cut. */
   readonly foundersInLog: boolean;
   readonly clients: number;
   readonly keys: number;
   readonly thinkMs: number;
   readonly readShare: number;
   readonly paddingMax: number;
-  /** Chaos lasts this long; then the world heals and must make progress. */
+  /** The duration of the fault phase. The cluster must make progress afterwards. */
   readonly durationMs: number;
   readonly tickMs: number;
   readonly electionTicks: number;
@@ -41,37 +41,39 @@ export interface Knobs {
   readonly duplicate: number;
   readonly replay: number;
   readonly reorder: boolean;
-  /** Frames on their way to a member that dies reach its next life. */
+  /** Whether frames in flight to a crashed member can reach it after its restart. */
   readonly staleFrames: boolean;
   readonly diskMeanUs: number;
   readonly diskGroupMax: number;
   readonly applyDelayUs: number;
   readonly applyBatch: number;
-  /** Applied entries between two flushes of the state, and kept in the log behind a flush. */
+  /** Applied entries between flushes. `keepEntries` of them stay in the log after a flush. */
   readonly flushEvery: number;
   readonly keepEntries: number;
   readonly snapshotMs: number;
-  /** Use the real log room over a model disk of bytes. */
+  /** Whether to run the production log on an in-memory disk. */
   readonly realLog: boolean;
-  /** Bytes of a segment of the real log; 64 KiB if not said. */
+  /** The segment size of the production log. Defaults to 64 KiB. */
   readonly segmentBytes?: number;
-  /** Between a sync and the moment the member hears of it; always the same, so order holds. */
+  /**
+   * The delay between a sync and its completion callback. It is constant, which preserves order.
+   */
   readonly ackDelayUs?: number;
-  /** A read of the log gives one entry where more would fit, with this chance. */
+  /** The probability that a log read returns only one entry although more would fit. */
   readonly shortReads?: number;
-  /** Some lives of a process run with other settings, as in the middle of an upgrade. */
+  /** Whether some processes run with other settings, as during a rolling upgrade. */
   readonly mixed?: boolean;
-  /** What reaches a member within so long is one turn: it acts on all of it together, at its end. */
+  /** The duration of an event-loop iteration. A member processes all of its input at the end. */
   readonly turnUs?: number;
-  /** Entries of each proposal; all but the last are empty. */
+  /** Entries per proposal. All but the last are empty. */
   readonly proposalEntries?: number;
-  /** Whoever was removed may be added again, with the log it has. */
+  /** Whether a removed member may be added again with its existing log. */
   readonly returning?: boolean;
-  /** What stays broken when the world heals. */
+  /** What remains faulty during recovery. */
   readonly healShape: HealShape;
 }
 
-/** `all`: nothing. The others leave a minority (or one link) broken for good. */
+/** `all` heals everything. The others leave a minority, or one link, permanently faulty. */
 export type HealShape =
   | 'all'
   | 'minority-dead'
@@ -80,16 +82,16 @@ export type HealShape =
   | 'minority-mute'
   | 'one-link';
 
-/** What can have become of a log while nobody looked. */
+/** Kinds of damage to the log of a stopped member. */
 export type Damage = 'hole' | 'flip' | 'truncate' | 'delete' | 'rollback' | 'misplaced';
 
-/** A bit is another one; nothing was ever written there; the bytes of another place. */
+/** A corrupt read returns a flipped bit, unwritten zeros, or bytes from another offset. */
 export type BadRead = 'flip' | 'stale' | 'misplaced';
 
-/** Of connections, and of snapshots under way. */
+/** A transport report about a connection or a snapshot transfer. */
 export type Report = 'reachable' | 'unreachable' | 'snapshot-sent' | 'snapshot-lost';
 
-/** `node` 0 means: whoever leads then. Times are in milliseconds from the beginning. */
+/** `node` 0 selects the current leader. Times are in milliseconds from the start of the run. */
 export type Fault =
   | { readonly type: 'crash'; readonly at: number; readonly node: number; readonly downMs: number }
   | { readonly type: 'power-loss'; readonly at: number; readonly downMs: number }
@@ -108,7 +110,7 @@ export type Fault =
       readonly side: 'both' | 'in' | 'out';
     }
   | {
-      /** What the leader is sent is held back and comes all at once; soon it is not heard either. */
+      /** Delays all messages to the leader, and soon drops its outgoing messages too. */
       readonly type: 'strand-leader';
       readonly at: number;
       readonly forMs: number;
@@ -136,21 +138,21 @@ export type Fault =
   | { readonly type: 'eio'; readonly at: number; readonly node: number }
   | { readonly type: 'enospc'; readonly at: number; readonly node: number; readonly forMs: number }
   | {
-      /** The machine dies, and its disk does not bring back what was written. */
+      /** A power loss that damages the log. */
       readonly type: 'lose-log';
       readonly at: number;
       readonly node: number;
       readonly how?: Damage;
     }
   | {
-      /** One read of the log gives other bytes than those on the disk. */
+      /** One log read returns corrupt data. */
       readonly type: 'bad-read';
       readonly at: number;
       readonly node: number;
       readonly how: BadRead;
     }
   | {
-      /** The clock stands still, while the process goes on. */
+      /** The clock stops while the process keeps running. */
       readonly type: 'freeze-clock';
       readonly at: number;
       readonly node: number;
@@ -160,17 +162,17 @@ export type Fault =
       readonly type: 'clock-rate';
       readonly at: number;
       readonly node: number;
-      /** Millionths by which the clock is fast from now on. */
+      /** The new drift, in parts per million. */
       readonly ppm: number;
     }
   | { readonly type: 'transfer'; readonly at: number; readonly to: number }
-  /** A member asks its leader to hand over to it. */
+  /** A member requests a leadership transfer to itself. */
   | { readonly type: 'ask-transfer'; readonly at: number; readonly node: number }
   | { readonly type: 'campaign'; readonly at: number; readonly node: number }
   | { readonly type: 'forget-leader'; readonly at: number; readonly node: number }
   | { readonly type: 'compact'; readonly at: number; readonly node: number }
   | {
-      /** What a member is told of another one, true or not. */
+      /** A transport report about another member, which may be false. */
       readonly type: 'report';
       readonly at: number;
       readonly node: number;
@@ -188,15 +190,15 @@ export type Fault =
     };
 
 export interface Scenario {
-  /** What it shows; for scripts that are kept. */
+  /** The name of a saved regression script. */
   readonly name?: string;
   readonly seed: number;
   readonly knobs: Knobs;
-  /** In order of time. */
+  /** Sorted by time. */
   readonly faults: readonly Fault[];
 }
 
-/** A scenario from outside (a script) is checked before it runs. */
+/** Validates a scenario, which may come from a script. */
 export function checkScenario({ knobs, faults }: Scenario): void {
   assertLe(1, knobs.voters, 'scenario: voters');
   assertLe(knobs.voters + knobs.spares, MEMBERS_MAX, 'scenario: members');

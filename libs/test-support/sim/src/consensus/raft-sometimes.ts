@@ -1,4 +1,7 @@
-/** What a large enough set of worlds must have seen, and how the events of Raft are counted there. */
+/**
+ * The coverage counters that a large enough set of seeds must hit, and the counter names of Raft
+ * events.
+ */
 import type { RaftEvent } from '@conclave/raft';
 
 export const SOMETIMES = [

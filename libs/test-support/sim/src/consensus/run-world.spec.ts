@@ -1,4 +1,4 @@
-/** Level 1 worlds: a hundred short ones, and that a seed tells the whole run. */
+/** Runs a hundred short level 1 scenarios and checks determinism. */
 import { Coverage } from '../coverage.js';
 import { drawScenario } from './draw-scenario.js';
 import { ExitCode } from '../failure.js';
@@ -13,7 +13,7 @@ function short(seed: number): Outcome {
   return runScenario(drawScenario(seed, { durationMsMax: DURATION_MS }));
 }
 
-describe('worlds of level 1', () => {
+describe('level 1 scenarios', () => {
   const one = process.env['SEED'];
   const first = one === undefined ? 1 : Number(one);
   const count = one === undefined ? Number(process.env['SEEDS'] ?? 100) : 1;
@@ -27,23 +27,23 @@ describe('worlds of level 1', () => {
       for (const [name, times] of outcome.coverage.counts) seen.count(name, times);
     }
     if (count < 100) return;
-    // A world in which nothing happens proves nothing.
+    // Make sure that the scenarios exercise the interesting paths.
     for (const name of ['role:leader', 'log-truncated', 'snapshot:installed', 'conf-changed']) {
       expect({ name, seen: (seen.counts.get(name) ?? 0) > 3 }).toEqual({ name, seen: true });
     }
   }, 120_000);
 
-  test('the same seed leads to the same trace hash', () => {
+  test('the same seed produces the same trace hash', () => {
     for (let seed = 1_000; seed < 1_020; seed++) {
       expect(short(seed).hash).toBe(short(seed).hash);
     }
   }, 60_000);
 
-  test('different seeds lead to different trace hashes', () => {
+  test('different seeds produce different trace hashes', () => {
     expect(short(1).hash).not.toBe(short(2).hash);
   });
 
-  test('until stops after so many events, and trace tells them', () => {
+  test('stops after `until` events and traces them', () => {
     const lines: string[] = [];
     const scenario = drawScenario(3, { durationMsMax: DURATION_MS });
     const outcome = runScenario(scenario, { until: 300, trace: (line) => lines.push(line) });
@@ -53,7 +53,7 @@ describe('worlds of level 1', () => {
 });
 
 describe('shrinking', () => {
-  test('keeps only the fault that matters, and calms the rest', () => {
+  test('keeps only the relevant fault and simplifies the settings', () => {
     const scenario = { ...drawScenario(12), faults: manyFaults() };
     const failing = (candidate: Scenario): Outcome => {
       const fails = candidate.faults.some((f) => f.type === 'crash' && f.node === 2);

@@ -1,4 +1,4 @@
-/** Runs one scenario from beginning to end, and says how it went. */
+/** Runs one level 1 scenario and returns its outcome. */
 import { AssertionError } from '@conclave/base';
 import { MS } from '../clock.js';
 import { Coverage } from '../coverage.js';
@@ -9,7 +9,7 @@ import { Healing } from './healing.js';
 import type { Scenario } from './raft-scenario.js';
 import { World } from './world.js';
 
-/** Healing ends by a verdict long before; this only keeps a broken world from running for ever. */
+/** A safeguard against a simulator bug. Recovery succeeds or fails long before this limit. */
 const EVENTS_MAX = 20_000_000;
 
 export function runScenario(scenario: Scenario, options: RunOptions = {}): Outcome {

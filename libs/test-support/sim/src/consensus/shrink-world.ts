@@ -1,10 +1,12 @@
-/** What is left out of a failing world, and calmed: faults, knobs, clients, members, time. */
+/**
+ * Shrinks a failing level 1 scenario by reducing its faults, knobs, clients, members and duration.
+ */
 import type { Outcome } from '../outcome.js';
 import { type ShrinkReport, Shrinker } from '../shrink.js';
 import type { Knobs, Scenario } from './raft-scenario.js';
 import { runScenario } from './run-world.js';
 
-/** Calmer values for a knob, tried in this order. */
+/** Simpler values for each knob, tried in this order. */
 const CALMER: readonly (readonly [keyof Knobs, readonly Knobs[keyof Knobs][]])[] = [
   ['clients', [1, 2, 4]],
   ['voters', [1, 2, 3, 5]],
@@ -80,7 +82,7 @@ function calmKnobs(shrinker: Shrinker<Scenario>): void {
   }
 }
 
-/** Counts and probabilities are calmer when smaller, bounds when larger. */
+/** Smaller counts and probabilities are simpler, and so are larger limits. */
 function isCalmer(name: keyof Knobs, value: Knobs[keyof Knobs], present: number): boolean {
   const isBound = name.endsWith('Max') && name !== 'paddingMax' && name !== 'diskGroupMax';
   const grows = isBound || name === 'flushEvery' || name === 'keepEntries';

@@ -1,4 +1,4 @@
-/** A run as text that reads like a protocol trace. Only made when asked for. */
+/** Formats a run as a readable transcript. Used only when tracing is enabled. */
 import type { RaftEvent, SlotConfState } from '@conclave/raft';
 import { MessageType, type RaftMessage } from '@conclave/wire';
 

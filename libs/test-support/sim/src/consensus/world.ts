@@ -1,8 +1,8 @@
 /**
- * A level 1 world: members, a network, disks, clients and faults under one virtual clock, all from
- * one scenario. One event at a time; after each, the judges look.
+ * A level 1 simulation: the members, network, disks and clients of one scenario under one virtual
+ * clock. It runs one event at a time, and the checkers run after each.
  *
- * Every subsystem draws from a generator of its own, so changing one does not shift the others.
+ * Every subsystem has its own random generator, so changing one does not affect the others.
  */
 import { assertDefined, Random } from '@conclave/base';
 import { type RaftEvent, Role, isJoint } from '@conclave/raft';
@@ -38,21 +38,24 @@ export type Kind = (typeof Kind)[keyof typeof Kind];
 
 interface WorldEvent {
   readonly kind: Kind;
-  /** The member; for CLIENT its number; 0 for none. */
+  /** The member's slot, the client ID for CLIENT, or 0. */
   readonly slot: number;
-  /** TICK, TASK: life of the process; MESSAGE: epoch of the connection; CLIENT: turn. */
+  /**
+   * The process generation for TICK and TASK, the link epoch for MESSAGE, and the client's timer
+   * generation for CLIENT and SUBMIT.
+   */
   readonly run: number;
-  /** TASK: kind of work; MESSAGE: what its fields hashed to when it was sent. */
+  /** The kind of work for TASK, the hash at send time for MESSAGE, and the client ID for SUBMIT. */
   readonly mark: number;
   readonly message: RaftMessage | null;
   readonly operation: Operation | null;
   readonly task: (() => void) | null;
 }
 
-/** How often the costly checks are made, in events. */
+/** Expensive checks run once every 64 events. */
 const SAMPLE_MASK = 63;
 
-/** While the world heals, many enough write to show that it does. */
+/** The fraction of reads during recovery. It leaves enough writes to show progress. */
 const CALM_READ_SHARE = 0.4;
 
 export class World {
@@ -75,19 +78,19 @@ export class World {
     readonly heal: Random;
     readonly snapshot: Random;
   };
-  /** By slot: its disk stands still until then. */
+  /** By slot, the time until which the disk is stalled. */
   readonly stalls: number[] = [];
-  /** By slot: its disk is full until then; its clock stands still until then. */
+  /** By slot, the times until which the disk is full and the clock is frozen. */
   readonly fullUntil: number[] = [];
   readonly frozenUntil: number[] = [];
-  /** Called with a line for each thing that happens; null when nobody reads. */
+  /** Receives a transcript line for each event. Null disables the transcript. */
   trace: ((line: string) => void) | null = null;
   events = 0;
   clientsStopped = false;
-  /** Slots that are dead for good: whatever was to start them again is void. */
+  /** Slots that are permanently down. Scheduled restarts are ignored. */
   readonly keptDown = new Set<number>();
   calm = false;
-  /** Where the highest term was won. */
+  /** The slot that won the highest term. */
   #leader = 0;
   #leaderTerm = 0;
   readonly #seeds: Random;
@@ -143,13 +146,13 @@ export class World {
     return this.queue.now;
   }
 
-  /** A member that leads in the highest term known; undefined if there is none. */
+  /** The winner of the highest term, if it is still running and leading. */
   get leader(): RaftMember | undefined {
     const member = this.members[this.#leader];
     return member?.alive && member.node.isLeader ? member : undefined;
   }
 
-  /** Members that were born: founders, and those that were asked to join. */
+  /** The initial members and those that have joined since, whether or not they are running. */
   get born(): readonly RaftMember[] {
     return this.members.filter((member) => member !== undefined);
   }
@@ -167,7 +170,7 @@ export class World {
     this.queue.push(at, { kind, slot, run, mark, message, operation, task });
   }
 
-  /** Something the world does to itself. */
+  /** Schedules a task that belongs to no member. */
   at(time: number, task: () => void): void {
     this.#push(time, Kind.WORLD, 0, 0, 0, null, null, task);
   }
@@ -177,13 +180,13 @@ export class World {
     this.#startTicking(member);
   }
 
-  /** A newcomer starts with nothing, once. */
+  /** Creates an empty member in `slot`, unless one exists. */
   join(slot: number): void {
     if (this.members[slot] === undefined) this.#add(createNewcomer(slot, this.#around));
   }
 
   #startTicking(member: RaftMember): void {
-    // Members do not tick in step.
+    // Members tick out of phase.
     const first = 1 + this.random.crash.below(this.scenario.knobs.tickMs * MS);
     this.#push(this.now + first, Kind.TICK, member.slot, member.run);
   }
@@ -213,7 +216,7 @@ export class World {
   }
 
   #later(slot: number, work: Work, delayUs: number, task: () => void): void {
-    // A member whose log is being opened for the first time is in its first life.
+    // A member that is still being constructed is in its first generation.
     const run = this.members[slot]?.run ?? 1;
     this.#push(this.now + delayUs, Kind.TASK, slot, run, work, null, null, task);
   }
@@ -230,7 +233,7 @@ export class World {
     return shortReads > 0 && this.random.disk.chance(shortReads) ? 1 : bytesMax;
   }
 
-  /** The next event; false if there is none. */
+  /** Runs the next event. Returns false if there is none. */
   step(): boolean {
     const event = this.queue.pop();
     if (event === undefined) return false;
@@ -271,7 +274,7 @@ export class World {
         break;
       case Kind.TASK:
         (event.task as () => void)();
-        // The task may have ended the process.
+        // The task may have crashed the process.
         if (event.run !== member.run) return;
         break;
       default:
@@ -280,7 +283,7 @@ export class World {
     this.settle(member);
   }
 
-  /** Something was done to a member: it acts on it, at once or at the end of its turn. */
+  /** Processes a member's pending Readies, immediately or at the end of its iteration. */
   settle(member: RaftMember): void {
     if (this.#turnUs === 0 || this.calm) {
       this.#act(member);
@@ -290,7 +293,7 @@ export class World {
     }
   }
 
-  /** The member does all there is to do, and the judges look. */
+  /** Processes all Readies and runs the checkers. */
   #act(member: RaftMember): void {
     member.drain();
     this.raftJudge.observe(member);
@@ -305,7 +308,7 @@ export class World {
     this.boundsJudge.uncommitted(member.slot, bytes, uncommittedBytesMax, paddingMax + 64);
   }
 
-  /** A clock that stands still tells nobody that time passes. */
+  /** A frozen clock produces no ticks. */
   #ticks(slot: number): boolean {
     return (this.frozenUntil[slot] as number) <= this.now;
   }
@@ -356,7 +359,8 @@ export class World {
       }
       if (member && isJoint(member.confState)) this.coverage.count('sim:leader-elected-in-joint');
     } else if (e.kind === 'went-back') {
-      // Whoever lost a part of its log stays away in these worlds: it is never told so.
+      // A member that lost part of its log never restarts at level 1, so this event is always
+      // wrong.
       unsafe('I11', `member ${slot} is told that it lost entries up to ${e.held}`);
     } else if (e.kind === 'log-truncated') {
       this.raftJudge.truncated(slot, e.index);
@@ -405,14 +409,14 @@ export class World {
     this.#push(this.now + 50, Kind.SUBMIT, asking, client.turn, id, null, operation);
   }
 
-  /** Nobody is there: the client's call fails at once. */
+  /** Fails the attempt immediately because the member is down. */
   #refused(event: WorldEvent): void {
     const operation = event.operation as Operation;
     const client = this.clients[operation.command.client] as ModelClient;
     if (client.turn === event.run) this.#finished(operation, false);
   }
 
-  /** False if the client has given up waiting meanwhile. */
+  /** Returns false if the client has timed out in the meantime. */
   #submit(event: WorldEvent, member: RaftMember): boolean {
     const operation = event.operation as Operation;
     const client = this.clients[operation.command.client] as ModelClient;
@@ -434,14 +438,14 @@ export class World {
     this.#push(this.now + pause, Kind.CLIENT, client.id, client.turn);
   }
 
-  /** In a world that heals a few operations are enough: they only show that there is progress. */
+  /** Clients slow down during recovery, because a few operations are enough to show progress. */
   #thinkUs(client: ModelClient): number {
     const { tickMs, electionTicks, clients } = this.scenario.knobs;
     if (!this.calm) return client.thinkUs();
     return 1 + this.random.client.below(Math.ceil((clients * tickMs * electionTicks * MS) / 4));
   }
 
-  // Members come and go.
+  // Snapshots, crashes and restarts.
 
   #transfer(from: number, to: number, image: Image, done: (ok: boolean) => void): void {
     const { snapshotMs } = this.scenario.knobs;
@@ -485,7 +489,7 @@ export class World {
     this.settle(member);
   }
 
-  /** A write failed: the process ends at once, and is started again later. */
+  /** Crashes a member whose disk failed, and restarts it later. */
   diskFailed(slot: number): void {
     const member = this.members[slot] as RaftMember;
     this.coverage.count('sim:disk-failed');

@@ -1,6 +1,6 @@
 import { Acknowledged } from './acknowledged.js';
 
-test('who serves with less than it acknowledged is found, unless that was never committed', () => {
+test('reports a member that lacks an acknowledged entry, unless the entry was never committed', () => {
   const judge = new Acknowledged();
   judge.says('m1', 7, 2);
   judge.says('m1', 9, 3);

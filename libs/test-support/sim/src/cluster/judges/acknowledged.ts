@@ -1,19 +1,18 @@
 /**
- * A member that serves still has what it acknowledged to others: a disk that went back in time must be
- * found out before. Entries that were overwritten since, because they were never committed, do not
- * count.
+ * Checks that a serving member still has the entries that it acknowledged; a disk rollback must be
+ * detected before the member serves. Entries that were never committed may have been overwritten.
  */
 import type { Index, Term } from '@conclave/base';
 import type { Finding } from './history.js';
 
-/** What the judge looks at of a member that serves. */
+/** The log of a serving member. */
 export interface Holder {
   readonly name: string;
   readonly lastIndex: Index;
 }
 
 export class Acknowledged {
-  /** By member, and by term of the entry: the last index that it said it had. */
+  /** The highest acknowledged index, by member and entry term. */
   readonly #said = new Map<string, Map<Term, Index>>();
 
   says(name: string, index: Index, term: Term): void {
@@ -22,7 +21,9 @@ export class Acknowledged {
     said.set(term, Math.max(index, said.get(term) ?? 0));
   }
 
-  /** `committedTerm`: of the entry that is committed at an index; null: none is. */
+  /**
+   * `committedTerm` returns the term of the committed entry at an index, or null if there is none.
+   */
   judge({ name, lastIndex }: Holder, committedTerm: (index: Index) => Term | null): Finding | null {
     for (const [term, index] of this.#said.get(name) ?? []) {
       if (index <= lastIndex || committedTerm(index) !== term) continue;

@@ -1,10 +1,10 @@
 /**
- * What is held in memory stays within its bound (I25), while a run lasts; and once nobody asks for
- * anything, nothing is held for anybody.
+ * Checks that memory use stays within its bounds during a run (I25), and that nothing is retained
+ * once all requests have ended.
  */
 import type { Finding } from './history.js';
 
-/** So much of something is held, where `max` is allowed. */
+/** The current use of one resource, and its limit. */
 export interface Holding {
   readonly who: string;
   readonly what: string;

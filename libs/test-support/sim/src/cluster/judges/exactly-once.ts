@@ -1,10 +1,9 @@
 /**
- * Each operation of a client happens at most once, and exactly once if it was acknowledged (I24), by
- * its value alone: a judge that needs no revisions in answers.
+ * Checks that each operation takes effect at most once, and exactly once if it was acknowledged
+ * (I24). It uses only values, not the revisions in responses.
  *
- * Every value is put by one operation only, so a value that was committed twice was applied twice. A key
- * that is put once for ever has version 1. A counter that is raised by comparison ends as high as
- * operations raised it.
+ * Every value is written by a single operation, so a value that was committed twice was applied
+ * twice. A key that is written only once must have version 1.
  */
 import { toByteString } from '@conclave/base';
 import { PutRequest, TxnRequest, TxnResponse } from '@conclave/wire';
@@ -48,7 +47,9 @@ export function judgeExactlyOnce(
   return findings.slice(0, 20);
 }
 
-/** Values that this operation, if it was carried out as answered, has committed. */
+/**
+ * Returns the values that the operation committed, assuming that it ran as its response reports.
+ */
 function valuesOf(op: Operation): string[] {
   if (op.method === '/etcdserverpb.KV/Put') {
     return [toByteString(PutRequest.decode(op.request).value)];

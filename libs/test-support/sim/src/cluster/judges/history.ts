@@ -1,13 +1,13 @@
 /**
- * What clients saw and what the store committed: the two records that the judges compare. They know
- * nothing of the simulator, so a history recorded from real processes is judged alike.
+ * The two records that checkers compare: what clients observed and what the store committed. They
+ * do not depend on the simulator, so histories of real processes can be checked too.
  */
 import type { ByteString } from '@conclave/base';
 import type { KeyValue, WatchCreateRequest, WatchResponse } from '@conclave/wire';
 
 /**
- * How a call ended for its client. `refused`: it had certainly no effect and never will. `unknown`: it
- * may have happened, or may happen yet.
+ * How a call ended for its client. A `refused` call had no effect and never will. An `unknown` call
+ * may have taken effect, or may do so later.
  */
 export type Outcome =
   | { readonly type: 'ok'; readonly response: Uint8Array }
@@ -17,60 +17,63 @@ export type Outcome =
 export interface Operation {
   readonly id: number;
   readonly client: string;
-  /** The process that was asked, in one life of it; absent: not known. */
+  /** The server process that received the call, if known. It changes at every restart. */
   readonly door?: string;
   /** Full gRPC path. */
   readonly method: string;
   readonly request: Uint8Array;
-  /** Stamps of one total order over all calls and returns of the history. */
+  /** A stamp in the total order of all calls and returns. */
   readonly call: number;
-  /** Infinity: the client never heard of it. */
+  /** The stamp of the return, or Infinity if the outcome is unknown. */
   readonly ret: number;
   readonly outcome: Outcome;
-  /** Stamp at which the server itself said that it does not know; absent: somebody else did. */
+  /** The stamp at which the server itself reported an unknown outcome, if it did. */
   readonly toldAt?: number;
 }
 
 export interface CommittedEvent {
   readonly type: 'put' | 'delete';
   readonly key: ByteString;
-  /** Of a delete: key and mod_revision only. */
+  /** For a delete, only the key and mod_revision are set. */
   readonly kv: KeyValue;
 }
 
-/** One revision of the store, by the server's own account. */
+/** One revision of the store, as the server applied it. */
 export interface Commit {
   readonly revision: number;
   readonly events: readonly CommittedEvent[];
-  /** Made by the servers themselves, or by a recipe they run: the end of a lease, a lock. */
+  /** Whether the server made the change itself, for a lease expiry, a revocation or a lock. */
   readonly isInternal: boolean;
 }
 
 export interface Compaction {
   readonly revision: number;
-  /** The stamp at which it first was in force anywhere. */
+  /** The stamp at which the first member applied it. */
   readonly at: number;
 }
 
-/** Everything of a run, revisions 2, 3, ... without a gap. */
+/** The history of a run. `commits` holds revisions 2, 3, ... without gaps. */
 export interface History {
   readonly operations: readonly Operation[];
   readonly commits: readonly Commit[];
   readonly compactions: readonly Compaction[];
 }
 
-/** One watcher as its client saw it, responses in order, fragments not yet put together. */
+/** One watcher as its client observed it. Responses are in order; fragments are not reassembled. */
 export interface WatchRecord {
   readonly name: string;
   readonly create: WatchCreateRequest;
-  /** Of the `created` answer; 0: it never came. */
+  /** The revision of the `created` response, or 0 if it never arrived. */
   createdRevision: number;
   readonly responses: WatchResponse[];
-  /** `open`: at the end it was alive; `canceled`: the server ended it; `lost`: its stream ended. */
+  /**
+   * `open`: active at the end of the run. `canceled`: ended by the server. `lost`: its stream
+   * ended.
+   */
   state: 'open' | 'canceled' | 'lost';
 }
 
-/** A judge found something; empty: nothing. `rule` names the invariant or check. */
+/** A violation that a checker found. `rule` is the ID of the invariant or check. */
 export interface Finding {
   readonly rule: string;
   readonly text: string;

@@ -1,20 +1,19 @@
 /**
- * What a lease promises (I16): it does not end by time before its time-to-live has passed since the last
- * keepalive that was answered (or since it was granted), it takes its keys along, and no keepalive is
- * answered for one that is gone.
+ * Checks leases (I16). A lease must not expire until its TTL has passed since the grant or the last
+ * successful keepalive, and no keepalive may succeed after the lease has ended.
  */
 import type { Finding } from './history.js';
 
 export interface Renewal {
-  /** True milliseconds at which the client asked. */
+  /** The true time at which the client sent the request. */
   readonly askedMs: number;
-  /** Seconds; 0: the lease is gone. */
+  /** In seconds. 0 means that the lease no longer exists. */
   readonly ttl: number;
 }
 
 export interface LeaseRecord {
   readonly id: bigint;
-  /** Granted seconds; the grant is the first renewal. */
+  /** The granted TTL in seconds. The grant counts as the first renewal. */
   readonly ttl: number;
   readonly renewals: readonly Renewal[];
 }
@@ -22,11 +21,11 @@ export interface LeaseRecord {
 export interface LeaseEnd {
   readonly id: bigint;
   readonly atMs: number;
-  /** False: a client revoked it. */
+  /** True if the lease expired, false if a client revoked it. */
   readonly byTime: boolean;
 }
 
-/** `clockError`: how much faster than true time a member's clock may run, e.g. 0.1. */
+/** `clockError` is the fraction by which a member's clock may run fast, for example 0.1. */
 export function judgeLeases(
   records: readonly LeaseRecord[],
   ends: readonly LeaseEnd[],
@@ -40,7 +39,7 @@ export function judgeLeases(
     const name = `lease ${id.toString(16)}`;
     for (const renewal of renewals) {
       if (renewal.ttl <= 0) continue;
-      // Whoever answered knew of everything that had happened when he was asked.
+      // A response must reflect everything that happened before the request was sent.
       if (renewal.askedMs > end.atMs) {
         const text = `${name} ended at ${end.atMs} ms and was renewed at ${renewal.askedMs} ms`;
         findings.push({ rule: 'I16', text });

@@ -12,7 +12,7 @@ function op(call: number, ret: number, action: RegisterOperation['action']): Reg
 const write = (value: string | null) => ({ type: 'write', value }) as const;
 const read = (value: string | null) => ({ type: 'read', value }) as const;
 
-test('an overlapping read may see the value before or after', () => {
+test('accepts the old or the new value from a read that overlaps a write', () => {
   const seen = (value: string | null): string =>
     judgeRegister([op(1, 2, write('1')), op(3, 6, write('2')), op(4, 5, read(value))]);
   expect(seen('1')).toBe('linearizable');
@@ -20,12 +20,12 @@ test('an overlapping read may see the value before or after', () => {
   expect(seen(null)).toBe('not');
 });
 
-test('a read of an older value behind a completed write is not linearizable', () => {
+test('rejects a stale read after a completed write', () => {
   const history = [op(1, 2, write('1')), op(3, 4, write('2')), op(5, 6, read('1'))];
   expect(judgeRegister(history)).toBe('not');
 });
 
-test('two reads may not see two writes in opposite orders', () => {
+test('rejects reads that observe two writes in opposite orders', () => {
   const history = [
     op(1, 10, write('1')),
     op(2, 10.5, write('2')),
@@ -37,7 +37,7 @@ test('two reads may not see two writes in opposite orders', () => {
   expect(judgeRegister(history.slice(0, 4))).toBe('linearizable');
 });
 
-test('a write without an answer may happen late or never', () => {
+test('allows a write with an unknown outcome to take effect late or never', () => {
   const lost = op(1, Number.POSITIVE_INFINITY, write('1'));
   expect(judgeRegister([lost, op(2, 3, read(null))])).toBe('linearizable');
   expect(judgeRegister([lost, op(2, 3, read(null)), op(4, 5, read('1'))])).toBe('linearizable');
@@ -45,7 +45,7 @@ test('a write without an answer may happen late or never', () => {
   expect(judgeRegister(back)).toBe('not');
 });
 
-test('two comparisons with the same value do not both succeed', () => {
+test('rejects two successful compare-and-swaps on the same value', () => {
   const cas = (value: string) =>
     ({ type: 'cas', expected: '1', value, succeeded: true, seen: undefined }) as const;
   const history = [op(1, 2, write('1')), op(3, 6, cas('2')), op(4, 5, cas('3'))];
@@ -53,7 +53,7 @@ test('two comparisons with the same value do not both succeed', () => {
   expect(judgeRegister(history.slice(0, 2))).toBe('linearizable');
 });
 
-test('histories of a true register under random overlap are linearizable, with one wrong read not', () => {
+test('accepts random histories of a correct register and rejects them with one wrong read', () => {
   const seed = Number(process.env['SEED'] ?? 5);
   console.log(`SEED=${seed}`);
   const random = new Random(seed);
@@ -61,7 +61,7 @@ test('histories of a true register under random overlap are linearizable, with o
     const history: RegisterOperation[] = [];
     let value: string | null = null;
     for (let at = 10; at < 2_000; at += 10) {
-      // Each operation happens at `at`, and is called and answered up to 35 around it.
+      // Each operation takes effect at `at`. Its call and return are within 35 of that.
       const call = at - random.fraction() * 35;
       const ret = at + random.fraction() * 35;
       if (random.chance(0.5)) {
@@ -75,7 +75,7 @@ test('histories of a true register under random overlap are linearizable, with o
   }
 });
 
-test('a recorded history is taken apart by key, and one stale answer is found', () => {
+test('splits a recorded history by key and reports a stale response', () => {
   const builder = new HistoryBuilder();
   builder.put('c1', 'r/1', 'x');
   builder.put('c2', 'r/2', 'y');

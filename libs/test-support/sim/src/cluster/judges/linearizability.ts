@@ -1,10 +1,10 @@
 /**
- * A linearizability checker after Wing and Gong, with Lowe's cache of (set of operations, state): an
- * independent second opinion that ignores revisions.
+ * A Wing-Gong linearizability checker with Lowe's cache of (operation set, state). It ignores
+ * revisions, so it is independent of the revision checker.
  *
- * Linearizability is local, so each key is judged alone, as a register whose state is a value or nothing.
- * What touches several keys counts for each of them. Lists, leases and history reads are not judged
- * here. The search is bounded; a history that exceeds the bound is a finding, not a pass.
+ * Linearizability is a local property, so each key is checked as a separate register. An operation
+ * on several keys counts for each of them. Range reads, leases and historical reads are not checked
+ * here. The search is bounded, and a history that exceeds the bound is reported as a finding.
  */
 import { type ByteString, toByteString } from '@conclave/base';
 import {
@@ -19,17 +19,19 @@ import {
 } from '@conclave/wire';
 import type { Finding, Operation } from './history.js';
 
-/** What one operation does to one register. `null` is: nothing there. */
+/** The effect of one operation on one register. `null` means that the key is absent. */
 export type RegisterAction =
   | { readonly type: 'read'; readonly value: string | null }
   | { readonly type: 'write'; readonly value: string | null }
-  /** Writes `value` if `expected` is there. `succeeded` null: the client never heard. */
+  /**
+   * Writes `value` if the register holds `expected`. `succeeded` is null if the outcome is unknown.
+   */
   | {
       readonly type: 'cas';
       readonly expected: string | null;
       readonly value: string;
       readonly succeeded: boolean | null;
-      /** Of a failed one: what was there instead; undefined: not told. */
+      /** The actual value after a failed comparison, or undefined if it was not returned. */
       readonly seen: string | null | undefined;
     };
 
@@ -43,7 +45,7 @@ export interface RegisterOperation {
 const STEPS_MAX = 2_000_000;
 const CACHE_MAX = 500_000;
 
-/** Judges every key that `isRegister` names. */
+/** Checks every key that satisfies `isRegister`. */
 export function judgeRegisters(
   operations: readonly Operation[],
   isRegister: (key: ByteString) => boolean,
@@ -63,11 +65,11 @@ interface Node {
   readonly isCall: boolean;
   prev: Node | null;
   next: Node | null;
-  /** Of a call: its return; null when it never came. */
+  /** For a call, its return node; null if it never returned. */
   match: Node | null;
 }
 
-/** One register's history; it begins with nothing there. */
+/** Checks the history of one register, which starts out absent. */
 export function judgeRegister(
   operations: readonly RegisterOperation[],
 ): 'linearizable' | 'not' | 'bound' {
@@ -107,7 +109,7 @@ export function judgeRegister(
       node = node.next;
       continue;
     }
-    // A return whose call was not taken, or the end: go back.
+    // Backtrack at the end of the list, or at a return whose call is not linearized yet.
     const last = stack.pop();
     if (last === undefined) return 'not';
     state = last.state;
@@ -119,7 +121,7 @@ export function judgeRegister(
   return 'linearizable';
 }
 
-/** The state after; -1: the operation cannot have happened here. */
+/** Returns the next state, or -1 if the action is impossible in `state`. */
 function step(
   action: RegisterAction,
   state: number,
@@ -192,7 +194,7 @@ function packed(done: Uint8Array): string {
   return text;
 }
 
-/** The operations of each register, as far as this judge understands them. */
+/** Groups the supported operations by register. */
 export function registersOf(
   operations: readonly Operation[],
   isRegister: (key: ByteString) => boolean,
@@ -244,7 +246,7 @@ function actionsOf(op: Operation): [ByteString, RegisterAction][] {
   }
 }
 
-/** Transactions of the workload: a value compared with a put, or several puts without condition. */
+/** Handles the workload's transactions: a compare-and-swap, or several unconditional puts. */
 function txnActions(
   { compare, success, failure }: TxnRequest,
   response: Uint8Array | null,

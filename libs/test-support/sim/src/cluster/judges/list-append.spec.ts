@@ -6,7 +6,7 @@ import { judgeLists } from './list-append.js';
 
 type Appended = ReturnType<HistoryBuilder['txn']>;
 
-/** A store of lists, and who appends to them. */
+/** A history builder for list appends. */
 class Lists extends HistoryBuilder {
   append(client: string, key: string, element: string, also: readonly string[] = []): Appended {
     const kv = this.store.get(key, this.revision);
@@ -29,17 +29,17 @@ function three(): Lists {
   return lists;
 }
 
-test('appends and reads that somebody could have made one after the other have no findings', () => {
+test('accepts a serial history of appends and reads', () => {
   const lists = three();
   expect(lists.findings()).toEqual([]);
-  // One whose answer was lost may have happened or not.
+  // An append whose response was lost may or may not have taken effect.
   lists.append('c1', 'a/0', 'x3').outcome = UNKNOWN;
   expect(lists.findings()).toEqual([]);
   lists.get('c2', 'a/0');
   expect(lists.findings()).toEqual([]);
 });
 
-test('a read that lacks an append acknowledged before it is found', () => {
+test('reports a read that misses an earlier acknowledged append', () => {
   const lists = three();
   const read = lists.get('c2', 'a/0');
   alterRange(read, ({ kvs }) => {
@@ -48,14 +48,14 @@ test('a read that lacks an append acknowledged before it is found', () => {
   expect(lists.findings()).toEqual([expect.stringContaining('no order explains operations')]);
 });
 
-test('an acknowledged append that the next one overwrote is found', () => {
+test('reports an acknowledged append that the next append overwrote', () => {
   const lists = three();
   const put = { key: 'a/0', value: 'x1 z1', modRevision: 3 };
   lists.txn('c3', putAllUnchanged([put], []));
   expect(lists.findings()).toEqual([expect.stringContaining('a/0 was seen as x1 z1 and as x1 y1')]);
 });
 
-test('an element that is in its list twice is found', () => {
+test('reports a duplicate element', () => {
   const lists = three();
   const read = lists.get('c2', 'a/0');
   alterRange(read, ({ kvs }) => {
@@ -64,11 +64,11 @@ test('an element that is in its list twice is found', () => {
   expect(lists.findings()[0]).toContain('a/0 has an element twice: x1 y1 x1');
 });
 
-test('two transactions that each missed what the other appended are found (write skew)', () => {
+test('reports write skew between two transactions', () => {
   const lists = new Lists();
   const first = lists.append('c1', 'a/0', 'x1', ['a/1']);
   const second = lists.append('c2', 'a/1', 'y1', ['a/0']);
-  // They overlap, so either may come first; the second was told of the first.
+  // They overlap, so either order is valid. The second one observed the first.
   first.ret = second.ret + 1;
   second.call = first.call + 0.5;
   expect(lists.findings()).toEqual([]);

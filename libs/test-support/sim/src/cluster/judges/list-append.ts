@@ -1,16 +1,15 @@
 /**
- * Lists that only grow (after Elle): each key `a/…` holds unique elements, and an append puts the list
- * it has read with one more, if nobody changed it since. From what reads and appends tell of the lists,
- * without a look at revisions, follows who comes before whom:
+ * An Elle-style checker for append-only lists. Each key under `a/` holds unique elements. An append
+ * writes back the list that it read plus one element, if the key is unchanged. The checker derives
+ * a dependency graph from the observed lists, without using revisions:
  *
- *   ww  an append comes before the one whose element is next in the list
- *   wr  an append comes before whoever saw its element last
- *   rw  whoever saw a list comes before the append of its next element
- *   rt  what was answered comes before what was called afterwards
+ * - ww: an append precedes the append of the next element.
+ * - wr: an append precedes any operation that saw its element last in the list.
+ * - rw: an operation that saw a list precedes the append of the next element.
+ * - rt: an operation precedes every operation that was called after it returned.
  *
- * A cycle says that no order explains it all (strict serializability): a later read lacks what was
- * acknowledged, two transactions each missed what the other did. Elements twice in a list and lists that
- * are no beginnings of one another are findings as well.
+ * A cycle violates strict serializability; examples are a stale read and write skew. Duplicate
+ * elements, and lists that are not prefixes of one another, are reported too.
  */
 import { decodeUtf8, toByteString } from '@conclave/base';
 import {
@@ -23,7 +22,7 @@ import {
 } from '@conclave/wire';
 import type { Finding, Operation } from './history.js';
 
-/** What one operation says of one list: the elements it saw, and the one it appended. */
+/** One operation's access to one list: the elements that it saw and the one that it appended. */
 interface Access {
   readonly key: string;
   readonly seen: readonly string[];
@@ -52,9 +51,9 @@ export function judgeLists(operations: readonly Operation[]): Finding[] {
 class ListJudge {
   readonly #findings: Finding[] = [];
   readonly #nodes: Node[] = [];
-  /** By key: the longest list that anybody saw or made for certain. */
+  /** By key, the longest list that a successful operation read or wrote. */
   readonly #longest = new Map<string, readonly string[]>();
-  /** By element: who appended it. */
+  /** By element, the node that appended it. */
   readonly #appender = new Map<string, number>();
   readonly #after: number[][] = [];
 
@@ -70,7 +69,7 @@ class ListJudge {
 
   run(): Finding[] {
     this.#order();
-    // Orders that contradict each other have no graph worth searching.
+    // The graph is meaningless if the observed lists contradict each other.
     if (this.#findings.length === 0) this.#cycle();
     return this.#findings.slice(0, 20);
   }
@@ -80,7 +79,7 @@ class ListJudge {
     this.#findings.push({ rule: 'C6', text: text + at });
   }
 
-  /** One list a key, of which all others are beginnings. */
+  /** Finds the longest list of each key and checks that all other lists are prefixes of it. */
   #order(): void {
     for (const { op, accesses, isDone } of this.#nodes) {
       if (!isDone) continue;
@@ -114,7 +113,7 @@ class ListJudge {
       }
     }
     if (left === 0) return;
-    // What is left is on a cycle or behind one: walk back over predecessors that are left as well.
+    // The remaining nodes are on a cycle or after one. Walk back through them to find it.
     const names = this.#walk((at) => (waits[at] as number) > 0);
     this.#find(`no order explains operations ${names.join(' before ')}`);
   }
@@ -143,7 +142,7 @@ class ListJudge {
     });
   }
 
-  /** Real time by a chain of marks, one behind each answer. */
+  /** Adds real-time edges through a chain of marker nodes, one after each response. */
   #linkTime(): void {
     const answered: number[] = [];
     this.#nodes.forEach(({ isDone }, at) => isDone && answered.push(at));
@@ -171,7 +170,7 @@ class ListJudge {
     return (this.#nodes[at] as Node).op;
   }
 
-  /** The operations of one cycle. */
+  /** Returns the IDs of the operations on one cycle. */
   #walk(isLeft: (at: number) => boolean): string[] {
     const before = new Map<number, number>();
     this.#after.forEach((next, from) => {
@@ -188,7 +187,10 @@ class ListJudge {
   }
 }
 
-/** What an operation tells of lists; an append whose outcome is unknown tells what it would have made. */
+/**
+ * Returns an operation's list accesses. An append with an unknown outcome yields its intended
+ * write.
+ */
 function accessesOf(op: Operation): Access[] {
   if (op.method === '/etcdserverpb.KV/Range') {
     if (op.outcome.type !== 'ok') return [];

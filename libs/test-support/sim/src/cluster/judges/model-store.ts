@@ -1,7 +1,6 @@
 /**
- * etcd's store, written down as plainly as possible: every version of every key from the committed
- * events, and what a range, a comparison or a transaction means at a revision. A second opinion on
- * `mvcc`, not a store.
+ * A naive reference model of etcd's store, used to cross-check `mvcc`. It keeps every version of
+ * every key and evaluates ranges, comparisons and transactions at any revision.
  */
 import { type ByteString, assert, toByteString } from '@conclave/base';
 import {
@@ -19,7 +18,7 @@ import {
 } from '@conclave/wire';
 import type { Commit, CommittedEvent } from './history.js';
 
-/** What one operation of a transaction answers; `null` kv: there was none. */
+/** The result of one operation in a transaction. `prevKv` is null if the key was absent. */
 export type ModelAnswer =
   | {
       readonly type: 'range';
@@ -38,7 +37,7 @@ export interface Effect {
 
 interface Version {
   readonly revision: number;
-  /** Null: deleted. */
+  /** Null for a deletion. */
   readonly kv: KeyValue | null;
 }
 
@@ -66,7 +65,7 @@ export class ModelStore {
     return this.#commits[revision - 2];
   }
 
-  /** The key as of `revision`, its changes of that revision included; null: not there. */
+  /** Returns the key as of `revision` (inclusive), or null if it was absent. */
   get(key: ByteString, revision: number): KeyValue | null {
     const versions = this.#versions.get(key);
     if (versions === undefined) return null;
@@ -80,7 +79,7 @@ export class ModelStore {
     return lo === 0 ? null : (versions[lo - 1] as Version).kv;
   }
 
-  /** Keys of `[key, rangeEnd)` there at `revision`, in key order. */
+  /** Returns the keys in `[key, rangeEnd)` at `revision`, in key order. */
   list(key: Uint8Array, rangeEnd: Uint8Array, revision: number): KeyValue[] {
     const lo = toByteString(key);
     if (rangeEnd.length === 0) {
@@ -115,7 +114,7 @@ export class ModelStore {
     };
   }
 
-  /** What a transaction does to the store as of `base`, at revision `base + 1`. */
+  /** Evaluates a transaction on the store at `base`. Its writes get revision `base + 1`. */
   txn(request: TxnRequest, base: number): Effect {
     const run = new TxnRun(this, base);
     const answer = run.txn(request);
@@ -135,12 +134,15 @@ export class ModelStore {
   }
 }
 
-/** As `keys_only` tells them; whether with their leases hangs on the feature number of the moment. */
+/**
+ * Normalizes a `keys_only` result. Leases are cleared too, because their presence depends on the
+ * cluster's feature version.
+ */
 export function withoutValues(kvs: readonly KeyValue[]): KeyValue[] {
   return kvs.map((kv) => ({ ...kv, value: new Uint8Array(0), lease: 0n }));
 }
 
-/** A transaction under way: reads see its own writes. */
+/** A transaction in progress. Reads see its own writes. */
 class TxnRun {
   readonly #store: ModelStore;
   readonly #base: number;

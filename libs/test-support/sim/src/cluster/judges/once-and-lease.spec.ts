@@ -10,7 +10,7 @@ function once(builder: HistoryBuilder): string[] {
   return judgeExactlyOnce(builder.operations, builder.commits, isOnce).map((f) => f.rule);
 }
 
-/** A counter raised twice, a third time in vain, and a key put once. */
+/** Two successful increments of a counter, a failed one, and a key that is written once. */
 function counted(): HistoryBuilder {
   const builder = new HistoryBuilder();
   builder.txn('c1', casByRevision('n/0', 0, '1 a'));
@@ -20,7 +20,7 @@ function counted(): HistoryBuilder {
   return builder;
 }
 
-test('each operation once has no findings, and one of unknown outcome may be missing', () => {
+test('accepts operations applied once, and a missing one with an unknown outcome', () => {
   const builder = counted();
   expect(once(builder)).toEqual([]);
   builder.put('c1', 'u/2', 'e').outcome = UNKNOWN;
@@ -29,14 +29,14 @@ test('each operation once has no findings, and one of unknown outcome may be mis
   expect(once(builder)).toEqual([]);
 });
 
-test('a write that a gateway repeated, and that was applied twice, is found (I24)', () => {
+test('reports a retried write that was applied twice (I24)', () => {
   const builder = counted();
   builder.put('c1', 'u/1', 'd');
   builder.operations.pop();
   expect(once(builder)).toEqual(['I24', 'I24']);
 });
 
-test('an acknowledged increment that is nowhere is found, and a refused one that happened (I24)', () => {
+test('reports a lost acknowledged write and an applied rejected write (I24)', () => {
   const lost = counted();
   lost.txn('c1', casByRevision('n/0', 3, '3 f'));
   lost.commits.pop();
@@ -54,27 +54,27 @@ describe('leases (I16)', () => {
   });
   const end = (atMs: number, byTime = true) => [{ id: 7n, atMs, byTime }];
 
-  test('one that ends its time after the last renewal, or is revoked, has no findings', () => {
+  test('accepts a revocation, and an expiry one TTL after the last renewal', () => {
     expect(judgeLeases([record(0, 1_000)], end(3_000), 0)).toEqual([]);
     expect(judgeLeases([record(0, 1_000)], end(1_500, false), 0)).toEqual([]);
     expect(judgeLeases([record(0)], [], 0)).toEqual([]);
   });
 
-  test('one that ended too early is found', () => {
+  test('reports an early expiry', () => {
     expect(judgeLeases([record(0, 1_000)], end(2_900), 0)).toMatchObject([{ rule: 'I16' }]);
   });
 
-  test('a clock that may run a tenth fast allows a tenth', () => {
+  test('allows 10% of slack for a clock that may run 10% fast', () => {
     expect(judgeLeases([record(0, 1_000)], end(2_900), 0.1)).toEqual([]);
     expect(judgeLeases([record(0, 1_000)], end(2_700), 0.1)).toMatchObject([{ rule: 'I16' }]);
   });
 
-  test('a renewal of one that is gone is found', () => {
+  test('reports a renewal after the lease has ended', () => {
     expect(judgeLeases([record(0, 5_000)], end(4_000), 0)).not.toEqual([]);
   });
 });
 
-test('a lock that was answered to the second in the queue is found', () => {
+test('reports a lock granted to the second waiter', () => {
   const builder = new HistoryBuilder();
   builder.put('c1', 'lock/1/a', '');
   builder.put('c2', 'lock/1/b', '');

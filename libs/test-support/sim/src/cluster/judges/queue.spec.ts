@@ -28,7 +28,7 @@ function rules(...given: Parameters<typeof judgeQueue>): string[] {
   return judgeQueue(...given).map(({ rule }) => rule);
 }
 
-test('a queue as it should be has no findings, whatever became of an unknown append', () => {
+test('accepts a correct queue whether or not an unknown append took effect', () => {
   expect(rules(HISTORY, ITEMS, [sight([4, 5, 6])])).toEqual([]);
   expect(rules([...HISTORY, append(4, 'lost', 'unknown')], ITEMS, [])).toEqual([]);
 });
@@ -46,6 +46,6 @@ test.each([
   ],
   ['an event missed', HISTORY, ITEMS, [sight([4, 6])], 'I17'],
   ['an event twice', HISTORY, ITEMS, [sight([4, 5, 5, 6])], 'I17'],
-])('%s is found', (_name, operations, items, sights, rule) => {
+])('reports %s', (_name, operations, items, sights, rule) => {
   expect(rules(operations, items, sights)).toEqual([rule]);
 });

@@ -1,13 +1,13 @@
 /**
- * A queue of v2 keys in order, to which clients only append: each value is there at most once (I24),
- * exactly once if that was acknowledged, behind all that were acknowledged before it was asked for (C6).
- * Who watches sees every key once and in order (I17).
+ * Checks an append-only queue of v2 in-order keys. Each value appears at most once, and exactly
+ * once if it was acknowledged (I24). It follows all values that were acknowledged before it was
+ * sent (C6). A watcher sees every key once and in order (I17).
  */
 import { decodeUtf8 } from '@conclave/base';
 import { V2Request, V2Response } from '@conclave/wire';
 import type { Finding, Operation } from './history.js';
 
-/** What one client saw without a gap, from index `from` up to `to`. */
+/** The events that one client received in a continuous watch of indexes `from` to `to`. */
 export interface QueueSight {
   readonly client: string;
   readonly from: number;
@@ -16,12 +16,12 @@ export interface QueueSight {
 }
 
 export interface QueueItem {
-  /** The name of its key, as a number. */
+  /** The key's name as a number. */
   readonly index: number;
   readonly value: string;
 }
 
-/** `operations`: appends. `items`: what the healed cluster holds in the end. */
+/** `operations` are the appends; `items` is the final queue after recovery. */
 export function judgeQueue(
   operations: readonly Operation[],
   items: readonly QueueItem[],

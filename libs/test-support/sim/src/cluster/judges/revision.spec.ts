@@ -7,7 +7,7 @@ function rules(builder: HistoryBuilder): string[] {
   return [...new Set(judgeRevisions(builder).map((finding) => finding.rule))];
 }
 
-/** Two clients, one after the other: revisions 2 to 6. */
+/** A serial history of two clients, with revisions 2 to 6. */
 function history(): HistoryBuilder {
   const builder = new HistoryBuilder();
   builder.put('c1', 'a', '1');
@@ -23,11 +23,11 @@ function history(): HistoryBuilder {
   return builder;
 }
 
-test('a right history has no findings', () => {
+test('accepts a correct history', () => {
   expect(judgeRevisions(history())).toEqual([]);
 });
 
-test('a write of unknown outcome may have happened or not, once', () => {
+test('accepts a write with an unknown outcome whether or not it took effect', () => {
   const builder = history();
   const op = builder.put('c1', 'c', '6');
   op.outcome = UNKNOWN;
@@ -37,7 +37,7 @@ test('a write of unknown outcome may have happened or not, once', () => {
   expect(judgeRevisions(builder)).toEqual([]);
 });
 
-test('two deletions without an answer are told apart by when they were called', () => {
+test('matches two deletions with unknown outcomes by call order', () => {
   const builder = new HistoryBuilder();
   builder.put('c1', 'a', '1');
   const first = builder.delete('c2', 'a');
@@ -48,20 +48,20 @@ test('two deletions without an answer are told apart by when they were called', 
     op.outcome = UNKNOWN;
     op.ret = Number.POSITIVE_INFINITY;
   }
-  // The later one was given up sooner, so it was recorded first.
+  // The later call timed out sooner, so it was recorded first.
   builder.operations.splice(builder.operations.indexOf(second), 1);
   builder.operations.unshift(second);
   expect(judgeRevisions(builder)).toEqual([]);
 });
 
-test('an acknowledged write that is not in the log is found (I12)', () => {
+test('reports an acknowledged write that is not in the log (I12)', () => {
   const builder = history();
   builder.put('c1', 'c', '6');
   builder.commits.pop();
   expect(rules(builder)).toEqual(['I12']);
 });
 
-test('a write that was applied twice is found (I24)', () => {
+test('reports a write that was applied twice (I24)', () => {
   const builder = history();
   builder.put('c1', 'c', '6');
   builder.put('c1', 'c', '6');
@@ -69,23 +69,23 @@ test('a write that was applied twice is found (I24)', () => {
   expect(rules(builder)).toEqual(['I24']);
 });
 
-test('a write that was refused and has happened is found (I24)', () => {
+test('reports a refused write that took effect (I24)', () => {
   const builder = history();
   builder.put('c1', 'c', '6').outcome = REFUSED;
   expect(rules(builder)).toEqual(['I24']);
 });
 
-test('a read that misses a write completed before it is found (I13)', () => {
+test('reports a read that misses an earlier completed write (I13)', () => {
   const builder = new HistoryBuilder();
   builder.put('c1', 'a', '1');
   const stale = builder.get('c2', 'a');
   const write = builder.put('c1', 'a', '2');
-  // The read is moved behind the write; its answer is the old one.
+  // Move the read after the write, but keep its old response.
   [stale.call, stale.ret] = [write.ret + 1, write.ret + 2];
   expect(rules(builder)).toEqual(['I13']);
 });
 
-test('the same read is no finding when it was serializable', () => {
+test('accepts a stale serializable read', () => {
   const builder = new HistoryBuilder();
   builder.put('c1', 'a', '1');
   const stale = builder.get('c2', 'a', { serializable: true });
@@ -94,7 +94,7 @@ test('the same read is no finding when it was serializable', () => {
   expect(judgeRevisions(builder)).toEqual([]);
 });
 
-test('two writes against the order of real time are found', () => {
+test('reports two writes that violate real-time order', () => {
   const builder = new HistoryBuilder();
   const first = builder.put('c1', 'a', '1');
   const second = builder.put('c2', 'a', '2');
@@ -104,7 +104,7 @@ test('two writes against the order of real time are found', () => {
   expect(rules(builder)).toContain('C6');
 });
 
-test('an answer that tells of a write before it was called is found', () => {
+test('reports a response that reflects a write that was not called yet', () => {
   const builder = new HistoryBuilder();
   builder.put('c1', 'a', '1');
   const write = builder.put('c1', 'a', '2');
@@ -125,13 +125,13 @@ test.each<[string, (builder: HistoryBuilder) => void]>([
     'stale value at a revision that has another',
     (b) => alterRange(b.get('c1', 'b', { serializable: true }), (r) => r.kvs.pop()),
   ],
-])('a wrong answer is found: %s', (_what, plant) => {
+])('reports a wrong response: %s', (_what, plant) => {
   const builder = history();
   plant(builder);
   expect(rules(builder)).toEqual(['C6']);
 });
 
-test('a comparison that succeeded on what was not there is found', () => {
+test('reports a comparison that succeeded against the wrong value', () => {
   const builder = history();
   builder.txn('c1', casByValue('a', '3', '6'));
   const op = builder.txn('c1', casByValue('a', '6', '7'));
@@ -139,7 +139,7 @@ test('a comparison that succeeded on what was not there is found', () => {
   expect(rules(builder)).toContain('C6');
 });
 
-test('a revision that nobody made is found (I24), and a gap (I15)', () => {
+test('reports a revision without an operation (I24) and a revision gap (I15)', () => {
   const builder = history();
   builder.put('c1', 'c', '6');
   builder.operations.pop();
@@ -149,7 +149,7 @@ test('a revision that nobody made is found (I24), and a gap (I15)', () => {
   expect(rules(gap)).toContain('I15');
 });
 
-test('a refusal as compacted needs a compaction (C6)', () => {
+test('accepts a compaction error only after a compaction (C6)', () => {
   const builder = history();
   const op = builder.get('c1', 'a', { revision: 2 });
   const message = 'etcdserver: mvcc: required revision has been compacted';

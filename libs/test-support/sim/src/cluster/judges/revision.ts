@@ -1,12 +1,11 @@
 /**
- * The revision checker (C6): strict serializability from the revisions in the answers, for histories of
- * any length.
+ * Checks strict serializability (C6) from the revisions in responses, for histories of any length.
  *
- * The committed revisions are replayed in a model. Every answer must be the model's at its revision;
- * every commit must be the effect of exactly one operation (I24, I12); and real time must agree: with M
- * the highest revision completed before a call, a linearizable read is at M or later, a write
- * behind M, and nothing tells of a revision whose operation was not called yet. Serializable reads
- * are held to the replay alone.
+ * The committed revisions are replayed in a model. Every response must match the model at its
+ * revision, and every commit must be the effect of exactly one operation (I24, I12). Revisions must
+ * also respect real time. If M is the highest revision returned before a call, a linearizable read
+ * is at M or later, and a write is after M. No response may reflect an operation that has not been
+ * called yet. Serializable reads may be stale.
  */
 import { equalBytes, toByteString } from '@conclave/base';
 import {
@@ -29,7 +28,7 @@ const PUT = '/etcdserverpb.KV/Put';
 const DELETE = '/etcdserverpb.KV/DeleteRange';
 const TXN = '/etcdserverpb.KV/Txn';
 
-/** One operation's place in the order of revisions. */
+/** An operation's position in the revision order. */
 interface Placed {
   readonly op: Operation;
   readonly revision: number;
@@ -45,7 +44,7 @@ class RevisionJudge {
   readonly #store: ModelStore;
   readonly #findings: Finding[] = [];
   readonly #placed: Placed[] = [];
-  /** By revision: the operation whose effect it is. */
+  /** By revision, the operation that created it. */
   readonly #cause = new Map<number, Operation>();
 
   constructor(history: History) {
@@ -126,7 +125,7 @@ class RevisionJudge {
     this.#placed.push({ op, revision, kind: request.serializable ? 'stale' : 'read' });
   }
 
-  /** A write that had no effect is a read at its revision. */
+  /** A write that had no effect counts as a read at its revision. */
   #write(
     op: Operation,
     revision: number,
@@ -172,7 +171,10 @@ class RevisionJudge {
     this.#find('C6', `refused as compacted at ${revision}, which was not`, op);
   }
 
-  /** Every revision that no acknowledged operation made must be the effect of one of unknown outcome. */
+  /**
+   * Checks that each revision without an acknowledged operation comes from one with an unknown
+   * outcome.
+   */
   #explain(): void {
     const unknown = new Map<string, Operation[]>();
     for (const op of this.#history.operations) {
@@ -209,8 +211,8 @@ class RevisionJudge {
     const first = commit.events[0];
     if (first === undefined) return null;
     const candidates = [...(unknown.get(first.key) ?? []), ...(unknown.get('') ?? [])];
-    // Unknown outcomes before refusals. Of two alike (deletions of one key) the one called first made
-    // the first revision, or the other could not have made the second.
+    // Prefer unknown outcomes to refusals. Among equivalent operations, such as deletions of one
+    // key, assign the earlier revision to the earlier call; the later call may be too late for it.
     candidates.sort((a, b) => rank(a) - rank(b) || a.call - b.call);
     for (const op of candidates) {
       if (used.has(op)) continue;
@@ -233,7 +235,7 @@ class RevisionJudge {
     }
   }
 
-  /** Says whether an operation that was answered has happened again. */
+  /** Returns a note if another revision wrote the same value, which indicates a duplicate apply. */
   #valueTwice(commit: Commit): string {
     for (const { type, kv } of commit.events) {
       if (type !== 'put' || kv.value.length === 0) continue;
@@ -276,7 +278,7 @@ class RevisionJudge {
     this.#judgeFuture();
   }
 
-  /** Nobody sees the effect of a call that was not made yet. */
+  /** Checks that no response reflects an operation that had not been called yet. */
   #judgeFuture(): void {
     const calledBy: number[] = [0, 0];
     for (const { revision } of this.#history.commits) {
@@ -297,7 +299,7 @@ function rank(op: Operation): number {
   return op.outcome.type === 'refused' ? 1 : 0;
 }
 
-/** Keys whose change would name this operation; '' for one that may change any. */
+/** Returns the keys that the operation may change; '' stands for any key. */
 function touched(op: Operation): string[] {
   switch (op.method) {
     case PUT:

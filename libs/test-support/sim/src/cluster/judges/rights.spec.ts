@@ -5,7 +5,7 @@ import { PERMISSION_DENIED, type Rights, judgeRights } from './rights.js';
 
 const none = new Set<string>();
 const some = new Set(['s/0']);
-/** Nothing is allowed but from stamp 10 to 20, between revisions 5 and 7. */
+/** Access is allowed only from stamp 10 to 20, between revisions 5 and 7. */
 const LOG: readonly Rights[] = [
   { at: 0, revision: 1, read: none, write: none },
   { at: 10, revision: 5, read: some, write: some },
@@ -23,7 +23,7 @@ function judged(outcome: Outcome, call: number, ret: number, key = 's/0'): numbe
   return judgeRights(LOG, operations, []).length;
 }
 
-test('whoever had the right at a moment of the call may have been served, or denied', () => {
+test('accepts either outcome if the permission changed during the call', () => {
   for (const outcome of [OK, DENIED]) {
     expect(judged(outcome, 5, 15)).toBe(0);
     expect(judged(outcome, 15, 25)).toBe(0);
@@ -31,7 +31,7 @@ test('whoever had the right at a moment of the call may have been served, or den
   }
 });
 
-test('served without a right, or denied with it, is a fault', () => {
+test('reports success without the permission and denial with it', () => {
   expect(judged(OK, 5, 9)).toBe(2);
   expect(judged(OK, 21, 25)).toBe(2);
   expect(judged(OK, 11, 19, 's/1')).toBe(2);
@@ -44,6 +44,6 @@ test.each([
   ['from before it, while it lasts', 3, 15, 0],
   ['from before it, not sent before it', 3, 9, 1],
   ['after it was lost', 8, 25, 1],
-])('an event %s', (_when, revision, at, faults) => {
+])('checks an event %s', (_when, revision, at, faults) => {
   expect(judgeRights(LOG, [], [{ key: 's/0', revision, at }])).toHaveLength(faults);
 });

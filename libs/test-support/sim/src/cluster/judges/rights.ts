@@ -1,33 +1,34 @@
 /**
- * Who may see what: nobody reads or writes a key without having had the right to it at some moment of the
- * call, and nobody is refused who had it all the time. Events of a watch count from their revision on.
+ * Checks authorization. A read or write may succeed only if the permission was held at some point
+ * during the call, and may be denied only if it was missing at some point. For a watch event, the
+ * interval starts at the event's revision.
  */
 import { toByteString } from '@conclave/base';
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '@conclave/wire';
 import { Method } from '../requests.js';
 import type { Finding, Operation } from './history.js';
 
-/** What the guest may do from a moment on. */
+/** The guest's permissions from one point in time onward. */
 export interface Rights {
-  /** Stamp of that moment. */
+  /** The stamp at which they took effect. */
   readonly at: number;
-  /** Of the store, then. */
+  /** The store's revision at that time. */
   readonly revision: number;
   readonly read: ReadonlySet<string>;
   readonly write: ReadonlySet<string>;
 }
 
-/** The guest was sent an event of a watch. */
+/** A watch event that the guest received. */
 export interface Sight {
   readonly key: string;
   readonly revision: number;
-  /** Stamp. */
+  /** The stamp at which it arrived. */
   readonly at: number;
 }
 
 export const PERMISSION_DENIED = 'etcdserver: permission denied';
 
-/** `log` is in order of time, and says what holds from the beginning on. */
+/** `log` is in time order and starts with the initial permissions. */
 export function judgeRights(
   log: readonly Rights[],
   operations: readonly Operation[],
@@ -61,7 +62,7 @@ function judgeOperation(log: readonly Rights[], op: Operation): Finding[] {
   return [];
 }
 
-/** The rights of the last moment before, and all until `end`. */
+/** Returns the last permissions that satisfy `isBefore`, and all later ones up to `end`. */
 function whileSince(
   log: readonly Rights[],
   isBefore: (one: Rights) => boolean,

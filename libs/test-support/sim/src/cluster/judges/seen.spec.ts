@@ -2,7 +2,7 @@ import { HistoryBuilder, alterRange } from '../testing/history-builder.js';
 import type { Operation } from './history.js';
 import { judgeSeen } from './seen.js';
 
-/** A write through one gateway, and a read, through `door`, that is older. */
+/** Two writes through one gateway, followed by a stale read through `serverProcess`. */
 function history(door: string): Operation[] {
   const builder = new HistoryBuilder();
   builder.put('c1', 'a', '1');
@@ -14,12 +14,12 @@ function history(door: string): Operation[] {
   return builder.operations.map((op) => ({ ...op, door: op.id === read.id ? door : 'g1 1' }));
 }
 
-test('an answer from before what the same gateway had shown is found', () => {
+test('reports a response older than one that the same gateway returned earlier', () => {
   expect(judgeSeen(history('g1 1'))).toEqual([
     { rule: 'C6', text: expect.stringMatching(/at revision 2 by g1 1, which had shown 3$/) },
   ]);
 });
 
-test('another gateway, and one that was started again, have shown nothing', () => {
+test('allows an older response from another gateway or after a restart', () => {
   expect([judgeSeen(history('g2 1')), judgeSeen(history('g1 2'))]).toEqual([[], []]);
 });

@@ -1,7 +1,7 @@
 /**
- * What a client was shown by a gateway, or by a member, it goes on seeing there: as long as that process
- * lives, no answer is of an earlier revision than one that was returned before the call, also not that of a
- * serializable read.
+ * Checks that revisions are monotonic per gateway or member process. No response, not even that of
+ * a serializable read, may have a lower revision than one that the process returned before the
+ * call.
  */
 import { LeaseRevokeResponse } from '@conclave/wire';
 import { Method } from '../requests.js';
@@ -18,7 +18,7 @@ export function judgeSeen(operations: readonly Operation[]): Finding[] {
   const byDoor = new Map<string, Answer[]>();
   for (const op of operations) {
     if (op.outcome.type !== 'ok' || op.door === undefined || !METHODS.has(op.method)) continue;
-    // The header alone, which is field 1 of every answer.
+    // Decodes only the header, which is field 1 of every response.
     const revision = LeaseRevokeResponse.decode(op.outcome.response).header?.revision ?? 0;
     const answers = byDoor.get(op.door) ?? [];
     answers.push({ op, revision });

@@ -18,7 +18,7 @@ const COMMITS: Commit[] = [
 const put = PutRequest.encode(putRequest('k', 'v'));
 const remove = MemberRemoveRequest.encode({ ID: 3n });
 
-test('whoever applied a write, or a removal, does not say later that nobody knows', () => {
+test('reports an unknown outcome from a member that had applied the write or removal', () => {
   const effects = new EffectLog();
   effects.revision('m1 1', 5, 10);
   effects.removal('m1 1', 3n, 10);
@@ -29,6 +29,6 @@ test('whoever applied a write, or a removal, does not say later that nobody know
   expect(judged(asked(Method.PUT, put, 9), asked(Method.MEMBER_REMOVE, remove, 9))).toBe(0);
   const again = asked(Method.MEMBER_REMOVE, remove);
   expect(judged(asked(Method.MEMBER_REMOVE, remove, 11), again)).toBe(0);
-  // The connection broke, or another process was asked.
+  // The connection broke, or the request went to another process.
   expect(judged(asked(Method.PUT, put), { ...asked(Method.PUT, put, 11), door: 'm2 1' })).toBe(0);
 });

@@ -1,13 +1,13 @@
 /**
- * A member that has seen a request take effect does not tell its client that nobody knows. Judged where
- * the effect can be told from all others: puts of values that are there once, and removals of members.
+ * Checks that a member that has applied a request does not report its outcome as unknown (C8). Only
+ * requests with an identifiable effect are checked: puts of unique values, and member removals.
  */
 import { toByteString } from '@conclave/base';
 import { MemberRemoveRequest, PutRequest } from '@conclave/wire';
 import { Method } from '../requests.js';
 import type { Commit, Finding, Operation } from './history.js';
 
-/** When a process of a member had applied something; null: it had not. */
+/** Returns the stamp at which a member process applied a change, or null if it did not. */
 export interface Effects {
   revisionAt(door: string, revision: number): number | null;
   removalAt(door: string, id: bigint): number | null;
@@ -31,7 +31,7 @@ export function judgeTold(
   const doneAt = ({ door = '', method, request }: Operation): number | null => {
     if (method === Method.MEMBER_REMOVE) {
       const { ID } = MemberRemoveRequest.decode(request);
-      // Asked twice, nobody can tell whose effect it is.
+      // If the removal was requested twice, the effect cannot be attributed to either request.
       return removals.get(ID) === 1 ? effects.removalAt(door, ID) : null;
     }
     if (method !== Method.PUT) return null;
@@ -51,7 +51,7 @@ export function judgeTold(
   return findings;
 }
 
-/** The record that `judgeTold` reads, filled while a run lasts. */
+/** Records the effects that `checkUnknownOutcomes` reads. */
 export class EffectLog implements Effects {
   readonly #revisions = new Map<string, Map<number, number>>();
   readonly #removals = new Map<string, number>();

@@ -22,7 +22,7 @@ function rules(builder: HistoryBuilder, record: WatchRecord): string[] {
   return [...new Set(findings.map((finding) => finding.rule))];
 }
 
-test('a watch that sees everything from its start has no findings', () => {
+test('accepts a watch that receives every event from its start revision', () => {
   const builder = history();
   for (const start of [1, 2, 4, 7, 8]) {
     expect(judgeWatches(builder, [builder.watch(start)], true)).toEqual([]);
@@ -43,14 +43,14 @@ test.each<[string, string, (record: WatchRecord) => void]>([
   ['progress before its events', 'I21', (r) => swap(r, 5, 6)],
   ['progress that falls', 'I21', (r) => insert(r, 7, progress(3))],
   ['a foreign event', 'I20', (r) => alter(r, 2, 'x')],
-])('%s is found (%s)', (_what, rule, plant) => {
+])('reports %s (%s)', (_what, rule, plant) => {
   const builder = history();
   const record = builder.watch(2);
   plant(record);
   expect(rules(builder, record)).toContain(rule);
 });
 
-test('a wrong, missing or unasked previous value is found (I23)', () => {
+test('reports a wrong, missing or unrequested previous value (I23)', () => {
   const builder = history();
   const wrong = builder.watch(2, { prevKv: true });
   const event = wrong.responses[2]?.events[0] as Event;
@@ -66,7 +66,7 @@ test('a wrong, missing or unasked previous value is found (I23)', () => {
   expect(rules(builder, unasked)).toEqual(['I23']);
 });
 
-test('a filter must hold back what it names, and nothing else (I23, I20)', () => {
+test('requires a filter to drop exactly the filtered events (I23, I20)', () => {
   const builder = history();
   const filtered = builder.watch(2, { filters: [FilterType.NODELETE] });
   expect(rules(builder, filtered)).toEqual(['I23']);
@@ -76,7 +76,7 @@ test('a filter must hold back what it names, and nothing else (I23, I20)', () =>
   expect(rules(builder, filtered)).toEqual(['I20']);
 });
 
-test('an open watcher that never hears of the end is found at head (C5), a lost one is not', () => {
+test('reports an open watcher that never catches up (C5), but not a lost one', () => {
   const builder = history();
   const record = builder.watch(2);
   record.responses.splice(5);
@@ -86,7 +86,7 @@ test('an open watcher that never hears of the end is found at head (C5), a lost 
   expect(rules(builder, record)).toEqual([]);
 });
 
-test('a cancellation by compaction must be true and needed (I20)', () => {
+test('requires a compaction error to name a real compaction that affects the watcher (I20)', () => {
   const builder = history();
   const canceled = (compactRevision: number): WatchRecord => {
     const record = builder.watch(3);
@@ -101,7 +101,7 @@ test('a cancellation by compaction must be true and needed (I20)', () => {
   expect(rules(builder, canceled(2))).toEqual(['I20']);
 });
 
-test('a response that was not whole is judged only when it is (I19)', () => {
+test('reassembles fragments before checking them (I19)', () => {
   const builder = history();
   const record = builder.watch(2, { fragment: true });
   const whole = record.responses[3] as WatchResponse;

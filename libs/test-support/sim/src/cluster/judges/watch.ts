@@ -1,8 +1,8 @@
 /**
- * What a watch promises (I17 to I23), judged against the committed events: ordered, unique, atomic,
- * reliable (all there is from the start to the last, nothing else), bookmarkable (progress only
- * behind everything it speaks of), resumable (a new watch from where one broke off is another record
- * that must be whole in itself), and with the right filter, previous value and creation mark.
+ * Checks the watch guarantees (I17 to I23) against the committed events. Events must be ordered,
+ * unique, atomic per revision and complete. A progress notification must follow all events that it
+ * covers. Filters and previous values must be correct. A resumed watch is checked as a separate
+ * record.
  */
 import { toByteString } from '@conclave/base';
 import { type Event, EventType, FilterType, type KeyValue } from '@conclave/wire';
@@ -15,7 +15,7 @@ export interface WatchHistory {
   readonly compactions: readonly Compaction[];
 }
 
-/** `atHead`: every open watcher has had time to catch up with the last commit. */
+/** `atHead` means that every open watcher has had time to catch up with the last commit. */
 export function judgeWatches(
   history: WatchHistory,
   records: readonly WatchRecord[],
@@ -37,7 +37,7 @@ class WatchJudge {
   readonly #store: ModelStore;
   readonly #record: WatchRecord;
   readonly #find: (rule: string, text: string) => void;
-  /** Everything below this revision was told, as far as it matches. */
+  /** All matching events below this revision have been delivered. */
   #next: number;
   #lastProgress = 0;
 
@@ -81,7 +81,7 @@ class WatchJudge {
     if (state === 'open' && atHead && open === null) this.#atHead();
   }
 
-  /** Whole revisions, in order, each exactly what was committed. */
+  /** Checks that the events form complete revisions, in order, exactly as committed. */
   #batch(events: readonly Event[]): void {
     let at = 0;
     while (at < events.length) {
@@ -100,7 +100,7 @@ class WatchJudge {
     }
   }
 
-  /** Nothing that matches may lie in `[next, revision)`. */
+  /** Checks that `[next, revision)` contains no matching event. */
   #skipped(revision: number): void {
     for (let r = this.#next; r < revision; r++) {
       if (this.#matching(r).length === 0) continue;
@@ -136,7 +136,7 @@ class WatchJudge {
     }
     const before = this.#store.get(toByteString(event.kv.key), revision - 1);
     if (event.prevKv === null) {
-      // What came before may be compacted; then it is left out.
+      // The previous value is omitted if it was compacted.
       const isCompacted = this.#history.compactions.some((c) => c.revision >= revision - 1);
       if (before !== null && !isCompacted) this.#find('I23', `revision ${revision} lacks prev_kv`);
       return;

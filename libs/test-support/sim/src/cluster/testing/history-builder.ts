@@ -1,7 +1,4 @@
-/**
- * A tiny store that is right by construction, and the history of its clients: for the judges' own tests,
- * which plant one fault in it.
- */
+/** Builds correct histories from the model store. Checker tests then corrupt one detail. */
 import { encodeUtf8, toByteString } from '@conclave/base';
 import {
   DeleteRangeRequest,
@@ -86,7 +83,7 @@ export class HistoryBuilder {
     return this.#record(client, Method.TXN, body, TxnResponse.encode(response));
   }
 
-  /** What a watcher of everything from `start` sees. */
+  /** Returns the record of a correct watcher on all keys, starting at revision `start`. */
   watch(start: number, create: Partial<WatchCreateRequest> = {}): WatchRecord {
     const request = WatchCreateRequest.create({
       key: encodeUtf8('a'),
@@ -133,7 +130,7 @@ export class HistoryBuilder {
   }
 }
 
-/** The answer of a range, changed. */
+/** Modifies the response of a range operation. */
 export function alterRange(op: Mutable<Operation>, change: (r: RangeResponse) => void): void {
   if (op.outcome.type !== 'ok') throw new Error('only an answer can be changed');
   const answer = RangeResponse.decode(op.outcome.response);

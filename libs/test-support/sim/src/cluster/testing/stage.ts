@@ -1,7 +1,6 @@
 /**
- * A quiet cluster that a test directs step by step, in place of a drawn run: nothing goes wrong but what
- * the test does. Steps are asked for until they are answered, whoever dies meanwhile; in the end the
- * cluster must get well and the judges must be content.
+ * A cluster without random faults or workload, which a test drives step by step. Requests are
+ * retried until they succeed. At the end, the cluster must recover and pass all checkers.
  */
 import { MemberAddRequest, MemberPromoteRequest, MemberRemoveRequest } from '@conclave/wire';
 import { CompactionRequest, PutRequest } from '@conclave/wire';
@@ -17,7 +16,7 @@ import { type Scenario, drawScenario } from '../scenario.js';
 const STEP_MS = 1;
 const PATIENCE_MS = 60_000;
 
-/** Fast and small: a snapshot each five entries, chunks of 256 bytes. */
+/** A small, fast scenario with a snapshot every five entries and 256-byte chunks. */
 export function quietScenario(seed: number, members: number): Scenario {
   const scenario = drawScenario(seed, {
     durationMsMax: 1,
@@ -60,7 +59,7 @@ export class Stage {
     return this.cluster.members.find((m) => m.isServing && m.replica?.isLeader === true);
   }
 
-  /** The first member that serves and does not lead. */
+  /** The first serving member that is not the leader. */
   get follower(): SimMember | undefined {
     return this.cluster.members.find((m) => m.isServing && m.replica?.isLeader === false);
   }
@@ -111,7 +110,7 @@ export class Stage {
     this.#insist('remove', Method.MEMBER_REMOVE, () => body, 'not found');
   }
 
-  /** Everybody gets well, and the judges read what happened; empty: nothing is wrong. */
+  /** Runs recovery and all checkers. Returns the failure, or an empty string. */
   verdict(): string {
     const { cluster } = this;
     const isWell = new Recovery(cluster).run();
@@ -119,7 +118,10 @@ export class Stage {
     return cluster.failure === null ? '' : `${cluster.failure.rule}: ${cluster.failure.text}`;
   }
 
-  /** Asks until the answer is yes, or says by `done` that an earlier try has had its effect. */
+  /**
+   * Retries until the request succeeds or its error ends with `done`, which means that an earlier
+   * attempt took effect.
+   */
   #insist(label: string, method: string, body: () => Uint8Array, done = '\0'): void {
     let isDone = false;
     let isAsking = false;

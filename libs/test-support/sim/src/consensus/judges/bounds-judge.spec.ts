@@ -1,4 +1,4 @@
-/** I25: each bound is shown one history that goes beyond it, and one that just keeps it. */
+/** Tests each bound (I25) with a history at the limit and one beyond it. */
 import { EMPTY_CONF_STATE, type RaftConfig } from '@conclave/raft';
 import { type Entry, EntryType, MessageType, type RaftMessage } from '@conclave/wire';
 import { BoundsJudge } from './bounds-judge.js';
@@ -14,7 +14,7 @@ function message(fields: Partial<RaftMessage>): RaftMessage {
   return { ...base, entries: [], ...fields } as unknown as RaftMessage;
 }
 
-/** An append behind `index` of entries of so many bytes each. */
+/** Returns an append after `index` with entries of the given sizes. */
 function append(index: number, sizes: readonly number[]): RaftMessage {
   const entries = sizes.map((bytes, i): Entry => {
     const data = new Uint8Array(bytes);
@@ -27,39 +27,39 @@ function acknowledgement(index: number): RaftMessage {
   return message({ type: MessageType.APPEND_RESPONSE, from: 2, to: 1, index });
 }
 
-describe('the judge of bounds (I25)', () => {
-  test('bytes that wait to be applied', () => {
+describe('BoundsChecker (I25)', () => {
+  test('limits the bytes waiting to be applied', () => {
     const judge = new BoundsJudge(3);
     expect(() => judge.toApply(1, 600, 100, 100)).not.toThrow();
     expect(() => judge.toApply(1, 601, 100, 100)).toThrow(/^I25: member 1: 601 bytes wait/);
   });
 
-  test('bytes that a leader holds uncommitted', () => {
+  test('limits the uncommitted bytes of a leader', () => {
     const judge = new BoundsJudge(3);
     expect(() => judge.uncommitted(1, 600, 100, 100)).not.toThrow();
     expect(() => judge.uncommitted(1, 601, 100, 100)).toThrow(/^I25: leader 1 holds 601/);
   });
 
-  test('an append of several entries beyond its bound; one large entry may go', () => {
+  test('limits the size of an append, unless it has a single entry', () => {
     const judge = new BoundsJudge(3);
     expect(() => judge.sent(CONFIG, append(0, [50, 50]))).not.toThrow();
     expect(() => judge.sent(CONFIG, append(2, [500]))).not.toThrow();
     expect(() => judge.sent(CONFIG, append(0, [50, 51]))).toThrow(/^I25: leader 1 sends 101/);
   });
 
-  test('more appends under way than the window takes', () => {
+  test('limits the number of appends in flight', () => {
     const judge = new BoundsJudge(3);
     for (const index of [0, 1, 2]) judge.sent(CONFIG, append(index, [1]));
     expect(() => judge.sent(CONFIG, append(3, [1]))).toThrow(/^I25: leader 1 has 3 appends/);
   });
 
-  test('more bytes under way than the window takes', () => {
+  test('limits the bytes in flight', () => {
     const judge = new BoundsJudge(3);
     for (const index of [0, 1]) judge.sent(CONFIG, append(index, [125]));
     expect(() => judge.sent(CONFIG, append(2, [1]))).toThrow(/^I25: leader 1 has 2 appends, 250/);
   });
 
-  test('an acknowledgement that arrived frees the window, one of another term does not', () => {
+  test('frees the window on an acknowledgement of the same term only', () => {
     const judge = new BoundsJudge(3);
     for (const index of [0, 1, 2]) judge.sent(CONFIG, append(index, [1]));
     judge.delivered({ ...acknowledgement(1), term: 4 });
@@ -70,7 +70,7 @@ describe('the judge of bounds (I25)', () => {
     expect(() => judge.sent(CONFIG, append(4, [1]))).toThrow(/^I25/);
   });
 
-  test('a stream that begins elsewhere, or behind a snapshot, is a new one', () => {
+  test('starts a new window after a snapshot or a non-contiguous append', () => {
     const judge = new BoundsJudge(3);
     for (let n = 0; n < 9; n++) judge.sent(CONFIG, append(7, [1]));
     for (const index of [8, 9]) judge.sent(CONFIG, append(index, [1]));
@@ -78,7 +78,7 @@ describe('the judge of bounds (I25)', () => {
     expect(() => judge.sent(CONFIG, append(10, [1]))).not.toThrow();
   });
 
-  test('a peer that was removed and added again has a new window', () => {
+  test('starts a new window for a peer that was removed and added again', () => {
     const judge = new BoundsJudge(3);
     for (const index of [0, 1, 2]) judge.sent(CONFIG, append(index, [1]));
     judge.confChanged(1, { ...EMPTY_CONF_STATE, voters: [1, 2] });

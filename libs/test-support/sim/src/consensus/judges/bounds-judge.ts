@@ -1,14 +1,14 @@
 /**
- * The judge of bounds (I25): what waits to be applied, what a leader holds uncommitted,
- * the size of an append, and the window of appends under way to each peer. Windows are counted from
- * what is sent and what is delivered, not from what the leader says.
+ * Checks bounds (I25) on the apply queue, a leader's uncommitted bytes, the size of an append, and
+ * the in-flight window of each peer. Windows are computed from sent and delivered messages, not
+ * from the leader's own state.
  */
 import type { RaftConfig, SlotConfState } from '@conclave/raft';
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import { unsafe } from '../../failure.js';
 import { isMember } from './raft-judge.js';
 
-/** Appends with entries that one leader sent to one peer and that were not acknowledged to it. */
+/** The unacknowledged, non-empty appends from one leader to one peer. */
 class Window {
   term = 0;
   last = 0;
@@ -41,21 +41,23 @@ export class BoundsJudge {
     return (this.#windows[at] ??= new Window());
   }
 
-  /** Raft gives out two batches at most, and each may exceed its bound by one entry. */
+  /** Raft emits at most two batches, and each may exceed its limit by one entry. */
   toApply(slot: number, bytes: number, batchMax: number, largest: number): void {
     if (bytes > 3 * (batchMax + largest)) {
       unsafe('I25', `member ${slot}: ${bytes} bytes wait to be applied`);
     }
   }
 
-  /** One proposal beyond the bound, and what was inherited uncommitted at the election. */
+  /**
+   * Allows one proposal beyond the limit, plus the uncommitted entries inherited at the election.
+   */
   uncommitted(slot: number, bytes: number, bytesMax: number, largest: number): void {
     if (bytes > 2 * bytesMax + 4 * largest) {
       unsafe('I25', `leader ${slot} holds ${bytes} uncommitted bytes`);
     }
   }
 
-  /** An append leaves. One entry may be larger than any bound, so that it is sent at all. */
+  /** Checks a sent message. A single entry may exceed any limit, or it could never be sent. */
   sent(config: RaftConfig, m: RaftMessage): void {
     if (m.type === MessageType.SNAPSHOT) this.#window(m.from, m.to).clear(m.term);
     if (m.type !== MessageType.APPEND || m.entries.length === 0) return;
@@ -65,10 +67,10 @@ export class BoundsJudge {
       unsafe('I25', `leader ${m.from} sends ${bytes} bytes at once to ${m.to}`);
     }
     const w = this.#window(m.from, m.to);
-    // A stream that begins elsewhere is a new one: the window before it is void.
+    // An append that does not continue the previous one starts a new window.
     if (m.term !== w.term || m.index !== w.last) w.clear(m.term);
     const last = m.index + m.entries.length;
-    // It was on its way out when the peer answered to the same entries.
+    // The peer acknowledged these entries while the message was waiting to be sent.
     const isAnswered = last <= w.acknowledged;
     const count = w.lasts.length;
     const isFull = count >= config.inflightMessagesMax || w.bytes >= config.inflightBytesMax;
@@ -85,14 +87,14 @@ export class BoundsJudge {
     w.bytes += bytes;
   }
 
-  /** A member applied a change: of a peer that is not in it any more, a leader forgets the window. */
+  /** Clears the windows of peers that a configuration change has removed. */
   confChanged(slot: number, after: SlotConfState): void {
     for (let to = 1; to < this.#size; to++) {
       if (!isMember(after, to)) this.#window(slot, to).clear(0);
     }
   }
 
-  /** A message arrives. */
+  /** Frees window space when an acknowledgement is delivered. */
   delivered(m: RaftMessage): void {
     if (m.type !== MessageType.APPEND_RESPONSE || m.reject) return;
     const w = this.#window(m.to, m.from);

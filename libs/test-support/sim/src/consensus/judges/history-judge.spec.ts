@@ -1,4 +1,4 @@
-/** What clients must never be told, one wrong answer each. */
+/** Tests each rule with one wrong response. */
 import { EMPTY_CONF_STATE } from '@conclave/raft';
 import { EntryType } from '@conclave/wire';
 import { Op, encodeCommand } from '../command.js';
@@ -31,8 +31,8 @@ function answer(sequence: number) {
   };
 }
 
-describe('the judge of what clients are told', () => {
-  test('accepts right answers', () => {
+describe('HistoryChecker', () => {
+  test('accepts correct responses', () => {
     const { judge } = after(3);
     judge.writeAnswered(asked(1), answer(1));
     judge.readAnswered(asked(0, 2), 3, 20);
@@ -40,42 +40,42 @@ describe('the judge of what clients are told', () => {
     expect(judge.answered).toBe(3);
   });
 
-  test('I12: an answer before the write is committed', () => {
+  test('I12: rejects a response before the write is committed', () => {
     const { judge } = after(1);
     const early = { ...answer(1), applied: 2 };
     expect(() => judge.writeAnswered(asked(1), early)).toThrow(/^I12/);
   });
 
-  test('I13: a read index below what was committed before', () => {
+  test('I13: rejects a read index below the earlier commit index', () => {
     expect(() => after(3).judge.readConfirmed(asked(0, 1, 3), 2)).toThrow(/^I13/);
   });
 
-  test('I24: an acknowledged write that was never applied, or answered twice', () => {
+  test('I24: rejects a write that was never applied or was acknowledged twice', () => {
     expect(() => after(1).judge.writeAnswered(asked(2), answer(1))).toThrow(/^I24.*0 times/);
     const { judge } = after(1);
     judge.writeAnswered(asked(1), answer(1));
     expect(() => judge.writeAnswered(asked(1), answer(1))).toThrow(/^I24.*twice/);
   });
 
-  test('I15: an answer with a revision that its write did not make', () => {
+  test('I15: rejects a revision that the write did not create', () => {
     const late = { ...answer(2), revision: answer(2).revision + 1 };
     expect(() => after(3).judge.writeAnswered(asked(2), late)).toThrow(/^C6: write 0\/2 left/);
   });
 
-  test('C6: a write whose revision lies before what was seen before it was asked', () => {
+  test('C6: rejects a write at a revision that was seen before the request', () => {
     const { judge } = after(3);
     expect(() => judge.writeAnswered(asked(2, 3), answer(2))).toThrow(/^C6: write/);
   });
 
-  test('C6: a read that is older than what was seen before it was asked', () => {
+  test('C6: rejects a read older than a revision that was seen before the request', () => {
     expect(() => after(3).judge.readAnswered(asked(0, 4), 3, 20)).toThrow(/^C6.*seen before/);
   });
 
-  test('C6: a value the key never had at that revision', () => {
+  test('C6: rejects a value that the key did not have at that revision', () => {
     expect(() => after(3).judge.staleReadAnswered(asked(0), 3, 10)).toThrow(/^C6.*reads 10/);
   });
 
-  test('C6: a revision of a time to come', () => {
+  test('C6: rejects a future revision', () => {
     expect(() => after(3).judge.staleReadAnswered(asked(0), 9, 30)).toThrow(/does not exist yet/);
   });
 });

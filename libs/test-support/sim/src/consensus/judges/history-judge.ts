@@ -10,14 +10,14 @@ import { wrongAnswer } from '../../failure.js';
 import type { RaftOracle } from './raft-oracle.js';
 import type { RaftJudge } from './raft-judge.js';
 
-/** What a client asked, with what was known when it did. */
+/** A client request, and the state of the cluster when it was sent. */
 export interface Asked {
   readonly client: number;
   readonly sequence: number;
   readonly key: number;
-  /** `answered` when it was asked. */
+  /** The highest revision that any client had seen. */
   readonly answeredBefore: number;
-  /** Committed then, anywhere. */
+  /** The highest index that any member had committed. */
   readonly commitBefore: number;
 }
 
@@ -25,16 +25,16 @@ export interface WriteAnswer {
   readonly revision: number;
   readonly value: number;
   readonly ok: boolean;
-  /** Index at which the member that answers has applied. */
+  /** The applied index of the responding member. */
   readonly applied: number;
-  /** Whether the command changed the revision, by its kind. */
+  /** Whether this kind of command increments the revision. */
   readonly writes: boolean;
 }
 
 export class HistoryJudge {
   readonly #oracle: RaftOracle;
   readonly #raft: RaftJudge;
-  /** By client: sequence of the last write that was acknowledged. */
+  /** By client, the sequence number of the last acknowledged write. */
   readonly #acknowledged: number[] = [];
   answered = 1;
   writes = 0;
@@ -71,7 +71,7 @@ export class HistoryJudge {
     if (applied > this.#raft.acknowledged) this.#raft.acknowledged = applied;
   }
 
-  /** I13: the index a read is given covers all that was committed before it was asked. */
+  /** I13: a read index covers everything that was committed before the request. */
   readConfirmed(asked: Asked, index: number): void {
     if (index < asked.commitBefore) {
       wrongAnswer(
@@ -93,7 +93,7 @@ export class HistoryJudge {
     this.#answer(revision);
   }
 
-  /** A serializable read may be old, but never wrong, nor of a time to come. */
+  /** A serializable read may be stale, but must match a revision that exists. */
   staleReadAnswered({ client, key }: Asked, revision: number, value: number): void {
     if (revision > this.#oracle.machine.revision) {
       wrongAnswer('C6', `client ${client} reads revision ${revision}, which does not exist yet`);

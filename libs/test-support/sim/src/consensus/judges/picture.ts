@@ -1,9 +1,9 @@
-/** What the judge of Raft keeps of each member, from what went to its disk and out. */
+/** The Raft checker's model of a member, built from the member's writes and messages. */
 import type { SlotConfState, SlotHardState } from '@conclave/raft';
 import type { Entry } from '@conclave/wire';
 import { ShadowLog } from './shadow-log.js';
 
-/** An append that was given out and is not durable. */
+/** An append that was emitted but is not durable yet. */
 export interface Emitted {
   readonly sequence: number;
   readonly hardState: SlotHardState | null;
@@ -13,7 +13,6 @@ export interface Emitted {
   readonly terms: readonly number[];
 }
 
-/** All that is known of one member. */
 export class Picture {
   term = 0;
   vote = 0;
@@ -21,7 +20,7 @@ export class Picture {
   applied = 0;
   durableTerm = 0;
   durableVote = 0;
-  /** By term that went by: the last index that was durable in it. */
+  /** By past term, the last index that was durable in that term. */
   readonly heldIn = new Map<number, number>();
   readonly log = new ShadowLog();
   readonly durable = new ShadowLog();
@@ -30,12 +29,12 @@ export class Picture {
   readonly inFlight: Emitted[] = [];
   readonly votes = new Map<number, number>();
   elected = 0;
-  /** It leads, and committed more than it could give out to be written. */
+  /** Whether it is a leader that has committed entries that it has not emitted for writing yet. */
   holding = false;
   leading = 0;
-  /** It led at some time since it was looked at last. */
+  /** Whether it was the leader at any time since the last check. */
   led = false;
-  /** Its configuration before a change that it applied since it was looked at last. */
+  /** Its previous configuration, if it has applied a change since the last check. */
   before: SlotConfState | null = null;
 
   votedDurably(term: number, vote: number): boolean {

@@ -1,4 +1,4 @@
-/** Each rule of the judge is shown one history that breaks it, and the same one unbroken. */
+/** Tests each rule with a history that violates it. */
 import {
   type Append,
   EMPTY_CONF_STATE,
@@ -22,7 +22,7 @@ interface Face {
   lastIndex: number;
 }
 
-/** A world of three members as the judge sees it: what they do is said by the test. */
+/** Feeds the checker a scripted history of three voters and one spare slot. */
 class Stage {
   readonly oracle = new RaftOracle(2, 2, THREE);
   readonly judge = new RaftJudge(this.oracle, 4);
@@ -77,7 +77,7 @@ function change(index: number, term: number): Entry {
   return { index, term, type: EntryType.CONF_CHANGE, data: new Uint8Array(3) };
 }
 
-/** Leader 1 of term 2 with two entries on itself and member 2, both committed. */
+/** Member 1 leads term 2 and has committed two entries with member 2. */
 function committed(): Stage {
   const stage = new Stage();
   stage.elect(1, 2);
@@ -86,8 +86,8 @@ function committed(): Stage {
   return stage;
 }
 
-describe('the judge of raft', () => {
-  test('accepts a plain history', () => {
+describe('RaftChecker', () => {
+  test('accepts a correct history', () => {
     const stage = committed();
     stage.see(2, { term: 2, commit: 2 });
     stage.durable(3, [entry(1, 2)], { term: 2, vote: 1, commit: 0 });
@@ -102,19 +102,19 @@ describe('the judge of raft', () => {
     expect(() => stage.judge.elected(2, 2)).toThrow(/^I1: 1 and 2 both lead/);
   });
 
-  test('I1: one that was not elected speaks as leader', () => {
+  test('I1: a leader message from a member that was not elected', () => {
     const heartbeat = { type: MessageType.HEARTBEAT, to: 2 };
     expect(() => new Stage().send(1, heartbeat)).toThrow(/^I1: 1 speaks as leader/);
   });
 
-  test('I1: two votes of one member in one term, also over a restart', () => {
+  test('I1: two votes by one member in one term, across a restart', () => {
     const stage = new Stage();
     stage.durable(3, [], { term: 5, vote: 1, commit: 0 });
     stage.judge.recovered(3, { term: 5, vote: 1, commit: 0 }, 0, []);
     expect(() => stage.durable(3, [], { term: 5, vote: 2, commit: 0 })).toThrow(/^I1: member 3/);
   });
 
-  test('I2: term, commit and applied index never fall', () => {
+  test('I2: a decreasing term, commit index or applied index', () => {
     for (const field of ['term', 'commit', 'applied'] as const) {
       const stage = committed();
       stage.see(1, { applied: 1 });
@@ -124,7 +124,7 @@ describe('the judge of raft', () => {
     }
   });
 
-  test('I3: the same index and term with another content', () => {
+  test('I3: different entries with the same index and term', () => {
     const stage = committed();
     expect(() => stage.write(3, [entry(1, 2, 99)])).toThrow(/^I3: member 3: other log/);
   });
@@ -133,14 +133,14 @@ describe('the judge of raft', () => {
     expect(() => new Stage().write(3, [entry(2, 2)])).toThrow(/^I3: member 3 leaves a gap/);
   });
 
-  test('I4 and I12: a leader that lacks what an earlier one committed', () => {
+  test('I4 and I12: a leader that lacks an entry committed in an earlier term', () => {
     expect(() => committed().elect(3, 3)).toThrow(/^I4: leader 3/);
     const stage = committed();
     stage.judge.acknowledged = 2;
     expect(() => stage.elect(3, 3)).toThrow(/^I12: leader 3/);
   });
 
-  test('a leader of an earlier term need not have what a later one committed', () => {
+  test('allows a leader to lack an entry committed in a later term', () => {
     const stage = new Stage();
     stage.elect(1, 5);
     for (const slot of [1, 2]) stage.durable(slot, [entry(1, 5)]);
@@ -148,7 +148,7 @@ describe('the judge of raft', () => {
     expect(() => stage.elect(3, 4)).not.toThrow();
   });
 
-  test('I5: another entry committed, or applied', () => {
+  test('I5: a conflicting entry is committed or applied', () => {
     const stage = committed();
     stage.durable(3, [entry(1, 3, 7)]);
     expect(() => stage.see(3, { term: 3, commit: 1 })).toThrow(/^I5: member 3/);
@@ -163,7 +163,7 @@ describe('the judge of raft', () => {
     expect(() => stage.write(1, [entry(2, 2)])).toThrow(/^I6: leader 1/);
   });
 
-  test('I7: committed and not durable on a quorum, of both halves when joint', () => {
+  test('I7: a commit that is not durable on a quorum, or on both quorums of a joint configuration', () => {
     const stage = new Stage();
     stage.elect(1, 2);
     stage.durable(1, [entry(1, 2)]);
@@ -176,7 +176,7 @@ describe('the judge of raft', () => {
     expect(() => joint.judge.observe(joint.member(1, conf))).toThrow(/^I7: leader 1 commits 1/);
   });
 
-  test('I7: a follower commits what no leader committed', () => {
+  test('I7: a follower commits an entry that no leader committed', () => {
     const stage = new Stage();
     for (const slot of [1, 2, 3]) stage.durable(slot, [entry(1, 2)]);
     expect(() => stage.see(3, { term: 2, commit: 1 })).toThrow(/^I7: member 3 commits 1/);
@@ -197,10 +197,10 @@ describe('the judge of raft', () => {
     expect(() => new Stage().send(2, candidate)).toThrow(/^I8: member 2 asks for votes/);
   });
 
-  test('I8: what was durable in an earlier term may be acknowledged in it, and no more', () => {
+  test('I8: an acknowledgement in an earlier term is limited to what was durable in that term', () => {
     const stage = new Stage();
     stage.durable(3, [entry(1, 1), entry(2, 1)], { term: 1, vote: 0, commit: 0 });
-    // The disk has gone on to a log of a later term before the process heard of the first write.
+    // A later term's log becomes durable before the process is notified of the first write.
     stage.durable(3, [entry(1, 2)], { term: 2, vote: 0, commit: 0 });
     const acknowledgement = { type: MessageType.APPEND_RESPONSE, term: 1, index: 2 };
     expect(() => stage.send(3, acknowledgement)).not.toThrow();
@@ -208,7 +208,7 @@ describe('the judge of raft', () => {
     expect(() => stage.send(3, { ...acknowledgement, term: 2 })).toThrow(/^I8: member 3/);
   });
 
-  test('I8: a log comes back with less than was durable, or with more than was written', () => {
+  test('I8: a recovered log has less than was durable, or more than was written', () => {
     const hardState = { term: 1, vote: 0, commit: 0 };
     const less = new Stage();
     less.durable(3, [entry(1, 1), entry(2, 1)]);
@@ -217,7 +217,7 @@ describe('the judge of raft', () => {
     expect(() => more.judge.recovered(3, hardState, 1, [entry(1, 1)])).toThrow(/^I8: member 3/);
   });
 
-  test('a log may come back with any first part of the writes that were under way', () => {
+  test('allows a recovered log to contain any prefix of the writes in flight', () => {
     const hardState = { term: 1, vote: 0, commit: 0 };
     for (const kept of [0, 1, 2]) {
       const stage = new Stage();
@@ -228,7 +228,7 @@ describe('the judge of raft', () => {
     }
   });
 
-  test('I3: a damaged log gives back an entry that nobody ever wrote', () => {
+  test('I3: a damaged log returns an entry that was never written', () => {
     const hardState = { term: 1, vote: 0, commit: 0 };
     const stage = new Stage();
     stage.durable(3, [entry(1, 1), entry(2, 1)]);
@@ -247,14 +247,14 @@ describe('the judge of raft', () => {
     expect(() => stage.write(2, [entry(2, 3)])).toThrow(/^I9: member 2 replaces 2/);
   });
 
-  test('I10: two changes in a log, neither committed', () => {
+  test('I10: two uncommitted configuration changes in one log', () => {
     const stage = new Stage();
     stage.elect(1, 2);
     stage.write(1, [change(1, 2)]);
     expect(() => stage.write(1, [change(2, 2)])).toThrow(/^I10: member 1/);
   });
 
-  test('I10: configurations whose quorums need not meet, or that differ between members', () => {
+  test('I10: configurations with disjoint quorums, or that differ between members', () => {
     const stage = new Stage();
     const other = { ...EMPTY_CONF_STATE, voters: [1, 4] };
     expect(() => stage.judge.confChanged(1, 5, THREE, other)).toThrow(/^I10: quorums/);
@@ -263,7 +263,7 @@ describe('the judge of raft', () => {
     expect(() => stage.judge.confChanged(2, 6, THREE, THREE)).toThrow(/^I10: member 2/);
   });
 
-  test('I11: an acknowledged entry is not the one of its leader', () => {
+  test('I11: an acknowledged entry differs from the entry of the leader', () => {
     const stage = new Stage();
     stage.elect(1, 2);
     stage.durable(1, [entry(1, 2)]);
@@ -272,17 +272,17 @@ describe('the judge of raft', () => {
     expect(() => stage.send(3, acknowledgement)).toThrow(/^I11: member 3 acknowledges 1/);
   });
 
-  test('I14: the same entry leads to another state', () => {
+  test('I14: the same entry produces a different state', () => {
     const stage = committed();
     expect(() => stage.judge.applied(2, entry(1, 2), 4711)).toThrow(/^I14: member 2/);
   });
 
-  test('I26: a leader sends to one that is no member', () => {
+  test('I26: a leader sends to a non-member', () => {
     const heartbeat = { type: MessageType.HEARTBEAT, to: 4 };
     expect(() => new Stage().send(1, heartbeat)).toThrow(/^I26: leader 1 sends to 4/);
   });
 
-  test('a chain tells content, order and length apart', () => {
+  test('the chain hash distinguishes content, order and length', () => {
     const one = chainOf(EMPTY_CHAIN, entry(1, 1));
     expect(one).not.toBe(chainOf(EMPTY_CHAIN, entry(1, 1, 2)));
     expect(one).not.toBe(chainOf(EMPTY_CHAIN, entry(1, 2)));

@@ -14,14 +14,14 @@ import { quorumsOverlap, reachesQuorum } from '../../quorum-check.js';
 import { type Emitted, Picture } from './picture.js';
 import { ShadowLog, chainOf } from './shadow-log.js';
 
-/** What a judge may look at. */
+/** The view of a member that a checker may inspect. */
 export interface Judged {
   readonly slot: number;
   readonly node: RawNode;
   readonly confState: SlotConfState;
 }
 
-/** Terms are far below this, so (index, term) makes one safe integer. */
+/** Terms stay far below this, so (index, term) fits in one safe integer. */
 const TERMS_MAX = 1_000_000;
 
 export class RaftJudge {
@@ -29,7 +29,7 @@ export class RaftJudge {
   readonly #pictures: Picture[] = [];
   readonly #leaders = new Map<number, number>();
   readonly #chains = new Map<number, number>();
-  /** Clients were told that the log is committed at least up to here. */
+  /** The highest index that was acknowledged to a client. */
   acknowledged = 0;
   electedCount = 0;
 
@@ -42,7 +42,7 @@ export class RaftJudge {
     return assertDefined(this.#pictures[slot], 'RaftJudge: a known member');
   }
 
-  /** A founder begins with what the oracle has as committed. */
+  /** Initializes a member with the oracle's committed log. */
   born(slot: number, hardState: SlotHardState): void {
     const p = this.#of(slot);
     p.log.copy(this.#oracle.log, this.#oracle.commit);
@@ -52,7 +52,9 @@ export class RaftJudge {
     p.commit = hardState.commit;
   }
 
-  /** I2, I8: what a log gives back after a crash is what was written, and nothing less. */
+  /**
+   * I2, I8: a recovered log contains everything that was durable, and nothing that was not written.
+   */
   recovered(slot: number, hardState: SlotHardState, last: number, entries: readonly Entry[]): void {
     const p = this.#of(slot);
     const found = new ShadowLog();
@@ -74,7 +76,7 @@ export class RaftJudge {
     p.elected = 0;
   }
 
-  /** Finds how many of the writes under way survived; it must be some first part of them. */
+  /** Determines how many of the writes in flight survived. They must form a prefix. */
   #matchRecovered(
     p: Picture,
     slot: number,
@@ -109,8 +111,9 @@ export class RaftJudge {
   }
 
   /**
-   * What a damaged log gave back: true if nothing is missing. False for an earlier state of the same
-   * history, which peers would tell it. What was never written anywhere is a wrong log served.
+   * Checks a log recovered from a damaged disk. Returns true if it is complete, and false if it is
+   * an earlier state of the same history, which peers would detect. An entry that was never written
+   * is a violation.
    */
   isWhole(
     slot: number,
@@ -136,7 +139,7 @@ export class RaftJudge {
     return same && last === p.durable.last && chain === p.durable.chain(last);
   }
 
-  /** A Ready's append: the log in memory as of now. */
+  /** Records the append of a Ready, which updates the in-memory log. */
   emitted(member: Judged, append: Append): void {
     const p = this.#of(member.slot);
     const { entries } = append;
@@ -157,7 +160,10 @@ export class RaftJudge {
     });
   }
 
-  /** The log in memory dropped `index` and everything behind it; what takes its place comes later. */
+  /**
+   * Records that the in-memory log dropped `index` and all later entries. Their replacements are
+   * emitted later.
+   */
   truncated(slot: number, index: number): void {
     const p = this.#of(slot);
     if (index <= p.commit) unsafe('I9', `member ${slot} drops ${index}, committed to ${p.commit}`);
@@ -193,7 +199,7 @@ export class RaftJudge {
     if (entry.type === EntryType.CONF_CHANGE) this.#checkOneChange(p, slot, entry.index);
   }
 
-  /** I10: at most one change in a log that is not committed. */
+  /** I10: a log holds at most one uncommitted configuration change. */
   #checkOneChange(p: Picture, slot: number, index: number): void {
     for (let i = this.#oracle.commit + 1; i < index; i++) {
       if (p.entries[i]?.type === EntryType.CONF_CHANGE && p.log.term(i) !== 0) {
@@ -202,7 +208,7 @@ export class RaftJudge {
     }
   }
 
-  /** An append is durable, and everything before it. */
+  /** Records that an append is durable. Appends must complete in order. */
   persisted(slot: number, append: Append): void {
     const p = this.#of(slot);
     const next = p.inFlight.shift();
@@ -220,7 +226,7 @@ export class RaftJudge {
     if (first > 0) durable.truncate(first - 1);
     for (let i = 0; i < chains.length; i++) {
       durable.push(chains[i] as number, terms[i] as number);
-      // A term may end in the turn in which its entries came.
+      // A term may end in the same iteration in which its entries arrived.
       if ((terms[i] as number) <= durableTerm && durable.last > held) held = durable.last;
     }
     if (p.durableTerm > durableTerm) p.heldIn.set(durableTerm, held);
@@ -236,7 +242,7 @@ export class RaftJudge {
     if (vote !== 0) this.#vote(p, slot, term, vote);
   }
 
-  /** I1: one vote a term, for ever. */
+  /** I1: a member votes at most once per term, even across restarts. */
   #vote(p: Picture, slot: number, term: number, vote: number): void {
     const before = p.votes.get(term);
     if (before !== undefined && before !== vote) {
@@ -245,7 +251,7 @@ export class RaftJudge {
     p.votes.set(term, vote);
   }
 
-  /** I8, I26: what leaves must be backed by what is durable, and goes to members only. */
+  /** I8, I26: a message must be backed by durable state, and a leader sends only to members. */
   sent(member: Judged, m: RaftMessage): void {
     const p = this.#of(member.slot);
     switch (m.type) {
@@ -282,13 +288,13 @@ export class RaftJudge {
       unsafe('I8', `member ${slot} acknowledges in term ${m.term}, which is not durable`);
     }
     if (m.reject || m.index === 0) return;
-    // A disk may be ahead of what the process has heard: then it keeps the word of an earlier term.
+    // The disk may be ahead of the process, so compare with what was durable in the message's term.
     const isPast = m.term < p.durableTerm;
     const held = (isPast ? p.heldIn.get(m.term) : undefined) ?? p.durable.last;
     if (held < m.index) {
       unsafe('I8', `member ${slot} acknowledges ${m.index}; durable up to ${held}`);
     }
-    // Acknowledged to a leader that still leads: their logs agree there.
+    // If the recipient is still the leader, both logs must match at that index.
     const leader = this.#leaders.get(m.term);
     if (leader !== m.to || isPast || this.#of(leader).leading !== m.term) return;
     if (this.#of(leader).log.chain(m.index) !== p.durable.chain(m.index)) {
@@ -298,7 +304,7 @@ export class RaftJudge {
 
   #checkLeader({ slot, confState }: Judged, { term, to }: RaftMessage): void {
     const { before, leading } = this.#of(slot);
-    // What was said in a turn leaves at its end, when a member may be one no more.
+    // Messages are sent at the end of an iteration, when the recipient may just have been removed.
     if (!isMember(confState, to) && (before === null || !isMember(before, to))) {
       unsafe('I26', `leader ${slot} sends to ${to}, which is no member`);
     }
@@ -307,7 +313,7 @@ export class RaftJudge {
     }
   }
 
-  /** A member says that it leads; judged when its Ready is taken. */
+  /** Records an election. The leader's log is checked once its Ready has been processed. */
   elected(slot: number, term: number): void {
     const p = this.#of(slot);
     const other = this.#leaders.get(term);
@@ -320,7 +326,7 @@ export class RaftJudge {
     this.electedCount++;
   }
 
-  /** After every event of a member, when its Ready was taken. */
+  /** Checks a member after each event, once its Ready has been processed. */
   observe(member: Judged): void {
     const { node, slot } = member;
     const p = this.#of(slot);
@@ -341,8 +347,10 @@ export class RaftJudge {
     if (applied > commit) unsafe('I7', `member ${slot}: applied ${applied} beyond ${commit}`);
   }
 
-  /** I4, I12: whoever is elected has everything that leaders of earlier terms committed. An
-   *  election may end late, when a later term has a leader already. */
+  /**
+   * I4, I12: a new leader has every entry committed in earlier terms. An election may finish after
+   * a later term already has a leader.
+   */
   #checkElected(p: Picture, slot: number): void {
     const term = p.elected;
     p.elected = 0;
@@ -354,7 +362,7 @@ export class RaftJudge {
     }
   }
 
-  /** The configuration changes: what was committed before had to have a quorum of the old one. */
+  /** Called before a configuration change, to check earlier commits against the old quorum. */
   confChanging(member: Judged): void {
     const p = this.#of(member.slot);
     if (member.node.commit !== p.commit) this.#checkCommit(p, member, member.node.commit);
@@ -365,7 +373,8 @@ export class RaftJudge {
     if (commit < p.commit) unsafe('I2', `member ${slot}: commit falls to ${commit}`);
     p.holding = node.isLeader && commit > p.log.last;
     if (commit > p.log.last) {
-      // With as many writes in flight as raft allows, it has entries it did not give out yet.
+      // With the maximum number of writes in flight, Raft holds entries that it has not emitted
+      // yet.
       if (commit > node.lastIndex) unsafe('I7', `member ${slot}: commit ${commit} beyond its log`);
       this.#checkCommitTo(p, member, p.log.last);
     } else this.#checkCommitTo(p, member, commit);
@@ -399,7 +408,7 @@ export class RaftJudge {
     return reachesQuorum(confState, has);
   }
 
-  /** I5, I14: what is applied is what is committed, and leads to the same state everywhere. */
+  /** I5, I14: members apply only committed entries, and reach the same state. */
   applied(slot: number, entry: Entry, hash: number): void {
     const { log, hashes } = this.#oracle;
     const { index } = entry;
@@ -410,7 +419,7 @@ export class RaftJudge {
     if (hash !== hashes[index]) unsafe('I14', `member ${slot}: other state after ${index}`);
   }
 
-  /** I10: every member makes the same of a change, and quorums before and after share a member. */
+  /** I10: a change has the same result on every member, and old and new quorums intersect. */
   confChanged(slot: number, index: number, before: SlotConfState, after: SlotConfState): void {
     this.#of(slot).before = before;
     const known = this.#oracle.confStates.get(index);
@@ -426,7 +435,7 @@ export class RaftJudge {
     }
   }
 
-  /** A snapshot replaced log and state: it must be of the committed log. */
+  /** Checks that an installed snapshot matches the committed log. */
   installed(slot: number, index: number, term: number, hash: number): void {
     const p = this.#of(slot);
     const { log, hashes } = this.#oracle;
@@ -441,12 +450,14 @@ export class RaftJudge {
     p.applied = index;
   }
 
-  /** The switch to a snapshot is durable; the process may die before it knows. */
+  /**
+   * Records that the switch to a snapshot is durable. The process may crash before it is notified.
+   */
   published(slot: number, index: number): void {
     this.#of(slot).durable.copy(this.#oracle.log, index);
   }
 
-  /** I11: what a leader believes of its followers. Allocates, so asked now and then. */
+  /** I11: checks a leader's view of its followers. This allocates, so it is only sampled. */
   checkProgress(member: Judged): void {
     const { node, slot } = member;
     if (!node.isLeader) return;
@@ -469,7 +480,7 @@ export class RaftJudge {
     return this.#of(slot).log.term(index);
   }
 
-  /** True if some log holds a configuration change that not every member has applied. */
+  /** Whether some log holds a configuration change that not every member has applied. */
   get isChanging(): boolean {
     const { confIndexes, commit } = this.#oracle;
     const newest = confIndexes[confIndexes.length - 1] ?? 0;
@@ -479,7 +490,7 @@ export class RaftJudge {
     });
   }
 
-  /** Bytes a leader holds that are not committed. */
+  /** Returns the size of the uncommitted entries in a member's log. */
   uncommittedBytes(slot: number): number {
     const p = this.#of(slot);
     let bytes = 0;

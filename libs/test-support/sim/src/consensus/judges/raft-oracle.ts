@@ -1,6 +1,6 @@
 /**
- * The truth: everything that any member ever knew to be committed, in order, and what a single
- * correct machine makes of it. It is fed at commit, before any member applies.
+ * The reference record: all committed entries, and the state that a correct machine derives from
+ * them. It is updated at commit time, before any member applies the entry.
  */
 import { assertEq } from '@conclave/base';
 import type { SlotConfState } from '@conclave/raft';
@@ -12,17 +12,17 @@ import { ShadowLog } from './shadow-log.js';
 export class RaftOracle {
   readonly log = new ShadowLog();
   readonly machine: ModelMachine;
-  /** By index: the machine's hash after it. */
+  /** By index, the machine's hash after that entry. */
   readonly hashes: number[] = [];
   /** By index: the term of the leader that committed it. */
   readonly commitTerms: number[] = [0];
-  /** By index of each configuration change: what it led to, as the first to apply it said. */
+  /** By index of a configuration change, its result on the first member that applied it. */
   readonly confStates = new Map<number, SlotConfState>();
-  /** By key: revisions and values, rising. */
+  /** By key, its revisions in ascending order and their values. */
   readonly #history: { revisions: number[]; values: number[] }[] = [];
-  /** By client and sequence: how often it had an effect; the revision it got. */
+  /** By client and sequence number, how often the command took effect. */
   readonly #effects: Map<number, number>[] = [];
-  /** Indexes of committed configuration changes, rising. */
+  /** Indexes of committed configuration changes, in ascending order. */
   readonly confIndexes: number[] = [];
   applied = 0;
 
@@ -37,7 +37,7 @@ export class RaftOracle {
     return this.log.last;
   }
 
-  /** The next committed entry, and the term of the leader that committed it. */
+  /** Appends the next committed entry. `term` is the term of the leader that committed it. */
   commitEntry(entry: Entry, chain: number, term: number): void {
     const { machine } = this;
     assertEq(entry.index, this.log.last + 1, 'RaftOracle: in order');
@@ -54,7 +54,7 @@ export class RaftOracle {
     if (entry.data.length > 0 && entry.type === EntryType.NORMAL) this.applied++;
   }
 
-  /** What lies below a cut that all founders share. */
+  /** Adds a placeholder for the compacted entry that all initial members share. */
   begin(term: number): void {
     this.log.push(this.log.chain(this.log.last) as number, term);
     this.commitTerms.push(term);
@@ -81,12 +81,11 @@ export class RaftOracle {
     history.values.push(this.machine.values[key] as number);
   }
 
-  /** How often a client's command had its effect. */
+  /** Returns how often a client's command took effect. */
   effects(client: number, sequence: number): number {
     return this.#effects[client]?.get(sequence) ?? 0;
   }
 
-  /** The value of `key` at `revision`. */
   valueAt(key: number, revision: number): number {
     const { revisions, values } = this.#history[key] as { revisions: number[]; values: number[] };
     let lo = 0;

@@ -1,13 +1,14 @@
 /**
- * A judge's own picture of a log: for each index a chain value, a hash over everything up to there.
- * Two logs with the same chain at an index are the same up to it (log matching in one comparison).
+ * A checker's model of a log. For each index it stores a chain hash of all entries up to that
+ * index, so log matching takes one comparison.
  *
- * Arrays are indexed by log index; place 0 holds the empty log. What is cut from the log stays here.
+ * Arrays are indexed by log index, and position 0 represents the empty log. Compacted entries are
+ * retained here.
  */
 import { assertEq } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
 
-/** The hash of the log that ends with `entry`, whose beginning hashes to `before`. */
+/** Extends the chain hash `before` with `entry`. */
 export function chainOf(before: number, entry: Entry): number {
   let h = Math.imul(before ^ entry.term, 0x9e3779b1) ^ (entry.type << 8);
   const { data } = entry;
@@ -35,7 +36,7 @@ export class ShadowLog {
     return this.terms[index] ?? 0;
   }
 
-  /** Drops everything behind `last`. */
+  /** Drops all entries after `last`. */
   truncate(last: number): void {
     this.chains.length = last + 1;
     this.terms.length = last + 1;
