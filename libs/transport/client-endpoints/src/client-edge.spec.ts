@@ -1,4 +1,4 @@
-/** The whole edge on a real port, over a handler that plays the member. */
+/** Tests the client endpoints on a real port, with a fake member. */
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 
 import { NO_PROBE, type Probe, Status } from '@conclave/base';
@@ -81,10 +81,10 @@ function unary(path: string, bytes: Uint8Array, metadata = new Metadata()): Prom
   });
 }
 
-/** Below jest's limit, so that nothing is left running. It ends a hang, however slow the machine is. */
+/** Below Jest's timeout, so that a hung test stops polling. */
 const HANG_MS = 50_000;
 
-/** Looks in every turn. */
+/** Polls in every event-loop iteration. */
 async function until(test: () => boolean): Promise<void> {
   const end = performance.now() + HANG_MS;
   while (!test()) {
@@ -101,7 +101,7 @@ async function failureOf(call: Promise<unknown>): Promise<[number, string]> {
 const RANGE = RangeRequest.encode(RangeRequest.create({ key: new Uint8Array([97]) }));
 
 describe('gRPC', () => {
-  test('a call reaches the handler and is counted', async () => {
+  test('forwards a call to the handler and counts it', async () => {
     await start({ extensiveMetrics: true });
     const answer = RangeResponse.decode(await unary(KvService.range.path, RANGE));
     expect(answer.count).toBe(7);
@@ -114,7 +114,7 @@ describe('gRPC', () => {
     expect(counts.get('etcd_server_client_requests_total unary unknown')).toBe(1);
   });
 
-  test('every series of every method is there with 0 before the first call', async () => {
+  test('exports the series of every method as 0 before the first call', async () => {
     await start();
     const handled = [...counts].filter(([name]) => name.startsWith('grpc_server_handled_total'));
     expect(handled.length % 17).toBe(0);
@@ -126,7 +126,7 @@ describe('gRPC', () => {
     expect(counts.get('grpc_server_started_total Check grpc.health.v1.Health unary')).toBe(0);
   });
 
-  test('unknown methods and services get etcd texts, and our own session service is unknown', async () => {
+  test('rejects unknown methods, unknown services and the session service with etcd errors', async () => {
     await start();
     expect(await failureOf(unary('/etcdserverpb.KV/Foo', RANGE))).toEqual([
       status.UNIMPLEMENTED,
@@ -139,7 +139,7 @@ describe('gRPC', () => {
     expect(member.heads.length).toBe(0);
   });
 
-  test('metadata under our own prefix never comes from a client', async () => {
+  test('removes internal metadata that a client sends', async () => {
     await start();
     const metadata = new Metadata();
     metadata.set('conclave-session', '0123456789abcdef');
@@ -148,7 +148,7 @@ describe('gRPC', () => {
     expect([...(member.heads[0]?.metadata ?? [])]).toEqual([['token', 't']]);
   });
 
-  test('a unary call without a message is UNKNOWN EOF and the handler hears of it', async () => {
+  test('fails a unary call without a message with UNKNOWN EOF and cancels the handler', async () => {
     await start();
     const stream = client.makeBidiStreamRequest(KvService.range.path, raw, raw, new Metadata(), {});
     stream.on('error', () => undefined);
@@ -159,7 +159,7 @@ describe('gRPC', () => {
     expect(member.cancelled).toBe(1);
   });
 
-  test('a cancelled stream is counted as Canceled, a late one as DeadlineExceeded', async () => {
+  test('counts a cancelled stream as Canceled and an expired one as DeadlineExceeded', async () => {
     await start();
     const method = WatchService.watch.path;
     const gone = client.makeBidiStreamRequest(method, raw, raw, new Metadata(), {});
@@ -168,8 +168,8 @@ describe('gRPC', () => {
     await until(() => member.heads.length === 1);
     const labels = 'grpc_server_handled_total Watch etcdserverpb.Watch bidi_stream';
     const counted = (code: string): number => counts.get(`${labels} ${code}`) ?? 0;
-    // The client's clock began first: its cancellation may come a moment before the time is up here. And on a
-    // busy machine a short deadline may be over before the call arrives.
+    // The client's timer starts first, so its cancellation may arrive just before the server's
+    // deadline. On a busy machine, a short deadline may also expire before the call arrives.
     for (let waitMs = 60; counted('DeadlineExceeded') === 0; waitMs *= 2) {
       const deadline = Date.now() + waitMs;
       const late = client.makeBidiStreamRequest(method, raw, raw, new Metadata(), { deadline });
@@ -183,7 +183,7 @@ describe('gRPC', () => {
     expect(counted('Canceled')).toBe(before + 1);
   });
 
-  test('the health service knows the empty name only, and watchers hear of a change', async () => {
+  test('the health service serves only the empty name and notifies watchers of changes', async () => {
     await start();
     const check = '/grpc.health.v1.Health/Check';
     const ask = (service: string): Uint8Array =>
@@ -213,7 +213,7 @@ describe('gRPC', () => {
     watch.cancel();
   });
 
-  test('a health request that is no message is INTERNAL', async () => {
+  test('fails a malformed health request with INTERNAL', async () => {
     await start();
     const [code, text] = await failureOf(
       unary('/grpc.health.v1.Health/Check', new Uint8Array([255, 255, 255])),
@@ -222,7 +222,7 @@ describe('gRPC', () => {
     expect(text).toMatch(/^grpc: error unmarshalling request: /);
   });
 
-  test('the client version becomes a label if it looks like one', async () => {
+  test('uses the client version as a label only if it is well-formed', async () => {
     await start();
     for (const version of ['3.6.9', 'x'.repeat(100), '<script>']) {
       const metadata = new Metadata();
@@ -235,7 +235,7 @@ describe('gRPC', () => {
 });
 
 describe('/health', () => {
-  test('a member in order says so, with the headers of etcd', async () => {
+  test('reports a healthy member, with the same headers as etcd', async () => {
     await start();
     const reply = await http('/health');
     expect(reply).toMatchObject({ code: 200, body: '{"health":"true","reason":""}' });
@@ -247,7 +247,7 @@ describe('/health', () => {
     expect(counts.get('etcd_server_health_success')).toBe(1);
   });
 
-  test('an alarm fails it unless excluded by name', async () => {
+  test('fails on an alarm that is not excluded', async () => {
     await start();
     member.active = ['NOSPACE'];
     expect(await http('/health')).toMatchObject({
@@ -261,7 +261,7 @@ describe('/health', () => {
     expect(counts.get('etcd_server_health_failures')).toBe(2);
   });
 
-  test('no leader fails it, but not the serializable form', async () => {
+  test('fails without a leader, unless serializable is set', async () => {
     await start();
     member.leader = false;
     expect((await http('/health')).body).toBe('{"health":"false","reason":"RAFT NO LEADER"}\n');
@@ -269,7 +269,7 @@ describe('/health', () => {
     expect(member.ranges.at(-1)?.serializable).toBe(true);
   });
 
-  test('a store that cannot be read fails it with the reason; one that asks for a user does not', async () => {
+  test('fails on a read error, but not on an authentication error', async () => {
     await start();
     member.rangeFailure = {
       code: Status.UNAVAILABLE,
@@ -287,7 +287,7 @@ describe('/health', () => {
     expect((await http('/health')).code).toBe(200);
   });
 
-  test('a store that never answers fails it after the request timeout, and the call is cancelled', async () => {
+  test('fails and cancels the read after the request timeout', async () => {
     await start({ requestTimeoutMs: 30 });
     member.isStuck = true;
     expect((await http('/health')).body).toContain('RANGE ERROR:context deadline exceeded');
@@ -303,7 +303,7 @@ describe('/health', () => {
 });
 
 describe('/livez and /readyz', () => {
-  test('all is well in one word, or check by check', async () => {
+  test('returns ok, or each check if verbose is set', async () => {
     await start();
     const reply = await http('/livez');
     expect(reply).toMatchObject({ code: 200, body: 'ok\n' });
@@ -314,7 +314,7 @@ describe('/livez and /readyz', () => {
     expect(counts.get('etcd_server_healthchecks_total livez serializable_read success')).toBe(1);
   });
 
-  test('before a port of clients is open a member lives and is not ready', async () => {
+  test('reports live but not ready until a client port is open', async () => {
     await start();
     const early = new ClientEdge({}, { handler: member, view: member, probe, exposition: String });
     const metrics = (await early.listen('http://127.0.0.1:0', 'metrics')).port;
@@ -339,7 +339,7 @@ describe('/livez and /readyz', () => {
     expect((await http('/readyz?exclude=linearizable_read&exclude=nonsense')).code).toBe(200);
   });
 
-  test('NOSPACE leaves readyz alone, CORRUPT and a learner do not', async () => {
+  test('readyz ignores NOSPACE, but fails on CORRUPT and on a learner', async () => {
     await start();
     member.active = ['NOSPACE'];
     expect((await http('/readyz')).code).toBe(200);
@@ -351,7 +351,7 @@ describe('/livez and /readyz', () => {
     expect((await http('/readyz/non_learner')).code).toBe(503);
   });
 
-  test('a check nobody knows is 404, another method 405', async () => {
+  test('returns 404 for an unknown check and 405 for a method other than GET', async () => {
     await start();
     expect((await http('/livez/linearizable_read')).code).toBe(404);
     expect((await http('/readyz/')).code).toBe(404);
@@ -360,8 +360,8 @@ describe('/livez and /readyz', () => {
   });
 });
 
-describe('the other paths', () => {
-  test('/version answers what is known', async () => {
+describe('other HTTP paths', () => {
+  test('/version returns the known versions', async () => {
     await start();
     const body = '{"etcdserver":"3.6.9","etcdcluster":"3.6.0","storage":"unknown"}';
     const reply = await http('/version');
@@ -372,7 +372,7 @@ describe('the other paths', () => {
     expect((await http('/version', 'HEAD')).code).toBe(405);
   });
 
-  test('/debug/vars tells how the process was started, without secrets (CVE-2021-28235), and what it is told', async () => {
+  test('/debug/vars returns the process variables and redacts secrets (CVE-2021-28235)', async () => {
     const { argv } = process;
     process.argv = [
       ...['node', 'conclave-node.js', '--name', 'm1', '--discovery-user=root:one'],
@@ -394,7 +394,7 @@ describe('the other paths', () => {
     }
   });
 
-  test('/metrics takes any method', async () => {
+  test('/metrics accepts any method', async () => {
     await start();
     for (const method of ['GET', 'PUT']) {
       const reply = await http('/metrics', method);
@@ -408,14 +408,14 @@ describe('the other paths', () => {
     expect(await http(path)).toMatchObject({ code: 404, body: '404 page not found\n' });
   });
 
-  test('a path that is not clean is redirected with its query, for every method', async () => {
+  test('redirects a non-canonical path and preserves the query and method', async () => {
     await start();
     const get = await http('/a/../health?x=1&y=2');
     expect(get.code).toBe(301);
     expect(get.headers['location']).toBe('/health?x=1&y=2');
     expect(get.body).toBe('<a href="/health?x=1&amp;y=2">Moved Permanently</a>.\n\n');
     const post = await http('//health', 'POST');
-    // With its method: after a 301 clients ask by GET.
+    // After a 301, clients would switch to GET.
     expect(post).toMatchObject({ code: 307, body: '' });
     expect(post.headers['location']).toBe('/health');
     expect((await http('//evil.example/x/')).headers['location']).toBe('/evil.example/x/');
@@ -426,14 +426,14 @@ describe('the other paths', () => {
     expect((await http('/%ff%zz')).code).toBe(400);
   });
 
-  test('OPTIONS is answered for every path', async () => {
+  test('responds to OPTIONS on every path', async () => {
     await start();
     const reply = await http('/zzz', 'OPTIONS');
     expect(reply).toMatchObject({ code: 200, body: '' });
     expect(reply.headers['access-control-allow-methods']).toBe('POST, GET, OPTIONS, PUT, DELETE');
   });
 
-  test('with a list of origins only those are let in (CVE-2018-1098)', async () => {
+  test('sends CORS headers only to listed origins (CVE-2018-1098)', async () => {
     await start({ cors: ['http://a.example:80'] });
     const good = await http('/version', 'GET', { Origin: 'http://a.example:80' });
     expect(good.headers['access-control-allow-origin']).toBe('http://a.example:80');
@@ -442,7 +442,7 @@ describe('the other paths', () => {
     expect(other.code).toBe(200);
   });
 
-  test('with a list of hosts every other is 421, OPTIONS too (CVE-2018-1099)', async () => {
+  test('returns 421 for an unlisted host, including for OPTIONS (CVE-2018-1099)', async () => {
     await start({ hostWhitelist: ['good.example'] });
     expect((await http('/version', 'GET', { Host: 'good.example:2379' })).code).toBe(200);
     for (const method of ['GET', 'OPTIONS']) {
@@ -453,7 +453,7 @@ describe('the other paths', () => {
     }
   });
 
-  test('a metrics port serves metrics and health, and neither gRPC nor anything else', async () => {
+  test('a metrics port serves only metrics and health checks', async () => {
     await start({ hostWhitelist: ['good.example'] });
     const metrics = (await edge.listen('http://127.0.0.1:0', 'metrics')).port;
     for (const path of ['/metrics', '/health', '/livez', '/readyz']) {
@@ -472,14 +472,14 @@ describe('the other paths', () => {
     grpc.close();
   });
 
-  test('a port that speaks gRPC alone closes HTTP/1.1', async () => {
+  test('a gRPC-only port closes HTTP/1.1 connections', async () => {
     await start();
     const only = (await edge.listen('http://127.0.0.1:0', 'grpc')).port;
     await expect(http('/health', 'GET', {}, only)).rejects.toMatchObject({ code: 'ECONNRESET' });
   });
 });
 
-test('a shutdown tells open streams that the server stopped', async () => {
+test('shutdown ends open streams with "server stopped"', async () => {
   await start();
   const watch = client.makeBidiStreamRequest(WatchService.watch.path, raw, raw, new Metadata(), {});
   watch.on('error', () => undefined);

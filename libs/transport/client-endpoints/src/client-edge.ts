@@ -1,6 +1,6 @@
 /**
- * The client edge: everything a client can speak to, put together. One handler behind it answers the
- * Calls; it may be the api of a member in this process or the router of a gateway.
+ * The endpoints that clients connect to: gRPC, JSON, v2, WebSocket, health and metrics. All of them
+ * forward calls to one handler, which is a member's API or a gateway's router.
  */
 import type { ServerResponse } from 'node:http';
 
@@ -48,45 +48,44 @@ export interface ClientEdgeOptions {
   readonly extensiveMetrics?: boolean;
   /** `--warning-unary-request-duration`, in milliseconds; 0 or absent: slow requests are not logged. */
   readonly warningRequestMs?: number;
-  /** How long a health check may wait for the store, in milliseconds. */
+  /** Timeout for health checks and v2 writes. */
   readonly requestTimeoutMs?: number;
-  /** JSON below `/v3/` (`--enable-grpc-gateway`); on by default. */
+  /** Serves JSON under `/v3/` (`--enable-grpc-gateway`). On by default. */
   readonly jsonGateway?: boolean;
-  /** etcd's v2 API below `/v2/` (`--enable-v2`); off by default. */
+  /** Serves etcd's v2 API under `/v2/` (`--enable-v2`). Off by default. */
   readonly v2?: boolean;
-  /** The folder with the files of the console; null or absent: it is not served (`--console=false`). */
+  /** The console's files. Null or absent disables the console (`--console=false`). */
   readonly consoleFolder?: string | null;
-  /** The common name in a client's certificate is its user (`--client-cert-auth`); off by default. */
+  /** Uses a client certificate's common name as the user (`--client-cert-auth`). Off by default. */
   readonly certificateIsUser?: boolean;
   /** Ports may be shared with other processes (`--socket-reuse-port`). */
   readonly reusePort?: boolean;
 }
 
 export interface ClientEdgePorts {
-  /** Answers the Calls of clients. */
   readonly handler: CallHandler;
   readonly view: NodeView;
   readonly probe: Probe;
-  /** Begins and continues traces of gRPC calls; null or absent: traces are off. */
+  /** Null or absent disables tracing. */
   readonly tracer?: Tracer | null;
-  /** The descriptors of the process: clients leave it some. */
+  /** If set, connections are refused before the process runs out of file descriptors. */
   readonly files?: OpenFiles;
-  /** For `https` URLs; null or absent: there are none. */
+  /** Required for `https` and `unixs` URLs. */
   readonly tls?: Tls | null;
   /** The body of `/metrics`. */
   readonly exposition: () => string;
   /** HTTP/1.1 Upgrade requests on client ports, for links that share a port. */
   readonly upgrade?: UpgradeHook;
-  /** Paths beyond the edge's own. */
+  /** Serves additional HTTP paths. */
   readonly extension?: HttpExtension;
 }
 
-/** What is spoken on a URL. */
+/** The protocols that a URL serves. */
 export type EdgeProtocols = 'all' | 'grpc' | 'http' | 'metrics';
 
 const ANY = ['*'] as const;
 const REQUEST_TIMEOUT_MS = 7000;
-/** What streams broken off at the end of a shutdown get to send their last line. */
+/** Extra time for JSON streams that are aborted at shutdown to send their error line. */
 const LAST_WORDS_MS = 200;
 
 export class ClientEdge {
@@ -133,7 +132,7 @@ export class ClientEdge {
     const v2 = options.v2 === true ? new V2Http(v2Limits(requestTimeoutMs), v2Ports) : null;
     this.#v2 = v2;
     const store = storeCheck(handler, requestTimeoutMs);
-    // A port for metrics answers earlier than those of clients.
+    // The metrics port opens before the client ports, and must not report readiness yet.
     const check: StoreCheck = (serializable, done) => {
       if (serializable || this.#servesClients) store(serializable, done);
       else done('the server is not ready to serve clients');
@@ -169,7 +168,7 @@ export class ClientEdge {
     });
   }
 
-  /** Resolves once connections are taken; rejects with a `ListenError` of the net room. */
+  /** Resolves once connections are accepted. Rejects with a `ListenError`. */
   async listen(url: string, protocols: EdgeProtocols = 'all'): Promise<BoundPort> {
     const listener = this.#listeners.get(protocols) ?? this.#createListener(protocols);
     this.#listeners.set(protocols, listener);
@@ -195,7 +194,7 @@ export class ClientEdge {
     });
   }
 
-  /** What the gRPC health service says; a server serves from the start. */
+  /** Sets the status of the gRPC health service, which is initially SERVING. */
   setServing(isServing: boolean): void {
     this.#health.setServing(isServing);
   }
@@ -209,8 +208,8 @@ export class ClientEdge {
   }
 
   /**
-   * No new connections and calls from now on; open calls may end within `graceMs`, then they are
-   * told UNAVAILABLE `etcdserver: server stopped`. `done` once every connection is closed.
+   * Stops accepting connections and calls. Calls that are still open after `graceMs` fail with
+   * UNAVAILABLE. Calls `done` once every connection is closed.
    */
   shutdown(graceMs: number, done: () => void): void {
     this.setServing(false);
@@ -219,7 +218,7 @@ export class ClientEdge {
     const closed = (): void => {
       if (--open === 0) done();
     };
-    // A wait would last for ever.
+    // A v2 wait never ends by itself.
     this.#v2?.endWaits();
     const lastWords = setTimeout(() => this.#json?.endCalls(EtcdError.STOPPED), graceMs);
     this.#grpc.shutdown(graceMs, closed);
@@ -232,7 +231,7 @@ export class ClientEdge {
   }
 }
 
-/** A request for a path of WebSockets that asks for none. */
+/** Responds to a request for the WebSocket path that is not an upgrade. */
 function onlyUpgrades(response: ServerResponse): true {
   response.setHeader('Upgrade', 'websocket');
   sendError(response, 426, '426 Upgrade Required: this path accepts only WebSocket connections');

@@ -1,6 +1,6 @@
 /**
- * `etcd_server_client_requests_total`: calls by the client's own version, `client-api-version` of its
- * metadata. The label is outside input, so only what looks like a version becomes one, and few.
+ * Counts calls by their `client-api-version` metadata in `etcd_server_client_requests_total`. The
+ * label is untrusted input, so its format and its cardinality are limited.
  */
 import {
   fromByteString,
@@ -14,7 +14,7 @@ const VERSIONS_MAX = 64;
 const VERSION_CHARS_MAX = 32;
 const UNKNOWN = 'unknown';
 
-/** Series of one version, each made with its first call. */
+/** Each series is created by its first call. */
 interface VersionSeries {
   readonly version: string;
   unary: ProbeSeries | null;
@@ -25,7 +25,7 @@ function notUsedYet(version: string): VersionSeries {
   return { version, unary: null, stream: null };
 }
 
-/** A header value is a byte string; false if those bytes are not UTF-8. */
+/** A header value is a byte string, with one character per byte. */
 function isUtf8(value: string): boolean {
   try {
     new TextDecoder('utf-8', { fatal: true }).decode(fromByteString(value));
@@ -48,7 +48,9 @@ export class ClientVersions {
     this.#probe = probe;
   }
 
-  /** Where calls under this metadata are counted; null: the version is not even text. */
+  /**
+   * Returns the series that counts calls with this metadata, or null if the version is not UTF-8.
+   */
   seriesOf(metadata: Metadata, isUnary: boolean): ProbeSeries | null {
     const version = metadata.get('client-api-version');
     let one = version === undefined ? this.#unknown : this.#known.get(version);
@@ -65,7 +67,6 @@ export class ClientVersions {
     return seriesOf(this.#probe, 'etcd_server_client_requests_total', labels);
   }
 
-  /** A version that was not among those known. */
   #meet(version: string): VersionSeries {
     if (!isVersion(version) || this.#known.size >= VERSIONS_MAX) return this.#unknown;
     const one = notUsedYet(version);

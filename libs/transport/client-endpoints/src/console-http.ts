@@ -1,4 +1,7 @@
-/** The console below `/console/`: a page that asks by the WebSocket of clients, with the rights of who looks. */
+/**
+ * Serves the console under `/console/`. The page calls the client WebSocket with its user's
+ * permissions.
+ */
 import { redirect } from './http-answer.js';
 import type { HttpExtension } from './http-router.js';
 import type { PageFiles } from './page-files.js';

@@ -1,11 +1,10 @@
 /**
- * `/debug/vars`: how this process was started and what memory it holds, under the names that Go's expvar has
- * for them, and what the process behind the edge adds. Whoever reaches the port may read it, so secrets of
- * the command line are left out.
+ * `/debug/vars`: the command line and memory usage under the names of Go's expvar, plus variables
+ * that the process adds. The path needs no authentication, so secrets are redacted.
  */
 import type { NodeView } from './node-view.js';
 
-/** Each takes a value: behind `=` or as the next word. */
+/** The value follows `=` or is the next argument. */
 const SECRET_FLAG = /^--?[a-z-]*(?:user|password|token|discovery)(?:=|$)/;
 const CREDENTIALS = /\/\/[^/\s]*@/g;
 

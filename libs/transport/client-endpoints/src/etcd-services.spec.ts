@@ -1,4 +1,4 @@
-/** Spans of calls at the edge; counting is tested through a real port (`client-edge.spec.ts`). */
+/** Tests tracing and slow-request logging. `client-endpoints.spec.ts` tests the metrics. */
 import {
   type CallHandler,
   NO_PROBE,
@@ -22,7 +22,7 @@ const SPAN: TraceSpan = {
   set: (name, value) => void lines.push(`${name}=${value}`),
   end: (failure = '') => void lines.push(`end ${failure}`),
 };
-/** Samples all, and says what it was asked. */
+/** Samples every call and records its arguments. */
 const SAMPLES: Tracer = {
   call: (head, mayBegin) => {
     lines.push(`${head.method} ${mayBegin}`);
@@ -64,7 +64,7 @@ function open(method: string, echo: Echo, tracer: Tracer | null = SAMPLES): Serv
   });
 }
 
-test('a sampled call hands its span on, and ends it with its status; only the first answer is marked', () => {
+test('a sampled call propagates its span, marks the first response and records the status', () => {
   const echo = new Echo();
   open(KvService.put.path, echo).message(Uint8Array.of(1));
   expect(lines).toEqual([
@@ -78,7 +78,7 @@ test('a sampled call hands its span on, and ends it with its status; only the fi
   expect(head?.metadata.get(TraceMetadata.PARENT)).toBe('ours');
 });
 
-test('a call that fails, or is cancelled, ends its span with the reason', () => {
+test('a failed or cancelled call ends its span with the reason', () => {
   open(KvService.put.path, new Echo()).message(Uint8Array.of());
   expect(lines.slice(-2)).toEqual(['rpc.grpc.status_code=5', 'end code 5']);
   open(KvService.put.path, new Echo()).cancelled();
@@ -92,7 +92,7 @@ test('a call that fails, or is cancelled, ends its span with the reason', () => 
 });
 
 test.each([WatchService.watch.path, LeaseService.leaseKeepAlive.path])(
-  '%s, which has no end, has no span, and neither has a call where traces are off',
+  'creates no span for the long-lived stream %s, or if tracing is off',
   (method) => {
     for (const [path, tracer] of [
       [method, SAMPLES],
@@ -107,7 +107,7 @@ test.each([WatchService.watch.path, LeaseService.leaseKeepAlive.path])(
   },
 );
 
-test('a unary call that takes longer than allowed is one line; a stream may last', () => {
+test('logs a slow unary call, but not a long stream', () => {
   let nowMs = 0;
   const warned: unknown[] = [];
   const meter = {

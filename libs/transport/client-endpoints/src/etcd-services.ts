@@ -1,9 +1,9 @@
 /**
- * Every gRPC service a client may call: finds the method, counts, and hands the call to the one
- * handler behind the edge (the member's api, or a gateway's router).
+ * The gRPC services that clients may call. Each looks up the method, records metrics and forwards
+ * the call to the member's API or the gateway's router.
  *
- * Metadata under `conclave-` (session, sequence) is ours, between gateway and member: what a client
- * sends under such a name is taken out here, or it could speak in another's session, or name.
+ * Metadata that starts with `conclave-` is internal to gateways and members. It is removed here,
+ * because a client could otherwise impersonate another session or user.
  */
 import {
   CallerMetadata,
@@ -33,7 +33,7 @@ const INVALID_VERSION: CallHandler = {
   open: (call) => rejectCall(call, Status.INVALID_ARGUMENT, EtcdError.INVALID_CLIENT_API_VERSION),
 };
 
-/** The metadata without our own names; the same object if there are none. */
+/** Returns the same object if there is nothing to remove. */
 function withoutOwnNames(metadata: Metadata): Metadata {
   if (metadata.size === 0) return metadata;
   let found = false;
@@ -104,9 +104,8 @@ class ServiceDoor implements CallHandler {
 }
 
 /**
- * Handlers by service name for a `GrpcServer`. Every series of their metrics exists afterwards. `tracer`
- * null: traces are off. `certificateIsUser`: who shows a certificate is known by its common name, where no
- * token says otherwise.
+ * Returns the handlers by service name, and registers their metrics. If `certificateIsUser` is set,
+ * the common name of a client certificate identifies a caller that sends no token.
  */
 export function etcdServices(
   handler: CallHandler,

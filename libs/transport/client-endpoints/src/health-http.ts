@@ -1,8 +1,8 @@
 /**
- * `/health`, `/livez` and `/readyz`: status codes, bodies, parameters and metrics as etcd's.
+ * `/health`, `/livez` and `/readyz`, with etcd's status codes, bodies, parameters and metrics.
  *
- * `/health` looks at alarms, then at the leader, then reads from the store, and answers JSON.
- * `/livez` and `/readyz` are lists of named checks, each also a path of its own.
+ * `/health` checks alarms, the leader and a read, in that order, and returns JSON. `/livez` and
+ * `/readyz` run lists of named checks, each of which also has its own path.
  */
 import type { ServerResponse } from 'node:http';
 
@@ -12,7 +12,7 @@ import { PLAIN_TEXT, sendBody, sendError } from './http-answer.js';
 import type { NodeView } from './node-view.js';
 import type { StoreCheck } from './store-check.js';
 
-/** `done(null)` if all is well, else why not. */
+/** Calls `done` with the reason for the failure, or with null. */
 type Check = (done: (why: string | null) => void) => void;
 type Group = 'livez' | 'readyz';
 
@@ -45,7 +45,6 @@ export class HealthHttp {
     };
   }
 
-  /** `/health`. */
   health(query: URLSearchParams, response: ServerResponse): void {
     const serializable = query.get('serializable') === 'true';
     const excluded = new Set(query.getAll('exclude'));
@@ -77,9 +76,7 @@ export class HealthHttp {
     }
   }
 
-  /**
-   * `/livez`, `/readyz` and their sub-paths: true if `path` is one of them, and then it is answered.
-   */
+  /** Whether `path` is `/livez`, `/readyz` or one of their checks. */
   answers(path: string): boolean {
     const [, group = '', check, more] = path.split('/');
     if (!this.#isGroup(group) || more !== undefined) return false;
@@ -90,7 +87,7 @@ export class HealthHttp {
     return name === 'livez' || name === 'readyz';
   }
 
-  /** Answers a path that `answers`. */
+  /** Serves a path for which `isCheckPath` is true. */
   checks(path: string, query: URLSearchParams, response: ServerResponse): void {
     const [, group = '', only] = path.split('/');
     if (!this.#isGroup(group)) return;
@@ -103,7 +100,7 @@ export class HealthHttp {
     });
   }
 
-  /** Runs the checks side by side; `done` gets what each said, in the order of `names`. */
+  /** Runs the checks concurrently, and passes their results to `done` in the order of `names`. */
   #run(group: Group, names: readonly string[], done: (reasons: (string | null)[]) => void): void {
     const reasons = names.map((): string | null => null);
     let waiting = names.length;

@@ -1,8 +1,7 @@
 /**
- * `grpc.health.v1.Health`: the empty service name stands for the whole server, no other is known.
- *
- * Check and List answer once; Watch answers at once and with every change, and for an unknown name says
- * SERVICE_UNKNOWN and stays open.
+ * `grpc.health.v1.Health`. The only service name is the empty one, which means the whole server.
+ * Watch sends the current status and every change. For an unknown name, it sends SERVICE_UNKNOWN
+ * and stays open.
  */
 import { type CallHandler, type ServerCall, type ServerCallEvents, Status } from '@conclave/base';
 import {
@@ -17,7 +16,7 @@ function answer(status: ServingStatus): Uint8Array {
   return HealthCheckResponse.encode(HealthCheckResponse.create({ status }));
 }
 
-/** The service asked for; null if the bytes are no request, which then was answered. */
+/** If the request is malformed, ends the call and returns null. */
 function serviceName(call: ServerCall, bytes: Uint8Array): string | null {
   try {
     return HealthCheckRequest.decode(bytes).service;
@@ -77,7 +76,7 @@ export class HealthHandler implements CallHandler {
     call.send(answer(this.#status()));
   }
 
-  /** Tells every watcher if this is a change. */
+  /** Notifies watchers if the status changes. */
   setServing(isServing: boolean): void {
     if (isServing === this.#isServing) return;
     this.#isServing = isServing;

@@ -1,10 +1,10 @@
-/** Answers of the HTTP/1.1 side, byte for byte as etcd's. */
+/** HTTP responses that match etcd's byte for byte. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
 export const PLAIN_TEXT = 'text/plain; charset=utf-8';
 const GET = ['GET'] as const;
 
-/** Sends a whole body; for HEAD its headers alone (node:http leaves the body out). */
+/** For HEAD requests, node:http omits the body. */
 export function sendBody(
   response: ServerResponse,
   status: number,
@@ -17,13 +17,13 @@ export function sendBody(
   response.end(body);
 }
 
-/** A plain-text error: the text and a line end, and no guessing of its type by a browser. */
+/** Sends a plain-text error, like Go's `http.Error`. */
 export function sendError(response: ServerResponse, status: number, text: string): void {
   response.setHeader('X-Content-Type-Options', 'nosniff');
   sendBody(response, status, PLAIN_TEXT, `${text}\n`);
 }
 
-/** True if the method is one of these; otherwise the request is answered 405 here. */
+/** Returns true if the method is allowed. Otherwise responds with 405. */
 export function onlyMethods(
   request: IncomingMessage,
   response: ServerResponse,
@@ -39,7 +39,7 @@ export function onlyGet(request: IncomingMessage, response: ServerResponse): boo
   return onlyMethods(request, response, GET);
 }
 
-/** Sends the client to `location`, which is encoded; with its method and body, if it may have one. */
+/** Redirects to `location`, which must be percent-encoded. */
 export function redirect(
   request: IncomingMessage,
   response: ServerResponse,
@@ -47,7 +47,7 @@ export function redirect(
 ): void {
   response.setHeader('Location', location);
   if (request.method !== 'GET' && request.method !== 'HEAD') {
-    // After a 301 most clients would ask by GET, without a body.
+    // After a 301, most clients would switch to GET and drop the body.
     response.statusCode = 307;
     response.setHeader('Content-Length', 0);
     response.end();

@@ -1,15 +1,15 @@
 /**
- * What comes before every endpoint of the client port: the list of hosts (against DNS rebinding,
- * CVE-2018-5702), and the headers that let a browser's page of another origin in.
+ * Runs before every HTTP endpoint of a client port. Checks the Host header against DNS rebinding
+ * (CVE-2018-5702) and adds CORS headers.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
 import { PLAIN_TEXT, sendBody } from './http-answer.js';
 
 export interface HttpGuardOptions {
-  /** Origins of `--cors`; `*` is every one. */
+  /** `--cors`. `*` allows every origin. */
   readonly cors: readonly string[];
-  /** Host names of `--host-whitelist`; `*`, or none at all, is every one. */
+  /** `--host-whitelist`. `*` or an empty list allows every host. */
   readonly hosts: readonly string[];
 }
 
@@ -46,9 +46,9 @@ export class HttpGuard {
   }
 
   /**
-   * Why a WebSocket may not come up: status and text; null: it may. A browser lets a page open one to any
-   * server, shows a client certificate by itself, and only tells where the page is from. So that is looked at
-   * here, and `*`, which is etcd's default, lets no foreign page in: an origin has to be named.
+   * Returns the response that rejects a WebSocket upgrade, or null to allow it. Browsers apply no
+   * same-origin policy to WebSockets and send client certificates automatically, so the server must
+   * check `Origin`. etcd's default of `*` allows no other origin here: each must be listed.
    */
   refusalOf(request: IncomingMessage): readonly [status: string, text: string] | null {
     const { host = '', origin } = request.headers;
@@ -71,7 +71,7 @@ export class HttpGuard {
     return this.#hosts.size === 0 || this.#hosts.has(ANY) || this.#hosts.has(name);
   }
 
-  /** True if the request may go on; otherwise it was answered. */
+  /** Returns true if the request may proceed. Otherwise the response has been sent. */
   admits(request: IncomingMessage, response: ServerResponse): boolean {
     const name = hostName(request.headers.host ?? '');
     if (!this.#isExpected(name)) {

@@ -1,13 +1,13 @@
 /**
- * The body of an answer on its way out, in pieces: so that one can tell a client that reads slowly from one
- * that has stopped. The second is cut off after `stalledMs` without a piece taken.
+ * Writes a response body in chunks, to distinguish a slow client from a stalled one. If no chunk is
+ * flushed for `stalledMs`, the connection is closed.
  *
- * Invariant: `bytes` counts what was pushed and not yet taken by the kernel.
+ * Invariant: `bytes` counts what has been pushed but not yet accepted by the kernel.
  */
 import type { ServerResponse } from 'node:http';
 
 const PIECE_BYTES = 64 * 1024;
-/** One is with the kernel, the next waits behind it. */
+/** One is being written, and the next is ready. */
 const PIECES_AT_ONCE = 2;
 
 export class HttpOutput {
@@ -20,14 +20,14 @@ export class HttpOutput {
   #isEnding = false;
   #stalled: NodeJS.Timeout | null = null;
 
-  /** `taken` is called whenever `bytes` became less. */
+  /** `onFlushed` is called whenever `bytes` decreases. */
   constructor(response: ServerResponse, stalledMs: number, taken: () => void) {
     this.#response = response;
     this.#stalledMs = stalledMs;
     this.#taken = taken;
   }
 
-  /** Bytes are the response's from now on. */
+  /** Takes ownership of the buffer. */
   push(piece: string | Buffer): void {
     const bytes = typeof piece === 'string' ? Buffer.from(piece) : piece;
     this.bytes += bytes.length;
@@ -37,13 +37,13 @@ export class HttpOutput {
     this.#write();
   }
 
-  /** The answer ends once all of it is taken. */
+  /** Ends the response once everything is flushed. */
   end(): void {
     this.#isEnding = true;
     this.#write();
   }
 
-  /** Nothing of it leaves any more. */
+  /** Discards the queued chunks. */
   clear(): void {
     this.#line = [];
     this.#rest();
@@ -63,7 +63,7 @@ export class HttpOutput {
     }
   }
 
-  /** Small ones leave together. */
+  /** Coalesces small chunks. */
   #nextPiece(): Buffer {
     let count = 0;
     let bytes = 0;

@@ -1,18 +1,16 @@
-/**
- * Request targets: path and query apart, and paths in clean form (`//`, `/./` and `/../` are not).
- */
+/** Parses request targets and normalizes their paths. */
 
 export interface HttpTarget {
   /** Percent-decoded. */
   readonly path: string;
   readonly query: URLSearchParams;
-  /** With its `?`, as it was sent; empty if there is none. */
+  /** As received, including the `?`. Empty if there is no query. */
   readonly rawQuery: string;
 }
 
 const HOST_AHEAD = /^https?:\/\/[^/?#]*/i;
 
-/** Null if the target is no path or cannot be decoded. */
+/** Returns null if the target is not a path or cannot be decoded. */
 export function parseTarget(target: string): HttpTarget | null {
   const local = target.replace(HOST_AHEAD, '');
   const mark = local.indexOf('?');
@@ -27,7 +25,7 @@ export function parseTarget(target: string): HttpTarget | null {
   }
 }
 
-/** The shortest path with the same meaning; an end in `/` is kept. */
+/** Resolves `//`, `/./` and `/../`, and preserves a trailing slash. */
 export function cleanPath(path: string): string {
   const parts: string[] = [];
   for (const part of path.split('/')) {

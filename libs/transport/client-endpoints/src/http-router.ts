@@ -1,6 +1,4 @@
-/**
- * HTTP/1.1 on the client port: which path is what, and the rules that hold for all of them.
- */
+/** Routes HTTP/1.1 requests on client and metrics ports. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
 import type { Probe } from '@conclave/base';
@@ -19,7 +17,7 @@ const VARS_TYPE = 'application/json; charset=utf-8';
 const SCRAPED = Object.freeze({ code: '200' });
 const SCRAPE_CODES = ['200', '500', '503'] as const;
 
-/** Takes a request over and answers true, or leaves it alone and answers false. */
+/** Returns true if it handles the request. */
 export type HttpExtension = (
   request: IncomingMessage,
   response: ServerResponse,
@@ -35,15 +33,14 @@ export interface HttpRouterPorts {
 }
 
 export interface HttpRouterOptions {
-  /** Null on a metrics port, which neither checks hosts nor knows origins. */
+  /** Null on a metrics port, which checks neither hosts nor origins. */
   readonly guard: HttpGuard | null;
   /** Only `/metrics`, `/health`, `/livez` and `/readyz`. */
   readonly metricsOnly: boolean;
-  /** Asked before 404: further protocols over HTTP/1.1. */
+  /** Receives the paths that the router does not serve itself. */
   readonly extension: HttpExtension | null;
 }
 
-/** The handler of an `Http1Server`. */
 export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): Http1Handler {
   const { guard, metricsOnly, extension } = options;
   const { health, view, probe, exposition } = ports;
@@ -79,7 +76,6 @@ export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): 
   }
 
   return (request, response) => {
-    // Bodies of endpoints that have none are read and forgotten.
     if (guard !== null && !guard.admits(request, response)) return;
     const target = parseTarget(request.url ?? '/');
     if (target === null) {

@@ -1,4 +1,4 @@
-/** What is no gRPC gets over HTTP/2 what it gets over HTTP/1.1. */
+/** Non-gRPC requests must get the same response over HTTP/2 as over HTTP/1.1. */
 import { request as httpRequest } from 'node:http';
 import { type ClientHttp2Session, type IncomingHttpHeaders, connect } from 'node:http2';
 
@@ -39,7 +39,7 @@ afterEach(async () => {
   await new Promise<void>((done) => edge.shutdown(0, done));
 });
 
-/** Without what belongs to a connection, or to a moment. */
+/** Removes the hop-by-hop headers and the date. */
 function comparable(status: number, all: IncomingHttpHeaders, body: string): Reply {
   const own = [':status', 'date', 'connection', 'keep-alive', 'transfer-encoding'];
   const headers = Object.fromEntries(Object.entries(all).filter(([name]) => !own.includes(name)));
@@ -96,12 +96,12 @@ test.each<[string, Asked]>([
   ['a path that is none', { path: '' }],
   ['a path with other letters', { path: '/\u00e9' }],
   ['a method of small letters', { path: '/health', method: 'get' }],
-])('%s is refused, and the next question answered', async (_what, asked) => {
+])('rejects %s and serves the next request', async (_what, asked) => {
   expect(await overHttp2(asked)).toMatchObject({ status: 400, body: '' });
   expect((await overHttp2({ path: '/health' })).status).toBe(200);
 });
 
-test('bodies and fields that contradict each other stop nothing', async () => {
+test('keeps serving after requests whose headers contradict their body', async () => {
   const path = '/v3/kv/range';
   for (const headers of [{ 'content-length': '3' }, { expect: '100-continue' }, { trailer: 'x' }]) {
     const asked = { path, method: 'POST', body: '{"key":"YQ=="}', headers };
@@ -110,7 +110,7 @@ test('bodies and fields that contradict each other stop nothing', async () => {
   expect((await overHttp2({ path: '/health' })).status).toBe(200);
 });
 
-test('heads drawn at random end nothing but themselves', async () => {
+test('keeps serving after requests with random headers', async () => {
   const seed = seedOf(process.env);
   const random = new Random(seed);
   const names = ['accept', 'content-length', 'expect', 'trailer', 'range', 'cookie', 'te', 'host'];
@@ -130,7 +130,7 @@ test('heads drawn at random end nothing but themselves', async () => {
     for (let n = random.below(4); n > 0; n--) headers[random.pick(names)] = random.pick(values);
     const body = random.chance(0.5) ? '{"key":"YQ=="}' : '';
     const asked = { path: random.pick(paths), method: random.pick(methods), headers, body };
-    // Some are refused by Node's client already.
+    // Node's client rejects some of these itself.
     const reply = await overHttp2(asked).catch(() => null);
     if (reply !== null)
       expect({ seed, asked, status: reply.status }).not.toMatchObject({ status: 0 });
@@ -138,12 +138,12 @@ test('heads drawn at random end nothing but themselves', async () => {
   expect((await overHttp2({ path: '/health' })).status).toBe(200);
 });
 
-test('a large answer comes whole to a client that takes it bit by bit', async () => {
+test('delivers a large response completely under flow control', async () => {
   metrics = `# HELP a ${'b'.repeat(3_000_000)}\n`;
   expect((await overHttp2({ path: '/metrics' })).body).toBe(metrics);
 });
 
-test('a client that goes away ends what it asked for', async () => {
+test('cancels the call when the client closes the stream', async () => {
   const body = '{"create_request":{"key":"YQ=="}}';
   const stream = session.request({ ':path': '/v3/watch', ':method': 'POST' });
   stream.on('error', () => undefined).end(body);
@@ -152,7 +152,7 @@ test('a client that goes away ends what it asked for', async () => {
   await until(() => member.cancelled === 1);
 });
 
-test('a port that speaks gRPC alone refuses it', async () => {
+test('a gRPC-only port rejects plain HTTP/2 requests', async () => {
   const only = (await edge.listen('http://127.0.0.1:0', 'grpc')).port;
   session.destroy();
   session = connect(`http://127.0.0.1:${only}`);

@@ -1,7 +1,7 @@
 /**
- * HTTP over HTTP/2, for clients that take it where TLS offers it: curl, Prometheus, browsers. What they
- * ask becomes a request of HTTP/1.1 inside the process, to the very server that answers on a port of
- * HTTP/1.1, so that both are the same in everything.
+ * Serves plain HTTP requests that arrive over HTTP/2, which curl, Prometheus and browsers negotiate
+ * through ALPN. Each is converted to an in-process HTTP/1.1 request, so both versions behave
+ * identically.
  */
 import { type ClientRequest, type IncomingMessage, request as httpRequest } from 'node:http';
 import type { Socket } from 'node:net';
@@ -11,7 +11,7 @@ import type { CallHandler, Metadata, ServerCall, ServerCallEvents } from '@concl
 import type { HttpCall } from '@conclave/grpc';
 import { type Http1Server, identify } from '@conclave/sockets';
 
-/** Fields of one connection, which mean nothing on the other. */
+/** Hop-by-hop headers, which HTTP/2 forbids. */
 const OF_CONNECTION = new Set([
   'connection',
   'keep-alive',
@@ -31,7 +31,7 @@ export class Http2Bridge implements CallHandler {
     const { metadata } = call.headers;
     if (!isAskable(metadata.get(':method'), metadata.get(':path'))) return refuse(call);
     const [ours, theirs] = duplexPair();
-    // They end together, as the two ends of a socket do.
+    // Close both ends together, like a real socket.
     ours.once('close', () => theirs.destroy());
     theirs.once('close', () => ours.destroy());
     identify(theirs as Socket, call.headers.peer);
@@ -46,7 +46,7 @@ export class Http2Bridge implements CallHandler {
   }
 }
 
-/** Fields that contradict each other are found out by Node's client, in words of its own. */
+/** Rethrows anything but an error with which Node's HTTP client rejects an invalid request. */
 function assertRefusal(error: unknown): void {
   if (!String((error as NodeJS.ErrnoException).code).startsWith('ERR_')) throw error;
 }
@@ -64,7 +64,7 @@ const NOTHING: ServerCallEvents = Object.freeze({
   drained() {},
 });
 
-/** HTTP/2 carries more than a request line of HTTP/1.1 can, and tunnels are not for us. */
+/** Rejects CONNECT, and values that are not valid in an HTTP/1.1 request line. */
 function isAskable(method = '', path = ''): boolean {
   return /^[A-Z]+$/.test(method) && method !== 'CONNECT' && /^[\x21-\x7e]+$/.test(path);
 }
@@ -92,7 +92,7 @@ class Exchange implements ServerCallEvents {
   }
 
   message(bytes: Uint8Array): void {
-    // The bytes are the connection's, which goes on with them.
+    // Copy the bytes, because the connection reuses its buffer.
     this.#ask(() => {
       if (!this.#request.write(Buffer.from(bytes))) this.#call.pauseInput();
     });
@@ -102,7 +102,7 @@ class Exchange implements ServerCallEvents {
     this.#ask(() => this.#request.end());
   }
 
-  /** Some is found out only when the request leaves. */
+  /** Node detects some invalid headers only when it sends the request. */
   #ask(step: () => void): void {
     try {
       step();
@@ -136,7 +136,7 @@ class Exchange implements ServerCallEvents {
     response.on('error', () => this.#fail());
   }
 
-  /** The server closed the connection: it does so with what it cannot read. */
+  /** The server closes the connection if it cannot parse the request. */
   #fail(): void {
     if (this.#response === null) refuse(this.#call);
     else this.#call.end(0, '');

@@ -1,6 +1,6 @@
 /**
- * The metrics of one gRPC method, their series found once: a call adds to them and looks nothing up.
- * All exist from the start, at 0, as at etcd: a rate over a series that appears later misses its start.
+ * The metrics of one gRPC method. The series are resolved once, so a call performs no lookups. As
+ * in etcd, counters start at 0, because `rate()` misses the first increment of a new series.
  */
 import {
   assertDefined,
@@ -18,23 +18,22 @@ const MS_PER_S = 1000;
 export class MethodMeter {
   readonly method: MethodRow;
   readonly isUnary: boolean;
-  /** One request message exactly. */
   readonly takesOneMessage: boolean;
-  /** Its calls may have spans: those that end by themselves. */
+  /** False for long-lived streams, which get no span. */
   readonly isTraced: boolean;
   readonly started: ProbeSeries;
   readonly received: ProbeSeries;
   readonly sent: ProbeSeries;
-  /** Of all methods together. */
+  /** Shared by all methods. */
   readonly receivedBytes: ProbeSeries;
   readonly sentBytes: ProbeSeries;
-  /** How long calls take; null: it is not measured (`--metrics=extensive`). */
+  /** Call latency. Null without `--metrics=extensive`. */
   readonly seconds: ProbeSeries | null;
   readonly nowMs: () => number;
-  /** Unary calls that take longer are logged; 0: none. */
+  /** Unary calls that take longer are logged. 0 disables this. */
   readonly slowMs: number;
   readonly #probe: Probe;
-  /** By status code; made with the first call that ends so, or when metrics are read. */
+  /** Indexed by status code. Each is created on first use, or when metrics are scraped. */
   readonly #handled: ProbeSeries[] = [];
 
   constructor(probe: Probe, method: MethodRow, options: Omit<CallMeter, 'probe'>) {
@@ -56,7 +55,7 @@ export class MethodMeter {
     this.seconds = extensive ? seriesOf(probe, 'grpc_server_handling_seconds', labels) : null;
   }
 
-  /** etcd's line, but for what is in the request: it may be a secret. */
+  /** Logs etcd's warning without the request content, which may be secret. */
   #wasSlow(tookMs: number, address: string, requestBytes: number, responseBytes: number): void {
     this.#probe.log('warn', 'request stats', {
       'time spent': `${tookMs.toFixed(3)}ms`,
@@ -67,12 +66,11 @@ export class MethodMeter {
     });
   }
 
-  /** Somebody will ask how long its calls took. */
+  /** Whether call durations are needed. */
   get isTimed(): boolean {
     return this.seconds !== null || this.slowMs > 0;
   }
 
-  /** A call that began at `startMs` has ended. */
   over(
     code: StatusCode,
     startMs: number,
@@ -96,17 +94,16 @@ export class MethodMeter {
   }
 }
 
-/** How the calls of an edge are measured. */
 export interface CallMeter {
   readonly probe: Probe;
   readonly nowMs: () => number;
-  /** Also measure how long calls take (`--metrics=extensive`). */
+  /** Also records call latency (`--metrics=extensive`). */
   readonly extensive: boolean;
   /** `--warning-unary-request-duration`; absent or 0: slow calls are not logged. */
   readonly slowMs?: number;
 }
 
-/** A counter that is there at 0, whatever the probe. */
+/** Creates a counter series with the value 0. */
 function made(
   probe: Probe,
   name: MetricName<'counter'>,

@@ -1,6 +1,6 @@
 /**
- * What an edge asks about the process behind it. A node answers for its member, a gateway for the
- * cluster it routes to; the edge serves the same endpoints for both.
+ * The state that the endpoints report about their process. A node describes its member, and a
+ * gateway the cluster that it routes to.
  */
 
 export type AlarmName = 'NOSPACE' | 'CORRUPT' | 'UNKNOWN';
@@ -19,10 +19,9 @@ export interface NodeView {
   versions(): NodeVersions;
   /** Alarms active anywhere in the cluster. */
   alarms(): readonly AlarmName[];
-  /** True if a leader is known now. */
   hasLeader(): boolean;
   isLearner(): boolean;
-  /** What it adds to `/debug/vars`, by name. */
+  /** Additional variables for `/debug/vars`. */
   debugVars?(): Readonly<Record<string, unknown>>;
 }
 

@@ -1,10 +1,6 @@
 /**
- * Hands out the pages that a build has left in a folder: the console of a member or gateway, the page
- * of a discovery service. Read once, on the first request; scripts and styles are named after what is
- * in them.
- *
- * What a page may do is said here, strictly: scripts, styles and connections of this very server, and
- * nothing else.
+ * Serves built web pages from a folder: the console, or the discovery service's page. The content
+ * security policy allows only scripts, styles, images and connections from the same origin.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -18,7 +14,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.css': 'text/css; charset=utf-8',
   '.svg': 'image/svg+xml',
 };
-/** The smallest first. */
+/** In order of preference. */
 const ENCODINGS: readonly (readonly [name: string, ending: string])[] = [
   ['br', '.br'],
   ['gzip', '.gz'],
@@ -37,7 +33,7 @@ const POLICY = [
 ].join('; ');
 const MISSING = 'The web pages are not included in this build; run `npm run build` to build them.';
 
-/** Beside the program that all of this is bundled into. */
+/** The folder next to the bundle. */
 export const CONSOLE_FOLDER = join(__dirname, 'console');
 
 export class PageFiles {
@@ -48,7 +44,9 @@ export class PageFiles {
     this.#files = readFolder(folder);
   }
 
-  /** `name` of a file, such as `console.html`. False: there is none, and nothing was answered. */
+  /**
+   * Serves a file such as `console.html`. Returns false, without responding, if it does not exist.
+   */
   send(request: IncomingMessage, response: ServerResponse, name: string): boolean {
     const type = TYPES[extname(name)];
     const plain = this.#files.get(name);
@@ -67,7 +65,7 @@ export class PageFiles {
     response.setHeader('Vary', 'Accept-Encoding');
     response.setHeader('Content-Type', type);
     response.setHeader('Content-Length', body.length);
-    // A page names its scripts, so it is asked for each time, and they never.
+    // Scripts and styles have a content hash in their name. The page that refers to them does not.
     const cache = HASHED.test(name) ? 'public, max-age=31536000, immutable' : 'no-cache';
     response.setHeader('Cache-Control', cache);
     response.setHeader('Content-Security-Policy', POLICY);
@@ -79,7 +77,7 @@ export class PageFiles {
   }
 }
 
-/** Empty: there is no such folder. */
+/** Returns an empty map if the folder cannot be read. */
 function readFolder(folder: string): ReadonlyMap<string, Buffer> {
   try {
     return new Map(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name))]));

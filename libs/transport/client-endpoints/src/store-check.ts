@@ -1,9 +1,8 @@
 /**
- * The question behind every health endpoint: can the store be read? One Range of one key, limit 1,
- * keys only, linearizable or from this member alone.
+ * The read behind the health endpoints: a keys-only Range of one key, linearizable or serializable.
  *
- * It is asked as root. A store that answers "who are you" all the same is in order, too. One that
- * is being filled from another cluster is not ready, but a member must not be restarted for it.
+ * It runs as root, and an authentication error still counts as success. A store that is being
+ * filled from another cluster is live but not ready, so that the member is not restarted.
  */
 import { type CallHandler, encodeUtf8, STORE_FILLING, Status } from '@conclave/base';
 import { callOnce } from '@conclave/sockets';
@@ -20,7 +19,7 @@ function request(serializable: boolean): Uint8Array {
   return RangeRequest.encode(range);
 }
 
-/** `done(null)` if the store can be read, else why not. */
+/** Calls `done` with the reason for the failure, or with null. */
 export type StoreCheck = (serializable: boolean, done: (why: string | null) => void) => void;
 
 export function storeCheck(handler: CallHandler, timeoutMs: number): StoreCheck {

@@ -1,6 +1,5 @@
 /**
- * One question to a handler of this process, without a socket: how a health check reads from the store, how
- * the v2 API asks, and the feed.
+ * Makes a unary call to an in-process handler, for health checks, the v2 API and the change feed.
  */
 import {
   AS_ROOT,
@@ -16,15 +15,15 @@ import {
 
 export type CallDone = (code: StatusCode, message: string, response: Uint8Array | null) => void;
 
-/** Who asks; by default the process itself, which may do everything. */
+/** The identity of the caller. The default is the process itself, with root permissions. */
 export type Asker = Pick<RequestHeaders, 'metadata' | 'peer'> &
   Partial<Pick<RequestHeaders, 'http'>>;
 
 const OURSELVES: Asker = Object.freeze({ metadata: AS_ROOT, peer: peerAt('edge') });
 
 /**
- * Sends `request` and calls `done` exactly once, at the latest after `timeoutMs`. Of several answers it is
- * told the first.
+ * Sends `request` and calls `done` exactly once, within `timeoutMs`. Only the first response
+ * message is returned.
  */
 export function callOnce(
   handler: CallHandler,
@@ -59,7 +58,7 @@ export function callOnce(
     resumeInput() {},
   };
   events = handler.open(call);
-  // `isOver` may have changed inside `open` and inside `message`.
+  // The call may end inside `open` or `message`.
   if (!isOver) events.message(request);
   if (!isOver) events.halfClosed();
 }

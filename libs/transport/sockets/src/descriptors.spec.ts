@@ -1,6 +1,6 @@
 import { Descriptors } from './descriptors.js';
 
-/** Lets connections in until one is refused; answers how many files are open then. */
+/** Accepts connections until one is refused, and returns the number of open files. */
 function fill(max: number, isForPeers: boolean, own = 40): number {
   let sockets = 0;
   const descriptors = new Descriptors({ max, open: () => own + sockets }, isForPeers);
@@ -8,7 +8,7 @@ function fill(max: number, isForPeers: boolean, own = 40): number {
   return own + sockets;
 }
 
-test('clients leave the process 150 descriptors, members and gateways half of them', () => {
+test('reserves 150 descriptors from clients and 75 from peers', () => {
   for (const own of [40, 200]) {
     expect(512 - fill(512, false, own)).toBeGreaterThanOrEqual(150);
     expect(512 - fill(512, false, own)).toBeLessThan(170);
@@ -17,7 +17,7 @@ test('clients leave the process 150 descriptors, members and gateways half of th
   }
 });
 
-test('connections that close make room, and files that the process opened take it', () => {
+test('recounts after connections close or files are opened', () => {
   let open = 500;
   const descriptors = new Descriptors({ max: 512, open: () => open }, false);
   expect(descriptors.allows(300, 0)).toBe(false);
@@ -28,7 +28,7 @@ test('connections that close make room, and files that the process opened take i
   expect(descriptors.allows(200, 2000)).toBe(false);
 });
 
-test('files are not counted while connections are few, nor where the limit is not known', () => {
+test('does not count files if there are few connections or the limit is unknown', () => {
   const open = jest.fn(() => 1_000_000);
   expect(new Descriptors({ max: 1024, open }, false).allows(255, 0)).toBe(true);
   expect(new Descriptors({ max: 0, open }, false).allows(100_000, 0)).toBe(true);

@@ -1,24 +1,24 @@
 /**
- * Connections take file descriptors, and so do the files of a store: a process that has none left for its log
- * must end. So connections are refused while the process still has some.
+ * Refuses connections before they use up the file descriptors that the store needs, because a
+ * process that cannot open its log must exit.
  *
- * Counting open files reads a directory, so it is done only where connections are many, and then for
- * every few of them.
+ * Counting open files reads a directory, so it is done only when there are many connections, and
+ * then only periodically.
  */
 
 /** The file descriptors of this process. */
 export interface OpenFiles {
-  /** How many it may have; 0 if that is not known. */
+  /** The limit, or 0 if it is unknown. */
   readonly max: number;
-  /** How many it has now. */
+  /** Returns the number in use. */
   open(): number;
 }
 
-/** What clients leave to the process; etcd keeps as many. */
+/** Descriptors that clients may not use. etcd reserves the same number. */
 const KEPT = 150;
-/** Members and gateways may use half of that: they must get in when clients no longer do. */
+/** Members and gateways may use half of the reserve, so they can connect when clients cannot. */
 const KEPT_BY_PEERS = 75;
-/** Connections that may come between two counts. */
+/** The maximum number of connections between two counts. */
 const UNCOUNTED_MAX = 16;
 const COUNT_MS = 1000;
 
@@ -36,7 +36,7 @@ export class Descriptors {
     this.#limit = this.#max - (isForPeers ? KEPT_BY_PEERS : KEPT);
   }
 
-  /** May one more connection stay, where this listener has `sockets`? */
+  /** Whether a listener with `sockets` connections may accept another. */
   allows(sockets: number, nowMs: number): boolean {
     if (this.#max === 0 || sockets * 4 < this.#max) return true;
     if (this.#since++ >= UNCOUNTED_MAX || nowMs - this.#countedMs >= COUNT_MS) {
@@ -47,7 +47,7 @@ export class Descriptors {
     return this.#counted + this.#since <= this.#limit;
   }
 
-  /** What the operator is told when it does not. */
+  /** The warning to log when a connection is refused. */
   text(): string {
     return (
       `refusing new connections: ${this.#counted} of ${this.#max} file descriptors are in use, and the rest ` +

@@ -1,6 +1,6 @@
 /**
- * Where a URL that a member, gateway or operator names leads to, and the socket to there: `http://host:port`,
- * `unix://path`, and with TLS `https://host:port`, `unixs://path`. `localhost` is 127.0.0.1, as for listeners.
+ * Parses and dials `http://host:port`, `https://host:port`, `unix://path` and `unixs://path`. As
+ * for listeners, `localhost` means 127.0.0.1.
  */
 import { connect, isIP, type Socket } from 'node:net';
 
@@ -9,10 +9,10 @@ import type { Tls } from './tls.js';
 
 export interface DialUrl {
   readonly ok: true;
-  /** `host:port` as a request names it. */
+  /** The value for the Host header. */
   readonly authority: string;
   readonly at: { readonly host: string; readonly port: number } | { readonly path: string };
-  /** Whom the certificate there must be for; null: plain text is spoken. */
+  /** The host that the server's certificate must be valid for, or null for plaintext. */
   readonly tlsHost: string | null;
 }
 
@@ -44,8 +44,8 @@ export function parseDialUrl(url: string): ParsedDialUrl {
 }
 
 /**
- * A socket that connects to there; what is written before it is open waits. Without `tls` a server is judged
- * by the authorities that Node knows. Throws a `TlsError` while a file of `tls` is broken.
+ * Returns a socket that buffers writes until it is connected. Without `tls`, the server is verified
+ * against Node's CAs. Throws a `TlsError` while a TLS file is unusable.
  */
 export function dial({ at, tlsHost }: DialUrl, tls: Tls | null): Socket {
   if (tlsHost === null) return connect({ ...at, noDelay: true });

@@ -1,6 +1,6 @@
 /**
- * Something made of files, and made anew once one of them was replaced: looked at whenever it is needed,
- * so that neither a watcher nor a restart is. Unchanged files cost one `stat` each.
+ * A value derived from files, which is rebuilt when one of them changes. Each access checks the
+ * files with one `stat` each, so no watcher or restart is needed.
  */
 import { readFileSync, statSync } from 'node:fs';
 
@@ -10,17 +10,17 @@ export class FreshFiles<T> {
   #stamp: string | null = null;
   #made: { readonly value: T } | { readonly error: unknown } = { error: null };
 
-  /** `make` is given what is in the files, in the order of `paths`, and throws if it cannot use it. */
+  /** `build` receives the contents in the order of `paths`, and throws if they are invalid. */
   constructor(paths: readonly string[], make: (contents: readonly Buffer[]) => T) {
     this.#paths = paths;
     this.#make = make;
   }
 
-  /** The same value as before while no file changed. Throws while they cannot be used. */
+  /** Returns the same value until a file changes. Throws while the files are unusable. */
   get(): T {
     const stamp = this.#paths.map(stampOf).join(' ');
     if (stamp !== this.#stamp) {
-      // First: a file that changes while it is read has another stamp the next time.
+      // Record the stamp first, so that a file that changes during the read is read again.
       this.#stamp = stamp;
       this.#made = this.#read();
     }

@@ -23,19 +23,19 @@ export interface HandshakeOptions {
   readonly alpn: readonly string[];
   readonly deadlineMs: number;
   readonly handshakesMax: number;
-  /** Where given, certificates must be for the address they come from. */
+  /** If set, a certificate must be valid for the peer's address. */
   readonly addressRule: AddressRule | null;
 }
 
 export interface HandshakePorts {
   taken(socket: TLSSocket, peer: PeerIdentity): void;
-  /** At a bounded rate. */
+  /** Must be rate-limited. */
   log: Probe['log'];
 }
 
-/** Begun in one turn; each takes one to five milliseconds if both sides have an RSA key. */
+/** A handshake takes 1 to 5 ms if both sides use RSA keys. */
 const PER_TURN = 2;
-/** What an honest client may need at least. */
+/** A handshake younger than this is never evicted. */
 const PATIENCE_MS = 1_000;
 const LEFT = 'the client disconnected during the TLS handshake';
 const NO_CERTIFICATE = "tls: client didn't provide a certificate";
@@ -49,7 +49,7 @@ export class Handshakes {
   readonly #tls: Tls;
   readonly #options: HandshakeOptions;
   readonly #ports: HandshakePorts;
-  /** By address; the longest first. */
+  /** Keyed by address, oldest first. */
   readonly #open = new Map<string, Waiting>();
   #queue: Socket[] = [];
 
@@ -59,7 +59,7 @@ export class Handshakes {
     this.#ports = ports;
   }
 
-  /** Takes a socket over whose next byte is the first of a client's hello. */
+  /** Takes ownership of a socket whose next byte starts the ClientHello. */
   accept(socket: Socket): void {
     const address = addressOf(socket);
     const nowMs = performance.now();
@@ -177,7 +177,7 @@ export class Handshakes {
     lastWords(socket, '403 Forbidden', why);
   }
 
-  /** etcd's line. */
+  /** Logs the same message as etcd. */
   #refused(address: string, error: string, socket?: TLSSocket): void {
     const asked = (socket as { servername?: unknown } | undefined)?.servername;
     const name = typeof asked === 'string' ? asked : '';
@@ -189,7 +189,7 @@ export class Handshakes {
   }
 }
 
-/** What a client says of our certificate comes as an alert; Go, and so etcd, calls that a remote error. */
+/** A client reports its errors as TLS alerts, which Go and etcd call remote errors. */
 function textOf(error: NodeJS.ErrnoException & { reason?: string }): string {
   const { code, reason = '' } = error;
   const alert = /alert (.+)$/.exec(reason);

@@ -1,12 +1,10 @@
 /**
- * HTTP/1.x on sockets that were accepted elsewhere: node:http's parser with the limits that its own
- * listening server would have kept (those work only on sockets it accepted itself).
+ * Serves HTTP/1.x on sockets that were accepted elsewhere. It implements its own timeouts, because
+ * node:http enforces them only on a server that listens itself.
  *
- * A connection must show a complete request head within `headersMs` of its first byte or of the
- * answer before; a request must be over within `requestMs`. Requests that a client sends without waiting
- * for answers are handled one after the other, so that a read behind a write sees it. Upgrades go to one
- * hook; one that it does not take is a request like any other, as the standard has it (RFC 9110 7.8):
- * some clients ask for `h2c` with every request.
+ * Pipelined requests are handled in order, so a read sees an earlier write. An upgrade that the
+ * hook declines is served as an ordinary request (RFC 9110 section 7.8), because some clients offer
+ * `h2c` with every request.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -15,13 +13,13 @@ import type { Socket } from 'node:net';
 import { timerMs } from '@conclave/base';
 
 export interface Http1Limits {
-  /** Bytes of request line and header fields; more is answered 431. */
+  /** The size of the request line and headers. Larger requests get 431. */
   readonly headerBytesMax: number;
   readonly headerFieldsMax: number;
-  /** Time for the first request head, and of silence between two requests. */
+  /** The time allowed for the first request's headers. `idleMs` applies between requests. */
   readonly headersMs: number;
   readonly idleMs: number;
-  /** Time for one request with its body and answer; 0 no bound, for handlers that stream. */
+  /** The time allowed for a request and its response. 0 means no limit, for streaming handlers. */
   readonly requestMs: number;
   readonly requestsPerConnectionMax: number;
 }
@@ -37,7 +35,7 @@ export const DEFAULT_HTTP1_LIMITS: Http1Limits = Object.freeze({
 
 export type Http1Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** Takes an upgrade over and answers true, or leaves it alone and answers false. */
+/** Returns true if it takes ownership of the socket. */
 export type UpgradeHook = (request: IncomingMessage, socket: Duplex, head: Buffer) => boolean;
 
 export interface Http1ServerOptions {
@@ -46,7 +44,7 @@ export interface Http1ServerOptions {
   readonly limits?: Partial<Http1Limits>;
 }
 
-/** Requests of one connection that may wait for the one before. */
+/** The maximum number of queued requests per connection. */
 const PIPELINED_MAX = 100;
 
 interface Exchange {
@@ -61,13 +59,14 @@ const TOO_LARGE =
   'HTTP/1.1 431 Request Header Fields Too Large\r\nContent-Type: text/plain; charset=utf-8\r\n' +
   'Connection: close\r\n\r\n431 Request Header Fields Too Large';
 
-/** An HTTP/1.x server that is handed its sockets. */
 export class Http1Server {
   readonly #server: Server;
   readonly #limits: Http1Limits;
   readonly #handler: Http1Handler;
   readonly #upgrade: UpgradeHook | null;
-  /** Open sockets, each with its requests: the first is in work, the others wait. */
+  /**
+   * Open sockets and their requests. The first request is in progress, and the others are queued.
+   */
   readonly #busy = new Map<Duplex, Exchange[]>();
   #isLeaving = false;
   #whenEmpty: (() => void) | null = null;
@@ -79,7 +78,7 @@ export class Http1Server {
     const server = createServer({ maxHeaderSize: this.#limits.headerBytesMax, noDelay: true });
     server.maxHeadersCount = this.#limits.headerFieldsMax;
     server.maxRequestsPerSocket = this.#limits.requestsPerConnectionMax;
-    // Silence is watched here: see `accept`.
+    // `#setTimeout` replaces Node's timeouts.
     server.keepAliveTimeout = 0;
     server.timeout = 0;
     server.on('request', (request, response) => this.#requested(request, response));
@@ -92,7 +91,7 @@ export class Http1Server {
     this.#server = server;
   }
 
-  /** Takes the socket over; its next byte is the first of a request. */
+  /** Takes ownership of a socket whose next byte starts a request. */
   accept(socket: Socket): void {
     if (this.#isLeaving) {
       socket.destroy();
@@ -101,14 +100,14 @@ export class Http1Server {
     this.#busy.set(socket, []);
     socket.on('error', () => socket.destroy());
     socket.once('close', () => this.#closed(socket));
-    // A client may close its half after the request and still wait for the answer.
+    // A client may half-close after its request and still expect the response.
     socket.allowHalfOpen = true;
     this.#server.emit('connection', socket);
     socket.resume();
     this.#watch(socket, this.#limits.headersMs);
   }
 
-  /** Closes silent connections now and busy ones after their answer, or after `graceMs`. */
+  /** Closes idle connections now, and busy ones after their response or after `graceMs`. */
   shutdown(graceMs: number, done: () => void): void {
     this.#isLeaving = true;
     for (const [socket, requests] of this.#busy) if (requests.length === 0) socket.destroy();
@@ -125,7 +124,7 @@ export class Http1Server {
     };
   }
 
-  /** One timer a socket: until it fires, a request head must have come. */
+  /** Restarts the timer that destroys the socket. 0 disables it. */
   #watch(socket: Duplex, ms: number): void {
     const timed = socket as Duplex & { silence?: NodeJS.Timeout };
     clearTimeout(timed.silence);
@@ -166,12 +165,12 @@ export class Http1Server {
   #upgraded(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     this.#watch(socket, 0);
     if (this.#upgrade !== null && this.#upgrade(request, socket, head)) {
-      // It is the hook's from here on: a shutdown leaves it alone.
+      // The hook owns the socket now, so `shutdown` must not close it.
       this.#forget(socket);
       return;
     }
     if (this.#busy.get(socket)?.length !== 0) {
-      // Who asks for another protocol waits for the answer.
+      // An upgrade must not be pipelined.
       socket.destroy();
       return;
     }
@@ -194,7 +193,7 @@ export class Http1Server {
   }
 }
 
-/** The head of the request as it came, but for what asked for another protocol. */
+/** Serializes the request line and headers again, without the upgrade headers. */
 function headWithoutUpgrade({ method, url, httpVersion, rawHeaders }: IncomingMessage): Buffer {
   const lines = [`${method} ${url} HTTP/${httpVersion}`];
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) {

@@ -1,13 +1,13 @@
 /**
- * One short answer, then the end: for who speaks plain text where TLS is spoken, TLS where plain text is, or
- * shows a certificate that is refused. A connection that just closes leaves people guessing.
+ * Sends a short error and closes the connection, so that a client with the wrong TLS mode or a
+ * rejected certificate learns the reason.
  *
- * It is HTTP/1.1 for everybody. Clients of HTTP/2 and of TLS know its looks and say so in their errors; a
- * proper GOAWAY would count as a connection that came up, and a gRPC client comes back at once after one.
+ * The response is always HTTP/1.1, which HTTP/2 and TLS clients recognize in their errors. A GOAWAY
+ * would count as a successful connection, after which a gRPC client reconnects without backoff.
  */
 import type { Socket } from 'node:net';
 
-/** Who does not read his answer loses it. */
+/** The time that the client has to read the response. */
 const READ_MS = 1_000;
 
 export function lastWords(socket: Socket, status: string, text: string): void {
@@ -15,7 +15,8 @@ export function lastWords(socket: Socket, status: string, text: string): void {
   const timer = setTimeout(() => socket.destroy(), READ_MS);
   timer.unref();
   socket.once('close', () => clearTimeout(timer));
-  // What it still sends is read and dropped: closing over unread bytes would take the answer back.
+  // Discard further input. Closing with unread data would reset the connection and lose the
+  // response.
   socket.resume();
 }
 

@@ -9,7 +9,7 @@ test.each([
   ['unix://localhost:23', { type: 'unix', path: 'localhost:23', isTls: false }],
   ['https://[::1]:1', { type: 'tcp', host: '::1', port: 1, isTls: true }],
   ['unixs:///run/c.sock', { type: 'unix', path: '/run/c.sock', isTls: true }],
-])('%s is listened on as it says', (url, address) => {
+])('parses %s', (url, address) => {
   expect(parseListenUrl(url)).toEqual(address);
 });
 
@@ -21,6 +21,6 @@ test.each([
   ['ftp://127.0.0.1:1', 'bad-url'],
   ['unix://', 'bad-url'],
   ['https://127.0.0.1', 'bad-url'],
-])('%s is refused as %s', (url, code) => {
+])('rejects %s with %s', (url, code) => {
   expect(() => parseListenUrl(url)).toThrow(expect.objectContaining({ code }));
 });

@@ -1,6 +1,6 @@
 /**
- * Where to listen: etcd's listen URLs, `http://IP:port`, `unix://path`, and with TLS `https://IP:port`,
- * `unixs://path`; `localhost` is 127.0.0.1.
+ * Parses etcd's listen URLs: `http://IP:port`, `https://IP:port`, `unix://path` and `unixs://path`.
+ * `localhost` means 127.0.0.1.
  */
 import { ConclaveError } from '@conclave/base';
 
@@ -22,7 +22,7 @@ function badUrl(url: string, why: string): ListenError {
   return new ListenError('bad-url', `cannot listen on ${JSON.stringify(url)}: ${why}`, { url });
 }
 
-/** Throws a `ListenError` if `url` is nothing to listen on. Port 0 means any free port. */
+/** Throws a `ListenError` if `url` is invalid. Port 0 means any free port. */
 export function parseListenUrl(url: string): ListenAddress {
   const split = url.indexOf('://');
   if (split < 0) throw badUrl(url, 'missing URL scheme');
@@ -49,7 +49,7 @@ export function parseListenUrl(url: string): ListenAddress {
   return { type: 'tcp', host, port, isTls };
 }
 
-/** What an operator does about a URL that the system gave an `error` for. */
+/** Returns advice for the operator on an error from `listen`. */
 export function listenAdvice(error: NodeJS.ErrnoException): string {
   switch (error.code) {
     case 'EADDRINUSE':

@@ -1,4 +1,4 @@
-/** Who is at the other end of a socket, noted on the socket once its certificate is judged. */
+/** Associates a socket with the identity of its peer, once the certificate has been verified. */
 import type { Socket } from 'node:net';
 
 import { peerAt, type PeerIdentity } from '@conclave/base';
@@ -12,12 +12,12 @@ export function addressOf(socket: Socket): string {
   return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
 }
 
-/** `identityOf` will answer this for `socket`, which need not be one of the network. */
+/** Sets the result of `identityOf` for `socket`, which may be an in-process stream. */
 export function identify(socket: Socket, identity: PeerIdentity): void {
   (socket as Socket & { [IDENTITY]?: PeerIdentity })[IDENTITY] = identity;
 }
 
-/** With the names of a certificate only if its listener judged it. */
+/** Includes the certificate's names only if the listener verified it. */
 export function identityOf(socket: Socket): PeerIdentity {
   const known = (socket as Socket & { [IDENTITY]?: PeerIdentity })[IDENTITY];
   return known ?? peerAt(addressOf(socket));

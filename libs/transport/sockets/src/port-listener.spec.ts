@@ -25,7 +25,7 @@ whereItCan('a port is shared by listeners that all ask for it, and by no other',
   for (const listener of listeners) listener.close();
 });
 
-test('the protocol is known as soon as the bytes tell it, and not before', () => {
+test('detects the protocol as soon as the bytes are sufficient', () => {
   const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1');
   for (let n = 0; n < preface.length; n++) expect(sniff(preface.subarray(0, n))).toBe('more');
   expect(sniff(Buffer.concat([preface, Buffer.from('x')]))).toBe('http2');

@@ -1,15 +1,15 @@
 /**
- * One port for every protocol: looks at the first bytes of a connection and hands it on.
+ * Serves several protocols on one port by inspecting the first bytes of each connection.
  *
- *   - 0x16, the head of a TLS record      -> a handshake, and then the first bytes inside it
- *   - the HTTP/2 preface, complete        -> `http2` (prior knowledge; gRPC speaks nothing else)
- *   - anything else                       -> `http1`, whose parser answers what is no HTTP at all
+ * - 0x16, a TLS handshake record: completes the handshake, then inspects the decrypted bytes
+ * - the HTTP/2 preface: `http2` (prior knowledge, as gRPC uses)
+ * - anything else: `http1`, whose parser rejects what is not HTTP
  *
- * A URL enables plaintext (`http`, `unix`) or TLS (`https`, `unixs`) on its address. As in etcd, two URLs can
- * enable both on one address. A client that uses a mode which is not enabled receives a short explanation.
+ * A URL enables plaintext (`http`, `unix`) or TLS (`https`, `unixs`) on its address. As in etcd,
+ * two URLs can enable both on one address. A client that uses a mode which is not enabled receives
+ * a short explanation.
  *
- * The bytes looked at are put back before the socket is handed on, so the receiver sees the
- * connection from its first byte, however it was cut on the way.
+ * The inspected bytes are pushed back, so the handler reads the connection from its first byte.
  */
 import { lstatSync, unlinkSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -25,39 +25,39 @@ import { identityOf } from './peer-identity.js';
 import type { Tls } from './tls.js';
 import { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from './token-bucket.js';
 
-/** Takes a socket over, its first bytes unread. */
+/** Takes ownership of a socket whose first bytes are unread. */
 export type SocketTaker = (socket: Socket, peer: PeerIdentity) => void;
 
 export interface PortProtocols {
-  /** Null: HTTP/2 is not spoken here (a metrics port). */
+  /** Null disables HTTP/2, as on a metrics port. */
   readonly http2: SocketTaker | null;
-  /** Null: only HTTP/2 is spoken here. */
+  /** Null disables HTTP/1.x. */
   readonly http1: SocketTaker | null;
 }
 
 export interface PortListenerOptions {
   readonly protocols: PortProtocols;
-  /** A connection that says nothing is closed after this long. */
+  /** A connection whose protocol is still unknown after this long is closed. */
   readonly firstByteMs?: number;
-  /** Connections open or being looked at, on all URLs of this listener. */
+  /** The connection limit across all URLs of this listener. */
   readonly socketsMax?: number;
-  /** Where given, connections that would use up the descriptors of the process are refused. */
+  /** If set, connections are refused before the process runs out of file descriptors. */
   readonly files?: OpenFiles;
-  /** Members and gateways come in here: they still may when clients no longer do. */
+  /** Set for peer ports, which may use part of the reserved file descriptors. */
   readonly isForPeers?: boolean;
-  /** SO_REUSEPORT: other sockets may listen at the same address. Needs `canReusePort`. */
+  /** Sets SO_REUSEPORT. Requires `canReusePort()`. */
   readonly reusePort?: boolean;
-  /** For `https` and `unixs` URLs; null or absent: they are refused. */
+  /** Required for `https` and `unixs` URLs. */
   readonly tls?: Tls | null;
-  /** Certificates must be for the address they come from. */
+  /** If set, a certificate must be valid for the peer's address. */
   readonly addressRule?: AddressRule | null;
-  /** From the first byte of a TLS handshake to its end. */
+  /** The TLS handshake timeout. */
   readonly handshakeMs?: number;
   readonly handshakesMax?: number;
   readonly probe?: Probe;
 }
 
-/** A URL being listened on; `url` has the real port where 0 was asked for. */
+/** A bound URL. If port 0 was requested, `url` has the assigned port. */
 export interface BoundPort {
   readonly url: string;
   /** 0 for a `unix://` URL. */
@@ -74,7 +74,7 @@ const PLAIN_TO_TLS =
   'Client sent an HTTP request to an HTTPS server: this port requires TLS; use https://';
 const TLS_TO_PLAIN = 'this port serves plain HTTP, not TLS; use http://';
 const BACKLOG = 1024;
-/** A client that was refused comes again and again: one line a minute tells enough. */
+/** Refused clients retry constantly, so the warning is logged once a minute. */
 const FULL_LINES_PER_SECOND = 1 / 60;
 
 type Protocol = 'http2' | 'http1' | 'tls';
@@ -85,7 +85,7 @@ interface Binding {
   readonly modes: Set<'plaintext' | 'tls'>;
 }
 
-/** What the bytes so far say. */
+/** Detects the protocol, or returns 'more' if the bytes are not sufficient. */
 export function sniff(bytes: Uint8Array): Protocol | 'more' {
   if (bytes.length === 0) return 'more';
   if (bytes[0] === TLS_HANDSHAKE) return 'tls';
@@ -94,7 +94,7 @@ export function sniff(bytes: Uint8Array): Protocol | 'more' {
   return n === PREFACE.length ? 'http2' : 'more';
 }
 
-/** Listens on any number of URLs and hands each connection to the protocol it speaks. */
+/** Listens on any number of URLs, and dispatches each connection by protocol. */
 export class PortListener {
   readonly #protocols: PortProtocols;
   readonly #firstByteMs: number;
@@ -140,7 +140,7 @@ export class PortListener {
     );
   }
 
-  /** Resolves once connections are taken; rejects with a `ListenError`. */
+  /** Resolves once connections are accepted. Rejects with a `ListenError`. */
   listen(url: string): Promise<BoundPort> {
     return new Promise((resolve, reject) => {
       const address = parseListenUrl(url);
@@ -169,7 +169,7 @@ export class PortListener {
     });
   }
 
-  /** No new connections from now on; those handed on are their protocols' business. */
+  /** Stops accepting connections. The protocol handlers close those that were dispatched. */
   close(): void {
     for (const { server } of this.#bindings.values()) server.close();
     this.#bindings.clear();
@@ -178,7 +178,7 @@ export class PortListener {
     this.#handshakes?.close();
   }
 
-  /** Out of file descriptors, for example: the port stays open, the connection is lost. */
+  /** For example EMFILE. The connection is lost, but the port stays open. */
   #acceptFailed(error: Error): void {
     this.#probe.log('warn', 'failed to accept a connection', { error: error.message });
   }
@@ -208,7 +208,7 @@ export class PortListener {
     });
   }
 
-  /** Tells what the first bytes say, once, with the socket paused. */
+  /** Calls `done` at most once, with the socket paused. */
   #look(socket: Socket, done: (protocol: Protocol, seen: Buffer) => void): void {
     let seen: Buffer = Buffer.alloc(0);
     const silent = setTimeout(() => socket.destroy(), timerMs(this.#firstByteMs));
@@ -246,11 +246,11 @@ export class PortListener {
     taker(socket, peer);
   }
 
-  /** Plain text where TLS is spoken, or the other way round. */
+  /** Rejects plaintext on a TLS port, or TLS on a plaintext port. */
   #misled(socket: Socket, protocol: Protocol, seen: Buffer): void {
     const text = protocol === 'tls' ? TLS_TO_PLAIN : PLAIN_TO_TLS;
     this.#reject(identityOf(socket), text);
-    // What is neither TLS nor HTTP would not read it.
+    // A client that uses neither TLS nor HTTP could not read the response.
     const isText = protocol !== 'http1' || /^[A-Z]+ /.test(seen.toString('latin1', 0, 16));
     if (isText) lastWords(socket, '400 Bad Request', text);
     else socket.destroy();
@@ -270,7 +270,7 @@ function withoutCertificate(url: string): ListenError {
   return new ListenError('no-certificate', text, { url });
 }
 
-/** Node knows the option from 22.12 on, and says nothing where it does not. */
+/** Older versions of Node silently ignore the `reusePort` option. */
 export function canReusePort(version = process.versions.node): boolean {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   return major > 23 || (major === 23 && minor >= 1) || (major === 22 && minor >= 12);
@@ -297,7 +297,7 @@ function boundPort(url: string, address: ListenAddress, server: Server): BoundPo
   return { url: `${address.isTls ? 'https' : 'http'}://${host}:${bound.port}`, port: bound.port };
 }
 
-/** A socket file left by a process that was killed would make the address "in use" for ever. */
+/** A socket file that a killed process left behind would cause EADDRINUSE. */
 function removeStaleSocket(path: string): void {
   if (lstatSync(path, { throwIfNoEntry: false })?.isSocket() === true) unlinkSync(path);
 }

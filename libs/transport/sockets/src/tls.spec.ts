@@ -17,7 +17,7 @@ const other = new TestAuthority('other');
 const server = authority.sign('server');
 const client = authority.sign('client', { names: 'DNS:client.example' });
 
-/** A port that demands certificates of `authority`. */
+/** Requires a client certificate from `authority`. */
 const MUTUAL: TlsFiles = {
   ...NO_TLS_FILES,
   certFile: server.cert,
@@ -70,13 +70,13 @@ function heard(socket: Socket): Promise<string> {
   });
 }
 
-/** How a handshake ended, as far as the client is told. */
+/** Classifies a failed handshake as the client sees it. */
 function ending({ message }: Error): string {
   return message.includes('certificate required') ? 'certificate required' : 'closed';
 }
 
 async function until(test: () => boolean): Promise<void> {
-  // Below jest's limit, so that nothing is left running.
+  // Below Jest's timeout, so that a hung test stops polling.
   const endMs = performance.now() + 50_000;
   while (!test()) {
     if (performance.now() > endMs) throw new Error('it never came true');
@@ -84,7 +84,7 @@ async function until(test: () => boolean): Promise<void> {
   }
 }
 
-test('a client with a certificate is served, and its names are known', async () => {
+test('serves a client with a certificate and reports its names', async () => {
   const at = await port.open(MUTUAL);
   expect(await ask(at, shown(client))).toEqual({ status: 200, body: 'GET /x' });
   expect(port.peers).toMatchObject([
@@ -93,13 +93,13 @@ test('a client with a certificate is served, and its names are known', async () 
   expect(port.lines).toEqual([]);
 });
 
-test('without an authority nobody is asked for a certificate, and none is believed', async () => {
+test('ignores client certificates if no CA is configured', async () => {
   const at = await port.open(ONE_SIDED);
   expect((await ask(at, shown(client))).status).toBe(200);
   expect(port.peers).toMatchObject([{ certificate: null }]);
 });
 
-describe('a certificate is refused, the client told and the reason logged', () => {
+describe('rejects a client certificate and logs the reason', () => {
   const revoked = authority.sign('revoked');
   const refused: readonly (readonly [string, TlsFiles, Signed | null, string])[] = [
     ['none', MUTUAL, null, "client didn't provide a certificate"],
@@ -134,7 +134,7 @@ describe('a certificate is refused, the client told and the reason logged', () =
   test.each(refused)('%s', async (_name, files, certificate, reason) => {
     const at = await port.open(files);
     const answer = await ask(at, certificate === null ? {} : shown(certificate)).catch(ending);
-    // What Node itself refuses it closes; whoever has no certificate is told by an alert.
+    // An untrusted client is disconnected. A client without a certificate receives an alert.
     const told = { status: 403, body: expect.stringContaining(reason) };
     expect([told, 'certificate required', 'closed']).toContainEqual(answer);
     await until(() => port.reasons.length > 0);
@@ -144,7 +144,7 @@ describe('a certificate is refused, the client told and the reason logged', () =
   });
 });
 
-test('the reason is told also after others have come and gone', async () => {
+test('reports a missing certificate after earlier connections', async () => {
   const at = await port.open(MUTUAL);
   expect((await ask(at, shown(client))).status).toBe(200);
   for (const count of [1, 2]) {
@@ -154,7 +154,7 @@ test('the reason is told also after others have come and gone', async () => {
   expect(new Set(port.reasons)).toEqual(new Set(["tls: client didn't provide a certificate"]));
 });
 
-test('names that are allowed are let in', async () => {
+test('accepts allowed names', async () => {
   const allowedHostnames = ['x.example', 'client.example'];
   const named = await port.open({ ...MUTUAL, allowedHostnames });
   expect((await ask(named, shown(client))).status).toBe(200);
@@ -163,7 +163,7 @@ test('names that are allowed are let in', async () => {
 });
 
 test.each(['PEM', 'DER'] as const)(
-  'a list of revoked certificates in %s holds on every port (GHSA-3wh4)',
+  'applies a %s revocation list on every port (GHSA-3wh4)',
   async (form) => {
     const gone = authority.sign('gone');
     const tls = new Tls(
@@ -177,7 +177,7 @@ test.each(['PEM', 'DER'] as const)(
   },
 );
 
-test('a session that was refused cannot be resumed to get in', async () => {
+test('a rejected client cannot connect by resuming its session', async () => {
   const at = await port.open(MUTUAL);
   const ca = readFileSync(authority.cert);
   const sessions: Buffer[] = [];
@@ -192,7 +192,7 @@ test('a session that was refused cannot be resumed to get in', async () => {
   expect(port.peers).toEqual([]);
 });
 
-describe('files that are replaced', () => {
+describe('TLS files', () => {
   const files = {
     ...ONE_SIDED,
     certFile: authority.file('live.crt'),
@@ -212,11 +212,11 @@ describe('files that are replaced', () => {
       socket.on('error', reject);
     });
 
-  // Who leaves with the handshake's last byte is a line of its own.
+  // A client that disconnects right after the handshake may be logged as rejected.
   const said = (): string[] =>
     port.lines.map(({ message }) => message).filter((each) => each !== 'rejected connection');
 
-  test('are used for the next handshake, while their second half is missing too', async () => {
+  test('are reloaded once both the certificate and the key have been replaced', async () => {
     install(server);
     const at = await port.open(files);
     const first = await serial(at);
@@ -228,7 +228,7 @@ describe('files that are replaced', () => {
     expect(said()).toEqual([]);
   });
 
-  test('fail handshakes while they are broken, and the log says so once', async () => {
+  test('fail handshakes while they are invalid, which is logged once', async () => {
     install(server);
     const at = await port.open(files);
     writeFileSync(files.certFile, 'no certificate');
@@ -255,11 +255,11 @@ describe('files that are replaced', () => {
       `the private key ${client.key} does not match the certificate ${server.cert}`,
     ],
     ['a file', { keyFile: '/nowhere' }, "open '/nowhere'"],
-  ])('that cannot be used at the start are named: %s', (_what, files, text) => {
+  ])('are named in the error if they are invalid at startup: %s', (_what, files, text) => {
     expect(() => new Tls({ ...MUTUAL, ...files })).toThrow(text);
   });
 
-  test('of our own are told of when they are over', () => {
+  test('cause a warning if the local certificate has expired', () => {
     const old = authority.sign('old', { days: -1 });
     void new Tls({ ...ONE_SIDED, certFile: old.cert, keyFile: old.key }, { probe: port.probe });
     expect(said()).toEqual([
@@ -268,7 +268,7 @@ describe('files that are replaced', () => {
   });
 });
 
-describe('who speaks the wrong language is told', () => {
+describe('reports a protocol mismatch', () => {
   test('plain HTTP to a TLS port', async () => {
     const at = await port.open(ONE_SIDED);
     const socket = connect(at, '127.0.0.1');
@@ -276,7 +276,7 @@ describe('who speaks the wrong language is told', () => {
     expect(await heard(socket)).toMatch(/^HTTP\/1.1 400 [^]*this port requires TLS; use https/);
   });
 
-  test('HTTP/2 without TLS to a TLS port, in a way that does not look like a connection', async () => {
+  test('plaintext HTTP/2 to a TLS port fails with a protocol error', async () => {
     const at = await port.open(ONE_SIDED);
     const session = connectHttp2(`http://127.0.0.1:${at}`);
     const error = await new Promise<Error>((resolve) => session.on('error', resolve));
@@ -294,7 +294,7 @@ describe('who speaks the wrong language is told', () => {
   });
 });
 
-test('a TLS handshake that does not end is ended (GHSA-6vch)', async () => {
+test('closes a stalled TLS handshake (GHSA-6vch)', async () => {
   const at = await port.open(ONE_SIDED, { handshakeMs: 50 });
   const socket = connect(at, '127.0.0.1');
   socket.write(Buffer.from([0x16, 3, 1, 2, 0, 1]));
@@ -302,7 +302,7 @@ test('a TLS handshake that does not end is ended (GHSA-6vch)', async () => {
   expect(port.reasons).toEqual(['the TLS handshake timed out']);
 });
 
-test('handshakes that stall make room for those that do not', async () => {
+test('evicts stalled handshakes at the limit', async () => {
   const at = await port.open(ONE_SIDED, { handshakesMax: 2, handshakeMs: 1_000_000 });
   const stalled = [1, 2].map(() => {
     const socket = connect(at, '127.0.0.1');
@@ -310,7 +310,7 @@ test('handshakes that stall make room for those that do not', async () => {
     return heard(socket);
   });
   let served = 0;
-  // Each stalled one may take its second; whoever comes earlier is sent away.
+  // New connections are rejected until a stalled handshake is one second old.
   while (served === 0)
     served = await ask(at).then(
       (answer) => answer.status,
@@ -320,12 +320,12 @@ test('handshakes that stall make room for those that do not', async () => {
   expect(await Promise.race(stalled)).toBe('');
 });
 
-test('https without a certificate says what is missing', async () => {
+test('an https URL without a certificate reports the missing flag', async () => {
   await expect(port.open(null, {}, 'https://127.0.0.1:0')).rejects.toThrow('--cert-file');
 });
 
 test.each([[['h2']], [['http/1.1', 'h2']], [[]]])(
-  'HTTP/2 is known by its first bytes, whatever ALPN says: %j',
+  'detects HTTP/2 by its preface, regardless of ALPN: %j',
   async (ALPNProtocols) => {
     const begun: string[] = [];
     const http2 = (socket: Socket): void => {
@@ -344,7 +344,7 @@ test.each([[['h2']], [['http/1.1', 'h2']], [[]]])(
   },
 );
 
-test('suites and versions are as the operator says', async () => {
+test('applies the configured cipher suites and TLS versions', async () => {
   const suite = 'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384';
   const old = await port.open({ ...ONE_SIDED, cipherSuites: [suite], maxVersion: 'TLS1.2' });
   const ca = readFileSync(authority.cert);
@@ -360,7 +360,7 @@ test('suites and versions are as the operator says', async () => {
   await until(() => port.reasons.some((reason) => reason.includes('protocol')));
 });
 
-describe('a certificate is for the address it comes from', () => {
+describe('peer address check', () => {
   const judge = (names: string, known: readonly string[] = []): Promise<string | null> => {
     const lookUp = async (host: string): Promise<string[]> => {
       if (host === 'member.a.example') return ['10.0.0.1', '127.0.0.1'];
@@ -387,7 +387,7 @@ describe('a certificate is for the address it comes from', () => {
       'DNS:*.a.example',
       ['a.test', 'member.a.example'],
     ],
-  ])('taken: %s', async (_name, names, known) => {
+  ])('accepts %s', async (_name, names, known) => {
     expect(await judge(names, known)).toBeNull();
   });
   test.each([
@@ -395,12 +395,12 @@ describe('a certificate is for the address it comes from', () => {
     ['a suffix of its reverse DNS name', 'DNS:pods.example,DNS:*.ods.example,DNS:*example', []],
     ['a name that leads elsewhere', 'DNS:else.example,DNS:nowhere.example', []],
     ['a pattern for nobody we know', 'DNS:*.a.example', ['member.test']],
-  ])('refused: %s', async (_name, names, known) => {
+  ])('rejects %s', async (_name, names, known) => {
     expect(await judge(names, known)).toContain('"127.0.0.1" does not match');
   });
 });
 
-describe('dialling', () => {
+describe('dialing', () => {
   const dial = (files: TlsFiles, at: number, host = '127.0.0.1'): Promise<string> => {
     const options = new Tls(files).dialOptions(host);
     return new Promise((resolve, reject) => {
@@ -417,7 +417,7 @@ describe('dialling', () => {
     return { ...MUTUAL, certFile: cert, keyFile: key };
   };
 
-  test('shows our certificate and believes a server of our authority', async () => {
+  test('presents the client certificate and accepts a server of the trusted CA', async () => {
     expect(await dial(MUTUAL, await port.open(MUTUAL))).toBe('secure');
     expect(await dial(MUTUAL, await port.open(MUTUAL), 'localhost')).toBe('secure');
   });
@@ -426,12 +426,12 @@ describe('dialling', () => {
     ['for another host', 'IP:10.0.0.1', 2, 'certificate is valid for IP Address:10.0.0.1'],
     ['with a common name alone', '', 2, 'valid for no host'],
     ['that has expired', 'IP:127.0.0.1', -1, 'expired'],
-  ])('refuses a certificate %s (CVE-2020-15136)', async (_name, names, days, reason) => {
+  ])('rejects a certificate %s (CVE-2020-15136)', async (_name, names, days, reason) => {
     const at = await port.open(served(names, days));
     await expect(dial(MUTUAL, at)).rejects.toThrow(reason);
   });
 
-  test('refuses a server of another authority, and a revoked one', async () => {
+  test('rejects an untrusted or revoked server', async () => {
     const at = await port.open(MUTUAL);
     const strange = { ...MUTUAL, trustedCaFile: other.cert };
     await expect(dial(strange, at)).rejects.toThrow('self-signed');
@@ -439,7 +439,7 @@ describe('dialling', () => {
     await expect(dial({ ...MUTUAL, crlFile }, at)).rejects.toThrow('revoked');
   });
 
-  test('believes whoever answers if it is told to', async () => {
+  test('accepts any server if anyServer is set', async () => {
     const at = await port.open(served('IP:10.0.0.1'));
     const options = new Tls(ONE_SIDED, { anyServer: true }).dialOptions('127.0.0.1');
     const socket = dialTls({ ...options, host: '127.0.0.1', port: at });

@@ -33,9 +33,9 @@ export class TlsError extends ConclaveError<TlsErrorCode> {}
 
 export interface TlsSettings {
   readonly probe?: Probe;
-  /** Who connects to the port, for the metric that tells when its certificate ends: `clients`, `peers`. */
+  /** The `port` label of the certificate expiry metric: `clients` or `peers`. */
   readonly label?: string;
-  /** When we dial, whoever answers is believed: certificates that members made for themselves. */
+  /** Skips server verification when dialing, for self-signed certificates that members generate. */
   readonly anyServer?: boolean;
 }
 
@@ -45,14 +45,14 @@ export interface TlsContext {
   readonly anchors: Trust['anchors'];
 }
 
-/** How long a certificate and a key that do not belong together may be two halves of a replacement. */
+/** How long a mismatched certificate and key are treated as a rotation in progress. */
 const PAIR_MS = 10_000;
 const MISMATCH = 'ERR_OSSL_X509_KEY_VALUES_MISMATCH';
 const NONE: ReadonlySet<bigint> = new Set();
 
 export class Tls {
   readonly files: TlsFiles;
-  /** Whoever connects shows a certificate: asked for, or implied by an authority to judge it by. */
+  /** Whether clients must present a certificate. A trusted CA file implies this. */
   readonly demandsCertificate: boolean;
   readonly #probe: Probe;
   readonly #anyServer: boolean;
@@ -60,7 +60,7 @@ export class Tls {
   readonly #dialling: Kept<TlsContext>;
   readonly #revoked: Kept<ReadonlySet<bigint>> | null;
 
-  /** Throws a `TlsError` that names the file when one of them cannot be used. */
+  /** Throws a `TlsError` that names the file if one is unusable. */
   constructor(files: TlsFiles, settings: TlsSettings = {}) {
     this.files = files;
     this.demandsCertificate = files.clientCertAuth || files.trustedCaFile !== '';
@@ -107,7 +107,7 @@ export class Tls {
     this.#dialling.first();
   }
 
-  /** Of our own certificate: when it ends, and whether it is over. */
+  /** Exports the local certificate's expiry time, and warns if it is not currently valid. */
   #noted(secrets: SecureContextOptions, label: string): SecureContextOptions {
     const { cert } = secrets;
     if (cert === undefined) return secrets;
@@ -167,7 +167,7 @@ interface Fault {
   isLogged: boolean;
 }
 
-/** Answers what the files make, says once what is wrong with them, and waits for the other half of a pair. */
+/** Reloads TLS files, logs each failure once, and tolerates a partly rotated key pair. */
 class Kept<T> {
   readonly #fresh: FreshFiles<T>;
   readonly #paths: readonly string[];

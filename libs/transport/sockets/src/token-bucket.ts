@@ -1,8 +1,4 @@
-/**
- * Rates a peer may not exceed. Time is handed in, so the rules can be tested without a clock.
- */
-
-/** A bucket of `burst` tokens, refilled with `perSecond`. */
+/** A rate limiter that holds up to `burst` tokens and gains `perSecond` tokens each second. */
 export class TokenBucket {
   readonly #burst: number;
   readonly #perSecond: number;
@@ -16,7 +12,7 @@ export class TokenBucket {
     this.#lastMs = nowMs;
   }
 
-  /** False once the bucket is empty. */
+  /** Takes a token, or returns false if the bucket is empty. */
   take(nowMs: number): boolean {
     const gained = ((nowMs - this.#lastMs) / 1000) * this.#perSecond;
     this.#tokens = Math.min(this.#burst, this.#tokens + gained);
@@ -27,6 +23,6 @@ export class TokenBucket {
   }
 }
 
-/** Log lines about rejected clients: an attack must not fill the log. */
+/** The rate limit for logging rejected connections, so that an attacker cannot flood the log. */
 export const LOG_BURST = 100;
 export const LOGS_PER_SECOND = 5;

@@ -1,4 +1,4 @@
-/** A URL etcd would listen on or advertise; null with the reason in etcd's words. */
+/** Returns etcd's error text if `text` is not a valid listen or advertise URL, or null. */
 export function urlFault(text: string): string | null {
   const match = /^([a-z]+):\/\/([^/?#]*)(.*)$/i.exec(text.trim());
   if (!match || !['http', 'https', 'unix', 'unixs'].includes((match[1] as string).toLowerCase())) {

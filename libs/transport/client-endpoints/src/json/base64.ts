@@ -1,6 +1,6 @@
 /**
- * Base64 in the strings of `bytes` fields: of either alphabet, that of URLs if one of its own digits is there;
- * padding may be left out, but not cut short; line ends within are skipped.
+ * Decodes base64 in `bytes` fields. The URL-safe alphabet is used if one of its characters occurs.
+ * Padding may be omitted but not truncated, and line breaks are skipped.
  */
 import { EMPTY_BYTES, encodeUtf8 } from '@conclave/base';
 import { JsonFault } from './json-fault.js';
@@ -22,8 +22,8 @@ function digitsOf(last: string): Uint8Array {
 }
 
 /**
- * The bytes of a field whose string is `bytes[lo, hi)`: a copy. Throws a `JsonFault` that names the place as
- * Go does.
+ * Decodes the JSON string `bytes[lo, hi)` into a new array. Throws a `JsonError` with the same
+ * offset as Go.
  */
 export function readBase64(bytes: Uint8Array, lo: number, hi: number): Uint8Array {
   if (lo === hi) return EMPTY_BYTES;
@@ -56,7 +56,7 @@ class Decoder {
     return this.#out.subarray(0, this.#size);
   }
 
-  /** Groups of four digits, which is all there is but for the last; answers where they end. */
+  /** The fast path: decodes complete groups of four digits, and returns the offset after them. */
   #wholeGroups(): number {
     const text = this.#text;
     const digits = this.#digits;
@@ -77,7 +77,7 @@ class Decoder {
     return at;
   }
 
-  /** From the first padding or line end on, or the last, incomplete group. */
+  /** Decodes from the first padding, line break or incomplete group. */
   #rest(from: number): void {
     const text = this.#text;
     const group = [0, 0, 0, 0];
@@ -105,7 +105,10 @@ class Decoder {
     if (digits > 0) this.#write(group, digits);
   }
 
-  /** `text[at]` is the first `=` of a group of `digits`; nothing but its second may follow. */
+  /**
+   * `text[at]` is the first `=` in a group of `digits` digits. Only the rest of the padding may
+   * follow.
+   */
   #checkPadding(at: number, digits: number): void {
     const text = this.#text;
     if (digits < 2) illegal(at);

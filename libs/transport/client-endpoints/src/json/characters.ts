@@ -1,4 +1,4 @@
-/** The bytes that JSON is held together by. */
+/** The structural characters of JSON. */
 export const QUOTE = 0x22;
 export const BACKSLASH = 0x5c;
 export const OPEN_BRACE = 0x7b;

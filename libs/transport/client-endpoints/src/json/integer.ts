@@ -1,13 +1,13 @@
 /**
- * Integers as JSON has them: `7`, but also `7.0`, `70e-1` and `0.7e1`, which some encoders write for every
- * number. What is no whole number, or too large for its field, is refused in Go's words.
+ * Parses JSON integers, including `7.0`, `70e-1` and `0.7e1`, which some encoders write. Fractions
+ * and out-of-range values are rejected with Go's error texts.
  */
 import { kindOf, mismatch } from './json-fault.js';
 
 export type IntegerKind = 'int32' | 'uint32' | 'int64' | 'uint64' | 'uint8';
 
 const SAFE_DIGITS_MAX = 15;
-/** Of 2^64. */
+/** The number of digits in 2^64. */
 const DIGITS_MAX = 20;
 const TEXT_BYTES_MAX = 400;
 const PLAIN = /^-?\d+$/;
@@ -21,7 +21,10 @@ const RANGES: Readonly<Record<IntegerKind, readonly [bigint, bigint]>> = Object.
   uint8: [0n, 255n],
 });
 
-/** `raw` is one whole JSON value; `goType` stands in the fault. A number if it is small. */
+/**
+ * `raw` is one complete JSON value, and `goType` appears in errors. A small int64 is returned as a
+ * number.
+ */
 export function readInteger(raw: Uint8Array, kind: IntegerKind, goType: string): bigint | number {
   const first = raw[0] as number;
   if (first !== 0x2d && !isDigit(first)) mismatch(kindOf(first), goType);
@@ -35,7 +38,7 @@ export function readInteger(raw: Uint8Array, kind: IntegerKind, goType: string):
   return value;
 }
 
-/** A string's text that needs no second look: a small natural number. */
+/** Whether a string's content is a small positive integer, which needs no further scanning. */
 export function isPlainInteger(raw: Uint8Array): boolean {
   if (raw.length === 0 || raw.length > SAFE_DIGITS_MAX) return false;
   return raw[0] !== 0x30 && raw.every(isDigit);
@@ -45,7 +48,10 @@ export function isDigit(byte: number): boolean {
   return byte >= 0x30 && byte <= 0x39;
 }
 
-/** The digits of a number without point and exponent; null if it is not whole, or larger than any field. */
+/**
+ * Expands the fraction and exponent. Returns null if the result is not an integer or exceeds 20
+ * digits.
+ */
 function wholeText(text: string): string | null {
   const [, sign = '', whole = '', fraction = '', exponent = '0'] = NUMBER.exec(text) ?? [];
   const digits = (whole + fraction).replace(/^0+/, '');

@@ -1,8 +1,8 @@
 /**
- * The body of a request as a row of JSON messages, one after the other, however the bytes are cut on the
- * way. Space between them is nothing; what follows the last complete one is kept until it is complete.
+ * Splits a request body into JSON messages, regardless of chunk boundaries. Whitespace between
+ * messages is ignored, and an incomplete message is buffered.
  *
- * Invariant: `heldBytes` is what the chunks not yet read hold, never more than `bytesMax` and one chunk.
+ * Invariant: `heldBytes` is the size of the unread chunks, at most `bytesMax` plus one chunk.
  */
 import { JsonFault } from './json-fault.js';
 import type { MessagePlan } from './message-plan.js';
@@ -11,9 +11,9 @@ import { JsonScanner } from './scanner.js';
 
 export type BodyResult =
   | { readonly type: 'message'; readonly message: object }
-  /** Nothing to read now. */
+  /** More input is needed. */
   | { readonly type: 'more' }
-  /** The body is over, and so are its messages. */
+  /** The body has ended, and all messages have been read. */
   | { readonly type: 'end' }
   | { readonly type: 'fault'; readonly text: string }
   | { readonly type: 'too-large' };
@@ -26,18 +26,18 @@ export class JsonBody {
   readonly #bytesMax: number;
   readonly #scanner = new JsonScanner();
   #chunks: Uint8Array[] = [];
-  /** Chunks before this one are scanned. */
+  /** The index of the first unscanned chunk. */
   #chunk = 0;
-  /** Bytes of all scanned chunks. */
+  /** The total size of the scanned chunks. */
   #scanned = 0;
   #isOver = false;
 
-  /** `bytesMax`: of one message with the space before it. */
+  /** `bytesMax` limits one message, including the whitespace before it. */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
-  /** True while a message has begun that is not complete. */
+  /** Whether a message has been partly received. */
   get isInside(): boolean {
     return this.#scanner.lo >= 0;
   }
@@ -47,12 +47,11 @@ export class JsonBody {
     this.heldBytes += chunk.length;
   }
 
-  /** No more chunks will come. */
   end(): void {
     this.#isOver = true;
   }
 
-  /** Lets go of what is held; nothing may be asked afterwards. */
+  /** Releases the buffered chunks. The body must not be read afterwards. */
   clear(): void {
     this.#chunks = [];
     this.heldBytes = 0;
@@ -96,7 +95,7 @@ export class JsonBody {
       : Buffer.concat(this.#chunks);
   }
 
-  /** Begins again with what follows a message. */
+  /** Restarts with the bytes that follow a message. */
   #keep(rest: Uint8Array): void {
     this.#scanner.reset();
     this.#chunks = rest.length === 0 ? [] : [rest];

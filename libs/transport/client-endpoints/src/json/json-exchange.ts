@@ -1,14 +1,12 @@
 /**
- * One HTTP request of the JSON gateway as a Call: its body becomes request messages, the Call's answers
- * the body of the response.
+ * Adapts one HTTP request of the JSON gateway to a `ServerCall`.
  *
- *   reading -> open -> over
+ * - `reading`: no message has arrived yet. An error is returned without opening a call.
+ * - `open`: the handler is running.
+ * - `ended`: the response is final, and further input is ignored.
  *
- * `reading`: no message is there yet; what is wrong so far is answered with a plain error and no Call is
- * made. `open`: the handler works. `over`: the answer is decided and leaves; nothing is heard any more.
- *
- * A method with one answer ends in one JSON body. A stream is one line for each message; its head leaves
- * with the first. Credit: as for gRPC, `send` answers false above `callCreditBytes`.
+ * A unary response is one JSON body. A stream has one line per message, and its headers are sent
+ * with the first. As in gRPC, `send` returns false above `callCreditBytes`.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
@@ -35,19 +33,18 @@ export interface JsonMethod {
   readonly handler: CallHandler;
 }
 
-/** What an exchange needs from its gateway. */
+/** The part of the gateway that an exchange uses. */
 export interface JsonExchangeHost {
   readonly limits: JsonGatewayLimits;
-  /** Bytes of bodies that came (or were read); false if that is too many in all. */
+  /** Adjusts the total of buffered request bytes. Returns false if it exceeds the limit. */
   hold(bytes: number): boolean;
-  /** The exchange is no more. */
   closed(exchange: JsonExchange): void;
 }
 
-/** A deadline before it is over already, as for gRPC. */
+/** As in gRPC, a shorter timeout has already expired. */
 const DEADLINE_MS_MIN = 0.001;
 const JSON_TYPE = 'application/json';
-/** Above it an answer leaves in pieces, so that a client that stops reading is noticed. */
+/** A larger body is sent in chunks, so that a stalled client is detected. */
 const ONE_PIECE_BYTES_MAX = 64 * 1024;
 
 export class JsonExchange implements ServerCall {
@@ -66,7 +63,7 @@ export class JsonExchange implements ServerCall {
   #isDrainWanted = false;
   #answer: Uint8Array | null = null;
   #deadline: NodeJS.Timeout | null = null;
-  /** A message must be complete by then. */
+  /** Fires if a request message is not complete within `bodyMs`. */
   #slow: NodeJS.Timeout | null = null;
 
   constructor(
@@ -85,7 +82,6 @@ export class JsonExchange implements ServerCall {
     this.#output = new HttpOutput(response, host.limits.stalledMs, () => this.#taken());
   }
 
-  /** Begins to read; afterwards everything comes by events. */
   start(): void {
     const { timeoutMs } = this.headers;
     this.#response.once('close', () => this.#gone());
@@ -101,7 +97,7 @@ export class JsonExchange implements ServerCall {
     this.#request.on('end', this.#bodyEnded);
   }
 
-  // ------------------------------------------------------------------ the client's side
+  // Client side
 
   readonly #dataCame = (chunk: Buffer): void => {
     if (this.#state === 'over') return;
@@ -115,7 +111,7 @@ export class JsonExchange implements ServerCall {
     this.#read();
   };
 
-  /** Messages to the handler, one after the other, until it pauses or there are none. */
+  /** Delivers messages to the handler until it pauses or none is left. */
   #read(): void {
     const { descriptor, request } = this.#method;
     while (this.#state !== 'over' && !this.#isPaused && !this.#isHalfClosed) {
@@ -151,7 +147,7 @@ export class JsonExchange implements ServerCall {
     } else this.#mindTheClock();
   }
 
-  /** An empty body is an empty message; a stream has none then. */
+  /** An empty body is an empty message, or no message for a client stream. */
   #ended(): void {
     const { descriptor, request } = this.#method;
     if (descriptor.clientStreaming) this.#open();
@@ -180,7 +176,7 @@ export class JsonExchange implements ServerCall {
     if (this.#isOpen()) this.#events = events;
   }
 
-  /** The state may change within any call of the handler. */
+  /** A method, because any call into the handler may change the state. */
   #isOpen(): boolean {
     return this.#state === 'open';
   }
@@ -193,7 +189,7 @@ export class JsonExchange implements ServerCall {
     if (this.#isOpen()) this.#events?.halfClosed();
   }
 
-  /** In a stream that is open already a broken message ends the requests, not the answers. */
+  /** On an open stream, a malformed message only half-closes the call. */
   #faultCame(text: string): void {
     if (this.#state === 'open') this.#halfClose();
     else {
@@ -207,7 +203,7 @@ export class JsonExchange implements ServerCall {
     this.breakOff(Status.RESOURCE_EXHAUSTED, text);
   }
 
-  /** From the first byte of a message, or of the body, to its last. */
+  /** The timeout runs from the start of the body, or from the first byte of a later message. */
   #mindTheClock(): void {
     if (this.#slow !== null || (this.#state === 'open' && !this.#body.isInside)) return;
     const { bodyMs } = this.#host.limits;
@@ -232,7 +228,7 @@ export class JsonExchange implements ServerCall {
     return this.#host.hold(change);
   }
 
-  /** What the client still sends is read and thrown away. */
+  /** Releases the buffered body and discards the rest. */
   #letBodyGo(): void {
     this.#body.clear();
     this.#hold(0);
@@ -246,7 +242,7 @@ export class JsonExchange implements ServerCall {
     this.breakOff(Status.DEADLINE_EXCEEDED, text);
   }
 
-  /** The connection is gone, or the answer has left. */
+  /** The connection was closed, or the response is complete. */
   #gone(): void {
     const events = this.#events;
     const wasOpen = this.#isOpen();
@@ -256,7 +252,7 @@ export class JsonExchange implements ServerCall {
     if (wasOpen) events?.cancelled();
   }
 
-  /** Ends the call from our side, without the handler. */
+  /** Ends the call with an error and cancels the handler. */
   breakOff(code: StatusCode, message: string): void {
     if (this.#state === 'reading') this.#refuse(code, message);
     else this.#breakOff(code, message);
@@ -268,7 +264,7 @@ export class JsonExchange implements ServerCall {
     events?.cancelled();
   }
 
-  /** Answers what never became a Call. */
+  /** Rejects a request for which no call was opened. */
   #refuse(code: StatusCode, message: string): void {
     this.#over();
     this.#sendError(code, message);
@@ -283,7 +279,7 @@ export class JsonExchange implements ServerCall {
     this.#letBodyGo();
   }
 
-  // ------------------------------------------------------------------ the handler's side
+  // Handler side
 
   send(message: Uint8Array): boolean {
     if (!this.#isOpen()) return true;
@@ -327,14 +323,17 @@ export class JsonExchange implements ServerCall {
     this.#events?.drained();
   }
 
-  // ------------------------------------------------------------------ the answer
+  // Response
 
   #json(message: Uint8Array): string {
     const { descriptor, response } = this.#method;
     return writeMessage(response, descriptor.response.decode(message));
   }
 
-  /** `isOwn`: decided here, before any answer: the body is that of a refused request. */
+  /**
+   * If `isOwn` is set and nothing has been sent, a stream gets a unary error body instead of an
+   * error line.
+   */
   #end(code: StatusCode, message: string, isOwn: boolean): void {
     if (!this.#isOpen()) return;
     this.#over();

@@ -1,19 +1,19 @@
 import { ConclaveError } from '@conclave/base';
 import { OPEN_BRACE, OPEN_BRACKET, QUOTE } from './characters.js';
 
-/** What is wrong with JSON that a client sent, in the words of Go's encoding/json where it has some. */
+/** Invalid JSON from a client. Uses the error texts of Go's encoding/json where it has one. */
 export class JsonFault extends ConclaveError<'json'> {
   constructor(message: string) {
     super('json', message);
   }
 }
 
-/** Refuses a value of another type than its field has. */
+/** Rejects a value whose type does not match its field. */
 export function mismatch(what: string, goType: string): never {
   throw new JsonFault(`json: cannot unmarshal ${what} into Go value of type ${goType}`);
 }
 
-/** What kind of value begins with that byte. */
+/** Returns the JSON type of the value that starts with this byte. */
 export function kindOf(first: number): string {
   if (first === OPEN_BRACE) return 'object';
   if (first === OPEN_BRACKET) return 'array';

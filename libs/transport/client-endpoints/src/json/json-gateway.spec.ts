@@ -1,4 +1,4 @@
-/** The gateway on a real port over a handler of a few lines, with limits small enough to be met. */
+/** Tests the JSON gateway on a real port, with a fake handler and small limits. */
 import { type Server, type IncomingMessage, createServer, request } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import {
@@ -13,7 +13,7 @@ import { JsonGateway } from './json-gateway.js';
 import { type JsonGatewayLimits, jsonGatewayLimits } from './json-limits.js';
 import { readJsonHead } from './json-head.js';
 
-/** Keeps what it is told; answers when the test says so. */
+/** Records its events. The test decides when it responds. */
 class Handler implements CallHandler {
   readonly calls: ServerCall[] = [];
   readonly told: string[] = [];
@@ -86,7 +86,7 @@ function post(path: string, body?: string, headers = {}): Promise<Answer> {
 }
 
 async function until(what: string, isTrue: () => boolean): Promise<void> {
-  // Below jest's limit: it ends a hang, however slow the machine is.
+  // Below Jest's timeout, so that a hung test stops polling.
   for (const end = performance.now() + 50_000; !isTrue() && performance.now() < end;)
     await new Promise((done) => setTimeout(done, 10));
   expect({ what, isTrue: isTrue() }).toEqual({ what, isTrue: true });
@@ -95,7 +95,7 @@ async function until(what: string, isTrue: () => boolean): Promise<void> {
 const failed = (text: string, code: number): string =>
   `{"error":"${text}","message":"${text}","code":${code}}`;
 
-test('what is no method or no path of the gateway is told as JSON, with the status of etcd 3.6', async () => {
+test('rejects an unknown method or path with a JSON error and the status of etcd 3.6', async () => {
   await start();
   const ask = async (path: string, method: string): Promise<unknown[]> => {
     const answer = await fetch(`http://127.0.0.1:${port()}${path}`, { method, redirect: 'manual' });
@@ -114,7 +114,7 @@ test('what is no method or no path of the gateway is told as JSON, with the stat
   expect(handler.calls).toEqual([]);
 });
 
-test('header fields become metadata, and the plain trace context wins', () => {
+test('converts headers to metadata, and prefers the unprefixed trace context', () => {
   const head = readJsonHead([
     ...['Authorization', 'token', 'authorization', 'second', 'X-Other', 'x'],
     ...['Grpc-Metadata-hasleader', 'true', 'Grpc-Metadata-Hasleader', 'false'],
@@ -135,7 +135,7 @@ test('header fields become metadata, and the plain trace context wins', () => {
   });
 });
 
-test('a request is a Call: message, half close, answer; and knows its route', async () => {
+test('converts a request to a call that carries its route and timeout', async () => {
   await start();
   handler.onMessage = (call, bytes) => {
     expect(PutRequest.decode(bytes).key).toEqual(encodeUtf8('a'));
@@ -154,7 +154,7 @@ test('a request is a Call: message, half close, answer; and knows its route', as
   expect(handler.told).toEqual(['message']);
 });
 
-test('a body that does not come is answered 408, and no Call is made', async () => {
+test('returns 408 without opening a call if the body times out', async () => {
   await start({ bodyMs: 30 });
   const answer = await post('/v3/kv/put');
   const text = 'timed out after 30 ms while reading the request body';
@@ -162,7 +162,7 @@ test('a body that does not come is answered 408, and no Call is made', async () 
   expect(handler.calls).toHaveLength(0);
 });
 
-test('bodies that are being read have one bound together', async () => {
+test('limits the total size of buffered bodies', async () => {
   await start({ heldBytesMax: 10 });
   const first = post('/v3/kv/put');
   await until('it is held', () => gateway.callCount === 1);
@@ -176,7 +176,7 @@ test('bodies that are being read have one bound together', async () => {
   gateway.hold(-10);
 });
 
-test('so many requests at a time and no more', async () => {
+test('limits concurrent requests', async () => {
   await start({ callsMax: 1 });
   const first = post('/v3/kv/put', '{}');
   await until('it is open', () => handler.calls.length === 1);
@@ -186,7 +186,7 @@ test('so many requests at a time and no more', async () => {
   expect((await first).status).toBe(404);
 });
 
-test('a message above the limit never reaches a handler', async () => {
+test('rejects an oversized message before it reaches the handler', async () => {
   await start({ messageBytesMax: 10 });
   const answer = await post('/v3/kv/put', `{"key":"${'AAAA'.repeat(5)}"}`);
   const text = 'grpc: received message larger than max (17 vs. 10)';
@@ -194,14 +194,14 @@ test('a message above the limit never reaches a handler', async () => {
   expect(handler.calls).toHaveLength(0);
 });
 
-test('a deadline ends the call, and its handler is told', async () => {
+test('cancels the handler when the deadline expires', async () => {
   await start();
   const answer = await post('/v3/kv/put', '{}', { 'Grpc-Timeout': '20m' });
   expect(answer).toEqual({ status: 504, body: failed('context deadline exceeded', 4) });
   expect(handler.told).toEqual(['message', 'half closed', 'cancelled']);
 });
 
-test('a stream is a line for each message, and its error the last', async () => {
+test('streams one line per message, followed by the error', async () => {
   await start();
   handler.onMessage = (call) => {
     call.send(WatchResponse.encode(WatchResponse.create({ created: true })));
@@ -215,7 +215,7 @@ test('a stream is a line for each message, and its error the last', async () => 
   );
 });
 
-test('an input that is paused waits, and goes on when it is resumed', async () => {
+test('delivers no messages while input is paused', async () => {
   await start();
   handler.onMessage = (call) => call.pauseInput();
   const answer = post('/v3/lease/keepalive', '{"ID":1}{"ID":2}');
@@ -233,7 +233,7 @@ test('an input that is paused waits, and goes on when it is resumed', async () =
 
 const LINE = WatchResponse.encode(WatchResponse.create({ cancelReason: 'x'.repeat(100_000) }));
 
-/** A client that asks for a watch and reads nothing; its call, once it is there. */
+/** Opens a watch from a client that never reads, and returns its call. */
 async function deafWatch(): Promise<ServerCall> {
   const socket = connect(port(), '127.0.0.1');
   socket.on('error', () => undefined);
@@ -243,7 +243,7 @@ async function deafWatch(): Promise<ServerCall> {
   return handler.calls[0] as ServerCall;
 }
 
-test('a client that reads nothing stops its handler at the credit, and is cut off', async () => {
+test('applies backpressure for a stalled client, then disconnects it', async () => {
   await start({ callCreditBytes: 300_000, stalledMs: 50 });
   const call = await deafWatch();
   let sent = 0;
@@ -258,14 +258,14 @@ test('a client that reads nothing stops its handler at the credit, and is cut of
   await until('nothing is left', () => gateway.callCount === 0);
 });
 
-test('a handler that ignores the credit loses the call at the bound', async () => {
+test('cancels a handler that ignores backpressure at the queue limit', async () => {
   await start({ callCreditBytes: 100_000, callQueueBytesMax: 1_000_000 });
   const call = await deafWatch();
   for (let i = 0; i < 30; i++) call.send(LINE);
   expect(handler.told.at(-1)).toBe('cancelled');
 });
 
-test('a handler over its credit is told when half of it has left', async () => {
+test('notifies a blocked handler once half of its credit has drained', async () => {
   await start({ callCreditBytes: 100_000 });
   let all = 0;
   handler.onMessage = (call) => {
@@ -280,7 +280,7 @@ test('a handler over its credit is told when half of it has left', async () => {
   );
 });
 
-test('a client that goes away is told to the handler', async () => {
+test('cancels the handler when the client disconnects', async () => {
   await start();
   const socket = connect(port(), '127.0.0.1');
   socket.write('POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n{}');

@@ -1,9 +1,9 @@
 /**
- * The JSON gateway: `POST /v3/...` with a message as JSON. Which path is which method stands in the .proto
- * files; a request becomes the same Call as by gRPC and goes through the same door, so it is counted,
- * traced and answered as one.
+ * The JSON gateway: `POST /v3/...` with a JSON message. The .proto files map paths to methods.
+ * Requests use the same service handlers as gRPC, including their metrics and tracing.
  *
- * `/v3beta/` is `/v3/`, as in etcd. Other methods than POST are UNIMPLEMENTED, other paths below NOT_FOUND.
+ * As in etcd, `/v3beta/` is an alias of `/v3/`. HTTP methods other than POST fail with
+ * UNIMPLEMENTED, and unknown paths with NOT_FOUND.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { identityOf } from '@conclave/sockets';
@@ -25,7 +25,7 @@ export class JsonGateway implements JsonExchangeHost {
   readonly #open = new Set<JsonExchange>();
   #heldBytes = 0;
 
-  /** `services`: handlers by service, the same that gRPC has. */
+  /** `services` holds the gRPC handlers by service name. */
   constructor(limits: JsonGatewayLimits, services: ReadonlyMap<string, CallHandler>) {
     this.limits = limits;
     const plans = new MessagePlans();
@@ -46,7 +46,7 @@ export class JsonGateway implements JsonExchangeHost {
     return this.#open.size;
   }
 
-  /** Takes a request below `/v3/` and answers true; leaves any other alone. */
+  /** Returns true if the path is under `/v3/`, in which case it handles the request. */
   handle(request: IncomingMessage, response: ServerResponse, path: string): boolean {
     if (path === '/v3' || path === '/v3beta') {
       redirect(request, response, `${path}/`);

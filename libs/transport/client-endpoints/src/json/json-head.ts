@@ -1,7 +1,9 @@
 /**
- * From HTTP header fields to the head of a Call, as etcd's gateway does it: `Authorization` and
- * `Grpc-Metadata-<name>` become metadata, `Grpc-Timeout` the deadline. Ours besides: the W3C trace context
- * (`traceparent`, `tracestate`), which wins over the same under `Grpc-Metadata-`, since every hop renews it.
+ * Converts HTTP headers to call metadata, as etcd's gateway does: `Authorization` and
+ * `Grpc-Metadata-<name>` become metadata, and `Grpc-Timeout` the deadline.
+ *
+ * Unlike etcd, it also forwards `traceparent` and `tracestate`. They override their
+ * `Grpc-Metadata-` forms, because every hop updates them.
  */
 import { EMPTY_METADATA, type Metadata, TraceMetadata, encodeUtf8 } from '@conclave/base';
 import { parseTimeout } from '@conclave/grpc';
@@ -19,7 +21,7 @@ const OWN_NAMES: ReadonlySet<string> = new Set([
   TraceMetadata.STATE,
 ]);
 
-/** `fields`: name, value, name, value, ... in their order on the wire. */
+/** `fields` alternates names and values, like Node's `rawHeaders`. */
 export function readJsonHead(fields: readonly string[]): JsonHead {
   const metadata = new Map<string, string>();
   const given = new Map<string, string>();
@@ -40,17 +42,17 @@ export function readJsonHead(fields: readonly string[]): JsonHead {
   return { ok: true, metadata: metadata.size === 0 ? EMPTY_METADATA : metadata, timeoutMs };
 }
 
-/** The first counts; `tracestate` may come in pieces. */
+/** The first value wins, except that `tracestate` values are joined. */
 function addField(metadata: Map<string, string>, name: string, value: string): void {
   const before = metadata.get(name);
   if (before === undefined) metadata.set(name, value);
   else if (name === TraceMetadata.STATE) metadata.set(name, `${before},${value}`);
 }
 
-/** Answers what is wrong with it, or null. */
+/** Returns an error message, or null. */
 function addGiven(given: Map<string, string>, header: string, value: string): string | null {
   const name = header.slice(PREFIX.length);
-  // The transport's own names are no metadata, as in gRPC.
+  // As in gRPC, reserved names are not metadata.
   if (name.startsWith('grpc-') || given.has(name)) return null;
   if (!name.endsWith('-bin')) {
     given.set(name, value);

@@ -1,25 +1,24 @@
 export interface JsonGatewayLimits {
   /** Largest request message, as for gRPC. */
   readonly messageBytesMax: number;
-  /** JSON text of one message; longer than the message itself by base64 and names. */
+  /** The JSON text of one message, which base64 and field names make larger than the message. */
   readonly bodyBytesMax: number;
-  /** Of all requests that are being read, together. */
+  /** The total size of all partly received messages. */
   readonly heldBytesMax: number;
-  /** Requests being read or answered at a time. */
+  /** Concurrent requests. */
   readonly callsMax: number;
-  /** A message must be complete so long after its first byte. */
+  /** The time allowed for receiving one message. */
   readonly bodyMs: number;
-  /** A client that takes nothing for this long is cut off. */
+  /** A client that reads nothing for this long is disconnected. */
   readonly stalledMs: number;
-  /** Of one answer: above it the handler waits. */
+  /** Queued response bytes per call above which backpressure applies. */
   readonly callCreditBytes: number;
-  /** A call whose handler ignores that ends once so much waits. */
+  /** Queued response bytes per call at which the call is aborted. */
   readonly callQueueBytesMax: number;
 }
 
 const MIB = 1024 * 1024;
 
-/** `messageBytesMax`: as for gRPC. */
 export function jsonGatewayLimits(messageBytesMax: number): JsonGatewayLimits {
   return Object.freeze({
     messageBytesMax,

@@ -1,8 +1,8 @@
-/** gRPC status to HTTP: codes, and the bodies in which errors leave, as etcd up to 3.5 has them. */
+/** Maps gRPC statuses to HTTP statuses and to the error bodies of etcd 3.5 and earlier. */
 import { STATUS_CODES } from 'node:http';
 import { Status, type StatusCode, quoteText } from '@conclave/base';
 
-/** By gRPC code. FAILED_PRECONDITION is 400 in every release of etcd. */
+/** FAILED_PRECONDITION is 400 in every release of etcd. */
 const HTTP_STATUS: Readonly<Record<StatusCode, number>> = Object.freeze({
   [Status.OK]: 200,
   [Status.CANCELLED]: 408,
@@ -27,7 +27,7 @@ export function httpStatusOf(code: StatusCode): number {
   return HTTP_STATUS[code];
 }
 
-/** The whole body of a refused request. */
+/** The body of a failed request. */
 export function errorBody(code: StatusCode, message: string): string {
   const text = quoteText(message);
   return `{"error":${text},"message":${text},"code":${code}}`;

@@ -1,6 +1,6 @@
 /**
- * The tables of `wire` in the form that JSON is read and written by: names to fields, enum names to
- * numbers and back, and the Go types that stand in the texts of type errors.
+ * Lookup tables for reading and writing JSON, built from the message shapes of @conclave/wire:
+ * fields by name, enum values, and the Go type names that appear in errors.
  */
 import { assertDefined } from '@conclave/base';
 import { ENUM_SHAPES, type EnumShape, type FieldShape, MESSAGE_SHAPES } from '@conclave/wire';
@@ -14,14 +14,14 @@ export interface EnumPlan {
 
 export interface FieldPlan {
   readonly shape: FieldShape;
-  /** For a message. */
+  /** Null unless the field is a message. */
   readonly message: MessagePlan | null;
   readonly enum: EnumPlan | null;
-  /** `"name":`, as it is written. */
+  /** The serialized key, `"name":`. */
   readonly label: string;
 }
 
-/** Where the value of a JSON name belongs: the n-th field, by its name in .proto or by that in JSON. */
+/** The index of the field that a key refers to, and whether the key is its lowerCamelCase name. */
 export interface NamedField {
   readonly field: number;
   readonly isJsonName: boolean;
@@ -29,12 +29,12 @@ export interface NamedField {
 
 export interface MessagePlan {
   readonly create: () => Record<string, unknown>;
-  /** Cases of oneofs last, as Go reads them. */
+  /** Oneof cases come last, which is the order in which Go reads them. */
   readonly fields: readonly FieldPlan[];
   readonly byName: ReadonlyMap<string, NamedField>;
 }
 
-/** Built once for all messages; the plans point at each other. */
+/** Built for all messages at once, because plans refer to each other. */
 export class MessagePlans {
   readonly #plans = new Map<string, MessagePlan>();
   readonly #enums = new Map<string, EnumPlan>();

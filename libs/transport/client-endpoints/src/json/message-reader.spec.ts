@@ -12,7 +12,7 @@ function method(path: string): MethodDescriptor<object, object> {
   return METHODS_BY_HTTP_PATH.get(path) as MethodDescriptor<object, object>;
 }
 
-/** The request of `/v3/<path>` as JSON again, or what is wrong with it. */
+/** Parses a request for `/v3/<path>`, and returns it as JSON or returns the error text. */
 function read(path: string, json: string): string {
   const plan = PLANS.of(method(`/v3/${path}`).request.typeName);
   const body = new JsonBody(1 << 24);
@@ -23,7 +23,7 @@ function read(path: string, json: string): string {
   return result.type === 'fault' ? result.text : result.type;
 }
 
-// What is wrong, in the words of etcd up to 3.5.
+// The error texts are those of etcd 3.5 and earlier.
 test.each([
   [
     'kv/range',
@@ -97,7 +97,7 @@ test.each([
     '{"peerURLs":[2]}',
     'json: cannot unmarshal number into Go value of type string',
   ],
-  // Good ones: as we write them back. The first ones etcd reads since 3.6.
+  // Valid requests and their canonical form. etcd accepts the first ones only since 3.6.
   ['kv/range', '{"key":"YQ"}', '{"key":"YQ=="}'],
   ['kv/range', '{"key":"YWI"}', '{"key":"YWI="}'],
   ['kv/range', '{"key":"_-8"}', '{"key":"/+8="}'],
@@ -152,27 +152,27 @@ test.each([
   expect(read(path, json)).toBe(answer);
 });
 
-test('null among messages is refused: etcd ends the connection', () => {
+test('rejects null in a list of messages, on which etcd closes the connection', () => {
   expect(read('kv/txn', '{"success":[null]}')).toBe('null is not a valid element of success');
 });
 
-test('messages nested too deeply are refused before the stack is at its end', () => {
+test('rejects deep nesting before the stack overflows', () => {
   const nested = (n: number): string =>
     `${'{"success":[{"request_txn":'.repeat(n)}{}${'}]}'.repeat(n)}`;
   expect(read('kv/txn', nested(511))).toBe(nested(511));
   expect(read('kv/txn', nested(3_000))).toBe('messages nested too deeply');
 });
 
-test('brackets within brackets cost no more than their bytes', () => {
+test('skips nested arrays in linear time', () => {
   const deep = '['.repeat(9_000) + ']'.repeat(9_000);
   const many = Array.from({ length: 25 }, (_, i) => `"x${i}":${deep}`).join(',');
   const start = process.cpuUsage();
   expect(read('kv/range', `{${many},"key":"YQ=="}`)).toBe('{"key":"YQ=="}');
-  // Some 50 ms; looking again at each level would be 9,000 times that.
+  // This takes about 50 ms. Rescanning at each level would take 9,000 times as long.
   expect(process.cpuUsage(start).user).toBeLessThan(5_000_000);
 });
 
-test('many small messages cost no more than their bytes', () => {
+test('reads many small messages in linear time', () => {
   const cpuOf = (n: number): number => {
     const many = Array.from({ length: n }, () => '{"request_range":{"key":"YQ=="}}').join(',');
     const start = process.cpuUsage();
@@ -180,11 +180,11 @@ test('many small messages cost no more than their bytes', () => {
     return process.cpuUsage(start).user;
   };
   cpuOf(5_000);
-  // Eight times as many cost some eight times as much; 64 times if names were looked for in all that follows.
+  // Linear time gives a factor of about 8, and quadratic time 64.
   expect(cpuOf(40_000)).toBeLessThan(25 * cpuOf(5_000));
 });
 
-test('more values than any request needs are refused, wherever they stand', () => {
+test('limits the number of values in objects, arrays and byte arrays', () => {
   const text = 'more than 524288 values in one message';
   const many = (value: string): string => `${`${value},`.repeat(1 << 19)}${value}`;
   expect(read('kv/range', `{${many('"x":1')}}`)).toBe(text);
@@ -194,7 +194,7 @@ test('more values than any request needs are refused, wherever they stand', () =
   );
 });
 
-test(`several messages in one body come one after the other, however it is cut (SEED=${SEED})`, () => {
+test(`reads consecutive messages regardless of chunk boundaries (SEED=${SEED})`, () => {
   const random = new Random(SEED);
   const plan = PLANS.of('etcdserverpb.WatchRequest');
   for (let round = 0; round < 200; round++) {
@@ -228,7 +228,7 @@ test(`several messages in one body come one after the other, however it is cut (
   }
 });
 
-test(`what is written is read as what it was (SEED=${SEED})`, () => {
+test(`random messages survive a JSON round trip (SEED=${SEED})`, () => {
   const random = new Random(SEED);
   for (const { request, response } of METHODS_BY_HTTP_PATH.values()) {
     for (const codec of [request, response]) {
@@ -245,7 +245,7 @@ test(`what is written is read as what it was (SEED=${SEED})`, () => {
   }
 });
 
-/** A message with each of its fields set or not. */
+/** Encodes a message with a random subset of its fields. */
 function randomWire(
   random: Random,
   codec: { typeName: string; encode(m: object): Uint8Array },

@@ -1,15 +1,15 @@
 /**
- * From a scanned JSON value to a message of `wire`, with all the tolerance that etcd's gateways have had (Go's
- * jsonpb up to 3.5, protojson since) and the error texts of the former.
+ * Converts a scanned JSON value to a protobuf message. It accepts what any version of etcd accepts
+ * (jsonpb up to 3.5, protojson since), and uses the error texts of jsonpb.
  *
- *   - names as in .proto or in lowerCamelCase, which wins; the last of several equal ones counts;
- *     unknown names are stepped over; `null` leaves a field as it is
- *   - 64-bit integers as numbers or as strings that hold one; `7.0` is 7
- *   - enums by number or by name; an unknown name is stepped over like an unknown field
- *   - bytes as base64 of either alphabet, with padding or without, or as an array of numbers
+ * - A key is the .proto name or the lowerCamelCase name, which takes precedence. The last
+ *   duplicate wins. Unknown keys and `null` values are ignored.
+ * - A 64-bit integer is a number or a string. `7.0` is 7.
+ * - An enum is a number or a name. An unknown name is ignored.
+ * - Bytes are base64 in either alphabet, with or without padding, or an array of numbers.
  *
- * Invariant: `#at` is the first byte of a value or behind one, and `#next` the number of the next container
- * from there on, in the order of the scanner's table.
+ * Invariant: `#at` is at the start of a value or just after one, and `#next` is the index of the
+ * next container in the scanner's table.
  */
 import { NUMBER_MAX, assert } from '@conclave/base';
 import { readBase64 } from './base64.js';
@@ -28,23 +28,23 @@ import type { EnumPlan, FieldPlan, MessagePlan } from './message-plan.js';
 import { isSpace, JsonScanner, quoteByte } from './scanner.js';
 import { unescapeText } from './text.js';
 
-/** Messages within messages; a transaction within a transaction costs two. */
+/** The nesting limit for messages. A nested transaction uses two levels. */
 export const JSON_DEPTH_MAX = 1_024;
-/** Members of objects and elements of lists in one message: a second of work at most. */
+/** Object members and array elements per message. Limits the work to about a second. */
 export const JSON_VALUES_MAX = 1 << 19;
-/** Numbers in an array that stands for bytes; no request is larger. */
+/** Elements in an array that represents bytes. No valid request is larger. */
 const BYTES_MAX = 1 << 22;
-/** For each field while its object is read: where its value is, the container there, what is final. */
+/** A slot holds a field's value offset, its container index, and whether the JSON name set it. */
 const PLACE = 3;
 
-/** The name of an enum's value that is not known: as if it were not there. */
+/** An unknown enum name, which is treated as an absent value. */
 const UNKNOWN = Symbol('unknown');
 
 const N = 0x6e;
 const T = 0x74;
 const F = 0x66;
 
-/** A JSON text of its own, inside of a string: its kind and bytes, without space around it. */
+/** Validates the JSON text inside a string, and returns it without surrounding whitespace. */
 function scanInner(bytes: Uint8Array): Uint8Array {
   const scanner = new JsonScanner();
   let result = scanner.scan(bytes, 0, bytes.length, 0);
@@ -69,18 +69,18 @@ export class MessageReader {
   #next = 0;
   #depth = 0;
   #values = 0;
-  /** Places of the fields of all open objects; no array for each of them. */
+  /** A stack with the field slots of all open objects, which avoids an allocation per object. */
   #places = new Int32Array(256);
   #placesEnd = 0;
 
-  /** `ends`: the scanner's table, borrowed until `read` returns. */
+  /** `ends` is the scanner's table, borrowed until `read` returns. */
   constructor(bytes: Uint8Array, lo: number, ends: Int32Array) {
     this.#bytes = bytes;
     this.#at = lo;
     this.#ends = ends;
   }
 
-  /** Throws a `JsonFault`, nothing else. `bytes` fields are copies. */
+  /** Throws only `JsonError`. `bytes` fields are copied. */
   read(plan: MessagePlan): object {
     return this.#message(plan) ?? plan.create();
   }
@@ -110,7 +110,9 @@ export class MessageReader {
     return message;
   }
 
-  /** Finds for each field of the plan where its value begins (-1: not given); answers the first place. */
+  /**
+   * Pushes a slot for each field, with its value offset or -1. Returns the index of the first slot.
+   */
   #findPlaces(plan: MessagePlan): number {
     const base = this.#placesEnd;
     const end = base + PLACE * plan.fields.length;
@@ -147,7 +149,7 @@ export class MessageReader {
     throw new JsonFault(`more than ${JSON_VALUES_MAX} values in one message`);
   }
 
-  /** Behind the container with that number. */
+  /** Moves past the end of this container. */
   #leave(container: number): void {
     this.#at = this.#ends[2 * container] as number;
     this.#next = this.#ends[2 * container + 1] as number;
@@ -272,13 +274,13 @@ export class MessageReader {
     return raw[0] === N ? 0 : Number(readInteger(raw, 'uint8', 'uint8'));
   }
 
-  // ------------------------------------------------------------------ values as they stand there
+  // Raw values
 
   #peek(): number {
     return this.#bytes[this.#at] as number;
   }
 
-  /** Over white space; answers the byte behind it. */
+  /** Skips whitespace and returns the next byte. */
   #space(): number {
     while (isSpace(this.#bytes[this.#at] as number)) this.#at++;
     return this.#bytes[this.#at] as number;
@@ -288,7 +290,7 @@ export class MessageReader {
     return kindOf(this.#peek());
   }
 
-  /** The value's bytes; it is behind us afterwards. */
+  /** Consumes a value and returns its bytes. */
   #raw(): Uint8Array {
     const lo = this.#at;
     this.#skip();
@@ -324,13 +326,13 @@ function isEnd(byte: number | undefined): boolean {
   return byte === COMMA || byte === CLOSE_BRACE || byte === CLOSE_BRACKET;
 }
 
-/** As the codecs clamp what comes by gRPC. */
+/** Clamps to the same range as the protobuf codecs. */
 function clamped(value: bigint | number): number {
   const number = Number(value);
   return Math.max(-NUMBER_MAX, Math.min(NUMBER_MAX, number));
 }
 
-/** What a `null` in a list stands for. */
+/** The value of a `null` array element. */
 function zeroOf({ shape }: FieldPlan): unknown {
   switch (shape.kind) {
     case 'bytes':

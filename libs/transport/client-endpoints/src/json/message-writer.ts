@@ -1,6 +1,6 @@
 /**
- * From a message of `wire` to the JSON of etcd's gateway: names as in .proto, defaults left out, 64-bit
- * integers as strings, bytes as base64, enums by name.
+ * Serializes a message as etcd's gateway does: .proto field names, no default values, 64-bit
+ * integers as strings, bytes as base64 and enums by name.
  */
 import { quoteText } from '@conclave/base';
 import type { FieldPlan, MessagePlan } from './message-plan.js';
@@ -8,7 +8,7 @@ import { toBase64 } from './text.js';
 
 type Values = Readonly<Record<string, unknown>>;
 
-/** One line of JSON, without a line end. */
+/** Returns one line of JSON, without a newline. */
 export function writeMessage(plan: MessagePlan, message: object): string {
   const values = message as Values;
   let out = '{';

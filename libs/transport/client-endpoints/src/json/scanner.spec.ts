@@ -4,7 +4,7 @@ import { JsonScanner } from './scanner.js';
 
 const SEED = seedOf(process.env);
 
-/** What comes of a text cut into pieces of `size` bytes: the value, or what is wrong. */
+/** Scans `text` in chunks of `size` bytes, and returns the value or the error text. */
 function scan(text: string | Uint8Array, size = 1 << 20): string {
   const bytes = typeof text === 'string' ? encodeUtf8(text) : text;
   const scanner = new JsonScanner();
@@ -19,7 +19,7 @@ function scan(text: string | Uint8Array, size = 1 << 20): string {
 }
 
 test.each([
-  // As etcd 3.4.23 answers them, but for the last.
+  // The error texts are those of etcd 3.4.23.
   ['{', 'unexpected EOF'],
   ['{"key"', 'unexpected EOF'],
   ['{"key":"YQ==" "x"', `invalid character '"' after object key:value pair`],
@@ -41,12 +41,12 @@ test.each([
   ['[', 'unexpected EOF'],
   ['  \n', 'nothing'],
   ['', 'nothing'],
-])('%j is answered %j', (text, answer) => {
+])('scans %j as %j', (text, answer) => {
   expect(scan(text)).toBe(answer);
   expect(scan(text, 1)).toBe(answer);
 });
 
-test('a value ends where it ends, whatever follows', () => {
+test('ignores the bytes after a value', () => {
   expect(scan(' {"a":[1,{}]}garbage')).toBe('{"a":[1,{}]}');
   expect(scan('"x"garbage')).toBe('"x"');
   expect(scan('-12.5e+3,')).toBe('-12.5e+3');
@@ -54,18 +54,18 @@ test('a value ends where it ends, whatever follows', () => {
   expect(scan('0')).toBe('0');
 });
 
-test('10,000 levels are taken and one more is not, without recursion', () => {
+test('accepts 10,000 levels of nesting and rejects 10,001', () => {
   const deep = (levels: number): string => '['.repeat(levels) + ']'.repeat(levels);
   expect(scan(deep(10_000))).toHaveLength(20_000);
   expect(scan(deep(10_001))).toBe("invalid character '[' exceeded max depth");
 });
 
-test('a quarter of a million containers are the end', () => {
+test('limits the number of containers', () => {
   const many = `[${'[],'.repeat(1 << 18)}[]]`;
   expect(scan(many)).toBe('more than 262144 objects and arrays in one message');
 });
 
-test('the table tells for every container where it ends and which comes next', () => {
+test('records the end and the successor of every container', () => {
   const scanner = new JsonScanner();
   const text = encodeUtf8('{"a":[{},[]],"b":{"c":[1]}}');
   scanner.scan(text, 0, text.length, 0);
@@ -93,12 +93,12 @@ function randomValue(random: Random, depth: number): unknown {
   return kind === 4 ? values : Object.fromEntries(values.map((v, i) => [`k${i}\n"`, v]));
 }
 
-/** Space of JSON, which is less than what `trim` takes away. */
+/** Trims JSON whitespace, which is a subset of what `trim` removes. */
 function withoutSpace(text: string): string {
   return text.replace(/^[ \t\r\n]+|[ \t\r\n]+$/g, '');
 }
 
-test(`it agrees with JSON.parse about what is JSON (SEED=${SEED})`, () => {
+test(`accepts the same inputs as JSON.parse (SEED=${SEED})`, () => {
   const random = new Random(SEED);
   for (let round = 0; round < 3_000; round++) {
     const whole = JSON.stringify(randomValue(random, 0), null, random.below(3));
@@ -119,7 +119,7 @@ test(`it agrees with JSON.parse about what is JSON (SEED=${SEED})`, () => {
       isJson = false;
     }
     const scanned = scan(bytes, size);
-    // What is behind a value is not the scanner's business.
+    // The scanner does not check what follows a value.
     const bare = withoutSpace(text);
     const isTaken = bare !== '' && bare === scanned;
     expect({ text, isTaken }).toEqual({ text, isTaken: isJson });

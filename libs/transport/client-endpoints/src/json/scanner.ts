@@ -1,13 +1,12 @@
 /**
- * Finds where a JSON value ends, byte by byte, and refuses what is no JSON in the words of Go's
- * encoding/json, because etcd's clients see them.
+ * An incremental JSON scanner. It finds the end of a value, and rejects invalid input with the
+ * error texts of Go's encoding/json, which etcd's clients see.
  *
- * It may be fed in pieces of any size and keeps no bytes: a state, a stack of open containers, and for each
- * container of the value where it ends. With that table whoever reads the value afterwards steps over
- * what he does not want at no cost, however deep it is (a second look at each level would let a few
- * megabytes of brackets cost minutes). No recursion: depth is bounded by a number, not by the stack.
+ * It accepts chunks of any size, retains no input and does not recurse. It records where each
+ * container (object or array) ends, so that the reader can skip one in constant time. Rescanning at
+ * each level would let a few megabytes of brackets cost minutes.
  *
- * Invariant: after `value` the bytes [lo, hi) are exactly one well-formed JSON value.
+ * Invariant: after the result `value`, the bytes [lo, hi) are exactly one well-formed JSON value.
  */
 import { assert } from '@conclave/base';
 import {
@@ -20,17 +19,17 @@ import {
   QUOTE,
 } from './characters.js';
 
-/** As Go's encoding/json. */
+/** The same limit as in Go's encoding/json. */
 const DEPTH_MAX = 10_000;
-/** Of one value: each costs more than its two brackets, and nobody waits for others' brackets. */
+/** Per value. A container costs more than its two bytes, and scanning blocks other requests. */
 const CONTAINERS_MAX = 1 << 18;
 
 export type ScanResult =
-  /** All bytes are used up and the value goes on. */
+  /** The input is consumed, and the value is incomplete. */
   | 'more'
   /** `lo`, `hi` and `ends` describe a value. */
   | 'value'
-  /** `fault` says what is wrong. */
+  /** `error` describes the syntax error. */
   | 'bad';
 
 const enum At {
@@ -74,7 +73,7 @@ function isHex(byte: number): boolean {
   return isDigit(byte) || (lower >= 0x61 && lower <= 0x66);
 }
 
-/** A byte as Go's messages show it: in single quotes, escaped where it is no visible character. */
+/** Quotes a byte as Go's error messages do. */
 export function quoteByte(byte: number): string {
   if (byte === 0x27) return "'\\''";
   if (byte === QUOTE) return `'"'`;
@@ -95,22 +94,24 @@ export function quoteByte(byte: number): string {
 }
 
 export class JsonScanner {
-  /** Of the value, once there is one; `lo` already while it is read. -1: no byte of it was seen. */
+  /**
+   * The offsets of the value, or -1. `lo` is set at its first byte, and `hi` once it is complete.
+   */
   lo = -1;
   hi = -1;
   fault = '';
-  /** For the n-th container of the value: where it ends, and the number of the next one behind it. */
+  /** Two entries per container: its end offset, and the index of the first container after it. */
   ends = new Int32Array(32);
   #containers = 0;
   #state: At = At.Begin;
-  /** Numbers of the open containers; the sign tells objects (n) from arrays (-n - 1). */
+  /** The stack of open containers: `n` for an object, `-n - 1` for an array. */
   #open = new Int32Array(16);
   #depth = 0;
   #isKey = false;
   #literal = '';
   #left = 0;
 
-  /** Forgets the value before; the next byte is the first of another. */
+  /** Prepares for the next value. */
   reset(): void {
     this.lo = -1;
     this.hi = -1;
@@ -119,7 +120,7 @@ export class JsonScanner {
     this.#depth = 0;
   }
 
-  /** Reads `bytes[from, to)`, the first of which is the byte `offset` of all that is scanned. */
+  /** Scans `bytes[from, to)`. `offset` is the position of `bytes[from]` in the whole input. */
   scan(bytes: Uint8Array, from: number, to: number, offset: number): ScanResult {
     assert(this.hi < 0 && this.fault === '', 'a scanner is reset before its next value');
     let at = from;
@@ -141,7 +142,7 @@ export class JsonScanner {
     return 'more';
   }
 
-  /** No more bytes will come: a number at the end is complete now. */
+  /** Signals the end of the input, which completes a trailing number. */
   end(offset: number): ScanResult {
     if (this.lo < 0) return 'more';
     if (this.#depth === 0 && this.#isNumber()) this.hi = offset;
@@ -149,7 +150,7 @@ export class JsonScanner {
     return this.hi >= 0 ? 'value' : 'bad';
   }
 
-  /** True within a string, a number or a literal, where a space means something else. */
+  /** Whether the scanner is inside a string, number or literal, where whitespace is significant. */
   #isInside(): boolean {
     return this.#state >= At.String;
   }
@@ -160,7 +161,7 @@ export class JsonScanner {
     return isWhole || state === At.Exponent;
   }
 
-  /** To the next byte of a string that is not plain text. */
+  /** Returns the offset of the next quote, backslash or control character. */
   #skipText(bytes: Uint8Array, from: number, to: number): number {
     let at = from;
     while (at < to) {
@@ -171,7 +172,7 @@ export class JsonScanner {
     return at;
   }
 
-  /** True if the byte was used; a number ends before the byte that ends it. */
+  /** Returns whether the byte was consumed. The byte that terminates a number is not. */
   #step(byte: number, offset: number): boolean {
     switch (this.#state) {
       case At.Begin:
@@ -271,7 +272,7 @@ export class JsonScanner {
     this.#ended(offset + 1);
   }
 
-  /** A value is complete; `hi` is the byte behind it. */
+  /** Completes a value whose end offset is `hi`. */
   #ended(hi: number): void {
     this.#state = At.AfterValue;
     if (this.#depth === 0) this.hi = hi;
@@ -340,7 +341,7 @@ export class JsonScanner {
     return true;
   }
 
-  /** Behind a number that might end here. */
+  /** Handles the states in which a number may end. */
   #wholeNumber(byte: number, digit: boolean, offset: number): boolean {
     const state = this.#state;
     if (digit && state !== At.Zero) return true;

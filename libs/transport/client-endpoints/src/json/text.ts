@@ -1,4 +1,4 @@
-/** Strings of JSON, read as Go reads them and written as Go writes them. */
+/** Decodes JSON strings as Go does. */
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { BACKSLASH } from './characters.js';
 
@@ -15,7 +15,7 @@ const ESCAPES: ReadonlyMap<number, string> = new Map([
   [0x74, '\t'],
 ]);
 
-/** The text of a well-formed string whose quotes are just outside of `bytes[lo, hi)`. */
+/** Decodes `bytes[lo, hi)`, the content of a well-formed string without its quotes. */
 export function unescapeText(bytes: Uint8Array, lo: number, hi: number): string {
   let at = nextEscape(bytes, lo, hi);
   if (at === hi) return decodeUtf8(bytes, lo, hi);
@@ -34,11 +34,11 @@ export function unescapeText(bytes: Uint8Array, lo: number, hi: number): string 
     at = nextEscape(bytes, plain, hi);
   }
   text += decodeUtf8(bytes, plain, hi);
-  // Half a surrogate pair is no character: U+FFFD, as in Go.
+  // As in Go, a lone surrogate becomes U+FFFD.
   return SURROGATE.test(text) ? decodeUtf8(encodeUtf8(text)) : text;
 }
 
-/** The next backslash in `bytes[lo, hi)`, or `hi`. `indexOf` would look through all that follows. */
+/** Returns the offset of the next backslash, or `hi`. `indexOf` would search beyond `hi`. */
 export function nextEscape(bytes: Uint8Array, lo: number, hi: number): number {
   let at = lo;
   while (at < hi && bytes[at] !== BACKSLASH) at++;
@@ -50,7 +50,6 @@ function hexAt(bytes: Uint8Array, at: number): number {
   return Number.parseInt(digits, 16);
 }
 
-/** A view over the same memory, so that nothing is copied. */
 export function toBase64(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');
 }

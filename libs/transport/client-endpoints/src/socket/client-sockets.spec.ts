@@ -1,4 +1,4 @@
-/** The sockets of clients on a real port of the whole edge, over a handler that plays the member. */
+/** Tests the client WebSocket endpoint on a real port, with a fake member. */
 import { request as httpRequest } from 'node:http';
 
 import { type ClientCallEvents, EMPTY_METADATA, Status } from '@conclave/base';
@@ -60,7 +60,7 @@ function dial(headers: Record<string, string> = {}): WebSocket {
 const opened = (ws: WebSocket): Promise<unknown> => new Promise((done) => ws.once('open', done));
 const HELLO: LinkFrame = { type: 'client-hello', frames: 9, name: 'test' };
 
-/** What an upgrade is told that does not come up. */
+/** Returns the status and body of a rejected upgrade. */
 function refusalOf(headers: Record<string, string>): Promise<[number, string]> {
   return new Promise((resolve) => {
     dial(headers).on('unexpected-response', (_request, response) => {
@@ -136,7 +136,7 @@ function ask(
 
 const RANGE = RangeRequest.encode(RangeRequest.create({ key: Uint8Array.of(97) }));
 
-test('a call is answered as by gRPC, counted, and cannot speak as a member or gateway', async () => {
+test('serves and counts a call like gRPC, and blocks internal metadata and services', async () => {
   await start();
   const opener = await connect();
   const metadata = new Map([
@@ -157,7 +157,7 @@ test('a call is answered as by gRPC, counted, and cannot speak as a member or ga
   });
 });
 
-test('an endless call is cancelled when its client is gone', async () => {
+test('cancels a stream when its client disconnects', async () => {
   await start();
   const opener = await connect();
   const events = { message() {}, ended() {}, drained() {} };
@@ -169,7 +169,7 @@ test('an endless call is cancelled when its client is gone', async () => {
   expect([edge.callCount, edge.connectionCount]).toEqual([0, 0]);
 });
 
-test('pages of another origin get in only where --cors names them', async () => {
+test('accepts another origin only if --cors lists it', async () => {
   await start({ cors: ['https://console.example'] });
   expect(await refusalOf({ origin: 'https://evil.example' })).toEqual([
     403,
@@ -180,7 +180,7 @@ test('pages of another origin get in only where --cors names them', async () => 
   await opened(dial({ origin: `http://127.0.0.1:${port}` }));
 });
 
-test("etcd's default, every origin, opens no socket to foreign pages", async () => {
+test('rejects other origins with the default --cors of *', async () => {
   await start();
   expect(await refusalOf({ origin: 'https://any.example' })).toMatchObject([
     403,
@@ -190,7 +190,7 @@ test("etcd's default, every origin, opens no socket to foreign pages", async () 
   await opened(dial());
 });
 
-test('a host that is not on the list is refused, as for every other path', async () => {
+test('rejects a host that is not in the whitelist', async () => {
   await start({ hostWhitelist: ['db.example'] });
   const [status, text] = await refusalOf({ host: 'rebound.example' });
   expect(status).toBe(421);
@@ -198,7 +198,7 @@ test('a host that is not on the list is refused, as for every other path', async
   await opened(dial({ host: 'db.example:2379' }));
 });
 
-test('who does not greet as a client is told so and sent away', async () => {
+test('rejects a handshake that is not a client hello', async () => {
   await start();
   const ids = { clusterId: 0n, from: 0n, to: 0n, incarnation: 0n, session: 0n };
   const gateway: LinkFrame = {
@@ -224,7 +224,7 @@ test.each([
   ['text', 'hello'],
   ['a frame of no kind', Uint8Array.of(1, 99)],
   ['a batch larger than any of ours', new Uint8Array(600 * 1024)],
-])('%s ends the connection, and nothing else', async (_name, sent) => {
+])('%s closes only that connection', async (_name, sent) => {
   await start();
   const ws = dial();
   await opened(ws);
@@ -237,7 +237,7 @@ test.each([
   expect(logs).toHaveLength(1);
 });
 
-test('a plain request for the path is told what it takes', async () => {
+test('returns 426 for a request that is not an upgrade', async () => {
   await start();
   const status = await new Promise((resolve) => {
     const path = CLIENT_SOCKET_PATH;
@@ -249,7 +249,7 @@ test('a plain request for the path is told what it takes', async () => {
   expect(status).toEqual([426, 'websocket']);
 });
 
-test('a shutdown asks clients to go, lets calls end, and then breaks them off', async () => {
+test('shutdown aborts calls that outlast the grace period', async () => {
   await start();
   const opener = await connect();
   member.isStuck = true;

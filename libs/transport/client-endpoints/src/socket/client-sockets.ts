@@ -1,11 +1,11 @@
 /**
- * The WebSockets of clients, at a path of the client port: Calls in batches, for browsers and for
- * programs that ask much at a time. Behind the greeting stand the same doors as for gRPC, so that a Call
- * is counted, traced and refused alike.
+ * The client WebSocket endpoint, which batches calls for browsers and high-throughput clients. It
+ * uses the same service handlers as gRPC, including their metrics and tracing.
  *
- *     upgrade -> HttpGuard (host, origin) -> client-hello -> welcome -> frames (room `calls`) -> ServiceDoor
+ *     upgrade -> HttpGuard -> client-hello -> welcome -> call frames -> ServiceHandler
  *
- * Invariant: a stranger costs at most one socket for `helloMs`, and what `SocketLimits` says afterwards.
+ * Invariant: before its hello, a client holds one socket for at most `helloMs`. Afterwards,
+ * `SocketLimits` applies.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
@@ -28,15 +28,15 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import type { HttpGuard } from '../http-guard.js';
 import type { SocketLimits } from './socket-limits.js';
 
-/** Below a name of ours, so that no path of etcd, today's or tomorrow's, is in the way. */
+/** Under `/conclave/`, so that it cannot collide with a future etcd path. */
 export const CLIENT_SOCKET_PATH = '/conclave/calls';
 
 export interface ClientSocketsPorts {
   readonly guard: HttpGuard;
-  /** Handlers by service, the same that gRPC has. */
+  /** The gRPC handlers by service name. */
   readonly services: ReadonlyMap<string, CallHandler>;
   readonly probe: Probe;
-  /** What a client is told of this server. */
+  /** The server version for the welcome frame. */
   version(): string;
 }
 
@@ -53,9 +53,9 @@ export class ClientSockets {
     scheduler: { yieldTo: (task) => void setImmediate(task) },
     deadlines: new DeadlineWheel(),
   };
-  /** Accepted and not closed; null before the greeting. */
+  /** Open sockets. The value is null until the handshake completes. */
   readonly #sockets = new Map<FrameSocket, CallAnswerer | null>();
-  /** Set at the end: no new connections. */
+  /** The shutdown message. Once it is set, new connections are rejected. */
   #leaving: string | null = null;
   #whenEmpty: (() => void) | null = null;
 
@@ -78,7 +78,7 @@ export class ClientSockets {
     return calls;
   }
 
-  /** Takes an upgrade at our path and answers true; leaves any other alone. */
+  /** Returns true if the upgrade is for `CLIENT_SOCKET_PATH`, in which case it takes the socket. */
   handleUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
     if ((request.url ?? '').split('?', 1)[0] !== CLIENT_SOCKET_PATH) return false;
     socket.on('error', () => socket.destroy());
@@ -172,8 +172,8 @@ export class ClientSockets {
   }
 
   /**
-   * No new connections, and clients are asked to go; calls may end within `graceMs`, then they are told
-   * UNAVAILABLE `text`. `done` once every connection is closed.
+   * Stops accepting connections and notifies clients. Calls that are still open after `graceMs`
+   * fail with UNAVAILABLE and `text`. Calls `done` once every connection is closed.
    */
   shutdown(graceMs: number, text: string, done: () => void): void {
     this.#leaving = text;

@@ -1,20 +1,20 @@
-/** What a client may cost by a WebSocket: the same as by gRPC, where both know the limit. */
+/** Limits for client WebSockets. Those that also exist for gRPC have the same values. */
 import type { CallsOptions } from '@conclave/call-mux';
 import type { GrpcLimits } from '@conclave/grpc';
 
 export interface SocketLimits extends CallsOptions {
-  /** From the accepted connection to its hello. */
+  /** The time allowed between the upgrade and the client's hello. */
   readonly helloMs: number;
-  /** A ping this often, so that proxies on the way keep a quiet connection; see `livenessMs`. */
+  /** The ping interval, which keeps proxies from closing an idle connection. */
   readonly pingMs: number;
-  /** A connection from which nothing came for so long is given up. */
+  /** A connection that receives nothing for this long is closed. */
   readonly livenessMs: number;
-  /** How long a client may take to agree to the end of its connection. */
+  /** The time allowed for the close handshake. */
   readonly closeMs: number;
   readonly connectionsMax: number;
-  /** Largest WebSocket message: a batch of the SDK has 256 KiB and a frame. */
+  /** The largest WebSocket message. An SDK batch is at most 256 KiB plus one frame. */
   readonly payloadBytesMax: number;
-  /** Calls given up by the client: burst, and how many a second in the long run. */
+  /** The rate limit for cancellations by the client. */
   readonly cancelBurst: number;
   readonly cancelsPerSecond: number;
 }

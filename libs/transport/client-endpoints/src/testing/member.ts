@@ -1,4 +1,3 @@
-/** What the tests of this room put behind the edge. */
 import {
   type CallHandler,
   type RequestHeaders,
@@ -11,7 +10,7 @@ import { RangeRequest, RangeResponse, WatchService } from '@conclave/wire';
 
 import type { AlarmName, NodeVersions, NodeView } from '../node-view.js';
 
-/** A member of a few lines: Range answers, Watch stays open, everything else is unknown. */
+/** A fake member. It leaves Watch calls open and treats every other call as a Range. */
 export class Member implements CallHandler, NodeView {
   readonly heads: RequestHeaders[] = [];
   readonly ranges: RangeRequest[] = [];

@@ -1,6 +1,7 @@
 /**
- * Who asks over the v2 API. Its clients know HTTP Basic alone: name and password become a token, which is
- * kept for a while, since making one costs some 70 ms. A bare token or a certificate counts as everywhere.
+ * Authenticates v2 requests. v2 clients use HTTP Basic, so the name and password are exchanged for
+ * a token, which is cached because a login takes about 70 ms. Bare tokens and certificates work as
+ * in v3.
  */
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -15,26 +16,25 @@ const KEPT_MS = 60_000;
 const LOGIN_MS = 10_000;
 const AUTHORIZATION = 'authorization';
 const BASIC = /^basic +([A-Za-z0-9+/]+={0,2})$/i;
-/** Nobody need say who he is. */
 const IS_OFF = EtcdError.AUTH_NOT_ENABLED;
 
 interface Kept {
-  /** Null: authentication is off. */
+  /** Null if authentication is disabled. */
   readonly token: string | null;
   readonly untilMs: number;
 }
 
 export class Askers {
   readonly #handler: CallHandler;
-  /** By a hash of the header: passwords are not kept. */
+  /** Keyed by a hash of the credentials, so that no password is retained. */
   readonly #kept = new Map<string, Kept>();
 
-  /** `handler` answers the service Auth. */
+  /** `handler` serves the Auth service. */
   constructor(handler: CallHandler) {
     this.#handler = handler;
   }
 
-  /** `done(null)`: the password is wrong. */
+  /** Calls `done` with null if the login fails. */
   of(request: IncomingMessage, route: string, done: (asker: Asker | null) => void): void {
     const head = readJsonHead(request.rawHeaders);
     const metadata: Metadata = head.ok ? head.metadata : new Map();
@@ -57,7 +57,7 @@ export class Askers {
     });
   }
 
-  /** A token that was refused is not used again. */
+  /** Evicts the request's cached token, and returns whether there was one. */
   forget(request: IncomingMessage): boolean {
     const basic = BASIC.exec(request.headers.authorization ?? '')?.[1];
     return basic !== undefined && this.#kept.delete(hashOf(basic));

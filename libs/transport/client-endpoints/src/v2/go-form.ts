@@ -1,8 +1,8 @@
 /**
- * Query strings and form bodies as Go's net/http reads them, with its words for what is none: clients of
- * the v2 API were written against that.
+ * Parses query strings and form bodies like Go's net/http, including its error texts, because v2
+ * clients depend on that behavior.
  *
- * Texts come as byte strings (one character a byte), as node:http hands them over.
+ * Inputs are byte strings with one character per byte, as node:http provides them.
  */
 
 /** The first value of each name. */
@@ -10,11 +10,11 @@ export type FormValues = ReadonlyMap<string, string>;
 
 export interface Form {
   readonly values: FormValues;
-  /** What was wrong first; the rest was read all the same. */
+  /** The parse error, if any. The valid fields are still returned. */
   readonly fault: string | null;
 }
 
-/** As newer releases of Go have it: what comes beyond would only cost time. */
+/** The same limit as in recent Go releases. */
 const FIELDS_MAX = 10_000;
 const NO_FORM: Form = Object.freeze({ values: new Map(), fault: null });
 const FORM_TYPE = 'application/x-www-form-urlencoded';
@@ -24,7 +24,7 @@ const PARAMETERS = new RegExp(
   `^(;\\s*${TOKEN}\\s*=\\s*(${TOKEN}|"([^"\\\\]|\\\\.)*")\\s*)*;?\\s*$`,
 );
 
-/** What is asked for: values of the body win over those of the query. */
+/** Values in the body override those in the query. */
 export function readForm(query: string, contentType: string | null, body: Buffer): Form {
   const asked = readFields(query);
   if (contentType === null) return asked;
@@ -34,7 +34,7 @@ export function readForm(query: string, contentType: string | null, body: Buffer
   return { values, fault: sent.fault ?? asked.fault };
 }
 
-/** A body of another type than a form is not looked at. */
+/** Ignores a body that is not form-encoded. */
 function readBody(contentType: string, body: Buffer): Form {
   const semicolon = contentType.indexOf(';');
   const type = (semicolon < 0 ? contentType : contentType.slice(0, semicolon)).trim().toLowerCase();

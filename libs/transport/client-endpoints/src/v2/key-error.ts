@@ -9,13 +9,15 @@ import { sendBody } from '../http-answer.js';
 export interface KeyError {
   readonly code: number;
   readonly cause: string;
-  /** 0 where the store was not asked. */
+  /** 0 if the request did not reach the store. */
   readonly index: number;
 }
 
 export const JSON_TYPE = 'application/json';
 
-/** Those that are given here and by the registry of `discovery`; `v2` has those of its store. */
+/**
+ * The codes that this package and the discovery registry return. @conclave/v2 defines the store's.
+ */
 export const KeyErrorCode = {
   KEY_NOT_FOUND: 100,
   NOT_A_FILE: 102,
@@ -68,7 +70,7 @@ const STATUS: Readonly<Record<number, number>> = Object.freeze({
   301: 500,
 });
 
-/** `status`: another one than etcd's, for a service that wants its clients to come back. */
+/** `status` overrides etcd's HTTP status, for example to make clients retry. */
 export function sendKeyError(
   response: ServerResponse,
   { code, cause, index }: KeyError,
@@ -81,7 +83,6 @@ export function sendKeyError(
   sendBody(response, status, JSON_TYPE, body);
 }
 
-/** What says that the caller has no right to it. */
 const NO_RIGHT: ReadonlySet<string> = new Set<string>([
   EtcdError.USER_EMPTY,
   EtcdError.PERMISSION_DENIED,
@@ -98,7 +99,7 @@ export function isNoRight(message: string): boolean {
   return NO_RIGHT.has(message);
 }
 
-/** A Call that the store did not answer, in the words of v2. */
+/** Converts the status of a failed call to a v2 error. */
 export function keyErrorOf(status: StatusCode, message: string): KeyError {
   if (isNoRight(message)) return UNAUTHORIZED;
   const isLate = status === Status.DEADLINE_EXCEEDED;
@@ -111,7 +112,7 @@ export function setIndexes(
   { etcdIndex, raftIndex, raftTerm }: Pick<V2Response, 'etcdIndex' | 'raftIndex' | 'raftTerm'>,
 ): void {
   response.setHeader('X-Etcd-Index', etcdIndex);
-  // A store of its own has no log.
+  // A standalone store has no Raft log.
   if (raftTerm === 0) return;
   response.setHeader('X-Raft-Index', raftIndex);
   response.setHeader('X-Raft-Term', raftTerm);

@@ -1,6 +1,6 @@
 /**
- * What is asked below `/v2/keys`: parameters to one `V2Request`, with the checks of etcd in their order.
- * Whether the store can do it is not known here.
+ * Converts the parameters of a `/v2/keys` request to a `V2Request`, with etcd's checks in etcd's
+ * order.
  */
 import { NUMBER_MAX } from '@conclave/base';
 import { V2Request } from '@conclave/wire';
@@ -12,7 +12,7 @@ export type KeyRequest =
   | {
       readonly ok: true;
       readonly request: V2Request;
-      /** A success is answered with its action alone. */
+      /** A successful write returns only its action. */
       readonly noValueOnSuccess: boolean;
     }
   | { readonly ok: false; readonly error: KeyError };
@@ -32,7 +32,9 @@ class Refused extends Error {
   }
 }
 
-/** `path`: decoded, below `/v2/keys`. `nowMs`: since 1970; a TTL counts from it. */
+/**
+ * `path` is decoded and relative to `/v2/keys`. `nowMs` is the Unix time from which a TTL counts.
+ */
 export function readKeyRequest(
   method: string,
   path: string,
@@ -89,7 +91,7 @@ function read(
     prevValue: prevValue ?? '',
     prevIndex: clamped(prevIndex),
     prevExist,
-    // A TTL too long for 64 bits goes round, as at etcd.
+    // As in etcd, a TTL that overflows 64 bits wraps around.
     expiration: hasTtl ? BigInt.asIntN(64, nowNs + ttl * NS_PER_S) : 0n,
     wait,
     since: clamped(since),
@@ -107,7 +109,7 @@ function clamped(value: bigint): number {
   return value > BigInt(NUMBER_MAX) ? NUMBER_MAX : Number(value);
 }
 
-/** 0 where it is absent. */
+/** Returns 0 if the parameter is absent. */
 function uint(values: FormValues, name: string, code: number): bigint {
   const text = values.get(name);
   if (text === undefined) return 0n;
@@ -118,7 +120,7 @@ function uint(values: FormValues, name: string, code: number): bigint {
   return value;
 }
 
-/** False where it is absent. */
+/** Returns false if the parameter is absent. */
 function flag(values: FormValues, name: string): boolean {
   const text = values.get(name);
   if (text === undefined || FALSE.has(text)) return false;
@@ -126,7 +128,7 @@ function flag(values: FormValues, name: string): boolean {
   throw new Refused(KeyErrorCode.INVALID_FIELD, `invalid value for "${name}"`);
 }
 
-/** Null where it is absent. */
+/** Returns null if the parameter is absent. */
 function optionalFlag(values: FormValues, name: string): boolean | null {
   const text = values.get(name);
   if (text === undefined) return null;

@@ -1,11 +1,10 @@
 /**
- * One wait (`wait=true`) as a stream of `conclave.V2/Wait`. Its head leaves as soon as the store has registered
- * it, so that a client knows from which index on it sees everything; then one event, or with `stream` all.
+ * Serves one `wait=true` request through the `conclave.V2/Wait` stream. The headers are sent once
+ * the store has registered the wait, so that the client learns its start index. One event follows,
+ * or every event if `stream` is set.
  *
- *   asking -> registered -> over
- *
- * A gateway's member may go away in the middle. The wait is then asked again, from behind the last index that
- * its client knows of, so that nothing in between is missed.
+ * If a gateway loses its member, the wait resumes after the last index sent to the client, so no
+ * event is missed.
  */
 import type { ServerResponse } from 'node:http';
 import {
@@ -34,12 +33,12 @@ export class KeyWait {
   readonly #limits: V2Limits;
   readonly #refuse: (error: KeyError) => void;
   readonly #output: HttpOutput;
-  /** The current try; events of an older one are dropped. */
+  /** Events from earlier attempts are ignored. */
   #try: WaitTry | null = null;
   #retry: NodeJS.Timeout | null = null;
-  /** The client knows everything up to here. */
+  /** The last index that was sent to the client. */
   #index = 0;
-  /** Since when there is nobody who answers; 0: there is somebody. */
+  /** When the current series of failed attempts began, or 0. */
   #alone = 0;
   #isOver = false;
 
@@ -68,13 +67,13 @@ export class KeyWait {
     next.start(this.#handler, V2Request.encode({ ...this.#request, since, resumed }));
   }
 
-  /** The client went away, or has its answer. */
+  /** Called when the client disconnects or the response is complete. */
   gone(): void {
     this.#over();
     this.#output.clear();
   }
 
-  /** Ends the answer from our side; the client is to ask again. */
+  /** Ends the response at shutdown. The client is expected to retry. */
   end(): void {
     if (this.#isOver) return;
     this.#over();
@@ -90,13 +89,13 @@ export class KeyWait {
     last?.cancel();
   }
 
-  /** False: the store is to hold back what follows. */
+  /** Returns false to apply backpressure. */
   answered(from: WaitTry, answer: V2Response): boolean {
     if (from !== this.#try) return true;
     this.#alone = 0;
     if (answer.error !== null) {
       this.#over();
-      // Who has the head already asks again, and is told then.
+      // If the headers have been sent, the client receives the error when it retries.
       if (this.#response.headersSent) this.#output.end();
       else this.#refuse(answer.error);
       return true;
@@ -138,7 +137,7 @@ export class KeyWait {
   }
 }
 
-/** One try at one member. */
+/** One attempt to wait on one member. */
 class WaitTry implements ServerCall {
   readonly headers: RequestHeaders;
   readonly #wait: KeyWait;
@@ -156,7 +155,7 @@ class WaitTry implements ServerCall {
     if (this.#isOver) return;
     this.#events = events;
     events.message(request);
-    // It may be over within `message`.
+    // The call may have ended inside `message`.
     this.#events?.halfClosed();
   }
 

@@ -1,6 +1,6 @@
 /**
- * `/v2/keys` over HTTP: a request becomes one Call of `conclave.V2`, and its answer etcd's JSON with its
- * `X-Etcd-*` headers.
+ * Serves `/v2/keys`. Each request becomes a `conclave.V2` call, whose response is returned as
+ * etcd's JSON with the `X-Etcd-*` headers.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type CallHandler, Status } from '@conclave/base';
@@ -25,10 +25,10 @@ import { Bodies, type Body } from './request-body.js';
 import type { V2Limits } from './v2-limits.js';
 
 export interface KeysPorts {
-  /** Answers `conclave.V2`. */
+  /** Serves `conclave.V2`. */
   readonly handler: CallHandler;
   readonly askers: Pick<Askers, 'of' | 'forget'>;
-  /** Sends an error; absent: with etcd's status. */
+  /** Sends an error. Defaults to `sendKeyError`. */
   readonly refuse?: (response: ServerResponse, error: KeyError) => void;
 }
 
@@ -38,7 +38,7 @@ const LINE_END = Buffer.from('\n');
 /** Actions whose nodes `noValueOnSuccess` leaves out. */
 const SHORT_ACTION = /^\{"action":"(set|compareAndSwap|create|update)"/;
 const ACTION_BYTES_MAX = 40;
-/** Above it an answer leaves in pieces, so that a client that stops reading is noticed. */
+/** A larger body is sent in chunks, so that a stalled client is detected. */
 const ONE_PIECE_BYTES_MAX = 64 * 1024;
 
 const { INVALID_FORM, RAFT_INTERNAL } = KeyErrorCode;
@@ -57,10 +57,10 @@ export class KeysHttp {
   readonly #limits: V2Limits;
   readonly #ports: KeysPorts;
   readonly #refuse: (response: ServerResponse, error: KeyError) => void;
-  /** For all bodies of the v2 API, so that one bound holds for them together. */
+  /** Shared by the whole v2 API, so that one limit covers all request bodies. */
   readonly bodies: Bodies;
   readonly #waits = new Set<KeyWait>();
-  /** By the address of the connection. */
+  /** The number of waits by remote address and port. */
   readonly #waitsOf = new Map<string, number>();
 
   constructor(limits: V2Limits, ports: KeysPorts) {
@@ -70,7 +70,7 @@ export class KeysHttp {
     this.bodies = new Bodies(limits);
   }
 
-  /** `path`: below `/v2/keys`. The method is one that there is. */
+  /** `path` is relative to `/v2/keys`. The caller has validated the method. */
   handle(request: IncomingMessage, response: ServerResponse, path: string): void {
     if (!hasForm(request)) {
       this.answer(request, response, path, NO_BODY);
@@ -82,11 +82,11 @@ export class KeysHttp {
     });
   }
 
-  /** The same, for a request whose body was read before. */
+  /** Like `handle`, for a request whose body has already been read. */
   answer(request: IncomingMessage, response: ServerResponse, path: string, body: Buffer): void {
     const mark = request.url?.indexOf('?') ?? -1;
     const query = mark < 0 ? '' : (request.url as string).slice(mark + 1);
-    // A body of no type is no form.
+    // A body without a content type is not a form.
     const type = request.headers['content-type'] ?? 'application/octet-stream';
     const form = readForm(query, hasForm(request) ? type : null, body);
     const read = readKeyRequest(request.method ?? '', path, form, Date.now());
@@ -99,7 +99,7 @@ export class KeysHttp {
       this.#ports.askers.of(request, ROUTE, (asker) => {
         if (response.destroyed) return;
         const failed = (error: KeyError): void => {
-          // The token behind a password may have run out.
+          // The cached token may have expired.
           const isStale = error === UNAUTHORIZED && this.#ports.askers.forget(request);
           if (isStale && mayRepeat) ask(false);
           else this.#refuse(response, error);
@@ -147,7 +147,7 @@ export class KeysHttp {
   ): void {
     const { waitsMax, waitsPerConnectionMax } = this.#limits;
     const { address } = asker.peer;
-    // All clients of a unix socket have one name.
+    // All clients of a Unix socket have the same address.
     const before = address === 'unix' ? 0 : (this.#waitsOf.get(address) ?? 0);
     if (this.#waits.size >= waitsMax || before >= waitsPerConnectionMax) {
       this.#refuse(response, TOO_MANY);
@@ -166,7 +166,7 @@ export class KeysHttp {
     wait.start();
   }
 
-  /** Ends the answers to all who wait; they will ask again, somebody else. */
+  /** Ends all waits, so that their clients retry on another server. */
   endWaits(): void {
     for (const wait of this.#waits) wait.end();
   }
@@ -193,7 +193,7 @@ function sendAnswer(
   }
   const output = new HttpOutput(response, stalledMs, () => undefined);
   response.once('close', () => output.clear());
-  // A tree may have a hundred megabytes: it is not copied.
+  // Avoid a copy, because a tree may be hundreds of megabytes.
   output.push(Buffer.from(event.buffer, event.byteOffset, event.length));
   output.push(LINE_END);
   output.end();

@@ -1,7 +1,4 @@
-/**
- * `/v2/members` and `/v2/machines`: who is a member, and changes of it, by the Calls of the service Cluster; and
- * what `/v2/stats` tells of a member.
- */
+/** Serves `/v2/members` and `/v2/machines` through the Cluster service, and `/v2/stats`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type CallHandler, Status, type StatusCode, hexId, quoteText } from '@conclave/base';
 import { type Asker, callOnce, urlFault } from '@conclave/sockets';
@@ -30,7 +27,7 @@ import { JSON_TYPE, isNoRight } from './key-error.js';
 import type { Bodies } from './request-body.js';
 
 export interface MembersPorts {
-  /** Answers the services Cluster and Maintenance. */
+  /** Serves the Cluster, Maintenance and V2 services. */
   readonly handler: CallHandler;
   readonly bodies: Bodies;
   readonly askers: Askers;
@@ -45,7 +42,7 @@ const BODY_ERRORS = {
   'too-slow': 'timed out',
 } as const;
 
-/** Sends `{"message":...}`, which is how all of v2 but keys tells what is wrong. */
+/** Sends `{"message":...}`, the error format of every v2 path except `/v2/keys`. */
 export function sendMessage(response: ServerResponse, status: number, message: string): void {
   sendBody(response, status, JSON_TYPE, `{"message":${quoteText(message)}}`);
 }
@@ -81,7 +78,7 @@ export class MembersHttp {
     });
   }
 
-  /** `rest`: behind `/v2/members`, without slashes around it. The method is one that there is. */
+  /** `rest` is the path after `/v2/members/`. The caller has validated the method. */
   members(request: IncomingMessage, response: ServerResponse, rest: string): void {
     this.#asked(request, response, MEMBERS, (asker) => {
       if (request.method === 'GET') this.#get(response, rest, asker);
@@ -192,7 +189,7 @@ export class MembersHttp {
           answered(bytes);
           return;
         }
-        // The token behind a password may have run out: the next request logs in again.
+        // The cached token may have expired, so the next request logs in again.
         if (isNoRight(message)) this.#ports.askers.forget(response.req);
         refuse(response, code, message, notFound);
       },
@@ -200,7 +197,7 @@ export class MembersHttp {
     );
   }
 
-  /** Reads the body of a request that names a member's URLs; what is wrong with it is answered here. */
+  /** Reads the peer URLs from the request body, or responds with an error. */
   #peerUrls(
     request: IncomingMessage,
     response: ServerResponse,

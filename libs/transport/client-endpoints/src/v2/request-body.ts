@@ -1,11 +1,11 @@
-/** Bodies that are read whole before anything is done: each has a bound, and all together have one. */
+/** Buffers complete request bodies, with a limit on each and on their total. */
 import type { IncomingMessage } from 'node:http';
 
 export interface BodyLimits {
   readonly bodyBytesMax: number;
-  /** Of all bodies that are being read at a time. */
+  /** The total size of all partly received bodies. */
   readonly heldBytesMax: number;
-  /** A body must be complete so long after its head. */
+  /** The time allowed for receiving one body. */
   readonly bodyMs: number;
 }
 
@@ -19,7 +19,7 @@ export class Bodies {
     this.#limits = limits;
   }
 
-  /** Calls `done` once, unless the client goes away before. What it sends beyond is thrown away. */
+  /** Calls `done` once, unless the client disconnects first. Any further input is discarded. */
   read(request: IncomingMessage, done: (body: Body) => void): void {
     const { bodyBytesMax, heldBytesMax, bodyMs } = this.#limits;
     const chunks: Buffer[] = [];

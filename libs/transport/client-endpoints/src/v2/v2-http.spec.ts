@@ -1,4 +1,4 @@
-/** The v2 API on a real port, over a store of a few lines that answers what the test says. */
+/** Tests the v2 API on a real port, with a fake store. */
 import {
   type IncomingHttpHeaders,
   type IncomingMessage,
@@ -29,7 +29,7 @@ import { type V2Limits, v2Limits } from './v2-limits.js';
 
 type Answer = (call: ServerCall, bytes: Uint8Array) => void;
 
-/** Keeps what it is told. */
+/** Records its calls and requests. */
 class Store implements CallHandler {
   readonly asked: V2Request[] = [];
   readonly calls: ServerCall[] = [];
@@ -117,7 +117,7 @@ async function ask(...question: Parameters<typeof send>): Promise<Reply> {
 }
 
 describe('keys', () => {
-  test('a request becomes one V2Request, the values of the body before those of the query', async () => {
+  test('converts a request to a V2Request, and prefers body values to query values', async () => {
     const before = BigInt(Date.now()) * 1_000_000n;
     await ask(
       'PUT',
@@ -155,7 +155,7 @@ describe('keys', () => {
     ['PUT', '', 'refresh=true&ttl=', 212, 'No TTL value set'],
     ['PUT', '', 'value=%zz&ttl=x', 210, 'invalid URL escape "%zz"'],
     ['PUT', '?value=1;2', null, 210, 'invalid semicolon separator in query'],
-  ])('%s %s %j is refused with %i', async (method, query, body, code, cause) => {
+  ])('rejects %s %s %j with %i', async (method, query, body, code, cause) => {
     const { status, headers, body: text } = await ask(method, `/v2/keys/a${query}`, body);
     expect(status).toBe(400);
     expect(headers).toMatchObject({ 'x-etcd-index': '0', 'x-etcd-cluster-id': 'c1a5' });
@@ -163,7 +163,7 @@ describe('keys', () => {
     expect(store.asked).toEqual([]);
   });
 
-  test('a body that is no form is not looked at; a type that is none is refused', async () => {
+  test('ignores a body that is not a form, and rejects a malformed content type', async () => {
     await ask('PUT', '/v2/keys/a', 'value=1', { 'content-type': 'text/plain' });
     expect(store.asked[0]?.val).toBe('');
     for (const [type, cause] of [
@@ -178,7 +178,7 @@ describe('keys', () => {
     }
   });
 
-  test('an answer has its indexes as headers, 201 if it made something, and no body for HEAD', async () => {
+  test('returns the indexes as headers, 201 for a new key and no body for HEAD', async () => {
     store.answer = (call) => reply(call, { event: GOT, created: true });
     const got = await ask('POST', '/v2/keys/a', 'value=1');
     expect(got).toMatchObject({ status: 201, body: `${GOT}\n` });
@@ -193,7 +193,7 @@ describe('keys', () => {
     expect([head.body, head.headers['content-length']]).toEqual(['', String(GOT.length + 1)]);
   });
 
-  test('noValueOnSuccess leaves the action of a write alone, and all of a deletion', async () => {
+  test('noValueOnSuccess omits the node of a write, but not of a deletion', async () => {
     const node = '"node":{"key":"/a","value":"1","modifiedIndex":4,"createdIndex":4}';
     for (const [action, short] of [
       ['set', true],
@@ -209,7 +209,7 @@ describe('keys', () => {
     }
   });
 
-  test('errors of the store have their text and status', async () => {
+  test('maps store errors to their text and HTTP status', async () => {
     const error = { code: 101, cause: '[1 != 2]', index: 9 };
     store.answer = (call) => reply(call, { error });
     const failed = await ask('PUT', '/v2/keys/a?prevIndex=1', 'value=1');
@@ -226,12 +226,12 @@ describe('keys', () => {
     expect(JSON.parse(lost.body)).toMatchObject({ errorCode: 300, cause: 'etcdserver: no leader' });
   });
 
-  test('other methods are told which there are', async () => {
+  test('returns 405 with the allowed methods', async () => {
     const { status, headers } = await ask('PATCH', '/v2/keys/a');
     expect([status, headers.allow]).toEqual([405, 'HEAD,GET,PUT,POST,DELETE']);
   });
 
-  test('a body beyond the bound is refused, and does not stay', async () => {
+  test('rejects an oversized body and releases its bytes', async () => {
     await new Promise((done) => server.close(done));
     await start({ bodyBytesMax: 100, heldBytesMax: 150 });
     for (let i = 0; i < 3; i++) {
@@ -245,7 +245,7 @@ describe('keys', () => {
 describe('waits', () => {
   const EVENT = '{"action":"set","node":{"key":"/a","value":"1","modifiedIndex":12}}';
 
-  test('the head leaves with the registration, the event when it comes, and that is all', async () => {
+  test('sends the headers on registration, then one event', async () => {
     store.answer = (call) => void call.send(message({}));
     const response = await send('GET', '/v2/keys/a?wait=true');
     expect(response.headers).toMatchObject({ 'x-etcd-index': '7', 'transfer-encoding': 'chunked' });
@@ -257,12 +257,12 @@ describe('waits', () => {
     expect(body).toBe(`${EVENT}\n`);
   });
 
-  test('with quorum there is no wait, as at etcd', async () => {
+  test('ignores wait if quorum is set, like etcd', async () => {
     expect((await ask('GET', '/v2/keys/a?wait=true&quorum=true')).body).toBe(`${GOT}\n`);
     expect(store.calls[0]?.headers.method).toBe(V2Service.do.path);
   });
 
-  test('a wait whose member went away is asked again from behind what its client knows', async () => {
+  test('resumes after the last index sent if the member becomes unavailable', async () => {
     store.answer = (call) => {
       call.send(message({}));
       if (store.calls.length === 1) call.end(Status.UNAVAILABLE, 'lost');
@@ -281,13 +281,13 @@ describe('waits', () => {
     while (store.cancelled === 0) await new Promise((next) => setImmediate(next));
   });
 
-  test('an index that is gone is an error, with its status', async () => {
+  test('returns an error for an index that has been cleared', async () => {
     store.answer = (call) => reply(call, { error: { code: 401, cause: '[5/1]', index: 1_004 } });
     const { status, body } = await ask('GET', '/v2/keys/a?wait=true&waitIndex=1');
     expect([status, (JSON.parse(body) as { errorCode: number }).errorCode]).toEqual([400, 401]);
   });
 
-  test('beyond the bound who asks is sent away at once, until somebody leaves', async () => {
+  test('rejects waits above the limit until one ends', async () => {
     await new Promise((done) => server.close(done));
     await start({ waitsMax: 1 });
     store.answer = (call) => void call.send(message({}));
@@ -303,7 +303,7 @@ describe('waits', () => {
     expect(next.statusCode).toBe(200);
   });
 
-  test('who waits when the process ends gets an end of the answer', async () => {
+  test('ends open waits at shutdown', async () => {
     store.answer = (call) => void call.send(message({}));
     const response = await send('GET', '/v2/keys/a?wait=true');
     v2.endWaits();
@@ -313,12 +313,12 @@ describe('waits', () => {
   });
 });
 
-describe('who asks', () => {
+describe('authentication', () => {
   const basic = (text: string): Record<string, string> => ({
     authorization: `Basic ${Buffer.from(text).toString('base64')}`,
   });
 
-  test('name and password become a token once; a stale one is made anew', async () => {
+  test('caches the token, and logs in again when it expires', async () => {
     let logins = 0;
     let isStale = false;
     store.answer = (call) => {
@@ -339,7 +339,7 @@ describe('who asks', () => {
     expect(logins).toBe(2);
   });
 
-  test('a wait is not refused for a stale token', async () => {
+  test('retries a wait whose token has expired', async () => {
     let logins = 0;
     store.answer = (call) => {
       const { method, metadata } = call.headers;
@@ -358,7 +358,7 @@ describe('who asks', () => {
     expect([status, body]).toEqual([200, `${GOT}\n`]);
   });
 
-  test('a token that was refused for the members is not shown again', async () => {
+  test('evicts a token that /v2/members rejected', async () => {
     let logins = 0;
     const shown: (string | undefined)[] = [];
     store.answer = (call) => {
@@ -378,7 +378,7 @@ describe('who asks', () => {
     expect(shown).toEqual(['t1', 't2']);
   });
 
-  test('a wrong password, and nobody where somebody is needed, get code 110', async () => {
+  test('returns code 110 for a wrong password or missing credentials', async () => {
     store.answer = (call) => {
       const isLogin = call.headers.method === AuthService.authenticate.path;
       const text = isLogin
@@ -393,7 +393,7 @@ describe('who asks', () => {
     }
   });
 
-  test('while authentication is off a password is not looked at', async () => {
+  test('ignores credentials while authentication is disabled', async () => {
     store.answer = (call) => {
       if (call.headers.method !== AuthService.authenticate.path) reply(call, { event: GOT });
       else call.end(Status.FAILED_PRECONDITION, 'etcdserver: authentication is not enabled');
@@ -419,7 +419,7 @@ describe('members', () => {
     };
   });
 
-  test('are listed, and where clients find them', async () => {
+  test('lists members and client URLs', async () => {
     expect((await ask('GET', '/v2/members')).body).toBe(
       '{"members":[{"id":"abc","name":"m","peerURLs":["http://a:1"],"clientURLs":["http://b:2","http://a:2"]}]}\n',
     );
@@ -444,7 +444,7 @@ describe('members', () => {
     expect([reply.status, JSON.parse(reply.body)]).toEqual([status, { message: text }]);
   });
 
-  test('what Cluster refuses has the texts of v2', async () => {
+  test('maps Cluster errors to v2 texts', async () => {
     const json = { 'content-type': 'application/json' };
     const urls = '{"peerURLs":["http://a:1"]}';
     const failing = (code: 5 | 9, text: string) => (call: ServerCall) => call.end(code, text);

@@ -1,6 +1,6 @@
 /**
- * etcd's v2 API over HTTP (`--enable-v2`): which path below `/v2/` is what. All of it is asked by Calls, so a
- * gateway answers as a member does.
+ * Routes etcd's v2 HTTP API (`--enable-v2`). Every request becomes a call to the handler, so
+ * gateways and members behave identically.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { CallHandler } from '@conclave/base';
@@ -12,9 +12,9 @@ import { MembersHttp } from './members-http.js';
 import type { V2Limits } from './v2-limits.js';
 
 export interface V2Ports {
-  /** Handlers by service, the same that gRPC has. */
+  /** The gRPC handlers by service name. */
   readonly services: ReadonlyMap<string, CallHandler>;
-  /** In hexadecimal; null: not known yet. */
+  /** In hexadecimal, or null until it is known. */
   readonly clusterId: () => string | null;
 }
 
@@ -48,7 +48,7 @@ export class V2Http {
     });
   }
 
-  /** Takes a request below `/v2/` and answers true; leaves any other alone. */
+  /** Returns true if the path belongs to the v2 API, in which case it handles the request. */
   handle(request: IncomingMessage, response: ServerResponse, path: string): boolean {
     if (isBelow(path, KEYS)) {
       if (!onlyMethods(request, response, KEY_METHODS)) return true;

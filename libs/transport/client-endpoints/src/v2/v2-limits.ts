@@ -1,18 +1,20 @@
 import type { BodyLimits } from './request-body.js';
 
 export interface V2Limits extends BodyLimits {
-  /** How long a write may take. */
+  /** The timeout for writes. */
   readonly requestTimeoutMs: number;
-  /** How long a read may take: a large tree is written in slices, and takes its time. */
+  /** The timeout for reads, which is longer because a large tree is serialized incrementally. */
   readonly readTimeoutMs: number;
-  /** Waits (`wait=true`) open at a time. */
+  /** Concurrent `wait=true` requests. */
   readonly waitsMax: number;
   readonly waitsPerConnectionMax: number;
-  /** A client that takes nothing for this long is cut off. */
+  /** A client that reads nothing for this long is disconnected. */
   readonly stalledMs: number;
-  /** Of one wait: above it the store holds events back, and ends the wait if that takes too long. */
+  /**
+   * Queued bytes per wait above which the store holds events back, and eventually ends the wait.
+   */
   readonly waitCreditBytes: number;
-  /** How long a wait may go without a member that answers it. */
+  /** How long a wait is retried while no member is available. */
   readonly waitPatienceMs: number;
 }
 

@@ -1,4 +1,4 @@
-/** Certificates for tests, made by openssl: authorities, and what they sign and revoke. */
+/** A test CA that signs and revokes certificates with the openssl command. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,7 @@ export interface Signed {
 }
 
 export interface SignOptions {
-  /** As in an extension file of openssl; '' for none. */
+  /** The subjectAltName in OpenSSL's syntax, or '' for none. */
   readonly names?: string;
   readonly days?: number;
   readonly usage?: string;
@@ -35,7 +35,9 @@ export class TestAuthority {
     return join(this.#directory, name);
   }
 
-  /** By default for 127.0.0.1 and localhost, as a server and as a client. */
+  /**
+   * By default, the certificate is valid for 127.0.0.1 and localhost, as a server and as a client.
+   */
   sign(commonName: string, options: SignOptions = {}): Signed {
     const { names = 'IP:127.0.0.1,DNS:localhost', days = 2 } = options;
     const { usage = 'serverAuth,clientAuth' } = options;
@@ -52,7 +54,7 @@ export class TestAuthority {
     return { cert: `${at}.crt`, key: `${at}.key` };
   }
 
-  /** The file of a list with these certificates in it. */
+  /** Writes a revocation list with these certificates, and returns its path. */
   revoke(certificates: readonly Signed[], form: 'PEM' | 'DER' = 'PEM'): string {
     const config = this.file('ca.cnf');
     const database = this.file('index.txt');

@@ -1,4 +1,4 @@
-/** A port under test: what it logs, whom it hands on, and a server of HTTP/1.1 behind it. */
+/** A listener with an HTTP/1.1 server for tests. It records log lines and peer identities. */
 import {
   type LogFields,
   NO_PROBE,
@@ -19,7 +19,7 @@ export interface LogLine {
 
 export class TestPort {
   readonly lines: LogLine[] = [];
-  /** Who made the requests. */
+  /** The peer of each request. */
   readonly peers: PeerIdentity[] = [];
   readonly probe: Probe = {
     ...NO_PROBE,
@@ -33,7 +33,7 @@ export class TestPort {
   });
   readonly #listeners: PortListener[] = [];
 
-  /** Listens on a free port of 127.0.0.1; answers its number. */
+  /** Listens on a free loopback port and returns its number. */
   async open(
     tls: TlsFiles | Tls | null,
     options: Partial<PortListenerOptions> = {},
@@ -49,7 +49,7 @@ export class TestPort {
     return (await listener.listen(url)).port;
   }
 
-  /** What was said of refused connections. */
+  /** The logged reasons for rejected connections. */
   get reasons(): string[] {
     return this.lines
       .filter(({ message }) => message === 'rejected connection')
