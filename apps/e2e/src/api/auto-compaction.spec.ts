@@ -1,4 +1,4 @@
-/** Auto-compaction with real processes: the leader compacts, and every member has it by the log. */
+/** Auto-compaction: the leader proposes a compaction, and every member applies it. */
 import { encodeUtf8 } from '@conclave/base';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { httpGet, until } from '../testing/process.js';
@@ -6,7 +6,7 @@ import { RawClient } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(90_000);
 
-test('history older than the period goes on every member, and the keys stay', async () => {
+test('every member compacts history older than the retention period, and keeps the keys', async () => {
   const flags = ['--auto-compaction-mode', 'periodic', '--auto-compaction-retention', '2s'];
   const cluster = await TestCluster.start({ members: 3, flags });
   const client = new RawClient(cluster.members[0]?.clientUrl as string);

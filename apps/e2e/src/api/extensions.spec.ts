@@ -1,7 +1,6 @@
 /**
- * What clients may ask of Conclave beyond etcd: patterns for keys, and which compares of a
- * transaction failed. By a stock gRPC client and `conclavectl`, at members and through gateways,
- * while leaders die.
+ * Tests two extensions of the etcd API, key patterns and the list of failed comparisons, on members
+ * and through gateways, while leaders are killed.
  */
 import {
   CompareResult,
@@ -48,7 +47,7 @@ function conclavectl(args: readonly string[]): Promise<Ran> {
   return runApp('cli', ['--endpoints', gateway(), ...args]);
 }
 
-/** The leader dies while `during` runs, and is there again behind it. */
+/** Kills the leader while `during` runs, and then restarts it. */
 async function withoutLeader(during: () => Promise<void>): Promise<void> {
   const leader = await cluster.leader();
   if (leader === null) throw new Error('a leader');
@@ -58,7 +57,7 @@ async function withoutLeader(during: () => Promise<void>): Promise<void> {
   await cluster.ready();
 }
 
-test('a watch with a pattern tells each change of matching keys once and in order, and no other', async () => {
+test('a watch with a pattern delivers only matching changes, once and in order', async () => {
   const told: string[] = [];
   const watch = clientOf(gateway()).watch(
     {
@@ -118,7 +117,7 @@ test('get and watch print what etcdctl prints', async () => {
   const asked = lines.map(async (line) => {
     const args = line.split(' ');
     const both = await Promise.all([conclavectl(args), etcdctl(gateway(), args)]);
-    // The texts of faults are those of newer releases.
+    // Error texts follow newer etcd releases, so only their exit codes are compared.
     return both.map(({ code, stdout }) => ({ line, code, stdout: code === 0 ? stdout : '' }));
   });
   const shown = await Promise.all(asked);
@@ -136,7 +135,7 @@ test('get and watch print what etcdctl prints', async () => {
       ),
     );
     await Promise.all([etcd.stop(), own.stop()]);
-    // The gateway takes each to another member.
+    // The gateway may route the two watches to different members.
     const told = [own, etcd].map(({ output }) =>
       inOneVersion(output).replace(/"member_id":\d+/, '"member_id":N'),
     );
@@ -144,7 +143,7 @@ test('get and watch print what etcdctl prints', async () => {
   }
 });
 
-test('get takes a pattern, also for its limit', async () => {
+test('get accepts a pattern, and applies the limit to matching keys', async () => {
   const client = clientOf(gateway());
   for (const key of ['g/1/x', 'g/1/y', 'g/2/x', 'g/3/x'])
     await client.put({ key: Buffer.from(key) });
@@ -155,7 +154,7 @@ test('get takes a pattern, also for its limit', async () => {
   expect(named.stderr).toContain('--glob');
 });
 
-test('a transaction that fails tells which compares did not hold, whoever answers', async () => {
+test('a failed transaction reports which comparisons failed, on every endpoint', async () => {
   const key = Buffer.from('counter');
   const isAt = (name: string, version: number): TxnRequest['compare'][0] => ({
     target: CompareTarget.VERSION,
@@ -183,7 +182,7 @@ test('a transaction that fails tells which compares did not hold, whoever answer
   const client = clientOf(gateway());
   const count = async (from: number): Promise<void> => {
     for (let version = from; version < from + 30; version++) {
-      // Through a gateway each is done once, and answered as what it was when it was done.
+      // Through a gateway, each transaction is applied once and returns its original result.
       expect(await add(client, version)).toBe('done');
       expect(await add(client, version)).toBe(`1:counter@${version + 1}`);
     }

@@ -1,5 +1,5 @@
 /**
- * The feeder proves itself between two etcds before it may judge Conclave.
+ * Validates the watch replicator between two etcds, because other tests use it to check Conclave.
  */
 import { Random } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
@@ -24,7 +24,7 @@ class RandomHistory {
     this.#client = client;
   }
 
-  /** One request; answers the source's revision. */
+  /** Sends one request and returns the source's revision. */
   async step(): Promise<number> {
     const kind = this.#random.below(10);
     if (kind < 5) return this.#put();
@@ -85,7 +85,7 @@ class RandomHistory {
     return answer.header?.revision ?? 0;
   }
 
-  /** Mostly none; an id is granted again after it was revoked. */
+  /** Usually returns no lease. A revoked ID can be granted again. */
   async #lease(): Promise<bigint> {
     if (this.#random.chance(0.6)) return 0n;
     const id = 0x7f00_0000_0000_0000n + BigInt(this.#random.below(LEASES));
@@ -136,14 +136,14 @@ describe(`reference etcd (SEED=${SEED})`, () => {
     expect(feeder.opened).toBe(1);
   }, 60_000);
 
-  it('stops with the revision when somebody else writes to it', async () => {
+  it('fails and names the revision if another client writes to it', async () => {
     await reference.client.put({ key: bytes('intruder'), value: bytes('x') });
     const feeder = reference.feedFromWatch(source.endpoint);
     await source.client.put({ key: bytes('a'), value: bytes('1') });
     await expect(feeder.reached(2)).rejects.toThrow('revision 2 landed on revision 3');
   }, 30_000);
 
-  it('goes on from the next endpoint when one is gone', async () => {
+  it('resumes from the next endpoint if one is unavailable', async () => {
     await source.client.put({ key: bytes('a'), value: bytes('1') });
     const feeder = reference.feedFromWatch(['127.0.0.1:1', source.endpoint]);
     await feeder.reached(2);
@@ -152,7 +152,7 @@ describe(`reference etcd (SEED=${SEED})`, () => {
     expect(Buffer.from(answer.kvs[0]?.value ?? []).toString()).toBe('1');
   }, 30_000);
 
-  it('says that the source was compacted before it was fed', async () => {
+  it('fails if the source was compacted before replication', async () => {
     for (const value of ['1', '2', '3']) {
       await source.client.put({ key: bytes('a'), value: bytes(value) });
     }

@@ -1,6 +1,6 @@
 /**
- * The JSON gateway of a member and of a gateway, asked the same as Debian's etcd, one question after the
- * other. Where no answer is written down here, etcd's is the right one.
+ * Sends the same JSON gateway requests to a member, a gateway and etcd. Unless a row specifies a
+ * response, etcd's is the expected one.
  */
 import { encodeUtf8 } from '@conclave/base';
 import { askHttp2 } from '../testing/clients/http2-request.js';
@@ -16,7 +16,7 @@ import { type World, Worlds } from '../testing/etcd/differential-targets.js';
 
 jest.setTimeout(60_000);
 
-/** What processes may keep of heap after large requests, above what they had at the start. */
+/** Allowed memory growth after large requests. */
 const EXTRA_BYTES = 256 << 20;
 
 let worlds: Worlds;
@@ -33,16 +33,19 @@ interface Short {
   readonly body: string;
 }
 
-/** What of an answer must be the same. FAILED_PRECONDITION is 412 in Debian's build of etcd alone. */
+/** Returns the compared parts of a response. Only Debian's etcd maps FAILED_PRECONDITION to 412. */
 function short({ status, headers, body }: JsonAnswer): Short {
   const type = headers['content-type'] ?? '';
   return { status: status === 412 ? 400 : status, type, body: comparable(body) };
 }
 
-/** Path below `/v3/`, body; and our answer where it is not etcd's (which is not asked then). */
+/**
+ * A path below `/v3/`, a body, and the expected response if it differs from etcd's, which is then
+ * skipped.
+ */
 type Row = readonly [string, string, Partial<Short>?];
 
-/** Objects: to a parameter that a row lacks jest would hand `done`. */
+/** Converts rows to objects, because Jest passes `done` for a parameter that a row omits. */
 function named(rows: readonly Row[]) {
   return rows.map(([path, body, ours]) => ({ path, body, ours, what: body.slice(0, 80) }));
 }
@@ -121,7 +124,7 @@ const GOOD: readonly Row[] = [
     '{"leader":{"name":"ZQ==","key":"ZS8zMw==","rev":"13","lease":"51"},"value":"Mg=="}',
   ],
   ['election/resign', '{"leader":{"name":"ZQ==","key":"ZS8zMw==","rev":"13","lease":"51"}}'],
-  // Without a header up to 3.5.
+  // Up to etcd 3.5, this response has no header.
   ['maintenance/alarm', '{"action":"GET","alarm":"CORRUPT"}', { status: 200 }],
   ['maintenance/alarm', '{"action":0}', { status: 200 }],
   ['maintenance/defragment', ''],
@@ -217,7 +220,7 @@ const BAD: readonly Row[] = [
   ['lease/keepalive', '{"ID":"x"}'],
 ];
 
-/** What etcd reads since 3.6, Debian's does not, and the same as both read it. */
+/** Bodies that etcd accepts only since 3.6, each with an equivalent that 3.4 accepts. */
 const SINCE_3_6: readonly (readonly [string, string, string])[] = [
   ['kv/range', '{"key":"YQ"}', '{"key":[97]}'],
   ['kv/range', '{"key":"bmU","range_end":"bm__"}', '{"key":"bmU=","range_end":"bm//"}'],
@@ -234,15 +237,15 @@ const SINCE_3_6: readonly (readonly [string, string, string])[] = [
   ['maintenance/alarm', '{"action":"GETX"}', '{}'],
 ];
 
-test.each(named(GOOD))('$path $what is answered as by etcd', ({ path, body, ours }) => {
+test.each(named(GOOD))('$path $what returns the same response as etcd', ({ path, body, ours }) => {
   return compare({ path: `/v3/${path}`, body }, ours);
 });
 
-test.each(named(BAD))('$path $what is refused as by etcd', ({ path, body, ours }) => {
+test.each(named(BAD))('$path $what is rejected as by etcd', ({ path, body, ours }) => {
   return compare({ path: `/v3/${path}`, body }, ours);
 });
 
-test('what was written by JSON is the same in all three stores', async () => {
+test('data written through JSON is the same in all three stores', async () => {
   const [member, gateway, etcd] = await worlds.hashes();
   expect([member, gateway]).toEqual([etcd, etcd]);
 });
@@ -258,7 +261,7 @@ test.each(SINCE_3_6)('%s %s is read as %s', async (path, body, same) => {
 const P = '/v3/kv/range';
 const K = '{"key":"YQ=="}';
 
-/** As since 3.6; before, plain text and 405. */
+/** The response since etcd 3.6. Earlier versions return 405 with plain text. */
 const NO_METHOD = { status: 501, type: 'application/json', body: WRONG('Method Not Allowed', 12) };
 const NO_PATH = { status: 404, type: 'application/json', body: WRONG('Not Found', 5) };
 
@@ -270,7 +273,7 @@ test.each<[string, JsonQuestion, Partial<Short>?]>([
   ['an unknown path', { path: '/v3/kv/nothing', body: K }, NO_PATH],
   ['a path that goes on', { path: '/v3/kv/range/', body: K }, NO_PATH],
   ['a path with a verb', { path: '/v3/kv/range:x', body: K }, NO_PATH],
-  // Not 301, after which clients ask by GET and without a body.
+  // Not 301, which makes clients retry with GET and without the body.
   ['nothing below /v3', { path: '/v3', body: K }, { status: 307 }],
   ['nothing below /v3/', { path: '/v3/', body: K }, NO_PATH],
   ['/v3beta', { path: '/v3beta/kv/range', body: K }],
@@ -286,7 +289,7 @@ test.each<[string, JsonQuestion, Partial<Short>?]>([
   ['h2c offered', { path: P, body: K, headers: { Upgrade: 'h2c', Connection: 'Upgrade' } }],
   ['an override', { path: P, body: K, headers: { 'X-HTTP-Method-Override': 'GET' } }],
   ['a timeout that is over', { path: P, body: K, headers: { 'Grpc-Timeout': '1n' } }],
-  // More than Go's clock can hold: over at once there.
+  // This overflows Go's duration type, so it expires immediately in etcd.
   [
     'a long timeout',
     { path: P, body: K, headers: { 'Grpc-Timeout': '99999999H' } },
@@ -300,15 +303,15 @@ test.each<[string, JsonQuestion, Partial<Short>?]>([
     'a name of ours in the metadata',
     { path: P, body: K, headers: { 'Grpc-Metadata-conclave-session': '1' } },
   ],
-  // 3.4 does not know these.
+  // etcd 3.4 lacks these routes.
   [
     'hashkv',
     { path: '/v3/maintenance/hashkv', body: '{"revision":"3"}' },
     { status: 200, type: 'application/json' },
   ],
-])('%s is answered as by etcd', (...row) => compare(row[1], row[2]));
+])('%s returns the same response as etcd', (...row) => compare(row[1], row[2]));
 
-test('headers are those of etcd', async () => {
+test('response headers match those of etcd', async () => {
   const names = [
     'content-type',
     'grpc-metadata-content-type',
@@ -334,7 +337,7 @@ test('headers are those of etcd', async () => {
   });
 });
 
-test('who we are is told by the same fields, and members are listed', async () => {
+test('the status has the same fields as in etcd, and members are listed', async () => {
   const fields = async (world: World, path: string): Promise<string[]> => {
     const { status, body } = await ask(world.client.endpoint, { path: `/v3/${path}`, body: '{}' });
     expect(status).toBe(200);
@@ -352,7 +355,7 @@ test('who we are is told by the same fields, and members are listed', async () =
   }
 });
 
-test('a large value is taken, and above the limits refused, as by etcd', async () => {
+test('a large value is accepted, and one above the limits is rejected, as by etcd', async () => {
   const value = (bytes: number): string => Buffer.alloc(bytes, 7).toString('base64');
   for (const bytes of [1_500_000, 1_600_000, 2_200_000, 7_500_000]) {
     const body = `{"key":"YmlnL2tleQ==","value":"${value(bytes)}"}`;
@@ -364,7 +367,7 @@ test('a large value is taken, and above the limits refused, as by etcd', async (
   await worlds.stillWell('after-large');
 });
 
-test('20 MB in one body are refused, and cost no memory that stays', async () => {
+test('a 20 MB body is rejected without retaining memory', async () => {
   const body = Buffer.alloc(20_000_000, 0x20);
   for (const world of worlds.ours) {
     const answer = await ask(world.client.endpoint, { path: '/v3/kv/put', body });
@@ -380,7 +383,7 @@ test('20 MB in one body are refused, and cost no memory that stays', async () =>
 const post = (path: string, body: string, more = '', version = '1.1'): string =>
   `POST ${path} HTTP/${version}\r\nHost: a\r\nContent-Length: ${body.length}\r\n${more}\r\n${body}`;
 
-/** Status lines and JSON of all answers on a connection. */
+/** Returns the status lines and JSON bodies of all responses on a connection. */
 function shown(text: string): string[] {
   const found =
     text.match(/HTTP\/1\.[01] \d+|\{"(header|error|result)".*?\}(?=\r?\n|HTTP|$)/g) ?? [];
@@ -403,7 +406,7 @@ test.each([
   ['a last request', [post(P, K, 'Connection: close\r\n')], true],
   ['no body at all', [`POST ${P} HTTP/1.1\r\nHost: a\r\n\r\n`], false],
   ['a length that is none', [`POST ${P} HTTP/1.1\r\nHost: a\r\nContent-Length: x\r\n\r\n{}`], true],
-])('%s: as etcd', async (_, parts, isClosed) => {
+])('%s is handled as by etcd', async (_, parts, isClosed) => {
   const wanted = await talk(worlds.etcd.client.endpoint, parts);
   expect(wanted.isClosed).toBe(isClosed);
   for (const world of worlds.ours) {
@@ -413,7 +416,7 @@ test.each([
   }
 });
 
-test('a body half sent is waited for, then let go with its connection', async () => {
+test('an incomplete body is awaited, and released when its connection closes', async () => {
   const half = `POST ${P} HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{"key":"YQ=`;
   for (const world of worlds.ours) {
     expect(await talk(world.client.endpoint, [half])).toEqual({ text: '', isClosed: false });
@@ -424,7 +427,7 @@ test('a body half sent is waited for, then let go with its connection', async ()
   await worlds.stillWell('after-half');
 });
 
-test('HTTP/2 without TLS is answered too, where etcd takes gRPC alone', async () => {
+test('JSON is served over plaintext HTTP/2, where etcd accepts only gRPC', async () => {
   await expect(askHttp2(worlds.etcd.client.endpoint, P, K)).rejects.toThrow(/PROTOCOL_ERROR/);
   for (const world of worlds.ours) {
     const answer = await askHttp2(world.client.endpoint, P, K);
@@ -432,7 +435,7 @@ test('HTTP/2 without TLS is answered too, where etcd takes gRPC alone', async ()
   }
 });
 
-test('a call by JSON is counted as one by gRPC', async () => {
+test('a JSON call is counted in the gRPC metrics', async () => {
   const started = async (world: World): Promise<number> => {
     const question = { path: '/metrics', method: 'GET' };
     const { body } = await ask(world.client.endpoint, question);
@@ -446,7 +449,7 @@ test('a call by JSON is counted as one by gRPC', async () => {
   }
 });
 
-test('all are well, and nothing of it is kept', async () => {
+test('all processes are healthy afterwards, and memory is released', async () => {
   await worlds.stillWell('at-the-end');
   await worlds.memoryBack(EXTRA_BYTES);
   for (const world of worlds.ours) {

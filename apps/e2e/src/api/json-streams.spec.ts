@@ -1,6 +1,6 @@
 /**
- * Streams of the JSON gateway (watch, keepalive, observe, snapshot) at a member and at a gateway, line by line
- * as Debian's etcd has them; and clients that read slowly, stop, go away, or stay too long.
+ * Compares the streams of the JSON gateway (watch, keepalive, observe, snapshot) with etcd's, line
+ * by line. Also covers clients that stop reading, disconnect or exceed their deadline.
  */
 import { JsonStream, ask, comparable, talk } from '../testing/clients/json-client.js';
 import { until } from '../testing/process.js';
@@ -37,7 +37,7 @@ async function put(key: string, value = 'MQ=='): Promise<void> {
   }
 }
 
-/** What a stream shows after `count` lines, or at its end. */
+/** Returns the output of a stream after `count` lines, or at its end. */
 async function shown(made: JsonStream, count: number): Promise<unknown> {
   await until(`${count} lines`, () => made.isOver || made.lines.length >= count).catch((error) => {
     throw new Error(`${String(error)}; there were ${made.lines.length}: ${made.text}`);
@@ -70,14 +70,14 @@ test.each<[string, string, string, number]>([
   ['two keepalives', 'lease/keepalive', '{"ID":"5"}{"ID":6}', 2],
   ['no keepalive', 'lease/keepalive', '', 0],
   ['a wrong second keepalive', 'lease/keepalive', '{"ID":"5"}{"ID":"x"}', 1],
-])('%s is answered as by etcd', async (_, path, body, count) => {
+])('%s returns the same response as etcd', async (_, path, body, count) => {
   const wanted = await shown(stream(worlds.etcd, path, body), count);
   for (const world of worlds.ours) {
     expect(await shown(stream(world, path, body), count)).toEqual(wanted);
   }
 });
 
-test('a deadline ends a stream as in etcd: with a line, or before the first with an error', async () => {
+test('a deadline ends a stream as in etcd: with a final line, or with an error status if it is the first', async () => {
   const headers = { 'Grpc-Timeout': '300m' };
   const asked = [
     ['watch', A],
@@ -88,7 +88,8 @@ test('a deadline ends a stream as in etcd: with a line, or before the first with
     const of = async (world: World): Promise<unknown> => {
       const made = stream(world, path, body, headers);
       await until('the stream is over', () => made.isOver);
-      // Of its two contexts that end now, etcd sometimes tells of the one without a code.
+      // Two contexts expire together in etcd, and it sometimes reports the one without a status
+      // code.
       const text = comparable(made.text)
         .replace('"grpc_code":2,"http_code":500', '"grpc_code":4,"http_code":504')
         .replace('Internal Server Error', 'Gateway Timeout');
@@ -97,7 +98,7 @@ test('a deadline ends a stream as in etcd: with a line, or before the first with
         text.replace('"code":2}', '"code":4}').trim(),
       ];
     };
-    // And sometimes before its stream has begun, sometimes behind.
+    // etcd also reports the deadline either before or after the stream has started.
     const seen = new Set<string>();
     for (const world of worlds.ours) {
       const ours = JSON.stringify(await of(world));
@@ -108,7 +109,7 @@ test('a deadline ends a stream as in etcd: with a line, or before the first with
   }
 });
 
-test('requests may follow while answers come, and events come as they happen', async () => {
+test('a stream accepts requests while it responds, and delivers events immediately', async () => {
   const streams = worlds.all.map((world) => {
     return stream(world, 'watch', undefined, { 'Transfer-Encoding': 'chunked' });
   });
@@ -138,7 +139,7 @@ test('observe shows each leader', async () => {
   expect([member, gateway]).toEqual([etcd, etcd]);
 });
 
-test('a snapshot comes as lines of base64, whole and with its digest', async () => {
+test('a snapshot arrives as base64 lines, complete and with its digest', async () => {
   const { createHash } = await import('node:crypto');
   for (const world of worlds.all) {
     const question = { path: '/v3/maintenance/snapshot', body: '{}' };
@@ -154,7 +155,7 @@ test('a snapshot comes as lines of base64, whole and with its digest', async () 
   }
 });
 
-test('a client that stops reading holds up nobody, and loses nothing when it goes on', async () => {
+test('a client that stops reading blocks no other client, and loses nothing when it resumes', async () => {
   const value = Buffer.alloc(100_000, 1).toString('base64');
   for (const world of worlds.ours) {
     const slow = stream(world, 'watch', '{"create_request":{"key":"c2xvdw=="}}');
@@ -182,12 +183,12 @@ async function watchers(world: World): Promise<number> {
   return Number(/etcd_debugging_mvcc_watcher_total (\d+)/.exec(body)?.[1]);
 }
 
-test('watches of clients that went away are gone, however they went', async () => {
+test('watches are removed however their clients disconnect', async () => {
   for (const world of worlds.ours) {
     await until('nobody watches', async () => (await watchers(world)) === 0);
     const left = Array.from({ length: 20 }, () => stream(world, 'watch', A));
     for (const made of left) await shown(made, 1);
-    // A gateway joins those of one range.
+    // A gateway merges watches on the same range.
     await until('they are counted', async () => (await watchers(world)) > 0);
     for (const made of left) made.close();
     await until('they are gone', async () => (await watchers(world)) === 0);
@@ -199,7 +200,7 @@ test('watches of clients that went away are gone, however they went', async () =
   await worlds.memoryBack(256 << 20);
 });
 
-test('a lock whose client went away is let go', async () => {
+test('a lock request is released when its client disconnects', async () => {
   for (const world of worlds.ours) {
     const at = world.client.endpoint;
     for (const id of [71, 72, 73]) {
@@ -223,7 +224,7 @@ test('a lock whose client went away is let go', async () => {
   }
 });
 
-test('a stop tells streams why they end', async () => {
+test('a shutdown reports its reason to open streams', async () => {
   const cluster = await TestCluster.start({ members: 1, gateways: 1 });
   try {
     const member = cluster.members[0] as { clientUrl: string };
@@ -246,7 +247,7 @@ test('a stop tells streams why they end', async () => {
   }
 });
 
-test('without the gateway there is nothing below /v3/', async () => {
+test('/v3/ is not served if the JSON gateway is disabled', async () => {
   const cluster = await TestCluster.start({ members: 1, flags: ['--enable-grpc-gateway=false'] });
   try {
     const endpoint = cluster.endpoints;

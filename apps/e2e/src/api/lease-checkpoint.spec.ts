@@ -1,6 +1,6 @@
 /**
- * Lease checkpoints with real processes: a long lease lives its TTL over changes of leader and restarts, not
- * longer by more than the checkpoints' slack, and never shorter.
+ * With lease checkpoints, a lease expires after its TTL despite leader changes and restarts: never
+ * earlier, and later by at most the slack of the checkpoints.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { encodeUtf8 } from '@conclave/base';
@@ -14,7 +14,10 @@ jest.setTimeout(120_000);
 const TTL_S = 20;
 const CHANGES = 4;
 const CHANGE_EVERY_MS = 4_000;
-/** Of one change: interval, two passes, rounding up to seconds, one election timeout. */
+/**
+ * Slack per leader change: the interval, two passes, rounding up to seconds, and an election
+ * timeout.
+ */
 const SLACK_MS = 1_000 + 1_000 + 1_000 + 500;
 const FLAGS = [
   ...['--heartbeat-interval', '50', '--election-timeout', '500'],
@@ -44,7 +47,7 @@ async function remaining(id: bigint): Promise<number> {
   return LeaseTimeToLiveResponse.decode(await client(0).callBytes(path, body)).TTL;
 }
 
-/** Hands leadership to another member, as an operator would. */
+/** Transfers leadership to another member. */
 async function changeLeader(): Promise<void> {
   const { leader } = await client(0).status();
   const ids = await Promise.all(clients.map(async (c) => (await c.status()).header?.memberId));
@@ -64,7 +67,7 @@ async function exists(key: string): Promise<boolean> {
   return (await client(1).range({ key: encodeUtf8(key) })).kvs.length === 1;
 }
 
-test('a lease lives its TTL over four changes of leader; one kept alive lives on', async () => {
+test('a lease expires on time across four leader changes, and a renewed one survives', async () => {
   const startMs = performance.now();
   await client(0).leaseGrant(71n, TTL_S);
   await client(0).leaseGrant(72n, 10);
@@ -79,7 +82,7 @@ test('a lease lives its TTL over four changes of leader; one kept alive lives on
     const left = await remaining(71n);
     expect(left * 1_000).toBeGreaterThanOrEqual(TTL_S * 1_000 - passedMs - 1_000);
     expect(left * 1_000).toBeLessThanOrEqual(TTL_S * 1_000 - passedMs + change * SLACK_MS);
-    // Checkpointed by now: the renewal takes that back, and gives the whole term again.
+    // The lease has a checkpoint by now. The renewal must clear it and restore the full TTL.
     expect((await cluster.etcdctl(['lease', 'keep-alive', '--once', '48'])).stdout).toMatch(
       /TTL\(10\)/,
     );
@@ -92,7 +95,7 @@ test('a lease lives its TTL over four changes of leader; one kept alive lives on
   expect(livedMs).toBeLessThanOrEqual(TTL_S * 1_000 + CHANGES * SLACK_MS);
 });
 
-test('what is left outlives a restart of all members', async () => {
+test('the remaining TTL survives a restart of all members', async () => {
   await client(0).leaseGrant(73n, 300);
   await pause(5_000);
   await Promise.all(cluster.members.map((member) => member.process.stop('SIGKILL')));

@@ -1,4 +1,4 @@
-/** The quota as an operator meets it: filled, emptied, compacted, disarmed, and written to again. */
+/** Recovery from an exhausted space quota: delete, compact, disarm the alarm, and write again. */
 import { encodeUtf8 } from '@conclave/base';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import type { MemberSlot } from '../testing/cluster/cluster.js';
@@ -11,7 +11,7 @@ const MIB = 1024 * 1024;
 const QUOTA = 6 * MIB;
 const VALUE = new Uint8Array(MIB / 4).fill(7);
 
-/** Puts until one is refused; answers how many were taken. */
+/** Writes until a put is rejected, and returns the number of accepted puts. */
 async function fill(client: RawClient, prefix: string, max: number): Promise<number> {
   for (let i = 0; i < max; i++) {
     try {
@@ -29,7 +29,7 @@ async function inUse(member: MemberSlot): Promise<number> {
   return Number(/^etcd_mvcc_db_total_size_in_use_in_bytes (\S+)$/m.exec(body)?.[1]);
 }
 
-test('after deletes and a compaction there is room again on every member, without a restart or with one', async () => {
+test('deletes and a compaction free space on every member, with or without a restart', async () => {
   const flags = ['--quota-backend-bytes', String(QUOTA)];
   const cluster = await TestCluster.start({ members: 3, flags });
   const [first, second] = cluster.members as [MemberSlot, MemberSlot];
@@ -44,11 +44,11 @@ test('after deletes and a compaction there is room again on every member, withou
     expect(taken * VALUE.length).toBeGreaterThan(QUOTA / 2);
     expect(taken * VALUE.length).toBeLessThanOrEqual(QUOTA);
     await until('the alarm', async () => (await ctl('alarm', 'list')).includes('NOSPACE'));
-    // Deleting is what frees space, so it works under the alarm.
+    // Deletes are allowed during the alarm, because they free space.
     await ctl('del', 'big/', '--prefix');
     const { revision } = (await client.range({ key: encodeUtf8('k') })).header ?? { revision: 0 };
     await second.process.stop('SIGKILL');
-    // The one that was killed may have led: then the first attempt is answered with a change of leader.
+    // If the killed member was the leader, the first attempt fails with a leader change.
     await until('compacted', async () => {
       const { code, stderr } = await etcdctl(first.clientUrl, ['compact', String(revision)]);
       return code === 0 || stderr.includes('has been compacted');

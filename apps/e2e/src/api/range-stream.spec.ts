@@ -1,6 +1,6 @@
 /**
- * What came with etcd 3.7: RangeStream in all its forms, and keys without values, asked of a member and
- * of a gateway. Where the `etcd` in PATH is 3.7 or later, it is asked the same.
+ * Tests two features of etcd 3.7, RangeStream and keys-only reads, on a member and a gateway. If
+ * the etcd on PATH is 3.7 or later, it is tested too.
  */
 import { encodeUtf8, fromByteString } from '@conclave/base';
 import {
@@ -44,7 +44,7 @@ beforeAll(async () => {
   for (const [door, client] of clients) {
     if (door === 'gateway') continue;
     await client.leaseGrant(LEASE, 600);
-    // Revisions 2 to 101, then 102 to 106, of which the first two are compacted.
+    // Write revisions 2 to 101, then 102 to 106, and compact at 103.
     for (let i = 0; i < KEYS; i++) {
       const key = b(`k${String(i).padStart(2, '0')}`);
       await client.put({ key, value: b('v'.repeat(i)), lease: i === 7 ? LEASE : 0n });
@@ -52,7 +52,7 @@ beforeAll(async () => {
     for (let i = 0; i < 5; i++) await client.put({ key: b('k00'), value: b(String(i)) });
     await client.compact({ revision: 103 });
   }
-  // The cluster says what 3.7 says once every member is known to.
+  // The 3.7 behavior is enabled once all members are known to support it.
   await until('the features of the cluster', async () => {
     const [feature, supported] = await featuresOf(member);
     return feature === supported;
@@ -66,7 +66,7 @@ afterAll(async () => {
 
 const door = (name: string): RawClient => clients.get(name) as RawClient;
 
-/** Per message its number of keys; of the last also what it says beside them. Or code and text. */
+/** Returns the key count of each message and the other fields of the last one, or the error. */
 async function streamed(client: RawClient, fields: Partial<RangeRequest>): Promise<string> {
   const stream = client.streamBytes(KvService.rangeStream.path);
   const seen: string[] = [];
@@ -119,7 +119,7 @@ describe.each(doors)('a %s', (name) => {
     expect(await streamed(door(name), fields)).toBe(expected);
   });
 
-  test('tells keys without values and leases, unless they are sorted by value', async () => {
+  test('a keys-only read omits values and leases, unless it sorts by value', async () => {
     const request = { key: b('k07'), keysOnly: true };
     const kv = { key: 'k07', createRevision: 9, modRevision: 9, version: 1 };
     const told = (asked: Partial<RangeRequest>): Promise<unknown> =>
@@ -135,13 +135,13 @@ describe.each(doors)('a %s', (name) => {
     expect(JSON.stringify(txn)).not.toContain('lease');
   });
 
-  test('lists its health', async () => {
+  test('lists its health statuses', async () => {
     const statuses = [{ value: { status: 1 } }];
     expect(plain(await door(name).call(HealthService.list, {}))).toEqual({ statuses });
   });
 });
 
-test('a stream through a gateway goes on when the member that answers is killed', async () => {
+test('a stream through a gateway continues when the serving member is killed', async () => {
   const three = await TestCluster.start({ members: 3, gateways: 1 });
   const client = new RawClient((three.gateways[0] as GatewaySlot).clientUrl, {
     deadlineMs: 30_000,
@@ -162,7 +162,7 @@ test('a stream through a gateway goes on when the member that answers is killed'
     const seen: string[] = [];
     let last: RangeResponse | null = null;
     for await (const bytes of stream) {
-      // What the client has not taken yet, the member has not read: there is more to come than fits between.
+      // The range is larger than the buffers in between, so the member has not read all of it yet.
       if (seen.length === 0) await (await leaderOf(three)).process.stop('SIGKILL');
       last = RangeStreamResponse.decode(bytes as Uint8Array).rangeResponse;
       seen.push(...(last?.kvs ?? []).map(({ key }) => Buffer.from(key).toString()));

@@ -1,6 +1,6 @@
 /**
- * Our store against a real etcd: the same random requests, every answer byte for byte, HashKV at
- * random revisions, and at the end the whole history as a watch sees it.
+ * Sends the same random requests to the MVCC store and to etcd. Compares every response byte for
+ * byte, HashKV at random revisions, and finally the complete watch history.
  */
 import { Random, toHex } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
@@ -40,7 +40,7 @@ import {
 const REQUESTS = Number(process.env['REQUESTS'] ?? 4_000);
 const MINOR = etcdMinor();
 const SEED = seedOf(process.env);
-/** etcd's sort is stable only for so few. */
+/** etcd's sort is stable only up to this many rows. */
 const STABLE_MAX = 12;
 
 const TEXTS: Readonly<Record<MvccErrorCode, string>> = {
@@ -51,12 +51,12 @@ const TEXTS: Readonly<Record<MvccErrorCode, string>> = {
   'invalid-sort-option': 'etcdserver: invalid sort option',
 };
 
-/** What the API refuses before the store is asked. */
+/** Errors that the API layer returns before a request reaches the store. */
 const REFUSED = ['etcdserver: duplicate key given in txn request'];
 
 /**
- * Of several faults in a transaction the first is told, as since etcd 3.6; before, all puts were looked at
- * before the first range.
+ * If a transaction has several errors, the store reports the first, as etcd does since 3.6. Earlier
+ * versions check all puts before any range.
  */
 function hasOtherOrder(request: unknown): boolean {
   if (MINOR >= 6) return false;
@@ -64,7 +64,7 @@ function hasOtherOrder(request: unknown): boolean {
   return ops.includes('"requestPut"') && ops.includes('"requestRange"');
 }
 
-/** Splits an answer into its header's revision and the rest. */
+/** Splits a response into its header's revision and the rest. */
 function split(answer: Uint8Array): { revision: number; body: Uint8Array } {
   if (answer[0] !== 0x0a) throw new Error('an answer begins with its header');
   const length = answer[1] as number;
@@ -118,7 +118,7 @@ class Differential {
     this.#maintain();
   }
 
-  /** Batches, compaction slices and restarts at any time. */
+  /** Randomly commits batches, runs compaction slices and restarts the store. */
   #maintain(): void {
     if (this.random.chance(0.2)) this.ours.flush();
     if (this.random.chance(0.3)) this.ours.store.compactionStep();
@@ -176,7 +176,7 @@ class Differential {
     else this.#same('range', request, ours, theirs);
   }
 
-  /** Only what is sorted by, where the order of equal rows is unspecified. */
+  /** Compares only the sort field, because the order of equal rows is unspecified. */
   #sameButTies(request: RangeRequest, ours: Uint8Array, theirs: Uint8Array): void {
     const seen = (body: Uint8Array): string => {
       const { kvs, more, count } = RangeResponse.decode(body);
@@ -224,7 +224,7 @@ class Differential {
     this.#same('revoke', id, ours, theirs);
   }
 
-  /** Some runs compact seldom, so that histories grow long. */
+  /** Some runs compact rarely, so that histories grow long. */
   async #maybeCompact(): Promise<void> {
     if (this.random.chance(this.#compactions)) await this.#compact();
   }
@@ -243,7 +243,10 @@ class Differential {
     this.#same('compact', revision, ours, theirs);
   }
 
-  /** etcd 3.4.23 refuses the compacted revision itself, and an unfinished compaction may show. */
+  /**
+   * etcd 3.4.23 rejects the compacted revision itself, and its hash can reflect an unfinished
+   * compaction.
+   */
   async #hash(): Promise<void> {
     const { store } = this.ours;
     const lo = store.compactRevision - 1;
@@ -272,7 +275,7 @@ class Differential {
     return result.ok && result.count === 0;
   }
 
-  /** All events since the compacted revision, with previous values. */
+  /** Compares all events since the compacted revision, with previous values. */
   async history(): Promise<number> {
     const { store } = this.ours;
     const lo = Math.max(2, store.compactRevision + 1);
@@ -316,7 +319,7 @@ class Differential {
   }
 }
 
-/** An Event around encoded KeyValues. */
+/** Wraps encoded KeyValues in an Event. */
 function encodeEvent(event: {
   type: 'put' | 'delete';
   kv: Uint8Array;
@@ -346,7 +349,7 @@ describe(`KvStore against etcd ${etcdVersion()}`, () => {
     await etcd.stop();
   });
 
-  it(`answers ${REQUESTS} random requests with etcd's bytes, hashes and history`, async () => {
+  it(`matches etcd's bytes, hashes and history for ${REQUESTS} random requests`, async () => {
     const run = new Differential(etcd.client);
     try {
       for (let i = 0; i < REQUESTS; i++) await run.step();

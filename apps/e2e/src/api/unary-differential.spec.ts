@@ -1,7 +1,7 @@
 /**
- * The same unary requests to the api room and to a real etcd: equal codes, texts and answers (ids, terms
- * and remaining seconds apart). Most random requests are malformed on purpose: what is compared is
- * above all which check comes first. Where 3.4 is known to answer otherwise, nothing is asked.
+ * Sends the same unary requests to the API layer and to etcd, and compares codes, messages and
+ * responses. Most random requests are malformed on purpose, to compare the order of validation.
+ * Known differences from etcd 3.4 are avoided.
  *
  * SEED=n replays the random part.
  */
@@ -26,7 +26,7 @@ const ELECTION = '/v3electionpb.Election/';
 
 type Fields = Record<string, unknown>;
 
-/** What must be equal: everything but who answered, in which term, and how long a lease has left. */
+/** Removes the fields that may differ: IDs, the term and remaining TTLs. */
 function comparable(method: string, code: number, text: string, body: Uint8Array | null): unknown {
   if (body === null) return { code, text };
   const answer = METHODS_BY_PATH.get(method)?.response.decode(body) as Fields;
@@ -39,9 +39,10 @@ function comparable(method: string, code: number, text: string, body: Uint8Array
 class RandomCalls {
   readonly #random: Random;
   /**
-   * Puts of this call may have ignore_* set; then nothing is deleted to the end of the key space. A txn
-   * with both crashes etcd 3.4.23 when the delete takes the key that the put relies on; here it is
-   * answered `key not found`, before a compacted range in the same txn, which etcd would name first.
+   * Whether this call's puts may set ignore_*. If so, it has no delete to the end of the key space:
+   * etcd 3.4.23 crashes if such a delete removes the key that a put relies on. Conclave returns
+   * `key not found`, even if the transaction also reads a compacted revision, which etcd reports
+   * first.
    */
   #ignores = true;
 
@@ -74,7 +75,7 @@ class RandomCalls {
     }
   }
 
-  /** Long ones: a lease must not end by itself at etcd while this runs. Short ones are scripted. */
+  /** Returns a TTL that outlasts the test. Short TTLs are covered by the script. */
   #ttl(): number {
     return this.#random.pick([600, 700, 9_000_000_000, 9_000_000_001]);
   }
@@ -146,7 +147,8 @@ class RandomCalls {
     const kind = random.below(3);
     if (kind === 0) return { $case: 'requestPut', requestPut: this.#put() };
     if (kind === 1) return { $case: 'requestDeleteRange', requestDeleteRange: this.#delete() };
-    // A negative revision inside a transaction differs with what was compacted before: kept positive.
+    // In a transaction, the result of a negative revision depends on earlier compactions, so avoid
+    // it.
     const range = this.#range(revision);
     return {
       $case: 'requestRange',
@@ -155,7 +157,7 @@ class RandomCalls {
   }
 }
 
-/** Fixed sequences for the services whose answers depend on what came before. */
+/** Fixed sequences for the services whose responses depend on earlier calls. */
 const SCRIPT: readonly [string, object][] = [
   [`${LEASE}LeaseGrant`, { ID: 1_002n, TTL: 600 }],
   [`${LEASE}LeaseGrant`, { ID: 1_003n, TTL: 600 }],
@@ -205,7 +207,7 @@ function key(rev: bigint, lease: bigint): object {
 
 const MINOR = etcdMinor();
 
-/** A member in a cluster that answers as etcd of that version does. */
+/** Creates a member that behaves like the installed etcd version. */
 function benchLike(): Bench {
   const bench = new Bench();
   if (MINOR >= 7) bench.replica.raiseFeature(Feature.ETCD_3_7);
@@ -213,8 +215,8 @@ function benchLike(): Bench {
 }
 
 /**
- * Of several faults that only the store finds in a transaction the first is told, as since etcd 3.6; before,
- * all puts were looked at before the first range.
+ * If the store finds several errors in a transaction, it reports the first, as etcd does since 3.6.
+ * Earlier versions check all puts before any range.
  */
 function hasOtherOrder(method: string, text: string): boolean {
   const isOld = MINOR < 6;
@@ -251,13 +253,13 @@ describe(`against etcd ${etcdVersion()}`, () => {
     });
   }
 
-  test('the scripted calls', async () => {
+  test('scripted calls return the same results', async () => {
     const bench = benchLike();
     let i = 0;
     for (const [method, fields] of SCRIPT) await compare(bench, method, fields, `call ${i++}`);
   }, 60_000);
 
-  test('random calls', async () => {
+  test('random calls return the same results', async () => {
     const seed = seedOf(process.env);
     console.log(`api-differential: SEED=${seed}`);
     const bench = benchLike();

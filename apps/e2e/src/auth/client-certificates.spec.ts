@@ -1,6 +1,6 @@
 /**
- * With `--client-cert-auth` the common name in a client's certificate is its user: at a member, and at a
- * gateway, which speaks for its clients and never for itself.
+ * With `--client-cert-auth`, the common name of a client certificate identifies the user. A gateway
+ * forwards its client's identity and never uses its own.
  */
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
@@ -17,7 +17,7 @@ beforeAll(async () => {
     ['user', 'add', 'root', '--no-password'],
     ['user', 'add', 'ann', '--no-password'],
     ['user', 'add', 'eve:secret'],
-    // The gateway has a certificate as well; with this user nobody else may become an administrator.
+    // The gateway has a certificate too. Its user must not lend its permissions to clients.
     ['user', 'add', 'g1', '--no-password'],
     ['role', 'add', 'a'],
     ['role', 'grant-permission', 'a', 'readwrite', '--prefix', 'a'],
@@ -46,25 +46,25 @@ async function refusal(url: string, command: readonly string[], name: string): P
   return /Error: (.*)/.exec(stderr)?.[1] ?? 'allowed';
 }
 
-test('the certificate names the user at every member and at a gateway', async () => {
+test('the certificate identifies the user on every member and on a gateway', async () => {
   for (const url of doors()) {
     expect(await refusal(url, ['put', 'a1', 'x'], 'ann')).toBe('allowed');
     expect(await refusal(url, ['put', 'b1', 'x'], 'ann')).toBe('etcdserver: permission denied');
     expect(await refusal(url, ['put', 'a1', 'x'], 'eve')).toBe('etcdserver: permission denied');
     expect(await refusal(url, ['user', 'list'], 'root')).toBe('allowed');
-    // Nobody of that name.
+    // No user has this name.
     expect(await refusal(url, ['user', 'list'], 'client')).toBe('etcdserver: user name not found');
   }
 });
 
-test('a password comes before the certificate', async () => {
+test('a password takes precedence over the certificate', async () => {
   for (const url of doors()) {
     const command = ['--user', 'eve:secret', 'get', 'a1'];
     expect(await refusal(url, command, 'root')).toBe('etcdserver: permission denied');
   }
 });
 
-test('the same by JSON over HTTP', async () => {
+test('the certificate identifies the user of a JSON request', async () => {
   const body = JSON.stringify({ key: Buffer.from('a1').toString('base64') });
   for (const url of doors()) {
     expect(await json(`${url}/v3/kv/range`, body, 'ann')).toMatchObject({ count: '1' });
@@ -73,7 +73,7 @@ test('the same by JSON over HTTP', async () => {
   }
 });
 
-test('the same by WebSocket, where no certificate is no entry, and a token comes first', async () => {
+test('a WebSocket requires a certificate, and a token takes precedence over it', async () => {
   const ca = readFileSync(cluster.caFile);
   for (const url of doors()) {
     const endpoints = url.replace('https:', 'wss:');

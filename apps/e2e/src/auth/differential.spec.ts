@@ -1,6 +1,6 @@
 /**
- * Users, roles and permissions drawn at random, and requests by everybody, to the api room and to a real
- * etcd: equal codes, texts and answers, with authentication switched on and off meanwhile.
+ * Sends the same requests from random users with random permissions to the API layer and to etcd,
+ * while authentication is enabled and disabled. Compares codes, messages and responses.
  *
  * SEED=n replays a run; CALLS=n makes it longer.
  */
@@ -23,7 +23,7 @@ interface Tokens {
   readonly theirs: string;
 }
 
-/** Both servers, and who is logged in at them. */
+/** Both servers, and each user's tokens. */
 class Pair {
   readonly bench = new Bench();
   readonly #etcd: ReferenceEtcd;
@@ -44,7 +44,7 @@ class Pair {
     const metadata: Metadata = tokens === null ? EMPTY_METADATA : new Map([['token', tokens.ours]]);
     const call = this.bench.raw(method, bytes, metadata);
     const { code, message } = call.ended ?? { code: -1, message: 'no answer' };
-    // The password was changed, or the user is gone: to log in again shows which.
+    // The password changed or the user was deleted. The next login shows which.
     if (code === Status.UNAUTHENTICATED) this.#tokens.delete(user);
     const answer = await this.#etcd.client.ask(
       method,
@@ -59,7 +59,7 @@ class Pair {
     };
   }
 
-  /** A new login at both, which must come to the same. */
+  /** Logs in to both servers, which must return the same result. */
   async login(name: string): Promise<void> {
     const request = requestBytes(AUTHENTICATE, { name, password: name });
     const theirs = await this.#etcd.client.ask(AUTHENTICATE, request);
@@ -79,7 +79,7 @@ class Pair {
   }
 }
 
-/** Everything but who answered, and in which term. */
+/** Removes the IDs and the term, which may differ. */
 function comparable(method: string, code: number, text: string, body: Uint8Array | null): unknown {
   if (body === null) return { code, text };
   const answer = METHODS_BY_PATH.get(method)?.response.decode(body) as Fields;
@@ -96,7 +96,7 @@ describe(`against etcd ${etcdVersion()}`, () => {
     await etcd.stop();
   });
 
-  test('random users with random rights are told the same', async () => {
+  test('random users with random permissions get the same responses', async () => {
     const seed = seedOf(process.env);
     console.log(`auth-differential: SEED=${seed}`);
     const random = new Random(seed);
@@ -112,7 +112,7 @@ describe(`against etcd ${etcdVersion()}`, () => {
       const text = (ours as { text?: string }).text ?? (pair.isOn ? 'allowed' : 'off');
       outcomes.set(text, (outcomes.get(text) ?? 0) + 1);
     }
-    // What it is about has happened often.
+    // Check that the run covered each important outcome.
     for (const text of ['allowed', 'off', 'etcdserver: permission denied']) {
       expect([text, (outcomes.get(text) ?? 0) > CALLS / 50]).toEqual([text, true]);
     }

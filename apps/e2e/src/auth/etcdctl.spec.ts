@@ -1,7 +1,6 @@
 /**
- * Debian's etcdctl manages users and roles and works as one of them: against a member, through a gateway
- * before another one, and against a real etcd, with the same outputs. And what etcd does not do: rights that
- * are taken back cut watches, on every member and behind every gateway.
+ * Manages and uses users and roles with etcdctl on a member, through a gateway and on etcd, and
+ * compares the output. Unlike in etcd, revoking a permission also cancels watches.
  */
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,7 +17,7 @@ jest.setTimeout(120_000);
 
 const b = encodeUtf8;
 
-/** Retries are logged with times and ids. */
+/** Masks retry log lines, which contain times and IDs. */
 function mask(text: string): string {
   return text.replace(/\{"level":"warn".*\n?/g, '').replace(/127\.0\.0\.1:\d+/g, 'HOST');
 }
@@ -74,7 +73,7 @@ const COMMANDS: readonly (readonly string[])[] = [
   ['get', 'b'],
 ];
 
-test('users, roles and rights by etcdctl come out as with etcd', async () => {
+test('etcdctl manages users, roles and permissions as it does on etcd', async () => {
   const worlds = await Worlds.start();
   try {
     for (const args of COMMANDS) {
@@ -96,7 +95,7 @@ test('users, roles and rights by etcdctl come out as with etcd', async () => {
   }
 });
 
-test('a login, a right and its loss count on every member and behind every gateway', async () => {
+test('a login, a grant and a revocation apply on every member and gateway', async () => {
   const cluster = await TestCluster.start({ members: 3, gateways: 2 });
   const doors = [...cluster.members, ...cluster.gateways];
   const clients = doors.map(({ clientUrl }) => new RawClient(clientUrl));
@@ -115,7 +114,7 @@ test('a login, a right and its loss count on every member and behind every gatew
       return { token };
     };
     const root = await login(first, 'root', 'top');
-    // A token of one door opens all, at once, for whoever is faster than the log.
+    // A token from one endpoint is valid on all others immediately, even on a member that lags.
     const seen = new Map<RawClient, WatchResponse[]>();
     for (const from of clients) {
       const ann = await login(from, 'ann', 'secret');
@@ -145,7 +144,7 @@ test('a login, a right and its loss count on every member and behind every gatew
   }
 });
 
-test('a signed token is good at every member, also at one that started again', async () => {
+test('a signed token is valid on every member, including a restarted one', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'conclave-jwt-'));
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
   const file = join(directory, 'key.pem');

@@ -1,4 +1,4 @@
-/** `--auth-token`: tokens that are signed outlive the member that gave them; simple ones do not. */
+/** `--auth-token`: signed tokens survive a restart of the issuing member; simple tokens do not. */
 import { generateKeyPairSync } from 'node:crypto';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-test('a signed token still counts after a restart, a simple one does not', async () => {
+test('a signed token is valid after a restart, and a simple token is not', async () => {
   const [clientPort, peerPort] = await freePorts(2);
   const endpoint = `127.0.0.1:${clientPort}`;
   const clientUrl = `http://${endpoint}`;
@@ -60,7 +60,7 @@ test('a signed token still counts after a restart, a simple one does not', async
   expect(await statusWith(simple)).toBe(401);
 });
 
-test('a key for another algorithm ends the start before there is a member', async () => {
+test('a key for another algorithm fails start-up before a member is created', async () => {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const key = join(directory, 'rsa.pem');
   writeFileSync(key, privateKey.export({ type: 'pkcs8', format: 'pem' }));

@@ -1,4 +1,6 @@
-/** The backup directory of any member, asked through a gateway: as the console and tools ask for it. */
+/**
+ * The backup RPCs, which the console and tools use to reach any member's backups through a gateway.
+ */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { Status } from '@conclave/base';
@@ -35,7 +37,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-test('one is taken, read through and downloaded in pieces, and conclavectl accepts it', async () => {
+test('a backup is taken, verified and downloaded in chunks, and conclavectl accepts it', async () => {
   const listed = () => client.call(InsightService.backups, { memberID });
   const before = (await listed()).backups.length;
   await client.call(InsightService.takeBackup, { memberID });
@@ -68,7 +70,7 @@ test('one is taken, read through and downloaded in pieces, and conclavectl accep
   expect((await listed()).backups[0]?.check?.fault).toContain('SHA-256');
 });
 
-test('a member without a directory lists none and says which flag gives it one', async () => {
+test('a member without a backup directory lists no backups and names the flag', async () => {
   const { members } = await client.call(ClusterService.memberList, {});
   const first = { memberID: members.find(({ name }) => name === 'm1')?.ID ?? 0n };
   const list = await client.call(InsightService.backups, first);

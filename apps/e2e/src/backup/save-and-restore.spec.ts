@@ -1,6 +1,6 @@
 /**
- * Backups from end to end: saved by stock etcdctl and by conclavectl, restored into a new cluster, damaged,
- * cut, taken by the clock.
+ * Saves backups with etcdctl and conclavectl and restores them. Also covers damaged files and
+ * interrupted operations.
  */
 import * as fs from 'node:fs';
 import * as net from 'node:net';
@@ -30,7 +30,7 @@ async function statusOf(file: string): Promise<Status> {
   return JSON.parse(status.stdout) as Status;
 }
 
-/** Restores `file` for each member of a cluster that is about to start. */
+/** Restores `file` for each member of a cluster that has not started yet. */
 async function restoreAll(cluster: TestCluster, file: string, more: string[] = []): Promise<void> {
   const initial = cluster.members.map((m) => `${m.name}=${m.peerUrl}`).join(',');
   for (const member of cluster.members) {
@@ -49,16 +49,16 @@ async function hashes(endpoint: string, revision: number): Promise<number[]> {
   return answers.map((answer) => answer.HashKV.hash);
 }
 
-/** Everything there is: keys, values and all revisions of each pair. */
+/** Returns all keys with their values and revisions. */
 async function everything(endpoint: string): Promise<unknown> {
   const { stdout } = await etcdctl(endpoint, ['get', '', '--from-key', '-w', 'json']);
   return (JSON.parse(stdout) as { kvs: unknown }).kvs;
 }
 
-/** A way to `target` that breaks each connection it is told to after some bytes of the answer. */
+/** A proxy to `target` that can break a connection after a number of response bytes. */
 async function cuttingProxy(
   target: string,
-  /** Bytes the n-th connection lets through; then it is cut, or held if `stalls`. */
+  /** The bytes to forward on the nth connection before it is closed, or held if `stalls`. */
   bytesOf: (connection: number) => number,
   stalls = false,
 ): Promise<{ url: string; connections: () => number; close: () => void }> {
@@ -117,7 +117,7 @@ beforeAll(async () => {
 
 afterAll(() => source.stop());
 
-test('etcdctl saves through a gateway, and a new cluster has every key with its revisions and hash', async () => {
+test('etcdctl saves through a gateway, and the restored cluster has the same keys, revisions and hash', async () => {
   const saved = await source.etcdctl(['snapshot', 'save', at('by-etcdctl')]);
   expect(saved.code).toBe(0);
   expect(fs.statSync(at('by-etcdctl')).size % 512).toBe(32);
@@ -149,7 +149,7 @@ test('etcdctl saves through a gateway, and a new cluster has every key with its 
   }
 });
 
-test('users, roles and authentication come back with a backup', async () => {
+test('a restore preserves users, roles and authentication', async () => {
   const file = at('users');
   const secured = await TestCluster.start({ members: 1 });
   const steps = [
@@ -182,14 +182,14 @@ test('users, roles and authentication come back with a backup', async () => {
   }
 });
 
-test('a member of the old cluster is refused by the restored one', async () => {
+test('the restored cluster rejects a member of the old cluster', async () => {
   await conclavectl('snapshot', 'save', at('for-refusal'), '--endpoints', source.endpoints);
   const restored = await TestCluster.start({
     members: 2,
     before: (cluster) => restoreAll(cluster, at('for-refusal')),
   });
   try {
-    // A member of the old cluster, stopped, then started where a new one should be.
+    // Start a member of the old cluster at the address of a new member.
     const [, second] = restored.members;
     const [old] = source.members;
     if (second === undefined || old === undefined) throw new Error('members are there');
@@ -213,7 +213,7 @@ test('a member of the old cluster is refused by the restored one', async () => {
   }
 });
 
-test('a backup under load is of one revision: all writes up to it, and none after', async () => {
+test('a backup under load contains all writes up to one revision, and none after it', async () => {
   const writers = ['a', 'b'].map((prefix) =>
     new Writer(prefix, (source.gateways[0] as { clientUrl: string }).clientUrl).start(),
   );
@@ -236,7 +236,7 @@ test('a backup under load is of one revision: all writes up to it, and none afte
       expect(await hashes(addresses(source), status.revision)).toEqual(
         new Array(3).fill(status.hash),
       );
-      // The member asked may be a little behind the one that took the put, never behind its own answers.
+      // The serving member may lag slightly behind the one that acknowledged the put.
       expect(status.revision).toBeGreaterThan(revision - 2_000);
     }
   } finally {
@@ -244,7 +244,7 @@ test('a backup under load is of one revision: all writes up to it, and none afte
   }
 });
 
-test('what a member acknowledged before it was asked is in its backup', async () => {
+test('a backup contains every write that its member has acknowledged', async () => {
   const [member] = source.members;
   const client = new RawClient(member?.clientUrl ?? '');
   for (let i = 0; i < 5; i++) {
@@ -257,7 +257,7 @@ test('what a member acknowledged before it was asked is in its backup', async ()
   client.close();
 });
 
-test('files that are cut, damaged or of another kind are refused with a reason and leave nothing', async () => {
+test('truncated, damaged and foreign files are rejected with a reason, and leave no directory', async () => {
   const whole = at('whole');
   await conclavectl('snapshot', 'save', whole, '--endpoints', source.endpoints);
   const bytes = fs.readFileSync(whole);
@@ -293,7 +293,7 @@ test('files that are cut, damaged or of another kind are refused with a reason a
   expect(missing.stderr).toMatch(/no such file/);
 });
 
-test('skip-hash-check takes a file without its sum; its keys are compared all the same', async () => {
+test('--skip-hash-check accepts a file without its checksum, but still verifies the keys', async () => {
   await conclavectl('snapshot', 'save', at('unsummed'), '--endpoints', source.endpoints);
   const bytes = fs.readFileSync(at('unsummed'));
   fs.writeFileSync(at('unsummed'), bytes.subarray(0, bytes.length - 32));
@@ -307,7 +307,7 @@ test('skip-hash-check takes a file without its sum; its keys are compared all th
   expect(fs.existsSync(dataDir)).toBe(false);
 });
 
-test('restore refuses a directory that is not empty, and a wrong description of the cluster', async () => {
+test('restore rejects a non-empty directory and invalid cluster flags', async () => {
   const file = at('for-usage');
   await conclavectl('snapshot', 'save', file, '--endpoints', source.endpoints);
   fs.mkdirSync(at('full'));
@@ -326,7 +326,7 @@ test('restore refuses a directory that is not empty, and a wrong description of 
   expect(fs.existsSync(at('unmade'))).toBe(false);
 });
 
-test('a restored cluster with a raised revision tells old watchers that they are compacted', async () => {
+test('after a restore with a bumped revision, old watches are canceled as compacted', async () => {
   const file = at('bumped');
   await conclavectl('snapshot', 'save', file, '--endpoints', source.endpoints);
   const { revision } = await statusOf(file);
@@ -356,7 +356,7 @@ test('a restored cluster with a raised revision tells old watchers that they are
   }
 });
 
-test('a restore that was killed leaves a directory that no member starts on, and can be done again', async () => {
+test('no member starts on an interrupted restore, and the restore can be repeated', async () => {
   const file = at('for-kill');
   await conclavectl('snapshot', 'save', file, '--endpoints', source.endpoints);
   const dataDir = at('killed');
@@ -373,7 +373,7 @@ test('a restore that was killed leaves a directory that no member starts on, and
   const again = await conclavectl('snapshot', 'restore', file, '--data-dir', dataDir);
   expect(again).toMatchObject({ code: 0 });
   expect(fs.readdirSync(dataDir)).toEqual(['member']);
-  // Killed behind the move of the member, before the end: done again all the same.
+  // A restore that was killed after moving the member directory can be repeated too.
   fs.mkdirSync(join(dataDir, 'restoring'));
   const third = await conclavectl('snapshot', 'restore', file, '--data-dir', dataDir);
   expect([third.code, third.stdout]).toEqual([0, again.stdout]);
@@ -384,7 +384,7 @@ test('a restore that was killed leaves a directory that no member starts on, and
   );
 });
 
-test('a connection that breaks is made again, and the backup goes on where it stopped', async () => {
+test('a save reconnects and resumes after a broken connection', async () => {
   const target = source.members[1]?.clientUrl ?? '';
   const proxy = await cuttingProxy(target, (n) => (n < 3 ? 1_200_000 : Number.POSITIVE_INFINITY));
   try {
@@ -399,7 +399,7 @@ test('a connection that breaks is made again, and the backup goes on where it st
   }
 });
 
-test('a save that was killed is gone on with by the next, or begun anew where its member restarted', async () => {
+test('a killed save is resumed by the next one, or restarted if the member has restarted', async () => {
   const member = source.members[2];
   if (member === undefined) throw new Error('a third member is there');
   const killed = async (): Promise<number> => {

@@ -1,4 +1,4 @@
-/** Backups that members take by themselves: into a directory they share, by whoever leads. */
+/** Scheduled backups, which the leader writes to a shared directory. */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { httpGet, runApp, until } from '../testing/process.js';
 
 jest.setTimeout(90_000);
 
-test('the leader takes them, keeps as many as it was told, and the next leader goes on', async () => {
+test('the leader takes backups and retains the configured number, and the next leader continues', async () => {
   const directory = fs.mkdtempSync(join(tmpdir(), 'conclave-backups-'));
   const flags = ['--backup-dir', directory, '--backup-interval', '1s', '--backup-retention', '2'];
   const cluster = await TestCluster.start({ members: 3, flags });
@@ -33,7 +33,7 @@ test('the leader takes them, keeps as many as it was told, and the next leader g
     );
     expect(files().length).toBeLessThanOrEqual(3);
     expect(tookOf().filter((took) => took > 0)).toHaveLength(1);
-    // A copy: the file itself goes after two more.
+    // Copy the file, because retention deletes it after two more backups.
     const newest = join(cluster.directory, 'newest.backup');
     fs.copyFileSync(join(directory, files().at(-1) ?? ''), newest);
     const status = await runApp('cli', ['snapshot', 'status', newest]);
@@ -53,7 +53,7 @@ test('the leader takes them, keeps as many as it was told, and the next leader g
   }
 });
 
-test('a directory that cannot be written is an error line and a metric, and writes go on', async () => {
+test('an unwritable directory is reported in the log and a metric, and writes continue', async () => {
   const flags = ['--backup-dir', '/proc/no/such', '--backup-interval', '1s'];
   const cluster = await TestCluster.start({ members: 1, flags });
   try {

@@ -1,6 +1,6 @@
 /**
- * Data directories that a member must not start on: the start
- * ends non-zero with one line that says what is wrong; or it starts, and nothing acknowledged is lost.
+ * Starts a member on damaged data directories. It must either exit with an error that describes the
+ * problem, or start without losing an acknowledged write.
  */
 import {
   chmodSync,
@@ -31,7 +31,7 @@ const KEYS = 200;
 const key = encodeUtf8;
 
 const root = mkdtempSync(join(tmpdir(), 'conclave-files-'));
-/** A good data directory of a member that was killed; copied for each test. */
+/** The intact data directory of a killed member. Each test works on a copy. */
 const golden = join(root, 'golden');
 let ports: number[];
 let running: TestProcess[] = [];
@@ -44,7 +44,7 @@ beforeAll(async () => {
   for (let i = 0; i < KEYS; i++) await client.put({ key: key(`k/${i}`), value: key(`v${i}`) });
   client.close();
   await member.stop('SIGTERM');
-  // Some more, which only the log has.
+  // Write more keys, which exist only in the log.
   const again = start(golden);
   await serves(again);
   const more = new RawClient(clientUrl());
@@ -65,11 +65,11 @@ const peerUrl = (which = 0): string => `http://127.0.0.1:${ports[2 * which + 1]}
 
 interface How {
   readonly flags?: readonly string[];
-  /** The user it runs as. */
+  /** The user ID of the process. */
   readonly uid?: number | undefined;
 }
 
-/** `at`: which ports; they are part of who a member is. */
+/** `at` selects the ports, which are part of a member's identity. */
 function start(dataDir: string, at = 0, how: How = {}): TestProcess {
   const args = [
     ...placeFlags({ name: 'm', dataDir, clientUrl: clientUrl(at), peerUrl: peerUrl(at) }),
@@ -84,14 +84,14 @@ function serves(process: TestProcess, at = 0): Promise<void> {
   return healthy({ name: 'the member', clientUrl: clientUrl(at), process });
 }
 
-/** A copy of the good directory, spoilt. */
+/** Copies the intact directory. */
 function copy(name: string): string {
   const target = join(root, name);
   cpSync(golden, target, { recursive: true });
   return target;
 }
 
-/** Starts and must not come up: answers the message of its last line. */
+/** Expects start-up to fail, and returns the message of the last log line. */
 async function refusal(
   dataDir: string,
   at = 0,
@@ -109,7 +109,7 @@ async function refusal(
   return { code: member.exit.code, msg: fatal[0]?.msg ?? '' };
 }
 
-/** Starts, and has every acknowledged key. */
+/** Expects the member to start with every acknowledged key. */
 async function startsWhole(dataDir: string): Promise<TestProcess> {
   const member = start(dataDir);
   await serves(member);
@@ -139,7 +139,7 @@ function flip(file: string, at: number): void {
   writeFileSync(file, bytes);
 }
 
-/** Where the written part of a segment ends. */
+/** Returns the offset at which the written part of a segment ends. */
 function writtenEnd(file: string): number {
   const bytes = readFileSync(file);
   let end = bytes.length;
@@ -147,7 +147,7 @@ function writtenEnd(file: string): number {
   return end;
 }
 
-/** In the middle; between groups lie zeros that mean nothing. */
+/** Returns the offset of a written byte near the middle, avoiding the padding between groups. */
 function somethingWritten(file: string): number {
   const bytes = readFileSync(file);
   let at = Math.floor(writtenEnd(file) / 2);
@@ -155,7 +155,7 @@ function somethingWritten(file: string): number {
   return at;
 }
 
-/** A side file sealed anew, as somebody of another release would write it. */
+/** Changes a side file and updates its checksum, as if another release had written it. */
 function reseal(file: string, change: (fields: Record<string, unknown>) => void): void {
   const fields = JSON.parse(readFileSync(file, 'utf8').split('\n')[0] as string) as Record<
     string,
@@ -166,12 +166,12 @@ function reseal(file: string, change: (fields: Record<string, unknown>) => void)
   writeFileSync(file, `${line}crc32c ${crc32c(key(line)).toString(16).padStart(8, '0')}\n`);
 }
 
-test('the directory as it was left starts, and has everything', async () => {
+test('a member starts on the intact directory with all of its data', async () => {
   await startsWhole(copy('good'));
 });
 
-describe('the directory itself', () => {
-  test('0777 only warns', async () => {
+describe('the data directory', () => {
+  test('mode 0777 only causes a warning', async () => {
     const dir = copy('open');
     chmodSync(dir, 0o777);
     const member = await startsWhole(dir);
@@ -187,7 +187,7 @@ describe('the directory itself', () => {
     await startsWhole(link);
   });
 
-  test('a file in its place is refused', async () => {
+  test('a regular file is rejected', async () => {
     const file = join(root, 'file');
     writeFileSync(file, 'x');
     const { code, msg } = await refusal(file);
@@ -195,15 +195,15 @@ describe('the directory itself', () => {
     expect(msg).toBe(`cannot start: data directory ${file} is not a directory`);
   });
 
-  test('one that cannot be created is refused', async () => {
+  test('a directory that cannot be created is rejected', async () => {
     const { code, msg } = await refusal('/proc/conclave-data');
     expect(code).toBe(1);
     expect(msg).toBe('cannot start: data directory /proc/conclave-data cannot be created');
   });
 
-  test('one that cannot be written is refused', async () => {
+  test('a read-only directory is rejected', async () => {
     const dir = copy('read-only');
-    // Root may write anywhere, so the process is somebody else.
+    // Root ignores permissions, so run as another user.
     const nobody = process.getuid?.() === 0 ? 65_534 : undefined;
     if (nobody === undefined) chmodSync(inMember(dir), 0o500);
     else {
@@ -217,7 +217,7 @@ describe('the directory itself', () => {
     expect(msg).toMatch(/^cannot start: data directory .*read-only is not writable: EACCES: /);
   });
 
-  test('two processes on one directory: the second one is told who has it', async () => {
+  test('a second process on the directory fails and names the owner', async () => {
     const dir = copy('shared');
     const first = await startsWhole(dir);
     const { code, msg } = await refusal(dir, 1);
@@ -228,7 +228,7 @@ describe('the directory itself', () => {
     expect(first.exit).toBeNull();
   });
 
-  test('data of etcd are refused, and the way to move them is named', async () => {
+  test('etcd data is rejected with the migration command', async () => {
     const dir = join(root, 'etcd');
     const etcd = await ReferenceEtcd.start();
     await etcd.client.put({ key: key('a'), value: key('b') });
@@ -242,7 +242,7 @@ describe('the directory itself', () => {
     );
   });
 
-  test('the data of another member of the cluster are refused', async () => {
+  test('the data of another member is rejected', async () => {
     const dir = copy('other');
     const initial = ['--initial-cluster', `m=${peerUrl(1)},n=${peerUrl(0)}`];
     const { code, msg } = await refusal(dir, 1, { flags: initial });
@@ -252,7 +252,7 @@ describe('the directory itself', () => {
     );
   });
 
-  test('other URLs in the flags are no reason to refuse, as at etcd', async () => {
+  test('different URLs in the flags are accepted, as in etcd', async () => {
     const dir = copy('moved');
     const member = start(dir, 1);
     await serves(member, 1);
@@ -308,7 +308,7 @@ describe('side files', () => {
       /member\/state-9 is missing$/,
     ],
   ];
-  test.each(rows)('%s: refused', async (what, spoil, text) => {
+  test.each(rows)('%s is rejected', async (what, spoil, text) => {
     const dir = copy(what.replaceAll(' ', '-'));
     spoil(dir);
     const { code, msg } = await refusal(dir);
@@ -353,7 +353,7 @@ describe('the log', () => {
       /cannot open the WAL of .*: .*/,
     ],
   ];
-  test.each(rows)('%s: refused', async (what, spoil, text) => {
+  test.each(rows)('%s is rejected', async (what, spoil, text) => {
     const dir = copy(`log-${what.replaceAll(' ', '-')}`);
     spoil(dir);
     const { code, msg } = await refusal(dir);
@@ -362,7 +362,7 @@ describe('the log', () => {
     expect(msg).toMatch(text);
   });
 
-  test('with garbage behind its end: a torn tail, which is cut', async () => {
+  test('trailing garbage is truncated as a torn write', async () => {
     const dir = copy('torn');
     const file = segments(dir)[0] as string;
     const bytes = readFileSync(file);
@@ -372,7 +372,7 @@ describe('the log', () => {
     await startsWhole(dir);
   });
 
-  test('without its mark: refused, for a mark that is gone hides a log cut short', async () => {
+  test('a missing mark is rejected, because it could hide a truncated log', async () => {
     const dir = copy('no-mark');
     rmSync(inMember(dir, 'log', 'mark'));
     const { code, msg } = await refusal(dir);
@@ -380,7 +380,7 @@ describe('the log', () => {
     expect(msg).toMatch(/mark/);
   });
 
-  test('with one bad slot in its mark: the other one counts', async () => {
+  test('if one slot of the mark is damaged, the other is used', async () => {
     const dir = copy('bad-mark');
     const file = inMember(dir, 'log', 'mark');
     flip(file, 12);
@@ -401,7 +401,7 @@ describe('the state', () => {
       .filter((name) => name.endsWith('.sst'))
       .map((name) => join(state(dir), name));
 
-  test('gone: refused', async () => {
+  test('a missing state is rejected', async () => {
     const dir = copy('state-gone');
     rmSync(state(dir), { recursive: true });
     const { code, msg } = await refusal(dir);
@@ -409,7 +409,7 @@ describe('the state', () => {
     expect(msg).toMatch(/^cannot start: .*member\/state-1 is missing$/);
   });
 
-  test('a flipped bit in a table: refused', async () => {
+  test('a flipped bit in a table is rejected', async () => {
     const dir = copy('state-flip');
     expect(tables(dir).length).toBeGreaterThan(0);
     for (const table of tables(dir)) flip(table, Math.floor(statSync(table).size / 4));
@@ -420,7 +420,7 @@ describe('the state', () => {
     );
   });
 
-  test('a table cut short: refused', async () => {
+  test('a truncated table is rejected', async () => {
     const dir = copy('state-cut');
     for (const table of tables(dir)) truncateSync(table, Math.floor(statSync(table).size / 2));
     const { code, msg } = await refusal(dir);
@@ -428,7 +428,7 @@ describe('the state', () => {
     expect(msg).toMatch(/^cannot start: (cannot open the state|cannot load the state): /);
   });
 
-  test('a table gone: refused', async () => {
+  test('a missing table is rejected', async () => {
     const dir = copy('state-less');
     for (const table of tables(dir)) rmSync(table);
     const { code, msg } = await refusal(dir);
@@ -436,8 +436,8 @@ describe('the state', () => {
     expect(msg).toMatch(/^cannot start: cannot open the state: /);
   });
 
-  test('one of an older time with a newer log: it starts, from the log', async () => {
-    // Its own write-ahead log is never trusted: without it, nothing is lost.
+  test('an older state is brought up to date from the log', async () => {
+    // The engine's own write-ahead log is never relied on, so deleting it loses nothing.
     const dir = copy('state-wal');
     for (const name of readdirSync(state(dir))) {
       if (name.endsWith('.log')) rmSync(join(state(dir), name));
@@ -453,7 +453,7 @@ describe('the state', () => {
   });
 });
 
-test('a birth that did not finish begins again', async () => {
+test('an unfinished bootstrap starts over', async () => {
   const dir = copy('birth');
   rmSync(inMember(dir, 'identity'));
   writeFileSync(inMember(dir, 'birth'), '');

@@ -1,7 +1,6 @@
 /**
- * Bad inputs to KV: each with its exact answer, asked of a member, of a gateway and of
- * Debian's etcd 3.4.23. Where etcd 3.6 answers otherwise than 3.4, the row says so, and 3.6 is what we
- * answer; where 3.4.23 crashes it is not asked.
+ * Sends invalid KV requests to a member, a gateway and etcd 3.4.23, and checks the exact responses.
+ * Where 3.4 and 3.6 differ, Conclave follows 3.6. Requests that crash 3.4.23 are not sent to it.
  */
 import { encodeUtf8 } from '@conclave/base';
 import {
@@ -85,7 +84,7 @@ function deleteOp(name: string, end: Uint8Array = NONE): RequestOp {
 function txnOp(success: RequestOp[], failure: RequestOp[] = []): RequestOp {
   return { request: { $case: 'requestTxn', requestTxn: { compare: [], success, failure } } };
 }
-/** One operation inside so many transactions. */
+/** Nests one operation in `depth` transactions. */
 function nested(depth: number): RequestOp {
   let op = putOp('deep');
   for (let i = 0; i < depth; i++) op = txnOp([op]);
@@ -470,8 +469,8 @@ test(`a sort by value over ${KEYS} keys`, async () => {
   expect(answers[1]).toEqual(answers[2]);
 });
 
-test('afterwards all live, a bystander was served, and the stores hash alike', async () => {
-  // Fails with the first read that was refused, or not answered within its deadline.
+test('afterwards all processes run, a concurrent reader was served, and the hashes match', async () => {
+  // Rejects if any read failed or exceeded its deadline.
   await bystander.stop();
   const p99 = percentile(bystander.tookMs, 0.99);
   console.log(

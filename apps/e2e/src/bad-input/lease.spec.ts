@@ -1,7 +1,6 @@
 /**
- * Bad inputs to leases, asked of a member, of a gateway and of Debian's etcd 3.4.23.
- *
- * `GRANTS=1000000` for the long run.
+ * Sends invalid and extreme lease requests to a member, a gateway and etcd 3.4.23. Set
+ * `GRANTS=1000000` for a long run.
  */
 import { encodeUtf8 } from '@conclave/base';
 import {
@@ -30,7 +29,7 @@ const OPS_MAX = 128;
 const MIB = 1024 * 1024;
 const INT64_MAX = 2n ** 63n - 1n;
 const TTL_MAX = 9_000_000_000;
-/** Raised to it: one and a half election timeouts. */
+/** Shorter TTLs are raised to one and a half election timeouts. */
 const TTL_MIN = 2;
 const LONG = 100_000;
 
@@ -69,7 +68,7 @@ const keepAlive = (...ids: bigint[]): Ask => {
   };
 };
 
-/** Sends all at once, then closes its side; answers what came back until the stream ended well. */
+/** Sends all keepalives, half-closes the stream, and returns the responses. */
 function keepAlives(world: World, ids: readonly bigint[]): Promise<LeaseKeepAliveResponse[]> {
   const stream = world.client.streamBytes(LeaseService.leaseKeepAlive.path);
   const answers: LeaseKeepAliveResponse[] = [];
@@ -175,7 +174,7 @@ test.each(ROWS)('%s', async (_what, ask, expected) => {
   }
 });
 
-test('garbage on a keep-alive stream ends it and nothing else', async () => {
+test('garbage on a keepalive stream ends only that stream', async () => {
   const outcomes = await Promise.all(
     worlds.all.map(
       (world) =>
@@ -196,7 +195,7 @@ test('garbage on a keep-alive stream ends it and nothing else', async () => {
   }
 });
 
-test(`${KEEP_ALIVES} keep-alives on one stream are all answered, in order`, async () => {
+test(`${KEEP_ALIVES} keepalives on one stream all get responses, in order`, async () => {
   for (const world of worlds.ours) {
     const ids = Array.from({ length: KEEP_ALIVES }, (_, i) =>
       i % 2 === 0 ? 7n : BigInt(10_000_000 + i),
@@ -209,7 +208,7 @@ test(`${KEEP_ALIVES} keep-alives on one stream are all answered, in order`, asyn
   }
 });
 
-test(`${GRANTS} grants, then all of them gone again`, async () => {
+test(`${GRANTS} leases are granted and revoked`, async () => {
   const first = 1_000_000n;
   const grants = async (world: World): Promise<number> => {
     const startMs = performance.now();
@@ -234,7 +233,7 @@ test(`${GRANTS} grants, then all of them gone again`, async () => {
   await worlds.memoryBack(300 * MIB);
 });
 
-test(`a lease with ${ATTACHED} keys is revoked in one revision, and the loop goes on`, async () => {
+test(`a lease with ${ATTACHED} keys is revoked in one revision without blocking the event loop`, async () => {
   const revisions = await Promise.all(
     worlds.all.map(async (world) => {
       await world.client.leaseGrant(40n, LONG);
@@ -268,7 +267,7 @@ async function inParallel(count: number, task: (i: number) => Promise<void>): Pr
   await Promise.all(Array.from({ length: PARALLEL }, worker));
 }
 
-test('a lease of the shortest time ends, and not early', async () => {
+test('a lease with the minimum TTL expires, and not early', async () => {
   for (const world of worlds.ours) {
     const startMs = performance.now();
     await world.client.leaseGrant(50n, -1);
@@ -281,4 +280,4 @@ test('a lease of the shortest time ends, and not early', async () => {
   }
 });
 
-test('afterwards all live and serve', () => worlds.stillWell('after'));
+test('afterwards all processes run and serve requests', () => worlds.stillWell('after'));

@@ -1,7 +1,6 @@
 /**
- * Somebody on the peer port of a running cluster who means ill: no member ends, the
- * cluster goes on serving, and the log of the member says what was refused. Connections, hellos and
- * WebSocket frames here; what goes on inside them in bad-input-raft.spec.ts.
+ * Sends invalid handshakes and WebSocket frames to the peer port. No member may exit, the cluster
+ * must keep serving, and each rejection must be logged. raft.spec.ts covers the frames' payloads.
  */
 import { encodeUtf8 } from '@conclave/base';
 import { type Hello, LINK_FORMAT, encodeLinkFrames } from '@conclave/wire';
@@ -99,7 +98,7 @@ describe('a hello', () => {
       /^cluster ID mismatch/,
     ],
   ];
-  test('that is not for this member is refused by name', async () => {
+  test('that is not meant for this member is rejected with a specific code', async () => {
     for (const [what, path, change, code, text] of other()) {
       const peer = await HostilePeer.open(siege.victim.peerUrl, path);
       peer.hello({ ...siege.honest, ...change });
@@ -109,7 +108,7 @@ describe('a hello', () => {
         what,
         frames: [{ type: 'refusal', code, text: expect.stringMatching(text) }],
       });
-      // The same trouble from the same host is told once.
+      // The same error from the same host is logged only once.
       await siege.logged(`"path":"${path}","code":"${code}"`);
     }
   });
@@ -130,7 +129,7 @@ describe('a hello', () => {
       'bad-hello',
       'expected a handshake, got a ping frame',
     ],
-  ])('%s is refused', async (_what, bytes, code, text) => {
+  ])('%s is rejected', async (_what, bytes, code, text) => {
     const peer = await HostilePeer.open(siege.victim.peerUrl, '/raft');
     peer.send(bytes);
     await until('a refusal', () => peer.frames.length > 0);
@@ -139,20 +138,20 @@ describe('a hello', () => {
     await siege.logged(`"code":"${code}"`);
   });
 
-  test('said twice ends the connection', async () => {
+  test('that is sent twice closes the connection', async () => {
     const peer = await siege.accepted('/raft');
     peer.hello(siege.honest);
     await peer.closed;
   });
 
-  test('replayed on a second connection takes the place of the first, which ends', async () => {
+  test('that is replayed on a second connection replaces the first connection', async () => {
     const first = await siege.accepted('/raft');
     const second = await siege.accepted('/raft');
     await first.closed;
     second.destroy();
   });
 
-  test('that never comes costs a socket for some seconds only', async () => {
+  test('that never arrives holds a socket for only a few seconds', async () => {
     const peers = await Promise.all(
       Array.from({ length: 50 }, () => HostilePeer.open(siege.victim.peerUrl, '/raft')),
     );
@@ -160,7 +159,7 @@ describe('a hello', () => {
   });
 });
 
-test('a page in a browser (Origin) is refused, and so is an unknown path', async () => {
+test('a request with an Origin header or an unknown path is rejected', async () => {
   const page = await HostilePeer.open(
     siege.victim.peerUrl,
     '/raft',
@@ -169,14 +168,14 @@ test('a page in a browser (Origin) is refused, and so is an unknown path', async
   await page.closed;
   expect(page.received.toString()).toMatch(/^HTTP\/1\.1 403 /);
   const nowhere = await HostilePeer.open(siege.victim.peerUrl, '/etc/passwd');
-  // A request for an upgrade that nobody takes is a plain one, so the connection may be used again.
+  // An unhandled upgrade is treated as a plain request, so the connection may stay open.
   await until('it is told', () => nowhere.received.includes('\r\n\r\n'));
   expect(nowhere.received.toString()).toMatch(/^HTTP\/1\.1 404 /);
   expect(nowhere.upgraded).toBe(false);
   nowhere.destroy();
 });
 
-test('a sub-protocol header of 100 KiB is refused', async () => {
+test('a 100 KiB subprotocol header is rejected', async () => {
   const header = `Sec-WebSocket-Protocol: ${'x'.repeat(100 * 1024)}\r\n`;
   const peer = await HostilePeer.open(siege.victim.peerUrl, '/raft', header);
   await peer.closed;
@@ -203,7 +202,7 @@ const FRAMES: [string, Uint8Array[]][] = [
 
 describe.each(['/raft', '/raft/snapshot', '/link'] as PeerPath[])('on %s', (path) => {
   test.each(FRAMES)(
-    '%s ends the connection, before the hello and after it',
+    '%s closes the connection, before and after the hello',
     async (_what, pieces) => {
       const stranger = await HostilePeer.open(siege.victim.peerUrl, path);
       await stranger.raw(...pieces).closed;
@@ -215,7 +214,7 @@ describe.each(['/raft', '/raft/snapshot', '/link'] as PeerPath[])('on %s', (path
   );
 });
 
-test('a flood of pings is bounded: it is answered, or the connection ends', async () => {
+test('a flood of pings gets responses or closes the connection', async () => {
   const peer = await siege.accepted('/raft');
   for (let i = 0; i < 20; i++) peer.raw(repeated(wsFrame(PING, new Uint8Array(100)), 5_000));
   await new Promise((done) => setTimeout(done, 1_000));
@@ -223,6 +222,6 @@ test('a flood of pings is bounded: it is answered, or the connection ends', asyn
   await peer.closed;
 });
 
-test('afterwards nothing is lost, all hash alike, no watch has a gap, and memory is back', async () => {
+test('afterwards no write is lost, the hashes match, the watch has no gap, and memory is released', async () => {
   await siege.judge();
 });

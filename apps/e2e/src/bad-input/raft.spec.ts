@@ -1,6 +1,4 @@
-/**
- * Frames of Raft and snapshots from somebody who knows the protocol and means ill.
- */
+/** Sends invalid Raft frames and snapshots to a member after a valid handshake. */
 import { concatBytes } from '@conclave/base';
 import { type LinkFrame, MessageType, encodeLinkFrames } from '@conclave/wire';
 import { BesiegedCluster } from '../testing/bad-input/impersonated-cluster.js';
@@ -29,7 +27,7 @@ afterAll(async () => {
   await (siege as BesiegedCluster | undefined)?.stop();
 });
 
-describe('a frame of Raft', () => {
+describe('a Raft frame', () => {
   const u64 = (value: bigint): Uint8Array => {
     const out = Buffer.alloc(8);
     out.writeBigUInt64LE(value);
@@ -157,11 +155,11 @@ describe('a frame of Raft', () => {
     ['that is empty', () => new Uint8Array(0), 'raft frame'],
     ['that is a link frame', () => encodeLinkFrames([{ type: 'ping', token: 1 }]), 'raft frame'],
   ];
-  test.each(rows)('%s ends the link, and the log says why', async (_what, bytes, why) => {
+  test.each(rows)('%s closes the link, and the reason is logged', async (_what, bytes, why) => {
     const from = heard();
     const said = (): boolean =>
       siege.victim.process.output.slice(from).includes('after an invalid frame');
-    // The true third member dials again, and may take the place of ours before the frame is read.
+    // The real third member reconnects, and may replace this link before the frame is read.
     for (let attempt = 0; attempt < 10 && !said(); attempt++) {
       const peer = await siege.accepted('/raft');
       peer.send(bytes());
@@ -175,13 +173,13 @@ describe('a frame of Raft', () => {
     expect(line).toContain(why);
   });
 
-  test('above 64 MiB ends the connection before it is read', async () => {
+  test('above 64 MiB closes the connection before it is read', async () => {
     const peer = await siege.accepted('/raft');
     peer.raw(wsFrame(BINARY, new Uint8Array(0), 64 * MIB + 1));
     await peer.closed;
   });
 
-  test('that is well formed and of the past changes nothing', async () => {
+  test('that is well formed but stale changes nothing', async () => {
     const status = new RawClient(siege.victim.clientUrl);
     const before = (await status.status()).raftTerm;
     const peer = await siege.accepted('/raft');
@@ -272,7 +270,7 @@ describe('a snapshot', () => {
     ],
     ['that is a call', () => [encodeLinkFrames([{ type: 'cancel', callId: 1 }])]],
   ];
-  test.each(ROWS)('%s is refused', async (_what, messages) => {
+  test.each(ROWS)('%s is rejected', async (_what, messages) => {
     const peer = await siege.accepted('/raft/snapshot');
     for (const bytes of messages()) peer.send(bytes);
     const refused = (): boolean =>
@@ -281,7 +279,7 @@ describe('a snapshot', () => {
     peer.destroy();
   });
 
-  test('that stops in the middle leaves nothing behind that hurts', async () => {
+  test('that stops halfway does no harm', async () => {
     const peer = await siege.accepted('/raft/snapshot');
     peer.send(encodeLinkFrames([meta()]));
     await until('it is taken', () => peer.frames.some((f) => f.type === 'snapshot-ack'));
@@ -295,6 +293,6 @@ describe('a snapshot', () => {
   }
 });
 
-test('afterwards nothing is lost, all hash alike, no watch has a gap, and memory is back', async () => {
+test('afterwards no write is lost, the hashes match, the watch has no gap, and memory is released', async () => {
   await siege.judge();
 });

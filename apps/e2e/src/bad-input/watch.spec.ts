@@ -1,6 +1,6 @@
 /**
- * Bad inputs to Watch, asked of a member, of a gateway and of Debian's etcd 3.4.23.
- * What etcd 3.6 does otherwise than 3.4 is named in the row, and 3.6 is what we do.
+ * Sends invalid and extreme watch requests to a member, a gateway and etcd 3.4.23. Where 3.4 and
+ * 3.6 differ, Conclave follows 3.6.
  */
 import { encodeUtf8 } from '@conclave/base';
 import { FilterType, type WatchCreateRequest, WatchRequest, WatchService } from '@conclave/wire';
@@ -29,7 +29,7 @@ afterAll(async () => {
   await (worlds as Worlds | undefined)?.stop();
 });
 
-/** One stream of one world, with all it answered; headers left out. */
+/** A watch stream to one target, and its responses without their headers. */
 class Session {
   readonly world: World;
   readonly watch: RawWatch;
@@ -57,13 +57,13 @@ class Session {
     });
   }
 
-  /** Creates the watch by which `silence` tells that nothing more comes. */
+  /** Creates the watch that `silence` uses as a barrier. */
   async fence(): Promise<void> {
     this.watch.create({ key: key('fence'), watchId: FENCE_ID });
     await until('a fence', () => this.#hasFence, 8_000);
   }
 
-  /** Waits for so many answers. */
+  /** Waits for `count` responses. */
   async count(count: number): Promise<void> {
     await until(
       `${count} answers of the ${this.world.name}, got ${JSON.stringify(this.answers).slice(0, 500)}`,
@@ -72,7 +72,7 @@ class Session {
     );
   }
 
-  /** Waits until a write made now has come through: what is not here by then, does not come. */
+  /** Writes a key and waits for its event, after which no earlier response can still arrive. */
   async silence(): Promise<void> {
     this.#fences++;
     await this.world.client.put({ key: key('fence') });
@@ -90,7 +90,7 @@ interface Row {
   readonly what: string;
   readonly play: (session: Session) => void | Promise<unknown>;
   readonly expected: readonly unknown[];
-  /** Of etcd 3.4.23, where it differs; null: not asked. */
+  /** The responses of etcd 3.4.23, if they differ. Null skips etcd. */
   readonly etcd?: readonly unknown[] | null;
 }
 
@@ -105,7 +105,7 @@ const DUPLICATE = {
 };
 const COMPACTED_REASON = 'etcdserver: mvcc: required revision has been compacted';
 
-/** Every world begins with `warm` at 2; then come h/1 to h/4 at 3 to 6, and 4 is compacted. */
+/** Each target has `warm` at revision 2 and h/1 to h/4 at 3 to 6, and is compacted at 4. */
 const ROWS: Row[] = [
   {
     what: 'an empty key is the first key there can be',
@@ -264,7 +264,7 @@ const ROWS: Row[] = [
   },
 ];
 
-test('history for what follows', async () => {
+test('writes the history that the following tests use', async () => {
   for (const world of worlds.all) {
     for (const i of [1, 2, 3, 4]) await world.client.put({ key: key(`h/${i}`), value: key('v') });
     await world.client.compact({ revision: 4 });
@@ -336,7 +336,7 @@ test.each([
   }
 });
 
-test('a revision of 10 MiB comes in fragments back to back, or as one', async () => {
+test('a 10 MiB revision arrives in consecutive fragments, or in one response', async () => {
   for (const world of worlds.all) {
     for (let i = 0; i < 10; i++) {
       await world.client.put({ key: key(`big/${i}`), value: new Uint8Array(MIB).fill(i + 1) });
@@ -399,7 +399,7 @@ test(`${STORM} creates and cancels on one stream`, async () => {
   console.log(`the storm took ${tookMs.join(' and ')} ms`);
 });
 
-test(`a flood of ${STORM} progress requests is answered in order, or in part`, async () => {
+test(`a flood of ${STORM} progress requests gets ordered responses, which may be merged`, async () => {
   for (const world of worlds.ours) {
     const session = new Session(world);
     session.watch.create({ key: key('quiet') });
@@ -414,7 +414,7 @@ test(`a flood of ${STORM} progress requests is answered in order, or in part`, a
   }
 });
 
-test(`${WATCHES} watches on one stream: an event finds its own`, async () => {
+test(`with ${WATCHES} watches on one stream, an event reaches the right watch`, async () => {
   for (const world of worlds.ours) {
     let created = 0;
     const events: number[] = [];
@@ -439,7 +439,7 @@ test(`${WATCHES} watches on one stream: an event finds its own`, async () => {
   await worlds.memoryBack(400 * MIB);
 });
 
-test('a client that never reads costs a bounded amount, and loses nothing if it reads at last', async () => {
+test('a client that does not read uses bounded memory, and loses nothing when it resumes', async () => {
   const writes = 200;
   for (const world of worlds.ours) {
     const lazy = new RawClient(world.client.endpoint);
@@ -462,7 +462,7 @@ test('a client that never reads costs a bounded amount, and loses nothing if it 
     stream.pause();
     stream.write(WatchRequest.encode(request));
     const value = new Uint8Array(256 * 1024).fill(7);
-    // Others are served meanwhile: each write has a deadline.
+    // The deadline of each write checks that other clients are still served.
     for (let i = 0; i < writes; i++) await world.client.put({ key: key('lazy'), value });
     let revision = 0;
     let events = 0;
@@ -483,7 +483,7 @@ test('a client that never reads costs a bounded amount, and loses nothing if it 
   await worlds.memoryBack(500 * MIB);
 });
 
-test('a client that takes 4 MiB a message, as most do, catches up on more than that', async () => {
+test('a client with the usual 4 MiB message limit catches up on a larger history', async () => {
   const value = Buffer.alloc(600_000, 65);
   for (const world of worlds.ours) {
     let first = 0;
@@ -510,4 +510,4 @@ test('a client that takes 4 MiB a message, as most do, catches up on more than t
   }
 });
 
-test('afterwards all live and serve', () => worlds.stillWell('after'));
+test('afterwards all processes run and serve requests', () => worlds.stillWell('after'));

@@ -1,6 +1,6 @@
 /**
- * Bytes that no client library would send, as requests to KV: each with its exact
- * answer, asked of a member, of a gateway and of Debian's etcd 3.4.23. None of them changes anything.
+ * Sends malformed protobuf to the KV service of a member, a gateway and etcd 3.4.23, and checks the
+ * exact responses. None of the requests changes the store.
  */
 import { encodeUtf8 } from '@conclave/base';
 import { KvService, MaintenanceService } from '@conclave/wire';
@@ -191,7 +191,7 @@ test.each(WIRES.map((row) => [row.what, row] as const))('%s', async (_what, row)
   }
 });
 
-test('the largest inputs, again and again, leave no memory behind', async () => {
+test('repeating the largest inputs leaks no memory', async () => {
   const empties = repeated(Uint8Array.of(0x12, 0), 1_000_000);
   for (let round = 0; round < 5; round++) {
     for (const world of worlds.ours) {
@@ -203,8 +203,8 @@ test('the largest inputs, again and again, leave no memory behind', async () => 
   await worlds.memoryBack(400 * MIB);
 });
 
-test('afterwards all live, a bystander was served, and the stores hash alike', async () => {
-  // Fails with the first read that was refused, or not answered within its deadline.
+test('afterwards all processes run, a concurrent reader was served, and the hashes match', async () => {
+  // Rejects if any read failed or exceeded its deadline.
   await bystander.stop();
   const p99 = percentile(bystander.tookMs, 0.99);
   console.log(`bystander: ${bystander.tookMs.length} reads, p99 ${p99.toFixed(1)} ms`);

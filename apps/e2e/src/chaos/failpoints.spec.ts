@@ -1,8 +1,9 @@
 /**
- * Every failpoint of the test build: a member of three panics there under load, is started again, and
- * nothing is lost; all members hash alike.
+ * Crashes one of three members at a failpoint under load and restarts it. No write may be lost, and
+ * all hashes must match.
  *
- * `ONLY=walBeforeSync,afterCommit` for some; a few without `ALL=1`, since each takes seconds.
+ * Each failpoint takes seconds, so only a few run by default. Set `ALL=1` to run all of them, or
+ * `ONLY=walBeforeSync,afterCommit` to choose.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Random } from '@conclave/base';
@@ -15,7 +16,7 @@ import { httpGet, run, tool, until } from '../testing/process.js';
 const SEED = seedOf(process.env);
 const HIT_MS = 40_000;
 const PANIC_EXIT_CODE = 2;
-/** Small segments and a log that is cut soon: segments go, and a member that was away needs a snapshot. */
+/** Small segments and early log truncation, so that a member that was down needs a snapshot. */
 const FLAGS = [
   ...['--log-segment-bytes', '65536'],
   ...['--snapshot-count', '100'],
@@ -23,7 +24,7 @@ const FLAGS = [
   ...['--experimental-compaction-batch-limit', '10'],
 ];
 
-/** Hit by a member that gets a snapshot. */
+/** The failpoints that a member reaches while it receives a snapshot. */
 const OF_SNAPSHOTS = [
   'raftBeforeSaveSnap',
   'raftAfterSaveSnap',
@@ -79,11 +80,11 @@ async function bundleFailpoints(): Promise<void> {
   if (built.code !== 0) throw new Error(`bundle: ${built.stderr}`);
 }
 
-/** Like a rig for etcd: over HTTP, from outside. */
+/** Enables a failpoint over HTTP, as etcd's test tools do. */
 async function arm(m: MemberSlot, name: string, terms: string): Promise<void> {
   const url = `http://${m.failpoints}/${name}`;
   const answer = await fetch(url, { method: 'PUT', body: terms }).catch(() => null);
-  // The very answer may be lost if the failpoint is hit at once.
+  // The response can be lost if the failpoint triggers immediately.
   if (answer !== null) expect(answer.status).toBe(204);
 }
 
@@ -103,19 +104,19 @@ async function victimOf(cluster: TestCluster, name: string): Promise<MemberSlot>
   await until('a leader', async () => (leader = await cluster.leader()) !== null);
   const follower = cluster.members.find((m) => m !== leader) as MemberSlot;
   if (name === 'raftBeforeLeaderSend') return leader as unknown as MemberSlot;
-  // The leader's answer tells who was added.
+  // The test needs the leader's response, which names the added member, so crash a follower.
   if (name === 'raftBeforeFollowerSend' || OF_MEMBERSHIP.includes(name)) return follower;
   return world.random.pick([leader as unknown as MemberSlot, follower]);
 }
 
-/** What brings a member to this point. */
+/** Sends the requests that make a member reach the failpoint. */
 async function provoke(name: string): Promise<void> {
   if (OF_COMPACTIONS.includes(name)) await world.compact(20);
-  // Refused for some seconds after a member came back.
+  // Membership changes are rejected for a few seconds after a member restarts.
   if (OF_MEMBERSHIP.includes(name) && learnerId === null) await learnerComes();
 }
 
-/** A learner that is never started comes; its id in hex. */
+/** Adds a learner that is never started, and records its ID in hex. */
 async function learnerComes(): Promise<void> {
   const door = world.cluster.gateways[0]?.clientUrl as string;
   const added = await etcdctl(door.replace('http://', ''), [
@@ -138,7 +139,7 @@ async function learnerGoes(): Promise<void> {
 const lives = wanted.filter((name) => !OF_SNAPSHOTS.includes(name));
 if (lives.length > 0) {
   test.each(lives)(
-    'a member that panics at %s comes back, and nothing is lost',
+    'a member that panics at %s recovers without data loss',
     async (name) => {
       const victim = await victimOf(world.cluster, name);
       await arm(victim, name, OF_MEMBERSHIP.includes(name) ? 'panic' : '3*off->panic');
@@ -160,13 +161,13 @@ if (lives.length > 0) {
 const ofSnapshots = wanted.filter((name) => OF_SNAPSHOTS.includes(name));
 if (ofSnapshots.length > 0) {
   test.each(ofSnapshots)(
-    'a member that panics at %s while it gets a snapshot comes back, and nothing is lost',
+    'a member that panics at %s while receiving a snapshot recovers without data loss',
     async (name) => {
       const victim = await victimOf(world.cluster, 'raftBeforeFollowerSend');
       let panicked = false;
       for (let i = 0; i < 4 && !panicked; i++) {
         await victim.process.stop('SIGKILL');
-        // Until the others have cut their logs behind what it has.
+        // Wait until the other members have truncated their logs past the victim's last entry.
         await pause(12_000);
         world.cluster.startMember(victim, [], { GOFAIL_FAILPOINTS: `${name}=panic` });
         panicked = await endedByPanic(victim, name, 8_000);
@@ -179,7 +180,7 @@ if (ofSnapshots.length > 0) {
   );
 }
 
-test('raftDropPeer cuts the links to the members it names, and DELETE heals them', async () => {
+test('raftDropPeer cuts the links to the named members, and DELETE restores them', async () => {
   const { cluster } = world;
   const ids = await memberIds(cluster.endpoints);
   const leader = await victimOf(cluster, 'raftBeforeLeaderSend');
@@ -187,7 +188,7 @@ test('raftDropPeer cuts the links to the members it names, and DELETE heals them
   const names = others.map((m) => ids.get(m.name)).join();
   const sinceMs = world.mark();
   await arm(leader, 'raftDropPeer', `return("${names}")`);
-  // Alone it can neither lead nor serve; the others go on.
+  // The isolated member can neither lead nor serve. The others continue.
   await until('another leader', async () => {
     const now = await cluster.leader();
     return now !== null && now !== leader;
@@ -202,7 +203,7 @@ test('raftDropPeer cuts the links to the members it names, and DELETE heals them
   await world.settle();
 }, 60_000);
 
-test('sleep holds a member up, and nothing is lost', async () => {
+test('a sleep failpoint delays a member without data loss', async () => {
   const victim = await victimOf(world.cluster, 'raftBeforeLeaderSend');
   await arm(victim, 'walBeforeSync', '5*sleep(400)->off');
   const url = `http://${victim.failpoints}/walBeforeSync/count`;
@@ -210,7 +211,7 @@ test('sleep holds a member up, and nothing is lost', async () => {
   await world.settle();
 }, 60_000);
 
-test('the whole load was answered honestly', async () => {
+test('the complete history passes the checker', async () => {
   const totals = await world.finish();
   console.log(`${totals.writes} writes, ${totals.reads} reads judged`);
 }, 90_000);

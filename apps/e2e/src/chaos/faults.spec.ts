@@ -1,6 +1,6 @@
 /**
- * A short run of the faults that matter most; `npm run chaos` has all of them, for as long as one likes.
- * Each run judges every answer, every watch, the leases and the hashes of all members.
+ * A short run of the most important faults; `npm run chaos` offers all of them. Each run checks
+ * every response, every watch, the leases and the hashes of all members.
  */
 import { seedOf } from '@conclave/testkit';
 import { FAULT_NAMES, reportLines, runChaos } from '../testing/chaos/run.js';
@@ -25,13 +25,13 @@ test.each([
     const report = await runChaos(options).catch((error: Error) => {
       throw new Error(`SEED=${SEED}: ${error.message}\n${lines.join('\n')}`);
     });
-    // Without gcc there is no fault below the disk.
+    // Disk faults are skipped if gcc is missing.
     console.log(typeof report === 'string' ? report : reportLines(options, report).join('\n'));
     if (typeof report !== 'string') expect(report.writes).toBeGreaterThan(0);
   },
   TEST_MS,
 );
 
-test('the menu has every fault once', () => {
+test('fault names are unique', () => {
   expect(new Set(FAULT_NAMES).size).toBe(FAULT_NAMES.length);
 });

@@ -1,4 +1,4 @@
-/** The judge of recorded histories, on small histories with one planted fault each. */
+/** Tests the history checker on small histories, each with one violation. */
 import { HistoryJudge, PAIR, type SeenKey } from '../testing/chaos/history-checker.js';
 
 const kv = (key: string, value: string, mod: number, version = 1, create = mod): SeenKey => ({
@@ -15,7 +15,7 @@ const put = (key: string, value: string, version = 1, createRevision = 0) => ({
   createRevision,
 });
 
-/** Two writes of a key, at 2 and 3, acknowledged and shown. */
+/** Records two acknowledged writes of a key, at revisions 2 and 3, and their events. */
 function twoWrites(): HistoryJudge {
   const judge = new HistoryJudge(1);
   for (const revision of [2, 3]) {
@@ -32,7 +32,7 @@ function faultsOf(judge: HistoryJudge): string {
   return judge.faults.join('\n');
 }
 
-test('an honest history has no fault', () => {
+test('accepts a correct history', () => {
   const judge = twoWrites();
   const read = judge.ask('get k');
   judge.read(read, ['k', 'none'], { header: 3, at: 3, found: [kv('k', 'v#1', 3, 2, 2)] }, false);
@@ -44,21 +44,21 @@ test('an honest history has no fault', () => {
   expect(faultsOf(judge)).toBe('');
 });
 
-test('an acknowledged write that is not there is lost', () => {
+test('detects a lost write', () => {
   const judge = twoWrites();
   const asked = judge.ask('put lost');
   judge.wrote(asked, judge.tag(asked), 3);
   expect(faultsOf(judge)).toContain('put lost (#2) was acknowledged at 3, but is lost');
 });
 
-test('an answer ahead of all watches is a fault', () => {
+test('detects a response that is ahead of all watches', () => {
   const judge = twoWrites();
   const asked = judge.ask('put ahead');
   judge.wrote(asked, judge.tag(asked), 9);
   expect(faultsOf(judge)).toContain('put ahead answers revision 9; the watches end at 3');
 });
 
-test('a write applied twice is a fault, acknowledged or not', () => {
+test('detects a write that was applied twice, whether or not it was acknowledged', () => {
   const judge = twoWrites();
   const tag = judge.tag(judge.ask('put twice'));
   judge.events('w', 4, [put('a', `v#${tag}`, 1, 4)], 0);
@@ -66,14 +66,14 @@ test('a write applied twice is a fault, acknowledged or not', () => {
   expect(faultsOf(judge)).toContain('was applied at 4 and again at 5');
 });
 
-test('a read older than what was shown before it was asked is stale', () => {
+test('detects a stale read', () => {
   const judge = twoWrites();
   const read = judge.ask('get k');
   judge.read(read, ['k'], { header: 2, at: 2, found: [kv('k', 'v#0', 2)] }, false);
   expect(faultsOf(judge)).toBe('stale: get k answers revision 2, seen before 3');
 });
 
-test('a read of a value that was not there at its revision is wrong, stale or not', () => {
+test('detects a wrong value, even in a serializable read', () => {
   const judge = twoWrites();
   const read = judge.ask('get k');
   judge.read(read, ['k'], { header: 2, at: 2, found: [kv('k', 'v#1', 3, 2, 2)] }, true);
@@ -81,7 +81,7 @@ test('a read of a value that was not there at its revision is wrong, stale or no
   expect(faultsOf(judge)).toMatch(/found v#1 of 3 for k at 2.*\n.*found nothing for k at 3/);
 });
 
-test('a write that lands before what was seen when it was asked breaks real time', () => {
+test('detects a write that violates real-time order', () => {
   const judge = new HistoryJudge(1);
   const early = judge.tag(judge.ask('put a'));
   judge.read(judge.ask('get'), [], { header: 7, at: 7, found: [] }, false);
@@ -91,7 +91,7 @@ test('a write that lands before what was seen when it was asked breaks real time
   expect(judge.faults).toEqual([`write #${late} of b is at 3; 7 was seen before it was asked`]);
 });
 
-test('watches that disagree, skip or make no sense are found', () => {
+test('detects watches that disagree, skip a revision or are inconsistent', () => {
   const judge = twoWrites();
   judge.events('other', 3, [put('k', 'x#1', 2, 2)], 0);
   judge.events('w', 5, [put('k', 'v#0', 9, 2)], 0);
@@ -103,7 +103,7 @@ test('watches that disagree, skip or make no sense are found', () => {
   ]);
 });
 
-test('a counter that skips, a torn transaction and an early expiry are found', () => {
+test('detects a skipped increment, a torn transaction and an early expiry', () => {
   const judge = new HistoryJudge(1);
   const tag = (): number => judge.tag(judge.ask('write'));
   judge.events('w', 2, [put('counter/0', `1#${tag()}`, 1, 2)], 0);

@@ -1,8 +1,8 @@
 /**
- * kill -9 on a random process, again and again, under writes; after each: nothing acknowledged is lost
- * or applied twice, all members hash alike, no watch has a gap or a duplicate.
+ * Repeatedly kills a random process under load. After each round, no acknowledged write may be lost
+ * or applied twice, all hashes must match, and no watch may have a gap or a duplicate.
  *
- * `ROUNDS=200 SEED=1` for the long run; a few rounds without.
+ * Set `ROUNDS=200 SEED=1` for a long run.
  */
 import { Random } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
@@ -23,14 +23,14 @@ import { until } from '../testing/process.js';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 6);
 const SEED = seedOf(process.env);
-/** Every so many rounds, and at the end, the store is compared with a real etcd. */
+/** The store is compared with etcd at this interval and at the end. */
 const REFERENCE_ROUNDS = 20;
 const RESTART_MS = 500;
 const RESUME_MS_MAX = 10_000;
 
 jest.setTimeout(120_000 + ROUNDS * 20_000);
 
-test(`${ROUNDS} rounds of kill -9 lose nothing, double nothing, and no watch has a gap`, async () => {
+test(`${ROUNDS} rounds of kill -9 lose no write, apply none twice and leave no gap in a watch`, async () => {
   const random = new Random(SEED);
   console.log(`seed ${SEED}, ${ROUNDS} rounds`);
   const cluster = await TestCluster.start({ members: 3, gateways: 2 });
@@ -124,8 +124,8 @@ async function isLeader(member: MemberSlot): Promise<boolean> {
 }
 
 /**
- * Kills, starts again after half a second, waits until all are well. Answers how long it took until a
- * write that began after the kill was acknowledged, through a gateway that lives.
+ * Kills a process, restarts it after half a second, and waits for recovery. Returns the time until
+ * a running gateway acknowledged a write that was sent after the kill.
  */
 async function killOnce(
   cluster: TestCluster,

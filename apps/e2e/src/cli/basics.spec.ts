@@ -1,13 +1,11 @@
-/**
- * The bundle of `conclavectl` as a process: exit codes, pipes, and a member that runs.
- */
+/** Runs the `conclavectl` bundle as a process, to check exit codes and pipes. */
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { type Ran, bundle, run, runApp } from '../testing/process.js';
 
 const conclavectl = (...args: string[]): Promise<Ran> => runApp('cli', args);
 
 describe('conclavectl', () => {
-  it('tells its version and its help', async () => {
+  it('prints its version and help', async () => {
     const version = await conclavectl('version');
     expect(version).toMatchObject({ code: 0, stderr: '' });
     expect(version.stdout).toMatch(/^conclavectl version: \d+\.\d+\.\d+\nAPI version: 3\.\d+\n$/);
@@ -16,7 +14,7 @@ describe('conclavectl', () => {
     );
   });
 
-  it('ends with 2 on wrong usage and 1 on trouble, and says why on standard error', async () => {
+  it('exits with 2 on a usage error and 1 on a failure, and prints the reason to stderr', async () => {
     const usage = await conclavectl('log', 'dump');
     expect(usage).toMatchObject({ code: 2, stdout: '' });
     expect(usage.stderr).toContain('--data-dir is required');
@@ -25,7 +23,7 @@ describe('conclavectl', () => {
     expect(trouble.stderr).toContain('/nowhere/member/identity');
   });
 
-  it('dumps the log of a running member, also to a reader that leaves', async () => {
+  it('dumps the log of a running member, even if the reader closes the pipe', async () => {
     const cluster = await TestCluster.start({ members: 1 });
     try {
       for (let i = 0; i < 20; i++) await cluster.etcdctl(['put', `key-${i}`, 'x'.repeat(20_000)]);

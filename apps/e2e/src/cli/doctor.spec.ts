@@ -1,4 +1,4 @@
-/** `conclavectl doctor`: what it can find is brought about for real, and has to be told. */
+/** Creates each condition that `conclavectl doctor` detects, and checks that it is reported. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Random, encodeUtf8 } from '@conclave/base';
@@ -54,7 +54,7 @@ async function examined(endpoints: string): Promise<{ code: number | null; found
   return { code: ran.code, found: (JSON.parse(ran.stdout) as { findings: Finding[] }).findings };
 }
 
-/** The finding, once it is there. */
+/** Waits until doctor reports the finding. */
 async function finding(endpoints: string, code: string): Promise<Finding> {
   let found: Finding | undefined;
   await until(
@@ -78,7 +78,7 @@ function clientOf(endpoint: string): RawClient {
   return client;
 }
 
-/** Overwrites some keys until the quota refuses it: nearly all that is stored is history. */
+/** Overwrites a few keys until the quota is exceeded, so that most of the data is history. */
 async function fill(client: RawClient): Promise<void> {
   const value = new Uint8Array(MIB / 4).fill(7);
   for (let i = 0; ; i++) {
@@ -88,7 +88,7 @@ async function fill(client: RawClient): Promise<void> {
   }
 }
 
-/** Runs what doctor says, as a user would who takes it over; then keys can be written again. */
+/** Runs the commands that doctor suggests, and checks that writes succeed again. */
 async function cured(endpoints: string, { cure }: Finding, client: RawClient): Promise<void> {
   const [commands = ''] = cure.split(';');
   const script = `conclavectl() { '${process.execPath}' '${bundle('cli')}' "$@"; }; ${commands}`;
@@ -99,7 +99,7 @@ async function cured(endpoints: string, { cure }: Finding, client: RawClient): P
   expect(await codesOf(endpoints)).not.toContain('no-space');
 }
 
-test('members that die, one after the other, and a leader that changes often', async () => {
+test('reports failed members and frequent leader changes', async () => {
   const cluster = await start({ members: 3 });
   const [first, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const well = await examined(cluster.endpoints);
@@ -112,7 +112,7 @@ test('members that die, one after the other, and a leader that changes often', a
   }
   await finding(cluster.endpoints, 'leader-changes');
   await third.process.stop('SIGKILL');
-  // One endpoint is enough: the others are known by the list of members.
+  // One endpoint is enough, because the member list supplies the others.
   const down = await finding(address(first), 'member-down');
   expect(down).toMatchObject({
     level: 'trouble',
@@ -132,7 +132,7 @@ test('members that die, one after the other, and a leader that changes often', a
   expect(none).toMatchObject({ code: TROUBLE, found: [{ code: 'no-answer' }] });
 });
 
-test('a member that was never started, a learner left over, and an even number of voters', async () => {
+test('reports an unstarted member, a leftover learner and an even number of voters', async () => {
   const cluster = await start({ members: 1 });
   const [first] = cluster.members as [MemberSlot];
   expect(await codesOf(address(first))).toContain('one-member');
@@ -158,7 +158,7 @@ test('a member that was never started, a learner left over, and an even number o
   expect((await examined(address(first))).code).toBe(WARNINGS);
 });
 
-test('a quota that is used up: by which prefix, and the commands that help', async () => {
+test('reports an exhausted quota with the largest prefix and the recovery commands', async () => {
   const flags = ['--quota-backend-bytes', String(6 * MIB), '--enable-debug-top'];
   const cluster = await start({ members: 1, flags });
   const client = clientOf(cluster.endpoints);
@@ -193,7 +193,7 @@ test('a migration target rejects writes until the switch', async () => {
   expect(await codesOf(endpoints)).not.toContain('migrating');
 });
 
-test('an etcd is examined, too, by what it tells', async () => {
+test('examines an etcd cluster too', async () => {
   const etcd = await StockEtcd.start(1, ['--quota-backend-bytes', String(16 * MIB)]);
   open.push(() => etcd.remove());
   expect((await examined(etcd.endpoints)).code).toBe(FINE);
@@ -204,7 +204,7 @@ test('an etcd is examined, too, by what it tells', async () => {
   await cured(etcd.endpoints, full, client);
 });
 
-test('a member that is cut off from its peers, but not from us', async () => {
+test('reports a member that the client can reach but its peers cannot', async () => {
   const cluster = await start({ members: 3, proxied: new Random(1) });
   for (const other of ['m1', 'm2']) {
     cluster.mesh.set('m3', other, { blocked: true });
@@ -215,7 +215,7 @@ test('a member that is cut off from its peers, but not from us', async () => {
   expect(cut.cure).toContain(cluster.members[0]?.peerUrl);
 });
 
-test('an address that leads nowhere', async () => {
+test('reports an unreachable endpoint', async () => {
   const cluster = await start({ members: 1 });
   const [member] = cluster.members as [MemberSlot];
   const [port] = await freePorts(1);
@@ -226,7 +226,7 @@ test('an address that leads nowhere', async () => {
   expect(dead.what).toContain(`http://127.0.0.1:${port}`);
 });
 
-test('a member with other data than the rest, without an alarm and by one', async () => {
+test('reports a member whose data differs, with and without an alarm', async () => {
   const [cluster, last, client] = await damagedCluster();
   open.push(() => cluster.stop());
   open.push(() => client.close());
@@ -241,7 +241,7 @@ test('a member with other data than the rest, without an alarm and by one', asyn
   expect(corrupt.what).toContain('CORRUPT alarm is active: the data on m1 differs');
 });
 
-test('builds that differ, and a disk that is slow', async () => {
+test('reports mixed builds and a slow disk', async () => {
   const bundles = tool('build/bundle.ts');
   for (const args of [['--feature-max', '0'], ['--failpoints']]) {
     const built = await run(process.execPath, [...bundles, ...args], { timeoutMs: 60_000 });
@@ -290,7 +290,7 @@ onLinux('a single member with a stalled disk still leads, but rejects writes', a
   expect(stalled).toMatchObject({ level: 'trouble', rejectsWrites: 'cluster' });
 });
 
-test('a certificate that ends soon, and who may not look', async () => {
+test('reports an expiring certificate and missing permissions', async () => {
   const pair = await SecurePair.start(startNode);
   open.push(() => pair.stop());
   const doctor = (...args: string[]): Promise<Ran> => pair.conclavectl(['doctor', ...args]);

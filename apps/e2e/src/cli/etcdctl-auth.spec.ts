@@ -1,6 +1,6 @@
 /**
- * `conclavectl user`, `role` and `auth` beside etcdctl, each with a server of its own that speaks TLS: the same
- * words in the same order give the same outputs and exit codes.
+ * Compares `conclavectl user`, `role` and `auth` with etcdctl, each against its own TLS server. The
+ * same commands must produce the same output and exit codes.
  */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { SecurePair, startEtcd, startNode } from '../testing/tls/secure-server.j
 
 jest.setTimeout(120_000);
 
-/** Ids differ, etcdctl logs on standard error, and asks where we do not: on standard output. */
+/** Masks IDs, etcdctl's log lines on stderr, and the prompts that only etcdctl prints to stdout. */
 function shown({ code, stdout, stderr }: Ran): Ran {
   return {
     code,
@@ -34,7 +34,7 @@ describe.each([
     await pair?.stop();
   });
 
-  /** `line`: words between blanks; `''` is an empty one. */
+  /** `line` holds space-separated arguments, in which `''` is an empty argument. */
   async function same(line: string, input = '', variables = {}): Promise<Ran> {
     const args = line.split(' ').map((word) => (word === "''" ? '' : word));
     const theirs = await pair.etcdctl(args, input, variables);
@@ -47,7 +47,7 @@ describe.each([
     for (const line of lines.trim().split('\n')) await same(line.trim());
   }
 
-  test('users, roles and permissions come, are shown, and go', async () => {
+  test('users, roles and permissions are added, listed and deleted', async () => {
     expect((await same('user list')).stdout).toBe('');
     expect((await same('user add ann:secret')).stdout).toBe('User ann created\n');
     await all(`
@@ -99,7 +99,7 @@ describe.each([
       role list -w json`);
   });
 
-  test('what is said wrongly is refused with the same words and exit codes', async () => {
+  test('invalid commands fail with the same messages and exit codes', async () => {
     await all(`
       user add
       user add a b
@@ -129,7 +129,7 @@ describe.each([
       role get reader -w table`);
   });
 
-  test('passwords come from the input, or are asked for twice', async () => {
+  test('passwords are read from stdin, or prompted for twice', async () => {
     await same('user add line --interactive=false', 'from-a-line\nmore\n');
     await same('user add empty --interactive=false');
     await same('user add asked', 'one\none\n');
@@ -140,7 +140,7 @@ describe.each([
     await same('user list');
   });
 
-  test('on a terminal the questions are the same, and the answers are not seen', async () => {
+  test('a terminal shows the same prompts and does not echo the passwords', async () => {
     for (const answers of [['hidden', 'hidden'], ['hidden', 'other'], ['']]) {
       const [theirs, own] = await pair.typed(['user', 'passwd', 'asked'], answers);
       expect({ answers, ...own }).toEqual({ answers, ...theirs });
@@ -149,7 +149,7 @@ describe.each([
     }
   });
 
-  test('once authentication is on, who asks is who was named', async () => {
+  test('with authentication enabled, commands run as the named user', async () => {
     await same('auth enable');
     await same('user list --user ann:secret');
     await all(`
@@ -183,7 +183,7 @@ describe.each([
     expect((await same('user list')).code).toBe(0);
   });
 
-  test('a password is in no error, and not in the list of processes', async () => {
+  test('a password appears neither in errors nor in the process list', async () => {
     for (const args of [
       ['user', 'add', 'x', '--new-user-pasword=secret-1'],
       ['user', 'list', '-psecret-1'],
@@ -195,7 +195,7 @@ describe.each([
       expect(ran.stdout + ran.stderr).not.toContain('secret');
     }
     const asking = ['user', 'passwd', 'ann', '--user=root:secret-2', '--interactive=false'];
-    // It waits for a password that nobody types.
+    // The process waits for a password that is never typed.
     const waiting = spawn(process.execPath, [bundle('cli'), ...asking], { stdio: 'pipe' });
     try {
       await until('its words are gone', () => {

@@ -1,24 +1,24 @@
 /**
- * The verbs of a cluster's upkeep and of its users: conclavectl beside etcdctl. Standard output and exit code must be
- * equal in every form, against two etcds and against two members of ours.
+ * Compares the maintenance, membership and user subcommands of conclavectl with etcdctl. Stdout and
+ * exit codes must match in every output format, against both etcd and Conclave.
  */
 import { CtlPair, type StoreKind, etcdctlMinor, masked, told } from '../testing/etcd/ctl-pair.js';
 import { type Ran, run } from '../testing/process.js';
 
 jest.setTimeout(300_000);
 
-/** What etcdctl 3.4 to 3.6 cannot do yet is judged where a newer one is in PATH. */
+/** Features that etcdctl 3.4 to 3.6 lack are checked only if a newer one is on PATH. */
 const minor = etcdctlMinor();
 const FORMS = ['simple', 'json', 'fields', 'table', 'protobuf'];
 
-/** Columns that `endpoint status` and `hashkv` have had since 3.6, by their places. */
+/** Indexes of the columns that etcdctl 3.6 added to `endpoint status` and `hashkv`. */
 const NEW_CELLS = { status: new Set([3, 5, 6, 7, 14, 15]), hashkv: new Set([2]) };
 const NEW_FIELDS =
   /^"(StorageVersion|DBSizeInUse|DBSizeQuota|DowngradeTargetVersion|DowngradeEnabled|HashRevision)" : .*\n/gm;
 const NEW_JSON =
   /,"(storageVersion|dbSizeQuota|hash_revision|downgradeInfo)":("[^"]*"|\d+|\{[^}]*\})/g;
 
-/** As a present etcdctl prints it, in the form of the one in PATH. */
+/** Converts the output of a current etcdctl to the format of the one on PATH. */
 function inItsVersion(text: string, line: string): string {
   if (minor >= 6) return text;
   const fresh = /endpoint (status|hashkv)/.exec(line)?.[1] as keyof typeof NEW_CELLS | undefined;
@@ -34,8 +34,7 @@ function inItsVersion(text: string, line: string): string {
 }
 
 /**
- * Every call takes its time, sizes grow, a column is as wide as what is in it, and etcdctl 3.4 says some
- * things twice.
+ * Masks durations, sizes and column widths, and removes the lines that etcdctl 3.4 prints twice.
  */
 function timeless(text: string): string {
   return text
@@ -47,7 +46,7 @@ function timeless(text: string): string {
     .replace(/^"RaftTerm" : \d+\n(?="RaftApplied)/gm, '');
 }
 
-describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (kind) => {
+describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (kind) => {
   let pair: CtlPair;
 
   beforeAll(async () => {
@@ -55,11 +54,14 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
   });
   afterAll(() => pair?.stop());
 
-  /** At one and the same store, for what changes nothing there: every byte but those of a time. */
+  /**
+   * Runs a read-only command with both programs on one server, and compares all output except
+   * times.
+   */
   async function reads(line: string): Promise<void> {
     const env = { ETCDCTL_ENDPOINTS: pair.endpoints[1] };
     const [theirs, own] = await pair.both(line.split(' '), '', env);
-    // Etcdctl 3.4 breaks on an answer of etcd 3.4 without a header.
+    // etcdctl 3.4 panics on an etcd 3.4 response that has no header.
     if (theirs.stderr.startsWith('panic: ')) return;
     const shown = ({ code, stdout, stderr }: Ran, text: string): object => {
       return { line, code, stdout: timeless(text || stdout), stderr: told(stderr) };
@@ -71,7 +73,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     expect(shown(own, inItsVersion(own.stdout, line))).toEqual(shown(theirs, drawn));
   }
 
-  /** Each at a store of its own. */
+  /** Runs the commands with each program on its own server. */
   async function writes(lines: string): Promise<void> {
     for (const line of lines.trim().split(/\s*\n\s*/)) {
       const [theirs, own] = await pair.both(line.split(' '));
@@ -82,11 +84,11 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     }
   }
 
-  test('members, endpoints and alarms are told as etcdctl tells them, in every form', async () => {
+  test('members, endpoints and alarms are printed as by etcdctl, in every format', async () => {
     for (const verb of ['member list', 'alarm list', 'endpoint status', 'endpoint hashkv']) {
       for (const form of FORMS) await reads(`${verb} -w ${form}`);
     }
-    // Etcdctl 3.4 tells the simple form on standard error.
+    // etcdctl 3.4 prints the simple format to stderr.
     const forms = minor < 5 ? FORMS.filter((form) => form !== 'simple') : FORMS;
     for (const form of forms) await reads(`endpoint health -w ${form}`);
     await reads('endpoint status --cluster');
@@ -94,7 +96,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     if (minor >= 6) await reads('member list --hex -w fields');
   });
 
-  test('alarms, compaction and defragmentation end as with etcdctl', async () => {
+  test('alarms, compaction and defragmentation give the same results as with etcdctl', async () => {
     const env = { ETCDCTL_API: '3' };
     for (const endpoint of pair.endpoints) {
       for (const value of '1234')
@@ -114,7 +116,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     if (minor >= 6) await writes('defrag\ndefrag --cluster\ndefrag -w json');
   });
 
-  test('users and roles are managed as by etcdctl, in every form', async () => {
+  test('users and roles are managed as by etcdctl, in every format', async () => {
     await writes(`
       user add ann:a
       user add ann:b
@@ -133,7 +135,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
       user revoke-role ann some
       user delete ann
       role delete some`);
-    // A table would be refused here before anything is done, and by etcdctl afterwards.
+    // conclavectl rejects the table format before it acts, and etcdctl only afterwards.
     for (const form of ['json', 'fields']) {
       await writes(`
         user add ann:a -w ${form}

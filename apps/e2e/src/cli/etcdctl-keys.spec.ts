@@ -1,6 +1,6 @@
 /**
- * The verbs on keys of conclavectl beside those of etcdctl: the same lines print the same, in every
- * form, and end with the same exit codes. `NEWEST` marks what etcdctl 3.4 has not.
+ * Compares the key subcommands of conclavectl with etcdctl: output in every format, and exit codes.
+ * `NEWEST` marks features that etcdctl 3.4 lacks.
  */
 import { CtlPair, type StoreKind, etcdctlMinor, shown } from '../testing/etcd/ctl-pair.js';
 import type { Ran } from '../testing/process.js';
@@ -10,7 +10,7 @@ jest.setTimeout(180_000);
 const isNewest = etcdctlMinor() >= 7;
 const FORMS = ['simple', 'json', 'fields'];
 
-describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (kind) => {
+describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (kind) => {
   let pair: CtlPair;
 
   beforeAll(async () => {
@@ -18,7 +18,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
   });
   afterAll(() => pair?.stop());
 
-  /** `line`: words between blanks; `''` is an empty one. */
+  /** `line` holds space-separated arguments, in which `''` is an empty argument. */
   async function same(line: string, input = '', env: Record<string, string> = {}): Promise<Ran> {
     const args = line.split(' ').map((word) => (word === "''" ? '' : word));
     const [theirs, own] = await pair.both(args, input, env);
@@ -33,7 +33,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     }
   }
 
-  test('put, get and del print what etcdctl prints, in each form', async () => {
+  test('put, get and del print what etcdctl prints, in every format', async () => {
     for (const form of FORMS) {
       await all(`
         put a 1 -w ${form}
@@ -57,7 +57,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
       get a -w none`);
   });
 
-  test('the bytes of protobuf are the same from one store', async () => {
+  test('protobuf output from the same server is identical', async () => {
     await same('put p/a 1');
     const env = { ETCDCTL_ENDPOINTS: pair.endpoints[1] };
     const reads = 'get p/ --prefix\nget none\nlease timetolive 12\nlease list\ntxn';
@@ -68,7 +68,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     }
   });
 
-  test('get has every flag', async () => {
+  test('get supports every flag', async () => {
     for (const key of ['c', 'a', 'b', 'd', 'a']) await same(`put f/${key} of-${key}`);
     await all(`
       get f/ --prefix --order DESCEND
@@ -94,7 +94,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     for (const hex of ['1', 'T', 'false']) await same('get f/a', '', { ETCDCTL_HEX: hex });
   });
 
-  test('put takes a value from standard input, byte for byte', async () => {
+  test('put reads a value from stdin, byte for byte', async () => {
     await same('put in', 'two\nlines\n');
     await same('get in');
     await same('put in', '\u0000 \u0007\n');
@@ -110,7 +110,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
       put in ''`);
   });
 
-  test('what is said wrongly is refused with the same words and exit codes', async () => {
+  test('invalid commands fail with the same messages and exit codes', async () => {
     await all(`
       get
       get ''
@@ -161,9 +161,9 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     for (const form of FORMS) for (const part of parts) await same(`txn -w ${form}`, part);
     await same('txn -w table', parts[0]);
     await same('txn -i', parts[0]);
-    // The one of 3.4 dies of it.
+    // etcdctl 3.4 crashes on this input.
     if (isNewest) await same('txn', 'lease("t") = "ff"\n\n\nget t\n\n');
-    // And knows no single quotes.
+    // etcdctl 3.4 does not support single quotes.
     if (isNewest) await same('txn', "\nput 'q q' 'x\"y'\nget 'q q'\n\n\n");
     const wrong = [
       ...['', 'x\n', 'x(\n', 'mod("a" > "0"\n', 'mod(a) > "0"\n', 'foo("a") > "0"\n'],

@@ -1,4 +1,4 @@
-/** make-mirror and check of conclavectl beside those of etcdctl. */
+/** Compares the `make-mirror` and `check` subcommands of conclavectl with etcdctl. */
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { CtlPair, shown } from '../testing/etcd/ctl-pair.js';
 import { type Ran, TestProcess, bundle, runApp, until } from '../testing/process.js';
@@ -23,7 +23,7 @@ async function both(line: string, input = ''): Promise<void> {
   expect({ line, ...shown(own) }).toEqual({ line, ...shown(theirs) });
 }
 
-/** What etcdctl's mirror and ours have made. */
+/** Returns the content of both mirrors. */
 async function mirrored(): Promise<readonly string[]> {
   const read = destinations.map((cluster) => cluster.etcdctl(['get', '', '--prefix']));
   return (await Promise.all(read)).map(({ stdout }) => stdout);
@@ -34,7 +34,7 @@ function started(line: string): void {
   running.push(...pair.started((side) => [...words, destinations[side]?.endpoints ?? '']));
 }
 
-test('a mirror holds what was there and what comes, at its own prefix', async () => {
+test('a mirror copies existing keys and later changes to its own prefix', async () => {
   for (let i = 0; i < 5; i++) await both(`put m/${i} of-${i}`);
   await both('put other 1');
   started('make-mirror --prefix m/ --dest-prefix copy/m/');
@@ -54,7 +54,7 @@ test('a mirror holds what was there and what comes, at its own prefix', async ()
   expect(own).not.toMatch(/m\/m|other|m\/1/);
 });
 
-test('a mirror waits for its destination, and goes on', async () => {
+test('a mirror waits for its destination and then continues', async () => {
   const [, destination] = destinations;
   const [member] = destination?.members ?? [];
   if (destination === undefined || member === undefined) throw new Error('a destination');
@@ -69,7 +69,7 @@ test('a mirror waits for its destination, and goes on', async () => {
   });
 });
 
-test('mirrors and checks refuse what etcdctl refuses', async () => {
+test('make-mirror and check reject what etcdctl rejects', async () => {
   for (const line of [
     'make-mirror',
     'make-mirror a b',
@@ -85,7 +85,7 @@ test('mirrors and checks refuse what etcdctl refuses', async () => {
   await both('del /etcdctl-check- --prefix');
 });
 
-test('checks tell what a load takes, and leave no keys', async () => {
+test('checks report their measurements and leave no keys', async () => {
   const [, endpoint] = pair.endpoints;
   const ask = (...args: readonly string[]): Promise<Ran> =>
     runApp('cli', ['--endpoints', endpoint, ...args], {
@@ -96,7 +96,7 @@ test('checks tell what a load takes, and leave no keys', async () => {
     /^Start data scale check for work load \[10000 key-value pairs, 1024 bytes per key-value, 50 concurrent clients\]\.\nCompacting with revision \d+\nCompacted with revision \d+\nDefragmenting "\S+"\nDefragmented "\S+"\nPASS: Approximate system memory used : -?[\d.]+ MB\.\n$/,
   );
   const perf = await ask('check', 'perf');
-  // A busy machine may fail it, and then it has to say so.
+  // The check may fail on a busy machine, in which case it must report the failure.
   const isPassed = !/too (low|long|high)/.test(perf.stdout);
   expect(perf.stdout).toMatch(/Throughput.* \d+ writes\/s\n.*request took.*\d+\.\d{6}s\n.*Stddev/);
   expect(perf.stdout.endsWith(isPassed ? '\nPASS\n' : '\nFAIL\n')).toBe(true);
@@ -105,7 +105,7 @@ test('checks tell what a load takes, and leave no keys', async () => {
   expect(left).toMatchObject({ code: 0, stdout: '' });
 });
 
-test.each(['perf', 'datascale'])('check %s that is interrupted is not passed', async (check) => {
+test.each(['perf', 'datascale'])('an interrupted check %s does not pass', async (check) => {
   const at = ['--endpoints', pair.endpoints[1]];
   const words = [bundle('cli'), ...at, 'check', check, '--load', 'm'];
   const checking = new TestProcess(process.execPath, words);

@@ -1,6 +1,6 @@
 /**
- * Leases, locks, elections and watches of conclavectl beside those of etcdctl: what they print, how
- * they end, what they run.
+ * Compares the lease, lock, elect and watch subcommands of conclavectl with etcdctl: their output,
+ * their exit codes, and the commands that they run.
  */
 import { spawn } from 'node:child_process';
 import {
@@ -18,7 +18,7 @@ jest.setTimeout(180_000);
 
 const isNewest = etcdctlMinor() >= 7;
 
-describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (kind) => {
+describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (kind) => {
   let pair: CtlPair;
   const running: TestProcess[] = [];
 
@@ -48,7 +48,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     return both;
   }
 
-  /** Both have said `last`, and all else alike. */
+  /** Waits until both programs have printed `last`, and compares their output. */
   async function alike(both: readonly TestProcess[], last: string): Promise<string> {
     await until(`both say ${last}`, () => both.every(({ output }) => output.includes(last)));
     const [theirs, own] = both.map(({ output }) => inOneVersion(masked(output)));
@@ -56,7 +56,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     return own ?? '';
   }
 
-  test('leases are granted, shown, renewed and ended', async () => {
+  test('leases are granted, listed, renewed and revoked', async () => {
     for (const form of ['simple', 'json', 'fields']) {
       await same(`lease grant 100 -w ${form}`);
     }
@@ -74,7 +74,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
       await same(of(`get leased/a -w ${form}`));
       await same(`lease timetolive 1234 -w ${form}`);
     }
-    // An etcd tells the keys of a lease in any order, so there was one.
+    // etcd lists a lease's keys in any order, so the second key is attached only now.
     await same(of('put leased/b 1 --lease ID'));
     await same(of('lease revoke ID'));
     await same(of('lease revoke ID'));
@@ -93,14 +93,14 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     }
   });
 
-  test('a watch prints each event, in each form', async () => {
+  test('a watch prints each event, in every format', async () => {
     await same('put w/a 1');
     const revision = await pair.both(['get', 'w/a', '-w', 'json']);
     const [from] = revision.map(({ stdout }) => /"mod_revision":(\d+)/.exec(stdout)?.[1]);
     const both = ['simple', 'json', 'fields'].map((form) =>
       started(`watch w/ --prefix --prev-kv --rev ${from} -w ${form}`),
     );
-    // What comes at once may be told in one answer or in two.
+    // Simultaneous events can arrive in one response or in two.
     for (const [i, one] of both.entries())
       await alike(one, ['w/a', Buffer.from('w/a').toString('base64'), '"w/a"'][i] as string);
     await same('put w/a 2');
@@ -111,7 +111,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     for (const [i, one] of both.entries()) await alike(one, last[i] as string);
   });
 
-  test('a watch runs a command for each event, with what has happened', async () => {
+  test('a watch runs a command for each event, and passes it the event', async () => {
     const script =
       'printf "%s\\n" "$ETCD_WATCH_REVISION $ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY $ETCD_WATCH_VALUE"';
     const line = ['watch', 'x/', 'x0', '--rev', '1', '--', 'sh', '-c', script];
@@ -128,14 +128,14 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     expect([own.code, own.stdout]).toEqual([theirs.code, theirs.stdout]);
   });
 
-  test('the environment names keys for a watch', async () => {
+  test('a watch reads its keys from environment variables', async () => {
     await same('put env/a 1');
     const env = { ETCDCTL_WATCH_KEY: 'env/', ETCDCTL_WATCH_RANGE_END: 'env0' };
     await alike(started('watch --rev 1', env), 'env/a\n1\n');
     await alike(started('watch --rev 1 -- echo $done', env), '$done');
   });
 
-  test('watches may be typed, several on one input', async () => {
+  test('interactive mode accepts several watches', async () => {
     await same('put typed/a 1');
     await same('put typed/b 2');
     const lines = [
@@ -164,7 +164,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     expect(own).toBe(theirs);
   });
 
-  test('a watch that the server ends has exit code 5', async () => {
+  test('a watch that the server cancels exits with code 5', async () => {
     const answers = await Promise.all([same('put c 1'), same('put c 2'), same('put c 3')]);
     expect(answers).toHaveLength(3);
     const [{ stdout }] = await pair.both(['get', 'c', '-w', 'json']);
@@ -180,12 +180,12 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     expect(ran.stdout).toContain('compacted');
   }
 
-  test('a lock is held until a signal comes, and by one at a time', async () => {
+  test('a lock is exclusive, and is held until a signal arrives', async () => {
     const both = started('lock l');
     const [, own] = both;
     await until('both hold it', () => both.every(({ output }) => /^l\/\w+\n\n$/.test(output)));
     expect(masked(own.output)).toBe(masked(both[0].output));
-    // Each waits for the other's program.
+    // Each program waits for the lock that the other program holds.
     const next = pair.crossed(['lock', 'l']);
     running.push(...next);
     await until('both wait', async () => {
@@ -200,7 +200,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
       expect(await process.stop('SIGTERM')).toEqual({ code: 0, signal: null });
   });
 
-  test('a command under a lock has its exit code and its key', async () => {
+  test('a command under a lock receives the lock key, and its exit code is returned', async () => {
     const script = 'echo ${ETCD_LOCK_KEY%/*} $ETCD_LOCK_REV';
     await same(['lock', 'cmd', '--', 'sh', '-c', `${script}; exit 0`]);
     await same('lock cmd echo plain');
@@ -216,7 +216,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (k
     expect(own.stdout).toBe('');
   });
 
-  test('an election is won, told and given up', async () => {
+  test('an election is won, observed and resigned', async () => {
     const listening = started('elect e -l');
     const first = started('elect e one');
     await until('both lead', () => first.every(({ output }) => /^e\/\w+\none\n$/.test(output)));

@@ -1,6 +1,6 @@
 /**
- * What etcdutl does with files, done by conclavectl, with files of a real etcd and of ours; and where the programs
- * differ, conclavectl called as etcdctl or etcdutl.
+ * Runs etcdutl's file operations with conclavectl on etcd and Conclave files. Also covers the
+ * behavior of conclavectl when it is invoked as etcdctl or etcdutl.
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ async function hashAt(endpoint: string, revision = 0): Promise<string> {
   return /"hash":(\d+)/.exec(stdout)?.[1] ?? `no hash: ${stdout}`;
 }
 
-/** Versions, deletions and a compaction between them; the newest revision. */
+/** Writes versions and deletions around a compaction, and returns the latest revision. */
 async function write(endpoint: string): Promise<number> {
   for (let i = 0; i < 12; i++) await etcdctl(endpoint, ['put', `k${i % 5}`, `v${i}`.repeat(500)]);
   await etcdctl(endpoint, ['del', 'k1']);
@@ -28,12 +28,12 @@ async function write(endpoint: string): Promise<number> {
   return 15;
 }
 
-describe('files of an etcd', () => {
+describe('etcd files', () => {
   let etcd: StockEtcd;
   beforeAll(async () => (etcd = await StockEtcd.start()));
   afterAll(() => etcd?.remove());
 
-  it('hashkv of a snapshot is that of the endpoint, at each revision that is left', async () => {
+  it('hashkv of a snapshot matches the endpoint at each retained revision', async () => {
     const newest = await write(etcd.endpoints);
     const file = join(etcd.directory, 'snapshot.db');
     await etcd.etcdctl('snapshot', 'save', file);
@@ -48,7 +48,7 @@ describe('files of an etcd', () => {
     });
   });
 
-  it('defrag --data-dir makes the database smaller, and the etcd goes on with the same state', async () => {
+  it('defrag --data-dir shrinks the database, and etcd restarts with the same state', async () => {
     const [member] = etcd.members;
     const dataDir = member?.dataDir ?? '';
     const running = await conclavectl('defrag', '--data-dir', dataDir);
@@ -69,12 +69,12 @@ describe('files of an etcd', () => {
   });
 });
 
-describe('a cluster of ours', () => {
+describe('a Conclave cluster', () => {
   let cluster: TestCluster;
   beforeAll(async () => (cluster = await TestCluster.start({ members: 1 })));
   afterAll(() => cluster?.stop());
 
-  it('a backup is restored with its log in a directory of its own, and starts there', async () => {
+  it('a backup is restored with a separate WAL directory, and a member starts on it', async () => {
     await write(cluster.endpoints);
     const hash = await hashAt(cluster.endpoints);
     const file = join(cluster.directory, 'backup.db');
@@ -105,7 +105,7 @@ describe('a cluster of ours', () => {
     }
   });
 
-  it('called as etcdctl it adds a voter and waits for nobody; and it is called so by a link, too', async () => {
+  it('invoked as etcdctl, also through a symbolic link, it adds a voter without waiting', async () => {
     const link = join(cluster.directory, 'etcdctl');
     fs.symlinkSync(bundle('cli'), link);
     const linked = await run(process.execPath, [link, 'version']);

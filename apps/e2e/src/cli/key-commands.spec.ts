@@ -1,4 +1,4 @@
-/** What `conclavectl` does with keys beyond etcdctl, against a cluster of ours and against Debian's etcd. */
+/** Tests the key subcommands that etcdctl lacks, against Conclave and etcd. */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -68,7 +68,7 @@ describe.each([
   }
 
   describe('diff and history', () => {
-    test('tell what came, changed and went between two revisions, and nothing else', async () => {
+    test('diff lists exactly the keys added, changed and deleted between two revisions', async () => {
       await put('d/again', 'x');
       await put('d/gone', 'old');
       await put('d/json', '{"a":1,"b":2}');
@@ -95,7 +95,7 @@ describe.each([
       expect(JSON.parse(json.stdout)).toMatchObject({ change: 'added', key: 'd/later' });
     });
 
-    test('show each kept revision of a key, and where the compacted past ends', async () => {
+    test('history shows each retained revision of a key, and the compaction boundary', async () => {
       const first = await put('h', '1');
       const second = await put('h', '2');
       const { header } = await client.deleteRange({ key: encodeUtf8('h') });
@@ -116,7 +116,7 @@ describe.each([
       expect(await revisions()).toEqual([['put', first, '1'], ['put', second, '2'], ...last]);
       await client.compact({ revision: second });
       expect(await revisions()).toEqual([['compacted', second, '2'], ...last]);
-      // Where nothing is left but a deletion, only the member knows that no more is to come.
+      // If only a deletion remains, only the server can determine that the history is complete.
       await client.deleteRange({ key: encodeUtf8('h') });
       expect((await revisions()).at(-1)).toEqual(['delete', again + 1, undefined]);
       const text = (await ctl(['history', 'h'])).stdout;
@@ -131,7 +131,7 @@ describe.each([
   });
 
   describe('edit', () => {
-    /** An editor that runs `lines` of the shell; the file is $1. */
+    /** Creates an editor that runs the shell commands `lines` with the file as $1. */
     function editor(...lines: readonly string[]): Record<string, string> {
       const script = join(directory, 'editor.sh');
       writeFileSync(script, `set -e\n${lines.join('\n')}\n`);
@@ -140,7 +140,7 @@ describe.each([
     const put2 = (key: string, text: string): string =>
       `ETCDCTL_API=3 etcdctl put ${key} '${text}' >/dev/null`;
 
-    test('stores what the editor leaves, and keeps lease and line end', async () => {
+    test('stores the edited value, and preserves the lease and the trailing newline', async () => {
       const { ID } = await client.leaseGrant(0n, 600);
       await client.put({ key: encodeUtf8('e'), value: encodeUtf8('a: 1'), lease: ID });
       const ran = await ctl(['edit', 'e'], '', editor('sed -i "s/1/2/" "$1"'));
@@ -156,7 +156,7 @@ describe.each([
       expect([made.code, await value('new')]).toEqual([0, 'hello']);
     });
 
-    test('shows what somebody else changed meanwhile, and goes on with both', async () => {
+    test('shows a concurrent change, and continues with both versions', async () => {
       await put('e', 'a: 1\nb: 2\nc: 3\nd: 4\n');
       const theirs = 'a: 1\nb: 2\nc: 3\nd: four\n';
       const marker = join(directory, 'second');
@@ -170,7 +170,7 @@ describe.each([
       expect([ran.code, await value('e')]).toEqual([0, 'a: one\nb: 2\nc: 3\nd: four\n']);
     });
 
-    test('never overwrites unasked, and keeps the text that it could not store', async () => {
+    test('never overwrites without confirmation, and keeps text that it could not store', async () => {
       const keptText = ({ stderr }: Ran): string => {
         const path = /your edits are in (\S+)/.exec(stderr)?.[1] ?? '';
         const text = readFileSync(path, 'utf8');
@@ -186,7 +186,7 @@ describe.each([
         'o\n',
         editor(put2('e', 'again'), 'echo mine > "$1"'),
       );
-      // Whoever interrupts the question hears nothing more.
+      // The file is named before the prompt, because the user may interrupt it.
       expect(forced.stderr).toMatch(/not saved yet; your edits are in \/\S+\n/);
       expect([forced.code, await value('e')]).toEqual([0, 'mine']);
       const failed = await ctl(['edit', 'e'], '', editor('echo half > "$1"', 'exit 3'));
@@ -194,7 +194,7 @@ describe.each([
       expect([failed.code, keptText(failed), await value('e')]).toEqual([1, 'half\n', 'mine']);
     });
 
-    test('asks before it stores what is no JSON any more, and edits bytes as digits', async () => {
+    test('prompts before storing invalid JSON, and edits binary values as hex', async () => {
       await put('e', '{"a":1}');
       const broken = await ctl(['edit', 'e'], 's\n', editor('echo "{" > "$1"'));
       expect(broken.stderr).toContain('the value is no longer valid JSON');
@@ -211,7 +211,7 @@ describe.each([
   describe('export and import', () => {
     const file = join(directory, 'keys.jsonl');
 
-    /** Keys and values of any bytes, of the same length seldom. */
+    /** Writes keys and values of random bytes and lengths. */
     async function fill(count: number): Promise<void> {
       const random = new Random(SEED);
       const bytes = (length: number): Uint8Array =>
@@ -240,13 +240,13 @@ describe.each([
       writeFileSync(file, ran.stdout);
     }
 
-    test(`${KEYS} keys of any bytes (seed ${SEED}) come back as they were, and again nothing is written`, async () => {
+    test(`${KEYS} binary keys (seed ${SEED}) survive a round trip, and a second import writes nothing`, async () => {
       await fill(KEYS);
       const before = await all();
       expect(before.rows).toHaveLength(KEYS);
       await exported();
       await client.deleteRange({ key: encodeUtf8('k/'), rangeEnd: encodeUtf8('k0') });
-      // A connection that broke off in the middle, and the same command again.
+      // Simulate an interrupted import, and run the command again.
       const half = readFileSync(file, 'utf8')
         .split('\n')
         .slice(0, KEYS / 2)
@@ -288,7 +288,7 @@ describe.each([
       expect((await all()).rows).toEqual(before.rows);
     });
 
-    test('a file that was cut changes nothing', async () => {
+    test('a truncated file changes nothing', async () => {
       await put('a', '1');
       await put('b', '2');
       await exported();
@@ -298,7 +298,7 @@ describe.each([
       expect([ran.code, await value('a')]).toEqual([1, 'changed']);
     });
 
-    test('under another prefix, only what is absent, without the others, and first as a trial', async () => {
+    test('import can change the prefix, skip existing keys, delete other keys and do a dry run', async () => {
       await put('app/a', '1');
       await put('app/b', '2');
       await put('apple', '3');
@@ -319,7 +319,7 @@ describe.each([
       ]);
     });
 
-    test('a value of a megabyte goes, too, and one that is too large is named', async () => {
+    test('a 1 MB value is imported, and a value that is too large is reported', async () => {
       const large = 'x'.repeat(1_200_000);
       await put('large', large);
       await exported();
@@ -344,7 +344,7 @@ describe.each([
     );
   });
 
-  test('an export ends quietly when its reader goes away', async () => {
+  test('an export exits quietly when its reader closes the pipe', async () => {
     for (let i = 0; i < 50; i++) await put(`pipe/${i}`, 'x'.repeat(10_000));
     const command = `"${process.execPath}" "${bundle('cli')}" export --endpoints ${endpoints}`;
     const ran = await run('sh', ['-c', `(${command}; echo "code $?" >&2) | head -n 1`]);

@@ -1,5 +1,5 @@
 /**
- * What the verbs of conclavectl keep beyond those of etcdctl: locks through failures, pipes, bytes.
+ * Guarantees of conclavectl beyond etcdctl's: locks that survive failures, pipes, and binary data.
  */
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { type Ran, type TestProcess, bundle, run, startApp, until } from '../testing/process.js';
@@ -28,7 +28,7 @@ function lock(): TestProcess {
   return process;
 }
 
-test('a lock is kept while members stand still and die, and is never held twice', async () => {
+test('a lock survives paused and killed members, and is never held twice', async () => {
   const first = lock();
   await until('the first holds it', () => first.output.startsWith('l/'));
   const lease = /^l\/(\w+)/.exec(first.output)?.[1] ?? '';
@@ -43,7 +43,7 @@ test('a lock is kept while members stand still and die, and is never held twice'
     const { stdout } = await etcdctl(alive, ['lease', 'timetolive', lease]);
     return Number(/remaining\((\d+)s\)/.exec(stdout)?.[1] ?? -1);
   };
-  // Who was asked until now says nothing any more, not even that it is gone.
+  // The connected member stops responding without closing the connection.
   asked?.process.kill('SIGSTOP');
   const stopped = performance.now();
   await until(
@@ -63,7 +63,7 @@ test('a lock is kept while members stand still and die, and is never held twice'
   await cluster.ready();
 });
 
-test('a reader that goes away ends the output quietly; a slow one gets all of it', async () => {
+test('a closed pipe ends the output quietly, and a slow reader receives all of it', async () => {
   const value = 'x'.repeat(500_000);
   for (let i = 0; i < 8; i++) await ctl(['put', `big/${i}`], value);
   const command = `"${process.execPath}" "${bundle('cli')}" --endpoints ${cluster.endpoints} get big/ --prefix`;
@@ -73,7 +73,7 @@ test('a reader that goes away ends the output quietly; a slow one gets all of it
   expect(slow.stdout.split('\n').slice(0, 2)).toEqual(['big/0', String(8 * 500_007 - 6)]);
 });
 
-test('keys and values are bytes, wherever they stand', async () => {
+test('keys and values are treated as bytes everywhere', async () => {
   const byte = `k$(printf '\\377')`;
   const command = `"${process.execPath}" "${bundle('cli')}" --endpoints ${cluster.endpoints}`;
   const put = await run('sh', ['-c', `printf 'a\\000\\376' | ${command} put "${byte}"`]);

@@ -1,6 +1,6 @@
 /**
- * What an installation gives to a terminal: completion in real shells at a real prompt, and man pages without a
- * warning. `tools/release/share-files.ts` writes both.
+ * Tests shell completion in real shells, and checks the man pages for warnings.
+ * `tools/release/share-files.ts` generates both.
  */
 import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -36,7 +36,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-/** What is typed, a tab included, and how the line must go on. */
+/** The text typed before Tab, and the expected completed line. */
 const LINES = [
   ['conclavectl mem', 'conclavectl member '],
   ['conclavectl member li', 'conclavectl member list '],
@@ -47,13 +47,13 @@ const LINES = [
 ] as const;
 
 /**
- * Types each line into a shell at a terminal of its own, and waits for what the shell makes of it: zsh has
- * terminals (`zpty`), and `zpty -r` waits for a pattern.
+ * Types each line into a shell on a pseudo-terminal, and waits for the completion. The terminal
+ * comes from zsh's `zpty`, whose `-r` option waits for a pattern.
  */
 async function typed(shell: string, ready: string): Promise<void> {
   const script = join(directory, 'type.zsh');
   const steps = LINES.map(([line, whole]) => {
-    // A shell draws only what is new, and moves back over a blank that it may take away again.
+    // A shell echoes only the added text, and may move the cursor back over a trailing space.
     const rest = whole.slice(line.length).trimEnd();
     return `type_ '${line}' '${rest}'`;
   });

@@ -1,6 +1,6 @@
 /**
- * `conclavectl` with a server that speaks TLS and wants a certificate of everybody: what the files must be, what
- * is said when they are not, and whom a certificate names.
+ * Runs `conclavectl` against a server that requires client certificates. Covers the TLS flags,
+ * their error messages, and authentication by common name.
  */
 import { join } from 'node:path';
 import { Authority, type Certificate } from '../testing/tls/certificates.js';
@@ -33,7 +33,7 @@ describe.each([
 
   const showing = ({ cert, key }: Certificate): string[] => ['--cert', cert, '--key', key];
 
-  /** Both command lines, and the exit code of both. */
+  /** Runs both programs, and returns their common exit code. */
   async function code(args: readonly string[], variables = {}): Promise<number | null> {
     const [theirs, own] = await Promise.all([
       pair.etcdctl(args, '', variables),
@@ -47,13 +47,13 @@ describe.each([
     return pair.conclavectl(['member', 'list', ...args], '', variables);
   }
 
-  test('the right files open the door, whether flags or variables name them', async () => {
+  test('valid files are accepted from flags and from environment variables', async () => {
     expect(await code(['member', 'list', ...showing(ann)])).toBe(0);
     const variables = { ETCDCTL_CERT: ann.cert, ETCDCTL_KEY: ann.key };
     expect(await code(['member', 'list'], variables)).toBe(0);
   });
 
-  test('a server is believed if its authority is known, or if nobody wants to know', async () => {
+  test('a server is trusted if its CA is known, or if verification is skipped', async () => {
     const unknown = { ETCDCTL_CACERT: '' };
     expect(await code(['member', 'list', ...showing(ann)], unknown)).toBe(1);
     expect((await refused(showing(ann), unknown)).stderr).toMatch(
@@ -64,7 +64,7 @@ describe.each([
     ).toBe(0);
   });
 
-  test('who shows no certificate, or one of somebody else, is told that', async () => {
+  test('a missing or untrusted client certificate is reported', async () => {
     expect(await code(['member', 'list'])).toBe(1);
     expect((await refused([])).stderr).toMatch(
       /^Error: .*\nHint: .* --cert FILE and --key FILE\.\n$/,
@@ -84,13 +84,13 @@ describe.each([
     }
   });
 
-  test('files that do not belong together are refused before anybody is asked', async () => {
+  test('mismatched files are rejected before connecting', async () => {
     expect(await code(['member', 'list', '--cert', ann.cert])).toBe(128);
     expect(await code(['member', 'list', '--cert', ann.cert, '--key', root.key])).toBe(128);
     expect(await code(['member', 'list', '--cert', '/none', '--key', '/none'])).toBe(128);
   });
 
-  test('with authentication on, a certificate says who asks, and a password is stronger', async () => {
+  test('with authentication enabled, the certificate identifies the user unless a password is given', async () => {
     for (const line of ['user add root:r', 'user add ann --no-password', 'auth enable']) {
       expect(await code([...line.split(' '), ...showing(root)])).toBe(0);
     }
@@ -101,7 +101,7 @@ describe.each([
     expect(await code(['user', 'list', ...showing(root), '--user', 'ann:x'])).toBe(2);
   });
 
-  test('a backup is taken by who may take it', async () => {
+  test('only an authorized user can save a backup', async () => {
     const file = join(pair.directory, 'backup');
     const save = ['snapshot', 'save', file, ...showing(ann)];
     const denied = await pair.conclavectl(save);
@@ -110,7 +110,7 @@ describe.each([
       stderr: expect.stringContaining('permission denied') as string,
     });
     const saved = await pair.conclavectl([...save, '--user', 'root:r']);
-    // etcd ends a stream with its sum as ours do.
+    // Both etcd and Conclave end the stream with a checksum.
     expect(saved).toMatchObject({ code: 0 });
   });
 });

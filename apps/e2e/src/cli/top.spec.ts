@@ -1,4 +1,6 @@
-/** `conclavectl top`: on a terminal until q, in a pipe once, and what users stored stays text. */
+/**
+ * `conclavectl top` runs until q on a terminal and once in a pipe. Stored data is always escaped.
+ */
 /* oxlint-disable no-control-regex */
 import { encodeUtf8 } from '@conclave/base';
 import { TestCluster } from '../testing/cluster/cluster.js';
@@ -14,7 +16,7 @@ afterEach(async () => {
   for (const close of open.splice(0).reverse()) await close();
 });
 
-/** Asks for a key all the time. */
+/** Reads a key in a loop. */
 function busyClient(endpoint: string, key: string): void {
   const client = new RawClient(endpoint);
   let isOpen = true;
@@ -28,7 +30,9 @@ function busyClient(endpoint: string, key: string): void {
   });
 }
 
-/** Runs a command on a terminal of 40 columns, types `key` once `text` is seen, and answers all that came. */
+/**
+ * Runs a command on a 40-column terminal, types `key` once `text` appears, and returns the output.
+ */
 function onTerminal(args: readonly string[], text: string, key: string): Promise<Ran> {
   return run('python3', ['-c', TERMINAL, text, key, process.execPath, bundle('cli'), ...args]);
 }
@@ -59,7 +63,7 @@ sys.stdout.buffer.write(seen)
 sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 `;
 
-test('the busiest prefix and client, also behind a gateway, until q is pressed', async () => {
+test('shows the busiest prefix and client, also through a gateway, until q is pressed', async () => {
   const cluster = await TestCluster.start({ members: 1, gateways: 1 });
   open.push(() => cluster.stop());
   busyClient(cluster.endpoints, 'busy/keys/\x1b[31mred');
@@ -75,7 +79,7 @@ test('the busiest prefix and client, also behind a gateway, until q is pressed',
   const args = ['top', '--endpoints', cluster.endpoints, '--interval', '500ms'];
   const live = await onTerminal(args, 'busy/keys/', 'q');
   expect(live.code).toBe(0);
-  // The other screen and no cursor, and back again.
+  // It switches to the alternate screen and hides the cursor, and restores both.
   expect(live.stdout).toMatch(/^\x1b\[\?1049h\x1b\[\?25l[\s\S]*\x1b\[\?25h\x1b\[\?1049l$/);
   const frames = live.stdout.replaceAll('\x1b[H', '\r\n');
   const lines = frames.replace(/\x1b\[[?\d]*[a-zA-Z]/g, '').split('\r\n');
@@ -90,7 +94,7 @@ test('against etcd, top shows members and explains why the other tables are miss
   expect(stdout).toContain('prefixes, clients and watches: not supported by this server');
 });
 
-test('values and keys steer no terminal', async () => {
+test('keys and values cannot inject terminal escape sequences', async () => {
   const cluster = await TestCluster.start({ members: 1 });
   open.push(() => cluster.stop());
   const client = new RawClient(cluster.endpoints);
@@ -106,7 +110,7 @@ test('values and keys steer no terminal', async () => {
   ]) {
     const input = JSON.stringify({ key: 'k\x1b]0;x\x07', value: 'v' });
     const ran = await onTerminal([...args, '--endpoints', cluster.endpoints], '', `${input}\n\x04`);
-    // Our own colours, and what the terminal echoes, aside.
+    // Remove the program's own color codes.
     const shown = ran.stdout.replace(/\x1b\[\d+m/g, '');
     expect(shown).toContain(args[0] === 'export' ? 'k\\u001b]0;x\\u0007' : 'k\\x1b]0;x\\x07');
     expect(shown).not.toMatch(/[\x1b\x07\x80-\x9f\u202e]/);

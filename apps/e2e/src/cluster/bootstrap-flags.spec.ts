@@ -1,4 +1,6 @@
-/** Flags that found a cluster are checked before there is a directory, and mean nothing once there is data. */
+/**
+ * Bootstrap flags are validated before the data directory is created, and ignored once it has data.
+ */
 import { existsSync } from 'node:fs';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { healthy, until } from '../testing/process.js';
@@ -32,7 +34,7 @@ test.each([
     ['--initial-cluster', 'm2=http://127.0.0.1:9'],
     '--initial-cluster has m2=http://127.0.0.1:9 but',
   ],
-])('a birth with %j is refused, and leaves nothing behind', async (flags, text) => {
+])('a first start with %j is rejected and creates no directory', async (flags, text) => {
   const member = await cluster.newMember('m2');
   cluster.startMember(member, flags);
   expect(await member.process.ended).toEqual({ code: 1, signal: null });
@@ -41,7 +43,7 @@ test.each([
   cluster.forget(member);
 });
 
-test('a name and its address are one place', async () => {
+test('a host name and its IP address count as the same peer URL', async () => {
   const member = await cluster.newMember('m3');
   const { peerUrl } = member;
   cluster.startMember(member, [
@@ -52,7 +54,7 @@ test('a name and its address are one place', async () => {
   cluster.forget(member);
 });
 
-test('one that founded a cluster, though it was to join, is told how to join', async () => {
+test('a member that bootstrapped a cluster instead of joining one logs how to join', async () => {
   const member = await cluster.newMember('m4');
   const added = await cluster.etcdctl(['member', 'add', 'm4', '--peer-urls', member.peerUrl]);
   expect(added.code).toBe(0);

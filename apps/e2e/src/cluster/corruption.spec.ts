@@ -1,4 +1,4 @@
-/** One of three members whose state was changed behind its back: who finds it, and what happens then. */
+/** Corruption checks on a three-member cluster in which one member's data has diverged. */
 import { encodeUtf8 } from '@conclave/base';
 import { type MemberSlot, type TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { damagedCluster } from '../testing/cluster/corrupted-cluster.js';
@@ -11,7 +11,7 @@ const MISMATCH = 'Detected compaction hash mismatch';
 const wrote = (cluster: TestCluster, message: string): boolean =>
   cluster.members.some(({ process }) => process.output.includes(message));
 
-test('a member that differs from the others does not start, if it is to compare itself first', async () => {
+test('a corrupted member fails the initial corruption check and does not start', async () => {
   const [cluster, last, client] = await damagedCluster([
     '--feature-gates',
     'InitialCorruptCheck=true',
@@ -20,7 +20,7 @@ test('a member that differs from the others does not start, if it is to compare 
     cluster.startMember(last);
     expect(await last.process.ended).toEqual({ code: 1, signal: null });
     expect(last.process.output).toContain('found data inconsistency with peers');
-    // One that is right starts, and says with whom it was compared.
+    // An intact member starts, and logs the members with which it was compared.
     const [first] = cluster.members as [MemberSlot];
     await first.process.stop('SIGTERM');
     cluster.startMember(first);
@@ -36,7 +36,7 @@ test.each([
   ['state', ['--corrupt-check-time', '1s']],
   ['compactions', ['--experimental-compact-hash-check-enabled', '--compact-hash-check-time', '1s']],
 ])(
-  'comparing %s, the leader names the member that differs, and nothing is written any more',
+  'comparing %s, the leader reports the corrupted member and writes are rejected',
   async (what, flags) => {
     const [cluster, last, client] = await damagedCluster(flags);
     const key = encodeUtf8('k');

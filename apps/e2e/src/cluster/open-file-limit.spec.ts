@@ -1,4 +1,6 @@
-/** More clients than a process may have files open: it lives, serves those it has, and lets its peers in. */
+/**
+ * With more clients than its open-file limit, a process keeps serving and still accepts its peers.
+ */
 import { mkdtempSync } from 'node:fs';
 import { type Socket, connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -38,7 +40,9 @@ function startWithFewFiles(name: Bundle, args: readonly string[]): void {
   app = new TestProcess('sh', ['-c', limited, 'sh', process.execPath, bundle(name), ...args]);
 }
 
-/** Connects, says `hello` and then nothing; resolves once each client is in or was sent away. */
+/**
+ * Opens many connections that send `hello` and then idle. Resolves once each is accepted or closed.
+ */
 async function crowd(port: number, hello: Buffer): Promise<void> {
   const settled = Array.from({ length: CLIENTS }, () => {
     const socket = connect(port, '127.0.0.1');
@@ -56,7 +60,7 @@ async function crowd(port: number, hello: Buffer): Promise<void> {
   await Promise.all(settled);
 }
 
-test('a member with more clients than files goes on, and its peers get in', async () => {
+test('a member with more clients than file descriptors keeps serving and accepts its peers', async () => {
   const [client, peer] = await freePorts(2);
   const clientUrl = `http://127.0.0.1:${client}`;
   const peerUrl = `http://127.0.0.1:${peer}`;
@@ -83,7 +87,7 @@ test('a member with more clients than files goes on, and its peers get in', asyn
   expect(app.exit).toBeNull();
 });
 
-test('so does the discovery service', async () => {
+test('the discovery service keeps serving with more clients than file descriptors', async () => {
   const [port] = await freePorts(1);
   const url = `http://127.0.0.1:${port}`;
   startWithFewFiles('discovery', ['--listen-client-urls', url, '--data-dir', join(root, 'd')]);

@@ -1,6 +1,4 @@
-/**
- * All members restarted one after the other by SIGTERM, under load through gateways: no client notices.
- */
+/** Restarts the members one at a time with SIGTERM, under load through gateways. */
 import { TestCluster } from '../testing/cluster/cluster.js';
 import {
   FullWatcher,

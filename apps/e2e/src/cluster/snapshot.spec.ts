@@ -1,6 +1,6 @@
 /**
- * Members that fell behind the log, caught up by snapshots of a state of 64 MiB under load: after a kill, after
- * a pause, with the receiver, the sender, or each step of the install killed in the middle.
+ * Lagging members catch up from a 64 MiB snapshot under load: after a kill, after a pause, and when
+ * the receiver or the sender is killed during the transfer or the installation.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -23,11 +23,11 @@ import { RawClient } from '../testing/clients/raw-client.js';
 const SEED = seedOf(process.env);
 const VALUE_BYTES = 64 * 1024;
 const VALUES = 1_024;
-/** State is flushed, and then the log cut, every 10 s. */
+/** The state is flushed and the log is truncated every 10 s. */
 const CUT_MS_MAX = 60_000;
-/** At the pace of a state while clients write, twice if its sender is killed. */
+/** Allows for two rate-limited transfers, in case the sender is killed. */
 const CATCH_UP_MS_MAX = 120_000;
-/** On a busy machine; far above what it takes. */
+/** Far above the normal latency, to allow for a busy machine. */
 const WRITE_MS_MAX = 5_000;
 const FLAGS = ['--snapshot-count', '100', '--snapshot-catchup-entries', '50'];
 
@@ -62,7 +62,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-/** Values that do not compress, and leases that hold keys. Answers the revision reached. */
+/** Writes incompressible values and leased keys, and returns the revision. */
 async function fill(client: RawClient): Promise<number> {
   const random = new Random(SEED);
   const value = new Uint8Array(VALUE_BYTES);
@@ -112,7 +112,7 @@ async function someFollower(): Promise<MemberSlot> {
   return cluster.members.find((m) => m !== leading) as MemberSlot;
 }
 
-/** Load goes on until the leader's log begins behind all that a member that is away can have. */
+/** Waits until the leader has truncated its log past the last entry of the absent member. */
 async function cutBehind(): Promise<void> {
   const leading = await leader();
   const client = clients[cluster.members.indexOf(leading)] as RawClient;
@@ -135,7 +135,7 @@ async function applied(member: MemberSlot): Promise<void> {
   );
 }
 
-/** Kills `target` the moment `by` logs `msg`. */
+/** Kills `target` as soon as `by` logs `msg`. */
 function killOn(by: TestProcess, msg: string, target: TestProcess = by): Promise<void> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => reject(new Error(`never logged: ${msg}`)), CATCH_UP_MS_MAX);
@@ -150,7 +150,10 @@ function killOn(by: TestProcess, msg: string, target: TestProcess = by): Promise
   });
 }
 
-/** Everything replicated is equal everywhere, nothing acknowledged is lost, no watch has a gap. */
+/**
+ * Checks that all members have the same state, no acknowledged write is lost, and no watch has a
+ * gap.
+ */
 async function judge(): Promise<void> {
   await cluster.ready(CATCH_UP_MS_MAX);
   const reader = new RawClient(gateway, { deadlineMs: 20_000 });
@@ -167,7 +170,7 @@ async function judge(): Promise<void> {
     const { acknowledged } = counter;
     const value = await counterValue(reader, counter.key);
     expect(value).toBeGreaterThanOrEqual(acknowledged);
-    // One may be on its way.
+    // One increment may be in flight.
     expect(value).toBeLessThanOrEqual(counter.acknowledged + counter.unknown + 1);
   } finally {
     reader.close();
@@ -179,7 +182,7 @@ async function judge(): Promise<void> {
   }
 }
 
-/** Members and leases as one member tells them to etcdctl. */
+/** Returns the members and leases that one member reports to etcdctl. */
 async function tell(member: MemberSlot): Promise<string> {
   const ask = async (...args: string[]): Promise<string> => {
     const ran = await etcdctl(member.clientUrl.replace('http://', ''), args);
@@ -200,7 +203,7 @@ function latencies(): string {
   return `${taken.length} writes, p50 ${ms(0.5)} ms, p99 ${ms(0.99)} ms, max ${ms(1)} ms`;
 }
 
-test('a member that was killed catches up by a snapshot under load', async () => {
+test('a killed member catches up from a snapshot under load', async () => {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
   await cutBehind();
@@ -216,7 +219,7 @@ test('a member that was killed catches up by a snapshot under load', async () =>
   await judge();
 });
 
-test('a member that stood still catches up by a snapshot, and its watch goes on', async () => {
+test('a paused member catches up from a snapshot, and its watch continues', async () => {
   const victim = await someFollower();
   const watcher = watchers[cluster.members.indexOf(victim)] as FullWatcher;
   const { opened } = watcher;
@@ -231,7 +234,7 @@ test('a member that stood still catches up by a snapshot, and its watch goes on'
   expect(watcher.opened).toBe(opened);
 });
 
-test('a receiver killed in the middle of the stream goes on where it was', async () => {
+test('a receiver that is killed during the transfer resumes it', async () => {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
   await cutBehind();
@@ -250,7 +253,7 @@ test('a receiver killed in the middle of the stream goes on where it was', async
   await judge();
 });
 
-test('with the sender killed in the middle of the stream, another one sends its own', async () => {
+test('if the sender is killed during the transfer, another member sends a snapshot', async () => {
   const sender = await leader();
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
@@ -264,13 +267,13 @@ test('with the sender killed in the middle of the stream, another one sends its 
   expect(lines(victim.process, 'applied snapshot').length).toBeGreaterThan(0);
 });
 
-test('killed at each step of the install, a member catches up', async () => {
+test('a member that is killed at each step of the installation catches up', async () => {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
   const current = path.join(victim.dataDir, 'member/current');
   let cutFor = '';
   for (const step of ['received snapshot', 'applying snapshot', 'applied snapshot']) {
-    // A kill that came late found the snapshot installed: then another one has to be needed.
+    // If the kill came after the installation, make another snapshot necessary.
     const state = readFileSync(current, 'utf8');
     if (state !== cutFor) await cutBehind();
     cutFor = state;
@@ -282,7 +285,7 @@ test('killed at each step of the install, a member catches up', async () => {
   await judge();
 });
 
-test('a member that got a snapshot leads as well as any: sessions go on, once each', async () => {
+test("a member restored from a snapshot can lead, and still applies each session's writes once", async () => {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
   await cutBehind();
@@ -300,7 +303,7 @@ test('a member that got a snapshot leads as well as any: sessions go on, once ea
   await judge();
 });
 
-test('a member asked to stop in the middle of receiving stops in time, and goes on after', async () => {
+test('a member stops in time while it receives a snapshot, and resumes after a restart', async () => {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
   await cutBehind();

@@ -1,6 +1,6 @@
 /**
- * How a node starts and ends: codes, lines, times, signals, listeners; and what a process
- * goes through that is killed, stopped and continued, or has nobody who reads its output.
+ * Start-up and shutdown of a member: exit codes, log lines, timing, signals and listeners. Also
+ * covers killed and paused processes, and output that is not read.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -70,7 +70,7 @@ function ready(process: TestProcess, clientUrl: string): Promise<void> {
   return healthy({ name: 'the node', clientUrl, process });
 }
 
-/** Ends by itself: code and output. */
+/** Waits for the process to exit, and returns its code and output. */
 async function ended(
   args: readonly string[],
   env: Record<string, string> = {},
@@ -95,8 +95,8 @@ test(`a node is ready within ${READY_MS} ms on an idle machine`, async () => {
   expect(Math.max(...times)).toBeLessThan(READY_MS_MAX);
 });
 
-describe('what the command line says', () => {
-  test('--version prints four lines and ends with 0', async () => {
+describe('command line', () => {
+  test('--version prints four lines and exits with 0', async () => {
     const { code, stdout } = await run(process.execPath, [bundle('node'), '--version']);
     expect(code).toBe(0);
     expect(stdout).toMatch(
@@ -104,12 +104,12 @@ describe('what the command line says', () => {
     );
   });
 
-  test('the bundle is executable by itself', async () => {
+  test('the bundle is directly executable', async () => {
     expect((await run(bundle('node'), ['--version'])).code).toBe(0);
     expect((await run(bundle('gateway'), ['--version'])).code).toBe(0);
   });
 
-  test('an unknown flag ends with 2 and names the nearest one', async () => {
+  test('an unknown flag exits with 2 and suggests the closest one', async () => {
     const { code, stderr } = await run(process.execPath, [
       bundle('node'),
       '--listen-clent-urls',
@@ -120,21 +120,21 @@ describe('what the command line says', () => {
     expect(stderr).toContain('did you mean --listen-client-urls?');
   });
 
-  test('a flag that is not built yet ends with 1 and one line', async () => {
+  test('an unimplemented flag exits with 1 and one line', async () => {
     const flag = '--experimental-enable-v2v3';
     const { code, stderr } = await run(process.execPath, [bundle('node'), flag, 'v2']);
     expect(code).toBe(1);
     expect(stderr).toContain(`${flag} is not supported yet`);
   });
 
-  test('an unknown variable of the environment only warns', async () => {
+  test('an unknown environment variable only causes a warning', async () => {
     const at = await place();
     const node = start(flagsOf(at), { ETCD_NO_SUCH_THING: '1' });
     await ready(node, at.clientUrl);
     expect(node.output).toContain('unrecognized environment variable ETCD_NO_SUCH_THING');
   });
 
-  test('a config file says it all', async () => {
+  test('a config file can supply all settings', async () => {
     const at = await place();
     const file = join(root, 'conf.yml');
     writeFileSync(
@@ -151,7 +151,7 @@ describe('what the command line says', () => {
 
 describe('listeners', () => {
   test.each(['clientUrl', 'peerUrl'] as const)(
-    'a %s in use ends with 1 and names it',
+    'a %s in use exits with 1 and is named in the error',
     async (which) => {
       const at = await place();
       const first = start(flagsOf(at));
@@ -171,7 +171,7 @@ describe('listeners', () => {
     },
   );
 
-  test('several, one of them a Unix socket', async () => {
+  test('several listeners work, including a Unix socket', async () => {
     const at = await place();
     const [second] = await freePorts(1);
     const socket = join(root, 'client.sock');
@@ -192,7 +192,7 @@ describe('listeners', () => {
     expect(existsSync(socket)).toBe(false);
   });
 
-  test('a Unix socket left by a killed node is no obstacle', async () => {
+  test('a Unix socket left by a killed node does not prevent a start', async () => {
     const at = await place();
     const socket = join(root, 'stale.sock');
     const flags = flagsOf(at);
@@ -205,7 +205,7 @@ describe('listeners', () => {
   });
 });
 
-/** HTTP/2 preface, then a client that never reads a byte. */
+/** Sends the HTTP/2 preface and never reads. */
 function neverReads(url: string): Socket {
   const { hostname, port } = new URL(url);
   const socket = connect(Number(port), hostname);
@@ -221,10 +221,10 @@ describe('signals', () => {
     ['SIGTERM', 143],
     ['SIGINT', 130],
   ] as const)(
-    '%s ends a shell’s node with %i, in time, under load and open streams',
+    '%s stops a node in time with shell exit code %i, under load and with open streams',
     async (signal, code) => {
       const at = await place();
-      // Behind a shell, which shows the code that scripts see.
+      // Run under a shell, to observe the exit code that scripts see.
       const script =
         '"$@" & child=$!; trap "" TERM INT; echo "pid $child"; wait $child; echo "code $?"';
       const shell = spawn('sh', [
@@ -292,7 +292,7 @@ describe('signals', () => {
     }
   });
 
-  test('two signals are no more than one', async () => {
+  test('a second signal has no additional effect', async () => {
     const at = await place();
     const node = start(flagsOf(at));
     await ready(node, at.clientUrl);
@@ -301,13 +301,13 @@ describe('signals', () => {
     node.kill('SIGTERM');
     const exit = await node.ended;
     expect(node.output.match(/received signal; shutting down/g)).toHaveLength(1);
-    // On a machine that gives it no time it ends by its own bound, as after one signal.
+    // On an overloaded machine the shutdown times out, as it would after one signal.
     const isLate = node.output.includes('graceful shutdown timed out after 5000 ms');
     expect(exit).toEqual(isLate ? { code: 1, signal: null } : { code: null, signal: 'SIGTERM' });
   });
 });
 
-test('a node goes on when nobody reads its output any more', async () => {
+test('a node keeps running when its output pipe is closed', async () => {
   const at = await place();
   const node = start([...flagsOf(at), '--log-level', 'debug']);
   await ready(node, at.clientUrl);
@@ -315,19 +315,19 @@ test('a node goes on when nobody reads its output any more', async () => {
   node.child.stderr?.destroy();
   const client = new RawClient(at.clientUrl);
   for (let i = 0; i < 50; i++) await client.put({ key: key(`quiet/${i}`) });
-  // Each of these is a line that nobody will see.
+  // Each of these connections causes a log line.
   for (let i = 0; i < 5; i++) neverReads(at.peerUrl).destroy();
   for (let i = 0; i < 50; i++) await client.put({ key: key(`quiet/${i}`) });
   client.close();
   expect((await httpGet(`${at.clientUrl}/health`)).status).toBe(200);
   expect(node.exit).toBeNull();
-  // Nothing tells its end but the process itself.
+  // The pipes are closed, so wait for the exit event.
   const over = new Promise((done) => node.child.once('exit', (_code, signal) => done(signal)));
   node.kill('SIGTERM');
   expect(await over).toBe('SIGTERM');
 });
 
-test('a node goes on when the reader of its output has stopped reading', async () => {
+test('a node keeps running when its output pipe is full', async () => {
   const at = await place();
   const node = start([...flagsOf(at), '--log-level', 'debug']);
   await ready(node, at.clientUrl);
@@ -360,7 +360,7 @@ describe('three members', () => {
         const status = await client.status();
         if (status.leader !== 0n && status.leader === status.header?.memberId) return member;
       } catch {
-        // It is not the one.
+        // Try the next member.
       } finally {
         client.close();
       }
@@ -368,7 +368,7 @@ describe('three members', () => {
     return null;
   }
 
-  test('a leader stopped for 3 s and continued: another leads, it steps down, nothing is lost', async () => {
+  test('a leader paused for 3 s is replaced and steps down, without data loss', async () => {
     const old = await leader(cluster.members);
     if (old === null) throw new Error('no leader');
     const others = cluster.members.filter((m) => m !== old);
@@ -402,7 +402,7 @@ describe('three members', () => {
     console.log(`another leader after ${electedMs} ms`);
   });
 
-  test('a member whose data directory was wiped is refused by the others, and says so', async () => {
+  test('a member whose data directory was wiped is rejected by the others, and logs the reason', async () => {
     const victim = cluster.members[2] as MemberSlot;
     await victim.process.stop('SIGKILL');
     rmSync(victim.dataDir, { recursive: true });
@@ -414,7 +414,7 @@ describe('three members', () => {
     );
     const others = cluster.members.slice(0, 2);
     const client = new RawClient((others[0] as MemberSlot).clientUrl);
-    // It may have led: what is asked before another one does, may be lost with it.
+    // If it was the leader, requests can fail until a new one is elected.
     await until('a write without it', () =>
       client.put({ key: key('without'), value: key('it') }).then(
         () => true,
@@ -423,7 +423,7 @@ describe('three members', () => {
     );
     client.close();
     for (const other of others) expect(other.process.exit).toBeNull();
-    // It stops at the first refusal: the other one may never have heard of it.
+    // It exits at the first rejection, so the other member may never be contacted.
     const refusals = others.filter((o) => o.process.output.includes('"code":"other-incarnation"'));
     expect(refusals).not.toEqual([]);
   });

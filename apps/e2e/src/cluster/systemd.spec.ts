@@ -1,4 +1,4 @@
-/** A member started as systemd, and unit files written for etcd, start one; and where its log and pages go. */
+/** Starts a member from systemd units and config files that were written for etcd. */
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ afterEach(async () => {
   running = [];
 });
 
-/** The far end of NOTIFY_SOCKET: prints what comes. Node has no datagram sockets on unix paths. */
+/** Listens on NOTIFY_SOCKET and prints the messages. Node.js has no Unix datagram sockets. */
 const MANAGER = `
   use Socket; $| = 1;
   socket(my $s, AF_UNIX, SOCK_DGRAM, 0) or die; bind($s, pack_sockaddr_un($ARGV[0])) or die;
@@ -36,7 +36,7 @@ async function serving(node: TestProcess, url: string): Promise<void> {
   });
 }
 
-test("variables of etcd's unit file start a member, and its manager is told once it serves", async () => {
+test("the variables of etcd's unit file start a member, which notifies systemd once it serves", async () => {
   const [client, peer] = await freePorts(2);
   const socket = join(folder, 'notify');
   const manager = started(new TestProcess('perl', ['-e', MANAGER, socket]));
@@ -59,7 +59,7 @@ test("variables of etcd's unit file start a member, and its manager is told once
   expect((await httpGet(`${url}/health`)).status).toBe(200);
 });
 
-test("etcd's own sample file starts a member; HTTP has a port of its own, and profiles", async () => {
+test("etcd's sample config file starts a member with a separate HTTP port and profiling", async () => {
   const [client, http, peer] = await freePorts(3);
   const file = join(folder, 'etcd.conf.yml');
   const log = join(folder, 'logs', 'member.log');

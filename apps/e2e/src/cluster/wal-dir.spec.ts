@@ -1,4 +1,4 @@
-/** `--wal-dir`: the log in a directory of its own, as the member and the tools see it. */
+/** `--wal-dir` stores the log in a separate directory, for the member and for the tools. */
 import { existsSync, mkdtempSync, renameSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { type TestProcess, bundle, run, startApp, until } from '../testing/proce
 
 jest.setTimeout(240_000);
 
-test('a member keeps its log there, finds it without the flag, and follows it when it was moved', async () => {
+test('a member stores its log in --wal-dir, finds it without the flag, and accepts a moved directory', async () => {
   const root = mkdtempSync(join(tmpdir(), 'conclave-e2e-'));
   const [data, log, moved] = [join(root, 'data'), join(root, 'log'), join(root, 'moved')];
   const [client, peer] = await freePorts(2);
@@ -18,7 +18,7 @@ test('a member keeps its log there, finds it without the flag, and follows it wh
     const place = placeFlags({ name: 'm', dataDir: data, clientUrl, peerUrl });
     return (member = startApp('node', [...place, '--initial-cluster', `m=${peerUrl}`, ...flags]));
   };
-  /** Starts it, looks for what was written before, and stops it. */
+  /** Starts the member, checks the earlier write, and stops it. */
   const serves = async (...flags: string[]): Promise<void> => {
     const started = start(...flags);
     await until('it serves', () => started.output.includes('serving client traffic'), 60_000);
@@ -29,7 +29,7 @@ test('a member keeps its log there, finds it without the flag, and follows it wh
     const born = start('--wal-dir', log);
     await until('it serves', () => born.output.includes('serving client traffic'), 60_000);
     expect((await etcdctl(clientUrl, ['put', 'k', 'v'])).stdout).toBe('OK\n');
-    // Only the log has it.
+    // The write exists only in the log.
     await born.stop('SIGKILL');
     expect(existsSync(join(data, 'member', 'log'))).toBe(false);
     const dump = await run(process.execPath, [

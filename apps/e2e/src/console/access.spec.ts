@@ -1,4 +1,4 @@
-/** Who may look at the console, and what it says when that changes: a secured cluster behind gateways. */
+/** Console login and permissions, on a secured cluster behind gateways. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type Server, createServer } from 'node:http';
 import { type AddressInfo, createServer as listenFor } from 'node:net';
@@ -16,7 +16,7 @@ const withBrowser = testWithPrograms('chromium');
 
 let cluster: SecureCluster;
 let page: ConsolePage | null = null;
-/** Of a gateway that takes clients without a certificate, as browsers are. */
+/** A gateway that does not require client certificates, which the browser lacks. */
 const open = { url: '', process: null as unknown as TestProcess };
 
 beforeAll(async () => {
@@ -34,11 +34,11 @@ beforeAll(async () => {
   await ctl('user grant-role bob root', 'auth enable');
 });
 
-/** As the one before may have left her. */
+/** Resets the user, which the previous test may have changed. */
 beforeEach(() => ctl('user delete ann', 'user add ann:secret', 'user grant-role ann app'));
 
 afterEach(async () => {
-  // A test that failed says why itself.
+  // Skip the check for page errors, which would obscure a test's own failure.
   await page?.browser.close();
   page = null;
 });
@@ -67,7 +67,7 @@ async function loggedIn(name: string, at: string, url = open.url): Promise<Conso
   return page;
 }
 
-/** Lost connections are told by the browser, too. */
+/** Closes the page, and ignores the browser's errors about lost connections. */
 async function closeAfterBreaks(closing: ConsolePage): Promise<void> {
   const { complaints } = closing.browser;
   const others = complaints.filter((text) => !/WebSocket|ERR_CONNECTION/.test(text));
@@ -76,7 +76,7 @@ async function closeAfterBreaks(closing: ConsolePage): Promise<void> {
 }
 
 withBrowser(
-  'a login by password leads to the address, and leaves nothing in the browser',
+  'a password login returns to the requested route, and stores nothing in the browser',
   async () => {
     page = await ConsolePage.open(open.url, 'access?who=ann&key=app/x');
     await page.says('This cluster requires authentication');
@@ -98,19 +98,22 @@ withBrowser(
   },
 );
 
-withBrowser('a right that is revoked while one looks is told, and the rest is shown', async () => {
-  const looking = await loggedIn('bob', 'access');
-  await looking.says('Authentication enabled');
-  await ctl('user grant-role bob app', 'user revoke-role bob root');
-  await looking.says('Logged in as bob');
-  await looking.says('Managing users and roles requires the root role');
-  await looking.says(/app\s+read and write keys with prefix app\//);
-  await looking.pictures('access-own');
-  await looking.close();
-});
+withBrowser(
+  'a revoked permission is reported on an open page, which still shows the rest',
+  async () => {
+    const looking = await loggedIn('bob', 'access');
+    await looking.says('Authentication enabled');
+    await ctl('user grant-role bob app', 'user revoke-role bob root');
+    await looking.says('Logged in as bob');
+    await looking.says('Managing users and roles requires the root role');
+    await looking.says(/app\s+read and write keys with prefix app\//);
+    await looking.pictures('access-own');
+    await looking.close();
+  },
+);
 
 withBrowser(
-  'a value goes from the page with the right to see it, and the frame stays',
+  'a value disappears when its permission is revoked, and the layout remains',
   async () => {
     await ctl('put app/x 1');
     const looking = await loggedIn('ann', 'keys?key=app/x');
@@ -124,7 +127,7 @@ withBrowser(
   },
 );
 
-withBrowser('who may only read is offered no change, and told why', async () => {
+withBrowser('a read-only user is offered no changes, and sees why', async () => {
   await ctl('role add reader', 'role grant-permission reader --prefix=true read app/');
   await ctl('put app/x 1', 'user revoke-role ann app', 'user grant-role ann reader');
   const looking = await loggedIn('ann', 'keys?at=app/&key=app/x');
@@ -141,7 +144,7 @@ withBrowser('who may only read is offered no change, and told why', async () => 
   await looking.close();
 });
 
-withBrowser('another password asks for a login again, at the same address', async () => {
+withBrowser('a password change requires a new login at the same route', async () => {
   const looking = await loggedIn('ann', 'access?who=ann&key=app/x');
   await looking.says('Allowed');
   await ctl('user delete ann', 'user add ann:other', 'user grant-role ann app');
@@ -153,7 +156,7 @@ withBrowser('another password asks for a login again, at the same address', asyn
   await looking.close();
 });
 
-withBrowser('a page of a foreign origin opens no socket, one of ours does', async () => {
+withBrowser('a WebSocket is accepted only from the same origin', async () => {
   const foreign: Server = createServer((_, response) => {
     response.setHeader('Content-Type', 'text/html');
     response.end('<p>foreign</p>');
@@ -175,8 +178,8 @@ withBrowser('a page of a foreign origin opens no socket, one of ours does', asyn
 });
 
 /**
- * Headless Chromium takes a client certificate only from a store of its system, so a tunnel shows it: the
- * URL at which the gateway is reached with the certificate of `name`.
+ * Returns the URL of a tunnel to the gateway that presents the certificate of `name`. Headless
+ * Chromium reads client certificates only from the system store.
  */
 async function certified(name: string): Promise<{ readonly url: string; close(): void }> {
   const { certFile, keyFile } = cluster.files(name);
@@ -195,52 +198,52 @@ async function certified(name: string): Promise<{ readonly url: string; close():
 
 const USER = `document.querySelector('.who .user')?.textContent ?? ''`;
 
-withBrowser('whom a certificate names needs no login, and root can switch with it', async () => {
-  await cluster.certify('root');
-  const tunnel = await certified('root');
-  page = await ConsolePage.open(tunnel.url, 'access');
-  await page.says('Authentication enabled');
-  expect(await page.browser.evaluate(USER)).toBe('root');
-  await page.click('Disable authentication');
-  await page.click('Disable');
-  await page.says('Authentication is disabled');
-  // Where nobody is known by a certificate, root would be locked out without a password.
-  const other = await ConsolePage.open(open.url, 'access');
-  await other.click('Enable authentication');
-  await other.says('Root password');
-  expect(await other.text()).not.toContain('Authentication method');
-  await other.close();
-  await page.click('Enable authentication');
-  await page.says('Authentication method');
-  await page.click('Enable');
-  await page.says('Authentication enabled');
-  expect(await page.browser.evaluate(USER)).toBe('root');
-  await page.close();
-  tunnel.close();
-});
-
 withBrowser(
-  'a gateway restarts and the leader dies: the page says so, and goes on by itself',
+  'a user with a certificate needs no login, and root can toggle authentication with it',
   async () => {
-    const looking = await loggedIn('ann', 'access?who=ann&key=app/x');
-    await looking.says('Allowed');
-    await open.process.stop('SIGKILL');
-    await looking.says('The cluster is not responding');
-    expect(await looking.text()).toContain('Allowed: role app');
-    open.process = startOpen();
-    await until(
-      'it goes on',
-      async () => !(await looking.text()).includes('is not responding'),
-      60_000,
-    );
-    const leader = await leadingMember();
-    await leader.process.stop('SIGKILL');
-    await ctl('role grant-permission app read web');
-    await looking.says('read web');
-    cluster.startMember(leader);
-    await closeAfterBreaks(looking);
+    await cluster.certify('root');
+    const tunnel = await certified('root');
+    page = await ConsolePage.open(tunnel.url, 'access');
+    await page.says('Authentication enabled');
+    expect(await page.browser.evaluate(USER)).toBe('root');
+    await page.click('Disable authentication');
+    await page.click('Disable');
+    await page.says('Authentication is disabled');
+    // Without certificate authentication, a root user that has no password would be locked out.
+    const other = await ConsolePage.open(open.url, 'access');
+    await other.click('Enable authentication');
+    await other.says('Root password');
+    expect(await other.text()).not.toContain('Authentication method');
+    await other.close();
+    await page.click('Enable authentication');
+    await page.says('Authentication method');
+    await page.click('Enable');
+    await page.says('Authentication enabled');
+    expect(await page.browser.evaluate(USER)).toBe('root');
+    await page.close();
+    tunnel.close();
   },
 );
+
+withBrowser('the page reports a gateway restart and a leader failure, and recovers', async () => {
+  const looking = await loggedIn('ann', 'access?who=ann&key=app/x');
+  await looking.says('Allowed');
+  await open.process.stop('SIGKILL');
+  await looking.says('The cluster is not responding');
+  expect(await looking.text()).toContain('Allowed: role app');
+  open.process = startOpen();
+  await until(
+    'it goes on',
+    async () => !(await looking.text()).includes('is not responding'),
+    60_000,
+  );
+  const leader = await leadingMember();
+  await leader.process.stop('SIGKILL');
+  await ctl('role grant-permission app read web');
+  await looking.says('read web');
+  cluster.startMember(leader);
+  await closeAfterBreaks(looking);
+});
 
 async function leadingMember(): Promise<SecureCluster['members'][number]> {
   for (const member of cluster.members) {
@@ -256,7 +259,7 @@ async function leadingMember(): Promise<SecureCluster['members'][number]> {
   throw new Error('nobody leads');
 }
 
-withBrowser('behind nginx it works at another path, with the lines of the manual', async () => {
+withBrowser('works behind nginx at another path, with the documented configuration', async () => {
   const manual = readFileSync(join(REPO_ROOT, 'docs/reference/websocket-api.md'), 'utf8');
   const block = /```nginx\n(location [^`]*\/db\/[^`]+)```/.exec(manual)?.[1] ?? '';
   const [port = 0] = await freePorts(1);

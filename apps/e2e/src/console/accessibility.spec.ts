@@ -1,6 +1,6 @@
 /**
- * Every page of the console, with light and dark colours and at the width of a phone: nothing serious keeps people
- * from using it, and nothing has to be scrolled sideways. With `CONCLAVE_PICTURES=FOLDER` it leaves a picture of each.
+ * Checks every console page in both themes and at phone width for serious accessibility violations
+ * and horizontal scrolling. `CONCLAVE_PICTURES=FOLDER` saves a screenshot of each.
  */
 import { Client } from '@conclave/sdk';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
@@ -10,7 +10,7 @@ import { ConsolePage } from '../testing/console/console-page.js';
 jest.setTimeout(600_000);
 const withBrowser = testWithPrograms('chromium');
 
-/** Where, what says that it is there, and the name of its picture. */
+/** The route, a text that shows that the page has loaded, and the screenshot name. */
 const PLACES = [
   ['overview', 'Tolerates', 'overview'],
   ['keys?at=app/&key=app/config', 'JSON (detected)', 'keys'],
@@ -53,7 +53,7 @@ async function ctl(...commands: readonly string[]): Promise<void> {
   }
 }
 
-withBrowser('each page can be used by everybody, in dark and light and on a phone', async () => {
+withBrowser('each page is accessible in the light and dark themes and on a phone', async () => {
   const page = await ConsolePage.open(cluster.gateways[0]?.clientUrl ?? '', PLACES[0][0]);
   await page.logIn('root', 'secret');
   const faults: unknown[] = [];

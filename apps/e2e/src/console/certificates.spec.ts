@@ -1,4 +1,4 @@
-/** What the console tells of certificates, through a gateway that has one, too. */
+/** Certificate expiry in the console, through a gateway that has its own certificate. */
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { freePorts } from '../testing/ports.js';
@@ -8,7 +8,7 @@ import { SecureCluster, isReady } from '../testing/tls/secure-cluster.js';
 jest.setTimeout(300_000);
 const withBrowser = testWithPrograms('chromium');
 
-/** One that asks clients for no certificate: a browser has none. */
+/** Starts a gateway that does not require client certificates, which the browser lacks. */
 async function openGateway(cluster: SecureCluster): Promise<string> {
   const url = `https://127.0.0.1:${(await freePorts(1))[0]}`;
   const { certFile, keyFile } = cluster.files('g1');
@@ -22,7 +22,7 @@ async function openGateway(cluster: SecureCluster): Promise<string> {
 }
 
 withBrowser(
-  'the days left of the certificates of members and of the gateway that is asked',
+  'shows the days until the certificates of the members and the gateway expire',
   async () => {
     const cluster = await SecureCluster.start();
     const url = await openGateway(cluster);

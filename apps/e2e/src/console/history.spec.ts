@@ -1,4 +1,4 @@
-/** The console's history: who changed a key, what, and back to what it was. */
+/** Key history in the console: authors, changes, and restoring earlier values. */
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { freePorts } from '../testing/ports.js';
@@ -10,7 +10,7 @@ const withBrowser = testWithPrograms('chromium');
 
 let cluster: SecureCluster;
 let member: SecureMember;
-/** Of a gateway that asks browsers for no certificate. */
+/** A gateway that does not require client certificates. */
 let pageUrl = '';
 
 beforeAll(async () => {
@@ -34,7 +34,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.stop());
 
-/** By etcdctl, as this user; the member is asked, or another one at `url`. */
+/** Runs etcdctl as `user`. */
 async function as(user: string, command: string, url = member.clientUrl): Promise<string> {
   const who = user === '' ? [] : ['--user', `${user}:${user}`];
   const { code, stdout, stderr } = await cluster.etcdctl(url, [...who, ...command.split(' ')]);
@@ -42,63 +42,71 @@ async function as(user: string, command: string, url = member.clientUrl): Promis
   return stdout;
 }
 
-withBrowser('after a restart the page says who did what; a deleted key comes back', async () => {
-  await as('ann', 'put app/config {"port":80,"debug":true}');
-  await as('bob', 'put app/config {"port":8080,"debug":true}', cluster.gatewayUrl);
-  await member.process.stop('SIGTERM');
-  cluster.startMember(member);
-  await until('the member serves again', () => isReady(member.process), 60_000);
+withBrowser(
+  'shows the author of each change after a restart, and restores a deleted key',
+  async () => {
+    await as('ann', 'put app/config {"port":80,"debug":true}');
+    await as('bob', 'put app/config {"port":8080,"debug":true}', cluster.gatewayUrl);
+    await member.process.stop('SIGTERM');
+    cluster.startMember(member);
+    await until('the member serves again', () => isReady(member.process), 60_000);
 
-  const page = await ConsolePage.open(pageUrl, 'history?key=app/config');
-  await page.logIn('ann', 'ann');
-  await page.says(/changed\s+bob\s+127\.0\.0\.1 via gateway g1\s+.* ago\s+revision 3/);
-  await page.says(/created\s+ann\s+127\.0\.0\.1\s+.* ago\s+revision 2/);
-  await page.says(/-  "port": 80,\s+\+  "port": 8080,/);
-  expect(await page.violations()).toEqual([]);
-  await page.pictures('time-key');
+    const page = await ConsolePage.open(pageUrl, 'history?key=app/config');
+    await page.logIn('ann', 'ann');
+    await page.says(/changed\s+bob\s+127\.0\.0\.1 via gateway g1\s+.* ago\s+revision 3/);
+    await page.says(/created\s+ann\s+127\.0\.0\.1\s+.* ago\s+revision 2/);
+    await page.says(/-  "port": 80,\s+\+  "port": 8080,/);
+    expect(await page.violations()).toEqual([]);
+    await page.pictures('time-key');
 
-  await as('root', 'del app/config');
-  await page.says(/deleted\s+root\s+127\.0\.0\.1/);
-  await page.click('deleted …');
-  await page.click('Restore key');
-  await page.says('Restore deleted key');
-  await page.pictures('time-back');
-  // Somebody was faster: nothing is overwritten, and the page shows what would become of it now.
-  await as('bob', 'put app/config {"port":1}');
-  await page.click('Restore');
-  await page.says('Another client modified the key');
-  await page.says(/-  "port": 1\s/);
-  await page.click('Restore');
-  await page.says(/changed\s+ann\s+127\.0\.0\.1 via gateway g2/);
-  expect(await as('ann', 'get app/config --print-value-only')).toBe('{"port":8080,"debug":true}\n');
-  await page.close();
-});
+    await as('root', 'del app/config');
+    await page.says(/deleted\s+root\s+127\.0\.0\.1/);
+    await page.click('deleted …');
+    await page.click('Restore key');
+    await page.says('Restore deleted key');
+    await page.pictures('time-back');
+    // A concurrent write is not overwritten, and the page shows the updated diff.
+    await as('bob', 'put app/config {"port":1}');
+    await page.click('Restore');
+    await page.says('Another client modified the key');
+    await page.says(/-  "port": 1\s/);
+    await page.click('Restore');
+    await page.says(/changed\s+ann\s+127\.0\.0\.1 via gateway g2/);
+    expect(await as('ann', 'get app/config --print-value-only')).toBe(
+      '{"port":8080,"debug":true}\n',
+    );
+    await page.close();
+  },
+);
 
-withBrowser('what changed below a prefix since a revision, and all keys as they were', async () => {
-  const revision = async (): Promise<string> => {
-    const answer = await as('root', 'get x -w json');
-    return String(JSON.parse(answer).header.revision);
-  };
-  for (const name of ['same', 'changed', 'gone']) await as('ann', `put app/b/${name} 1`);
-  const from = await revision();
-  await as('bob', 'put app/b/changed 2');
-  await as('bob', 'del app/b/gone');
-  await as('bob', 'put app/b/new <script>');
-  const page = await ConsolePage.open(pageUrl, `history?at=app/b/&from=${from}`);
-  await page.logIn('ann', 'ann');
-  await page.says('3 keys changed');
-  await page.says(/changed\s+app\/b\/changed\s+deleted\s+app\/b\/gone\s+created\s+app\/b\/new/);
-  await page.click('created app/b/new');
-  await page.says('+<script>');
-  await page.says(/Last changed by bob, 127\.0\.0\.1, /);
-  expect(await page.violations()).toEqual([]);
-  await page.pictures('time-changes');
-  await page.fill('Point in time', '');
-  await page.browser.press('Home');
-  await page.says('Back to latest');
-  await page.says(/Between revision 1 and .*: 3 keys changed/);
-  await page.pictures('time-past');
-  await page.click('Back to latest');
-  await page.says('and now: 3 keys changed');
-  await page.close();
-});
+withBrowser(
+  'shows the changes under a prefix since a revision, and the keys at that revision',
+  async () => {
+    const revision = async (): Promise<string> => {
+      const answer = await as('root', 'get x -w json');
+      return String(JSON.parse(answer).header.revision);
+    };
+    for (const name of ['same', 'changed', 'gone']) await as('ann', `put app/b/${name} 1`);
+    const from = await revision();
+    await as('bob', 'put app/b/changed 2');
+    await as('bob', 'del app/b/gone');
+    await as('bob', 'put app/b/new <script>');
+    const page = await ConsolePage.open(pageUrl, `history?at=app/b/&from=${from}`);
+    await page.logIn('ann', 'ann');
+    await page.says('3 keys changed');
+    await page.says(/changed\s+app\/b\/changed\s+deleted\s+app\/b\/gone\s+created\s+app\/b\/new/);
+    await page.click('created app/b/new');
+    await page.says('+<script>');
+    await page.says(/Last changed by bob, 127\.0\.0\.1, /);
+    expect(await page.violations()).toEqual([]);
+    await page.pictures('time-changes');
+    await page.fill('Point in time', '');
+    await page.browser.press('Home');
+    await page.says('Back to latest');
+    await page.says(/Between revision 1 and .*: 3 keys changed/);
+    await page.pictures('time-past');
+    await page.click('Back to latest');
+    await page.says('and now: 3 keys changed');
+    await page.close();
+  },
+);

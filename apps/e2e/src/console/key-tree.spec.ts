@@ -1,4 +1,4 @@
-/** The tree of keys, in a browser: 100,000 keys, odd names, an old revision, and changes while one looks. */
+/** The console's key tree: 100,000 keys, unusual names, old revisions and live changes. */
 import { Client } from '@conclave/sdk';
 import { hasProgram, testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from '../testing/console/console-page.js';
@@ -47,7 +47,7 @@ async function looking(at: string, look: (page: ConsolePage) => Promise<void>): 
   await page.close();
 }
 
-/** The names of the rows that are on the screen, in their order. */
+/** Returns the names of the visible rows, in order. */
 const names = (page: ConsolePage): Promise<string[]> =>
   page.browser.evaluate(`(() => {
     const list = document.querySelector('[role=tree]').getBoundingClientRect();
@@ -73,7 +73,7 @@ async function showsFirst(page: ConsolePage, name: string): Promise<void> {
 }
 
 withBrowser(
-  'a tree of 100,000 keys is walked with the keyboard, and each place has an address',
+  'a tree of 100,000 keys is navigable by keyboard, and each position has a URL',
   async () => {
     const page = await ConsolePage.open(url(), 'keys');
     await page.says('100,067 keys');
@@ -104,7 +104,7 @@ withBrowser(
   },
 );
 
-withBrowser('a search finds how names begin, and patterns at any depth', () =>
+withBrowser('search matches prefixes, and patterns at any depth', () =>
   looking('keys', async (page) => {
     await page.says('100,067 keys');
     await press(page, '/');
@@ -119,7 +119,7 @@ withBrowser('a search finds how names begin, and patterns at any depth', () =>
   }),
 );
 
-withBrowser('names are text, whatever they hold', () =>
+withBrowser('key names are always rendered as text', () =>
   looking('keys?at=odd/', async (page) => {
     await page.says('6 keys');
     const shown = ['<b>bold', '<img src=x onerror=alert(1)>', 'line\\nend', 'ключ', '{{x}}'];
@@ -128,29 +128,26 @@ withBrowser('names are text, whatever they hold', () =>
   }),
 );
 
-withBrowser(
-  'changes come while one looks, and the rows that one reads stay where they are',
-  async () => {
-    const page = await ConsolePage.open(url(), 'keys?at=many/');
-    await page.says('100,000 keys');
-    await page.browser.evaluate(
-      `void (document.querySelector('[role=tree]').scrollTop = 32 * 20_000)`,
-    );
-    await showsFirst(page, 'k020000');
-    const { revision } = await client.kv.put('many/a-new-one', 'x');
-    await client.kv.put('many/k020003', 'again');
-    await page.says('100,001 keys');
-    await showsFirst(page, 'k020000');
-    await until('the change is marked', () =>
-      page.browser.evaluate(`document.querySelectorAll('.key-row.new').length === 1`),
-    );
-    await page.pictures('keys-new');
-    await page.goTo(`keys?at=many/&rev=${revision - 1}`);
-    await page.says('as of revision');
-    await showsFirst(page, 'k000000');
-    await page.pictures('keys-old');
-    await page.click('Back to latest');
-    await showsFirst(page, 'a-new-one');
-    await page.close();
-  },
-);
+withBrowser('live changes do not move the visible rows', async () => {
+  const page = await ConsolePage.open(url(), 'keys?at=many/');
+  await page.says('100,000 keys');
+  await page.browser.evaluate(
+    `void (document.querySelector('[role=tree]').scrollTop = 32 * 20_000)`,
+  );
+  await showsFirst(page, 'k020000');
+  const { revision } = await client.kv.put('many/a-new-one', 'x');
+  await client.kv.put('many/k020003', 'again');
+  await page.says('100,001 keys');
+  await showsFirst(page, 'k020000');
+  await until('the change is marked', () =>
+    page.browser.evaluate(`document.querySelectorAll('.key-row.new').length === 1`),
+  );
+  await page.pictures('keys-new');
+  await page.goTo(`keys?at=many/&rev=${revision - 1}`);
+  await page.says('as of revision');
+  await showsFirst(page, 'k000000');
+  await page.pictures('keys-old');
+  await page.click('Back to latest');
+  await showsFirst(page, 'a-new-one');
+  await page.close();
+});

@@ -1,4 +1,4 @@
-/** The console's page Live: changes, locks and leases, as they are while one looks. */
+/** The console's Live page: changes, locks and leases. */
 import { Client, prefix, put } from '@conclave/sdk';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { TestCluster } from '../testing/cluster/cluster.js';
@@ -26,39 +26,36 @@ afterAll(async () => {
 const memberUrl = (): string => cluster.members[0]?.clientUrl ?? '';
 const gatewayUrl = (): string => cluster.gateways[0]?.clientUrl ?? '';
 
-/** Keys of the changes that are shown, the newest first. */
+/** Returns the keys of the listed changes, newest first. */
 function keysOn(page: ConsolePage): Promise<string[]> {
   const script = `[...document.querySelectorAll('.feed .key')].map((one) => one.textContent)`;
   return page.browser.evaluate(script);
 }
 
-withBrowser(
-  'changes come through a gateway that is restarted, none is missed or twice',
-  async () => {
-    const page = await ConsolePage.open(gatewayUrl(), 'live?view=changes&at=app/');
-    await page.says('Watching');
-    const [gateway] = cluster.gateways;
-    if (gateway === undefined) throw new Error('no gateway');
-    const expected: string[] = [];
-    for (let i = 0; i < 90; i++) {
-      if (i === 20) await gateway.process.stop('SIGKILL');
-      if (i === 60) cluster.startGateway(gateway);
-      await client.kv.put(`app/${i}`, `${i}`);
-      await client.kv.put(`other/${i}`, `${i}`);
-      expected.unshift(`app/${i}`);
-      if (i === 10) await until('some are seen', async () => (await keysOn(page)).length === 11);
-    }
-    await until('all are seen', async () => (await keysOn(page)).length >= 90, 60_000);
-    expect(await keysOn(page)).toEqual(expected);
-    // The browser says so of each try to reach the gateway.
-    const { complaints } = page.browser;
-    const outages = complaints.filter((text) => text.includes('WebSocket connection'));
-    expect(complaints.splice(0)).toEqual(outages);
-    await page.close();
-  },
-);
+withBrowser('no change is missed or duplicated when the gateway restarts', async () => {
+  const page = await ConsolePage.open(gatewayUrl(), 'live?view=changes&at=app/');
+  await page.says('Watching');
+  const [gateway] = cluster.gateways;
+  if (gateway === undefined) throw new Error('no gateway');
+  const expected: string[] = [];
+  for (let i = 0; i < 90; i++) {
+    if (i === 20) await gateway.process.stop('SIGKILL');
+    if (i === 60) cluster.startGateway(gateway);
+    await client.kv.put(`app/${i}`, `${i}`);
+    await client.kv.put(`other/${i}`, `${i}`);
+    expected.unshift(`app/${i}`);
+    if (i === 10) await until('some are seen', async () => (await keysOn(page)).length === 11);
+  }
+  await until('all are seen', async () => (await keysOn(page)).length >= 90, 60_000);
+  expect(await keysOn(page)).toEqual(expected);
+  // The browser logs an error for each failed connection attempt.
+  const { complaints } = page.browser;
+  const outages = complaints.filter((text) => text.includes('WebSocket connection'));
+  expect(complaints.splice(0)).toEqual(outages);
+  await page.close();
+});
 
-withBrowser('a change opens to its difference; a pause loses nothing', async () => {
+withBrowser('a change expands to its diff, and pausing loses nothing', async () => {
   await client.kv.put('web/config', JSON.stringify({ replicas: 2, image: 'web:1.4' }));
   await client.kv.put('web/motd', 'Welcome');
   const page = await ConsolePage.open(memberUrl(), 'live?at=web/');
@@ -83,28 +80,31 @@ withBrowser('a change opens to its difference; a pause loses nothing', async () 
   await page.close();
 });
 
-withBrowser('patterns, kinds and old revisions are followed; compacted ones are told', async () => {
-  const { revision } = await client.kv.put('svc/a/config', '1');
-  await client.kv.put('svc/a/state', '1');
-  await client.kv.put('svc/b/config', '1');
-  await client.kv.delete('svc/b/config');
-  const page = await ConsolePage.open(gatewayUrl(), `live?rev=${revision}`);
-  await page.fill('Prefix or glob', 'svc/*/config');
-  await page.browser.press('Enter');
-  await until('those that match are there', async () => (await keysOn(page)).length === 3);
-  expect(await page.browser.evaluate('location.hash')).toContain('find=svc/*/config');
-  await page.goTo(`live?rev=${revision}&at=svc/&only=delete`);
-  await until('deletions alone', async () => (await keysOn(page)).join() === 'svc/b/config');
-  await client.kv.compact(revision + 2);
-  await page.goTo(`live?rev=${revision}&at=svc/`);
-  await page.says('The start revision has been compacted');
-  await page.pictures('live-compacted');
-  await page.click('Watch from revision …');
-  await until('the rest is there', async () => (await keysOn(page)).length === 2);
-  await page.close();
-});
+withBrowser(
+  'filters by pattern, event type and start revision, and reports a compacted revision',
+  async () => {
+    const { revision } = await client.kv.put('svc/a/config', '1');
+    await client.kv.put('svc/a/state', '1');
+    await client.kv.put('svc/b/config', '1');
+    await client.kv.delete('svc/b/config');
+    const page = await ConsolePage.open(gatewayUrl(), `live?rev=${revision}`);
+    await page.fill('Prefix or glob', 'svc/*/config');
+    await page.browser.press('Enter');
+    await until('those that match are there', async () => (await keysOn(page)).length === 3);
+    expect(await page.browser.evaluate('location.hash')).toContain('find=svc/*/config');
+    await page.goTo(`live?rev=${revision}&at=svc/&only=delete`);
+    await until('deletions alone', async () => (await keysOn(page)).join() === 'svc/b/config');
+    await client.kv.compact(revision + 2);
+    await page.goTo(`live?rev=${revision}&at=svc/`);
+    await page.says('The start revision has been compacted');
+    await page.pictures('live-compacted');
+    await page.click('Watch from revision …');
+    await until('the rest is there', async () => (await keysOn(page)).length === 2);
+    await page.close();
+  },
+);
 
-withBrowser('what one types stays in its field while changes come', async () => {
+withBrowser('typed text stays in its field while changes arrive', async () => {
   const page = await ConsolePage.open(memberUrl(), 'live?at=typed/');
   await page.says('Watching');
   await page.fill('Prefix or glob', 'typed/%2F');
@@ -115,10 +115,10 @@ withBrowser('what one types stays in its field while changes come', async () => 
   await page.close();
 });
 
-withBrowser('thousands of changes a second neither freeze the page nor let it grow', async () => {
+withBrowser('thousands of changes per second neither freeze the page nor grow it', async () => {
   const page = await ConsolePage.open(memberUrl(), 'live?at=flood/');
   await page.says('Watching');
-  // The time of its own thread, whatever else the machine does.
+  // Measure the thread's CPU time, which does not depend on the machine's load.
   await page.browser.command('Performance.enable', { timeDomain: 'threadTicks' });
   const many = 40_000;
   const write = async (from: number): Promise<void> => {
@@ -145,53 +145,50 @@ withBrowser('thousands of changes a second neither freeze the page nor let it gr
   await page.close();
 });
 
-withBrowser(
-  'a lock shows who has it and who waits; the holder dies, and the next one has it',
-  async () => {
-    const endpoint = memberUrl().replace('http://', '');
-    const args = ['--endpoints', endpoint, 'lock', 'jobs/nightly', '--ttl', '5'];
-    const holder = new TestProcess('etcdctl', args, { ETCDCTL_API: '3' });
-    processes.push(holder);
-    await until('etcdctl has it', () => holder.output.includes('jobs/nightly/'));
-    const second = client.acquire('jobs/nightly', { value: 'worker-2', ttl: 60 });
-    await until('worker-2 waits', async () => (await client.kv.count(prefix('jobs/'))) === 2);
-    const third = client.acquire('jobs/nightly', { value: 'worker-3', ttl: 60 });
-    const leader = await client.election('leader/scheduler').campaign('10.0.0.7:8080');
-    const page = await ConsolePage.open(gatewayUrl(), 'live?view=locks');
-    await page.says(
-      /jobs\/nightly\s+2 waiting\s+holding\s+127.0.0.1[^]*waiting\s+worker-2[^]*waiting\s+worker-3/,
-    );
-    await page.says(/leader\/scheduler\s+no waiters\s+holding\s+10.0.0.7:8080/);
-    expect(await page.violations()).toEqual([]);
-    await page.pictures('live-locks');
-    await holder.stop('SIGKILL');
-    await page.says(/lease not renewed, expires/);
-    await page.says(/1 waiting\s+holding\s+worker-2/);
-    await second;
-    // An operator ends the next one, and is told what else goes.
-    await page.click('Release worker-2');
-    await page.says(/1 key will be deleted:\s+jobs\/nightly\//);
-    await page.pictures('live-locks-end');
-    await page.click('Revoke lease');
-    await page.says(/no waiters\s+holding\s+worker-3/);
-    const permit = (value: string) => client.acquire('pool', { holders: 2, value, ttl: 60 });
-    const permits = [await permit('first'), await permit('second')];
-    const queued = permit('queued');
-    await page.says(
-      /pool\s+2 of 2 permits held, 1 waiting\s+holding\s+first[^]*holding\s+second[^]*waiting\s+queued/,
-    );
-    for (const held of permits) await held.release();
-    await (await queued).release();
-    await page.fill('Search by lock name', 'sched');
-    await until('one is found', async () => !(await page.text()).includes('jobs/nightly'));
-    await (await third).release();
-    await leader.resign();
-    await page.close();
-  },
-);
+withBrowser('a lock shows its holder and waiters, and passes on when the holder dies', async () => {
+  const endpoint = memberUrl().replace('http://', '');
+  const args = ['--endpoints', endpoint, 'lock', 'jobs/nightly', '--ttl', '5'];
+  const holder = new TestProcess('etcdctl', args, { ETCDCTL_API: '3' });
+  processes.push(holder);
+  await until('etcdctl has it', () => holder.output.includes('jobs/nightly/'));
+  const second = client.acquire('jobs/nightly', { value: 'worker-2', ttl: 60 });
+  await until('worker-2 waits', async () => (await client.kv.count(prefix('jobs/'))) === 2);
+  const third = client.acquire('jobs/nightly', { value: 'worker-3', ttl: 60 });
+  const leader = await client.election('leader/scheduler').campaign('10.0.0.7:8080');
+  const page = await ConsolePage.open(gatewayUrl(), 'live?view=locks');
+  await page.says(
+    /jobs\/nightly\s+2 waiting\s+holding\s+127.0.0.1[^]*waiting\s+worker-2[^]*waiting\s+worker-3/,
+  );
+  await page.says(/leader\/scheduler\s+no waiters\s+holding\s+10.0.0.7:8080/);
+  expect(await page.violations()).toEqual([]);
+  await page.pictures('live-locks');
+  await holder.stop('SIGKILL');
+  await page.says(/lease not renewed, expires/);
+  await page.says(/1 waiting\s+holding\s+worker-2/);
+  await second;
+  // Releasing the next holder lists the keys that will be deleted.
+  await page.click('Release worker-2');
+  await page.says(/1 key will be deleted:\s+jobs\/nightly\//);
+  await page.pictures('live-locks-end');
+  await page.click('Revoke lease');
+  await page.says(/no waiters\s+holding\s+worker-3/);
+  const permit = (value: string) => client.acquire('pool', { holders: 2, value, ttl: 60 });
+  const permits = [await permit('first'), await permit('second')];
+  const queued = permit('queued');
+  await page.says(
+    /pool\s+2 of 2 permits held, 1 waiting\s+holding\s+first[^]*holding\s+second[^]*waiting\s+queued/,
+  );
+  for (const held of permits) await held.release();
+  await (await queued).release();
+  await page.fill('Search by lock name', 'sched');
+  await until('one is found', async () => !(await page.text()).includes('jobs/nightly'));
+  await (await third).release();
+  await leader.resign();
+  await page.close();
+});
 
 withBrowser(
-  'leases are found by a key, count down, and are revoked after showing what goes',
+  'leases are found by key, count down, and are revoked after a preview of their keys',
   async () => {
     const lease = await client.lease({ ttl: 300 });
     for (const name of ['a', 'b', 'c', 'd', 'e']) await client.kv.put(`on/${name}`, '', { lease });
@@ -210,34 +207,37 @@ withBrowser(
   },
 );
 
-withBrowser('who may read some keys sees these, and is told that there are others', async () => {
-  const { auth } = client;
-  for (const name of ['root', 'ann']) await auth.addUser(name, 'secret');
-  for (const role of ['root', 'app']) await auth.addRole(role);
-  await auth.grantPermission('app', 'readwrite', prefix('app/'));
-  await auth.grantRole('root', 'root');
-  await auth.grantRole('ann', 'app');
-  await auth.enable();
-  const root = new Client({ endpoints: memberUrl(), user: { name: 'root', password: 'secret' } });
-  const locks = [];
-  for (const name of ['app/lock', 'secret/lock']) locks.push(await root.acquire(name));
-  const page = await ConsolePage.open(gatewayUrl(), 'live');
-  await page.logIn('ann', 'secret');
-  await page.says('Permission denied for some of these keys');
-  await page.pictures('live-refused');
-  await page.fill('Prefix or glob', 'app/');
-  await page.browser.press('Enter');
-  await page.says('Watching');
-  await root.kv.put('app/config', 'seen');
-  await page.says(/created\s+app\/config\s+seen/);
-  await page.goTo('live?view=locks');
-  await page.says(/app\/lock\s+no waiters\s+holding\s+root at 127.0.0.1/);
-  await page.says('Some locks are hidden');
-  expect(await page.text()).not.toContain('secret');
-  await page.goTo('live?view=leases');
-  await page.says('Leases are hidden if you do not have permission');
-  expect(await page.text()).not.toContain('secret');
-  for (const lock of locks) await lock.release();
-  root.close();
-  await page.close();
-});
+withBrowser(
+  'a user with partial read permission sees the permitted keys and a notice about the rest',
+  async () => {
+    const { auth } = client;
+    for (const name of ['root', 'ann']) await auth.addUser(name, 'secret');
+    for (const role of ['root', 'app']) await auth.addRole(role);
+    await auth.grantPermission('app', 'readwrite', prefix('app/'));
+    await auth.grantRole('root', 'root');
+    await auth.grantRole('ann', 'app');
+    await auth.enable();
+    const root = new Client({ endpoints: memberUrl(), user: { name: 'root', password: 'secret' } });
+    const locks = [];
+    for (const name of ['app/lock', 'secret/lock']) locks.push(await root.acquire(name));
+    const page = await ConsolePage.open(gatewayUrl(), 'live');
+    await page.logIn('ann', 'secret');
+    await page.says('Permission denied for some of these keys');
+    await page.pictures('live-refused');
+    await page.fill('Prefix or glob', 'app/');
+    await page.browser.press('Enter');
+    await page.says('Watching');
+    await root.kv.put('app/config', 'seen');
+    await page.says(/created\s+app\/config\s+seen/);
+    await page.goTo('live?view=locks');
+    await page.says(/app\/lock\s+no waiters\s+holding\s+root at 127.0.0.1/);
+    await page.says('Some locks are hidden');
+    expect(await page.text()).not.toContain('secret');
+    await page.goTo('live?view=leases');
+    await page.says('Leases are hidden if you do not have permission');
+    expect(await page.text()).not.toContain('secret');
+    for (const lock of locks) await lock.release();
+    root.close();
+    await page.close();
+  },
+);

@@ -1,4 +1,4 @@
-/** The console's page Members against a real cluster: who joins, leads and goes, and what is saved. */
+/** The console's Members page: membership changes, leadership transfer and backups. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { hasProgram, testWithPrograms } from '@conclave/testkit/prerequisites';
@@ -8,7 +8,7 @@ import { TestProcess, bundle, runApp, until } from '../testing/process.js';
 
 jest.setTimeout(300_000);
 const withBrowser = testWithPrograms('chromium');
-/** Links count as healthy after five seconds, and a machine under test is slow. */
+/** Links count as healthy only after five seconds, and the test machine may be slow. */
 const CHANGE_MS = 60_000;
 
 let cluster: TestCluster;
@@ -34,7 +34,7 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-/** Changes take longer than a page. */
+/** Waits for a text with the longer timeout of a membership change. */
 async function saysInTime(text: string): Promise<void> {
   await until(text, async () => (await page.text()).includes(text), CHANGE_MS).catch(
     async (error: Error) => {
@@ -43,7 +43,7 @@ async function saysInTime(text: string): Promise<void> {
   );
 }
 
-/** Runs a command in a terminal as it stands, with our programs in the path. */
+/** Runs a command verbatim in a shell, with the Conclave programs on PATH. */
 function typed(command: string, folder = cluster.directory): TestProcess {
   const bin = join(cluster.directory, 'bin');
   fs.mkdirSync(bin, { recursive: true });
@@ -62,7 +62,7 @@ exec '${process.execPath}' '${bundle(app)}' "$@"
   return run;
 }
 
-/** Follows a new member from the command that the page shows until it votes. */
+/** Starts a new member with the command that the page shows, and waits until it is a voter. */
 async function joins(name: string): Promise<TestProcess> {
   await saysInTime('Start the member on its host');
   await page.pictures(`members-joining-${name}`);
@@ -137,41 +137,47 @@ withBrowser('a backup is taken, checked and downloaded, and conclavectl accepts 
   await downloaded('Download snapshot');
 });
 
-withBrowser('with a member down the page says what is risky, and replaces it', async () => {
-  await cluster.members[1]?.process.stop();
-  await page.says(/m2 down/);
-  await page.says(/Safe to restart\? No, .*m2 is unreachable/);
-  await page.pictures('members-down');
-  await page.click('Remove m3');
-  await page.says('With m2 unreachable, removing m3 leaves 1 of 2 voting members available');
-  const isOff = `document.querySelector('dialog button.risky').disabled`;
-  expect(await page.browser.evaluate(isOff)).toBe(true);
-  await page.click('I understand that the cluster will become unavailable');
-  expect(await page.browser.evaluate(isOff)).toBe(false);
-  await page.pictures('members-quorum');
-  await page.click('Cancel');
-  const { peerUrl, clientUrl } = await cluster.reserve('m5');
-  await page.click('Replace m2');
-  await page.fill('Name', 'm5');
-  await page.fill('Peer URL …', peerUrl);
-  await page.fill('Client URL …', clientUrl);
-  await page.pictures('members-replace');
-  await page.click('Replace');
-  await joins('m5');
-  await page.says('Tolerates 1 member failure. 3 voting members; quorum requires 2.');
-  expect(await page.text()).not.toContain('m2');
-});
+withBrowser(
+  'with a member down, the page warns of risky actions and replaces the member',
+  async () => {
+    await cluster.members[1]?.process.stop();
+    await page.says(/m2 down/);
+    await page.says(/Safe to restart\? No, .*m2 is unreachable/);
+    await page.pictures('members-down');
+    await page.click('Remove m3');
+    await page.says('With m2 unreachable, removing m3 leaves 1 of 2 voting members available');
+    const isOff = `document.querySelector('dialog button.risky').disabled`;
+    expect(await page.browser.evaluate(isOff)).toBe(true);
+    await page.click('I understand that the cluster will become unavailable');
+    expect(await page.browser.evaluate(isOff)).toBe(false);
+    await page.pictures('members-quorum');
+    await page.click('Cancel');
+    const { peerUrl, clientUrl } = await cluster.reserve('m5');
+    await page.click('Replace m2');
+    await page.fill('Name', 'm5');
+    await page.fill('Peer URL …', peerUrl);
+    await page.fill('Client URL …', clientUrl);
+    await page.pictures('members-replace');
+    await page.click('Replace');
+    await joins('m5');
+    await page.says('Tolerates 1 member failure. 3 voting members; quorum requires 2.');
+    expect(await page.text()).not.toContain('m2');
+  },
+);
 
-withBrowser('who has no role root sees the members, and is told what is not for them', async () => {
-  for (const words of ['user add root:root', 'user grant-role root root', 'user add ann:ann']) {
-    expect((await cluster.etcdctl(words.split(' '))).code).toBe(0);
-  }
-  expect((await cluster.etcdctl(['auth', 'enable'])).code).toBe(0);
-  await page.says('This cluster requires authentication');
-  await page.logIn('ann', 'ann');
-  await page.says('Safe to restart?');
-  await page.says('Membership changes require the root role.');
-  await page.says('User ann does not have the required role');
-  expect(await page.text()).not.toMatch(/Add member|Make leader|Remove|Download/);
-  await page.pictures('members-ann');
-});
+withBrowser(
+  'a user without the root role sees the members, and which actions are unavailable',
+  async () => {
+    for (const words of ['user add root:root', 'user grant-role root root', 'user add ann:ann']) {
+      expect((await cluster.etcdctl(words.split(' '))).code).toBe(0);
+    }
+    expect((await cluster.etcdctl(['auth', 'enable'])).code).toBe(0);
+    await page.says('This cluster requires authentication');
+    await page.logIn('ann', 'ann');
+    await page.says('Safe to restart?');
+    await page.says('Membership changes require the root role.');
+    await page.says('User ann does not have the required role');
+    expect(await page.text()).not.toMatch(/Add member|Make leader|Remove|Download/);
+    await page.pictures('members-ann');
+  },
+);

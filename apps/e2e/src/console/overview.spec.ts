@@ -1,4 +1,4 @@
-/** The console's overview, in a real browser before a real cluster in which things go wrong. */
+/** The console's Overview page, during cluster failures. */
 import { Client } from '@conclave/sdk';
 import {
   AlarmAction,
@@ -48,7 +48,7 @@ async function recordedWrites(): Promise<number> {
 }
 
 withBrowser(
-  'says what the cluster survives, who may be restarted and what fills the quota',
+  'shows the fault tolerance, the members that are safe to restart, and the quota usage',
   async () => {
     await until(
       'the members have recorded the writes',
@@ -71,7 +71,7 @@ withBrowser(
   },
 );
 
-withBrowser('an alarm is told with the button that ends it', async () => {
+withBrowser('an alarm is shown with a button that disarms it', async () => {
   const { header } = await client.request(InsightService.report, {});
   await client.request(MaintenanceService.alarm, {
     action: AlarmAction.ACTIVATE,
@@ -91,7 +91,7 @@ withBrowser('an alarm is told with the button that ends it', async () => {
   await page.close();
 });
 
-withBrowser('a member is killed while one looks, and comes back', async () => {
+withBrowser('shows a member failing and recovering', async () => {
   const page = await ConsolePage.open(gatewayUrl());
   await page.says('Tolerates 1 member failure');
   const [, , three] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
@@ -162,16 +162,19 @@ withBrowser('a migration target is shown as rejecting writes', async () => {
   }
 });
 
-withBrowser('whoever may not see all is told so in its place, and sees the rest', async () => {
-  const { auth } = client;
-  for (const name of ['root', 'ann']) await auth.addUser(name, `${name}-pw`);
-  await auth.grantRole('root', 'root');
-  await auth.enable();
-  const page = await ConsolePage.open(gatewayUrl());
-  await page.logIn('ann', 'ann-pw');
-  await page.says('Tolerates 1 member failure');
-  await page.says(/Storage usage[^]*User ann does not have the required role/);
-  await page.says('Safe to restart? Yes');
-  await page.pictures('overview-ann');
-  await page.close();
-});
+withBrowser(
+  'a user with limited permissions sees a notice in each restricted section, and the rest',
+  async () => {
+    const { auth } = client;
+    for (const name of ['root', 'ann']) await auth.addUser(name, `${name}-pw`);
+    await auth.grantRole('root', 'root');
+    await auth.enable();
+    const page = await ConsolePage.open(gatewayUrl());
+    await page.logIn('ann', 'ann-pw');
+    await page.says('Tolerates 1 member failure');
+    await page.says(/Storage usage[^]*User ann does not have the required role/);
+    await page.says('Safe to restart? Yes');
+    await page.pictures('overview-ann');
+    await page.close();
+  },
+);

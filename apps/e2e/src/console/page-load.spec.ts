@@ -1,6 +1,6 @@
 /**
- * What the console costs before it can be used: bytes by count, and the time on a slow link and processor, which is
- * printed and not judged.
+ * Checks the bytes that the console loads before it is usable. The load time on a slow network and
+ * CPU is printed but not checked.
  */
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { Browser } from '../testing/console/browser.js';
@@ -12,7 +12,7 @@ const withBrowser = testWithPrograms('chromium');
 
 const FIRST_LOAD_BYTES_MAX = 300_000;
 const KBIT = 1_000 / 8;
-/** As Lighthouse has them. */
+/** Lighthouse's network profiles. */
 const LINKS = [
   ['slow 4G: 1.6 Mbit/s, 150 ms', { latency: 150, downloadThroughput: 1_600 * KBIT }],
   ["a network of one's own: 10 Mbit/s, 40 ms", { latency: 40, downloadThroughput: 10_000 * KBIT }],
@@ -28,7 +28,7 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-withBrowser.each(LINKS)('%s: no more than 300 kB before it can be used', async (name, link) => {
+withBrowser.each(LINKS)('%s: loads at most 300 kB before it is usable', async (name, link) => {
   const browser = await Browser.open(null);
   await browser.command('Network.enable');
   const slow = { offline: false, uploadThroughput: 750 * KBIT, ...link };

@@ -1,4 +1,4 @@
-/** The frame of the console: how it is served, and who may look. */
+/** How the console is served, including its security headers. */
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
@@ -23,7 +23,7 @@ const gatewayUrl = (): string => cluster.gateways[0]?.clientUrl ?? '';
 withBrowser.each([
   ['a member', memberUrl],
   ['a gateway', gatewayUrl],
-])('%s serves the console, and it works under its own policy', async (_name, url) => {
+])('%s serves the console, which works under its Content Security Policy', async (_name, url) => {
   const page = await ConsolePage.open(url());
   await page.says('Overview');
   await page.browser.press('g');
@@ -40,7 +40,7 @@ withBrowser.each([
   await page.close();
 });
 
-test('the page names no other server, and may not be shown in the frame of another page', async () => {
+test('the page references no other server, and cannot be framed', async () => {
   const answer = await fetch(`${memberUrl()}/console/`);
   const policy = answer.headers.get('content-security-policy');
   expect(policy).toContain("default-src 'none'; script-src 'self'");

@@ -1,4 +1,4 @@
-/** "Why was that write slow?", asked when it is over: by RPC of any member, and on the page. */
+/** Diagnosis of a slow write after the fact, by RPC and in the console. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { encodeUtf8, toByteString } from '@conclave/base';
 import { Client, prefix } from '@conclave/sdk';
@@ -12,7 +12,9 @@ import { RawClient } from '../testing/clients/raw-client.js';
 jest.setTimeout(300_000);
 const withBrowser = testWithPrograms('chromium');
 const HELD_MS = 700;
-/** The leader shall not give up on followers that it does not hear for so long. */
+/**
+ * A long election timeout, so that the leader does not step down while the followers are paused.
+ */
 const FLAGS = ['--heartbeat-interval', '100', '--election-timeout', '4000'];
 
 let cluster: TestCluster;
@@ -35,13 +37,13 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-/** A write through the gateway, while those who have to agree do nothing. */
+/** Writes through the gateway while the followers are paused. */
 async function lateQuorum(followers: readonly MemberSlot[]): Promise<void> {
   const client = new RawClient(cluster.gateways[0]?.clientUrl ?? '');
   await client.put({ key: encodeUtf8('app/quick'), value: encodeUtf8('1') });
   for (const { process } of followers) process.kill('SIGSTOP');
   const written = client.put({ key: encodeUtf8('app/slow'), value: encodeUtf8('1') });
-  // It is how long the write is to take.
+  // This delay determines the latency of the write.
   await pause(HELD_MS);
   for (const { process } of followers) process.kill('SIGCONT');
   await written;
@@ -59,16 +61,19 @@ test.each([
   ['the member itself', () => leader.clientUrl],
   ['another member', () => follower.clientUrl],
   ['a gateway', () => cluster.gateways[0]?.clientUrl ?? ''],
-])('%s tells that a write waited for the quorum, and who asked for it', async (_name, url) => {
-  const call = await slowest(url());
-  expect(call.method).toBe('/etcdserverpb.KV/Put');
-  expect(call.tookUs).toBeGreaterThan(0.8 * HELD_MS * 1_000);
-  const waited = call.phases.find(({ name }) => name === 'replicate');
-  expect(waited?.tookUs).toBeGreaterThan(0.8 * call.tookUs);
-  expect(call.address).toMatch(/^127\.0\.0\.1:\d+ gateway g1 /);
-});
+])(
+  '%s reports that a write waited for the quorum, and which client sent it',
+  async (_name, url) => {
+    const call = await slowest(url());
+    expect(call.method).toBe('/etcdserverpb.KV/Put');
+    expect(call.tookUs).toBeGreaterThan(0.8 * HELD_MS * 1_000);
+    const waited = call.phases.find(({ name }) => name === 'replicate');
+    expect(waited?.tookUs).toBeGreaterThan(0.8 * call.tookUs);
+    expect(call.address).toMatch(/^127\.0\.0\.1:\d+ gateway g1 /);
+  },
+);
 
-withBrowser('the page says so in words, and what to look at', async () => {
+withBrowser('the page explains the delay and suggests what to check', async () => {
   const page = await ConsolePage.open(cluster.gateways[0]?.clientUrl ?? '', 'slow');
   await page.says(/Put app\/slow/);
   await page.says('The request waited for replication to a quorum');
@@ -85,29 +90,26 @@ withBrowser('the page says so in words, and what to look at', async () => {
   await page.close();
 });
 
-withBrowser(
-  'the page tells who asks for most just now, for which keys, and what is watched',
-  async () => {
-    const url = cluster.gateways[0]?.clientUrl ?? '';
-    const client = new Client(url);
-    const watch = client.watch(prefix('busy/'));
-    await watch.started;
-    const page = await ConsolePage.open(url, 'slow');
-    await until(
-      'the page tells of all three',
-      async () => {
-        await client.kv.put('busy/x', '1');
-        const text = await page.text();
-        return (
-          /gateway g1\s+[\d.,]+\/s/.test(text) &&
-          /busy\/\s+[\d.,]+\/s/.test(text) &&
-          /busy\/\*/.test(text)
-        );
-      },
-      60_000,
-    );
-    watch.close();
-    client.close();
-    await page.close();
-  },
-);
+withBrowser('the page shows the busiest clients, their keys, and the watches', async () => {
+  const url = cluster.gateways[0]?.clientUrl ?? '';
+  const client = new Client(url);
+  const watch = client.watch(prefix('busy/'));
+  await watch.started;
+  const page = await ConsolePage.open(url, 'slow');
+  await until(
+    'the page tells of all three',
+    async () => {
+      await client.kv.put('busy/x', '1');
+      const text = await page.text();
+      return (
+        /gateway g1\s+[\d.,]+\/s/.test(text) &&
+        /busy\/\s+[\d.,]+\/s/.test(text) &&
+        /busy\/\*/.test(text)
+      );
+    },
+    60_000,
+  );
+  watch.close();
+  client.close();
+  await page.close();
+});

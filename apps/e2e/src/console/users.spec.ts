@@ -1,4 +1,4 @@
-/** The page Access: from a cluster that asks nobody to one with users, and back. */
+/** The console's Access page: enabling authentication, managing users, and disabling it again. */
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { ConsolePage } from '../testing/console/console-page.js';
@@ -15,7 +15,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop());
 
 withBrowser(
-  'users and roles are made, tried out and taken away, and nobody is locked out',
+  'users and roles are created, tested and deleted without locking out the administrator',
   async () => {
     const page = await ConsolePage.open(cluster.members[0]?.clientUrl ?? '', 'access');
     await page.says('Authentication is disabled');

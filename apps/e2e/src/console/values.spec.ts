@@ -1,4 +1,4 @@
-/** The right half of the page Keys: what a key holds, whatever that is, and how keys are changed. */
+/** The value pane of the console's Keys page: viewing and editing values. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ function open(at: string): Promise<ConsolePage> {
   return ConsolePage.open(cluster.members[0]?.clientUrl ?? '', at);
 }
 
-/** What the editor shows, which is in a tree of its own. */
+/** The editor's text, which is in a shadow DOM. */
 const CODE = `[...document.querySelectorAll('.code')].flatMap((one) =>
   [...(one.shadowRoot?.querySelectorAll('.cm-line') ?? [])].map((line) => line.textContent)).join('\\n')`;
 
@@ -44,7 +44,7 @@ async function valueIs(page: ConsolePage, what: string): Promise<void> {
   );
 }
 
-/** In the place of all that is in the editor. */
+/** Replaces the content of the editor. */
 async function typeValue(page: ConsolePage, text: string): Promise<void> {
   const focused = `document.activeElement?.shadowRoot?.activeElement?.className ?? ''`;
   await until('the editor has the focus', async () =>
@@ -56,7 +56,7 @@ async function typeValue(page: ConsolePage, text: string): Promise<void> {
   await valueIs(page, text.split('\n')[0] ?? '');
 }
 
-/** Gives a file to the one field for files that is seen. */
+/** Selects a file in the visible file input. */
 async function giveFile(
   page: ConsolePage,
   name: string,
@@ -71,13 +71,13 @@ async function giveFile(
   await page.browser.command('DOM.setFileInputFiles', { files: [path], objectId });
 }
 
-/** A field of protobuf that has a length. */
+/** Encodes a length-delimited protobuf field. */
 function field(number: number, ...parts: readonly (string | Uint8Array)[]): Buffer {
   const content = Buffer.concat(parts.map((part) => Buffer.from(part)));
   return Buffer.concat([Buffer.of(number * 8 + 2, content.length), content]);
 }
 
-/** As protoc writes it: package api.v1, message Pod { string name = 1; int64 size = 2; }. */
+/** protoc's output for: package api.v1, message Pod { string name = 1; int64 size = 2; }. */
 const DESCRIPTORS = field(
   1,
   field(1, 'a.proto'),
@@ -95,7 +95,7 @@ async function textOf(key: string): Promise<string | undefined> {
   return (await client.kv.get(key))?.text();
 }
 
-withBrowser('who was slower sees the change of the other, and joins both', async () => {
+withBrowser('a conflicting edit shows the other change, and both can be merged', async () => {
   await client.kv.put('app/config', 'colour: red\nport: 80\nhost: a.example\nsize: 1\n');
   const page = await open('keys?at=app/&key=app/config');
   await valueIs(page, 'colour: red');
@@ -118,27 +118,24 @@ withBrowser('who was slower sees the change of the other, and joins both', async
   await page.close();
 });
 
-withBrowser(
-  'what is no JSON any more is said to be so, and saved only if one insists',
-  async () => {
-    await client.kv.put('app/json', '{"a":1,"list":[1,2,{"b":null}],"name":"web"}');
-    const page = await open('keys?at=app/&key=app/json');
-    await valueIs(page, '  "a": 1,');
-    await page.pictures('value-json');
-    await page.click('Edit');
-    await typeValue(page, '{"a": 2');
-    await page.click('Save');
-    await page.says('Invalid JSON');
-    expect(await textOf('app/json')).toContain('"a":1');
-    await page.click('Save anyway');
-    await page.says('Saved at revision');
-    expect(await textOf('app/json')).toBe('{"a": 2');
-    await page.close();
-  },
-);
+withBrowser('invalid JSON is flagged, and saved only after confirmation', async () => {
+  await client.kv.put('app/json', '{"a":1,"list":[1,2,{"b":null}],"name":"web"}');
+  const page = await open('keys?at=app/&key=app/json');
+  await valueIs(page, '  "a": 1,');
+  await page.pictures('value-json');
+  await page.click('Edit');
+  await typeValue(page, '{"a": 2');
+  await page.click('Save');
+  await page.says('Invalid JSON');
+  expect(await textOf('app/json')).toContain('"a":1');
+  await page.click('Save anyway');
+  await page.says('Saved at revision');
+  expect(await textOf('app/json')).toBe('{"a": 2');
+  await page.close();
+});
 
 withBrowser(
-  'markup, odd bytes and 1 MiB of JSON are shown as they are, and hold up nothing',
+  'markup, binary data and 1 MiB of JSON are shown verbatim without blocking the page',
   async () => {
     await client.kv.put('odd/markup', '<img src=x onerror="alert(1)"><script>alert(2)</script>');
     await client.kv.put('odd/bytes', Uint8Array.of(0, 255, 27, 91, 50, 74, 128));
@@ -167,7 +164,7 @@ withBrowser(
     await valueIs(page, '"text": "<b>row 0</b> and a bit more"');
     await page.says('1.1 MB');
     const longestMs = await page.browser.evaluate<number>('longest');
-    // For a page that hangs, not for speed: machines of tests are busy.
+    // This limit detects a hang. It is generous because test machines are busy.
     expect(longestMs).toBeLessThan(3_000);
     await page.pictures('value-large');
     await client.kv.put('odd/line', 'word '.repeat(210_000));
@@ -179,76 +176,76 @@ withBrowser(
   },
 );
 
-withBrowser(
-  'a prefix is deleted after it was shown what goes, and it is told what went',
-  async () => {
-    for (let i = 0; i < 25; i++) await client.kv.put(`old/${100 + i}`, 'x');
-    await client.kv.put('older', 'x');
-    const page = await open('keys?at=old/');
-    await page.click('Delete all');
-    await page.says('This deletes 25 keys');
-    await page.says('old/109');
-    await page.says('and 15 more');
-    expect(await page.violations()).toEqual([]);
-    await page.pictures('value-delete-prefix');
-    await page.fill('Type 25 to confirm', '25');
-    await client.kv.put('old/105', 'new');
-    await page.click('Delete 25 keys');
-    await page.says('Deleted 24 keys with prefix old/');
-    await page.says('Skipped 1 key that changed after the preview');
-    const { entries } = await client.kv.list(prefix('old'));
-    expect(entries.map(({ key }) => key)).toEqual(['old/105', 'older']);
-    await page.close();
-  },
-);
+withBrowser('deleting a prefix shows a preview and then the result', async () => {
+  for (let i = 0; i < 25; i++) await client.kv.put(`old/${100 + i}`, 'x');
+  await client.kv.put('older', 'x');
+  const page = await open('keys?at=old/');
+  await page.click('Delete all');
+  await page.says('This deletes 25 keys');
+  await page.says('old/109');
+  await page.says('and 15 more');
+  expect(await page.violations()).toEqual([]);
+  await page.pictures('value-delete-prefix');
+  await page.fill('Type 25 to confirm', '25');
+  await client.kv.put('old/105', 'new');
+  await page.click('Delete 25 keys');
+  await page.says('Deleted 24 keys with prefix old/');
+  await page.says('Skipped 1 key that changed after the preview');
+  const { entries } = await client.kv.list(prefix('old'));
+  expect(entries.map(({ key }) => key)).toEqual(['old/105', 'older']);
+  await page.close();
+});
 
-withBrowser('keys are made, copied, moved and deleted, and each time it is said', async () => {
-  const page = await open('keys?at=new/');
-  await page.click('New key');
-  await page.fill('Key', 'new/a');
-  await page.pictures('value-new');
-  await page.click('Create');
-  await page.says('Created at revision');
-  await page.says('The value is empty.');
-  await page.click('Lease');
-  await page.browser.evaluate(`{
+withBrowser(
+  'keys are created, copied, moved and deleted, each with a confirmation message',
+  async () => {
+    const page = await open('keys?at=new/');
+    await page.click('New key');
+    await page.fill('Key', 'new/a');
+    await page.pictures('value-new');
+    await page.click('Create');
+    await page.says('Created at revision');
+    await page.says('The value is empty.');
+    await page.click('Lease');
+    await page.browser.evaluate(`{
     const choice = document.querySelector('dialog select');
     choice.value = 'new';
     choice.dispatchEvent(new Event('change', { bubbles: true }));
   }`);
-  await page.fill('TTL in seconds', '7200');
-  await page.click('Apply');
-  await page.says('Key attached to the lease');
-  await page.says(/(1 h 59 min|2 h) left/);
-  await page.pictures('value-lease');
-  await page.click('Copy');
-  await page.fill('Destination key', 'new/b');
-  await page.click('Copy');
-  await page.says('Copied from new/a');
-  await page.click('Move');
-  await page.fill('Destination key', 'new/a');
-  await page.click('Move');
-  await page.says('Key new/a already exists');
-  await page.fill('Destination key', 'new/c');
-  await page.click('Move');
-  await page.says('Moved from new/b');
-  expect(await page.browser.evaluate('location.hash')).toContain('key=new/c');
-  await page.click('Delete');
-  await client.kv.put('new/c', 'by somebody else');
-  await valueIs(page, 'by somebody else');
-  await page.click('Delete');
-  await page.says('Key new/c was modified by another client');
-  await page.click('Cancel');
-  await page.click('Delete');
-  await page.click('Delete');
-  await page.says('Deleted new/c at revision');
-  await page.says('Key not found');
-  const { entries } = await client.kv.list(prefix('new'));
-  expect(entries.map(({ key }) => key)).toEqual(['new/a']);
-  await page.close();
-});
+    await page.fill('TTL in seconds', '7200');
+    await page.click('Apply');
+    await page.says('Key attached to the lease');
+    await page.says(/(1 h 59 min|2 h) left/);
+    await page.pictures('value-lease');
+    await page.click('Copy');
+    await page.fill('Destination key', 'new/b');
+    await page.click('Copy');
+    await page.says('Copied from new/a');
+    await page.click('Move');
+    await page.fill('Destination key', 'new/a');
+    await page.click('Move');
+    await page.says('Key new/a already exists');
+    await page.fill('Destination key', 'new/c');
+    await page.click('Move');
+    await page.says('Moved from new/b');
+    expect(await page.browser.evaluate('location.hash')).toContain('key=new/c');
+    await page.click('Delete');
+    await client.kv.put('new/c', 'by somebody else');
+    await valueIs(page, 'by somebody else');
+    await page.click('Delete');
+    await page.says('Key new/c was modified by another client');
+    await page.click('Cancel');
+    await page.click('Delete');
+    await page.click('Delete');
+    await page.says('Deleted new/c at revision');
+    await page.says('Key not found');
+    const { entries } = await client.kv.list(prefix('new'));
+    expect(entries.map(({ key }) => key)).toEqual(['new/a']);
+    await page.close();
+  },
+);
 
-withBrowser('a file of an export shows what it would change, and then does it', async () => {
+withBrowser('an export file is previewed and then imported', async () => {
   await client.kv.put('exp/a', 'one');
   await client.kv.put('exp/b', Uint8Array.of(255));
   await client.kv.put('exp/c', 'three');
@@ -288,7 +285,7 @@ withBrowser('a file of an export shows what it would change, and then does it', 
   await page.close();
 });
 
-withBrowser('certificates and messages tell what is in them', async () => {
+withBrowser('certificates and protobuf messages are decoded', async () => {
   const authority = await Authority.make(folder, 'example');
   const { cert } = await authority.sign('db.example');
   await client.kv.put(
@@ -316,7 +313,7 @@ withBrowser('certificates and messages tell what is in them', async () => {
 });
 
 withBrowser(
-  'who changed a key is told, and who may not write any more keeps what they typed',
+  'shows the author of a key, and keeps the edits of a user who loses write permission',
   async () => {
     await client.auth.addRole('team');
     await client.auth.grantPermission('team', 'readwrite', prefix('team/'));

@@ -1,6 +1,6 @@
 /**
- * Our members bootstrap by every way there is: our own service, a stock etcd's v2 keys, v3 discovery with a
- * stock etcd and with our own member, and two services on one backend. Gateways find them by the token.
+ * Bootstraps Conclave members with each discovery method: conclave-discovery, etcd's v2 keys, v3
+ * discovery on etcd and on Conclave, and two services on one backend. Gateways use the same token.
  */
 import { etcdctl } from '../testing/cluster/cluster.js';
 import {
@@ -13,7 +13,7 @@ import { freePorts } from '../testing/ports.js';
 import { type TestProcess, healthy, httpGet, startApp, until } from '../testing/process.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 
-describe('our members and discovery', () => {
+describe('Conclave members', () => {
   let world: DiscoveryWorld;
 
   beforeEach(() => {
@@ -43,7 +43,7 @@ describe('our members and discovery', () => {
     return listed.split('\n').map((row) => (row.split(', ')[0] ?? '').trim());
   }
 
-  it('find each other by our service; a fourth is refused; data outlive the service', async () => {
+  it('bootstrap through the service, reject a fourth member, and restart without the service', async () => {
     const [port = 0] = await freePorts(1);
     const service = await world.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
@@ -69,7 +69,7 @@ describe('our members and discovery', () => {
     expect((await etcdctl(second.clientUrl, ['get', 'key'])).stdout).toBe('key\nvalue\n');
   }, 60_000);
 
-  it('stopped or killed while they wait, they go on when started again', async () => {
+  it('resume discovery after being stopped or killed while waiting', async () => {
     const [port = 0] = await freePorts(1);
     await world.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=2`)).body;
@@ -89,7 +89,7 @@ describe('our members and discovery', () => {
     const second = await world.startMember('conclave', 'c2', flags);
     await healthy([first, second]);
     await writesAndReads(second.clientUrl);
-    // Without its data it must not found the cluster a second time.
+    // A member that lost its data must not bootstrap the cluster again.
     await first.process.stop('SIGKILL');
     const wiped = { ...first, name: 'c1-wiped' };
     world.restartMember('conclave', wiped, ['--name', 'c1', ...flags]);
@@ -97,7 +97,7 @@ describe('our members and discovery', () => {
     expect(wiped.process.output).toContain('discovery: found duplicate id');
   }, 60_000);
 
-  it('have the ids that a stock etcd has', async () => {
+  it('get the same IDs as etcd members', async () => {
     const [port = 0] = await freePorts(1);
     await world.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=1`)).body;
@@ -114,7 +114,7 @@ describe('our members and discovery', () => {
     expect(await memberIds(stock.clientUrl)).toEqual([id]);
   }, 60_000);
 
-  it('find each other by the v2 keys of a stock etcd', async () => {
+  it('bootstrap through the v2 keys of etcd', async () => {
     const registry = await ReferenceEtcd.start(['--enable-v2=true']);
     try {
       const url = `http://${registry.endpoint}/v2/keys/_etcd/registry/by-stock-etcd`;
@@ -126,7 +126,7 @@ describe('our members and discovery', () => {
     }
   }, 60_000);
 
-  it('find each other by v3 discovery in a stock etcd', async () => {
+  it('bootstrap through v3 discovery on etcd', async () => {
     const registry = await ReferenceEtcd.start();
     try {
       const size = ['put', '/_etcd/registry/tok3/_config/size', '3'];
@@ -142,7 +142,7 @@ describe('our members and discovery', () => {
     }
   }, 60_000);
 
-  it('find each other by v3 discovery in our own member, and by two services on it', async () => {
+  it('bootstrap through v3 discovery on a Conclave member, and through two services backed by it', async () => {
     const [registry] = (await three([], ['conclave'])) as [Joiner];
     const [one = 0, two = 0] = await freePorts(2);
     const backend = ['--backend', registry.clientUrl, '--token-ttl', '1h'];
@@ -150,8 +150,8 @@ describe('our members and discovery', () => {
     await world.startDiscovery(two, backend);
     const url = (await httpGet(`http://127.0.0.1:${one}/new?size=3`)).body;
     const token = url.slice(url.lastIndexOf('/') + 1);
-    // Two ask one service each by v2, the third asks the backend itself by v3: one registry. Salts of ids
-    // differ between the three, so this shows who is found, not a cluster that works.
+    // Two members use v2 on one service each, and the third uses v3 on the backend. Their ID salts
+    // differ, so this shows only that they share a registry, and forms no working cluster.
     const other = url.replace(`:${one}/`, `:${two}/`);
     const v3 = ['--discovery-token', token, '--discovery-endpoints', registry.clientUrl];
     await world.startMember('conclave', 'm1', ['--discovery', url]);
@@ -165,7 +165,7 @@ describe('our members and discovery', () => {
       return (await seen(one)).isComplete && (await seen(two)).isComplete;
     });
     expect((await seen(two)).members).toEqual((await seen(one)).members);
-    // The whole way, each member by another service under one name.
+    // Now bootstrap a working cluster, with each member using a different service under one name.
     const flags = ['--discovery-token', 'own', '--discovery-endpoints', registry.clientUrl];
     const created = await http(
       'POST',
@@ -183,12 +183,12 @@ describe('our members and discovery', () => {
     await writesAndReads((pair[0] as Joiner).clientUrl);
   }, 90_000);
 
-  it('gateways find them by the token, and follow the members that come later', async () => {
+  it('are found by gateways through the token, including members that are added later', async () => {
     const [port = 0, one = 0, two = 0] = await freePorts(3);
     const service = await world.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
     const gatewayUrl = (at: number): string => `http://127.0.0.1:${at}`;
-    // One is there before the first member, one comes when all are there.
+    // One gateway starts before the members, and one after them.
     const early = startGateway(gatewayUrl(one), ['--discovery', url]);
     const members = await three(['--discovery', url], OURS);
     const late = startGateway(gatewayUrl(two), ['--discovery', url]);
@@ -207,7 +207,7 @@ describe('our members and discovery', () => {
       process: early,
     };
     const add = ['member', 'add', 'c4', `--peer-urls=${added.peerUrl}`];
-    // Refused while the members have not been connected for 5 s, as in etcd.
+    // As in etcd, this is rejected until the members have been connected for 5 s.
     await until('the member is added', async () => {
       return (await etcdctl(gatewayUrl(one), add)).code === 0;
     });

@@ -1,6 +1,6 @@
 /**
- * Stock etcd bootstraps through `conclave-discovery`: the whole way, a restart in the middle, one member
- * too many, and a kill that loses no registration.
+ * Bootstraps etcd members through `conclave-discovery`, including restarts of the service and a
+ * surplus member.
  */
 import { etcdctl } from '../testing/cluster/cluster.js';
 import { DiscoveryWorld, type Joiner, http } from '../testing/discovery/environment.js';
@@ -26,7 +26,7 @@ async function names(members: readonly Joiner[]): Promise<string[]> {
   return rows.map((row) => row.split(', ')[2] ?? '').sort();
 }
 
-describe('stock etcd and our discovery', () => {
+describe('etcd members with conclave-discovery', () => {
   let world: DiscoveryWorld;
 
   beforeEach(() => {
@@ -35,7 +35,7 @@ describe('stock etcd and our discovery', () => {
 
   afterEach(() => world.stop());
 
-  it('three members find each other, and a fourth is told that the cluster is full', async () => {
+  it('three members form a cluster, and a fourth is rejected because the cluster is full', async () => {
     const [port = 0] = await freePorts(1);
     await world.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
@@ -53,7 +53,7 @@ describe('stock etcd and our discovery', () => {
     expect(await clusterOf(url)).toMatchObject({ registered: 3, isComplete: true });
   }, 60_000);
 
-  it('a kill of the service in the middle loses no registration and stops nobody', async () => {
+  it('killing the service during bootstrap loses no registration and stops no member', async () => {
     const [port = 0] = await freePorts(1);
     const service = await world.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
@@ -61,7 +61,7 @@ describe('stock etcd and our discovery', () => {
       await world.startMember('etcd', 'n1', ['--discovery', url]),
       await world.startMember('etcd', 'n2', ['--discovery', url]),
     ];
-    // A stock etcd ends when its very registration fails; from the wait on it comes back.
+    // etcd exits if its registration fails, but retries once it is waiting.
     await until('two have registered and wait', async () => {
       const metrics = await httpGet(`http://127.0.0.1:${port}/metrics`);
       return /^conclave_discovery_waiting 2$/m.test(metrics.body);
@@ -74,7 +74,7 @@ describe('stock etcd and our discovery', () => {
     expect(await names(members)).toEqual(['n1', 'n2', 'n3']);
   }, 60_000);
 
-  it('registrations that were acknowledged survive kills at any moment', async () => {
+  it('acknowledged registrations survive a kill at any time', async () => {
     const [port = 0] = await freePorts(1);
     const base = `http://127.0.0.1:${port}`;
     let service = await world.startDiscovery(port, ['--request-rate', '0']);
@@ -109,7 +109,7 @@ describe('stock etcd and our discovery', () => {
     expect(end).toEqual({ code: null, signal: 'SIGTERM' });
   }, 60_000);
 
-  it('answers the requests of the protocol as a stock etcd with the v2 keys does', async () => {
+  it("the service responds to the discovery protocol as etcd's v2 keys API does", async () => {
     const [port = 0] = await freePorts(1);
     await world.startDiscovery(port);
     const stock = await ReferenceEtcd.start(['--enable-v2=true']);
@@ -131,7 +131,9 @@ describe('stock etcd and our discovery', () => {
   }, 60_000);
 });
 
-/** Indexes count from the first answer's; a directory of v2 has no order. */
+/**
+ * Makes indexes relative to the first response, and sorts directories, which are unordered in v2.
+ */
 function relative(body: string, first: number): string {
   const from = (_all: string, name: string, value: string): string => {
     const index = Number(value);

@@ -1,6 +1,6 @@
 /**
- * Two discovery services on one backend (a stock etcd): together they are one registry, also while they
- * race, while the backend is away, and when a token's time is over.
+ * Two discovery services on one etcd backend act as one registry, including during races, backend
+ * outages and token expiry.
  */
 import { writeFileSync } from 'node:fs';
 import { type AddressInfo, type Server, type Socket, connect, createServer } from 'node:net';
@@ -13,7 +13,10 @@ import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 
 const SIZE = '_config/size';
 
-/** A long poll that the service has taken up: it tells of events from then on only. */
+/**
+ * Starts a long poll and waits until the service has registered it, because it sees only later
+ * events.
+ */
 async function waitAt(url: string): Promise<{ readonly answer: ReturnType<typeof http> }> {
   const answer = http('GET', `${url}?recursive=true&wait=true`);
   const metrics = new URL('/metrics', url).href;
@@ -23,7 +26,7 @@ async function waitAt(url: string): Promise<{ readonly answer: ReturnType<typeof
   return { answer };
 }
 
-/** TCP to a port of this machine, through one that can be cut. */
+/** A local TCP proxy whose connections can be cut. */
 class Wire {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -81,10 +84,10 @@ describe('two services on one backend', () => {
     await backend.stop();
   });
 
-  it('a stock cluster forms, each member by another service', async () => {
+  it('an etcd cluster forms with each member using a different service', async () => {
     const path = new URL((await httpGet(`${two}/new?size=2`)).body).pathname;
-    // The URL is the salt of the ids, so members of one cluster share it; a browser and a
-    // program see the same on both.
+    // The URL salts the member IDs, so all members of a cluster must use the same one. Both
+    // services return the same content.
     const flags = ['--discovery', `${one}${path}`];
     const first = await world.startMember('etcd', 'n1', flags);
     await until('the other service sees the first', async () => {
@@ -96,7 +99,7 @@ describe('two services on one backend', () => {
     await healthy([first, second]);
   }, 60_000);
 
-  it('of two that register one id, one wins; of two that make one token, one does', async () => {
+  it('concurrent registrations of one ID, or creations of one token, have one winner', async () => {
     const make = (base: string): ReturnType<typeof http> =>
       http('PUT', `${base}/race-for-it/${SIZE}`, 'value=5');
     const made = await Promise.all([make(one), make(two), make(one), make(two)]);
@@ -118,7 +121,7 @@ describe('two services on one backend', () => {
     expect((await etcdctl(backend.endpoint, ['lease', 'list'])).stdout).not.toMatch(/[0-9a-f]{16}/);
   }, 60_000);
 
-  it('a backend with users is asked under one of them', async () => {
+  it('the service logs in to a backend that has authentication enabled', async () => {
     const as = (...args: string[]): ReturnType<typeof etcdctl> => etcdctl(backend.endpoint, args);
     await as('user', 'add', 'root:secret');
     await as('user', 'grant-role', 'root', 'root');
@@ -136,7 +139,7 @@ describe('two services on one backend', () => {
     expect((await waiting.answer).body).toContain('m=http://h:2');
   }, 60_000);
 
-  it('a JWT that a change of users made void is renewed, also for the watch', async () => {
+  it('a JWT that a user change invalidated is renewed, also for the watch', async () => {
     const secret = join(world.directory, 'secret');
     writeFileSync(secret, 'of-the-test');
     const jwt = ['--auth-token', `jwt,sign-method=HS256,priv-key=${secret}`];
@@ -167,7 +170,7 @@ describe('two services on one backend', () => {
     }
   }, 60_000);
 
-  it('a token ends with its lease, as a whole', async () => {
+  it('a token and all of its entries expire with its lease', async () => {
     const path = new URL((await httpGet(`${one}/new?size=3`)).body).pathname;
     expect((await http('PUT', `${two}${path}/1`, 'value=n=http://h:1')).status).toBe(201);
     await until('the token is gone', async () => (await httpGet(`${two}${path}`)).status === 404);
@@ -175,7 +178,7 @@ describe('two services on one backend', () => {
     expect(left.stdout.trim()).toBe('');
   }, 60_000);
 
-  it('a service says that it is ready once its backend answers, and before that why it is not', async () => {
+  it('a service is ready once its backend responds, and reports the reason until then', async () => {
     backend.process.kill('SIGSTOP');
     const [port = 0] = await freePorts(1);
     const starting = world.startDiscovery(port, ['--backend', backend.endpoint]);
@@ -189,7 +192,7 @@ describe('two services on one backend', () => {
     expect(service.output.split(ready)[0]).toContain('registry is unavailable');
   }, 60_000);
 
-  it('while the backend stands still, answers say to come back, and nothing is lost', async () => {
+  it('while the backend is stalled, responses request a retry and nothing is lost', async () => {
     const path = new URL((await httpGet(`${two}/new?size=3`)).body).pathname;
     backend.process.kill('SIGSTOP');
     expect((await http('GET', `${one}${path}`)).status).toBe(503);

@@ -1,11 +1,11 @@
-/** Members that find each other by SRV records of a real DNS server. */
+/** Bootstraps members from the SRV records of a local DNS server. */
 import { etcdctl } from '../testing/cluster/cluster.js';
 import { DiscoveryWorld, type Joiner } from '../testing/discovery/environment.js';
 import { freePorts } from '../testing/ports.js';
 import { SrvDns } from '../testing/discovery/srv-dns.js';
 import { healthy } from '../testing/process.js';
 
-describe('bootstrap by DNS', () => {
+describe('DNS discovery', () => {
   let world: DiscoveryWorld;
   let dns: SrvDns | null = null;
 
@@ -24,7 +24,7 @@ describe('bootstrap by DNS', () => {
     return { name, clientUrl, peerUrl } as Joiner;
   }
 
-  it('three members found a cluster, and one that is not among the records is refused', async () => {
+  it('three members bootstrap a cluster, and a member without a record is rejected', async () => {
     const members = [await place('m1'), await place('m2'), await place('m3')];
     const rows = members.map(({ peerUrl }) => {
       return { target: 'localhost', port: Number(new URL(peerUrl).port) };

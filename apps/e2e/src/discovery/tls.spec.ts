@@ -1,7 +1,4 @@
-/**
- * A discovery service whose registry is in a stock etcd that speaks TLS only and asks for a certificate
- * of its clients: with the right files it serves, with wrong ones it says what is wrong.
- */
+/** Runs a discovery service whose etcd backend requires TLS and client certificates. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Authority, type Certificate } from '../testing/tls/certificates.js';
@@ -48,7 +45,7 @@ function files(ca: string, own: Certificate | null): string[] {
   return own === null ? flags : [...flags, '--backend-cert', own.cert, '--backend-key', own.key];
 }
 
-/** Starts a service that will not reach its backend; answers what it says of it. */
+/** Starts a service that cannot connect to its backend, and returns the error that it reports. */
 async function trouble(flags: readonly string[]): Promise<string> {
   const [port = 0] = await freePorts(1);
   const url = `http://127.0.0.1:${port}`;
@@ -65,7 +62,7 @@ async function trouble(flags: readonly string[]): Promise<string> {
   }
 }
 
-test('with the right files a stock cluster forms through it', async () => {
+test('with valid files, an etcd cluster forms through the service', async () => {
   const [port = 0] = await freePorts(1);
   await world.startDiscovery(port, files(authority.cert, client));
   const token = (await httpGet(`http://127.0.0.1:${port}/new?size=2`)).body;
@@ -74,16 +71,16 @@ test('with the right files a stock cluster forms through it', async () => {
   await healthy([first, second]);
 });
 
-test('a backend signed by somebody else is not believed', async () => {
+test('a backend certificate from another CA is rejected', async () => {
   const other = await Authority.make(world.directory, 'other');
   expect(await trouble(files(other.cert, client))).toMatch(/certificate/);
 });
 
-test('without a certificate of its own the backend sends it away', async () => {
+test('the backend rejects a service without a client certificate', async () => {
   expect(await trouble(files(authority.cert, null))).toMatch(/certificate|closed|lost/);
 });
 
-test('without an authority the backend is not believed either', async () => {
+test('the backend certificate is rejected if no CA is configured', async () => {
   expect(await trouble(['--backend', backend])).toMatch(/certificate/);
 });
 
@@ -99,7 +96,7 @@ test.each([
     () => ['--backend-cert', client.cert, '--backend-key', otherKey],
     '--backend-cert, --backend-key: ',
   ],
-])('a file that %s ends the start with one line', async (_what, flags, text) => {
+])('a file that %s fails start-up with one line', async (_what, flags, text) => {
   writeFileSync(join(world.directory, 'text'), '-----BEGIN CERTIFICATE-----\nno\n');
   const args = ['--backend', backend, ...flags(world.directory)];
   const ran = await run(process.execPath, [bundle('discovery'), ...args]);

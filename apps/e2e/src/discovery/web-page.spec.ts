@@ -1,4 +1,4 @@
-/** The page of the discovery service in a real browser: it makes a token and shows a cluster of stock etcds forming. */
+/** Uses the discovery service's web page in a browser while an etcd cluster forms. */
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { Browser } from '../testing/console/browser.js';
 import { DiscoveryWorld, http } from '../testing/discovery/environment.js';
@@ -31,7 +31,7 @@ describe('the page of the discovery service', () => {
     until(`#${id} shows ${JSON.stringify(part)}`, async () => (await text(id)).includes(part));
 
   withBrowser(
-    'makes a token, and shows three members of stock etcd arriving without being loaded again',
+    'creates a token, and shows three etcd members registering without a reload',
     async () => {
       await world.startDiscovery(Number(new URL(base).port));
       browser = await Browser.open(`${base}/`);
@@ -57,7 +57,7 @@ describe('the page of the discovery service', () => {
   );
 
   withBrowser(
-    'shows what members registered as text, survives a restart of the service, and tells of a token that is gone',
+    'renders registrations as text, survives a service restart, and reports a deleted token',
     async () => {
       const port = Number(new URL(base).port);
       const service = await world.startDiscovery(port);

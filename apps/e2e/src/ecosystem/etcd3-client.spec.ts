@@ -1,4 +1,4 @@
-/** The npm client `etcd3` against a member: what a Node service does with a store. */
+/** Runs the npm client `etcd3` against a member. */
 import { Etcd3 } from 'etcd3';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { until } from '../testing/process.js';

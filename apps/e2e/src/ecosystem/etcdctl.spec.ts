@@ -1,6 +1,6 @@
 /**
- * Stock etcdctl against one member, and the same commands against a real etcd: exit codes and
- * outputs must be the same once ids, versions and times are masked.
+ * Runs the same etcdctl commands against a member and against etcd. Exit codes and output must
+ * match once IDs, versions and times are masked.
  */
 import { spawn } from 'node:child_process';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
@@ -20,7 +20,7 @@ afterAll(async () => {
   await Promise.all([ours?.stop(), reference?.stop()]);
 });
 
-/** What differs between any two clusters. */
+/** Masks the values that differ between clusters. */
 function mask(text: string): string {
   return text
     .replace(/127\.0\.0\.1:\d+/g, 'HOST')
@@ -33,7 +33,7 @@ function mask(text: string): string {
     .replace(/took = \S+/g, 'took = TIME');
 }
 
-/** Runs on both and compares; answers ours. */
+/** Runs a command against both servers, compares the results, and returns Conclave's. */
 async function same(args: readonly string[], input = ''): Promise<Ran> {
   const [a, b] = await Promise.all([
     ours.etcdctl(args, input),
@@ -44,7 +44,7 @@ async function same(args: readonly string[], input = ''): Promise<Ran> {
   return a;
 }
 
-test('put and get in every form print what they print against etcd', async () => {
+test('put and get print the same as against etcd, in every format', async () => {
   for (const [key, value] of [
     ['a1', 'x'],
     ['a2', 'w'],
@@ -83,7 +83,7 @@ test('put and get in every form print what they print against etcd', async () =>
   }
 });
 
-test('protobuf output holds the same message but for the ids', async () => {
+test('protobuf output is the same except for IDs', async () => {
   const ran = await ours.etcdctl(['get', 'a1', '-w', 'protobuf']);
   expect(ran.code).toBe(0);
   expect(ran.stdout).toContain('a1');
@@ -98,7 +98,7 @@ test('del prints the count and the previous pairs', async () => {
   await same(['del', 'none']);
 });
 
-test('txn from standard input takes both branches, compares and errors', async () => {
+test('txn from stdin covers both branches, comparisons and errors', async () => {
   await same(['put', 't', 'one']);
   await same(['txn'], 'value("t") = "one"\n\nput t two\nget t\n\nput t three\n\n');
   await same(['txn'], 'value("t") = "one"\n\nput t two\n\nget t\ndel t\n\n');
@@ -128,7 +128,7 @@ test('leases are granted, shown, kept alive and revoked', async () => {
   await same(['put', 'k', 'v', '--lease', '1234']);
 });
 
-test('compaction, and reading what is gone', async () => {
+test('compaction and reads of compacted revisions match etcd', async () => {
   await same(['put', 'c', '1']);
   await same(['put', 'c', '2']);
   const revision = async (endpoint: string): Promise<string> => {
@@ -136,7 +136,7 @@ test('compaction, and reading what is gone', async () => {
     return String(JSON.parse(ran.stdout).header.revision);
   };
   const [a, b] = await Promise.all([revision(ours.endpoints), revision(reference.endpoint)]);
-  // Leases of the test before moved our revision only.
+  // The previous test's leases advanced only Conclave's revision.
   for (const [endpoint, rev] of [
     [ours.endpoints, a],
     [reference.endpoint, b],
@@ -165,7 +165,7 @@ test('member list, endpoint status, health and hashkv', async () => {
   await same(['alarm', 'list']);
 });
 
-test('endpoints given as URLs and as addresses are served alike', async () => {
+test('endpoints work both as URLs and as addresses', async () => {
   const address = ours.endpoints;
   for (const endpoints of [`http://${address}`, `http://${address}/`, address]) {
     const status = await etcdctl(endpoints, ['endpoint', 'status', '-w', 'json']);
@@ -177,7 +177,7 @@ test('endpoints given as URLs and as addresses are served alike', async () => {
   }
 });
 
-/** A command that runs until it is told to stop; its output so far. */
+/** Starts a long-running command and collects its output. */
 function follow(endpoint: string, args: readonly string[], input?: string) {
   const child = spawn('etcdctl', ['--endpoints', endpoint, ...args], {
     env: { ...process.env, ETCDCTL_API: '3' },
@@ -225,7 +225,7 @@ test('lock runs a command while it holds the lock, and the next one waits', asyn
   await second.ended;
 });
 
-test('elect elects, and listeners see who', async () => {
+test('elect chooses a leader, and listeners see it', async () => {
   const candidate = follow(ours.endpoints, ['elect', 'office', 'alice']);
   await until('elected', () => candidate.output.includes('alice'));
   const listener = follow(ours.endpoints, ['elect', '-l', 'office']);

@@ -1,4 +1,4 @@
-/** Patroni keeps a PostgreSQL available by Conclave: one server knows the members, the other one a gateway. */
+/** Runs Patroni on Conclave, with one server connected to the members and one to a gateway. */
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { PatroniServer, TTL_SECONDS } from '../testing/patroni.js';
 import { until } from '../testing/process.js';
@@ -29,14 +29,14 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-test('the one that leads goes on when the leader of the store is killed', async () => {
+test('the primary keeps its role when the Conclave leader is killed', async () => {
   const [first] = servers as [PatroniServer];
   expect(await first.sql('CREATE TABLE said (what text)')).toMatchObject({ code: 0 });
   const dead = await cluster.leader();
   await dead?.process.stop('SIGKILL');
   const since = Date.now();
   let written = 0;
-  // Longer than it keeps the lead without being able to renew it.
+  // Wait longer than the leader lock would last without renewal.
   while (Date.now() < since + (TTL_SECONDS + 2) * 1_000) {
     expect(await first.leads()).toBe(true);
     expect(await first.sql(`${ADD} ('${written}')`)).toMatchObject({ code: 0 });
@@ -46,7 +46,7 @@ test('the one that leads goes on when the leader of the store is killed', async 
   if (dead !== null) cluster.startMember(dead);
 });
 
-test('the other one takes over, with all that was written, when the first one dies', async () => {
+test('the replica takes over with all data when the primary dies', async () => {
   const [first, second] = servers as [PatroniServer, PatroniServer];
   const before = (await first.sql(COUNT)).stdout;
   await until('all is replicated', async () => (await second.sql(COUNT)).stdout === before);

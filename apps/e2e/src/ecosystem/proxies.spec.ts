@@ -1,6 +1,6 @@
 /**
- * Python's grpcio (its core is that of C++, C#, Ruby and PHP too) and our own asking side, directly
- * and behind proxies: nginx and HAProxy. Every call is answered and nobody is sent away.
+ * Runs Python's grpcio (whose core the C++, C#, Ruby and PHP clients share) and Conclave's gRPC
+ * client, directly and through nginx and HAProxy. Every call must succeed.
  */
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -28,7 +28,7 @@ import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 jest.setTimeout(180_000);
 
 /**
- * Puts, watches and cancelled watch streams with raw messages; ends with 1 at the first that fails.
+ * Sends puts, watches and watch cancellations as raw messages. Exits with 1 at the first failure.
  */
 const CLIENT = `
 import grpc, sys
@@ -44,7 +44,7 @@ for _ in range(3000): next(quiet)
 print('answered')
 `;
 
-/** `requests`: after so many on one connection it sends the client to another one. */
+/** nginx closes a connection after `requests` requests. */
 const nginx =
   (requests: number) =>
   (port: number, member: string): string =>
@@ -69,7 +69,7 @@ backend members
   server m1 ${member} proto h2
 `;
 
-/** With the block that the manual has for it. */
+/** Uses the configuration block from the documentation. */
 const NGINX_SOCKETS = (port: number, member: string): string => {
   const manual = readFileSync(join(REPO_ROOT, 'docs/reference/websocket-api.md'), 'utf8');
   const [, block = ''] = /```nginx\n([^`]+)```/.exec(manual) ?? [];
@@ -126,7 +126,7 @@ const WAYS: readonly (readonly [string, () => Promise<string>])[] = [
   ['behind HAProxy', () => startProxy(HAPROXY, 'haproxy', '-f')],
 ];
 
-test.each(WAYS)('grpcio %s: each put and each watch is answered', async (_name, start) => {
+test.each(WAYS)('grpcio %s: every put and watch succeeds', async (_name, start) => {
   const ran = await run('/usr/bin/python3', ['-c', CLIENT, await start()], {
     timeoutMs: 120_000,
   });
@@ -135,8 +135,8 @@ test.each(WAYS)('grpcio %s: each put and each watch is answered', async (_name, 
 });
 
 /**
- * More puts at a time than proxies take on one connection, watches that are answered, and an event
- * for each.
+ * Sends more concurrent puts than proxies allow on one connection, and expects an event on each
+ * watch.
  */
 async function asksWell(endpoint: string): Promise<void> {
   const channel = new GrpcChannel(endpoint);
@@ -162,16 +162,16 @@ async function asksWell(endpoint: string): Promise<void> {
   channel.close();
 }
 
-test.each(WAYS)('our asking side %s: each put and each watch is answered', async (_name, start) => {
+test.each(WAYS)("Conclave's client %s: every put and watch succeeds", async (_name, start) => {
   await asksWell(await start());
   expect(cluster.members[0]?.process.output).not.toContain('rejected connection');
 });
 
-test('our asking side behind an nginx that leaves after 200 requests: no call fails', async () => {
+test("Conclave's client fails no call when nginx closes connections after 200 requests", async () => {
   await asksWell(await startProxy(nginx(200), 'nginx', '-p', root, '-c'));
 });
 
-test("our asking side at Debian's etcd: each put and each watch is answered", async () => {
+test("Conclave's client against etcd: every put and watch succeeds", async () => {
   const etcd = await StockEtcd.start();
   try {
     await asksWell(etcd.endpoints);
@@ -183,7 +183,7 @@ test("our asking side at Debian's etcd: each put and each watch is answered", as
 test.each([
   ['nginx', () => startProxy(NGINX_SOCKETS, 'nginx', '-p', root, '-c')],
   ['HAProxy', () => startProxy(HAPROXY_SOCKETS, 'haproxy', '-f')],
-])('WebSockets of clients pass %s, which knows nothing of them', async (_name, start) => {
+])('client WebSockets pass through %s without special support', async (_name, start) => {
   const client = new Client(`ws://${await start()}`);
   const watch = client.watch(prefix('socket/'));
   await watch.started;

@@ -34,7 +34,7 @@ async function put(keys: Record<string, string>): Promise<void> {
   }
 }
 
-/** The store loses its leader for the time of `work`. */
+/** Kills the leader while `work` runs. */
 async function withoutLeader(work: () => Promise<void>): Promise<void> {
   const dead = await cluster.leader();
   await dead?.process.stop('SIGKILL');
@@ -43,7 +43,7 @@ async function withoutLeader(work: () => Promise<void>): Promise<void> {
   await cluster.ready();
 }
 
-/** The URL of a service that answers its name. */
+/** Starts a service that responds with its name, and returns its URL. */
 async function serve(name: string): Promise<string> {
   const service = createServer((_, response) => response.end(name));
   services.push(service);
@@ -51,7 +51,7 @@ async function serve(name: string): Promise<string> {
   return `http://127.0.0.1:${(service.address() as AddressInfo).port}`;
 }
 
-/** What is answered for `host` at `port`; empty: nobody answers. */
+/** Returns the response for `host` at `port`, or an empty string if the request fails. */
 function asked(port: number, host: string): Promise<string> {
   return new Promise((resolve) => {
     const request = get({ host: '127.0.0.1', port, headers: { host } }, (response) => {
@@ -64,7 +64,7 @@ function asked(port: number, host: string): Promise<string> {
 }
 
 testWithPrograms('traefik')(
-  'Traefik routes as the keys say, and follows their changes',
+  'Traefik routes according to the keys, and follows their changes',
   async () => {
     const [port = 0] = await freePorts(1);
     const server = 'traefik/http/services/shop/loadbalancer/servers/0/url';
@@ -89,7 +89,7 @@ testWithPrograms('traefik')(
   },
 );
 
-testWithPrograms('coredns')('CoreDNS answers the names that the keys hold', async () => {
+testWithPrograms('coredns')('CoreDNS resolves the names stored in the keys', async () => {
   const [port] = await freePorts(1);
   const file = join(cluster.directory, 'Corefile');
   const endpoint = `http://${cluster.endpoints}`;

@@ -1,4 +1,4 @@
-/** NATS as docker-compose.yml starts it, with every kind of token that an operator may choose. */
+/** Starts NATS as docker-compose.yml does, with tokens of every form. */
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { TestProcess } from '../testing/process.js';
 
 const DEPLOY = join(REPO_ROOT, 'deploy/nats');
 
-describe('the NATS of the compose file', () => {
+describe('NATS from the Compose file', () => {
   let directory = '';
   let port = 0;
   let started: TestProcess | null = null;
@@ -23,7 +23,7 @@ describe('the NATS of the compose file', () => {
     await started?.stop('SIGKILL');
   });
 
-  /** With the secret file as given, and of the configuration what says who may come in. */
+  /** Starts NATS with the given secret file and the authorization part of the configuration. */
   function start(secret: string): TestProcess {
     const conf = readFileSync(join(DEPLOY, 'nats.conf'), 'utf8');
     const authorization = /^authorization.*$/m.exec(conf)?.[0] ?? '';
@@ -62,13 +62,13 @@ describe('the NATS of the compose file', () => {
     ['back\\slash \\x41'],
     ['user:password'],
     ['Zürich'],
-  ])('takes the token %s', async (token) => {
+  ])('accepts the token %s', async (token) => {
     const server = start(`${token}\r\n`);
     const ended = server.ended.then(() => server.output);
     expect(await Promise.race([answers(token), ended])).toBe('welcome');
   });
 
-  it('refuses an empty file instead of being open to all', async () => {
+  it('rejects an empty secret file instead of disabling authentication', async () => {
     const server = start('\n');
     expect(await server.ended).toMatchObject({ code: 1 });
     expect(server.output).toContain('contains no token');

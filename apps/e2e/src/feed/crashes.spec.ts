@@ -1,8 +1,8 @@
 /**
- * The feed under kill -9 of its publisher, of NATS and of the leader, under load: what a consumer knows
- * is what the store holds, and the headers alone prove that nothing is missing and nothing is double.
+ * Kills the publisher, NATS and the leader under load. A consumer's state must equal the store, and
+ * the headers must show that no message is missing or duplicated.
  *
- * `KILLS=50 SEED=1` for the long run; a few kills without.
+ * Set `KILLS=50 SEED=1` for a long run.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { seedOf } from '@conclave/testkit';
@@ -15,7 +15,7 @@ const SEED = seedOf(process.env);
 
 jest.setTimeout(90_000 + KILLS * 15_000);
 
-test(`after ${KILLS} kills of publisher, NATS and leader the feed is the store`, async () => {
+test(`the feed matches the store after ${KILLS} kills of the publisher, NATS and the leader`, async () => {
   const rig = await FeedRig.start(SEED);
   try {
     await until('a member publishes', async () => (await rig.publisher()) !== null);
@@ -24,7 +24,7 @@ test(`after ${KILLS} kills of publisher, NATS and leader the feed is the store`,
       await pause(rig.random.below(1_000));
     }
     await Promise.all(rig.loads.map((load) => load.stop()));
-    // Keys of open leases go by themselves, and are changes too.
+    // Wait for the remaining leases to expire, because that deletes keys.
     await pause(2 * LEASE_TTL_S * 1_000);
     const view = await rig.ask((client) => caughtUp(rig.nats, client));
     const store = await rig.ask(storeView);

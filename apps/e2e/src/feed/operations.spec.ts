@@ -1,4 +1,4 @@
-/** The feed and what operators do to its stream: secrets, an age limit, a purge, a restart. */
+/** The feed under operator actions: token rotation, an age limit, a purge and a restart. */
 import { chmodSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ async function withFeed(
 const put = (client: RawClient, key: string): Promise<unknown> =>
   client.put({ key: encodeUtf8(key), value: encodeUtf8('v') });
 
-test('an emptied stream begins anew with one gap up to now', async () => {
+test('a purged stream restarts with one gap up to the current revision', async () => {
   await withFeed(await NatsServer.start(), [], async (client, cluster, nats) => {
     const member = cluster.members[0] as MemberSlot;
     for (let i = 0; i < 10; i++) await put(client, `old/${i}`);
@@ -52,13 +52,13 @@ test('an emptied stream begins anew with one gap up to now', async () => {
   });
 });
 
-test('a stream that forgets keeps its end by marks, and going on tells no gap', async () => {
+test('marks preserve the position of a stream with an age limit, so resuming reports no gap', async () => {
   const flags = ['--feed-stream-max-age', '6s'];
   await withFeed(await NatsServer.start(), flags, async (client, _cluster, nats) => {
     await put(client, 'old');
     await caughtUp(nats, client);
     await pause(8_000);
-    // The end of the stream is read again.
+    // A restart makes the publisher read the end of the stream again.
     await nats.kill();
     await nats.start();
     await put(client, 'new');
@@ -71,7 +71,7 @@ test('a stream that forgets keeps its end by marks, and going on tells no gap', 
   });
 });
 
-test('the token is read from its file, and read again after it was changed', async () => {
+test('the token is read from its file, and reloaded after a change', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'conclave-feed-'));
   const file = join(directory, 'token');
   writeFileSync(file, 'wrong\n');
@@ -90,7 +90,7 @@ test('the token is read from its file, and read again after it was changed', asy
   });
 });
 
-test('the consumer of the manual runs, and follows', async () => {
+test('the documented consumer runs and follows the feed', async () => {
   await withFeed(await NatsServer.start(), [], async (client, _cluster, nats) => {
     for (const key of ['/app/a', '/app/b']) await put(client, key);
     await client.deleteRange({ key: encodeUtf8('/app/'), rangeEnd: encodeUtf8('/app0') });

@@ -1,4 +1,4 @@
-/** The feed when its publisher stands still (SIGSTOP) for longer than its claim, and then goes on. */
+/** Pauses the feed's publisher with SIGSTOP until its claim expires, and then resumes it. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { MemberSlot } from '../testing/cluster/cluster.js';
 import { caughtUp, publisherOf, storeView } from '../testing/feed/load.js';
@@ -8,7 +8,7 @@ import type { RawClient } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(90_000);
 
-test('a publisher that was stopped for longer than its lease doubles nothing', async () => {
+test('a publisher that was paused for longer than its lease publishes no duplicates', async () => {
   const rig = await FeedRig.start(Date.now() % 1_000_000);
   try {
     await until('a member publishes', async () => (await rig.publisher()) !== null);

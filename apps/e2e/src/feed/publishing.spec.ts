@@ -1,4 +1,4 @@
-/** The feed as its users meet it: real member, real gateway, real nats-server. */
+/** Publishes the change feed from a member or a gateway to nats-server. */
 import { encodeUtf8, fromByteString } from '@conclave/base';
 import type { RequestOp } from '@conclave/wire';
 import { TestCluster } from '../testing/cluster/cluster.js';
@@ -54,7 +54,7 @@ async function metric(cluster: TestCluster, name: string): Promise<number> {
   return line === undefined ? Number.NaN : Number(line.split(' ')[1]);
 }
 
-test('keys of all shapes, transactions, large deletes and leases arrive as they are', async () => {
+test('unusual keys, transactions, large deletes and lease expiries arrive unchanged', async () => {
   await withBench(true, [], async ({ nats, cluster, client }) => {
     const odd = ['/', '//', 'a//b/', 'a.b', '*', '>', '100%', '%gap', ' ', '\0', '\xff\xfe', 'é'];
     for (const key of odd) await put(client, key, `odd ${key.length}`);
@@ -83,7 +83,7 @@ test('keys of all shapes, transactions, large deletes and leases arrive as they 
     expect(view.faults).toEqual([]);
     expect(view.counts).toMatchObject({ gap: 0, delete: 1_501 });
     expect(view.omitted).toBe(1);
-    // Too large for NATS: its message says so and has no value.
+    // The value is too large for NATS, so the message marks it as omitted.
     expect(view.keys.get('big')?.value).toBe('');
     view.keys.set('big', { revision: view.keys.get('big')?.revision ?? 0, value: big });
     expect(view.keys).toEqual(store.keys);
@@ -95,7 +95,7 @@ test('keys of all shapes, transactions, large deletes and leases arrive as they 
   });
 });
 
-test('without NATS a member starts and serves; what was compacted meanwhile is one gap', async () => {
+test('a member serves without NATS, and revisions compacted in the meantime become one gap', async () => {
   await withBench(false, [], async ({ nats, cluster, client }) => {
     expect(await putMany(client, 'before/', 100)).toBe(100);
     const { revision } = await storeView(client);
@@ -115,7 +115,7 @@ test('without NATS a member starts and serves; what was compacted meanwhile is o
   });
 });
 
-test('while NATS is away writes go on, and afterwards nothing is missing', async () => {
+test('writes continue during a NATS outage, and are published afterwards', async () => {
   await withBench(true, [], async ({ nats, client }) => {
     await putMany(client, 'first/', 20);
     await caughtUp(nats, client);
@@ -129,7 +129,7 @@ test('while NATS is away writes go on, and afterwards nothing is missing', async
   });
 });
 
-test('a stream of another shape is refused by name, and used once it is put right', async () => {
+test('a misconfigured stream is reported, and used once it is corrected', async () => {
   await withBench(false, [], async ({ nats, cluster, client }) => {
     await nats.start();
     await nats.manage(async (jsm) => {
@@ -149,7 +149,7 @@ test('a stream of another shape is refused by name, and used once it is put righ
   });
 });
 
-test('a gateway publishes as well, and only the keys it was asked to', async () => {
+test('a gateway can publish, and publishes only the configured keys', async () => {
   const nats = await NatsServer.start();
   const cluster = await TestCluster.start({ members: 1 });
   const [port] = await freePorts(1);
@@ -172,7 +172,7 @@ test('a gateway publishes as well, and only the keys it was asked to', async () 
   }
 });
 
-test('a new stream is not asked for its last message: nats-server 2.9.10 may die of it', async () => {
+test('the last message of a new stream is not requested, because nats-server 2.9.10 can crash', async () => {
   await withBench(false, [], async ({ nats, client }) => {
     await put(client, 'a', '1');
     await nats.start();
@@ -190,7 +190,7 @@ test('a new stream is not asked for its last message: nats-server 2.9.10 may die
   });
 });
 
-test('flags that cannot work end the start with what is wrong', async () => {
+test('invalid flags fail start-up with a reason', async () => {
   const process = startApp('node', [
     '--feed-nats',
     'nats://127.0.0.1:4222',

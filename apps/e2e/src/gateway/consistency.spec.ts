@@ -1,4 +1,4 @@
-/** What clients behind gateways may rely on, as if there was one server. */
+/** Consistency guarantees for clients behind gateways. */
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
@@ -16,7 +16,7 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-/** Of the gateway at this place. */
+/** Returns a client of the gateway with this index. */
 function clientOf(gateway: number): RawClient {
   const url = cluster.gateways[gateway]?.clientUrl ?? '';
   const client = new RawClient(url.replace('http://', ''), { deadlineMs: 60_000 });
@@ -26,7 +26,7 @@ function clientOf(gateway: number): RawClient {
 
 const key = Buffer.from('k');
 
-test('a client reads what it wrote, whichever member answers', async () => {
+test('a client reads its own writes, whichever member serves the read', async () => {
   const [client, other] = [clientOf(0), clientOf(1)];
   for (let round = 0; round < 150; round++) {
     const value = Buffer.from(String(round));
@@ -34,7 +34,7 @@ test('a client reads what it wrote, whichever member answers', async () => {
     const reads = await Promise.all([
       client.range({ key, serializable: true }),
       client.range({ key, serializable: true, revision }),
-      // Through a gateway that did not see the write, by its revision.
+      // Read by revision through a gateway that did not handle the write.
       other.range({ key, serializable: true, revision }),
     ]);
     for (const { kvs } of reads) expect(String(Buffer.from(kvs[0]?.value ?? []))).toBe(`${round}`);

@@ -1,4 +1,4 @@
-/** Stock clients who watch the same keys through one gateway, while members die. */
+/** Standard clients watch the same keys through one gateway while members are killed. */
 import { Etcd3 } from 'etcd3';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { TestProcess, httpGet, until } from '../testing/process.js';
@@ -23,7 +23,7 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-/** Watchers at all members. */
+/** Returns the total number of watchers on all members. */
 async function watchersOfMembers(): Promise<number> {
   const pages = await Promise.all(
     cluster.members.map(({ clientUrl }) => httpGet(`${clientUrl}/metrics`)),
@@ -39,7 +39,7 @@ function etcdctlWatch(...flags: string[]): TestProcess {
   return process;
 }
 
-test('all see every change once and in order, and the members feed one watch of each kind', async () => {
+test('every client sees each change once and in order, and members serve one watch of each kind', async () => {
   const plain = Array.from({ length: EACH }, () => etcdctlWatch());
   const full = Array.from({ length: EACH }, () => etcdctlWatch('--prev-kv'));
   const byNpm: string[][] = [];
@@ -81,7 +81,7 @@ test('all see every change once and in order, and the members feed one watch of 
     expect(values).toEqual(written);
   }
   for (const { output } of full) {
-    // The first has no value before it; each other one comes with that of the write before.
+    // Every event except the first carries the previous value.
     const pairs = [...output.matchAll(/^PUT\nshared\/key\n(v\d+)\nshared\/key\n(v\d+)$/gm)];
     const before = written.slice(0, -1).map((value, i) => [value, written[i + 1]]);
     expect(pairs.map(([, old, value]) => [old, value])).toEqual(before);

@@ -11,7 +11,7 @@ jest.setTimeout(600_000);
 
 const withKubernetes = testWithPrograms('kube-apiserver', 'kube-controller-manager', 'kubectl');
 const REPLICAS = 30;
-/** Some of what the control plane does waits for its leases. */
+/** Some control plane actions wait for leases to expire. */
 const SETTLE_MS = 90_000;
 
 let cluster: SecureCluster;
@@ -21,7 +21,7 @@ beforeAll(async () => {
   if (withKubernetes === test.skip) return;
   cluster = await SecureCluster.start(['--client-cert-auth']);
   const members = cluster.members.map(({ clientUrl }) => clientUrl);
-  // One after the other: the first writes what every Kubernetes begins with.
+  // Start the servers sequentially, because the first one creates the initial objects.
   for (const [name, endpoints] of Object.entries({ a1: members, a2: [cluster.gatewayUrl] })) {
     await cluster.certify(name);
     servers.push(await ApiServer.start(cluster, name, endpoints));
@@ -45,7 +45,7 @@ async function leader(): Promise<SecureMember> {
 const podsOf = async (server: ApiServer): Promise<string[]> =>
   (await server.told('get', 'pods', '-n', 'demo', '-o', 'name')).split('\n').filter(Boolean);
 
-withKubernetes('a deployment is rolled out and grows while the leader is killed', async () => {
+withKubernetes('a deployment is rolled out and scaled up while the leader is killed', async () => {
   const [straight, behind] = servers as [ApiServer, ApiServer];
   await straight.told('create', 'namespace', 'demo');
   const watched = straight.watch(cluster, 'pods', '-n', 'demo');
@@ -63,18 +63,15 @@ withKubernetes('a deployment is rolled out and grows while the leader is killed'
   await until('the watch has seen them', () => pods.every((pod) => seen().has(pod)));
 });
 
-withKubernetes(
-  'lists are answered from the caches of both API servers, and up to date',
-  async () => {
-    for (const server of servers) {
-      const name = 'apiserver_watch_cache_consistent_read_total';
-      expect(await server.metric(name, 'success="true"')).toBeGreaterThan(0);
-      expect(await server.metric(name, 'success="false"')).toBe(0);
-    }
-  },
-);
+withKubernetes('both API servers serve up-to-date lists from their caches', async () => {
+  for (const server of servers) {
+    const name = 'apiserver_watch_cache_consistent_read_total';
+    expect(await server.metric(name, 'success="true"')).toBeGreaterThan(0);
+    expect(await server.metric(name, 'success="false"')).toBe(0);
+  }
+});
 
-withKubernetes('a namespace that is deleted leaves nothing in the store', async () => {
+withKubernetes('a deleted namespace leaves no keys in the store', async () => {
   const [straight] = servers as [ApiServer];
   await straight.told('delete', 'namespace', 'demo', '--timeout=80s');
   const all = ['get', '/registry/', '--prefix', '--keys-only'];

@@ -1,4 +1,6 @@
-/** A member in the place of the etcd that kubeadm starts: its command line, its probes, its certificates. */
+/**
+ * Starts a member with the command line, probes and certificates that kubeadm generates for etcd.
+ */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,7 +29,7 @@ afterAll(async () => {
 test.each([
   ['for etcd 3.6', '--feature-gates=InitialCorruptCheck=true', ''],
   ['for etcd 3.5', '--experimental-initial-corrupt-check=true', 'experimental-'],
-])('starts by the command that kubeadm has %s, and again after a kill', async (_, check, old) => {
+])("starts with kubeadm's command %s, and restarts after a kill", async (_, check, old) => {
   const [client, peer, metrics] = await freePorts(3);
   const peerUrl = `https://127.0.0.2:${peer}`;
   const command = [

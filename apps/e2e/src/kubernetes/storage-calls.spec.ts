@@ -1,6 +1,6 @@
 /**
- * What kube-apiserver relies on, by exactly its calls: at a member and through a gateway, and with the lease renewals
- * of 5,000 nodes while the leader is killed.
+ * Replays kube-apiserver's storage calls on a member and through a gateway, including the lease
+ * renewals of 5,000 nodes while the leader is killed.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { TestCluster } from '../testing/cluster/cluster.js';
@@ -41,7 +41,7 @@ function storeAt(url: string | undefined): KubeStore {
 
 const keysOf = (items: readonly Stored[]): string[] => items.map(({ key }) => key);
 
-describe.each(['member', 'gateway'] as const)('at a %s', (place) => {
+describe.each(['member', 'gateway'] as const)('on a %s', (place) => {
   const prefix = `/registry/pods/${place}/`;
   const key = `${prefix}a`;
   let store: KubeStore;
@@ -50,14 +50,14 @@ describe.each(['member', 'gateway'] as const)('at a %s', (place) => {
     store = storeAt(door?.clientUrl);
   });
 
-  it('answers what is asked before anything is served', async () => {
+  it("serves the API server's start-up calls", async () => {
     await store.healthy();
     const [major, minor, patch] = (await store.version()).split('.').map(Number);
     expect([major, Number(minor) * 1000 + Number(patch) >= 5_013]).toEqual([3, true]);
     expect(await store.currentRevision(prefix)).toBeGreaterThan(0);
   });
 
-  it('changes an object only as the caller has seen it, and else tells what is there', async () => {
+  it('updates an object only at the expected revision, and otherwise returns the current one', async () => {
     const created = await store.create(key, 'one');
     expect(created).toMatchObject({ succeeded: true, found: null });
     expect(await store.create(key, 'two')).toEqual({
@@ -80,7 +80,7 @@ describe.each(['member', 'gateway'] as const)('at a %s', (place) => {
     });
   });
 
-  it('lists at one revision, in pages and in a stream, whatever is written meanwhile', async () => {
+  it('lists at one revision, paginated or streamed, despite concurrent writes', async () => {
     const names = Array.from({ length: 25 }, (_, i) => `${prefix}p${String(i).padStart(2, '0')}`);
     for (const name of names) await store.create(name, name);
     const first = await store.page(prefix, 10);
@@ -104,7 +104,7 @@ describe.each(['member', 'gateway'] as const)('at a %s', (place) => {
     expect(await store.keys(prefix)).toEqual(keysOf(now.items));
   });
 
-  it('ends the Events that share a lease, all at once, and says so', async () => {
+  it('deletes all Events of a lease at once, and reports it to watches', async () => {
     const events = `/registry/events/${place}/`;
     const cache = await KubeCache.open('events', storeUrl(place), events);
     const lease = await store.lease(1);
@@ -116,7 +116,7 @@ describe.each(['member', 'gateway'] as const)('at a %s', (place) => {
     cache.close();
   });
 
-  it('compacts once for all API servers, and sends those behind it back to a list', async () => {
+  it('compacts once for all API servers, and makes older watches list again', async () => {
     const [{ items }, start] = [await store.list(prefix), await store.currentRevision(prefix)];
     const known = await store.compact(-1, 0);
     const one = await store.compact(known.time, start);
@@ -155,7 +155,7 @@ it('keeps watch caches equal to the store while all nodes renew and the leader i
   let isOver = false;
   const differences: string[] = [];
   const compared = caches.map(async (cache, i) => {
-    // Whoever answers, it is the same store.
+    // Every endpoint must return the same state.
     const other = storeAt(urls[(i + 1) % urls.length]);
     let reads = 0;
     while (!isOver) {
@@ -212,7 +212,7 @@ function differencesOf(
   return [`${name} at ${revision}: ${cached.length} of ${stored.length}, ${what}`];
 }
 
-/** A member that was killed answers nothing. */
+/** Retries a request, which fails if its member was killed. */
 async function again<T>(ask: () => Promise<T>): Promise<T> {
   for (let left = 200; ; left--) {
     try {

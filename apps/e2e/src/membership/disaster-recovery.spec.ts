@@ -1,4 +1,4 @@
-/** A member that lost its data, and a cluster that lost its quorum for good. */
+/** Recovery of a member that lost its data, and of a cluster that permanently lost its quorum. */
 import { cpSync, rmSync } from 'node:fs';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { Writer } from '../testing/cluster/load.js';
@@ -18,7 +18,7 @@ jest.setTimeout(120_000);
 let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
 
-test('a wiped data directory does not vote under its old id: it is told to be removed and added', async () => {
+test('a wiped member does not vote under its old ID, and logs that it must be removed and added again', async () => {
   cluster = await TestCluster.start({ members: 3 });
   const victim = cluster.members[2] as MemberSlot;
   const [first] = cluster.members as [MemberSlot];
@@ -34,7 +34,7 @@ test('a wiped data directory does not vote under its old id: it is told to be re
   );
   const before = writers[0]?.acknowledged.size ?? 0;
   await until('the cluster goes on', () => (writers[0]?.acknowledged.size ?? 0) > before);
-  // What it says helps.
+  // Follow the instructions in the log.
   expect(await changed(first, ['member', 'remove', id])).toMatchObject({ code: 0 });
   rmSync(victim.dataDir, { recursive: true });
   const add = ['member', 'add', 'm3', '--peer-urls', victim.peerUrl];
@@ -44,7 +44,7 @@ test('a wiped data directory does not vote under its old id: it is told to be re
   await judge(cluster, writers);
 });
 
-test('a disk that went back in time is found out, though all others were restarted since', async () => {
+test('a data directory that was rolled back is detected, even after all other members restart', async () => {
   cluster = await TestCluster.start({ members: 3 });
   const [first, second, victim] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const id = (await memberIds(cluster.endpoints)).get(victim.name) as string;
@@ -68,14 +68,14 @@ test('a disk that went back in time is found out, though all others were restart
   expect(victim.process.output).toMatch(
     /the data directory of this member was rolled back: its log ends at index \d+, but it had acknowledged index \d+ to member [\da-f]+/,
   );
-  // What it says helps.
+  // Follow the instructions in the log.
   expect(await changed(first, ['member', 'remove', id])).toMatchObject({ code: 0 });
   cluster.forget(victim);
   await grow(cluster, 'm4', first);
   await judge(cluster, writers);
 });
 
-test('one survivor goes on alone with all data, refuses the others, and is joined by new ones', async () => {
+test('a sole survivor continues with all data, rejects the old members, and accepts new ones', async () => {
   cluster = await TestCluster.start({ members: 3 });
   const [survivor, lost, alsoLost] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const writers = cluster.members.map((m) => new Writer(m.name, m.clientUrl).start());

@@ -1,6 +1,6 @@
 /**
- * Every request of the Cluster service by stock etcdctl, against one member of ours and one real etcd:
- * exit codes and outputs must be the same once ids, addresses and versions are masked.
+ * Runs every Cluster service request with etcdctl against a member and against etcd. Exit codes and
+ * output must match once IDs, addresses and versions are masked.
  */
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { conclavectl } from '../testing/cluster/membership.js';
@@ -34,7 +34,7 @@ function mask(text: string): string {
     .replace(/\b(m1|default|reference)\b/g, 'NAME');
 }
 
-/** Members are listed by id, and ids differ from run to run. */
+/** Sorts lines, because members are listed by ID and IDs differ between runs. */
 function sorted(text: string): string {
   const lines = mask(text)
     .split('\n')
@@ -50,7 +50,7 @@ function sorted(text: string): string {
 
 const url = (i: number): string => `http://127.0.0.1:${ports[i]}`;
 
-/** Ids of members by peer URL, and of the one that was there from the beginning. */
+/** Returns the member IDs by peer URL, and the ID of the initial member. */
 async function idsOf(endpoint: string): Promise<Map<string, string>> {
   const { stdout } = await etcdctl(endpoint, ['member', 'list']);
   const rows = stdout.trim().split('\n');
@@ -62,7 +62,10 @@ async function idsOf(endpoint: string): Promise<Map<string, string>> {
   );
 }
 
-/** `%first` and `%2` in the arguments stand for ids: the first member's, and of the one at `url(2)`. */
+/**
+ * In the arguments, `%first` is the initial member's ID, and `%2` is the ID of the member at
+ * `url(2)`.
+ */
 async function same(args: readonly string[]): Promise<Ran> {
   const on = async (endpoint: string): Promise<Ran> => {
     const ids = args.some((a) => a.startsWith('%')) ? await idsOf(endpoint) : new Map();
@@ -80,7 +83,7 @@ async function same(args: readonly string[]): Promise<Ran> {
 
 const UNKNOWN = '123';
 
-test('what cannot be done is refused with the same words', async () => {
+test('invalid requests are rejected with the same messages', async () => {
   await same(['member', 'remove', UNKNOWN]);
   await same(['member', 'promote', UNKNOWN]);
   await same(['member', 'update', UNKNOWN, '--peer-urls', url(0)]);
@@ -100,20 +103,20 @@ test('a learner is added, listed, not promoted before it runs, and removed', asy
   await same(['member', 'add', 'm', '--peer-urls', url(3), '--learner']);
   await same(['member', 'promote', '%2']);
   await same(['move-leader', '%2']);
-  // Not an update: before 3.5.31 etcd's makes a voter of a learner.
+  // Updates are not tested, because before etcd 3.5.31 they turn a learner into a voter.
   await same(['member', 'remove', '%2']);
   await same(['member', 'list', '-w', 'json']);
 });
 
-test('the URLs of a member belong to nobody else', async () => {
-  // An id is made of the URLs and the second, and one that was removed never returns: so these are URLs
-  // that nobody had before, and for the second member not the same ones.
+test("a member's peer URLs must be unique", async () => {
+  // An ID is derived from the URLs and the current second, and a removed ID is never reused. Each
+  // member therefore gets URLs that have not been used before.
   await same(['member', 'add', 'l', '--peer-urls', url(4), '--learner']);
   await same(['member', 'add', 'm', '--peer-urls', `${url(4)},${url(6)}`]);
   await same(['member', 'remove', '%4', '-w', 'json']);
 });
 
-test('a voter beside one member is taken, and then nothing more without it', async () => {
+test('a single-member cluster accepts a second voter', async () => {
   await same(['member', 'add', 'v', '--peer-urls', url(5), '-w', 'json']);
 });
 

@@ -1,4 +1,4 @@
-/** A cluster grows and shrinks under load, with real processes: nothing acknowledged is lost. */
+/** Grows and shrinks a cluster under load, and checks that no acknowledged write is lost. */
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { Writer } from '../testing/cluster/load.js';
 import {
@@ -16,12 +16,12 @@ jest.setTimeout(120_000);
 let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
 
-test('a cluster grows from one to five and shrinks again under load; removed members say why they stop', async () => {
+test('a cluster grows from one member to five and shrinks again under load, and removed members log why they exit', async () => {
   cluster = await TestCluster.start({ members: 1 });
   const first = cluster.members[0] as MemberSlot;
   const writers = [new Writer('grow', first.clientUrl).start()];
   for (const name of ['m2', 'm3', 'm4', 'm5']) await grow(cluster, name, first);
-  // Leaders and followers alike, each asked itself or through another one.
+  // Remove both leaders and followers, through the member itself or through another one.
   for (let left = 5; left > 1; left--) {
     const leader = await leaderOf(cluster);
     const victim = left % 2 === 0 && leader !== first ? leader : cluster.members[left - 1];

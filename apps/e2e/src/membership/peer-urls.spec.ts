@@ -1,4 +1,4 @@
-/** Members that change their peer URLs: told by `member update`, then started where they listen now. */
+/** Changes peer URLs with `member update`, and restarts the members on the new addresses. */
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { changed, memberIds } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
@@ -9,7 +9,7 @@ jest.setTimeout(120_000);
 let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
 
-/** Tells the cluster, at `at`, that `member` is reached elsewhere; then it is, from its next start on. */
+/** Sends a new peer URL for `member` to the member `at`. It takes effect at the next start. */
 async function update(at: MemberSlot, member: MemberSlot): Promise<MemberSlot> {
   const [port] = await freePorts(1);
   const peerUrl = `http://127.0.0.1:${port}`;
@@ -27,7 +27,7 @@ async function restart(member: MemberSlot): Promise<void> {
   await healthy(member);
 }
 
-test('a member that moved comes back, and its vote counts', async () => {
+test('a member rejoins on a new peer URL, and its vote counts', async () => {
   cluster = await TestCluster.start({ members: 3 });
   const [first, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   await restart(await update(first, third));
@@ -37,7 +37,7 @@ test('a member that moved comes back, and its vote counts', async () => {
   });
 });
 
-test('a member that was away while all others moved finds them', async () => {
+test('a member that was down while all others moved finds them', async () => {
   cluster = await TestCluster.start({ members: 3 });
   const [away, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   await away.process.stop('SIGTERM');

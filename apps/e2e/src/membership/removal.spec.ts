@@ -1,4 +1,4 @@
-/** Whoever is asked to remove whom: what was done is answered as done. */
+/** A successful removal is reported as successful, whichever member serves the request. */
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { address, changed, leaderOf, memberIds, removed } from '../testing/cluster/membership.js';
 

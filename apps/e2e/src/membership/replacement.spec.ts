@@ -1,4 +1,4 @@
-/** The leader is removed, and a dead member replaced by one command, under load. */
+/** Removes the leader, and replaces a failed member with one command, under load. */
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { Writer } from '../testing/cluster/load.js';
 import {
@@ -18,7 +18,7 @@ jest.setTimeout(120_000);
 let cluster: TestCluster;
 afterEach(async () => cluster?.stop());
 
-test('the leader is removed: another one leads, and nothing is lost', async () => {
+test('after the leader is removed, another member leads and nothing is lost', async () => {
   cluster = await TestCluster.start({ members: 3 });
   const leader = await leaderOf(cluster);
   const others = cluster.members.filter((m) => m !== leader);
@@ -35,7 +35,7 @@ test('the leader is removed: another one leads, and nothing is lost', async () =
   await judge(cluster, writers);
 });
 
-test('a dead member is replaced by one command, which goes on after a cut', async () => {
+test('one command replaces a failed member, and resumes after an interruption', async () => {
   cluster = await TestCluster.start({ members: 3 });
   const [first, second, dead] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const writers = [first, second].map((m) => new Writer(m.name, m.clientUrl).start());
@@ -59,7 +59,8 @@ test('a dead member is replaced by one command, which goes on after a cut', asyn
   const cut = await replace(slot, ['--wait-timeout', '100ms']);
   expect(cut.code).toBe(1);
   expect(cut.stderr).toMatch(/timed out waiting for the learner .* member promote [\da-f]+`\n$/);
-  // If the dead one led, the first answer may be that it changed: then the second run found it gone.
+  // If the failed member was the leader, the first attempt may report a leader change, and the
+  // retry finds it already removed.
   expect(cut.stdout + cut.stderr).toMatch(/removed from cluster|skipping its removal/);
   expect(cut.stdout).toContain(`conclave-node --name m4 --data-dir DIR`);
   expect(cut.stdout).toContain(`--initial-cluster m4=${slot.peerUrl},`);
@@ -71,7 +72,7 @@ test('a dead member is replaced by one command, which goes on after a cut', asyn
   const again = await replace(slot);
   expect(again).toMatchObject({ code: 0 });
   expect(again.stdout).toContain('nothing to do');
-  // The dead one hears of it when it comes back.
+  // The failed member detects its removal when it restarts.
   cluster.startMember(dead);
   await removed(dead);
   await judge(cluster, writers);

@@ -1,4 +1,4 @@
-/** Live migrations where something is special: authentication, a revision that changes very much, a compaction. */
+/** Edge cases of live migration: authentication, very large revisions, and compaction. */
 import { assertDefined } from '@conclave/base';
 import {
   type ImportRequest,
@@ -54,7 +54,7 @@ describe('a live migration', () => {
     await Promise.all([source.stop(), cluster.stop()]);
   }, 60_000);
 
-  it('takes authentication along, and stops the writers of the source itself', async () => {
+  it('copies authentication, and blocks writes on the source', async () => {
     const root = ['--user', 'root:secret'];
     const ask = (...args: string[]): ReturnType<typeof etcdctl> => etcdctl(source.endpoint, args);
     await ask('user', 'add', 'root:secret');
@@ -82,7 +82,7 @@ describe('a live migration', () => {
     expect((await cluster.etcdctl([...root, 'put', 'a', 'c'])).stdout).toBe('OK\n');
   }, 120_000);
 
-  it('is well and not ready until the copy is whole, through a restart', async () => {
+  it('leaves the target healthy but not ready until the copy is complete, across a restart', async () => {
     const member = assertDefined(cluster.members[0], 'there is a member');
     const client = new RawClient(member.clientUrl);
     const step = (fields: Partial<ImportRequest>): Promise<ImportResponse> =>
@@ -124,7 +124,7 @@ describe('a live migration', () => {
     client.close();
   }, 120_000);
 
-  it('ends with what is wrong: one cluster by two names, a target in use, an address where nobody is', async () => {
+  it('fails with a reason if both sides are one cluster, the target is in use, or an address is unreachable', async () => {
     await source.client.put({ key: Buffer.from('a') });
     const refusal = async (from: string, to: string): Promise<string> => {
       const { code, stderr } = await conclavectl('migrate', '--from', from, '--to', to);
@@ -142,7 +142,7 @@ describe('a live migration', () => {
     expect(await nobody).toContain('--to is unavailable: ');
   }, 60_000);
 
-  it('copies again what is too much to follow, and who watches the copy misses nothing', async () => {
+  it('copies again if a revision is too large to follow, and watchers of the target miss nothing', async () => {
     await putMany(source.client, 'many/');
     const sides = ['--from', source.endpoint, '--to', cluster.endpoints];
     const first = startApp('cli', ['migrate', ...sides]);

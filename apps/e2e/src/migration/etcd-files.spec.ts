@@ -1,6 +1,6 @@
 /**
- * From an etcd's files into Conclave: a snapshot restored, a data directory migrated, also of an etcd that was
- * killed in the middle of its work. What the etcd had acknowledged is there, with equal HashKV.
+ * Migrates from etcd snapshots and data directories, including those of a killed etcd. Every
+ * acknowledged write must be present, and HashKV must match.
  */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -23,12 +23,12 @@ import { ANN, ROOT, addUsers, seen, write } from '../testing/etcd/sample-state.j
 jest.setTimeout(180_000);
 
 const seed = seedOf(process.env);
-/** etcd writes its database this rarely: what came last is in its log alone. */
+/** Makes etcd commit its database rarely, so that recent writes exist only in its WAL. */
 const LAZY = ['--backend-batch-interval', '10m', '--backend-batch-limit', '200'];
 
 const conclavectl = (...args: string[]): Promise<Ran> => runApp('cli', args, { timeoutMs: 60_000 });
 
-/** Names and bytes of all files below a directory. */
+/** Returns a digest of the names and contents of all files under a directory. */
 function sumOf(directory: string): string {
   const sha = createHash('sha256');
   const names = fs.readdirSync(directory, { recursive: true }) as string[];
@@ -40,7 +40,7 @@ function sumOf(directory: string): string {
   return sha.digest('hex');
 }
 
-/** The flags of a new cluster's member, for `snapshot restore` and `migrate`. */
+/** Returns the flags that identify a new member to `snapshot restore` and `migrate`. */
 function memberFlags(cluster: TestCluster, member: TestCluster['members'][number]): string[] {
   const initial = cluster.members.map((m) => `${m.name}=${m.peerUrl}`).join();
   return [
@@ -49,7 +49,7 @@ function memberFlags(cluster: TestCluster, member: TestCluster['members'][number
   ];
 }
 
-/** A Conclave whose members all begin with what `args` name. */
+/** Starts a cluster whose data directories are created by the conclavectl command `args`. */
 function clusterOf(members: number, ...args: string[]): Promise<TestCluster> {
   return TestCluster.start({
     members,
@@ -71,7 +71,7 @@ let etcd: StockEtcd;
 
 afterEach(() => etcd.remove());
 
-test(`a killed etcd moves in by its data directory, with users, and loses nothing (SEED=${seed})`, async () => {
+test(`the data directory of a killed etcd is migrated with its users and without loss (SEED=${seed})`, async () => {
   etcd = await StockEtcd.start(1, [...LAZY, '--snapshot-count', '100']);
   const { dataDir } = etcd.members[0] as EtcdSlot;
   await write(etcd.endpoints, 400, seed);
@@ -105,7 +105,7 @@ test(`a killed etcd moves in by its data directory, with users, and loses nothin
   }
 });
 
-test('the v2 keys of a killed etcd come along with its directory, with indexes and history', async () => {
+test('the v2 keys of a killed etcd are migrated with their indexes and history', async () => {
   etcd = await StockEtcd.start(1, ['--enable-v2', '--snapshot-count', '20']);
   const ask = async (endpoint: string, path: string, body = ''): Promise<unknown> => {
     const headers = { 'content-type': 'application/x-www-form-urlencoded' };
@@ -131,7 +131,7 @@ test('the v2 keys of a killed etcd come along with its directory, with indexes a
   }
 });
 
-test(`three members begin with the directory of one of an etcd of three (SEED=${seed})`, async () => {
+test(`three members start from the directory of one member of a three-member etcd (SEED=${seed})`, async () => {
   etcd = await StockEtcd.start(3, ['--snapshot-count', '100']);
   await write(etcd.endpoints.split(',')[0] as string, 300, seed);
   const there = (await seen(etcd.endpoints.split(',')[0] as string)) as object;
@@ -146,7 +146,7 @@ test(`three members begin with the directory of one of an etcd of three (SEED=${
   }
 });
 
-test(`a snapshot of an etcd becomes a cluster; damaged, cut and foreign files leave nothing`, async () => {
+test('an etcd snapshot is restored, and damaged, truncated or foreign files leave no directory', async () => {
   etcd = await StockEtcd.start();
   const file = join(etcd.directory, 'snapshot');
   await write(etcd.endpoints, 300, seed);
@@ -180,7 +180,7 @@ test(`a snapshot of an etcd becomes a cluster; damaged, cut and foreign files le
   }
 });
 
-test('a member that is started on the data of an etcd says the command that moves them', async () => {
+test('a member started on etcd data prints the migration command', async () => {
   etcd = await StockEtcd.start();
   const slot = etcd.members[0] as EtcdSlot;
   await write(etcd.endpoints, 50, seed);

@@ -1,6 +1,6 @@
 /**
- * Live migration with real processes: from Debian's etcd into three members of Conclave and out again into an
- * etcd, while clients write; with leases, users, a watcher by revision, and kills.
+ * Live migration from etcd to a three-member Conclave cluster and back, while clients write. Covers
+ * leases, users, a resumed watch and killed processes.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,7 @@ const LEASE = 0x7000_0000_0000_0001n;
 const LASTING = 0x7000_0000_0000_0002n;
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
-/** Writes at random until it is stopped: puts, transactions, deletions of one key, of ranges and of leases. */
+/** Sends random puts, transactions, deletes and lease revocations until it is stopped. */
 class Writer {
   readonly client: RawClient;
   readonly #random: Random;
@@ -33,7 +33,7 @@ class Writer {
     this.#done = this.#run().catch((error: Error) => void (this.#failure = error));
   }
 
-  /** So many more writes were answered. */
+  /** Waits until `writes` more writes are acknowledged. */
   async goesOn(writes: number): Promise<void> {
     const end = this.#written + writes;
     await until(
@@ -89,7 +89,7 @@ function putOf(key: Uint8Array, value: Uint8Array, lease: bigint): RequestOp {
   return { request: { $case: 'requestPut', requestPut: { key, value, lease, ...flags } } };
 }
 
-/** What a watch from `revision` on tells, up to revision `last`. */
+/** Returns the watch events from `revision` to `last`. */
 async function eventsOf(endpoint: string, revision: number, last: number): Promise<string[]> {
   const client = new RawClient(endpoint);
   const seen: string[] = [];
@@ -160,7 +160,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
 
   const members = (): string[] => cluster.members.map(({ clientUrl }) => clientUrl);
 
-  it('fills Conclave from an etcd under writes, through kills, and switches', async () => {
+  it('copies an etcd to Conclave under writes and kills, and switches over', async () => {
     const users = (...args: string[]): Promise<unknown> => etcdctl(source.endpoint, args);
     await users('user', 'add', 'ann:secret');
     await users('role', 'add', 'reader');
@@ -189,7 +189,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     running.push(second);
     await says(second, 'resuming after revision');
 
-    // What no watch tells: a password, a lease without keys.
+    // Watches do not report a password change or a lease without keys.
     await etcdctl(source.endpoint, ['user', 'passwd', 'ann', '--interactive=false'], 'other\n');
     await source.client.leaseGrant(7n, 300);
     const last = migrate('switch', ...sides);
@@ -218,7 +218,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     expect((await cluster.etcdctl(['put', 'a', 'b'])).stdout).toBe('OK\n');
   }, 180_000);
 
-  it('and out again: an etcd on a snapshot follows Conclave, and takes over', async () => {
+  it('migrates back to an etcd that was restored from a snapshot', async () => {
     const file = join(directory, 'out.db');
     expect((await etcdctl(members()[0] as string, ['snapshot', 'save', file])).code).toBe(0);
     const writer = new Writer(members()[0] as string, random.fork());
@@ -231,7 +231,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     await says(last, '--to already has the history');
     await writer.goesOn(300);
     await writer.stop();
-    // More keys than an etcd changes at once, with others between them, end with their lease.
+    // One lease revocation deletes more non-adjacent keys than fit in an etcd transaction.
     const client = new RawClient(members()[0] as string);
     await client.leaseGrant(9n, 600);
     for (let at = 0; at < 300; at += 100) {
@@ -252,7 +252,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     expect(lease.grantedTTL).toBe(500);
   }, 180_000);
 
-  it('moves from one Conclave into another', async () => {
+  it('migrates from one Conclave cluster to another', async () => {
     const next = await TestCluster.start({ members: 1 });
     running.push(next);
     const sides = ['--from', members().join(','), '--to', next.endpoints];
@@ -260,7 +260,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     expect(await hashOf(next.endpoints)).toBe(await hashOf(members()[0] as string));
   }, 120_000);
 
-  it('refuses a target that holds something else, and one that is in use', async () => {
+  it('rejects a target that holds other data or is in use', async () => {
     const other = await ReferenceEtcd.start();
     running.push(other);
     await other.client.put({ key: ALL.key });

@@ -1,6 +1,6 @@
 /**
- * The alert rules as Prometheus' own tool sees them: which fire in which situation, and which stay quiet. That every
- * metric they name exists is checked beside the catalogue.
+ * Tests with promtool which alerts fire in each situation. A unit test of the metrics catalog
+ * checks that the metrics in the rules exist.
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ withPromtool('the scrape configuration and the alert rules are accepted by Prome
 });
 
 withPromtool(
-  'alerts fire when a member, a quorum, a gateway or a disk is in trouble, and not before',
+  'alerts fire when a member, the quorum, a gateway or a disk fails, and not before',
   () => {
     promtool('test', 'rules', join(OBSERVE, 'alerts.test.yml'));
   },

@@ -1,4 +1,4 @@
-/** `/debug/top`: what fills a member and what is watched on it, for those who allowed it. */
+/** `/debug/top` lists the largest prefixes and the busiest watches, if a flag enables it. */
 import { encodeUtf8 } from '@conclave/base';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { httpGet, until } from '../testing/process.js';
@@ -30,7 +30,7 @@ async function start(flags: readonly string[]): Promise<string> {
   return cluster.members[0]?.clientUrl as string;
 }
 
-test('without the flag it is refused, with what to do', async () => {
+test('without the flag, the request is rejected with instructions', async () => {
   const url = await start([]);
   const { status, body } = await httpGet(`${url}/debug/top`);
   expect([status, body]).toEqual([403, expect.stringContaining('--enable-debug-top')]);

@@ -1,4 +1,7 @@
-/** Insight.Report and Insight.Top: any member told of by any other, also by a gateway, also when one is down. */
+/**
+ * Insight.Report and Insight.Top, forwarded by any member or gateway, including when a member is
+ * down.
+ */
 import { spawnSync } from 'node:child_process';
 import { Client, type ClientError } from '@conclave/sdk';
 import { ClusterService, InsightService, type ReportResponse } from '@conclave/wire';
@@ -32,7 +35,7 @@ async function idOf({ clientUrl }: MemberSlot): Promise<bigint> {
   return header?.memberId ?? 0n;
 }
 
-test('each member reports by way of each other one, and of a gateway', async () => {
+test("each member's report is available through every other member and through a gateway", async () => {
   const ids = await Promise.all(cluster.members.map(idOf));
   expect(new Set(ids).size).toBe(3);
   for (const { clientUrl } of [...cluster.members, ...cluster.gateways]) {
@@ -53,7 +56,7 @@ test('each member reports by way of each other one, and of a gateway', async () 
   }
 });
 
-test('Top needs no flag, says that it has just begun to count, and then who asks for what', async () => {
+test('Top needs no flag, reports that counting has just started, and then lists clients and keys', async () => {
   const client = clientAt(cluster.gateways[0]?.clientUrl as string);
   const memberID = await idOf(cluster.members[0] as MemberSlot);
   const first = await client.request(InsightService.top, { memberID });
@@ -67,7 +70,7 @@ test('Top needs no flag, says that it has just begun to count, and then who asks
   expect(top.clients).toContainEqual(expect.objectContaining({ client: '127.0.0.1' }));
 });
 
-test('a member that was killed is named at once', async () => {
+test('a killed member is reported immediately', async () => {
   const [one, , three] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const memberID = await idOf(three);
   three.process.kill('SIGKILL');
@@ -83,7 +86,7 @@ test('a member that was killed is named at once', async () => {
 const RELEASE = 'e6a71f5';
 
 testWithCommits(RELEASE)(
-  'in the middle of an upgrade the members of the first release are told from those that are down',
+  'during an upgrade, members of the first release are distinguished from failed members',
   async () => {
     const script = tool('build/previous-release.ts');
     expect(spawnSync(process.execPath, [...script, RELEASE]).status).toBe(0);

@@ -1,6 +1,6 @@
 /**
- * Metrics beside those of a real etcd 3.4: same names, types, labels and buckets, but for what docs/reference/differences-from-etcd.md
- * explains.
+ * Compares metric names, types, labels and buckets with etcd 3.4. The exceptions are listed in
+ * docs/reference/differences-from-etcd.md.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,9 +17,9 @@ const EXPLAINED = readFileSync(join(REPO_ROOT, 'docs/reference/differences-from-
 
 interface Metric {
   readonly type: string;
-  /** Names of labels, sorted; null: it has no series. */
+  /** Sorted label names, or null if the metric has no series. */
   labels: string | null;
-  /** Bounds of the buckets of its first series. */
+  /** The bucket bounds of the first series. */
   readonly buckets: string[];
 }
 
@@ -52,7 +52,7 @@ let cluster: TestCluster;
 let theirs: Map<string, Metric>;
 let ours: Map<string, Metric>;
 
-/** Resolves with the first event of a watch on `key`, which `change` makes. */
+/** Watches `key`, calls `change`, and resolves at the first event. */
 async function watched(client: RawClient, key: string, change: () => Promise<unknown>) {
   await new Promise<void>((resolve, reject) => {
     const watch = client.watch({
@@ -95,7 +95,7 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-test("each metric of etcd's is ours too, or its absence is explained", () => {
+test('every etcd metric exists, or its absence is documented', () => {
   expect(theirs.size).toBeGreaterThan(100);
   const missing = [...theirs.keys()].filter((name) => !ours.has(name));
   const isExplained = (name: string): boolean => {
@@ -120,7 +120,7 @@ test('types, labels and buckets are the same', () => {
   expect(differing).toEqual([]);
 });
 
-test('what was used is counted', async () => {
+test('requests are counted', async () => {
   const { body } = await httpGet(`${cluster.members[0]?.clientUrl}/metrics`);
   const value = (name: string): number => {
     const line = body.split('\n').find((text) => text.startsWith(`${name} `));

@@ -1,6 +1,6 @@
 /**
- * Traces and metrics by OTLP: one trace through gateway, link, members, log and apply; nothing for a request
- * that is not sampled; and a collector that is down harms nobody.
+ * OTLP export of traces and metrics: one trace from the gateway to apply, no spans for an unsampled
+ * request, and no impact from an unavailable collector.
  */
 import { encodeUtf8 } from '@conclave/base';
 import { KvService, type PutRequest, type PutResponse } from '@conclave/wire';
@@ -43,14 +43,14 @@ function newTrace(): { id: string; span: string } {
   return { id: `${traces}`.padStart(32, 'a'), span: `${traces}`.padStart(16, 'b') };
 }
 
-/** Name and instance of a span and of all above it, from the outermost inwards. */
+/** Returns the names and instances of a span and its ancestors, starting at the root. */
 function path(spans: readonly ReceivedSpan[], span: ReceivedSpan): string {
   const parent = spans.find((s) => s.spanId === span.parentSpanId);
   const own = `${span.service === 'conclave-gateway' ? 'gateway' : 'node'}: ${span.name}`;
   return parent === undefined ? own : `${path(spans, parent)} > ${own}`;
 }
 
-test('one trace shows a write on its way through gateway, leader, logs, quorum and apply', async () => {
+test('one trace follows a write through the gateway, leader, logs, quorum and apply', async () => {
   const receiver = await OtlpReceiver.start();
   OPENED.push(() => receiver.close());
   const cluster = await startCluster({
@@ -66,7 +66,8 @@ test('one trace shows a write on its way through gateway, leader, logs, quorum a
   await put(gateway, { traceparent: `00-${sampled.id}-${sampled.span}-01` });
   const unsampled = newTrace();
   await put(gateway, { traceparent: `00-${unsampled.id}-${unsampled.span}-00` });
-  // gateway 2, node 2, and log write and apply on each member, replicate on the leader.
+  // Two spans each on the gateway and the leader, log write and apply on each member, and one
+  // replicate.
   await until('all spans of the write came', () => receiver.spansOf(sampled.id).length >= 11);
 
   const spans = receiver.spansOf(sampled.id);
@@ -89,7 +90,7 @@ test('one trace shows a write on its way through gateway, leader, logs, quorum a
     const where = spans.filter((s) => s.name === name).map((s) => s.instance);
     expect(where.sort()).toEqual(MEMBERS);
   }
-  // The leader is where the gateway sent it; its write, quorum and apply lie inside the proposal.
+  // The gateway sent it to the leader, whose write, quorum and apply spans are inside the proposal.
   const one = (name: string): ReceivedSpan => spans.find((s) => s.name === name) as ReceivedSpan;
   const leader = one('replicate').instance;
   expect(leader).toBe(one('propose').instance);
@@ -97,7 +98,7 @@ test('one trace shows a write on its way through gateway, leader, logs, quorum a
   expect(apply.startNs).toBeGreaterThanOrEqual(one('replicate').startNs);
   expect(one('propose').endNs).toBeGreaterThanOrEqual(apply.startNs);
 
-  // Later than any batch that could have held it.
+  // This trace is exported after any batch that could contain the unsampled request.
   const last = newTrace();
   await put(gateway, { traceparent: `00-${last.id}-${last.span}-01` });
   await until('a later trace came', () => receiver.spansOf(last.id).length >= 11);
@@ -110,7 +111,7 @@ test('one trace shows a write on its way through gateway, leader, logs, quorum a
   const metric = (name: string): object | undefined =>
     receiver.metrics.find((m) => m.name === name);
   expect(metric('etcd_server_has_leader')).toMatchObject({ kind: 'gauge' });
-  // A gateway that said 0 of what only members know would raise alarms.
+  // A gateway must not export member metrics as 0, which would trigger alerts.
   const leaders = receiver.metrics.filter((m) => m.name === 'etcd_server_has_leader');
   expect(new Set(leaders.map((m) => m.instance)).size).toBe(3);
   const links = receiver.metrics.filter((m) => m.name === 'conclave_router_links');
@@ -160,7 +161,7 @@ test('one trace goes from an HTTP client through gateway, link, leader, logs, qu
     ].sort(),
   );
 
-  // As gRPC metadata under etcd's prefix, and at a member itself.
+  // Also send it as gRPC metadata with etcd's prefix, directly to a member.
   const second = newTrace();
   await post({ 'Grpc-Metadata-Traceparent': `00-${second.id}-${second.span}-01` });
   await until('the second came', () => receiver.spansOf(second.id).length >= 11);
@@ -173,7 +174,7 @@ test('one trace goes from an HTTP client through gateway, link, leader, logs, qu
   expect(names).toEqual(expect.arrayContaining(['POST /v3/kv/range', 'read index']));
 });
 
-test('a discovery service continues the trace of who asks it', async () => {
+test("a discovery service continues the caller's trace", async () => {
   const receiver = await OtlpReceiver.start();
   OPENED.push(() => receiver.close());
   const world = new DiscoveryWorld();
@@ -239,7 +240,7 @@ test('a write through a follower and a read show where each waited', async () =>
   );
 });
 
-test('a collector that is down harms nobody, and is told of once', async () => {
+test('an unavailable collector affects no request, and is logged once', async () => {
   const [port] = await freePorts(1);
   const cluster = await startCluster({
     OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${port}`,
@@ -256,7 +257,7 @@ test('a collector that is down harms nobody, and is told of once', async () => {
   let end = Number.POSITIVE_INFINITY;
   const giveUp = Date.now() + 20_000;
   while (Date.now() < Math.min(end, giveUp)) {
-    // Two seconds and a further batch after the first line.
+    // After the first log line, continue for two seconds so that another batch is sent.
     if (told().length > 0) end = Math.min(end, Date.now() + 2_000);
     await put(gateway, {});
   }

@@ -1,7 +1,7 @@
 /**
- * From an older build to the present one, member by member under load: from the first release, and from one that
- * lacks every feature. The feature number is raised after the last member; before that a member may go back to
- * the older build, and behind it the older build neither starts on that data nor joins.
+ * Upgrades a cluster member by member under load, from the first release and from a build without
+ * features. The feature number is raised after the last member. Until then a member can be
+ * downgraded; afterwards the older build can neither start on the data nor join.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -27,12 +27,12 @@ jest.setTimeout(180_000);
 
 let cluster: TestCluster;
 
-/** What `/version` says of the member and of the cluster. */
+/** Returns the member and cluster versions from `/version`. */
 async function versionsOf({ clientUrl }: MemberSlot): Promise<Record<string, string>> {
   return JSON.parse((await httpGet(`${clientUrl}/version`)).body) as Record<string, string>;
 }
 
-/** Stops a member and starts it with another build, which supports features up to `supported`. */
+/** Restarts a member with a build that supports features up to `supported`. */
 async function restart(member: MemberSlot, build: MemberBuild, supported: number): Promise<void> {
   await member.process.stop('SIGTERM');
   member.build = build;
@@ -41,7 +41,7 @@ async function restart(member: MemberSlot, build: MemberBuild, supported: number
   expect((await featuresOf(member))[1]).toBe(supported);
 }
 
-/** Its text once it has ended by itself with code 1. */
+/** Waits for the process to exit with code 1, and returns its output. */
 async function refusalOf(member: Pick<MemberSlot, 'process'>): Promise<string> {
   await until('the older build ends', () => member.process.exit !== null);
   expect(member.process.exit?.code).toBe(1);
@@ -49,7 +49,7 @@ async function refusalOf(member: Pick<MemberSlot, 'process'>): Promise<string> {
 }
 
 const RELEASE = 'e6a71f5';
-/** A shallow clone does not have it. */
+/** A shallow clone lacks the release commit. */
 const isThere = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: REPO_ROOT }).status === 0;
 
 const BUILDS = [
@@ -75,7 +75,7 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
 
     afterAll(() => cluster.stop());
 
-    test('upgraded one by one under load, the cluster raises its number after the last', async () => {
+    test('the cluster raises its feature number after the last member is upgraded under load', async () => {
       const [m1, m2, m3, m4] = cluster.members as [MemberSlot, MemberSlot, MemberSlot, MemberSlot];
       const endpoint = (i: number): string => (cluster.gateways[i % 2] as GatewaySlot).clientUrl;
       const writers = [0, 1].map((i) => new Writer(`w${i}`, endpoint(i)).start());
@@ -89,11 +89,12 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
         const before = await versionsOf(m1);
         await restart(m1, 'node', FEATURE_SUPPORTED);
         await restart(m2, 'node', FEATURE_SUPPORTED);
-        // Two builds at once: nothing is raised, a grant and a snapshot of state work as before.
+        // With mixed builds, the number is not raised, and lease grants and snapshots still work.
         expect(await versionsOf(m1)).toEqual({ ...before, etcdserver: ETCD_VERSION });
         expect((await cluster.etcdctl(['lease', 'grant', '600'])).code).toBe(0);
         expect(await featuresOf(m1)).toEqual([had, FEATURE_SUPPORTED]);
-        // A voter is removed as the older build does it: that one would keep it as a learner otherwise.
+        // A voter must be removed in the older build's way, or that build would keep it as a
+        // learner.
         const id = (await memberIds(cluster.endpoints)).get(m4.name) as string;
         expect(await changed(m1, ['member', 'remove', id])).toMatchObject({ code: 0 });
         await removed(m4);
@@ -134,7 +135,7 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
       }
     });
 
-    test('an older build does not join: it says so and makes no data directory', async () => {
+    test('an older build fails to join, logs the reason, and creates no data directory', async () => {
       const [peerPort, clientPort] = await freePorts(2);
       const peerUrl = `http://127.0.0.1:${peerPort}`;
       // Refused until all members have been connected for five seconds.

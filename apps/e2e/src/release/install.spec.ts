@@ -1,4 +1,4 @@
-/** Installed as others do it, from the packed tarball and the git URL alone, by somebody without rights. */
+/** Installs from the packed tarball and from a git URL as an unprivileged user. */
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinaryUser } from '../testing/release/unprivileged-user.js';
@@ -6,12 +6,12 @@ import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { healthy, run, tool } from '../testing/process.js';
 
-// Packages are fetched and unpacked.
+// Allows for downloading and unpacking packages.
 jest.setTimeout(600_000);
 
 const user = new OrdinaryUser();
 let tarball = '';
-/** Where the tarball is installed globally; nobody may write there. */
+/** The read-only prefix of the global installation. */
 let prefix = '';
 
 const PROGRAM = `
@@ -37,13 +37,13 @@ async function done(command: string, ...args: string[]): Promise<string> {
   return stdout;
 }
 
-/** Into the user's home. */
+/** Packs a package into the user's home directory. */
 async function pack(folder: string): Promise<string> {
   const said = await done('npm', 'pack', folder, '--silent', '--pack-destination', user.home);
   return said.trim().split('\n').at(-1) ?? '';
 }
 
-/** A member without an argument; only the ports are chosen, since a test has none of its own. */
+/** Runs a member with default settings, except for free ports. */
 async function withMember(
   folder: string,
   command: string[],
@@ -64,7 +64,9 @@ async function withMember(
   }
 }
 
-/** Starts a member, writes and reads; its data must be where it was started. */
+/**
+ * Starts a member, writes and reads a key, and checks that the data is in the working directory.
+ */
 async function mainJob(folder: string, node: string[], tool: string[]): Promise<void> {
   await withMember(folder, node, async (clientUrl) => {
     const there = ['--endpoints', clientUrl];
@@ -74,7 +76,7 @@ async function mainJob(folder: string, node: string[], tool: string[]): Promise<
   });
 }
 
-test('the tarball, installed globally, serves from where nobody may write', async () => {
+test('a global installation of the tarball runs from a read-only prefix', async () => {
   const bin = join(prefix, 'bin');
   expect(readdirSync(bin).sort()).toEqual([
     'conclave',
@@ -89,14 +91,14 @@ test('the tarball, installed globally, serves from where nobody may write', asyn
   }
 });
 
-test('systemd has nothing to say against the units in the tarball', async () => {
+test('the systemd units in the tarball pass verification', async () => {
   const units = join(prefix, 'lib/node_modules/conclave/deploy/systemd');
   const copies = user.folder('units');
   const names = readdirSync(units).filter((name) => name.endsWith('.service'));
   expect(names).toHaveLength(3);
   for (const name of names) {
     const text = readFileSync(join(units, name), 'utf8');
-    // Found by its name once it is installed for all.
+    // The units rely on a system-wide installation, so insert the test's prefix.
     const unit = text.replace('ExecStart=', `ExecStart=${prefix}/bin/`);
     writeFileSync(join(copies, name), unit);
     const said = await run('systemd-analyze', ['verify', '--man=no', join(copies, name)]);
@@ -104,7 +106,7 @@ test('systemd has nothing to say against the units in the tarball', async () => 
   }
 });
 
-test('in a project, no script run, a program reads by the SDK what conclavectl wrote', async () => {
+test('in a project installed without scripts, the SDK reads what conclavectl wrote', async () => {
   const client = join(user.home, 'client');
   await done(process.execPath, ...tool('build/client-package.ts'), '--out', client);
   const packages = [tarball, await pack(client)].map((name) => join('..', name));
@@ -119,13 +121,13 @@ test('in a project, no script run, a program reads by the SDK what conclavectl w
   });
 });
 
-test('npx runs a member and conclavectl out of the tarball', async () => {
+test('npx runs a member and conclavectl from the tarball', async () => {
   const npx = ['npx', '--yes'];
   const file = join('..', tarball);
   await mainJob(user.folder('b'), [...npx, file], [...npx, '--package', file, 'conclavectl']);
 });
 
-test('a git URL builds itself', async () => {
+test('an installation from a git URL builds the bundles', async () => {
   const repository = join(user.home, 'conclave.git');
   await done('git', 'clone', '--bare', '--depth', '1', `file://${REPO_ROOT}`, repository);
   user.own(repository);

@@ -1,9 +1,9 @@
 /**
- * The flags, variables, config file keys, metrics, methods, routes, log fields and exit codes of commit
- * e6a71f5 (`testdata/release/e6a71f5.json`) are unchanged. Additions are allowed. `answers` in that file
- * was recorded from the release's processes:
+ * The flags, variables, config file keys, metrics, methods, routes, log fields and exit codes of
+ * commit e6a71f5 (`testdata/release/e6a71f5.json`) are unchanged. Additions are allowed. `answers`
+ * in that file was recorded from the release's processes:
  *
- *     REWRITE=1 E2E_DIST=<its dist> CONCLAVE_E2E=1 npx jest apps/e2e/src/release-surface
+ *     REWRITE=1 E2E_DIST=<its dist> CONCLAVE_E2E=1 npx jest release/surface
  */
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -24,7 +24,7 @@ type Service = 'node' | 'gateway' | 'discovery';
 type Table<T> = Record<string, T>;
 
 interface Answers {
-  /** What an empty request of each method gets: a status, or the word `message`. */
+  /** The result of an empty request to each method: a status, or the word `message`. */
   rpcs: Table<string>;
   /** The status of each request; `TOKEN` stands for a token of the discovery service. */
   http: Record<Service, Table<number>>;
@@ -32,7 +32,7 @@ interface Answers {
   /** Fields of each log line. */
   logs: Record<Service, Table<string[]>>;
   exits: Table<number | null>;
-  /** The code or signal after SIGTERM. */
+  /** The exit code or signal after SIGTERM. */
   ends: Table<number | string | null>;
 }
 
@@ -48,7 +48,7 @@ const REWORDED_LOGS: Table<string> = {
 interface Release {
   /** Flags with their defaults. */
   readonly flags: Record<Service, Table<string>>;
-  /** Names of earlier releases of etcd: what they are called now, and what is ignored. */
+  /** Flag names of earlier etcd releases: their current names, and those that are ignored. */
   readonly olderNames: Table<string>;
   readonly ignoredNames: Table<'bool' | 'value'>;
   /** Keys in sections of the config file, and their flags. */
@@ -75,7 +75,7 @@ const seen: Answers = {
   ends: {},
 };
 
-/** Each flag at its default, but for those that say where. */
+/** Returns every flag with its default value, overridden by `own`. */
 function allFlags(service: Service, own: Table<string>): Table<string> {
   return { ...flags[service], ...own };
 }
@@ -121,7 +121,7 @@ afterAll(async () => {
   }
 });
 
-/** 0: nobody answers. */
+/** Returns 0 if the request fails. */
 async function statusOf(service: Service, question: string): Promise<number> {
   const [method = '', path = ''] = question.split(' ');
   const asked = { method, path, ...(method === 'POST' ? { body: '{}' } : {}) };
@@ -131,7 +131,10 @@ async function statusOf(service: Service, question: string): Promise<number> {
   );
 }
 
-/** Everything promised is as it was; what a `REWRITE` saw is the promise. */
+/**
+ * Checks that every released entry is unchanged. With `REWRITE`, the entries are being recorded
+ * instead.
+ */
 function expectKept<T>(now: Table<T>, promised: Table<T>): void {
   if (process.env['REWRITE']) return;
   expect(Object.fromEntries(Object.keys(promised).map((name) => [name, now[name]]))).toEqual(
@@ -139,7 +142,7 @@ function expectKept<T>(now: Table<T>, promised: Table<T>): void {
   );
 }
 
-test('each method answers an empty request as it did', async () => {
+test('each method returns its released result for an empty request', async () => {
   const client = new RawClient(endpoints.node, { deadlineMs: 60_000 });
   for (const path of Object.keys(PROMISED.rpcs)) {
     seen.rpcs[path] = await probeMethod(client, path);
@@ -148,7 +151,7 @@ test('each method answers an empty request as it did', async () => {
   expectKept(seen.rpcs, PROMISED.rpcs);
 });
 
-test.each(SERVICES)('each route of %s answers as it did', async (service) => {
+test.each(SERVICES)('each route of %s returns its released status', async (service) => {
   const made = await ask(endpoints.discovery, { path: '/new?size=1', method: 'GET' });
   const token = made.body.trim().split('/').pop() as string;
   for (const question of Object.keys(PROMISED.http[service])) {
@@ -170,7 +173,7 @@ test.each(SERVICES)('each metric of %s has its type and labels', async (service)
   expectKept(Object.fromEntries(now), RELEASE.metrics[service]);
 });
 
-test('each flag is known, and means the same as variable and as key of the config file', () => {
+test('each flag is accepted, and means the same as its variable and its config file key', () => {
   const configOf = (args: readonly string[], environment: Table<string> = {}): unknown => {
     const loaded = loadConfig(args, environment);
     return loaded.type === 'run' ? loaded.config : loaded;
@@ -205,7 +208,7 @@ test('each flag is known, and means the same as variable and as key of the confi
   expect(configOf(['--config-file', file])).toEqual(expected);
 });
 
-test('command lines end with their exit codes', async () => {
+test('command lines exit with their released codes', async () => {
   const ends = Object.keys(PROMISED.exits).map(async (line): Promise<[string, number | null]> => {
     const [app, ...args] = line.split(' ');
     const ran = await run(process.execPath, [bundle(app as Bundle), ...args], {
@@ -217,7 +220,7 @@ test('command lines end with their exit codes', async () => {
   expectKept(seen.exits, PROMISED.exits);
 });
 
-test('each ends as it did after SIGTERM, and its log lines have their fields', async () => {
+test('each program exits as released after SIGTERM, and its log lines keep their fields', async () => {
   for (const service of SERVICES) {
     const { output } = processes[service];
     const { code, signal } = await processes[service].stop('SIGTERM');
@@ -231,7 +234,7 @@ test('each ends as it did after SIGTERM, and its log lines have their fields', a
     const lines = Object.entries(PROMISED.logs?.[service] ?? {}).map(
       ([text, fields]) => [REWORDED_LOGS[text] ?? text, fields] as const,
     );
-    // A text may be corrected; a line that is there has the fields it had.
+    // A message may be reworded, but a message that still exists must keep its fields.
     const kept = lines.filter(([text]) => seen.logs[service][text] !== undefined);
     expect(kept.length).toBeGreaterThan(process.env['REWRITE'] ? -1 : 0);
     for (const [text, fields] of kept) {

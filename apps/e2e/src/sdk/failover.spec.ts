@@ -1,9 +1,9 @@
 /**
- * Programs that use the SDK, while members of a cluster of three are killed and started again, the leader above all:
- * each watch tells the history as it was, no write that was acknowledged is missing or done twice, and no lease
- * is told lost that was renewed in time.
+ * Uses the SDK while members of a three-member cluster, usually the leader, are killed and
+ * restarted. Watches must deliver the exact history, each acknowledged write must be applied once,
+ * and no lease that was renewed in time may be reported lost.
  *
- * `KILLS=30 SEED=1` for the long run; a few kills without.
+ * Set `KILLS=30 SEED=1` for a long run.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Random } from '@conclave/base';
@@ -18,13 +18,13 @@ const WRITERS = 4;
 
 jest.setTimeout(90_000 + KILLS * 30_000);
 
-/** Counts up in a key of its own, each number once, whatever becomes of a try. */
+/** Increments its own key exactly once per step, retrying failed attempts. */
 class Writer {
   readonly #client: Client;
   readonly #key: string;
   #isStopped = false;
   count = 0;
-  /** Tries of which nobody knew whether they were carried out. */
+  /** The number of attempts with an unknown outcome. */
   unsure = 0;
   readonly done: Promise<void>;
 
@@ -42,7 +42,7 @@ class Writer {
       const writes = [put(this.#key, next), put(`${this.#key}/copy`, 'x'.repeat(this.count % 500))];
       try {
         const { succeeded } = await this.#client.kv.txn({ if: [before], do: writes });
-        // Not succeeded: the try before this one was carried out, though nobody told.
+        // A failed comparison means that the previous attempt was applied but not acknowledged.
         if (!succeeded) expect((await this.#client.kv.get(this.#key))?.text()).toBe(next);
         this.count++;
       } catch (error) {
@@ -64,7 +64,7 @@ function lineOf({ revision, events }: WatchBatch): string {
   return `${revision}: ${texts.join()}`;
 }
 
-/** What a watch from `revision` on tells until the key `end` is written. */
+/** Returns the watch events from `revision` until the key `end` is written. */
 async function historyBy(
   client: Client,
   revision: number,
@@ -81,7 +81,7 @@ async function historyBy(
   return lines;
 }
 
-test(`${KILLS} kills of members: watches lose and double nothing, writes and leases hold`, async () => {
+test(`${KILLS} member kills lose no event or write, duplicate none, and expire no lease`, async () => {
   const random = new Random(SEED);
   const cluster = await TestCluster.start({ members: 3 });
   const clients: Client[] = [];
@@ -120,7 +120,7 @@ test(`${KILLS} kills of members: watches lose and double nothing, writes and lea
     expect(await main.kv.get('alive')).not.toBeNull();
     await main.kv.put('end', '');
     const seen = await Promise.all(watches);
-    // The truth: read at once, when nothing is killed any more.
+    // Read the reference history after the last kill.
     const truth = await historyBy(client(), revision, () => 0);
     const writes = writers.reduce((n, writer) => n + writer.count, 0);
     const unsure = writers.reduce((n, writer) => n + writer.unsure, 0);

@@ -1,6 +1,6 @@
 /**
- * Locks, elections and registrations of the SDK: together with those of stock etcdctl, at a member and at Debian's
- * etcd; and in a cluster whose members are killed, by processes that stand still for longer than their lease.
+ * Tests the SDK's locks, elections and registrations together with etcdctl, on a member and on
+ * etcd. Also tests fencing while members are killed and lock holders are paused beyond their lease.
  */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -28,7 +28,7 @@ const servers = {
   },
 };
 
-describe.each(Object.keys(servers))('at %s', (name) => {
+describe.each(Object.keys(servers))('on %s', (name) => {
   let server: { endpoint: string; stop: () => Promise<void> };
   let client: Client;
 
@@ -41,32 +41,35 @@ describe.each(Object.keys(servers))('at %s', (name) => {
     await server?.stop();
   });
 
-  /** They hold what they got until they are told to end. */
+  /** The started tool holds its lock or leadership until it is stopped. */
   const start = (tool: string, ...args: readonly string[]): TestProcess => {
     const env = { ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: server.endpoint };
     return tool === 'etcdctl' ? new TestProcess(tool, args, env) : startApp('cli', args, env);
   };
   const holder = (...args: readonly string[]): TestProcess => start('etcdctl', ...args);
 
-  test.each(['etcdctl', 'conclavectl'])('%s lock and ours wait for each other', async (tool) => {
-    const lock = await client.acquire('jobs/nightly');
-    const theirs = start(tool, 'lock', 'jobs/nightly');
-    await until('it queues up', async () => (await client.kv.count(prefix('jobs/'))) === 2);
-    expect(theirs.output).toBe('');
-    await lock.release();
-    await until('it has the lock', () => theirs.output.includes('jobs/nightly/'));
-    await expect(client.acquire('jobs/nightly', { wait: false })).rejects.toMatchObject({
-      code: 'taken',
-    });
-    const next = client.acquire('jobs/nightly');
-    await until('we queue up', async () => (await client.kv.count(prefix('jobs/'))) === 2);
-    await theirs.stop('SIGINT');
-    const again = await next;
-    expect(again.token).toBeGreaterThan(lock.token);
-    await again.release();
-  });
+  test.each(['etcdctl', 'conclavectl'])(
+    '%s lock and the SDK lock exclude each other',
+    async (tool) => {
+      const lock = await client.acquire('jobs/nightly');
+      const theirs = start(tool, 'lock', 'jobs/nightly');
+      await until('it queues up', async () => (await client.kv.count(prefix('jobs/'))) === 2);
+      expect(theirs.output).toBe('');
+      await lock.release();
+      await until('it has the lock', () => theirs.output.includes('jobs/nightly/'));
+      await expect(client.acquire('jobs/nightly', { wait: false })).rejects.toMatchObject({
+        code: 'taken',
+      });
+      const next = client.acquire('jobs/nightly');
+      await until('we queue up', async () => (await client.kv.count(prefix('jobs/'))) === 2);
+      await theirs.stop('SIGINT');
+      const again = await next;
+      expect(again.token).toBeGreaterThan(lock.token);
+      await again.release();
+    },
+  );
 
-  test('etcdctl elect and ours know the same leader', async () => {
+  test('etcdctl elect and the SDK agree on the leader', async () => {
     const election = client.election('office');
     const theirs = holder('elect', 'office', 'alice');
     await until('alice leads', async () => (await election.leader())?.text() === 'alice');
@@ -83,7 +86,7 @@ describe.each(Object.keys(servers))('at %s', (name) => {
     await bob.resign();
   });
 
-  test('a semaphore, a registration, a transaction and a key that is followed', async () => {
+  test('a semaphore, a registration, a transaction and a followed key work', async () => {
     const places = await Promise.all([1, 2].map(() => client.acquire('s', { holders: 2 })));
     const third = client.acquire('s', { holders: 2 });
     await until('a third one waits', async () => (await client.kv.count(prefix('s/'))) === 3);
@@ -115,7 +118,7 @@ describe.each(Object.keys(servers))('at %s', (name) => {
   });
 });
 
-/** A number outside the store. It takes no token lower than the highest that it has seen. */
+/** An external counter that rejects any fencing token below the highest one that it has seen. */
 class FencedNumber {
   value = 0;
   #highest = 0;
@@ -146,7 +149,7 @@ class FencedNumber {
   }
 }
 
-/** Stops a worker in the moment in which it says that it has the lock. */
+/** Pauses a worker as soon as it reports that it holds the lock. */
 function asleepWithLock(worker: TestProcess): Promise<void> {
   return new Promise((resolve) => {
     const listen = (chunk: Buffer): void => {
@@ -159,7 +162,7 @@ function asleepWithLock(worker: TestProcess): Promise<void> {
   });
 }
 
-test('no lock is held twice with an honoured token, while members are killed and holders stand still', async () => {
+test('fencing tokens prevent concurrent writes while members are killed and holders are paused', async () => {
   const seed = seedOf(process.env);
   console.log(`seed ${seed}; repeat with SEED=${seed}`);
   const random = new Random(seed);
@@ -186,7 +189,7 @@ test('no lock is held twice with an honoured token, while members are killed and
       const sleeper = random.pick(workers);
       await asleepWithLock(sleeper);
       cluster.startMember(member);
-      // The others take the lock over, and he wakes up late.
+      // Resume the worker after the others have taken over the lock.
       await progress();
       sleeper.kill('SIGCONT');
       await cluster.ready();
@@ -202,9 +205,9 @@ test('no lock is held twice with an honoured token, while members are killed and
     const unsure = times(/^unsure/gm);
     console.log(`${stored.length} counts, ${unsure} unsure, ${times(/^late|^refused/gm)} late`);
     expect(times(/^late|^refused/gm)).toBeGreaterThan(0);
-    // Each count was written once: nobody wrote over what another holder had read.
+    // Each count was written once, so no holder overwrote another's update.
     expect(new Set(stored).size).toBe(stored.length);
-    // One more a worker: what it was told of when it was killed.
+    // Each worker may have been killed before it printed its last increment.
     expect(count - stored.length).toBeLessThanOrEqual(unsure + workers.length);
     expect(count).toBeGreaterThanOrEqual(stored.length);
     const counted = said('outside');

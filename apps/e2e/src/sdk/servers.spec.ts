@@ -1,6 +1,6 @@
 /**
- * The SDK over gRPC against a member and against the etcd in PATH: it must be the same to a program. `PATH` with
- * another etcd first tries that one.
+ * The SDK must behave the same over gRPC on a member and on the etcd on PATH. Put another etcd
+ * first on PATH to test that version.
  */
 import { Client, type ClientOptions, prefix, put, when } from '@conclave/sdk';
 import { TestCluster } from '../testing/cluster/cluster.js';
@@ -77,12 +77,12 @@ describe.each(Object.entries(SERVERS))('%s', (_name, start) => {
     }
   });
 
-  test('a revision larger than a message comes whole, and a watch of it can be slow', async () => {
+  test('a revision larger than one message arrives complete, even for a slow consumer', async () => {
     const value = new Uint8Array(100_000).fill(7);
     const { revision } = await client.kv.put('w/0', value);
     for (let i = 1; i <= 60; i++) await client.kv.put(`w/${i % 10}`, value);
     const keys = Array.from({ length: 12 }, (_, i) => `w/${String(i).padStart(2, '0')}`);
-    // Previous values double what the transaction brought: the answer comes in pieces.
+    // Previous values double the size of the events, so the response is fragmented.
     await client.kv.txn({ do: keys.map((key) => put(key, value)) });
     await client.kv.txn({ do: keys.map((key) => put(key, value)) });
     const slow = client.watch(prefix('w/'), { revision, previous: true, bufferBytes: 300_000 });
@@ -97,7 +97,7 @@ describe.each(Object.entries(SERVERS))('%s', (_name, start) => {
     expect(sizes.slice(-3)).toEqual([1, 12, 12]);
   });
 
-  test('a thousand watches begin, share a stream, and each is told its own', async () => {
+  test('a thousand watches share a stream, and each receives its own events', async () => {
     const watches = Array.from({ length: 1_000 }, (_, i) => client.watch(`many/${i}`));
     await Promise.all(watches.map((watch) => watch.started));
     const told = watches.map((watch) => watch.batches().next());
@@ -110,7 +110,7 @@ describe.each(Object.entries(SERVERS))('%s', (_name, start) => {
     for (const watch of watches) watch.close();
   });
 
-  test('a lease outlives its ttl while it is kept alive, and takes its keys along', async () => {
+  test('a lease outlives its TTL while it is kept alive, and its keys are deleted with it', async () => {
     const watch = client.watch('lease/a', { only: 'delete' });
     await watch.started;
     const lease = await client.lease({ ttl: 2 });
@@ -127,7 +127,7 @@ describe.each(Object.entries(SERVERS))('%s', (_name, start) => {
     expect((await watch.batches().next()).value?.events).toHaveLength(1);
   });
 
-  test('members and status are told, and a snapshot is read to its end', async () => {
+  test('members and status are returned, and a snapshot is read completely', async () => {
     const [member] = await client.cluster.members();
     const status = await client.maintenance.status();
     expect(status).toMatchObject({ leader: member?.id, memberId: member?.id, errors: [] });
@@ -138,7 +138,7 @@ describe.each(Object.entries(SERVERS))('%s', (_name, start) => {
     expect((await client.maintenance.hash()).revision).toBe(status.revision);
   });
 
-  test('a user logs in by himself, again when his token is void, and is kept to his keys', async () => {
+  test('the client logs in automatically, renews an invalid token, and is limited to its permissions', async () => {
     const { auth } = client;
     for (const [name, password] of [
       ['root', 'r'],
@@ -159,7 +159,7 @@ describe.each(Object.entries(SERVERS))('%s', (_name, start) => {
       await Promise.all([ann.kv.put('ann/1', ''), ann.kv.put('ann/2', ''), ann.kv.get('ann/3')]);
       const first = ann.watch(prefix('ann/'));
       await first.started;
-      // All tokens are void from here on.
+      // This invalidates all tokens.
       await root.auth.disable();
       await client.auth.enable();
       const { revision } = await ann.kv.put('ann/1', 'again');

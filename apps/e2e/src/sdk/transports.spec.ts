@@ -1,6 +1,6 @@
 /**
- * The packed client in Node and in a real browser, by gRPC and by WebSocket, at members and through gateways:
- * it does the same everywhere, and a watch loses and doubles nothing while gateways are killed below it.
+ * Runs the packed client in Node.js and in a browser, over gRPC and WebSocket, on members and
+ * through gateways. A watch must deliver each event once while its gateways are killed.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -17,7 +17,7 @@ jest.setTimeout(300_000);
 
 const withBrowser = testWithPrograms('chromium');
 
-/** What is used of the package; the same program runs here and in the page. */
+/** The part of the package that the test uses, both in Node.js and in the page. */
 interface Sdk {
   Client: new (options: { endpoints: string[] }) => {
     kv: {
@@ -78,7 +78,7 @@ const asSocket = (url: string): string => url.replace('http:', 'ws:');
 const memberUrl = (): string => cluster.members[0]?.clientUrl ?? '';
 const gatewayUrls = (): string[] => cluster.gateways.map(({ clientUrl }) => clientUrl);
 
-/** Runs here and, by its source, in a page. */
+/** Runs in Node.js and, from its source text, in the page. */
 async function writeAndRead(from: Sdk, endpoints: string[], at: string): Promise<unknown[]> {
   const client = new from.Client({ endpoints });
   const text = 'ä'.repeat(100_000);
@@ -97,11 +97,11 @@ test.each([
   ['gRPC through a gateway', gatewayUrls],
   ['WebSocket at a member', () => [asSocket(memberUrl())]],
   ['WebSocket through a gateway', () => gatewayUrls().map(asSocket)],
-])('Node, by %s: writes are read back, large and small', async (name, urls) => {
+])('Node.js, %s: large and small writes are read back', async (name, urls) => {
   expect(await writeAndRead(sdk, urls(), name)).toEqual(RIGHT);
 });
 
-withBrowser('a browser does the same, at a member and through a gateway', async () => {
+withBrowser('a browser reads back its writes, on a member and through a gateway', async () => {
   const browser = await Browser.open(page);
   try {
     for (const [name, urls] of [
@@ -120,7 +120,7 @@ withBrowser('a browser does the same, at a member and through a gateway', async 
 
 const WRITES = 600;
 
-/** Keeps what a watch tells in `seen`, as `key=value@revision`. */
+/** Records watch events in `seen` as `key=value@revision`. */
 function follow(
   from: Sdk,
   endpoints: string[],
@@ -139,7 +139,7 @@ function follow(
   return watch.started;
 }
 
-/** Writes at the member while the gateways die and come again, one after the other. */
+/** Writes to the member while the gateways are killed and restarted one at a time. */
 async function writeUnderKills(at: string): Promise<string[]> {
   const client = new sdk.Client({ endpoints: [asSocket(memberUrl())] });
   const written: string[] = [];
@@ -161,34 +161,28 @@ async function writeUnderKills(at: string): Promise<string[]> {
 test.each([
   ['gRPC', gatewayUrls],
   ['WebSocket', () => gatewayUrls().map(asSocket)],
-])(
-  'Node, by %s: a watch through gateways that are killed tells each change once',
-  async (...row) => {
-    const [name, urls] = row;
-    const seen: string[] = [];
-    await follow(sdk, urls(), `kills-${name}`, seen, clients);
-    const written = await writeUnderKills(`kills-${name}`);
-    await until('all is told', () => seen.length >= written.length);
-    expect(seen).toEqual(written);
-  },
-);
+])('Node.js, %s: a watch delivers each change once while gateways are killed', async (...row) => {
+  const [name, urls] = row;
+  const seen: string[] = [];
+  await follow(sdk, urls(), `kills-${name}`, seen, clients);
+  const written = await writeUnderKills(`kills-${name}`);
+  await until('all is told', () => seen.length >= written.length);
+  expect(seen).toEqual(written);
+});
 
-withBrowser(
-  'a browser: a watch through gateways that are killed tells each change once',
-  async () => {
-    const browser = await Browser.open(page);
-    try {
-      const call = `(${String(follow)})(sdk, ${JSON.stringify(gatewayUrls())}, 'kills-page', seen, [])`;
-      await browser.evaluate(
-        `import('/client.js').then((sdk) => { window.seen = []; return ${call}; })`,
-      );
-      const written = await writeUnderKills('kills-page');
-      await until('all is told', async () => {
-        return (await browser.evaluate<number>('seen.length')) >= written.length;
-      });
-      expect(await browser.evaluate('seen')).toEqual(written);
-    } finally {
-      await browser.close();
-    }
-  },
-);
+withBrowser('browser: a watch delivers each change once while gateways are killed', async () => {
+  const browser = await Browser.open(page);
+  try {
+    const call = `(${String(follow)})(sdk, ${JSON.stringify(gatewayUrls())}, 'kills-page', seen, [])`;
+    await browser.evaluate(
+      `import('/client.js').then((sdk) => { window.seen = []; return ${call}; })`,
+    );
+    const written = await writeUnderKills('kills-page');
+    await until('all is told', async () => {
+      return (await browser.evaluate<number>('seen.length')) >= written.length;
+    });
+    expect(await browser.evaluate('seen')).toEqual(written);
+  } finally {
+    await browser.close();
+  }
+});

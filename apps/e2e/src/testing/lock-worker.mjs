@@ -1,7 +1,8 @@
-// A process that takes a lock again and again, and counts under it: in the store, by transactions that hold
-// only while the lock does; and at a resource outside, which knows nothing but tokens. `node
-// lock-worker.mjs ENDPOINTS RESOURCE`. It says what it counted; whoever reads that judges. Asked to stand
-// still by a signal, it does so anywhere.
+// Usage: node lock-worker.mjs ENDPOINTS RESOURCE
+//
+// Repeatedly acquires a lock and increments two counters: one in the store, by transactions that
+// require the lock, and one in an external resource that checks fencing tokens. The test checks the
+// printed results, and can pause the process at any point with SIGSTOP.
 import { Client, put } from '@conclave/client';
 
 const [endpoints = '', resource = ''] = process.argv.slice(2);
@@ -12,7 +13,7 @@ for (;;) {
   try {
     await client.lock('counting', { ttl: 2 }, async ({ token, held }) => {
       say('token', token);
-      // Several times, so that whoever wants to disturb it has the time to.
+      // Hold the lock long enough for the test to inject a fault.
       for (let i = 0; i < 5; i++) {
         await countInStore(held);
         await countOutside(token);
@@ -24,8 +25,8 @@ for (;;) {
 }
 
 /**
- * Reads and writes apart: two holders at a time would lose counts. It goes on after any fault, as a holder
- * does who knows nothing of `signal`.
+ * Reads and writes separately, so that concurrent holders would lose increments. Continues after
+ * errors, like a holder that ignores `signal`.
  */
 async function countInStore(held) {
   try {

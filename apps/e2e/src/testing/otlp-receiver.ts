@@ -1,4 +1,4 @@
-/** A collector for tests: takes OTLP over HTTP as JSON and keeps what it got. */
+/** A test collector that receives OTLP/HTTP JSON and stores the spans and metrics. */
 import { type Server, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 

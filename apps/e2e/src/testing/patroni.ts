@@ -1,4 +1,4 @@
-/** PostgreSQL servers that Patroni (Debian's `patroni`) keeps available, with what it knows in a cluster of ours. */
+/** Runs PostgreSQL servers under Patroni, with Conclave as the configuration store. */
 import {
   chmodSync,
   chownSync,
@@ -15,9 +15,9 @@ import { freePorts } from './ports.js';
 import { type Ran, TestProcess, httpGet, run } from './process.js';
 
 const PROGRAMS = '/usr/lib/postgresql';
-/** PostgreSQL does not run as root, and wants a user that has a name. */
+/** PostgreSQL refuses to run as root, and requires a user with a name. */
 const NOBODY = process.getuid?.() === 0 ? 65_534 : undefined;
-/** The least that Patroni takes: so long a server that died keeps the lead. */
+/** Patroni's minimum TTL. A failed primary keeps the leader lock for this long. */
 export const TTL_SECONDS = 20;
 
 const SETTINGS = {
@@ -55,13 +55,13 @@ export class PatroniServer {
     };
     const bootstrap = { dcs: SETTINGS, initdb: ['data-checksums', 'no-sync'] };
     const all = { scope: 'demo', name, restapi: at(rest), etcd3: store, bootstrap, postgresql };
-    // Any JSON is YAML.
+    // JSON is valid YAML.
     const file = join(home, 'patroni.yml');
     writeFileSync(file, JSON.stringify(all));
     this.#process = new TestProcess('patroni', [file], { HOME: home }, NOBODY);
   }
 
-  /** `store`: how it finds the cluster, as below `etcd3` in its settings. */
+  /** `store` is the `etcd3` section of Patroni's configuration. */
   static async start(name: string, store: object): Promise<PatroniServer> {
     const home = mkdtempSync(join(tmpdir(), `conclave-patroni-${name}-`));
     chmodSync(home, 0o755);
@@ -75,7 +75,7 @@ export class PatroniServer {
     return this.#process.output;
   }
 
-  /** It holds the lock in the store, and takes writes, which begins a little later. */
+  /** Reports whether the server holds the leader lock and has started to accept writes. */
   async leads(): Promise<boolean> {
     if ((await httpGet(`${this.#restUrl}/leader`)).status !== 200) return false;
     return (await this.sql('SELECT pg_is_in_recovery()')).stdout.trim() === 'f';
@@ -90,7 +90,7 @@ export class PatroniServer {
     return run('psql', [...where, '-v', 'ON_ERROR_STOP=1', '-Atc', text]);
   }
 
-  /** As if its machine had failed. */
+  /** Kills Patroni and PostgreSQL, as a machine failure would. */
   async die(): Promise<void> {
     const file = join(this.#home, 'data', 'postmaster.pid');
     const pid = Number(readFileSync(file, 'utf8').split('\n')[0]);
@@ -105,7 +105,7 @@ export class PatroniServer {
   }
 }
 
-/** Of Debian's PostgreSQL, whichever version that is. */
+/** Returns the bin directory of the newest installed PostgreSQL. */
 function programs(): string {
   const versions = readdirSync(PROGRAMS).sort((a, b) => Number(a) - Number(b));
   return join(PROGRAMS, versions.at(-1) ?? '', 'bin');

@@ -1,9 +1,6 @@
 import { createServer } from 'node:net';
 
-/**
- * Free TCP ports on 127.0.0.1. They are free when asked for; a process that finds one taken all the
- * same ends with an error, and the test with it.
- */
+/** Returns TCP ports that are currently free on 127.0.0.1. The ports are not reserved. */
 export async function freePorts(count: number): Promise<number[]> {
   const servers = await Promise.all(Array.from({ length: count }, listen));
   const ports = servers.map((server) => (server.address() as { port: number }).port);

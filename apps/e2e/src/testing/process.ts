@@ -13,10 +13,9 @@ export type Release = (typeof RELEASES)[number];
 /** A member build: the current one, an older one, or one with failpoints (see `tools/build`). */
 export type MemberBuild = 'node' | 'node-feature-0' | `node-${Release}` | 'node-failpoints';
 export type GatewayBuild = 'gateway' | `gateway-${Release}`;
-/** An app's bundle. */
 export type Bundle = MemberBuild | GatewayBuild | 'cli' | 'discovery';
 
-/** The bundle of an app; `E2E_DIST` names a directory of others, for a build under test. */
+/** Returns the path of an app's bundle. `E2E_DIST` overrides the directory. */
 export function bundle(app: Bundle): string {
   const directory = process.env['E2E_DIST'] ?? join(REPO_ROOT, 'dist');
   return join(directory, app === 'cli' ? 'conclavectl.js' : `conclave-${app}.js`);
@@ -32,7 +31,7 @@ export interface Exit {
   readonly signal: NodeJS.Signals | null;
 }
 
-/** A real process under test: output kept, ended only by its own handle. */
+/** A child process whose output is captured. */
 export class TestProcess {
   readonly child: ChildProcess;
   readonly ended: Promise<Exit>;
@@ -45,7 +44,7 @@ export class TestProcess {
     env: Record<string, string> = {},
     uid?: number,
   ) {
-    // Ours, and unknown to the process, which would warn.
+    // The programs warn about unknown CONCLAVE_* variables.
     const { CONCLAVE_E2E: _own, ...inherited } = process.env;
     this.child = spawn(command, args, {
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -80,7 +79,7 @@ export class TestProcess {
   }
 }
 
-/** Runs `node <bundle> args`, as another user if `uid` says so. */
+/** Starts `node <bundle> args`, as the user `uid` if given. */
 export function startApp(
   app: Bundle,
   args: readonly string[],
@@ -96,7 +95,7 @@ export interface Ran {
   readonly stderr: string;
 }
 
-/** Runs a command to its end, or kills it after `timeoutMs`. */
+/** Runs a command to completion, or kills it after `timeoutMs`. */
 export function run(
   command: string,
   args: readonly string[],
@@ -119,7 +118,7 @@ export function run(
   });
 }
 
-/** Runs `node <bundle> args` to its end, as `run` does. */
+/** Runs `node <bundle> args` to completion. */
 export function runApp(
   app: Bundle,
   args: readonly string[],
@@ -128,7 +127,7 @@ export function runApp(
   return run(process.execPath, [bundle(app), ...args], options);
 }
 
-/** Asks until `check` answers true; fails with what it waited for. */
+/** Polls until `check` returns true. `what` describes the condition in the timeout error. */
 export async function until(
   what: string,
   check: () => boolean | Promise<boolean>,
@@ -141,14 +140,14 @@ export async function until(
   }
 }
 
-/** A process that answers HTTP. */
+/** A process that serves HTTP. */
 export interface Served {
   readonly name: string;
   readonly clientUrl: string;
   readonly process: TestProcess;
 }
 
-/** Waits until `/health` of each answers 200. Fails with its last words, and at once if it has ended. */
+/** Waits until `/health` returns 200 on each process. Fails with its log on timeout or exit. */
 export async function healthy(
   served: Served | readonly Served[],
   timeoutMs = 30_000,
@@ -164,7 +163,7 @@ export async function healthy(
   }
 }
 
-/** Status and body of a GET; status 0 if nobody answers. */
+/** Sends a GET request. The status is 0 if the connection fails. */
 export function httpGet(url: string): Promise<{ status: number; body: string }> {
   return new Promise((resolve) => {
     const request = get(url, { timeout: 2_000 }, (response) => {

@@ -1,6 +1,6 @@
 /**
- * `conclavectl certs`, whose files must be what others take: a stock etcd cluster that wants certificates of
- * members and clients is started with the very flags that it prints.
+ * Checks that the files from `conclavectl certs` work with etcd, by starting a cluster with mutual
+ * TLS from the flags that the command prints.
  */
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,7 @@ const members: TestProcess[] = [];
 
 const certs = (...args: string[]): Promise<Ran> => runApp('cli', ['certs', ...args]);
 
-/** The flags below a line of the report that begins so. */
+/** Returns the flags below the report line that starts with `title`. */
 function flagsBelow(report: string, title: string): string[] {
   const part = report.split('\n\n').find((text) => text.startsWith(title)) ?? '';
   return part.split(/\s+/).filter((word) => word.startsWith('--'));
@@ -28,7 +28,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-test('a stock cluster forms with them, knows its clients by them, and takes new ones', async () => {
+test('an etcd cluster forms with the certificates, identifies clients by them, and accepts new ones', async () => {
   const made = await certs('init', certificates, '--hosts', 'm.example.org', '--users', 'ann');
   expect(made).toMatchObject({ code: 0, stderr: '' });
   expect(statSync(join(certificates, 'member.key')).mode & 0o777).toBe(0o600);
@@ -64,7 +64,7 @@ test('a stock cluster forms with them, knows its clients by them, and takes new 
   }
 });
 
-test('what is there is never overwritten by init', async () => {
+test('init never overwrites existing files', async () => {
   const before = readFileSync(join(certificates, 'ca.key'), 'utf8');
   const again = await certs('init', certificates, '--hosts', 'm.example.org');
   expect(again).toMatchObject({ code: 1, stdout: '' });

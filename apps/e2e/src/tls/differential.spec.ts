@@ -1,4 +1,4 @@
-/** Whom a stock etcd lets in by certificate, and whom we do: the same files, flags and clients for both. */
+/** Compares which client certificates etcd and Conclave accept, given the same files and flags. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { get } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,7 @@ const authority = new TestAuthority();
 const server = authority.sign('server');
 const revoked = authority.sign('revoked');
 
-/** By what is odd about each. */
+/** Client certificates, keyed by their distinguishing property. */
 const CLIENTS: Readonly<Record<string, Signed | null>> = {
   none: null,
   good: authority.sign('member'),
@@ -41,7 +41,7 @@ afterEach(async () => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** Ports for clients and for peers of a member with these flags. */
+/** Starts a member with the flags, and returns its client and peer ports. */
 async function start(kind: 'etcd' | 'node', flags: readonly string[]): Promise<readonly number[]> {
   const ports = await freePorts(2);
   const [clientUrl = '', peerUrl = ''] = ports.map((port) => `https://127.0.0.1:${port}`);
@@ -76,7 +76,7 @@ function isServed(port: number, shown: Signed | null): Promise<boolean> {
   });
 }
 
-/** Names of those who are served, at the port for clients and the one for peers. */
+/** Returns the names of the accepted clients, for the client port and for the peer port. */
 async function served(kind: 'etcd' | 'node', flags: readonly string[]): Promise<string[][]> {
   const ports = await start(kind, flags);
   return Promise.all(
@@ -101,7 +101,7 @@ test.each([
   ],
   ['with a common name for peers', [...CA, '--peer-cert-allowed-cn', 'member']],
   ['with a host name for clients', [...CA, '--client-cert-allowed-hostname', 'localhost']],
-])('%s the same clients get in', async (_name, flags) => {
+])('%s, the same clients are accepted', async (_name, flags) => {
   const [theirs, ours] = await Promise.all([served('etcd', flags), served('node', flags)]);
   expect(ours).toEqual(theirs);
   expect(ours.flat()).toContain('good');

@@ -1,4 +1,4 @@
-/** What an operator sees of the flags of TLS: certificates that members make themselves, and files that are none. */
+/** TLS flags: self-signed certificates, and files that are not valid certificates. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -50,7 +50,7 @@ test('members with --auto-tls and --peer-auto-tls form a cluster, and keep their
 });
 
 test.each(['node', 'gateway', 'discovery'] as const)(
-  '%s ends with one line that names the file which is no certificate',
+  '%s exits with one line that names the invalid certificate file',
   async (app) => {
     const [port = 0] = await freePorts(1);
     const file = join(directory, 'text');

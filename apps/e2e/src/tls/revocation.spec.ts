@@ -1,6 +1,6 @@
 /**
- * `conclavectl certs revoke`: a server that was started with the flags it prints refuses who is in the list, and takes
- * the next list without a restart. A stock etcd does so, too.
+ * A server started with the flags from `conclavectl certs revoke` rejects revoked certificates, and
+ * reloads the list without a restart. etcd does the same.
  */
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,7 +13,7 @@ jest.setTimeout(120_000);
 
 const certs = (...args: string[]): Promise<Ran> => runApp('cli', ['certs', ...args]);
 
-/** The flags of a server, in what `certs` prints. */
+/** Extracts a server's flags from the output of `certs`. */
 function flagsIn({ stdout }: Ran): string[] {
   const from = stdout.slice(stdout.indexOf('conclave-node'));
   return from
@@ -26,7 +26,7 @@ test.each([
   ['a member', process.execPath, [bundle('node')]],
   ['a stock etcd', 'etcd', []],
 ])(
-  '%s refuses whose certificate is revoked, and takes the next list as it comes',
+  '%s rejects a revoked certificate, and reloads the revocation list',
   async (_, command, first) => {
     const directory = mkdtempSync(join(tmpdir(), 'conclave-revoked-'));
     const [made, kept] = [join(directory, 'certs'), join(directory, 'kept')];

@@ -1,4 +1,7 @@
-/** Three members and a gateway with certificates for everybody: who gets in, who does not, and new ones. */
+/**
+ * Three members and a gateway with mutual TLS: accepted and rejected clients, and certificate
+ * rotation.
+ */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { connect, type ConnectionOptions } from 'node:tls';
@@ -32,7 +35,7 @@ function secrets(): { ca: Buffer; cert: Buffer; key: Buffer } {
   };
 }
 
-/** What a refused connection left in a log. */
+/** Returns the logged reasons for rejected connections. */
 function reasons({ output }: TestProcess): string {
   const lines = output.split('\n').filter((line) => line.includes('"rejected connection"'));
   return lines.join('\n');
@@ -58,7 +61,7 @@ for _ in range(100): assert b'python' in ask(b'\\x0a\\x06python', timeout=10)
 print('answered')
 `;
 
-test('grpcio with a certificate is answered', async () => {
+test('grpcio connects with a certificate', async () => {
   await cluster.etcdctl(cluster.gatewayUrl, ['put', 'python', '1']);
   const { certFile, keyFile } = cluster.files('client');
   for (const url of urls()) {
@@ -84,7 +87,7 @@ test('npm etcd3 with a certificate puts, reads and watches', async () => {
   }
 });
 
-test('curl takes HTTP/2 where it is offered, and is answered as over HTTP/1.1', async () => {
+test('curl negotiates HTTP/2, and gets the same response as over HTTP/1.1', async () => {
   const { certFile, keyFile } = cluster.files('client');
   const files = ['--cacert', cluster.caFile, '--cert', certFile, '--key', keyFile];
   const ask = async (...args: string[]): Promise<string> => {
@@ -101,10 +104,10 @@ test('curl takes HTTP/2 where it is offered, and is answered as over HTTP/1.1', 
   }
 });
 
-test('without a certificate nobody is answered, and each log says why', async () => {
+test('a client without a certificate is rejected, and each process logs the reason', async () => {
   for (const [i, url] of urls().entries()) {
     const client = new RawClient(url, { tls: { ca: secrets().ca }, deadlineMs: 500 });
-    // On a busy machine a try may end before the handshake did.
+    // On a busy machine, an attempt can time out before the handshake completes.
     await until('the log has it', async () => {
       await expect(client.range({ key: encodeUtf8('a') })).rejects.toThrow('KV/Range');
       return reasons(cluster.started[i] as TestProcess).includes("didn't provide a certificate");
@@ -113,7 +116,7 @@ test('without a certificate nobody is answered, and each log says why', async ()
   }
 });
 
-test('a gateway of another authority links to no member', async () => {
+test('a gateway with a certificate from another CA cannot connect to any member', async () => {
   const other = await makeAuthority({ commonName: 'other', organization: 'other' }, 2);
   await cluster.certify('stranger', other);
   const [port] = await freePorts(1);
@@ -141,7 +144,7 @@ test('all certificates are replaced under load, and no call fails', async () => 
       while (!isOver) await put(client);
       client.close();
     }),
-    // And others that come anew for every call.
+    // Also use clients that open a new connection for every call.
     ...urls().map(async (url) => {
       while (!isOver) {
         const client = new RawClient(url, { tls: secrets() });
@@ -161,7 +164,7 @@ test('all certificates are replaced under load, and no call fails', async () => 
   await Promise.all(loads);
 });
 
-test('a member that starts again with its new certificate joins the others', async () => {
+test('a member that restarts with its new certificate rejoins the cluster', async () => {
   const [member] = cluster.members;
   if (member === undefined) throw new Error('there are members');
   await member.process.stop('SIGTERM');

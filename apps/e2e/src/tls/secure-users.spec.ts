@@ -1,4 +1,4 @@
-/** Certificates and users at once: what an operator does by etcdctl, through a gateway. */
+/** Runs etcdctl through a gateway with both client certificates and authentication. */
 import { SecureCluster } from '../testing/tls/secure-cluster.js';
 
 jest.setTimeout(120_000);
@@ -41,7 +41,7 @@ const COMMANDS: readonly (readonly [command: string, answer: RegExp])[] = [
   ['user delete ann', /User ann deleted/],
 ];
 
-test('with users, the commands of etcdctl do their work through the gateway', async () => {
+test('etcdctl commands work through the gateway with authentication enabled', async () => {
   const ask = async (command: string): Promise<string> => {
     const { stdout, stderr } = await cluster.etcdctl(cluster.gatewayUrl, command.split(' '));
     return stdout + stderr;

@@ -1,5 +1,5 @@
 /**
- * The report measures real servers, and writes a page that keeps what else is on it.
+ * The benchmark report measures real servers, and preserves the rest of the page that it updates.
  */
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,4 @@
-/**
- * The load generator against a real etcd: what it reports is what the server has.
- */
+/** Runs the load generator against etcd, and checks its report against the server's state. */
 import { join } from 'node:path';
 import { etcdctl } from '../testing/cluster/cluster.js';
 import { REPO_ROOT } from '../testing/paths.js';
@@ -35,7 +33,7 @@ describe('bench against etcd', () => {
   };
   const all = { key: Buffer.from('0'), rangeEnd: Buffer.from(':') };
 
-  it('puts every key once, with a value of the wanted size', async () => {
+  it('puts every key once, with a value of the requested size', async () => {
     const before = (await etcd.client.range(all)).header?.revision ?? 0;
     const pid = String(etcd.process.pid);
     const report = await bench(
@@ -88,7 +86,7 @@ describe('bench against etcd', () => {
     }
   }, 60_000);
 
-  it('asks as a user who has logged in', async () => {
+  it('sends requests as an authenticated user', async () => {
     const steps = ['user add root:x', 'user grant-role root root', 'auth enable'];
     for (const step of steps) {
       expect(await etcdctl(etcd.endpoint, step.split(' '))).toMatchObject({ code: 0 });

@@ -1,4 +1,4 @@
-/** `npm run cluster`: one command, and what other people's rigs rely on. */
+/** Tests `npm run cluster`, including the files and output that external test tools rely on. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { get } from 'node:https';
@@ -23,7 +23,10 @@ interface ClusterFile {
   readonly gateways: readonly Listed[];
 }
 
-/** The ports above a free one are free, most likely; a taken one ends the command with its number. */
+/**
+ * Assumes that the ports after a free port are free too. If one is in use, the command exits and
+ * names it.
+ */
 async function startCluster(data: string, ...flags: string[]): Promise<TestProcess> {
   for (let attempt = 0; ; attempt++) {
     const [base] = (await freePorts(1)) as [number];
@@ -51,7 +54,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-test('starts, restarts what dies, tells who runs where, and stops all', async () => {
+test('starts a cluster, restarts failed processes, lists their addresses, and stops them all', async () => {
   const data = mkdtempSync(join(tmpdir(), 'conclave-cluster-'));
   const read = (): ClusterFile => JSON.parse(readFileSync(join(data, 'cluster.json'), 'utf8'));
   const command = await startCluster(data);
@@ -105,7 +108,7 @@ test('starts, restarts what dies, tells who runs where, and stops all', async ()
   }
 });
 
-test('a member that was removed stays away, and it is told how it comes back', async () => {
+test('a removed member is not restarted, and the output explains how to add it again', async () => {
   const data = mkdtempSync(join(tmpdir(), 'conclave-cluster-'));
   const command = await startCluster(data);
   try {
@@ -115,7 +118,7 @@ test('a member that was removed stays away, and it is told how it comes back', a
     const id = /^([0-9a-f]+), started, m3,/m.exec(stdout)?.[1] ?? '';
     const remove = async (): Promise<boolean> =>
       (await etcdctl(gateway, ['member', 'remove', id])).code === 0;
-    // Not while members know each other for less than five seconds.
+    // Removal is rejected until the members have been connected for five seconds.
     await until('it may be removed', remove);
     await until('it is told', () => command.output.includes('--initial-cluster-state existing'));
     expect(command.output).toContain('m3 was removed from the cluster and will not be restarted');
@@ -125,7 +128,10 @@ test('a member that was removed stays away, and it is told how it comes back', a
   }
 });
 
-/** The status at a URL for who shows this certificate; 0: it is sent away. */
+/**
+ * Returns the status of a request with the certificate of `name`, or 0 if the connection is
+ * rejected.
+ */
 function statusFor(url: string, certs: string, name: string): Promise<number> {
   const [ca, cert, key] = ['ca.crt', `${name}.crt`, `${name}.key`].map((file) => {
     return readFileSync(join(certs, file));
@@ -139,7 +145,7 @@ function statusFor(url: string, certs: string, name: string): Promise<number> {
   });
 }
 
-test('with --tls it tells what clients need, and serves nobody else', async () => {
+test('with --tls, prints the client flags and rejects other clients', async () => {
   const data = mkdtempSync(join(tmpdir(), 'conclave-cluster-'));
   const command = await startCluster(data, '--tls');
   try {
@@ -157,7 +163,7 @@ test('with --tls it tells what clients need, and serves nobody else', async () =
     const peer = `${members[0]?.url}/members`;
     const certs = join(data, 'certs');
     expect(await statusFor(peer, certs, 'gateway')).toBe(200);
-    // Whoever gets in there may do everything, and users have certificates of the same authority.
+    // The peer port grants full access, so it must reject user certificates from the same CA.
     expect(await statusFor(peer, certs, 'user-root')).toBe(403);
   } finally {
     await command.stop('SIGINT');
@@ -170,7 +176,7 @@ test.each([
   [['--base-port', 'x'], '--base-port requires a number, got x'],
   [['--base-port', '70000'], '--base-port must be between 1 and 65354'],
   [['--data'], '--data requires a directory'],
-])('%j is wrong usage, told in one line and the usage', (args, fault) => {
+])('%j prints a one-line error and the usage', (args, fault) => {
   const script = join(REPO_ROOT, 'tools/cluster/main.mjs');
   const { status, stderr } = spawnSync(process.execPath, [script, ...args], { encoding: 'utf8' });
   expect(status).toBe(2);

@@ -1,7 +1,7 @@
 /**
- * The same v2 requests to a member, a gateway and Debian's `etcd --enable-v2`: status, headers and bodies are equal,
- * indexes and causes included, and so is what waits see meanwhile. What differs on purpose is in docs/reference/differences-from-etcd.md,
- * and is not asked here.
+ * Sends the same v2 requests to a member, a gateway and `etcd --enable-v2`. Statuses, headers,
+ * bodies and wait results must match, including indexes and causes. The deliberate differences in
+ * docs/reference/differences-from-etcd.md are avoided.
  *
  * SEED=n replays the random part; V2_REQUESTS=n makes it longer.
  */
@@ -16,10 +16,10 @@ const WAITS_MAX = 20;
 const MS_PER_REQUEST = 100;
 const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
 
-/** Told by etcd alone: messages of the log from member to member. */
+/** Counters of Raft messages, which only etcd reports. */
 const NOT_OURS = new Set(['recvAppendRequestCnt', 'sendAppendRequestCnt']);
 
-/** What there is, in its order, without what it says. */
+/** Returns the fields of a value in order, without their contents. */
 function shapeOf(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(shapeOf);
   if (typeof value !== 'object' || value === null) return typeof value;
@@ -33,7 +33,7 @@ beforeEach(async () => {
 }, 90_000);
 afterEach(() => worlds.stop());
 
-/** Waits until all worlds have told the same; those that are over leave the list. */
+/** Waits until all targets agree, and removes finished waits from the list. */
 async function agreed(waits: V2Wait[], note: string): Promise<void> {
   for (const wait of [...waits]) {
     const isAgreed = (): boolean => wait.difference() === null;
@@ -45,7 +45,7 @@ async function agreed(waits: V2Wait[], note: string): Promise<void> {
 }
 
 test(
-  'random requests, and waits beside them',
+  'random requests and concurrent waits return the same results',
   async () => {
     const seed = seedOf(process.env);
     console.log(`v2-differential: SEED=${seed}, ${REQUESTS} requests`);
@@ -64,7 +64,7 @@ test(
       index = Math.max(index, Number(headers['x-etcd-index'] ?? 0));
       if (i % 100 === 99) await agreed(waits, note);
     }
-    // Whoever waits still hears of an end, or of nothing.
+    // Delete everything, so that each remaining wait gets a final event or none.
     const { body } = await worlds.same({ method: 'GET', path: '/v2/keys' }, 'at the end');
     const { node } = JSON.parse(body) as { node: { nodes?: { key: string }[] } };
     for (const { key } of node.nodes ?? []) {
@@ -77,7 +77,7 @@ test(
   60_000 + REQUESTS * MS_PER_REQUEST,
 );
 
-test('what has a TTL goes when it is over, in order, and who waits is told', async () => {
+test('keys with a TTL expire in order, and waits receive the expirations', async () => {
   const put = (path: string, body: string): Promise<unknown> =>
     worlds.same({ method: 'PUT', path: `/v2/keys${path}`, body, headers: FORM }, path);
   const all = worlds.wait({
@@ -88,7 +88,7 @@ test('what has a TTL goes when it is over, in order, and who waits is told', asy
   const inside = worlds.wait({ method: 'GET', path: '/v2/keys/t/dir/x?wait=true', body: '' });
   await all.begun();
   await inside.begun();
-  // Longer than there are nanoseconds: it stays.
+  // This TTL overflows in nanoseconds, so the key never expires.
   await put('/t/for-ever', 'value=1&ttl=10000000000');
   await put('/t/dir', 'dir=true&ttl=2');
   await put('/t/dir/x', 'value=1');
@@ -97,7 +97,7 @@ test('what has a TTL goes when it is over, in order, and who waits is told', asy
   await put('/t/refreshed', 'refresh=true&ttl=3&prevExist=true');
   await put('/t/freed', 'value=1&ttl=1');
   await put('/t/freed', 'value=2&prevExist=true');
-  // Last, for it goes at once, and each end has an index of its own.
+  // Write this key last, because it expires immediately and each expiration takes an index.
   await put('/t/gone', 'value=1&ttl=0');
   const ends = (): number[] =>
     all.streams.map(({ lines }) => lines.filter((line) => line.includes('"expire"')).length);
@@ -108,7 +108,7 @@ test('what has a TTL goes when it is over, in order, and who waits is told', asy
   inside.close();
 }, 60_000);
 
-test('members, machines and what else there is', async () => {
+test('members, machines and the other endpoints match etcd', async () => {
   const json = { 'content-type': 'application/json' };
   for (const question of [
     { method: 'POST', path: '/v2/members', body: '{}', headers: json },
@@ -146,7 +146,7 @@ test('members, machines and what else there is', async () => {
   }
 }, 60_000);
 
-test('the store counts what was asked of it', async () => {
+test('store statistics count the requests', async () => {
   const counts = async (): Promise<Record<string, number>[]> => {
     const answers = await worlds.ask({ method: 'GET', path: '/v2/stats/store' });
     return answers.map(({ body }) => JSON.parse(body) as Record<string, number>);
@@ -169,7 +169,7 @@ test('the store counts what was asked of it', async () => {
     await worlds.same({ ...question, body: '' }, question.path);
   }
   const counted = (await counts()).map((now, i) =>
-    // etcd counts its own look for v2 users, which fails, with each request.
+    // etcd counts a failed internal lookup of v2 users for each request.
     Object.entries(now)
       .filter(([name]) => name !== 'getsFail')
       .map(([name, value]) => [name, value - (before[i]?.[name] ?? 0)]),

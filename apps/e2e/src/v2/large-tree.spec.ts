@@ -1,6 +1,7 @@
 /**
- * Cloud Foundry read the whole of its tree at once: 250,000 instances were what etcd failed at. Here such an answer
- * leaves whole while everybody else is served. In one process with its client, so that the pauses can be seen.
+ * Cloud Foundry read its entire tree in one request, which etcd could not serve at 250,000
+ * instances. Conclave must send such a response without blocking other clients. The server runs in
+ * the test process, so that event-loop delays can be measured.
  */
 import { NO_PROBE, Random } from '@conclave/base';
 import { ClientEdge } from '@conclave/client-endpoints';
@@ -12,7 +13,9 @@ import { run } from '../testing/process.js';
 
 const KEYS = Number(process.env['V2_KEYS'] ?? 50_000);
 const CELLS = 1_000;
-/** All of such an answer takes more than a second: in one piece it would be seen here. */
+/**
+ * The complete response takes over a second of CPU time, so building it at once would exceed this.
+ */
 const TURN_MS_MAX = 300;
 const VALUE = JSON.stringify({
   instance_guid: 'i'.repeat(36),
@@ -20,13 +23,16 @@ const VALUE = JSON.stringify({
   state: 'RUNNING',
 });
 
-/** Milliseconds of processor time: what other processes take is not ours. */
+/** Returns the CPU time of this process, which does not depend on the machine's load. */
 function workedMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;
 }
 
-/** Answers, when it is asked for the first time, how long the longest turn of the event loop worked. */
+/**
+ * Starts measuring. The returned function stops and returns the CPU time of the longest event-loop
+ * iteration.
+ */
 function watchTurns(): () => number {
   let isOver = false;
   let longestMs = 0;

@@ -1,6 +1,6 @@
 /**
- * What was written against etcd 2 runs on Conclave: each system by the calls that stand in its source, to a member
- * and through a gateway; and what holds a lock or a lease keeps it while the leader dies.
+ * Replays the calls of systems written for etcd 2, taken from their source, on a member and through
+ * a gateway. Locks and leases must survive a leader failure.
  */
 import { once } from 'node:events';
 import { connect } from 'node:http2';
@@ -32,16 +32,16 @@ function clientAt(...urls: string[]): V2Client {
 const urlOf = (door: string): string =>
   (door === 'a member' ? cluster.members[0] : cluster.gateways[0])?.clientUrl ?? '';
 
-describe.each(['a member', 'a gateway'])('at %s', (door) => {
+describe.each(['a member', 'a gateway'])('on %s', (door) => {
   let v2: V2Client;
-  /** Each test has a tree of its own. */
+  /** Each target uses a separate tree. */
   const root = `/${door.slice(2)}`;
   beforeEach(() => {
     v2 = clientAt(urlOf(door));
   });
 
   test('Cloud Foundry: a presence is created with a TTL, renewed by its value and released', async () => {
-    // go-etcd says more about its forms than others, and wants `consistent` reads.
+    // go-etcd adds a parameter to the content type, and requests `consistent` reads.
     const form = { 'content-type': 'application/x-www-form-urlencoded; param=value' };
     const endpoint = urlOf(door).replace('http://', '');
     const put = (query: string, body: string): ReturnType<typeof ask> =>
@@ -92,7 +92,7 @@ describe.each(['a member', 'a gateway'])('at %s', (door) => {
     });
     expect(stolen.prevNode?.value).toBe(machine('a'));
     await v2.delete(key, { prevIndex: stolen.node.modifiedIndex });
-    // Hidden from who looks at the parent, and there for who knows it.
+    // A hidden key is omitted from listings, but can be read directly.
     expect((await v2.get(root, { recursive: true })).node.nodes ?? []).not.toContainEqual(
       expect.objectContaining({ key: `${root}/_coreos.com` }),
     );
@@ -117,7 +117,7 @@ describe.each(['a member', 'a gateway'])('at %s', (door) => {
     expect(await next).toMatchObject({ action: 'set', prevNode: { value: 'db' } });
   });
 
-  test('vulcand: a directory has a TTL that is renewed, and goes with all that is in it', async () => {
+  test("vulcand: a directory's TTL is renewed, and its content expires with it", async () => {
     const frontend = `${root}/vulcand/frontends/f1`;
     const changes = v2.watcher(`${root}/vulcand`, {
       recursive: true,
@@ -133,7 +133,7 @@ describe.each(['a member', 'a gateway'])('at %s', (door) => {
     expect(await v2CodeOf(v2.get(`${frontend}/frontend`))).toBe(100);
   });
 
-  test('flannel: a subnet is leased and renewed; who waited too long is told, and reads anew', async () => {
+  test('flannel: a subnet is leased and renewed, and an outdated watcher gets an error and reads again', async () => {
     const subnets = `${root}/coreos.com/network/subnets`;
     expect(await v2CodeOf(v2.get(subnets, { recursive: true, quorum: true }))).toBe(100);
     const leased = await v2.create(`${subnets}/10.5.34.0-24`, '{"PublicIP":"1.2.3.4"}', 86_400);
@@ -156,7 +156,7 @@ describe.each(['a member', 'a gateway'])('at %s', (door) => {
     expect(await next).toMatchObject({ action: 'delete' });
   });
 
-  test('SkyDNS: names are directories, and a record tells the seconds it has left', async () => {
+  test('SkyDNS: names are directories, and a record reports its remaining TTL', async () => {
     const name = `${root}/skydns/local/skydns/east/production/rails`;
     await v2.set(`${name}/1`, '{"host":"service1.example.com","port":8080}', { ttl: 30 });
     await v2.set(`${name}/2`, '{"host":"service2.example.com","port":8080}');
@@ -167,7 +167,7 @@ describe.each(['a member', 'a gateway'])('at %s', (door) => {
     expect(records[0]?.ttl).toBeGreaterThan(20);
   });
 
-  test('over HTTP/2 the head of a wait comes at once, and its events when they come', async () => {
+  test('over HTTP/2, a wait sends its headers immediately and its events as they occur', async () => {
     const session = connect(urlOf(door));
     const path = `/v2/keys${root}/h2?wait=true&stream=true`;
     const stream = session.request({ ':method': 'GET', ':path': path });
@@ -181,7 +181,7 @@ describe.each(['a member', 'a gateway'])('at %s', (door) => {
     session.destroy();
   });
 
-  test('who works through a queue of in-order keys gets them in the order they came', async () => {
+  test('in-order keys are listed in the order of their creation', async () => {
     for (const value of ['1', '2', '3']) await v2.createInOrder(`${root}/queue`, value);
     const { node } = await v2.get(`${root}/queue`, { sort: true });
     expect(node.nodes?.map(({ value }) => value)).toEqual(['1', '2', '3']);
@@ -197,7 +197,10 @@ interface Semaphore {
 
 const SEMAPHORE = 'coreos.com/updateengine/rebootlock/semaphore';
 
-/** A holder as locksmith has it: reads, changes, writes back by index, and begins again if it was too late. */
+/**
+ * Updates the semaphore as locksmith does: read, modify, compare-and-swap by index, and retry on a
+ * conflict.
+ */
 async function changeSemaphore(
   v2: V2Client,
   change: (now: Semaphore) => Semaphore | null,
@@ -212,13 +215,13 @@ async function changeSemaphore(
         return;
       }
     } catch (error) {
-      // Somebody was faster, or nobody leads.
+      // Retry after a conflict, or while there is no leader.
       if (!(error instanceof V2Error) || (error.code !== 101 && error.code !== 0)) throw error;
     }
   }
 }
 
-test("locksmith: one machine at a time reboots, also over a leader's death, and who watches misses nothing", async () => {
+test('locksmith: one machine reboots at a time across a leader failure, and a watcher misses nothing', async () => {
   const gateway = cluster.gateways[0]?.clientUrl ?? '';
   const first = clientAt(gateway);
   await first.create(SEMAPHORE, JSON.stringify({ semaphore: 1, max: 1, holders: [] }));
@@ -232,7 +235,7 @@ test("locksmith: one machine at a time reboots, also over a leader's death, and 
     const v2 = clientAt(gateway);
     for (let round = 0; round < rounds; round++) {
       await changeSemaphore(v2, (now) => {
-        // After an answer that was lost the change may have been made.
+        // If a response was lost, the change may already have been applied.
         if (now.holders.includes(id)) return { ...now };
         return now.semaphore === 0
           ? null
@@ -266,7 +269,7 @@ test("locksmith: one machine at a time reboots, also over a leader's death, and 
   const last = await first.set(SEMAPHORE, 'done');
   await watching;
   expect(seen.at(-1)?.node.modifiedIndex).toBe(last.node.modifiedIndex);
-  // Each event continues the one before: none is missing, none comes twice.
+  // Each event must follow the previous one, with no gap or duplicate.
   for (const [i, event] of seen.entries()) {
     if (i > 0) expect(event.prevNode?.modifiedIndex).toBe(seen[i - 1]?.node.modifiedIndex);
   }
@@ -274,8 +277,8 @@ test("locksmith: one machine at a time reboots, also over a leader's death, and 
   await cluster.ready();
 });
 
-/** Last: from here on nobody may do anything without a name. */
-test('while users are on, the v2 API is for root, by name and password', async () => {
+/** This test runs last, because it enables authentication. */
+test("with authentication enabled, the v2 API requires root's name and password", async () => {
   expect((await cluster.etcdctl(['user', 'add', 'root:secret'])).code).toBe(0);
   expect((await cluster.etcdctl(['auth', 'enable'])).code).toBe(0);
   const doors = [...cluster.members, ...cluster.gateways];

@@ -1,7 +1,4 @@
-/**
- * One row of a table of bad inputs: a question, and the exact answer to it; and the words in which KV
- * rows are written.
- */
+/** Builds and runs the rows of the bad-input tables. A row is a request and its exact outcome. */
 import { encodeUtf8 } from '@conclave/base';
 import type { PutRequest, TxnRequest } from '@conclave/wire';
 import { RawClient } from '../clients/raw-client.js';
@@ -11,7 +8,9 @@ export const OPS_MAX = 128;
 export const REQUEST_BYTES_MAX = 1_572_864;
 export const INT64_MAX = 2n ** 63n - 1n;
 
-/** Reads all the while, and is not to notice. */
+/**
+ * Reads continuously and records the latency, to show that bad input does not delay other clients.
+ */
 export class Bystander {
   readonly tookMs: number[] = [];
   readonly #clients: RawClient[];
@@ -45,7 +44,7 @@ export interface Row {
   readonly what: string;
   readonly ask: Ask;
   readonly expected: Outcome;
-  /** What etcd 3.4.23 answers instead; null: it is not asked. */
+  /** The outcome on etcd 3.4.23, if it differs. Null skips etcd. */
   readonly etcd?: Outcome | null;
 }
 
@@ -98,7 +97,9 @@ export interface Compared {
   readonly wanted: Outcome;
 }
 
-/** Asks every world that is to be asked, one after the other. A text that matches counts as equal. */
+/**
+ * Runs a row against each target in sequence. An error text that matches a pattern counts as equal.
+ */
 export async function answers(worlds: Worlds, row: Row): Promise<Compared[]> {
   const compared: Compared[] = [];
   for (const world of worlds.all) {

@@ -1,6 +1,4 @@
-/**
- * Three members under load, and a door for somebody who poses as the third one to the first.
- */
+/** Three members under load, with helpers that connect to the first member as if from the third. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
@@ -30,7 +28,7 @@ function identityOf(member: MemberSlot): IdentityFile {
 export class BesiegedCluster {
   readonly cluster: TestCluster;
   readonly victim: MemberSlot;
-  /** What an honest third member would say. */
+  /** The hello message that the real third member sends. */
   readonly honest: Hello;
   readonly memberIds: readonly bigint[];
   readonly #writer: Writer;
@@ -64,7 +62,7 @@ export class BesiegedCluster {
     return new BesiegedCluster(await TestCluster.start({ members: 3 }));
   }
 
-  /** Fails unless the member lives and the cluster takes a write. */
+  /** Fails unless the member is running and the cluster accepts a write. */
   async stillWell(): Promise<void> {
     if (this.victim.process.exit !== null) {
       throw new Error(`the member ended: ${this.victim.process.output.slice(-2_000)}`);
@@ -74,7 +72,7 @@ export class BesiegedCluster {
     await until('a write goes through', () => this.#writer.acknowledged.size > before);
   }
 
-  /** A connection whose hello was answered. */
+  /** Opens a connection and completes the handshake. */
   async accepted(path: PeerPath, hello: Partial<Hello> = {}): Promise<HostilePeer> {
     const peer = await HostilePeer.open(this.victim.peerUrl, path);
     peer.hello({ ...this.honest, ...hello });
@@ -88,7 +86,7 @@ export class BesiegedCluster {
     return until(`the log says ${text}`, () => this.victim.process.output.includes(text));
   }
 
-  /** Ends the load and judges: nothing lost, hashes alike, no gap in the watch, memory back. */
+  /** Stops the load and checks for lost writes, hash mismatches, watch gaps and leaked memory. */
   async judge(): Promise<void> {
     this.#over = true;
     const writer = this.#writer;

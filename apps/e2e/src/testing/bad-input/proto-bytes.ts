@@ -1,4 +1,4 @@
-/** Protobuf bytes by hand, for messages that no encoder would write. */
+/** Builds protobuf bytes by hand, for messages that no encoder produces. */
 import { concatBytes } from '@conclave/base';
 
 export const WIRE = { VARINT: 0, I64: 1, LENGTH: 2, GROUP: 3, END_GROUP: 4, I32: 5 } as const;
@@ -31,7 +31,6 @@ export function message(...fields: readonly Uint8Array[]): Uint8Array {
   return concatBytes(fields);
 }
 
-/** `count` times the same bytes. */
 export function repeated(bytes: Uint8Array, count: number): Uint8Array {
   const out = new Uint8Array(bytes.length * count);
   for (let i = 0; i < count; i++) out.set(bytes, i * bytes.length);

@@ -1,6 +1,5 @@
 /**
- * Somebody on the peer port who means ill: raw TCP after a WebSocket upgrade, so that every bit of a
- * frame is the test's own; and what our own codecs make, for those who know the protocol.
+ * A client of the peer port that writes raw WebSocket frames, so that a test controls every bit.
  */
 import { type Socket, connect } from 'node:net';
 import { concatBytes } from '@conclave/base';
@@ -9,7 +8,7 @@ import { type Hello, type LinkFrame, decodeLinkFrames, encodeLinkFrames } from '
 export type PeerPath = '/raft' | '/raft/snapshot' | '/link';
 
 const MASKED = 0x80;
-/** FIN and opcode. */
+/** The first byte of a frame: FIN and the opcode. */
 export const BINARY = 0x82;
 export const TEXT = 0x81;
 export const PING = 0x89;
@@ -19,7 +18,7 @@ const UPGRADE = (path: string, extra: string): string =>
   `GET ${path} HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n` +
   `Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n${extra}\r\n`;
 
-/** A client frame with any first byte, masked with zeros; `announced` may lie about its length. */
+/** Builds a client frame with a zero mask. `announced` can differ from the real payload length. */
 export function wsFrame(
   first: number,
   payload: Uint8Array,
@@ -39,16 +38,16 @@ export function wsFrame(
   return concatBytes([head.subarray(0, at + 4), payload]);
 }
 
-/** The same without a mask, which only servers may send. */
+/** Builds a frame without a mask, which only servers may send. */
 export function unmasked(first: number, payload: Uint8Array): Uint8Array {
   return concatBytes([Uint8Array.of(first, payload.length), payload]);
 }
 
 export class HostilePeer {
   readonly socket: Socket;
-  /** Resolves once the connection is gone. */
+  /** Resolves when the connection closes. */
   readonly closed: Promise<void>;
-  /** All that came, the HTTP head too. */
+  /** All received bytes, including the HTTP headers. */
   received: Buffer = Buffer.alloc(0);
 
   private constructor(socket: Socket) {
@@ -60,7 +59,7 @@ export class HostilePeer {
     this.closed = new Promise((resolve) => socket.once('close', () => resolve()));
   }
 
-  /** Connects and asks for the upgrade; resolves with the answer's first bytes, or at the end. */
+  /** Connects and requests the upgrade. Resolves on the first response bytes, or on close. */
   static async open(peerUrl: string, path: string, headers = ''): Promise<HostilePeer> {
     const { hostname, port } = new URL(peerUrl);
     const socket = connect(Number(port), hostname);
@@ -74,7 +73,7 @@ export class HostilePeer {
     return this.received.toString('latin1').startsWith('HTTP/1.1 101');
   }
 
-  /** Link frames received, of unfragmented messages. */
+  /** The link frames of all unfragmented messages received so far. */
   get frames(): LinkFrame[] {
     const end = this.received.indexOf('\r\n\r\n');
     const frames: LinkFrame[] = [];

@@ -1,6 +1,6 @@
 /**
- * A cluster under judged load. Faults are injected from outside; `settle` asks, once they are healed,
- * that everybody is back, that writes go through, and that nothing anybody was told is wrong.
+ * A cluster under a checked workload. After a fault is healed, `settle` verifies that all processes
+ * are healthy, that writes succeed, and that every response so far was correct.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Random } from '@conclave/base';
@@ -17,7 +17,7 @@ const HEAD_MS = 30_000;
 const LEASES_GONE_MS = 40_000;
 const HASHES_MS = 20_000;
 const COMPACT_MS = 3_000;
-/** Revisions kept behind the slowest watch. */
+/** The number of revisions retained before the slowest watch. */
 const COMPACT_BEHIND = 500;
 const ACKS_MAX = 100_000;
 
@@ -34,11 +34,11 @@ export class ChaosWorld {
   readonly judge: HistoryJudge;
   readonly random: Random;
   readonly watches: JudgedWatch[];
-  /** From the fault to the first acknowledged write that was asked after it, by kind of victim. */
+  /** Time from a fault to the first acknowledged write sent after it, by kind of fault. */
   readonly gapsMs = new Map<string, number[]>();
-  /** What a fault wants to be told of at the end. */
+  /** Lines that faults add to the final report. */
   readonly notes: string[] = [];
-  /** Also of those that left: their counts are judged at the end. */
+  /** Includes the clients of removed members, because their counts are checked at the end. */
   readonly #clients: RecordedClient[];
   readonly #keepers: readonly LeaseKeeper[];
   readonly #readers: RawClient[];
@@ -70,7 +70,7 @@ export class ChaosWorld {
     this.#compactor = setInterval(() => void this.compact(), COMPACT_MS);
   }
 
-  /** Three members and two gateways, reached through proxies. */
+  /** Starts three members and two gateways whose peer traffic passes through proxies. */
   static async start(options: Partial<ClusterOptions>, random: Random): Promise<ChaosWorld> {
     const size = { members: 3, gateways: 2 };
     const cluster = await TestCluster.start({ ...size, ...options, proxied: random });
@@ -80,7 +80,7 @@ export class ChaosWorld {
     return new ChaosWorld(cluster, random, revision);
   }
 
-  /** A member came: it is watched, read and written through as the others are. */
+  /** Adds a new member to the workload. */
   join(member: MemberSlot): void {
     const { judge, random } = this;
     const url = member.clientUrl;
@@ -89,7 +89,7 @@ export class ChaosWorld {
     this.#readers.push(new RawClient(url, { deadlineMs: 10_000 }));
   }
 
-  /** It is none any more, and its process has ended. */
+  /** Removes a member from the workload after its process has exited. */
   async leave(member: MemberSlot): Promise<void> {
     const url = member.clientUrl;
     const watch = this.watches.findIndex((w) => w.name === member.name);
@@ -99,7 +99,7 @@ export class ChaosWorld {
     await Promise.all(this.#clients.filter((c) => c.endpoint === url).map((c) => c.stop()));
   }
 
-  /** Compacts what all watches have behind them, but for the last `behind` revisions. */
+  /** Compacts up to `behind` revisions before the slowest watch. */
   async compact(behind = COMPACT_BEHIND): Promise<void> {
     const revision = Math.min(...this.watches.map((w) => w.revision)) - behind;
     if (revision < 10) return;
@@ -108,13 +108,13 @@ export class ChaosWorld {
     door.close();
   }
 
-  /** Forgets earlier acknowledgements; answers the present. */
+  /** Discards earlier acknowledgements and returns the current time. */
   mark(): number {
     this.#acks = [];
     return performance.now();
   }
 
-  /** Waits until a write that was asked after `sinceMs` is acknowledged; answers how long it took. */
+  /** Waits for the acknowledgement of a write sent after `sinceMs`, and returns the delay. */
   async writesBack(sinceMs: number, kind: string): Promise<number> {
     const first = (): number =>
       Math.min(...this.#acks.filter((a) => a.startMs > sinceMs).map((a) => a.endMs));
@@ -126,17 +126,17 @@ export class ChaosWorld {
     return gapMs;
   }
 
-  /** Acknowledged writes since `mark`, as times taken. */
+  /** Latencies of the writes acknowledged since `mark`. */
   get ackTimesMs(): number[] {
     return this.#acks.map((a) => a.endMs - a.startMs);
   }
 
-  /** Waits until everybody is well again. */
+  /** Waits until all processes are healthy. */
   ready(): Promise<void> {
     return this.cluster.ready(READY_MS);
   }
 
-  /** After a fault is healed. Throws what is wrong. */
+  /** Waits for recovery from a healed fault, and throws if a check fails. */
   async settle(): Promise<void> {
     await this.ready();
     await this.writesBack(this.mark(), 'settle');
@@ -163,8 +163,8 @@ export class ChaosWorld {
   }
 
   /**
-   * A hash covers what is left of the history: it is compared where all have compacted up to the same
-   * revision, as etcd does.
+   * A hash covers only the retained history. Like etcd, compare hashes only when all members have
+   * the same compaction revision.
    */
   async #judgeHashes(revision: number): Promise<void> {
     const endMs = performance.now() + HASHES_MS;
@@ -187,7 +187,7 @@ export class ChaosWorld {
     }
   }
 
-  /** Ends the load and judges it whole. */
+  /** Stops the workload and checks the complete history. */
   async finish(): Promise<ChaosTotals> {
     await this.ready();
     clearInterval(this.#compactor);
@@ -232,7 +232,7 @@ export class ChaosWorld {
   }
 }
 
-/** A read may meet an election. */
+/** Retries a read, which can fail during an election. */
 async function retried<T>(ask: () => Promise<T>, times = 80): Promise<T> {
   for (let i = 1; ; i++) {
     try {

@@ -1,6 +1,6 @@
 /**
- * Injects disk and clock faults (tools/fault-injection, through LD_PRELOAD), and fills the file system.
- * A member is started again under the shim, hit, and started once more without.
+ * Injects disk and clock faults (tools/fault-injection, through LD_PRELOAD), and fills the file
+ * system. A member is restarted with the shim, suffers the fault, and is restarted without it.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
@@ -18,14 +18,14 @@ import { until } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
 
 const HIT_MS = 15_000;
-/** From the first failing call to the end of the process. */
+/** Maximum time from the first failed system call to the exit of the process. */
 const EXIT_MS_MAX = 3_000;
 const FAILED_LINE = 'disk-faults: the disk fails';
 const STALL_MS = 8_000;
 const STALL_LEASE_TTL = 5;
 const KIB = 1024;
 
-/** The built shims; a text says why there are none. */
+/** Builds the LD_PRELOAD shims. If the build fails, `missing` holds the reason. */
 export class Shims {
   readonly directory = mkdtempSync(join(tmpdir(), 'conclave-shims-'));
   readonly disk: string;
@@ -59,19 +59,19 @@ async function restart(
   world.cluster.startMember(m, [], environment);
 }
 
-/** The member's writes or syncs fail from some moment on: it must end by itself, and soon. */
+/** Makes a member's writes or syncs fail. The member must exit promptly. */
 export function diskError(shims: Shims, errno: 'EIO' | 'ENOSPC', isShort: boolean): Fault {
   return async (world) => {
     const { random } = world;
     const { m } = await pickMember(world);
     const sinceMs = world.mark();
-    // The log syncs with each write (O_DSYNC): calls that only sync are few.
+    // The log is opened with O_DSYNC, so explicit sync calls are rare.
     const calls = isShort ? 'write' : random.pick(['write', 'sync', 'write,sync']);
     const passing = calls === 'sync' ? 8 : random.chance(0.2) ? 20 : 400;
     await restart(world, m, {
       LD_PRELOAD: shims.disk,
       FAULT_PATH: m.dataDir,
-      // What RocksDB tells of itself is read by nobody: it need not be there.
+      // RocksDB's info log is never read, so errors in writing it are harmless.
       FAULT_EXCEPT: '/LOG',
       FAULT_CALLS: calls,
       FAULT_AFTER: String(random.below(passing)),
@@ -104,7 +104,7 @@ export function diskError(shims: Shims, errno: 'EIO' | 'ENOSPC', isShort: boolea
   };
 }
 
-/** Power goes in one member, or in all at one moment. */
+/** Simulates a power loss in one member, or in all members at once. */
 export function powerLoss(shims: Shims): Fault {
   return async (world) => {
     const { random, cluster } = world;
@@ -134,7 +134,7 @@ export function powerLoss(shims: Shims): Fault {
   };
 }
 
-/** The leader's disk gets slow; how writes fare is told at the end. */
+/** Slows the leader's disk and reports the write latency. */
 export function slowDisk(shims: Shims, delayMs = 200): Fault {
   return async (world) => {
     const { cluster } = world;
@@ -246,7 +246,7 @@ async function moveLeader(world: ChaosWorld, to: MemberSlot): Promise<void> {
   }
 }
 
-/** The first member's file system (256 MiB, mounted by the runner) gets full, and is emptied again. */
+/** Fills the first member's file system (256 MiB, mounted by the runner), then frees the space. */
 export const fullFileSystem: Fault = async (world) => {
   const m = world.cluster.members[0] as MemberSlot;
   const ballast = join(m.dataDir, 'ballast');
@@ -270,11 +270,11 @@ export const fullFileSystem: Fault = async (world) => {
   if (m.process.exit !== null) world.cluster.startMember(m);
 };
 
-/** Wall clocks jump by up to a day; in some rounds one member's clocks run up to 10 % fast or slow. */
+/** Makes one member's wall clock jump by up to a day, and its clocks run up to 10% fast or slow. */
 export function clockFault(shims: Shims): Fault {
   return async (world) => {
     const { random } = world;
-    // Leases are counted by the leader's clock: one that is fast by a tenth takes a tenth off.
+    // Leases expire by the leader's clock, so a clock that runs 10% fast shortens them by 10%.
     world.judge.leaseShare = 0.88;
     const { m } = await pickMember(world);
     const file = join(shims.directory, `clock-${random.uint32()}`);

@@ -1,23 +1,23 @@
 /**
- * The faults: each one is injected into a running world, held, and healed. What a fault is expected to
- * do to the process it hits is checked here; whether anything was lost is the world's business.
+ * Process and network faults. Each is injected into a running cluster, held, and healed. A fault
+ * checks its effect on the affected process; the cluster checks for data loss.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { GatewaySlot, MemberSlot } from '../cluster/cluster.js';
 import type { ChaosWorld } from './chaos-cluster.js';
 
-/** How a network comes apart. */
+/** Kinds of network partition. */
 const SHAPES = ['halves', 'isolate', 'one-way', 'bridge', 'ring', 'flapping'] as const;
 type Shape = (typeof SHAPES)[number];
 
-/** One injection, healed on return. */
+/** Injects a fault and heals it before returning. */
 export type Fault = (world: ChaosWorld) => Promise<void>;
 
 function isMember(p: MemberSlot | GatewaySlot): p is MemberSlot {
   return 'peerUrl' in p;
 }
 
-/** `leader` in half of the cases, for faults of leaders are the interesting ones. */
+/** Picks a member, with a bias towards the leader. */
 export async function pickMember(world: ChaosWorld): Promise<{ m: MemberSlot; leads: boolean }> {
   const leader = await world.cluster.leader();
   const { random } = world;
@@ -59,7 +59,7 @@ const sigstop: Fault = async (world) => {
   }
 };
 
-/** Cuts links by a shape. */
+/** Blocks links to create a partition of the given shape. */
 function cut(world: ChaosWorld, shape: Shape): void {
   const { random, cluster } = world;
   const { mesh } = cluster;
@@ -82,7 +82,7 @@ function cut(world: ChaosWorld, shape: Shape): void {
       for (const other of all) if (other !== one) both(one, other);
       return;
     case 'one-way': {
-      // Every direction of every pair of members may go, alone.
+      // Each direction of each pair of members is blocked independently.
       const cuts = names.flatMap((a) => names.filter((b) => b !== a).map((b) => [a, b] as const));
       const gone = cuts.filter(() => random.chance(0.35));
       for (const [a, b] of gone.length > 0 ? gone : [[one, two] as const]) {
@@ -91,11 +91,11 @@ function cut(world: ChaosWorld, shape: Shape): void {
       return;
     }
     case 'bridge':
-      // `three` alone sees both of the others.
+      // Only `three` can reach both other members.
       both(one, two);
       return;
     case 'ring':
-      // Each hears the one before it only.
+      // Each member receives only from its predecessor.
       mesh.set(two, one, { blocked: true });
       mesh.set(three, two, { blocked: true });
       mesh.set(one, three, { blocked: true });
@@ -144,7 +144,7 @@ const loss: Fault = async (world) => {
   cluster.mesh.heal(true);
 };
 
-/** A member's process is taken by its own cores' other users: stopped and woken at random. */
+/** Simulates CPU contention by pausing and resuming a member at random. */
 const busy: Fault = async (world) => {
   const { random } = world;
   const { m } = await pickMember(world);
@@ -161,7 +161,7 @@ const busy: Fault = async (world) => {
   }
 };
 
-/** Restarts everywhere, of all at once too, gracefully or not. */
+/** Repeatedly restarts one member or all members, with SIGTERM or SIGKILL. */
 const restartStorm: Fault = async (world) => {
   const { random, cluster } = world;
   for (let round = 0; round < 4; round++) {
@@ -172,7 +172,7 @@ const restartStorm: Fault = async (world) => {
     await Promise.all(victims.map((m) => m.process.stop(signal)));
     for (const m of victims) cluster.startMember(m);
     await pause(random.below(2_500));
-    // One that was ended while it started may have been ended by us only.
+    // A restarted member must not fail on its own.
     for (const m of cluster.members) {
       const { exit } = m.process;
       if (exit !== null && exit.code !== 0) throw new Error(`${m.name}: ${m.process.output}`);
@@ -181,7 +181,7 @@ const restartStorm: Fault = async (world) => {
   await world.ready();
 };
 
-/** Faults that need no more than signals and the proxies. */
+/** Faults that need only signals and the proxies. */
 export const PLAIN_FAULTS: Readonly<Record<string, Fault>> = {
   kill,
   'gateway-kill': gatewayKill,

@@ -1,19 +1,19 @@
 /**
- * Judges what clients were told against what the watches showed, by revisions: every etcd answer
- * carries the revision it was given at. With honest revisions this is strict serializability, at any
- * length of history:
+ * Checks client responses against the history that the watches delivered. Every etcd response
+ * carries its revision, so the following rules verify strict serializability for a history of any
+ * length:
  *
- * - the watches agree on every revision, and each one makes sense on top of the one before;
- * - an answer is what the store held at the answer's revision;
- * - real time: a read is not older than anything shown before it was asked; a write comes after it;
- * - a write happens once at most, and exactly once, where the answer said, if it was acknowledged;
- * - a lease's key goes no earlier than the last acknowledged keepalive plus its TTL.
+ * - All watches agree on every revision, and each revision is consistent with the previous one.
+ * - A response matches the state of the store at the response's revision.
+ * - A read is not older than any revision observed before it was sent, and a write is newer.
+ * - A write is applied at most once. An acknowledged write is applied at the reported revision.
+ * - A leased key is deleted no earlier than the last acknowledged keepalive plus the TTL.
  *
- * Writes say who they are: a value ends with `#tag`, and a tag is used once.
+ * Each written value ends with `#tag`, and the tag identifies the write.
  */
 export interface SeenEvent {
   readonly key: string;
-  /** Null: deleted. */
+  /** Null for a deletion. */
   readonly value: string | null;
   readonly version: number;
   readonly createRevision: number;
@@ -27,9 +27,9 @@ export interface SeenKey {
   readonly modRevision: number;
 }
 
-/** What was known when something was asked. */
+/** The state of the history when a request was sent. */
 export interface Asked {
-  /** The highest revision that anybody had been shown. */
+  /** The highest revision that any client had observed. */
   readonly seen: number;
   readonly what: string;
 }
@@ -61,32 +61,32 @@ type Pending =
 const FAULTS_MAX = 50;
 export const COUNTER_PREFIX = 'counter/';
 export const LEASE_PREFIX = 'lease/';
-/** Two keys that are always written together. */
+/** Two keys that are always written in one transaction. */
 export const PAIR: readonly string[] = ['pair/x', 'pair/y'];
 
 export class HistoryJudge {
   readonly faults: string[] = [];
-  /** Of the watches: all revisions up to here are known. */
+  /** The watches have delivered every revision up to this one. */
   head: number;
-  /** The highest revision anybody was shown. */
+  /** The highest revision that any client has observed. */
   seen: number;
   writes = 0;
   reads = 0;
   unknown = 0;
   leasesKept = 0;
-  /** Of its TTL, what a lease must live: less than 1 where a fault lets clocks run fast. */
+  /** The fraction of its TTL that a lease must last. Below 1 if a fault makes clocks run fast. */
   leaseShare = 1;
   readonly #histories = new Map<string, History>();
   readonly #digests: number[] = [];
   readonly #firstRevision: number;
-  /** By tag: where it was applied (0: nowhere), and what had been seen when it was asked. */
+  /** Indexed by tag: the revision of the write (0 if not applied), and `seen` when it was sent. */
   readonly #appliedAt: number[] = [];
   readonly #askedSeen: number[] = [];
   readonly #deletedAt = new Set<number>();
   readonly #leases = new Map<string, { untilMs: number; revoked: boolean }>();
   #pending: Pending[] = [];
 
-  /** Judges what comes behind `revision`, when the store was empty of the load's keys. */
+  /** Checks the history after `revision`, at which the store holds none of the workload's keys. */
   constructor(revision: number) {
     this.head = revision;
     this.seen = revision;
@@ -97,7 +97,7 @@ export class HistoryJudge {
     return { seen: this.seen, what };
   }
 
-  /** A new tag for a write that is asked now. */
+  /** Allocates the tag for a write that is about to be sent. */
   tag(asked: Asked): number {
     this.#askedSeen.push(asked.seen);
     return this.#appliedAt.push(0) - 1;
@@ -117,8 +117,8 @@ export class HistoryJudge {
   }
 
   /**
-   * `keys` were read at revision `at`, and `found` was there. `header`: the store's revision by the answer.
-   * `stale`: a serializable read, which may be old but not wrong.
+   * Records that reading `keys` at revision `at` returned `found`. `header` is the revision in the
+   * response header. `stale` marks a serializable read, which may be old but must be consistent.
    */
   read(
     asked: Asked,
@@ -135,12 +135,14 @@ export class HistoryJudge {
     this.#pending.push({ type: 'read', asked, keys, at, found });
   }
 
-  /** A linearizable read at `at`, which had been seen before, was told that it is yet to come. */
+  /**
+   * Records that a linearizable read at an already observed revision failed as a future revision.
+   */
   future(asked: Asked, at: number): void {
     this.#fault(`stale: ${asked.what} at ${at} is told that is to come; ${asked.seen} was seen`);
   }
 
-  /** The lease of this key lives `ttl` seconds from `sentMs` on at least. */
+  /** Records that the key's lease must last at least `ttl` seconds from `sentMs`. */
   kept(key: string, sentMs: number, ttl: number): void {
     this.leasesKept++;
     const untilMs = sentMs + ttl * 1_000 * this.leaseShare;
@@ -153,7 +155,7 @@ export class HistoryJudge {
     this.#leases.set(key, { untilMs: 0, revoked: true });
   }
 
-  /** All events of one revision, by one watch; `name` is the watch's. */
+  /** Records all events of one revision, as delivered by the watch `name`. */
   events(name: string, revision: number, events: readonly SeenEvent[], nowMs: number): void {
     this.#show(revision);
     const digest = digestOf(events);
@@ -236,7 +238,7 @@ export class HistoryJudge {
     }
   }
 
-  /** Judges all answers up to `head`; `complete`: there must be no other. */
+  /** Checks all responses up to `head`. If `complete` is true, a later response is a violation. */
   settle(complete: boolean): void {
     const later: Pending[] = [];
     for (const one of this.#pending) {
@@ -304,14 +306,14 @@ export class HistoryJudge {
     }
   }
 
-  /** Keys alive at the head, by prefix. */
+  /** Returns the keys with the prefix that exist at `head`. */
   alive(prefix: string): string[] {
     return [...this.#histories]
       .filter(([key, history]) => key.startsWith(prefix) && history.values.at(-1) != null)
       .map(([key]) => key);
   }
 
-  /** The number a counter shows at the head. */
+  /** Returns the value of a counter at `head`. */
   counter(key: string): number {
     return Number.parseInt(this.#histories.get(key)?.values.at(-1) ?? '0', 10);
   }
@@ -325,7 +327,7 @@ export class HistoryJudge {
   }
 }
 
-/** Index of the last of the rising `revisions` that is not above `at`; -1: none. */
+/** Returns the index of the last of the ascending `revisions` that is at most `at`, or -1. */
 function indexAt(revisions: readonly number[], at: number): number {
   let lo = 0;
   let hi = revisions.length;
@@ -337,7 +339,7 @@ function indexAt(revisions: readonly number[], at: number): number {
   return lo - 1;
 }
 
-/** FNV-1a over all there is to an event. */
+/** FNV-1a over all fields of the events. */
 function digestOf(events: readonly SeenEvent[]): number {
   let hash = 0x811c9dc5;
   for (const { key, value, version, createRevision } of events) {

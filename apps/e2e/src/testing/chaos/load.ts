@@ -1,4 +1,4 @@
-/** Load whose every answer is judged: clients of all kinds of requests, and keepers of leases. */
+/** The chaos workload. Every response is recorded in the history checker. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Random, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import {
@@ -37,10 +37,10 @@ export function seenKey(kv: KeyValue): SeenKey {
   };
 }
 
-/** Start and end of an acknowledged write, ms. */
+/** Receives the start and end time of an acknowledged write. */
 export type OnAck = (startMs: number, endMs: number) => void;
 
-/** One client at one endpoint: one request after the other, drawn by weight. */
+/** Sends weighted random requests to one endpoint, one at a time. */
 export class RecordedClient extends SteadyClient {
   readonly errors = new Map<string, number>();
   incremented = 0;
@@ -103,7 +103,7 @@ export class RecordedClient extends SteadyClient {
     }
   }
 
-  /** Reads, and writes one more if nobody else did meanwhile; else takes the answer as a read. */
+  /** Increments a counter by compare-and-swap. A failed comparison is recorded as a read. */
   async #increment(key: string): Promise<void> {
     const before = (await this.client.range({ key: bytes(key) })).kvs[0];
     const { asked, tag } = this.#begin(`increment ${key} at ${this.endpoint}`);
@@ -169,8 +169,8 @@ export class RecordedClient extends SteadyClient {
 }
 
 /**
- * Grants a lease, hangs a key on it, keeps it alive for a while, then lets it go, again and again. The judge
- * is told of every acknowledged keepalive.
+ * Repeatedly grants a lease, attaches a key, keeps the lease alive for a while, and then revokes it
+ * or lets it expire. Every acknowledged keepalive is recorded.
  */
 export class LeaseKeeper extends SteadyClient {
   readonly #judge: HistoryJudge;
@@ -203,7 +203,7 @@ export class LeaseKeeper extends SteadyClient {
     await this.client.leaseRevoke(id);
   }
 
-  /** One stream, one request, one answer. */
+  /** Sends one keepalive on a new stream. */
   #keepAlive(id: bigint, key: string, ttl: number): Promise<void> {
     return new Promise((resolve) => {
       const stream = this.client.streamBytes(LeaseService.leaseKeepAlive.path);

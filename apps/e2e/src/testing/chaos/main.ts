@@ -1,4 +1,7 @@
-/** `npm run chaos -- --fault F --minutes M [--seed S]`: exit status 0 if nothing was lost, 3 if it cannot be had here. */
+/**
+ * Implements `npm run chaos -- --fault F --minutes M [--seed S]`. Exits with 0 if all checks pass,
+ * and with 3 if this machine cannot inject the fault.
+ */
 import { type ChaosOptions, FAULT_NAMES, reportLines, runChaos } from './run.js';
 
 const USAGE = `usage: npm run chaos -- --fault F [--minutes M] [--rounds N] [--members N] [--seed S]

@@ -1,9 +1,9 @@
 /**
- * The fault `membership`: members come and go by stock etcdctl while others are killed, stopped and cut
- * off. Three to five members; a newcomer is a voter at once, or a learner that is promoted.
+ * The `membership` fault: etcdctl adds and removes members while others are killed, paused or
+ * partitioned. The cluster has three to five members. A new member joins as a voter, or as a
+ * learner that is then promoted.
  *
- * etcdctl may end without knowing what became of its request, so what counts is what the list of members
- * says afterwards.
+ * etcdctl can exit without knowing the outcome of its request, so the member list decides.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Fault, PLAIN_FAULTS, partition, pickMember } from './faults.js';
@@ -14,7 +14,7 @@ import { httpGet } from '../process.js';
 
 const MEMBERS_MIN = 3;
 const MEMBERS_MAX = 5;
-/** For one change, with all that happens meanwhile. */
+/** Timeout of one membership change, including concurrent faults. */
 const CHANGE_MS = 120_000;
 const AGAIN_MS = 500;
 
@@ -28,7 +28,7 @@ export const membership: Fault = async (world) => {
   const { random, cluster } = world;
   const count = cluster.members.length;
   const grows = count <= MEMBERS_MIN || (count < MEMBERS_MAX && random.chance(0.5));
-  // The trouble begins somewhere around the change, and may be over before it.
+  // The fault starts at about the same time as the change, and can end before it.
   const trouble = pause(random.below(1_500)).then(() => makeTrouble(world));
   const change = grows ? add(world) : remove(world);
   const outcomes = await Promise.allSettled([change, trouble]);
@@ -36,7 +36,7 @@ export const membership: Fault = async (world) => {
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
 };
 
-/** One of the faults that a change of members meets. */
+/** Injects one random fault during a membership change. */
 async function makeTrouble(world: ChaosWorld): Promise<void> {
   const { random } = world;
   const dice = random.below(4);
@@ -51,11 +51,11 @@ async function makeTrouble(world: ChaosWorld): Promise<void> {
   }
   await m.process.stop('SIGKILL');
   await pause(random.below(1_500));
-  // It may be the one that was removed meanwhile: then it says so and ends.
+  // If this member was removed in the meantime, it logs that and exits.
   world.cluster.startMember(m);
 }
 
-/** Stock etcdctl at any member, again and again until `done` finds that it is as it should be. */
+/** Runs etcdctl against random members until the member list satisfies `done`. */
 async function insist(
   world: ChaosWorld,
   args: readonly string[],
@@ -78,10 +78,11 @@ async function insist(
   }
 }
 
-/** What the cluster says, as a read of the log; null: it does not answer at the moment. */
+/** Returns the member list, or null if the cluster is unavailable. */
 async function list(world: ChaosWorld): Promise<Row[] | null> {
   const { random, cluster } = world;
-  // 3.4's list is the asked member's own view: a linearizable read before makes it a recent one.
+  // In etcd 3.4 the list is the member's local view. A preceding linearizable read makes it
+  // current.
   const at = address(random.pick(cluster.members));
   const read = await etcdctl(at, ['get', 'membership', '--command-timeout', '3s']);
   if (read.code !== 0) return null;
@@ -119,8 +120,8 @@ async function add(world: ChaosWorld): Promise<void> {
 }
 
 /**
- * A newcomer's process ends when nobody tells it who is there (cut off, or all of them down), as etcd's
- * does: whoever runs it starts it again.
+ * Waits until a new member serves `path`. As in etcd, a new member exits if it cannot reach the
+ * cluster, so this function restarts it.
  */
 async function running(member: MemberSlot, start: () => void, path = '/version'): Promise<void> {
   const deadlineMs = performance.now() + CHANGE_MS;

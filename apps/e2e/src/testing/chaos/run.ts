@@ -1,4 +1,4 @@
-/** One run: a world, a fault again and again for so long, and what came of it. */
+/** Runs a chaos test: starts a cluster, injects a fault repeatedly, and reports the result. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,12 +22,12 @@ import { percentile } from '../cluster/load.js';
 export interface ChaosOptions {
   readonly fault: string;
   readonly minutes: number;
-  /** No more injections than this. */
+  /** Maximum number of injections. */
   readonly rounds?: number;
   readonly seed: number;
   /** Default 3. */
   readonly members?: number;
-  /** Between healing and the next injection, ms. */
+  /** Pause between healing a fault and the next injection. */
   readonly restMs?: number;
   say(line: string): void;
 }
@@ -38,14 +38,13 @@ export interface ChaosReport extends ChaosTotals {
   readonly notes: readonly string[];
 }
 
-/** Small, so that segments come and go and snapshots are needed. */
+/** Small limits, so that log segments are recycled and snapshots are sent. */
 const FLAGS = ['--log-segment-bytes', '1048576', '--snapshot-count', '2000'];
 const SMALL_FS = 'small-fs';
-/** Not part of `mixed`: it changes who there is. */
+/** Not part of `mixed`, because it changes the set of members. */
 const MEMBERSHIP = 'membership';
 const SMALL_FS_BYTES = '256m';
 
-/** The menu. */
 export const FAULT_NAMES: readonly string[] = [
   ...Object.keys(PLAIN_FAULTS),
   ...['disk-eio', 'disk-enospc', 'short-write', 'power-loss', 'slow-disk', 'disk-stall', 'clock'],
@@ -67,7 +66,7 @@ function faultsBelow(shims: Shims): Readonly<Record<string, Fault>> {
   };
 }
 
-/** Why this fault cannot be had here; null: it can. */
+/** Returns the reason why this machine cannot inject the fault, or null if it can. */
 function cannot(fault: string, shims: Shims): string | null {
   if (fault in PLAIN_FAULTS || fault === 'mixed' || fault === MEMBERSHIP) return null;
   if (fault !== SMALL_FS) return shims.missing;
@@ -75,7 +74,7 @@ function cannot(fault: string, shims: Shims): string | null {
   return null;
 }
 
-/** Mounts a small file system; answers where. */
+/** Mounts a small file system and returns its path. */
 function mountSmall(seed: number): string {
   const directory = join(tmpdir(), `conclave-small-fs-${process.pid}-${seed}`);
   mkdirSync(directory, { recursive: true });
@@ -85,7 +84,7 @@ function mountSmall(seed: number): string {
   return directory;
 }
 
-/** Runs; throws what the judges found. Answers a text when the fault cannot be had here. */
+/** Throws if a check fails. Returns a reason instead of a report if the fault is not supported. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport | string> {
   const random = new Random(options.seed);
   const shims = new Shims();
@@ -151,17 +150,16 @@ async function rounds(
   return { ...totals, rounds: count, gapsMs: world.gapsMs, notes: world.notes };
 }
 
-/** The last words of all processes, for whoever must find out. */
+/** Prints the end of each process's log. */
 function tell(world: ChaosWorld, options: ChaosOptions): void {
   for (const p of [...world.cluster.members, ...world.cluster.gateways]) {
     options.say(`--- ${p.name} (${JSON.stringify(p.process.exit)})`);
-    // Whoever waits for a process asks for its health all the time.
+    // Omit the health checks with which the test polls the process.
     const lines = p.process.output.split('\n').filter((line) => !line.includes('/health'));
     options.say(lines.join('\n').slice(-4_000));
   }
 }
 
-/** The report as text. */
 export function reportLines(options: ChaosOptions, report: ChaosReport): string[] {
   const ms = (list: readonly number[], share: number): string =>
     `${Math.round(percentile(list, share))} ms`;

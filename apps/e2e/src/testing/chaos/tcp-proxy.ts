@@ -1,26 +1,27 @@
 /**
- * TCP between members, in our hands: each member advertises a port of ours and listens elsewhere, so
- * every byte between two processes passes here and each direction of each pair can be cut, slowed or
- * reset. Who dialled is found by the socket's owner (/proc), so Linux only.
+ * TCP proxies between processes. Each member advertises a proxy port and listens elsewhere, so each
+ * direction of each pair can be blocked, delayed or reset. The dialing process is identified
+ * through /proc, so this works only on Linux.
  *
- * A cut is silent, as a dead switch: bytes are kept back, nobody is told. When it heals, what was kept
- * arrives late (as TCP repeats it), or the connection is reset.
+ * Blocking is silent, like a failed switch: bytes are buffered and neither side gets an error. On
+ * healing, either the buffered bytes arrive late (like a TCP retransmission), or the connection is
+ * reset.
  */
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { type Server, type Socket, connect, createServer } from 'node:net';
 import type { Random } from '@conclave/base';
 
-/** Kept back in one direction of one connection before its reader is stopped. */
+/** Bytes buffered in one direction of a connection before the proxy stops reading. */
 const HELD_BYTES_MAX = 8 * 1024 * 1024;
-/** A lost packet is repeated about so much later. */
+/** Approximate retransmission delay of a lost packet. */
 const RETRANSMIT_MS = 200;
 
-/** What happens to bytes from one process to another. */
+/** The treatment of traffic from one process to another. */
 export interface EdgePolicy {
   readonly blocked: boolean;
   readonly delayMs: number;
   readonly jitterMs: number;
-  /** Of each chunk to arrive `RETRANSMIT_MS` late, and all behind it. */
+  /** Probability that a chunk, and everything after it, is delayed by `RETRANSMIT_MS`. */
   readonly lossChance: number;
 }
 
@@ -43,7 +44,7 @@ export class ProxyMesh {
     this.#processes = processes;
   }
 
-  /** Stands before the process `to`, which listens on `targetPort`. */
+  /** Starts a proxy for the process `to`, which listens on `targetPort`. */
   listen(to: string, port: number, targetPort: number): Promise<void> {
     const server = createServer((socket) => {
       const from = ownerOf(socket, this.#processes());
@@ -68,13 +69,16 @@ export class ProxyMesh {
     this.#policies.set(`${from}>${to}`, { ...this.policy(from, to), ...policy });
   }
 
-  /** Everything flows again. `late`: what was kept back arrives; else those connections are reset. */
+  /**
+   * Clears all policies. Buffered bytes are delivered if `late`; otherwise their connections are
+   * reset.
+   */
   heal(late: boolean): void {
     this.#policies.clear();
     for (const pair of this.#pairs) pair.healed(late);
   }
 
-  /** Resets each connection with this chance. */
+  /** Resets each connection with the given probability. */
   reset(chance: number): void {
     for (const pair of this.#pairs) if (this.#random.chance(chance)) pair.destroy();
   }
@@ -90,7 +94,7 @@ interface PairPorts {
   closed(): void;
 }
 
-/** One proxied connection: two lanes. */
+/** A proxied connection, with one lane per direction. */
 class Pair {
   readonly #client: Socket;
   readonly #target: Socket;
@@ -117,7 +121,7 @@ class Pair {
       socket.setNoDelay(true);
       socket.on('error', () => this.destroy());
       socket.on('close', () => {
-        // A closed end is news like any other: the other side hears it when the lane lets it.
+        // A close is queued like data, so the other side sees it only when the lane is unblocked.
         if (this.#lanes.every((lane) => lane.ended)) this.destroy();
       });
     }
@@ -139,7 +143,7 @@ class Pair {
   }
 }
 
-/** Bytes in one direction; null ends it. */
+/** One direction of a connection. A null chunk marks the end of the stream. */
 class Lane {
   readonly #from: Socket;
   readonly #to: Socket;
@@ -214,7 +218,9 @@ class Lane {
   }
 }
 
-/** The process at the other end of an accepted connection; `?` when none of ours holds it (any more). */
+/**
+ * Returns the name of the process that dialed the connection, or `?` if no test process holds it.
+ */
 function ownerOf(socket: Socket, processes: readonly ProxiedProcess[]): string {
   const hex = (port: number | undefined): string =>
     (port ?? 0).toString(16).toUpperCase().padStart(4, '0');

@@ -1,4 +1,4 @@
-/** A watch of the whole store that feeds the judge, and opens again where it stopped. */
+/** Watches all keys, passes the events to the history checker, and resumes after a disconnect. */
 import { decodeUtf8 } from '@conclave/base';
 import { type Event, EventType, type WatchResponse } from '@conclave/wire';
 import type { HistoryJudge, SeenEvent } from './history-checker.js';
@@ -9,17 +9,17 @@ const REOPEN_MS = 50;
 
 export class JudgedWatch {
   readonly name: string;
-  /** The last revision shown. */
+  /** The last revision received. */
   revision: number;
   opened = 0;
-  /** Why it cannot go on; null: it can. */
+  /** The reason why the watch failed, or null. */
   fault: string | null = null;
   readonly #judge: HistoryJudge;
   readonly #client: RawClient;
   #watch: RawWatch | null = null;
   #closed = false;
 
-  /** Watches what comes behind `revision`. */
+  /** Watches from the revision after `revision`. */
   constructor(name: string, endpoint: string, judge: HistoryJudge, revision: number) {
     this.name = name;
     this.revision = revision;

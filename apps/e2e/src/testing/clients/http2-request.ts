@@ -1,4 +1,4 @@
-/** One POST of JSON over HTTP/2 by prior knowledge. */
+/** Sends one JSON POST over HTTP/2 with prior knowledge. */
 import { connect } from 'node:http2';
 
 export function askHttp2(

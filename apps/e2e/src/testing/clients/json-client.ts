@@ -1,7 +1,4 @@
-/**
- * Asks the JSON gateway as curl does, and as a client that is no good does: one HTTP request, a stream of
- * lines, or bytes as they are.
- */
+/** Clients of the JSON gateway: single requests, line-delimited streams, and raw bytes. */
 import { type Agent, type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { type Socket, connect } from 'node:net';
 
@@ -12,7 +9,7 @@ export interface JsonQuestion {
   readonly body?: string | Buffer;
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Keeps connections; absent: each request has one of its own. */
+  /** Reuses connections. By default, each request opens its own. */
   readonly agent?: Agent;
 }
 
@@ -22,7 +19,7 @@ export interface JsonAnswer {
   readonly body: string;
 }
 
-/** `endpoint`: `host:port`. Sends the head; the body is the caller's business. */
+/** Starts a request to `host:port`. The caller sends the body. */
 export function begin(
   endpoint: string,
   question: JsonQuestion,
@@ -33,7 +30,7 @@ export function begin(
   return request({ host, port, path, method, headers, agent, timeout: WAIT_MS }, came);
 }
 
-/** One request to the end of its answer. */
+/** Sends one request and reads the complete response. */
 export function ask(endpoint: string, question: JsonQuestion): Promise<JsonAnswer> {
   return new Promise((resolve, reject) => {
     const asked = begin(endpoint, question, (response) => {
@@ -51,12 +48,12 @@ export function ask(endpoint: string, question: JsonQuestion): Promise<JsonAnswe
   });
 }
 
-/** A stream that is read line by line, and written to for as long as it is open. */
+/** A streaming request whose response is read line by line. */
 export class JsonStream {
   readonly lines: string[] = [];
   status = 0;
   headers: IncomingMessage['headers'] = {};
-  /** The answer is over, or the connection is. */
+  /** True once the response has ended or the connection has closed. */
   isOver = false;
   readonly request: ClientRequest;
   #response: IncomingMessage | null = null;
@@ -82,12 +79,12 @@ export class JsonStream {
     this.lines.push(...lines);
   }
 
-  /** All that came, with what has no line end yet. */
+  /** All received text, including an incomplete last line. */
   get text(): string {
     return [...this.lines, this.#rest].join('\n');
   }
 
-  /** Stops to take what is sent. */
+  /** Stops reading the response. */
   pause(): void {
     this.#response?.pause();
   }
@@ -101,7 +98,7 @@ export class JsonStream {
   }
 }
 
-/** Bytes to a socket; what came back until it was closed or silent for `silenceMs`. */
+/** Writes raw bytes, and collects the reply until the socket closes or is idle for `silenceMs`. */
 export function talk(
   endpoint: string,
   parts: readonly (string | Buffer)[],
@@ -143,7 +140,7 @@ export function talk(
   });
 }
 
-/** An answer without what differs between stores: ids, terms, sizes. */
+/** Removes the IDs and terms, which differ between clusters, from a response. */
 export function comparable(body: string): string {
   return body
     .replace(/"(cluster_id|member_id|raft_term|leader|raftTerm)":"\d+",?/g, '')

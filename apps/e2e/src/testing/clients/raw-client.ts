@@ -1,6 +1,6 @@
 /**
- * A client that says exactly what a test tells it to: one connection, our codecs, no retries and no
- * opinions. Works against Conclave and etcd alike.
+ * A gRPC client that sends exactly what a test specifies, on one connection and without retries. It
+ * works with both Conclave and etcd.
  */
 import {
   Client,
@@ -38,15 +38,15 @@ import {
 const DEADLINE_MS = 10_000;
 
 export interface RawClientOptions {
-  /** Deadline of each unary call, ms. */
+  /** Deadline of each unary call. */
   readonly deadlineMs?: number;
-  /** Largest answer that is taken; every one if not given. */
+  /** Maximum response size. Unlimited by default. */
   readonly answerBytesMax?: number;
-  /** PEM: whom to believe, and what to show; plain text if not given. */
+  /** The CA and client certificate in PEM format. The default is plaintext. */
   readonly tls?: { readonly ca: Buffer; readonly cert?: Buffer; readonly key?: Buffer };
 }
 
-/** What a call ended with, other than an answer. */
+/** A call that ended with an error status. */
 export class RawCallError extends Error {
   override readonly name = 'RawCallError';
   readonly code: number;
@@ -59,18 +59,18 @@ export class RawCallError extends Error {
   }
 }
 
-/** What a call came to, in bytes. */
+/** The encoded response of a call, or its error status. */
 export type RawAnswer =
   | { readonly ok: true; readonly body: Uint8Array }
   | { readonly ok: false; readonly code: number; readonly text: string };
 
 export interface WatchEvents {
   response(response: WatchResponse): void;
-  /** Once, however the stream ends: null after a clean end. Nothing follows. */
+  /** Called once, as the last callback. The error is null if the stream ended normally. */
   end(error: RawCallError | null): void;
 }
 
-/** One Watch stream; any number of watches may be created on it. */
+/** One Watch stream, which can carry any number of watches. */
 export class RawWatch {
   readonly #stream: ClientDuplexStream<WatchRequest, WatchResponse>;
   #ended = false;
@@ -108,7 +108,7 @@ export class RawWatch {
     if (!this.#ended) this.#stream.write(request);
   }
 
-  /** Ends the stream; `end` is not called any more. */
+  /** Cancels the stream without calling `end`. */
   close(): void {
     this.#ended = true;
     this.#stream.on('error', () => undefined);
@@ -121,7 +121,7 @@ export class RawClient {
   readonly #client: Client;
   readonly #deadlineMs: number;
 
-  /** `endpoint` is `host:port` or an http URL. Connects when first used. */
+  /** `endpoint` is `host:port` or an HTTP URL. The client connects on first use. */
   constructor(endpoint: string, options: RawClientOptions = {}) {
     this.endpoint = endpoint.replace(/^https?:\/\//, '');
     this.#deadlineMs = options.deadlineMs ?? DEADLINE_MS;
@@ -160,7 +160,7 @@ export class RawClient {
     return this.call(KvService.compact, fields);
   }
 
-  /** Revision 0: the newest. */
+  /** Revision 0 means the latest. */
   hashKv(revision = 0): Promise<HashKVResponse> {
     return this.call(MaintenanceService.hashKV, { revision });
   }
@@ -169,7 +169,7 @@ export class RawClient {
     return this.call(MaintenanceService.status, {});
   }
 
-  /** Id 0: the server chooses. TTL in seconds. */
+  /** With ID 0 the server chooses the ID. The TTL is in seconds. */
   leaseGrant(id: bigint, ttl: number): Promise<LeaseGrantResponse> {
     return this.call(LeaseService.leaseGrant, { ID: id, TTL: ttl });
   }
@@ -189,7 +189,7 @@ export class RawClient {
     return new RawWatch(stream, events);
   }
 
-  /** Any unary method; rejects with RawCallError. */
+  /** Calls a unary method. Rejects with RawCallError. */
   call<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     fields: Partial<Request>,
@@ -212,7 +212,7 @@ export class RawClient {
     });
   }
 
-  /** Any method that answers with a stream; throws RawCallError where the stream breaks off. */
+  /** Calls a server-streaming method. Throws RawCallError if the stream fails. */
   async *stream<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     fields: Partial<Request>,
@@ -232,7 +232,7 @@ export class RawClient {
     }
   }
 
-  /** A unary call with a body that no codec would make; answers the bytes of the response. */
+  /** Calls a unary method with an arbitrary body, and returns the encoded response. */
   callBytes(
     path: string,
     body: Uint8Array,
@@ -254,7 +254,7 @@ export class RawClient {
     });
   }
 
-  /** The same where a refusal is an answer, too. */
+  /** Like `callBytes`, but returns an error status instead of rejecting. */
   async ask(
     path: string,
     request: Uint8Array,
@@ -268,7 +268,7 @@ export class RawClient {
     }
   }
 
-  /** A bidirectional stream of raw messages; the caller listens and ends it. */
+  /** Opens a bidirectional stream of encoded messages. The caller must read and close it. */
   streamBytes(path: string): ClientDuplexStream<Uint8Array, Uint8Array> {
     return this.#client.makeBidiStreamRequest(
       path,

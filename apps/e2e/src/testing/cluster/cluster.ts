@@ -18,38 +18,38 @@ import { ProxyMesh } from '../chaos/tcp-proxy.js';
 
 export interface MemberSlot extends Served {
   readonly dataDir: string;
-  /** What the others are told. */
+  /** The advertised peer URL. */
   readonly peerUrl: string;
-  /** Where it listens for them, if that is a proxy's. */
+  /** The URL on which the member listens if `peerUrl` belongs to a proxy. */
   readonly listenPeerUrl?: string;
-  /** `host:port` of its failpoints, if its build has them. */
+  /** `host:port` of the failpoint API, if the build has one. */
   readonly failpoints: string;
   process: TestProcess;
-  /** What its next start runs. */
+  /** The build to run at the next start. */
   build: MemberBuild;
-  /** More flags for each of its starts. */
+  /** Extra flags for every start. */
   flags: readonly string[];
 }
 
 export interface GatewaySlot extends Served {
   process: TestProcess;
-  /** What its next start runs. */
+  /** The build to run at the next start. */
   build: GatewayBuild;
 }
 
 export interface ClusterOptions {
   readonly members: number;
   readonly gateways?: number;
-  /** Default: the present one. */
+  /** Defaults to the current build. */
   readonly build?: MemberBuild;
   readonly gatewayBuild?: GatewayBuild;
-  /** More flags for every member. */
+  /** Extra flags for every member. */
   readonly flags?: readonly string[];
-  /** More variables for every process. */
+  /** Extra environment variables for every process. */
   readonly env?: Record<string, string>;
-  /** Each peer URL is that of a proxy of `mesh`, which takes its chances from here. */
+  /** If set, peer traffic passes through `mesh`, which uses this source of randomness. */
   readonly proxied?: Random;
-  /** Where the first member keeps its data, if not below the cluster's own directory. */
+  /** Overrides the data directory of the first member. */
   readonly firstDataDir?: string;
   /** Runs before the first member starts, once names, directories and URLs are known. */
   readonly before?: (cluster: TestCluster) => Promise<void>;
@@ -61,15 +61,15 @@ const STATUS_MS = 2_000;
 
 const urlAt = (port: number | undefined): string => `http://127.0.0.1:${port}`;
 
-/** Members and gateways as real processes on free ports, with data in a directory of its own. */
+/** Runs members and gateways as processes on free ports, with data in a temporary directory. */
 export class TestCluster {
   readonly directory = mkdtempSync(join(tmpdir(), 'conclave-e2e-'));
   readonly members: MemberSlot[] = [];
   readonly gateways: GatewaySlot[] = [];
-  /** What can be cut and slowed, if the cluster is `proxied`. */
+  /** Controls the peer traffic of a `proxied` cluster. */
   readonly mesh: ProxyMesh;
   readonly #options: ClusterOptions;
-  /** Of members, also of those that are none any more. */
+  /** All member processes ever started, including those of removed members. */
   readonly #started: TestProcess[] = [];
 
   private constructor(options: ClusterOptions) {
@@ -122,24 +122,24 @@ export class TestCluster {
     return from.map((p) => p.clientUrl.replace('http://', '')).join(',');
   }
 
-  /** Room for one more member, which nobody knows of yet. */
+  /** Allocates ports and a directory for a member, without adding it to `members`. */
   async reserve(name: string): Promise<MemberSlot> {
     return this.#slot(name, await freePorts(PORTS_OF_MEMBER));
   }
 
-  /** One more member: known here from now on, to be added and started by the test. */
+  /** Appends a slot to `members`. The test must add the member to the cluster and start it. */
   async newMember(name: string): Promise<MemberSlot> {
     const slot = await this.reserve(name);
     this.members.push(slot);
     return slot;
   }
 
-  /** It is no member any more; its process is the test's business. */
+  /** Removes a slot from `members`. The test must stop its process. */
   forget(member: MemberSlot): void {
     this.members.splice(this.members.indexOf(member), 1);
   }
 
-  /** `flags` and `env`: more of them, for this start. */
+  /** `flags` and `env` apply only to this start. */
   startMember(
     member: MemberSlot,
     flags: readonly string[] = [],
@@ -168,12 +168,12 @@ export class TestCluster {
     gateway.process = startApp(gateway.build, args, this.#options.env);
   }
 
-  /** Waits until every process answers `/health` with 200. */
+  /** Waits until `/health` returns 200 on every process. */
   ready(timeoutMs = 60_000): Promise<void> {
     return healthy([...this.members, ...this.gateways], timeoutMs);
   }
 
-  /** The member that says it leads, in the highest term; null if none answers so in time. */
+  /** Returns the member that reports itself as leader in the highest term, or null if none does. */
   async leader(deadlineMs = STATUS_MS): Promise<MemberSlot | null> {
     const asked = await Promise.all(
       this.members.map(async (member) => {
@@ -188,7 +188,7 @@ export class TestCluster {
     return best.term < 0 ? null : best.member;
   }
 
-  /** Stock etcdctl against this cluster. */
+  /** Runs etcdctl against this cluster. */
   etcdctl(args: readonly string[], input = ''): Promise<Ran> {
     return etcdctl(this.endpoints, args, input);
   }
@@ -201,7 +201,7 @@ export class TestCluster {
   }
 }
 
-/** The flags that say who and where a member is; etcd has the same. */
+/** Returns the flags for a member's name, directory and URLs. etcd accepts the same flags. */
 export function placeFlags(
   member: Omit<MemberSlot, 'process' | 'build' | 'flags' | 'failpoints'>,
 ): string[] {
@@ -213,7 +213,7 @@ export function placeFlags(
   ];
 }
 
-/** Debian's etcdctl, API 3. */
+/** Runs the etcdctl on PATH with API version 3. */
 export function etcdctl(endpoints: string, args: readonly string[], input = ''): Promise<Ran> {
   const env = { ETCDCTL_API: '3' };
   return run('etcdctl', ['--endpoints', endpoints, ...args], { input, env });

@@ -1,11 +1,13 @@
-/** A cluster of three, one of which holds other data than the rest, as a fault of the program would leave it. */
+/** A three-member cluster in which one member's data has diverged. */
 import { join } from 'node:path';
 import { type DiskFailure, type EngineRow, encodeUtf8 } from '@conclave/base';
 import { RocksEngine } from '@conclave/storage';
 import { type MemberSlot, TestCluster, etcdctl } from './cluster.js';
 import { RawClient } from '../clients/raw-client.js';
 
-/** Rows carry checksums, so a flipped bit ends the member; this is what a fault of the program would leave. */
+/**
+ * Changes a value through the engine, as a bug would. A flipped bit would fail a checksum instead.
+ */
 async function damage(member: MemberSlot): Promise<void> {
   const engine = await RocksEngine.open(join(member.dataDir, 'member', 'state-1'));
   const rows = await new Promise<readonly EngineRow[]>((resolve, reject) =>
@@ -30,7 +32,7 @@ async function damage(member: MemberSlot): Promise<void> {
   await ended((done) => engine.close(done));
 }
 
-/** Three members that hold `k`, the last of which was damaged while it was stopped, and is still. */
+/** Starts three members that store `k`. The last member is corrupted, and is left stopped. */
 export async function damagedCluster(
   flags: readonly string[] = [],
 ): Promise<[TestCluster, MemberSlot, RawClient]> {

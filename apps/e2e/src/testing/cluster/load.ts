@@ -1,6 +1,6 @@
 /**
- * Load that can be judged: writers whose every acknowledged write must be there exactly once, counters
- * that must end at the number of acknowledged increments, and watchers that must see every revision.
+ * Verifiable workloads. Each acknowledged write must be applied exactly once, counters must equal
+ * the number of acknowledged increments, and watchers must receive every revision.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
@@ -29,12 +29,12 @@ abstract class JudgedLoad extends SteadyClient {
   }
 }
 
-/** Writes keys of its own, each once, one after the other. */
+/** Writes a sequence of unique keys. */
 export class Writer extends JudgedLoad {
   readonly prefix: string;
-  /** Key to revision, of every acknowledged write. */
+  /** The revision of every acknowledged write, by key. */
   readonly acknowledged = new Map<string, number>();
-  /** Start and end (ms) of the acknowledged writes since they were last looked at. */
+  /** Start and end times of the writes acknowledged since the test last cleared this list. */
   recent: { readonly startMs: number; readonly endMs: number }[] = [];
   protected what = '';
   #sequence = 0;
@@ -54,11 +54,11 @@ export class Writer extends JudgedLoad {
   }
 }
 
-/** Raises one counter by compare-and-set; several may raise the same one. */
+/** Increments a counter by compare-and-swap. Several instances can share a counter. */
 export class Incrementer extends JudgedLoad {
   readonly key: string;
   acknowledged = 0;
-  /** Outcomes nobody knows: each may have raised the counter once. */
+  /** Transactions with an unknown outcome. Each may have incremented the counter once. */
   unknown = 0;
   protected readonly what: string;
 
@@ -82,8 +82,8 @@ export class Incrementer extends JudgedLoad {
 }
 
 /**
- * Watches the whole store from a revision on and judges as it goes: every revision once, in order, whole.
- * When a stream ends it goes on behind the last one received, as a client would.
+ * Watches all keys and checks that every revision arrives once, in order, and in one response. If
+ * the stream ends, the watch resumes after the last received revision.
  */
 export class FullWatcher {
   readonly endpoint: string;
@@ -96,7 +96,7 @@ export class FullWatcher {
   #watch: RawWatch | null = null;
   #closed = false;
 
-  /** Watches what comes behind `revision`. */
+  /** Watches from the revision after `revision`. */
   constructor(endpoint: string, revision = 1) {
     this.endpoint = endpoint;
     this.revision = revision;
@@ -139,7 +139,7 @@ export class FullWatcher {
   }
 }
 
-/** What is wrong with the acknowledged writes of a writer as the store shows them now. */
+/** Describes each acknowledged write that is missing, duplicated or different in the store. */
 export async function missingWrites(client: RawClient, writer: Writer): Promise<string[]> {
   const acknowledged = [...writer.acknowledged];
   const answer = await client.range({
@@ -159,13 +159,13 @@ export async function missingWrites(client: RawClient, writer: Writer): Promise<
   return faults;
 }
 
-/** The value of a counter; 0 if it was never raised. */
+/** Returns the value of a counter, or 0 if it does not exist. */
 export async function counterValue(client: RawClient, key: string): Promise<number> {
   const kv = (await client.range({ key: encodeUtf8(key) })).kvs[0];
   return kv === undefined ? 0 : Number(decodeUtf8(kv.value));
 }
 
-/** HashKV of each client at one revision; waits for those that are behind. */
+/** Returns each member's HashKV at `revision`, waiting for members that lag. */
 export async function hashesAt(
   clients: readonly RawClient[],
   revision: number,
@@ -186,7 +186,7 @@ export async function hashesAt(
   );
 }
 
-/** The value below which `share` of the sorted numbers lie. */
+/** Returns the quantile `share` (0 to 1), or 0 for an empty list. */
 export function percentile(numbers: readonly number[], share: number): number {
   const sorted = [...numbers].sort((a, b) => a - b);
   if (sorted.length === 0) return 0;

@@ -1,4 +1,4 @@
-/** What tests of membership do: conclavectl, ids by name, members that join, and the load that judges. */
+/** Helpers for tests that change the membership. */
 import { type MemberSlot, type TestCluster, etcdctl } from './cluster.js';
 import { Writer, hashesAt, missingWrites } from './load.js';
 import { type Ran, bundle, healthy, run, until } from '../process.js';
@@ -12,7 +12,7 @@ export function conclavectl(
   timeoutMs = 40_000,
 ): Promise<Ran> {
   const all = [bundle('cli'), '--endpoints', endpoints, ...args];
-  // The command comes first, flags may stand anywhere behind it.
+  // The subcommand comes first, followed by the flags.
   const [file = '', flag = '', list = '', ...rest] = all;
   const [command = '', ...more] = rest;
   return run(process.execPath, [file, command, ...more, flag, list], { timeoutMs });
@@ -22,7 +22,7 @@ export function address(member: Pick<MemberSlot, 'clientUrl'>): string {
   return member.clientUrl.replace('http://', '');
 }
 
-/** Member ids as etcdctl shows them, by name; unstarted ones by peer URL. */
+/** Returns the member IDs in etcdctl's format, keyed by name, or by peer URL if not started. */
 export async function memberIds(at: string): Promise<Map<string, string>> {
   const ran = await conclavectl(at, ['member', 'list']);
   if (ran.code !== 0) throw new Error(ran.stderr);
@@ -35,7 +35,9 @@ export async function memberIds(at: string): Promise<Map<string, string>> {
   );
 }
 
-/** Stops the writers and judges: every acknowledged write is there once, all members hash alike. */
+/**
+ * Stops the writers, and checks that each acknowledged write was applied once and all hashes match.
+ */
 export async function judge(cluster: TestCluster, writers: readonly Writer[]): Promise<number> {
   await Promise.all(writers.map((writer) => writer.stop()));
   const clients = cluster.members.map((m) => new RawClient(m.clientUrl));
@@ -53,7 +55,7 @@ export async function judge(cluster: TestCluster, writers: readonly Writer[]): P
   return acknowledged;
 }
 
-/** Adds by conclavectl, starts, waits for the promotion. */
+/** Adds a member with conclavectl, starts it, and waits for its promotion. */
 export async function grow(
   cluster: TestCluster,
   name: string,
@@ -71,14 +73,16 @@ export async function grow(
   return slot;
 }
 
-/** The member that leads, once there is one. */
+/** Waits for a leader and returns it. */
 export async function leaderOf(cluster: TestCluster): Promise<MemberSlot> {
   let leader: MemberSlot | null = null;
   await until('a leader', async () => (leader = await cluster.leader()) !== null);
   return leader as unknown as MemberSlot;
 }
 
-/** Stock etcdctl; again while links are younger than five seconds. */
+/**
+ * Runs etcdctl, and retries on "unhealthy cluster", which lasts five seconds after peers connect.
+ */
 export async function changed(
   at: Pick<MemberSlot, 'clientUrl'>,
   args: readonly string[],
@@ -92,7 +96,7 @@ export async function changed(
   return ran;
 }
 
-/** Waits until the member's process has ended because it was removed, and says so. */
+/** Waits until a removed member logs its removal and exits with code 0. */
 export async function removed(member: MemberSlot): Promise<void> {
   await until(`${member.name} ended`, () => member.process.exit !== null);
   const { exit, output } = member.process;

@@ -1,4 +1,4 @@
-/** A client that makes one request after the other until it is stopped, whatever becomes of them. */
+/** A client that sends requests in a loop, regardless of failures, until it is stopped. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { encodeUtf8 } from '@conclave/base';
 import {
@@ -11,7 +11,7 @@ import {
 } from '@conclave/wire';
 import { RawClient, type RawClientOptions } from '../clients/raw-client.js';
 
-/** After a failed call: its gateway may be dead, and refusals come fast. */
+/** Avoids a busy loop while the endpoint refuses connections. */
 const FAILED_PAUSE_MS = 50;
 
 export abstract class SteadyClient {
@@ -27,10 +27,10 @@ export abstract class SteadyClient {
     this.#pauseMs = pauseMs;
   }
 
-  /** One request, or some that belong together. */
+  /** Runs one iteration of the workload. */
   protected abstract once(): Promise<void>;
 
-  /** What to keep of a failure: nothing, unless a load says otherwise. */
+  /** Called when an iteration fails. */
   protected failed(_error: unknown, _tookMs: number): void {}
 
   start(): this {
@@ -71,7 +71,7 @@ export function rangeOp(key: string): RequestOp {
   return { request: { $case: 'requestRange', requestRange } };
 }
 
-/** True while nobody has written the key since this revision; 0: while it is not there. */
+/** Compares a key's modification revision. Revision 0 means that the key does not exist. */
 export function isOfRevision(key: string, modRevision: number): Compare {
   return {
     result: CompareResult.EQUAL,

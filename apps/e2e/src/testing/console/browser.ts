@@ -1,7 +1,4 @@
-/**
- * A real browser (Debian's `chromium`), driven by its own protocol over a pipe: one page, scripts evaluated in it,
- * and all that it complained of.
- */
+/** Drives one page of headless Chromium through the DevTools protocol, and collects its errors. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +6,7 @@ import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { until } from '../process.js';
 
-/** Without these it looks for its maker's hosts at every start. */
+/** These flags also prevent background network requests at start-up. */
 const FLAGS = [
   ...['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run'],
   ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
@@ -45,7 +42,7 @@ interface Evaluated {
 }
 
 export class Browser {
-  /** Uncaught errors, console errors, and what the page's own policy forbade. */
+  /** Uncaught exceptions, console errors and Content Security Policy violations. */
   readonly complaints: string[] = [];
   readonly #profile = mkdtempSync(join(tmpdir(), 'conclave-browser-'));
   readonly #process: ChildProcess;
@@ -64,7 +61,7 @@ export class Browser {
     (this.#process.stdio[3] as Writable).on('error', () => undefined);
   }
 
-  /** `url` null: an empty page, for what has to be said before the first one. */
+  /** If `url` is null, the page stays blank so that the caller can configure it first. */
   static async open(url: string | null): Promise<Browser> {
     const browser = new Browser();
     const { targetId } = await browser.#ask('Target.createTarget', { url: 'about:blank' });
@@ -81,7 +78,7 @@ export class Browser {
     await until(`${url} is loaded`, () => this.evaluate<boolean>(loaded), START_MS);
   }
 
-  /** The value of an expression in the page. */
+  /** Evaluates an expression in the page. */
   async evaluate<T>(expression: string): Promise<T> {
     const asked = { expression, returnByValue: true, awaitPromise: true };
     const done = (await this.#ask('Runtime.evaluate', asked)) as unknown as Evaluated;
@@ -89,7 +86,7 @@ export class Browser {
     return done.result.value as T;
   }
 
-  /** How the page is seen: `width` in pixels, and whether the system's colours are dark. */
+  /** Sets the viewport width in pixels and the preferred color scheme. */
   async setView({
     width,
     isDark,
@@ -104,13 +101,13 @@ export class Browser {
     await this.#ask('Emulation.setEmulatedMedia', { features });
   }
 
-  /** A picture of what is seen, as PNG. */
+  /** Takes a PNG screenshot. */
   async picture(): Promise<Buffer> {
     const { data } = await this.#ask('Page.captureScreenshot', { format: 'png' });
     return Buffer.from(data as string, 'base64');
   }
 
-  /** Types into whatever has the focus. */
+  /** Types into the focused element. */
   async type(text: string): Promise<void> {
     await this.#ask('Input.insertText', { text });
   }
@@ -124,7 +121,7 @@ export class Browser {
     await this.#ask('Input.dispatchKeyEvent', { type: 'keyUp', ...event });
   }
 
-  /** Any command of its protocol, of the page. */
+  /** Sends a DevTools protocol command to the page. */
   command(method: string, params: object = {}): Promise<Record<string, unknown>> {
     return this.#ask(method, params);
   }

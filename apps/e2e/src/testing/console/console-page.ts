@@ -1,6 +1,6 @@
 /**
- * The console in a real browser, used as a person would: things are found by the words on them. Whatever the page
- * complained of fails the test that closes it.
+ * Drives the console in a browser, and finds elements by their visible text. `close` fails if the
+ * page reported an error.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -8,8 +8,8 @@ import { Browser } from './browser.js';
 import { until } from '../process.js';
 
 /**
- * For the page: what can be used and has this name, by its words, label or title; `Copy …`: a name that begins so.
- * Nothing else will do, for what is meant may come a moment later than its neighbour.
+ * Runs in the page. Finds the visible control whose text, label or title equals the name; a name
+ * such as `Copy …` matches a prefix. Looser matching could select a neighbor that renders earlier.
  */
 const NAMED = String.raw`(name) => {
   const all = 'button, a, summary, input, select, textarea, [role], [tabindex], th, label';
@@ -40,7 +40,7 @@ export class ConsolePage {
     this.#url = url;
   }
 
-  /** `url` of a member or gateway; `at`: where in the console, such as `keys?at=app/`. */
+  /** `url` is that of a member or gateway. `at` is a console route, such as `keys?at=app/`. */
   static async open(url: string, at = 'overview'): Promise<ConsolePage> {
     const browser = await Browser.open(null);
     await browser.command('Security.setIgnoreCertificateErrors', { ignore: true });
@@ -63,12 +63,12 @@ export class ConsolePage {
     );
   }
 
-  /** All that can be read. */
+  /** Returns the visible text of the page. */
   text(): Promise<string> {
     return this.browser.evaluate('document.body.innerText');
   }
 
-  /** Waits until the page says so; a text, or a pattern. */
+  /** Waits until the page contains the text or matches the pattern. */
   async says(what: string | RegExp): Promise<void> {
     const isThere = (text: string): boolean => {
       return typeof what === 'string' ? text.includes(what) : what.test(text);
@@ -81,7 +81,7 @@ export class ConsolePage {
     );
   }
 
-  /** Clicks what has this name, once it is there and may be clicked. */
+  /** Waits until the named control is enabled, and clicks it. */
   async click(name: string): Promise<void> {
     const found = `(${NAMED})(${JSON.stringify(name)})`;
     await until(`there is ${name}`, () => {
@@ -90,7 +90,7 @@ export class ConsolePage {
     await this.browser.evaluate(`${found}.click()`);
   }
 
-  /** Types into the field of this name, in the place of what is in it. */
+  /** Replaces the content of the named field. */
   async fill(name: string, text: string): Promise<void> {
     const found = `(${NAMED})(${JSON.stringify(name)})`;
     await until(`there is ${name}`, () => this.browser.evaluate(`!!${found}`));
@@ -104,7 +104,7 @@ export class ConsolePage {
     else await this.browser.type(text);
   }
 
-  /** What keeps people from using the page as it is now, if it is serious. */
+  /** Returns the serious and critical accessibility violations of the page. */
   async violations(): Promise<Violation[]> {
     const source = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
     await this.browser.evaluate(`globalThis.axe === undefined && void (() => { ${source} })()`);
@@ -115,11 +115,11 @@ export class ConsolePage {
     return found.filter(({ impact }) => impact === 'serious' || impact === 'critical');
   }
 
-  /** Runs `look` with light and dark colours, and at the width of a phone. */
+  /** Runs the callback in the light theme, in the dark theme, and at the width of a phone. */
   async inEachView(look: (view: string) => Promise<void>): Promise<void> {
     for (const [name, view] of VIEWS) {
       await this.browser.setView(view);
-      // Two frames later it is drawn anew.
+      // Wait two frames for the page to render again.
       await this.browser.evaluate(
         'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))',
       );
@@ -128,7 +128,7 @@ export class ConsolePage {
     await this.browser.setView(VIEWS[0][1]);
   }
 
-  /** Into `CONCLAVE_PICTURES`, if that names a folder: each view in a file of its own. */
+  /** Saves a screenshot of each view if `CONCLAVE_PICTURES` names a directory. */
   async pictures(name: string): Promise<void> {
     const folder = process.env['CONCLAVE_PICTURES'];
     if (folder === undefined) return;

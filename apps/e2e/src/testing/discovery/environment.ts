@@ -1,4 +1,4 @@
-/** Discovery services and members that bootstrap through them, as real processes on free ports. */
+/** Runs discovery services, and members that bootstrap through them, as processes on free ports. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -13,7 +13,7 @@ export interface HttpAnswer {
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
 }
 
-/** One HTTP request to its end; status 0 if nobody answers or the connection is lost. */
+/** Sends one HTTP request. The status is 0 if the connection fails. */
 export function http(
   method: string,
   url: string,
@@ -45,12 +45,14 @@ export interface Joiner extends Served {
 
 export type MemberKind = 'etcd' | 'conclave';
 
-/** A directory, everything started in it, and one end for all. */
+/** Owns a temporary directory and the processes of one test. */
 export class DiscoveryWorld {
   readonly directory = mkdtempSync(join(tmpdir(), 'conclave-discovery-'));
   readonly #started: TestProcess[] = [];
 
-  /** A service on `port`, with its registry in `name` unless flags name a backend. */
+  /**
+   * Starts a service on `port`. Its data is in the folder `name` unless the flags select a backend.
+   */
   async startDiscovery(
     port: number,
     flags: readonly string[] = [],
@@ -65,7 +67,7 @@ export class DiscoveryWorld {
     return service;
   }
 
-  /** A member that is to find the others by `flags`. */
+  /** Starts a member with the given discovery flags. */
   async startMember(kind: MemberKind, name: string, flags: readonly string[]): Promise<Joiner> {
     const [clientPort, peerPort] = await freePorts(2);
     const clientUrl = `http://127.0.0.1:${clientPort}`;
@@ -92,7 +94,7 @@ export class DiscoveryWorld {
     this.#started.push(joiner.process);
   }
 
-  /** Something else that ends with this world. */
+  /** Registers a process to be stopped by `stop`. */
   keep(started: TestProcess): void {
     this.#started.push(started);
   }

@@ -1,6 +1,6 @@
 /**
- * A DNS server over UDP that knows SRV records and nothing else (RFC 1035 section 4, RFC 2782), and the
- * script that points a process' resolvers at it.
+ * A UDP DNS server that serves only SRV records (RFC 1035 section 4, RFC 2782), and a preload
+ * script that makes a process use it.
  */
 import { type Socket, createSocket } from 'node:dgram';
 import { writeFileSync } from 'node:fs';
@@ -23,7 +23,7 @@ export class SrvDns {
   readonly #records: ReadonlyMap<string, readonly SrvRow[]>;
   readonly asked = new Set<string>();
 
-  /** `records`: by full name, without the dot at the end. */
+  /** `records` is keyed by full name, without the trailing dot. */
   private constructor(records: ReadonlyMap<string, readonly SrvRow[]>) {
     this.#records = records;
     this.#socket.on('message', (question, from) => {
@@ -37,7 +37,7 @@ export class SrvDns {
     return dns;
   }
 
-  /** `NODE_OPTIONS` for a process that is to ask here. */
+  /** Returns the `NODE_OPTIONS` that make a process query this server. */
   nodeOptions(directory: string): string {
     const file = join(directory, 'use-own-dns.cjs');
     const server = JSON.stringify([`127.0.0.1:${this.#socket.address().port}`]);
@@ -63,7 +63,7 @@ dns.Resolver = class extends dns.Resolver {
       labels.push(question.toString('latin1', at + 1, at + 1 + length));
       at += 1 + length;
     }
-    // The name's end, type, class.
+    // Include the name's terminator, the type and the class.
     const asked = question.subarray(HEADER_BYTES, at + 5);
     const name = labels.join('.').toLowerCase();
     this.asked.add(name);
@@ -88,7 +88,7 @@ function answerRow({ target, port }: SrvRow): Buffer {
     name[at] = label.length;
     at += 1 + label.length;
   }
-  // A pointer to the question's name; then type, class, time to live, length, priority, weight, port.
+  // A pointer to the queried name, then type, class, TTL, length, priority, weight and port.
   const head = Buffer.alloc(18);
   head.writeUInt16BE(0xc000 | HEADER_BYTES, 0);
   head.writeUInt16BE(TYPE_SRV, 2);

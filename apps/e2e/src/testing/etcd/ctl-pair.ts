@@ -1,6 +1,6 @@
 /**
- * etcdctl and conclavectl, each with a store of its own of the same kind: the same lines in the
- * same order must have the same outputs and exit codes. The etcdctl is the one in PATH.
+ * Runs the etcdctl on PATH and conclavectl against separate servers of the same kind. The same
+ * commands must produce the same output and exit codes.
  */
 import { execFileSync } from 'node:child_process';
 import { TestCluster } from '../cluster/cluster.js';
@@ -14,7 +14,7 @@ interface Store {
   stop(): Promise<void>;
 }
 
-/** `4` of 3.4.23. */
+/** Returns the minor version, such as 4 for 3.4.23. */
 export function etcdctlMinor(): number {
   const text = execFileSync('etcdctl', ['version'], { encoding: 'utf8' });
   return Number(/version: 3\.(\d+)/.exec(text)?.[1]);
@@ -26,7 +26,7 @@ async function startStore(kind: StoreKind): Promise<Store> {
   return { endpoint: cluster.endpoints, stop: () => cluster.stop() };
 }
 
-/** What differs between any two stores: ids, terms, addresses, and what is left of a lease. */
+/** Masks the values that differ between clusters: IDs, terms, addresses and remaining TTLs. */
 export function masked(text: string): string {
   return text
     .replace(/127\.0\.0\.1:\d+/g, 'HOST')
@@ -37,7 +37,7 @@ export function masked(text: string): string {
     .replace(/"(ttl|TTL)"( ?: ?)\d+/g, '"$1"$2N');
 }
 
-/** What etcdctl 3.7 has changed: docs/reference/differences-from-etcd.md tells whom we follow. */
+/** Normalizes output that changed in etcdctl 3.7. See docs/reference/differences-from-etcd.md. */
 export function inOneVersion(text: string): string {
   return text
     .replace(/"response_(put|range|delete_range|txn)":/g, (_all, name: string) => {
@@ -50,7 +50,7 @@ export function inOneVersion(text: string): string {
     .replace(/Delete with '(.*)' first/, 'Delete with $1 first');
 }
 
-/** Of standard error what scripts read: no log, not how a verb is used, and nothing twice. */
+/** Keeps the distinct error and warning lines of stderr, without logs and usage text. */
 export function told(text: string): string {
   const lines = text
     .split('\n')
@@ -58,10 +58,10 @@ export function told(text: string): string {
   return masked([...new Set(lines)].join('\n'));
 }
 
-/** How a verb is used, which etcdctl 3.4 tells on standard output where a flag is wrong. */
+/** The usage text, which etcdctl 3.4 prints to stdout after an invalid flag. */
 const USAGE = /^NAME:\n[\s\S]*/;
 
-/** What can be compared. */
+/** Normalizes a result for comparison. */
 export function shown({ code, stdout, stderr }: Ran): Ran {
   return {
     code,
@@ -70,7 +70,7 @@ export function shown({ code, stdout, stderr }: Ran): Ran {
   };
 }
 
-/** The same for both, or by the side: 0 is etcdctl. */
+/** The arguments for both programs, or a function of the side: 0 is etcdctl, 1 is conclavectl. */
 export type ArgsOf = readonly string[] | ((side: 0 | 1) => readonly string[]);
 
 interface CtlCall {
@@ -96,12 +96,12 @@ export class CtlPair {
     await Promise.all([this.#theirs.stop(), this.#own.stop()]);
   }
 
-  /** Of etcdctl, then ours. */
+  /** The endpoints of etcdctl and conclavectl, in that order. */
   get endpoints(): readonly [string, string] {
     return [this.#theirs.endpoint, this.#own.endpoint];
   }
 
-  /** Etcdctl's, then ours. */
+  /** Runs both programs, and returns etcdctl's result first. */
   both(args: ArgsOf, input = '', env: Record<string, string> = {}): Promise<[Ran, Ran]> {
     const [theirs, own] = this.#calls(args, env);
     return Promise.all([
@@ -110,7 +110,7 @@ export class CtlPair {
     ]);
   }
 
-  /** Both, as processes that go on. */
+  /** Starts both programs without waiting for them to exit. */
   started(args: ArgsOf, env: Record<string, string> = {}): [TestProcess, TestProcess] {
     const [theirs, own] = this.#calls(args, env);
     return [
@@ -119,7 +119,7 @@ export class CtlPair {
     ];
   }
 
-  /** As `started`, but each at the other's store. */
+  /** Starts each program against the other's server. */
   crossed(args: readonly string[]): [TestProcess, TestProcess] {
     const [theirs, own] = this.#calls(args, {});
     return [

@@ -1,7 +1,6 @@
 /**
- * Three worlds that are asked the same, one question after the other: a member of ours directly, a
- * gateway of ours before another member, and Debian's etcd. Each has a history of its own, so that what
- * is left in the three stores must hash alike when all answers were alike.
+ * Three targets that receive the same requests: a member, a gateway in front of another member, and
+ * the etcd on PATH. Each has its own store, so equal responses must lead to equal hashes.
  */
 import { readFileSync } from 'node:fs';
 import { encodeUtf8 } from '@conclave/base';
@@ -12,18 +11,18 @@ import { until } from '../process.js';
 
 export interface World {
   readonly name: 'member' | 'gateway' | 'etcd';
-  /** Asked through the front door of this world. */
+  /** Connected to the target's client endpoint. */
   readonly client: RawClient;
-  /** The store itself: of the member behind the gateway, too. */
+  /** Connected directly to the member, even if the target is a gateway. */
   readonly store: RawClient;
   readonly pids: readonly number[];
-  /** What the processes of this world have said, for a failure's sake. */
+  /** Returns the output of the target's processes, for failure messages. */
   output(): string;
-  /** True while all its processes live. */
+  /** Reports whether all processes of the target are running. */
   alive(): boolean;
 }
 
-/** What a question came to: an answer without ids and terms, or code and text. */
+/** A response without IDs and terms, or an error code and message. */
 export type Outcome =
   | { readonly ok: unknown }
   | { readonly code: number; readonly text: string | RegExp };
@@ -51,7 +50,7 @@ export class Worlds {
     const started = await Promise.allSettled(starting);
     const failed = started.find((one) => one.status === 'rejected');
     if (failed !== undefined) {
-      // What stands must not outlive the test.
+      // Stop the targets that did start.
       for (const one of started) if (one.status === 'fulfilled') await one.value.stop();
       throw failed.reason;
     }
@@ -78,7 +77,7 @@ export class Worlds {
     return made;
   }
 
-  /** Fails unless every process lives and serves a write of somebody else. */
+  /** Fails unless every target is running and accepts a write from a new client. */
   async stillWell(key: string): Promise<void> {
     for (const world of this.all) {
       if (!world.alive()) throw new Error(`${world.name} ended: ${world.output().slice(-2_000)}`);
@@ -91,13 +90,13 @@ export class Worlds {
     }
   }
 
-  /** HashKV of each store at its newest revision; they are one if the histories were. */
+  /** Returns the latest revision and HashKV of each store. */
   async hashes(): Promise<string[]> {
     const answers = await Promise.all(this.all.map((world) => world.store.hashKv()));
     return answers.map((a) => `${a.header?.revision}:${a.hash >>> 0}`);
   }
 
-  /** Waits until no world of ours holds more than `extraBytes` above what it held at the start. */
+  /** Waits until each Conclave target uses less than `extraBytes` more memory than at the start. */
   async memoryBack(extraBytes: number, timeoutMs = 15_000): Promise<void> {
     for (const world of this.ours) {
       const bound = (this.#bases.get(world) ?? 0) + extraBytes;
@@ -134,7 +133,7 @@ function ourWorld(name: 'member' | 'gateway', cluster: TestCluster): World {
   };
 }
 
-/** Of all processes of a world together. */
+/** Returns the total resident memory of a target's processes. */
 export function residentBytes(world: World): number {
   return world.pids.reduce((sum, pid) => sum + residentOf(pid), 0);
 }
@@ -144,7 +143,7 @@ export function residentOf(pid: number): number {
   return Number(found?.[1] ?? 0) * 1024;
 }
 
-/** Asks, and makes the outcome comparable. */
+/** Awaits a call and normalizes its outcome for comparison. */
 export async function outcomeOf(asked: Promise<unknown>): Promise<Outcome> {
   try {
     return { ok: plain(await asked) };
@@ -155,8 +154,8 @@ export async function outcomeOf(asked: Promise<unknown>): Promise<Outcome> {
 }
 
 /**
- * A response as plain data: bytes as text (latin1), 64-bit ids as decimal text, of headers the revision
- * only, and nothing that has its default value.
+ * Converts a response to plain data: bytes become Latin-1 text, 64-bit IDs become decimal text,
+ * headers become their revision, and default values are omitted.
  */
 export function plain(value: unknown): unknown {
   if (typeof value === 'bigint') return value === 0n ? undefined : String(value);

@@ -1,7 +1,8 @@
 /**
- * Random requests by random users, and changes of what those may do. Nothing that etcd 3.4 answers otherwise
- * than its newest release: calls that were open to all until the fixes of 2026 are root's here, transactions
- * do not nest, their puts have neither previous values nor leases, and permissions on no key are not granted.
+ * Generates random requests from random users, and random permission changes. It avoids cases in
+ * which etcd 3.4 differs from the latest release: only root makes the calls that the 2026 security
+ * fixes restricted, transactions are not nested, their puts use neither `prevKv` nor leases, and no
+ * permission has an empty key.
  */
 import { type Random, encodeUtf8, fromByteString } from '@conclave/base';
 import { Compare, PermissionType, PutRequest, RangeRequest, type RequestOp } from '@conclave/wire';
@@ -15,11 +16,14 @@ const b = encodeUtf8;
 export const USERS = ['root', 'ann', 'bob', 'eve'] as const;
 const ROLES = ['root', 'one', 'two', 'three'];
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f'];
-/** A role holds one permission for each key: 3.4 finds only the first of several. */
+/**
+ * Each key has one fixed range end, because etcd 3.4 finds only a role's first permission for a
+ * key.
+ */
 const ENDS: Readonly<Record<string, string>> = { a: 'c', b: '', c: 'e', d: '\0', e: '', f: 'g' };
 
 export interface AuthCall {
-  /** '': nobody; '?': somebody with a token that nobody gave. */
+  /** '' is an anonymous user, and '?' is a user with an invalid token. */
   readonly user: string;
   readonly method: string;
   readonly fields: object;
@@ -34,9 +38,9 @@ export class RandomAuthCalls {
 
   next(isOn: boolean): AuthCall {
     const random = this.#random;
-    // Somebody has to keep it going.
+    // Frequent authorized management calls keep users and roles changing.
     if (random.chance(isOn ? 0.25 : 0.7)) return this.#management(isOn ? 'root' : '');
-    // While authentication is off 3.4 refuses every token.
+    // While authentication is disabled, etcd 3.4 rejects every token.
     const user = isOn ? random.pick(['', '?', 'ann', 'ann', 'bob', 'bob', 'eve', 'root']) : '';
     const kind = random.below(20);
     if (kind === 0) return this.#management(user);
@@ -111,7 +115,7 @@ export class RandomAuthCalls {
     return { user, method: `${LEASE}LeaseRevoke`, fields: { ID } };
   }
 
-  /** Of one lease only: another one would wait for it. */
+  /** Uses a single lease, because a lock request with another lease would block. */
   #lock(user: string): AuthCall {
     const name = b(this.#random.pick(KEYS));
     if (this.#random.chance(0.5))
@@ -142,7 +146,7 @@ export class RandomAuthCalls {
     }
   }
 
-  /** Never empty: of a range that ends before it begins etcd judges by single permissions. */
+  /** Never returns an empty range, for which etcd checks individual permissions instead. */
   #selection(): { key: Uint8Array; rangeEnd: Uint8Array } {
     const random = this.#random;
     const at = random.below(KEYS.length);

@@ -1,6 +1,4 @@
-/**
- * Debian's etcd beside the system under test: the same history fed into it must give the same HashKV.
- */
+/** Runs the etcd on PATH as a reference. The same history must produce the same HashKV. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,18 +9,20 @@ import { TestProcess, healthy } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
 import { WatchFeeder } from './watch-replicator.js';
 
-/** The limits of a stock etcd: the reference has wider ones unless it is started with these. */
+/**
+ * etcd's default limits. The reference uses higher limits unless it is started with these flags.
+ */
 export const STOCK_LIMITS = ['--max-txn-ops', '128', '--max-request-bytes', '1572864'] as const;
 const REQUEST_BYTES_MAX = 64 * 1024 * 1024;
 const QUOTA_BYTES = 8 * 1024 * 1024 * 1024;
 
-/** Of the `etcd` in PATH, as `3.4.23`. */
+/** Returns the version of the etcd on PATH, such as `3.4.23`. */
 export function etcdVersion(): string {
   const text = execFileSync('etcd', ['--version'], { encoding: 'utf8' });
   return /etcd Version: (\S+)/.exec(text)?.[1] ?? '?';
 }
 
-/** `4` of etcd 3.4.23. */
+/** Returns the minor version, such as 4 for 3.4.23. */
 export function etcdMinor(): number {
   return Number(etcdVersion().split('.')[1]);
 }
@@ -42,12 +42,12 @@ export class ReferenceEtcd {
     this.client = new RawClient(endpoint);
   }
 
-  /** One member on free ports. Its data need not outlive it, so they lie in memory where possible. */
+  /** Starts one member on free ports. Its data is kept in /dev/shm if possible. */
   static start(flags: readonly string[] = []): Promise<ReferenceEtcd> {
     return ReferenceEtcd.#start(flags, null);
   }
 
-  /** One that begins with a snapshot. */
+  /** Starts one member from a snapshot. */
   static restore(snapshot: string, flags: readonly string[] = []): Promise<ReferenceEtcd> {
     return ReferenceEtcd.#start(flags, snapshot);
   }
@@ -83,8 +83,8 @@ export class ReferenceEtcd {
   }
 
   /**
-   * Follows a source (one endpoint, or several to fall back on) from revision 1 on. The reference must
-   * be fresh: nobody else may write to it.
+   * Replicates a source from revision 1, failing over between its endpoints. The reference must be
+   * empty and must have no other writers.
    */
   feedFromWatch(source: string | readonly string[]): WatchFeeder {
     const feeder = new WatchFeeder(typeof source === 'string' ? [source] : source, this.client);

@@ -1,4 +1,7 @@
-/** A state with something of everything, and all of it as `etcdctl` sees it: for whoever moves one. */
+/**
+ * Writes a state that uses every feature, and reads it back with etcdctl, for backup and migration
+ * tests.
+ */
 import { Random, encodeUtf8 } from '@conclave/base';
 import { AlarmAction, AlarmRequest, AlarmType } from '@conclave/wire';
 import { etcdctl } from '../cluster/cluster.js';
@@ -7,7 +10,7 @@ import { RawClient } from '../clients/raw-client.js';
 export const ROOT = ['--user', 'root:secret'];
 export const ANN = ['--user', 'ann:secret2'];
 
-/** Puts, deletions, transactions of several changes, leases that end, and a compaction. */
+/** Writes puts, range deletions, leases, a revocation, rejected requests and a compaction. */
 export async function write(endpoint: string, writes: number, seed: number): Promise<void> {
   const random = new Random(seed);
   const client = new RawClient(endpoint);
@@ -51,7 +54,7 @@ async function alarm(client: RawClient, action: AlarmAction): Promise<void> {
   await client.callBytes('/etcdserverpb.Maintenance/Alarm', AlarmRequest.encode(request));
 }
 
-/** The last of them enables authentication. */
+/** Adds users and roles, and enables authentication. */
 export async function addUsers(endpoints: string): Promise<void> {
   const commands = [
     ['user', 'add', 'root:secret'],
@@ -64,7 +67,7 @@ export async function addUsers(endpoints: string): Promise<void> {
     [...ANN, 'put', 'key-of-ann', 'hers'],
   ];
   for (const command of commands) await answerOf(endpoints, command);
-  // It is in the log, and was refused.
+  // This leaves a rejected request in the log.
   const { code } = await etcdctl(endpoints, [...ANN, 'put', 'other', 'no']);
   if (code !== 1) throw new Error('ann may write what she may not');
 }
@@ -75,7 +78,7 @@ async function answerOf(endpoints: string, args: readonly string[]): Promise<str
   return stdout;
 }
 
-/** All that `etcdctl` can see, as text. `as`: with whose rights. */
+/** Returns all state that etcdctl can observe. `as` holds the credential flags. */
 export async function seen(endpoints: string, as: readonly string[] = []): Promise<unknown> {
   const ask = (...args: string[]): Promise<string> => answerOf(endpoints, [...as, ...args]);
   const hashes = JSON.parse(await ask('endpoint', 'hashkv', '-w', 'json')) as {
@@ -97,7 +100,7 @@ export async function seen(endpoints: string, as: readonly string[] = []): Promi
   };
 }
 
-/** Without the time that is left, and with the keys in order: etcd has none. */
+/** Removes the remaining TTL and sorts the keys, which etcd returns in no particular order. */
 function leaseText(text: string): string {
   const [, keys = ''] = /keys\(\[(.*)\]\)/.exec(text) ?? [];
   const sorted = keys.split(' ').sort().join(' ');

@@ -98,7 +98,7 @@ export class StockEtcd {
     await this.start();
   }
 
-  /** All members, on the data that they have. */
+  /** Starts all members on their existing data. */
   async start(flags: readonly string[] = []): Promise<void> {
     this.#running = this.members.map(
       (member) =>

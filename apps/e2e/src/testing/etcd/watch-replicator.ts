@@ -1,18 +1,18 @@
 /**
- * Rebuilds one store from another's watch: every revision of the source becomes one transaction on the
- * target, so revisions, sub revisions, versions and leases come out the same and HashKV can be compared.
+ * Rebuilds a store from another store's watch. Each source revision becomes one transaction on the
+ * target, so revisions, sub-revisions, versions and leases match, and HashKV can be compared.
  *
- * It is a judge too: a revision that the watch skips, repeats or splits, or that lands on another
- * revision of the target, ends the feeding with an error that says which.
+ * Replication fails if the watch skips, repeats or splits a revision, or if a transaction gets a
+ * different revision on the target.
  */
 import { type Event, EventType, type RequestOp, type WatchResponse } from '@conclave/wire';
 import { RawCallError, RawClient, type RawWatch } from '../clients/raw-client.js';
 
-/** Seconds; the target must never expire what the source still has. */
+/** In seconds. Long enough that no lease expires on the target. */
 const LEASE_TTL = 1_000_000_000;
 const RETRY_MS = 50;
 const GRPC_FAILED_PRECONDITION = 9;
-/** Revisions waiting for the target; above it, the source's stream is opened again later. */
+/** Above this many queued revisions, the watch is closed and reopened later. */
 const QUEUE_MAX = 100_000;
 
 interface Waiter {
@@ -37,26 +37,26 @@ export class WatchFeeder {
   #watch: RawWatch | null = null;
   #timer: NodeJS.Timeout | null = null;
   #opened = 0;
-  /** The last revision received from the source; 1 is a store at birth. */
+  /** The last revision received from the source. A new store is at revision 1. */
   #received = 1;
   #applied = 1;
   #applying = false;
   #closed = false;
   #failure: Error | null = null;
 
-  /** Watches one endpoint of `endpoints` at a time; the next one whenever a stream ends. */
+  /** Watches one endpoint at a time, and moves to the next when a stream ends. */
   constructor(endpoints: readonly string[], target: RawClient) {
     this.#endpoints = endpoints;
     this.#target = target;
     this.#open();
   }
 
-  /** The last revision that the target has. */
+  /** The last revision applied to the target. */
   get applied(): number {
     return this.#applied;
   }
 
-  /** How often the watch was opened; 1 if nothing went wrong. */
+  /** The number of times that the watch was opened. */
   get opened(): number {
     return this.#opened;
   }
@@ -65,7 +65,7 @@ export class WatchFeeder {
     return this.#failure;
   }
 
-  /** Resolves once the target has `revision`; rejects if feeding failed. */
+  /** Resolves when the target reaches `revision`. Rejects if replication fails. */
   async reached(revision: number, timeoutMs = 60_000): Promise<void> {
     if (this.#failure !== null) throw this.#failure;
     if (this.#applied >= revision) return;
@@ -133,7 +133,7 @@ export class WatchFeeder {
       this.#fail(`the source compacted ${response.compactRevision} before it was fed`);
       return;
     }
-    // A member that lost its leader cancels its watches; the next one goes on.
+    // A member that lost its leader cancels its watches. Resume on the next endpoint.
     if (response.canceled) {
       this.#reopen();
       return;
@@ -208,7 +208,7 @@ export class WatchFeeder {
     try {
       await this.#target.leaseGrant(lease, LEASE_TTL);
     } catch (error) {
-      // Granted by an earlier feeder of the same target.
+      // An earlier replicator may have granted the lease on this target.
       const exists = error instanceof RawCallError && error.code === GRPC_FAILED_PRECONDITION;
       if (!exists) throw error;
     }
@@ -233,7 +233,7 @@ export class WatchFeeder {
   }
 }
 
-/** Consecutive events of one revision, together. */
+/** Groups consecutive events by revision. */
 function byRevision(events: readonly Event[]): RevisionEvents[] {
   const groups: { revision: number; events: Event[] }[] = [];
   for (const event of events) {

@@ -1,4 +1,4 @@
-/** Three members that feed one NATS, under load, and ways to kill each. */
+/** Three members under load that publish to one NATS server, with helpers to kill each process. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Random } from '@conclave/base';
 import { type MemberSlot, TestCluster } from '../cluster/cluster.js';
@@ -6,7 +6,7 @@ import { FeedLoad, publisherOf } from './load.js';
 import { NatsServer } from './nats.js';
 import { RawClient } from '../clients/raw-client.js';
 
-/** Of the claim, and of the leases of the load. */
+/** The TTL of the publisher's claim and of the workload's leases. */
 export const LEASE_TTL_S = 2;
 
 type Victim = 'publisher' | 'nats' | 'leader';
@@ -36,7 +36,7 @@ export class FeedRig {
     return new FeedRig(await TestCluster.start({ members: 3, flags }), nats, seed);
   }
 
-  /** The first member that answers. */
+  /** Tries the members in rotation until a request succeeds. */
   async ask<T>(question: (client: RawClient) => Promise<T>): Promise<T> {
     for (let i = 0; ; i++) {
       try {
@@ -67,7 +67,7 @@ export class FeedRig {
   }
 
   async killOne(): Promise<void> {
-    // Each in turn, in an order by chance.
+    // Kill each kind of process once per cycle, in random order.
     if (this.#next.length === 0) {
       this.#next = (['publisher', 'nats', 'leader'] as const)
         .map((name) => ({ name, at: this.random.fraction() }))

@@ -1,6 +1,6 @@
 /**
- * Load for a feed: puts, deletes, transactions of several keys, and keys that go with their lease; what
- * fails is not looked at, for the store itself says what happened.
+ * A workload for feed tests: puts, deletes, multi-key transactions and expiring keys. Failures are
+ * ignored, because the feed is compared with the store.
  */
 import { EMPTY_BYTES, Random, encodeUtf8, toByteString } from '@conclave/base';
 import type { FeedView, NatsServer } from './nats.js';
@@ -11,7 +11,7 @@ import { SteadyClient, putOf, putOp } from '../cluster/steady-client.js';
 const PAUSE_MS = 5;
 const KEYS = 60;
 const LEASE_TTL_S = 2;
-/** Keys of the feed itself. */
+/** The prefix of the feed's internal keys. */
 const RESERVED = '_conclave/';
 
 export class FeedLoad extends SteadyClient {
@@ -44,7 +44,7 @@ export class FeedLoad extends SteadyClient {
   }
 }
 
-/** The keys of the store as a consumer should know them. */
+/** Returns the state that a consumer of the feed should have. */
 export async function storeView(
   client: RawClient,
 ): Promise<{ revision: number; keys: Map<string, { revision: number; value: string }> }> {
@@ -59,7 +59,7 @@ export async function storeView(
   return { revision: answer.header?.revision ?? 0, keys };
 }
 
-/** Waits until the stream says what the store says, and answers what a consumer then knows. */
+/** Waits until the stream has caught up with the store, and returns a consumer's view of it. */
 export async function caughtUp(
   nats: NatsServer,
   client: RawClient,
@@ -80,7 +80,7 @@ async function lastRevision(nats: NatsServer): Promise<number> {
   return nats.manage(async (jsm) => {
     try {
       const { state } = await jsm.streams.info('CONCLAVE');
-      // nats-server 2.9.10 may die of the question below while a new stream has nothing.
+      // nats-server 2.9.10 can crash on the following request if the stream is empty.
       if (state.messages === 0) return 0;
       const last = await jsm.streams.getMessage('CONCLAVE', { last_by_subj: 'conclave.>' });
       return Number(last?.header.get('Conclave-Revision') ?? 0);
@@ -90,7 +90,7 @@ async function lastRevision(nats: NatsServer): Promise<number> {
   });
 }
 
-/** The name of the process that publishes; null: none. */
+/** Returns the name of the publishing process, or null. */
 export async function publisherOf(client: RawClient): Promise<string | null> {
   const { kvs } = await client.range({ key: encodeUtf8('_conclave/feed/CONCLAVE') });
   const kv = kvs[0];

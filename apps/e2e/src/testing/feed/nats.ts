@@ -1,5 +1,5 @@
 /**
- * A real nats-server with JetStream, and a consumer of a feed that believes nothing but headers.
+ * Runs nats-server with JetStream, and provides a consumer that validates a feed by its headers.
  */
 import { mkdtempSync } from 'node:fs';
 import { createConnection } from 'node:net';
@@ -15,7 +15,7 @@ export class NatsServer {
   readonly directory = mkdtempSync(join(tmpdir(), 'conclave-nats-'));
   readonly port: number;
   process!: TestProcess;
-  /** What clients must know; '' for an open server. */
+  /** Empty if the server requires no authentication. */
   readonly #token: string;
 
   private constructor(port: number, token: string) {
@@ -23,7 +23,7 @@ export class NatsServer {
     this.#token = token;
   }
 
-  /** With a port and a directory, and not running yet. */
+  /** Allocates a port and a directory without starting the server. */
   static async reserve(token = ''): Promise<NatsServer> {
     return new NatsServer((await freePorts(1))[0] as number, token);
   }
@@ -57,7 +57,7 @@ export class NatsServer {
     if (this.process !== undefined) await this.kill();
   }
 
-  /** Runs `use` with a manager of its own connection. */
+  /** Runs `use` with a manager on a new connection. */
   async manage<T>(use: (jsm: JetStreamManager, nc: NatsConnection) => Promise<T>): Promise<T> {
     const nc = await connect({ servers: this.url, token: this.#token, waitOnFirstConnect: true });
     try {
@@ -67,7 +67,7 @@ export class NatsServer {
     }
   }
 
-  /** Reads a whole stream from its first message, and judges it. */
+  /** Reads and validates a stream from its first message. */
   async replay(stream = 'CONCLAVE', prefix = 'conclave'): Promise<FeedView> {
     const view = new FeedView(prefix);
     await this.manage(async (jsm, nc) => {
@@ -98,10 +98,10 @@ function accepts(port: number): Promise<boolean> {
   });
 }
 
-/** What a consumer of a feed knows: keys and values, and whether anything is missing. */
+/** The state that a consumer builds from a feed, and the gaps and errors that it detects. */
 export class FeedView {
   readonly checker = new FeedChecker();
-  /** Key (as a byte string) to revision and value. */
+  /** Revision and value by key. Keys are byte strings. */
   readonly keys = new Map<string, { revision: number; value: string }>();
   readonly faults: string[] = [];
   readonly gaps: { readonly from: number; readonly to: number }[] = [];

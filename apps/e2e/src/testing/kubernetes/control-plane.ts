@@ -1,4 +1,4 @@
-/** Kubernetes' own programs before a secured cluster of ours: API servers, controllers, `kubectl`. */
+/** Runs kube-apiserver, kube-controller-manager and kubectl against a Conclave cluster. */
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { freePorts } from '../ports.js';
 import { type Ran, TestProcess, run, until } from '../process.js';
 import type { SecureCluster } from '../tls/secure-cluster.js';
 
-/** Of an administrator, for this test's API servers alone. */
+/** The administrator's bearer token on the test's API servers. */
 const TOKEN = 'administrator';
 const READY_MS = 120_000;
 
@@ -31,7 +31,7 @@ export class ApiServer {
     writeFileSync(configFile, JSON.stringify(config));
   }
 
-  /** `name` has a certificate of the cluster, which is shown at `endpoints`. */
+  /** Starts an API server that connects to `endpoints` with the client certificate `name`. */
   static start(
     cluster: SecureCluster,
     name: string,
@@ -78,7 +78,7 @@ export class ApiServer {
     return server;
   }
 
-  /** The controllers of Kubernetes, by way of this API server. */
+  /** Starts a controller manager that connects to this API server. */
   startControllers(cluster: SecureCluster): TestProcess {
     return started(cluster, 'kube-controller-manager', [
       ...[`--kubeconfig=${this.#configFile}`, '--use-service-account-credentials'],
@@ -91,28 +91,28 @@ export class ApiServer {
     return run('kubectl', ['--kubeconfig', this.#configFile, ...args], { timeoutMs: 90_000 });
   }
 
-  /** What it prints; fails with what it complains of. */
+  /** Runs kubectl and returns its stdout. Throws if it fails. */
   async told(...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.kubectl(...args);
     if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${stderr}`);
     return stdout;
   }
 
-  /** A metric's value, all that have `part` in their labels added up. */
+  /** Returns the sum of a metric's series whose labels contain `part`. */
   async metric(name: string, part = ''): Promise<number> {
     const lines = (await this.told('get', '--raw', '/metrics')).split('\n');
     const found = lines.filter((line) => line.startsWith(`${name}{`) && line.includes(part));
     return found.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
   }
 
-  /** Prints changes until it is stopped. */
+  /** Starts `kubectl get --watch`. */
   watch(cluster: SecureCluster, ...args: readonly string[]): TestProcess {
     const flags = ['--kubeconfig', this.#configFile, 'get', '--watch', '-o', 'name', ...args];
     return started(cluster, 'kubectl', flags);
   }
 }
 
-/** It ends with the cluster. */
+/** Starts a process that is stopped with the cluster. */
 function started(cluster: Workspace, file: string, flags: readonly string[]): TestProcess {
   const process = new TestProcess(file, flags);
   cluster.started.push(process);
@@ -121,7 +121,7 @@ function started(cluster: Workspace, file: string, flags: readonly string[]): Te
 
 const made = new WeakMap<Workspace, { privateFile: string; publicFile: string }>();
 
-/** All API servers and controllers of a cluster sign and check service accounts by one pair. */
+/** Returns the service account key pair that a cluster's API servers and controllers share. */
 function accountKeys(cluster: Workspace): { privateFile: string; publicFile: string } {
   const known = made.get(cluster);
   if (known !== undefined) return known;

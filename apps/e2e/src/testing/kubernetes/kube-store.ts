@@ -1,6 +1,6 @@
 /**
- * The calls that kube-apiserver 1.37 makes of its store, field by field, and no others: those of
- * `k8s.io/apiserver/pkg/storage/etcd3` and of `go.etcd.io/etcd/client/v3/kubernetes`.
+ * Reproduces the storage calls of kube-apiserver 1.37 field by field. They come from
+ * `k8s.io/apiserver/pkg/storage/etcd3` and `go.etcd.io/etcd/client/v3/kubernetes`.
  */
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import {
@@ -22,7 +22,7 @@ import {
 import { isOfRevision, putOf, rangeOp } from '../cluster/steady-client.js';
 
 const PAGE_MAX = 10_000;
-/** An API server gives a request a minute. */
+/** The API server's request timeout. */
 const DEADLINE_MS = 60_000;
 const COMPACT_KEY = 'compact_rev_key';
 const NONE = new Uint8Array(0);
@@ -30,18 +30,20 @@ const NONE = new Uint8Array(0);
 export interface Stored {
   readonly key: string;
   readonly value: string;
-  /** Of its last change: what Kubernetes calls the resource version. */
+  /** The modification revision, which Kubernetes calls the resource version. */
   readonly revision: number;
 }
 
 export interface Page {
   readonly items: readonly Stored[];
   readonly revision: number;
-  /** Keys of the whole range. */
+  /** The number of keys in the entire range. */
   readonly count: number;
 }
 
-/** What a compare-and-set came to; `found` is what was there instead, if it was asked for. */
+/**
+ * The result of a compare-and-swap. After a conflict, `found` is the current object, if requested.
+ */
 export interface Outcome {
   readonly succeeded: boolean;
   readonly revision: number;
@@ -49,10 +51,10 @@ export interface Outcome {
 }
 
 export interface Compacted {
-  /** What the next call compares: how often anybody has compacted. */
+  /** The version of the compaction key, which the next call compares. */
   readonly time: number;
   readonly revision: number;
-  /** 0: this call has not compacted. */
+  /** The compacted revision, or 0 if this call did not compact. */
   readonly compacted: number;
 }
 
@@ -63,14 +65,14 @@ export class KubeStore {
     this.#client = new RawClient(endpoint, { deadlineMs: DEADLINE_MS, ...options });
   }
 
-  /** `found` is null where there is no such key; the revision is the store's. */
+  /** `found` is null if the key does not exist. `revision` is the store's revision. */
   async get(key: string, revision = 0): Promise<{ found: Stored | null; revision: number }> {
     const answer = await this.#client.range({ key: encodeUtf8(key), limit: 1, revision });
     const [kv] = answer.kvs;
     return { found: kv === undefined ? null : storedOf(kv), revision: revisionOf(answer) };
   }
 
-  /** The store's revision, asked by a key that nobody has. */
+  /** Returns the store's revision by reading a key that does not exist. */
   async currentRevision(prefix: string): Promise<number> {
     return (await this.get(prefix.replace(/\/$/, ''))).revision;
   }
@@ -81,7 +83,7 @@ export class KubeStore {
     return pageOf(answer);
   }
 
-  /** In pages that grow, each behind the last key of the one before, all at the first one's revision. */
+  /** Lists a prefix in growing pages, all at the revision of the first page. */
   async list(prefix: string, firstLimit = 500, atRevision = 0): Promise<Page> {
     const items: Stored[] = [];
     let [revision, limit, from] = [atRevision, firstLimit, prefix];
@@ -97,7 +99,9 @@ export class KubeStore {
     }
   }
 
-  /** The same in one call; a revision that was asked for is that of the rows, and not of the answer's header. */
+  /**
+   * Lists a prefix with RangeStream. The returned revision is the header's, not the requested one.
+   */
   async listStream(prefix: string, revision = 0, limit = 0): Promise<Page & { chunks: number }> {
     const range = { key: encodeUtf8(prefix), rangeEnd: prefixEnd(prefix), revision, limit };
     const items: Stored[] = [];
@@ -121,12 +125,12 @@ export class KubeStore {
     return (await this.#prefix(prefix, { keysOnly: true })).kvs.map(({ key }) => decodeUtf8(key));
   }
 
-  /** `lease` is for Events, which end by themselves. */
+  /** `lease` is used for Events, which expire. */
   async create(key: string, value: string, lease = 0n): Promise<Outcome> {
     return outcomeOf(await this.#ifOfRevision(key, 0, putRequest(key, value, lease), []));
   }
 
-  /** `revision`: of what the caller has read. */
+  /** `revision` is the resource version that the caller last read. */
   async update(key: string, value: string, revision: number, lease = 0n): Promise<Outcome> {
     const put = putRequest(key, value, lease);
     return outcomeOf(await this.#ifOfRevision(key, revision, put, [rangeOp(key)]));
@@ -138,12 +142,12 @@ export class KubeStore {
     return outcomeOf(await this.#ifOfRevision(key, revision, gone, [rangeOp(key)]));
   }
 
-  /** Seconds; shared by the Events of a minute. */
+  /** Grants a lease with a TTL in seconds. Kubernetes shares one among the Events of a minute. */
   async lease(ttl: number): Promise<bigint> {
     return (await this.#client.leaseGrant(0n, ttl)).ID;
   }
 
-  /** One API server compacts at a time: who finds that another one did, waits for the next turn. */
+  /** Compacts unless another API server has done so since `time`. */
   async compact(time: number, revision: number): Promise<Compacted> {
     const compare = {
       ...isOfRevision(COMPACT_KEY, 0),
@@ -167,7 +171,7 @@ export class KubeStore {
     return { time: time + 1, revision: current, compacted: revision };
   }
 
-  /** A stream of its own for each kind of resource, as each has its own metadata. */
+  /** Opens a separate stream, as Kubernetes does for each resource type. */
   watch(prefix: string, behind: number, events: WatchEvents): RawWatch {
     const stream = this.#client.watch(events, { hasleader: 'true' });
     stream.create({
@@ -180,7 +184,7 @@ export class KubeStore {
     return stream;
   }
 
-  /** Consistent reads from its cache need 3.5.13, or 3.4.31 of that line. */
+  /** Consistent reads from the watch cache require at least 3.4.31 or 3.5.13. */
   async version(): Promise<string> {
     return (await this.#client.status()).version;
   }

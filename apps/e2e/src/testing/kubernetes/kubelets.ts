@@ -1,13 +1,13 @@
 /**
- * The kubelets of a large cluster, as the store sees them: each renews its Lease object every ten seconds by
- * compare-and-set, whatever the answers do.
+ * Simulates the kubelets of a large cluster. Each renews its Lease object periodically by
+ * compare-and-swap, regardless of failures.
  */
 import type { KubeStore, Stored } from './kube-store.js';
 
 export const NODE_LEASES = '/registry/leases/kube-node-lease/';
 
 const CREATORS = 64;
-/** Renewals at a time: a cluster that cannot keep up is asked for fewer. */
+/** Maximum concurrent renewals. Further renewals are skipped. */
 const UNDER_WAY_MAX = 50;
 const TICK_MS = 10;
 const FAULTS_MAX = 20;
@@ -15,9 +15,9 @@ const FAULTS_MAX = 20;
 interface Node {
   readonly key: string;
   revision: number;
-  /** Of the last acknowledged renewal. */
+  /** The sequence number of the last acknowledged renewal. */
   renewal: number;
-  /** Of the last one asked for. */
+  /** The sequence number of the last renewal sent. */
   asked: number;
   isBusy: boolean;
 }
@@ -43,7 +43,7 @@ export class KubeNodes {
     }));
   }
 
-  /** Nodes that have renewed since they were created. */
+  /** The number of nodes that have renewed at least once. */
   get alive(): number {
     return this.#nodes.reduce((sum, { renewal }) => sum + (renewal > 0 ? 1 : 0), 0);
   }
@@ -62,7 +62,7 @@ export class KubeNodes {
     await Promise.all(Array.from({ length: CREATORS }, creator));
   }
 
-  /** All of them once in `seconds`, in turn, until `stop`. */
+  /** Renews each node's lease once every `seconds`, until `stop` is called. */
   start(seconds: number): void {
     const perTick = (this.#nodes.length * TICK_MS) / (seconds * 1000);
     const startMs = performance.now();
@@ -83,7 +83,7 @@ export class KubeNodes {
     return this.#underWay === 0;
   }
 
-  /** What is wrong with the objects as the store has them: an acknowledged renewal that is not there. */
+  /** Returns the violations, including objects that lack an acknowledged renewal. */
   judge(items: readonly Stored[]): string[] {
     const found = new Map(items.map((item) => [item.key, item]));
     const faults = [...this.faults];
@@ -116,7 +116,7 @@ export class KubeNodes {
     node.isBusy = false;
   }
 
-  /** Only a renewal of ours whose answer was lost can have come between. */
+  /** A conflict is valid only if it results from an earlier renewal whose response was lost. */
   #conflict(node: Node, found: Stored | null): void {
     const at = renewalOf(found ?? undefined);
     if (found === null || at <= node.renewal || at >= node.asked) {
@@ -148,7 +148,7 @@ function leaseOf(key: string, renewal: number): string {
   });
 }
 
-/** -1: there is none. */
+/** Returns -1 if the object does not exist. */
 function renewalOf(item: Stored | undefined): number {
   if (item === undefined) return -1;
   return (JSON.parse(item.value) as { spec: { renewal: number } }).spec.renewal;

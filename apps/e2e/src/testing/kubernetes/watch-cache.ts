@@ -1,9 +1,9 @@
 /**
- * kube-apiserver's watch cache: one list, then one watch behind its revision, and progress asked for on the same
- * stream whenever somebody needs to know that the cache is fresh.
+ * Simulates kube-apiserver's watch cache: a list, a watch from the next revision, and a progress
+ * request on the same stream for each consistent read.
  *
- * It judges as it goes: events in order and once, each on top of what it changes (`prev_kv`), none at or below a
- * revision that progress has passed, no header that goes back.
+ * It checks that events arrive once and in order, that `prev_kv` matches the cached object, that no
+ * event is at or below a progress revision, and that header revisions never decrease.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { decodeUtf8 } from '@conclave/base';
@@ -19,7 +19,7 @@ const FAULTS_MAX = 20;
 export class KubeCache {
   readonly name: string;
   readonly faults: string[] = [];
-  /** Everything up to here is in it. */
+  /** The cache contains all changes up to this revision. */
   revision = 0;
   events = 0;
   progresses = 0;
@@ -44,7 +44,7 @@ export class KubeCache {
     return cache;
   }
 
-  /** What a consistent read answers: all that was written before it was asked for, from the cache. */
+  /** Performs a consistent read: the result includes every write that completed before the call. */
   async read(): Promise<{ readonly revision: number; readonly items: readonly Stored[] }> {
     const deadline = Date.now() + FRESH_MS;
     const wanted = await this.#tried(() => this.#store.currentRevision(this.#prefix), deadline);
@@ -58,7 +58,6 @@ export class KubeCache {
     return { revision: this.revision, items };
   }
 
-  /** The connection is lost; the next watch goes on where this one was. */
   close(): void {
     this.#isClosed = true;
     this.#stream?.close();
@@ -105,7 +104,7 @@ export class KubeCache {
   }
 
   #response({ header, created, events }: WatchResponse): void {
-    // It tells where the store is, which history that follows has yet to reach.
+    // This header has the store's current revision, which the events that follow have not reached.
     if (created) return;
     const revision = header?.revision ?? 0;
     if (revision < this.#header) this.#fault(`header ${revision} after ${this.#header}`);

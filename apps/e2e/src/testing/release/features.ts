@@ -1,7 +1,7 @@
 import type { MemberSlot } from '../cluster/cluster.js';
 import { httpGet } from '../process.js';
 
-/** The feature number of the cluster, and what the member's build supports. */
+/** Returns the cluster's feature number and the highest one that the member's build supports. */
 export async function featuresOf(member: MemberSlot): Promise<[number, number]> {
   const { body } = await httpGet(`${member.clientUrl}/metrics`);
   const value = (name: string): number =>

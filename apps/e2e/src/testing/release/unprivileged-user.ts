@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { TestProcess } from '../process.js';
 
-/** Nobody's, most likely; who runs the tests as root has one more user this way. */
+/** An unused user and group ID, to which the tests switch if they run as root. */
 const ID = 54_321;
 const isRoot = process.getuid?.() === 0;
 
-/** Somebody without rights, with a home of his own and an environment that knows nothing of this repository. */
+/** An unprivileged user with a new home directory and a minimal environment. */
 export class OrdinaryUser {
   readonly home: string;
   readonly #environment: readonly string[];
@@ -17,18 +17,18 @@ export class OrdinaryUser {
   constructor() {
     this.home = mkdtempSync(join(tmpdir(), 'conclave-user-'));
     this.own(this.home);
-    // What tells programs which certificates to trust is the machine's.
+    // Keep the machine's CA configuration.
     const trust = Object.entries(process.env).filter(([name]) => name === 'NODE_EXTRA_CA_CERTS');
     this.#environment = [
       ...trust.map(([name, value]) => `${name}=${value}`),
-      // It would add lines of its own to what a command says.
+      // The update notice would change the output of commands.
       'npm_config_update_notifier=false',
       `HOME=${this.home}`,
       `PATH=${[dirname(process.execPath), '/usr/local/bin', '/usr/bin', '/bin'].join(delimiter)}`,
     ];
   }
 
-  /** An empty folder of his. */
+  /** Creates an empty folder in the home directory. */
   folder(name: string): string {
     const folder = join(this.home, name);
     mkdirSync(folder);
@@ -36,12 +36,12 @@ export class OrdinaryUser {
     return folder;
   }
 
-  /** Makes it his, with all that is in it. */
+  /** Recursively transfers ownership to the user. */
   own(file: string): void {
     if (isRoot) execFileSync('chown', ['-R', `${ID}:${ID}`, file]);
   }
 
-  /** `environment` comes on top of his own. */
+  /** `environment` is added to the user's environment. */
   start(
     folder: string,
     command: readonly string[],
@@ -56,13 +56,15 @@ export class OrdinaryUser {
     return started;
   }
 
-  /** As Ctrl-C does: npx alone would leave behind what it started. */
+  /**
+   * Signals the process group, as Ctrl-C does. Signaling only npx would leave its children running.
+   */
   async stop(started: TestProcess): Promise<void> {
     if (started.exit === null) process.kill(-started.pid, 'SIGINT');
     await started.ended;
   }
 
-  /** Its output, once it has ended well. */
+  /** Runs a command and returns its output. Throws if it fails. */
   async run(folder: string, ...command: string[]): Promise<string> {
     const started = this.start(folder, command);
     const exit = await started.ended;
@@ -70,7 +72,7 @@ export class OrdinaryUser {
     return started.output;
   }
 
-  /** Takes the right to write there from everybody; root, who needs none, is not tested. */
+  /** Makes a folder read-only for all users. */
   lock(folder: string): void {
     execFileSync('chmod', ['-R', 'a-w', folder]);
   }

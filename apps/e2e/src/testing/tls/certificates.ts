@@ -1,4 +1,4 @@
-/** Certificates for a test, made by openssl: authorities, servers on 127.0.0.1, clients. */
+/** Generates test CAs and certificates with openssl. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../process.js';
@@ -15,9 +15,9 @@ async function openssl(args: readonly string[]): Promise<void> {
 
 const KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'] as const;
 
-/** An authority of its own; its files begin with `name`. */
+/** A self-signed CA whose file names start with `name`. */
 export class Authority {
-  /** File of its certificate. */
+  /** The path of the CA certificate. */
   readonly cert: string;
   readonly #directory: string;
   readonly #name: string;
@@ -41,7 +41,7 @@ export class Authority {
     return join(this.#directory, `${this.#name}.key`);
   }
 
-  /** Signs one that serves 127.0.0.1 and may be a client. */
+  /** Issues a client and server certificate for 127.0.0.1. */
   async sign(name: string): Promise<Certificate> {
     const file = (ending: string): string => join(this.#directory, `${name}.${ending}`);
     writeFileSync(

@@ -1,5 +1,5 @@
 /**
- * Members and a gateway that speak TLS with everybody, each with certificates of its own from one authority.
+ * Three members and a gateway that use TLS for clients and peers, with certificates from one CA.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -38,7 +38,7 @@ export class SecureCluster {
     this.#flags = flags;
   }
 
-  /** `flags`: of every member and the gateway, beside their files. */
+  /** `flags` are passed to every member and the gateway, in addition to the certificate flags. */
   static async start(flags: readonly string[] = []): Promise<SecureCluster> {
     const cluster = new SecureCluster(flags);
     cluster.#authority = await makeAuthority(subject('authority'), 2);
@@ -71,7 +71,7 @@ export class SecureCluster {
     return { certFile: `${file}.crt`, keyFile: `${file}.key` };
   }
 
-  /** Makes a certificate, or another one in the place of the one that is there. */
+  /** Issues or replaces the certificate of `name`. */
   async certify(name: string, authority = this.#authority): Promise<void> {
     const pair = await makeCertificate(
       { subject: subject(name), hosts: ['127.0.0.1'], isServer: true, isClient: true, days: 2 },
@@ -81,7 +81,7 @@ export class SecureCluster {
     writePair(this.files(name), pair);
   }
 
-  /** The same files for clients and for peers. */
+  /** Returns TLS flags that use the same certificate for clients and peers. */
   flagsOf(name: string): string[] {
     const { certFile, keyFile } = this.files(name);
     const files = ['', 'peer-'].flatMap((kind) => [
@@ -106,7 +106,7 @@ export class SecureCluster {
     return started;
   }
 
-  /** Stock etcdctl, with the certificate of `name`. */
+  /** Runs etcdctl with the certificate of `name`. */
   etcdctl(url: string, args: readonly string[], name = 'client'): Promise<Ran> {
     const { certFile, keyFile } = this.files(name);
     return etcdctl(url, ['--cacert', this.caFile, '--cert', certFile, '--key', keyFile, ...args]);

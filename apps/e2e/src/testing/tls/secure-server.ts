@@ -1,4 +1,4 @@
-/** Servers that speak TLS, and the two command lines that ask them the same. */
+/** Runs TLS servers for comparing etcdctl and conclavectl. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,10 +13,10 @@ export interface SecureServer {
   readonly process: TestProcess;
 }
 
-/** Starts one on 127.0.0.1 with these flags of etcd's. */
+/** Starts a server on 127.0.0.1 with the given etcd flags. */
 export type StartServer = (dataDir: string, flags: readonly string[]) => Promise<SecureServer>;
 
-/** Either, by the same flags; `run` starts it. */
+/** Starts etcd or a member, depending on `run`, and waits until it serves. */
 async function started(
   run: (flags: readonly string[]) => TestProcess,
   dataDir: string,
@@ -36,7 +36,6 @@ async function started(
   return { endpoint, process: server };
 }
 
-/** Debian's. */
 export const startEtcd: StartServer = (dataDir, flags) =>
   started((all) => new TestProcess('etcd', all), dataDir, flags);
 
@@ -46,8 +45,8 @@ export const startNode: StartServer = (dataDir, flags) =>
 type Variables = Record<string, string>;
 
 /**
- * etcdctl with an etcd, and conclavectl with a server of some kind: each changes what is its own, and all that
- * they print is compared. The connection is told by variables, which both read.
+ * Pairs etcdctl and an etcd with conclavectl and a second server, so that their output can be
+ * compared. Both programs read the connection settings from environment variables.
  */
 export class SecurePair {
   readonly directory = mkdtempSync(join(tmpdir(), 'conclave-secure-'));
@@ -99,7 +98,7 @@ export class SecurePair {
     return runApp('cli', args, { input, env });
   }
 
-  /** Both, on a terminal of their own, with `answers` typed as they are asked for. */
+  /** Runs both programs on pseudo-terminals, and types `answers` at their prompts. */
   typed(args: readonly string[], answers: readonly string[]): Promise<readonly [Ran, Ran]> {
     const on = (server: SecureServer, command: readonly string[]): Promise<Ran> => {
       const all = ['-c', TERMINAL, JSON.stringify(answers), ...command, ...args];
@@ -112,7 +111,7 @@ export class SecurePair {
   }
 }
 
-/** Types each answer once there is a question and no echo, and prints all that a user would see. */
+/** Types each answer after a prompt once echo is off, and prints the terminal's output. */
 const TERMINAL = `
 import json, os, pty, sys, termios, time
 answers = json.loads(sys.argv[1])

@@ -1,7 +1,6 @@
 /**
- * A client of the v2 keys API that asks as Go's `go.etcd.io/etcd/client/v2` does, byte for byte: the same parameters
- * in the same places, the same way from one endpoint to the next. fleet, locksmith, confd, vulcand, flannel and
- * SkyDNS all asked through it.
+ * A v2 keys API client that sends the same bytes and fails over in the same way as Go's
+ * `go.etcd.io/etcd/client/v2`, which fleet, locksmith, confd, vulcand, flannel and SkyDNS use.
  */
 import { Agent } from 'node:http';
 import { type JsonAnswer, type JsonQuestion, ask } from '../clients/json-client.js';
@@ -26,7 +25,7 @@ export interface V2Event {
 }
 
 export class V2Error extends Error {
-  /** 0: no endpoint answered. */
+  /** 0 if no endpoint responded. */
   readonly code: number;
   readonly index: number;
 
@@ -63,7 +62,7 @@ const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
 
 type Fields = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** Sorted by name, without what is not given. */
+/** Encodes the defined fields, sorted by name. */
 function encoded(fields: Fields): string {
   const params = new URLSearchParams();
   for (const [name, value] of Object.entries(fields)) {
@@ -78,7 +77,7 @@ export class V2Client {
   readonly #agent = new Agent({ keepAlive: true });
   #pinned = 0;
 
-  /** `host:port` each, or URLs. */
+  /** Each endpoint is `host:port` or a URL. */
   constructor(...endpoints: readonly string[]) {
     this.#endpoints = endpoints.map((endpoint) => endpoint.replace('http://', ''));
   }
@@ -124,7 +123,7 @@ export class V2Client {
     return this.#event({ method: 'DELETE', path, headers: FORM }, true);
   }
 
-  /** One event after another; an answer without one is asked again. */
+  /** Returns consecutive events. An empty response is retried. */
   watcher(key: string, { afterIndex = 0, recursive = false } = {}): { next(): Promise<V2Event> } {
     let waitIndex = afterIndex > 0 ? afterIndex + 1 : 0;
     return {
@@ -145,7 +144,7 @@ export class V2Client {
     return eventOf(await this.#do(question, isOneShot));
   }
 
-  /** What is not to happen twice is asked once. */
+  /** Tries each endpoint in sequence. A one-shot request is not retried. */
   async #do(question: JsonQuestion, isOneShot: boolean): Promise<JsonAnswer> {
     const errors: string[] = [];
     for (let i = 0; i < this.#endpoints.length; i++) {
@@ -182,7 +181,7 @@ function eventOf({ status, headers, body }: JsonAnswer): V2Event {
   return { ...parsed, index: Number(headers['x-etcd-index']) };
 }
 
-/** The code of the v2 error that `asked` fails with; null: it does not. */
+/** Returns the v2 error code with which a request fails, or null if it succeeds. */
 export async function v2CodeOf(asked: Promise<unknown>): Promise<number | null> {
   try {
     await asked;

@@ -1,12 +1,14 @@
 /**
- * Random requests to a v2 store: few keys, so that they meet, every parameter in every place, and some that no
- * store can read. `SEED` decides all of it.
+ * Generates random v2 requests from a seed. Few keys are used so that requests conflict. Parameters
+ * appear in both the query and the body, and some are invalid.
  */
 import type { Random } from '@conclave/base';
 import type { JsonQuestion } from '../clients/json-client.js';
 
 const FORM = 'application/x-www-form-urlencoded';
-/** None begins with another: etcd takes the end of `/a` for one of `/ab`, too, when it looks back. */
+/**
+ * No name is a prefix of another, because etcd's history scan matches a deletion of `/a` to `/ab`.
+ */
 const NAMES = ['a', 'b', 'c', 'd', '_h', 'é', '<x>', 'y z'] as const;
 const VALUES = ['', '1', '2', 'a b', '<&>', '"\\', 'ü\u2028', 'line\nend'] as const;
 const BOOLEANS = ['true', 'false', '1', '0', 'T', 'f'] as const;
@@ -52,13 +54,13 @@ export class V2Requests {
     const random = this.#random;
     if (random.chance(0.02)) return '/v2/keys';
     const parts = Array.from({ length: 1 + random.below(3) }, () => {
-      // The first ones come often.
+      // Prefer the first three names.
       return encodeURIComponent(random.pick(NAMES.slice(0, random.chance(0.8) ? 3 : NAMES.length)));
     });
     return `/v2/keys/${parts.join('/')}${random.chance(0.05) ? '/' : ''}`;
   }
 
-  /** `index`: of the store now. */
+  /** `index` is the store's current index. */
   next(index: number): JsonQuestion {
     const random = this.#random;
     const method = random.pick([
@@ -75,7 +77,7 @@ export class V2Requests {
     const fields = this.#fields(method, index);
     if (random.chance(0.04)) {
       const [name, value] = [random.pick(FIELDS), random.pick(ODD)];
-      // Who really waits does so elsewhere.
+      // Valid wait requests come only from `wait`.
       if (name !== 'wait' || value !== 'TRUE') fields.push([name, value]);
     }
     if (random.chance(0.005)) return { method: 'PATCH', path: this.path() };
@@ -126,7 +128,7 @@ export class V2Requests {
     return fields;
   }
 
-  /** A wait; where it looks back, it does so at times further than the store remembers. */
+  /** Returns a wait request. Its `waitIndex` is sometimes older than the retained history. */
   wait(index: number): JsonQuestion {
     const random = this.#random;
     const isRecursive = random.chance(0.6);

@@ -1,4 +1,4 @@
-/** A member, a gateway and Debian's etcd, asked the same over their v2 API; and what must be equal of their answers. */
+/** Sends the same v2 requests to a member, a gateway and etcd, and compares the responses. */
 import { deepStrictEqual } from 'node:assert';
 import { Agent } from 'node:http';
 import { type JsonAnswer, type JsonQuestion, JsonStream, ask } from '../clients/json-client.js';
@@ -12,7 +12,7 @@ interface Node {
   nodes?: Node[];
 }
 
-/** What is compared: no times to the millisecond, no order where there is none. */
+/** A response without exact times, and with unordered lists sorted. */
 export interface Comparable {
   readonly status: number;
   readonly headers: Readonly<Record<string, unknown>>;
@@ -20,7 +20,7 @@ export interface Comparable {
 }
 
 const COMPARED = ['content-type', 'x-etcd-index', 'allow', 'x-content-type-options'] as const;
-/** There or not; what they say is each store's own. */
+/** Headers whose values differ between clusters. Only their presence is compared. */
 const SEEN = ['x-etcd-cluster-id', 'x-raft-index', 'x-raft-term'] as const;
 
 export function comparable({ status, headers, body }: JsonAnswer, isSorted = false): Comparable {
@@ -39,11 +39,13 @@ export function comparableBody(body: string, isSorted = false): unknown {
   }
   if (typeof parsed !== 'object' || parsed === null) return body;
   for (const node of [parsed.node, parsed.prevNode]) if (node !== undefined) settle(node, isSorted);
-  // The order of fields is part of it.
+  // Comparing strings also checks the order of fields.
   return JSON.stringify(parsed);
 }
 
-/** Between the two long TTLs that random requests have: seconds end at other moments in each store. */
+/**
+ * Separates the two TTLs of the random requests. The exact remaining seconds differ between stores.
+ */
 const TTL_LONG_S = 150_000;
 
 function settle(node: Node, isSorted: boolean): void {
@@ -57,7 +59,7 @@ function settle(node: Node, isSorted: boolean): void {
   if (!isSorted) node.nodes.sort((a, b) => ((a.key ?? '') < (b.key ?? '') ? -1 : 1));
 }
 
-/** The same wait in every world. */
+/** The same wait request on every target. */
 export class V2Wait {
   readonly question: JsonQuestion;
   readonly streams: readonly JsonStream[];
@@ -67,24 +69,24 @@ export class V2Wait {
     this.streams = endpoints.map((endpoint) => new JsonStream(endpoint, question));
   }
 
-  /** Every world has answered that it waits, or why not. */
+  /** Waits until every target has sent its response headers. */
   begun(): Promise<void> {
     return until(`all have begun ${this.question.path}`, () =>
       this.streams.every((s) => s.status > 0),
     );
   }
 
-  /** What came so far in each world: head, events, and whether it is over. */
+  /** Returns each target's status, events, and whether its stream has ended. */
   seen(): string[][] {
     return this.streams.map(({ status, headers, lines, isOver }) => {
       const events = lines.map((line) => String(comparableBody(line)));
-      // etcd tells a stream twice that what it watches was deleted.
+      // etcd sends the deletion of a watched key twice on a stream.
       const told = events.filter((event, i) => event !== events[i - 1]);
       return [`${status} at ${headers['x-etcd-index']}`, ...told, isOver ? 'over' : 'open'];
     });
   }
 
-  /** What the worlds saw differently, from the first difference on; null: they agree. */
+  /** Returns each target's output from the first difference, or null if all agree. */
   difference(): string[][] | null {
     const seen = this.seen();
     const longest = Math.max(...seen.map((lines) => lines.length));
@@ -122,7 +124,7 @@ export class V2Worlds {
     return made;
   }
 
-  /** Each store begins at an index of its own; from here on they go together. */
+  /** Brings all stores to the same index, because each starts at a different one. */
   async #align(): Promise<void> {
     const indexes = async (): Promise<number[]> => {
       const answers = await this.ask({ method: 'GET', path: '/v2/keys' });
@@ -143,12 +145,12 @@ export class V2Worlds {
     return ask(this.endpoints[i] as string, { ...question, agent });
   }
 
-  /** The answers in the order of `worlds.all`. */
+  /** Returns one response per target, in the order of `endpoints`. */
   ask(question: JsonQuestion): Promise<JsonAnswer[]> {
     return Promise.all(this.endpoints.map((_, i) => this.#askOne(i, question)));
   }
 
-  /** Fails unless all answer the same; answers what etcd did. */
+  /** Fails unless all targets return the same response, and returns etcd's. */
   async same(question: JsonQuestion, note: string): Promise<JsonAnswer> {
     const answers = await this.ask(question);
     const isSorted = /[?&]sorted=(true|1|T)\b/.test(question.path);
