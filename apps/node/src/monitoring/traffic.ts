@@ -16,12 +16,14 @@ import {
   observeUnary,
   toByteString,
 } from '@conclave/base';
-import { prefixOf } from '@conclave/mvcc';
 import { type Codec, DecodeError, KvService, type TxnRequest } from '@conclave/wire';
 
 const { range, put, deleteRange, txn } = KvService;
 /** Protobuf field 1, length-delimited. */
 const KEY_FIELD_TAG = 0x0a;
+const SLASH = 0x2f;
+/** A power of two. */
+const RECENT_SLOTS = 1_024;
 const PERIOD_MS = 5_000;
 const IDLE_TIMEOUT_MS = 60_000;
 const NAMES_MAX = 1_000;
@@ -57,13 +59,46 @@ interface PrefixCounters {
 const noCalls = (): ClientCounters => ({ calls: 0, requestBytes: 0, answerBytes: 0 });
 const noKeys = (): PrefixCounters => ({ reads: 0, writes: 0 });
 
+interface RecentPrefix {
+  readonly prefix: ByteString;
+  readonly counters: PrefixCounters;
+}
+
+function equalsBytes(text: ByteString, bytes: Uint8Array, lo: number, hi: number): boolean {
+  if (text.length !== hi - lo) return false;
+  for (let at = lo; at < hi; at++) if (text.charCodeAt(at - lo) !== bytes[at]) return false;
+  return true;
+}
+
 class Period {
   readonly fromMs: number;
   readonly clients = new Map<string, ClientCounters>();
   readonly prefixes = new Map<ByteString, PrefixCounters>();
+  /** A direct-mapped cache in front of `prefixes`, indexed by a hash of the prefix. */
+  readonly #recent = Array.from<RecentPrefix | undefined>({ length: RECENT_SLOTS });
 
   constructor(fromMs: number) {
     this.fromMs = fromMs;
+  }
+
+  /** Returns the counters for the key in `bytes[lo, hi)`. Creates no string for a known prefix. */
+  prefixCounters(bytes: Uint8Array, lo: number, hi: number, depth: number): PrefixCounters {
+    // The same rule as mvcc's `prefixOf`: up to `depth` slashes, not counting a leading one.
+    let end = lo < hi && bytes[lo] === SLASH ? lo + 1 : lo;
+    for (let at = end, left = depth; at < hi && left > 0; at++) {
+      if (bytes[at] !== SLASH) continue;
+      end = at + 1;
+      left--;
+    }
+    let hash = 0;
+    for (let at = lo; at < end; at++) hash = (hash * 31 + (bytes[at] as number)) | 0;
+    const slot = hash & (RECENT_SLOTS - 1);
+    const recent = this.#recent[slot];
+    if (recent !== undefined && equalsBytes(recent.prefix, bytes, lo, end)) return recent.counters;
+    const prefix = toByteString(bytes, lo, end);
+    const counters = countersFor(this.prefixes, prefix, noKeys);
+    this.#recent[slot] = { prefix, counters };
+    return counters;
   }
 }
 
@@ -195,16 +230,14 @@ export class TrafficCounter {
   }
 
   #key(bytes: Uint8Array, isWrite: boolean, lo = 0, hi = bytes.length): void {
-    const { prefixes } = this.#current;
-    const prefix = prefixOf(toByteString(bytes, lo, hi), this.#depth);
-    const counters = countersFor(prefixes, prefix, noKeys);
+    const counters = this.#current.prefixCounters(bytes, lo, hi, this.#depth);
     if (isWrite) counters.writes++;
     else counters.reads++;
   }
 
-  /** Returns the client's counters in the period that `advance` last selected. */
-  client(name: string): ClientCounters {
-    return countersFor(this.#current.clients, name, noCalls);
+  /** The period that `advance` last selected. */
+  get period(): Period {
+    return this.#current;
   }
 
   /** Starts a new period if the current one has ended, and returns the current period. */
@@ -258,6 +291,9 @@ class TrafficObserver implements CallObserver {
   readonly #isBatched: boolean;
   #isInBatch = false;
   #client = '';
+  /** The client's counters in `#period`. */
+  #cached = noCalls();
+  #period: Period | null = null;
 
   constructor(traffic: TrafficCounter, headers: RequestHeaders, isBatched: boolean) {
     this.#traffic = traffic;
@@ -292,6 +328,11 @@ class TrafficObserver implements CallObserver {
 
   #counters(): ClientCounters {
     if (!this.#isBatched) this.#traffic.advance();
-    return this.#traffic.client(this.#client);
+    const period = this.#traffic.period;
+    if (this.#period !== period) {
+      this.#period = period;
+      this.#cached = countersFor(period.clients, this.#client, noCalls);
+    }
+    return this.#cached;
   }
 }

@@ -10,7 +10,7 @@ export { type EtcdCompactions, TakenVersions } from './migration/etcd-versions.j
 export { KvStore } from './kv-store.js';
 export type { OutlineResult } from './browse/outline-build.js';
 export type { Outline, TreeLevel, TreeRow } from './browse/outline.js';
-export { type PrefixSizes, prefixOf } from './browse/prefix-survey.js';
+export type { PrefixSizes } from './browse/prefix-survey.js';
 export { KV_OPTIONS, type KvOptions, type KvPorts } from './state.js';
 export type { Store } from './store.js';
 export type {
