@@ -4,7 +4,15 @@
  *
  * Header blocks are put together and read here, since nothing may come between their parts.
  */
-import { ErrorCode, Flag, Frame, readUint32, SETTING_BYTES, STREAM_ID_MAX } from './frames.js';
+import {
+  frameOrderError,
+  ErrorCode,
+  Flag,
+  Frame,
+  readUint32,
+  SETTING_BYTES,
+  STREAM_ID_MAX,
+} from './frames.js';
 import type { Flood, FloodCounters } from './floods.js';
 import type { FrameSink } from './frame-parser.js';
 import type { GrpcLimits } from './limits.js';
@@ -73,10 +81,6 @@ export class ClientFrames implements FrameSink {
   }
 
   fault(code: ErrorCode, reason: string): void {
-    this.#fail(code, reason);
-  }
-
-  #fail(code: ErrorCode, reason: string): void {
     this.#events.fail(code, reason);
   }
 
@@ -92,33 +96,33 @@ export class ClientFrames implements FrameSink {
         this.#gotContinuation(flags, bytes, lo, hi);
         return;
       case Frame.WINDOW_UPDATE:
-        if (length !== 4) this.#fail(ErrorCode.FRAME_SIZE_ERROR, 'bad_window_update');
+        if (length !== 4) this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_window_update');
         else this.#gotWindowUpdate(id, readUint32(bytes, lo) & 0x7fffffff);
         return;
       case Frame.PING:
-        if (id !== 0) this.#fail(ErrorCode.PROTOCOL_ERROR, 'ping_on_stream');
-        else if (length !== 8) this.#fail(ErrorCode.FRAME_SIZE_ERROR, 'bad_ping');
+        if (id !== 0) this.fault(ErrorCode.PROTOCOL_ERROR, 'ping_on_stream');
+        else if (length !== 8) this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_ping');
         else this.#gotPing(flags, bytes, lo);
         return;
       case Frame.SETTINGS:
         this.#gotSettings(flags, id, bytes, lo, hi);
         return;
       case Frame.RST_STREAM:
-        if (length !== 4) this.#fail(ErrorCode.FRAME_SIZE_ERROR, 'bad_reset');
-        else if (id === 0) this.#fail(ErrorCode.PROTOCOL_ERROR, 'reset_without_stream');
+        if (length !== 4) this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_reset');
+        else if (id === 0) this.fault(ErrorCode.PROTOCOL_ERROR, 'reset_without_stream');
         else this.#streams.resetCame(id);
         return;
       case Frame.PRIORITY:
-        if (id === 0) this.#fail(ErrorCode.PROTOCOL_ERROR, 'priority_without_stream');
-        else if (length !== 5) this.#fail(ErrorCode.FRAME_SIZE_ERROR, 'bad_priority');
+        if (id === 0) this.fault(ErrorCode.PROTOCOL_ERROR, 'priority_without_stream');
+        else if (length !== 5) this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_priority');
         else if (this.#isBearable('too_many_priorities')) this.#checkDependency(id, bytes, lo);
         return;
       case Frame.PUSH_PROMISE:
-        this.#fail(ErrorCode.PROTOCOL_ERROR, 'push_from_client');
+        this.fault(ErrorCode.PROTOCOL_ERROR, 'push_from_client');
         return;
       case Frame.GOAWAY:
-        if (id !== 0) this.#fail(ErrorCode.PROTOCOL_ERROR, 'goaway_on_stream');
-        else if (length < 8) this.#fail(ErrorCode.FRAME_SIZE_ERROR, 'bad_goaway');
+        if (id !== 0) this.fault(ErrorCode.PROTOCOL_ERROR, 'goaway_on_stream');
+        else if (length < 8) this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_goaway');
         else this.#isBearable('too_many_unknown_frames');
         return;
       default:
@@ -128,30 +132,19 @@ export class ClientFrames implements FrameSink {
 
   /** The rules of order: SETTINGS first, and nothing between the parts of a header block. */
   #mayComeNow(type: number, flags: number, id: number): boolean {
-    if (this.#blockId !== 0) {
-      if (type === Frame.CONTINUATION && id === this.#blockId) return true;
-      this.#fail(ErrorCode.PROTOCOL_ERROR, 'no_continuation');
-      return false;
-    }
-    if (type === Frame.CONTINUATION) {
-      this.#fail(ErrorCode.PROTOCOL_ERROR, 'unexpected_continuation');
-      return false;
-    }
-    if (!this.hasSettings && (type !== Frame.SETTINGS || (flags & Flag.ACK) !== 0)) {
-      this.#fail(ErrorCode.PROTOCOL_ERROR, 'no_settings_first');
-      return false;
-    }
-    return true;
+    const error = frameOrderError(type, flags, id, this.#blockId, this.hasSettings);
+    if (error !== null) this.fault(ErrorCode.PROTOCOL_ERROR, error);
+    return error === null;
   }
 
   #gotSettings(flags: number, id: number, bytes: Buffer, lo: number, hi: number): void {
     if (id !== 0) {
-      this.#fail(ErrorCode.PROTOCOL_ERROR, 'settings_on_stream');
+      this.fault(ErrorCode.PROTOCOL_ERROR, 'settings_on_stream');
       return;
     }
     const isAck = (flags & Flag.ACK) !== 0;
     if (isAck ? hi > lo : (hi - lo) % SETTING_BYTES !== 0) {
-      this.#fail(ErrorCode.FRAME_SIZE_ERROR, 'bad_settings');
+      this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_settings');
       return;
     }
     this.hasSettings = true;
@@ -161,7 +154,7 @@ export class ClientFrames implements FrameSink {
       return;
     }
     const error = readSettings(bytes, lo, hi, this.#settings);
-    if (error !== null) this.#fail(error, 'bad_setting');
+    if (error !== null) this.fault(error, 'bad_setting');
     else this.#events.settingsCame(this.#settings);
   }
 
@@ -175,13 +168,13 @@ export class ClientFrames implements FrameSink {
   #gotWindowUpdate(id: number, increment: number): void {
     if (!this.#isBearable('too_many_window_updates')) return;
     if (id === 0 && increment === 0) {
-      this.#fail(ErrorCode.PROTOCOL_ERROR, 'window_update_of_0');
+      this.fault(ErrorCode.PROTOCOL_ERROR, 'window_update_of_0');
     } else this.#streams.windowUpdateCame(id, increment);
   }
 
   #checkDependency(id: number, bytes: Buffer, at: number): boolean {
     if ((readUint32(bytes, at) & STREAM_ID_MAX) !== id) return true;
-    this.#fail(ErrorCode.PROTOCOL_ERROR, 'stream_depends_on_itself');
+    this.fault(ErrorCode.PROTOCOL_ERROR, 'stream_depends_on_itself');
     return false;
   }
 
@@ -208,7 +201,7 @@ export class ClientFrames implements FrameSink {
       if (!this.#mayComeNow(Frame.DATA, flags, id)) return;
       this.completed++;
       if (id === 0) {
-        this.#fail(ErrorCode.PROTOCOL_ERROR, 'data_without_stream');
+        this.fault(ErrorCode.PROTOCOL_ERROR, 'data_without_stream');
         return;
       }
       const isEmpty = isLast && lo === hi && !isEnd;
@@ -222,7 +215,7 @@ export class ClientFrames implements FrameSink {
 
   #gotHeaders(flags: number, id: number, bytes: Buffer, from: number, to: number): void {
     if ((id & 1) === 0) {
-      this.#fail(ErrorCode.PROTOCOL_ERROR, 'even_stream_id');
+      this.fault(ErrorCode.PROTOCOL_ERROR, 'even_stream_id');
       return;
     }
     let lo = from;
@@ -237,11 +230,11 @@ export class ClientFrames implements FrameSink {
       else lo += 5;
     }
     if (lo > to) {
-      this.#fail(ErrorCode.FRAME_SIZE_ERROR, 'headers_too_short');
+      this.fault(ErrorCode.FRAME_SIZE_ERROR, 'headers_too_short');
       return;
     }
     if (lo > hi) {
-      this.#fail(ErrorCode.PROTOCOL_ERROR, 'too_much_padding');
+      this.fault(ErrorCode.PROTOCOL_ERROR, 'too_much_padding');
       return;
     }
     if ((flags & Flag.END_HEADERS) === 0) {
@@ -265,7 +258,7 @@ export class ClientFrames implements FrameSink {
   }
 
   #gotBlock(flags: number, id: number, outcome: HeadOutcome): void {
-    if (outcome.type === 'broken') this.#fail(ErrorCode.COMPRESSION_ERROR, 'bad_header_block');
+    if (outcome.type === 'broken') this.fault(ErrorCode.COMPRESSION_ERROR, 'bad_header_block');
     else this.#streams.headCame(id, (flags & Flag.END_STREAM) !== 0, outcome);
   }
 }

@@ -176,10 +176,7 @@ export class Http2Connection implements StreamOwner, ClientFrameEvents, Connecti
     if (this.#isEnded || socket.destroyed || socket.writableEnded) return;
     if (socket.writableLength >= AT_SOCKET_MAX && this.#state !== 'closing') return;
     out.begin(socket);
-    if (this.control.length > 0) {
-      out.append(this.control.bytes, this.control.length);
-      this.control.clear();
-    }
+    this.control.writeTo(out);
     this.#streams.write(out);
     this.#writtenBytes += out.end();
     if (this.#state === 'leaving' && this.#streams.size === 0) this.#close();

@@ -13,6 +13,7 @@ import {
   writeReset,
   writeUint32,
 } from './frames.js';
+import type { OutBuffer } from './out-buffer.js';
 
 /** Payloads of our pings: the first byte tells which answer it is. */
 export const KEEPALIVE_PING = new Uint8Array([1, 0, 0, 0, 0, 0, 0, 0]);
@@ -26,6 +27,13 @@ export class ControlQueue {
   bytes = new Uint8Array(FIRST_BYTES);
   length = 0;
   frames = 0;
+
+  /** Moves the queued frames to `out`. */
+  writeTo(out: OutBuffer): void {
+    if (this.length === 0) return;
+    out.append(this.bytes, this.length);
+    this.clear();
+  }
 
   clear(): void {
     this.length = 0;

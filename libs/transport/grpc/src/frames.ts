@@ -52,6 +52,10 @@ export const ErrorCode = {
 } as const;
 export type ErrorCode = (typeof ErrorCode)[keyof typeof ErrorCode];
 
+export const ERROR_NAMES: ReadonlyMap<number, string> = new Map(
+  Object.entries(ErrorCode).map(([name, code]) => [code, name]),
+);
+
 export const Setting = {
   HEADER_TABLE_SIZE: 1,
   ENABLE_PUSH: 2,
@@ -106,4 +110,22 @@ export const RST_BYTES = HEAD_BYTES + 4;
 
 export function writeReset(out: Uint8Array, at: number, id: number, code: number): number {
   return writeUint32(out, writeHead(out, at, 4, Frame.RST_STREAM, 0, id), code);
+}
+
+/**
+ * Returns the reason for a PROTOCOL_ERROR if a frame is out of order, or null. SETTINGS must come
+ * first, and no frame may interrupt the header block of stream `blockId` (0 if none is open).
+ */
+export function frameOrderError(
+  type: number,
+  flags: number,
+  id: number,
+  blockId: number,
+  hasSettings: boolean,
+): string | null {
+  if (blockId !== 0)
+    return type === Frame.CONTINUATION && id === blockId ? null : 'no_continuation';
+  if (type === Frame.CONTINUATION) return 'unexpected_continuation';
+  if (hasSettings || (type === Frame.SETTINGS && (flags & Flag.ACK) === 0)) return null;
+  return 'no_settings_first';
 }

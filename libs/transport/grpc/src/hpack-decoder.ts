@@ -10,10 +10,9 @@ import { Buffer } from 'node:buffer';
 
 import { TABLE_BYTES_DEFAULT } from './frames.js';
 import { isFieldName, isFieldValue } from './header-rules.js';
-import { FieldTable, STATIC_COUNT, STATIC_FIELDS } from './hpack-table.js';
+import { FIELD_OVERHEAD_BYTES, FieldTable, STATIC_COUNT, STATIC_FIELDS } from './hpack-table.js';
 import { decodedBytesMax, decodeHuffman } from './huffman.js';
 
-const FIELD_OVERHEAD_BYTES = 32;
 const SIZE_UPDATES_MAX = 2;
 /** Four pseudo fields come on top of what the client may choose. */
 const PSEUDO_FIELDS = 4;

@@ -25,7 +25,7 @@ export const STATIC_FIELDS: readonly string[] = Object.freeze(
 );
 export const STATIC_COUNT = 61;
 
-const FIELD_OVERHEAD_BYTES = 32;
+export const FIELD_OVERHEAD_BYTES = 32;
 const SLOTS = TABLE_BYTES_DEFAULT / FIELD_OVERHEAD_BYTES;
 
 /** The fields a client entered, the newest at index 0. */

@@ -238,10 +238,9 @@ test('a reader that pauses holds up its own call and no other, within its credit
 });
 
 test('send says when the receiver is behind, and drained when it caught up', async () => {
-  const { member, channel } = await linked();
+  const { channel } = await linked();
   const answer = new Answer();
   const call = channel.open('/count', EMPTY_METADATA, null, answer);
-  await until(() => member.calls.length === 0 || true);
   expect(call.send(new Uint8Array(1_000))).toBe(true);
   expect(call.send(new Uint8Array(600_000))).toBe(false);
   await until(() => answer.drains === 1);

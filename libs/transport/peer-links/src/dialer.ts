@@ -226,7 +226,7 @@ export class Dialer {
       socket.close(owner);
       return this.#wait(this.#backoff.next());
     }
-    this.#logOnce.over('');
+    this.#logOnce.reset();
     this.#failingSinceMs = null;
     // The next search begins with the first URL again: it is the one that is likeliest.
     this.#turn = 0;

@@ -68,8 +68,6 @@ export class FrameSocket implements MessageSocket {
   #pingSentMs = -1;
   #rttMs = -1;
   #closed = false;
-  /** Why we ended it ourselves; empty when the other side or the network did. */
-  #reason = '';
   onRoundTrip: ((ms: number) => void) | null = null;
   /** Counts the bytes that are sent. */
   sentBytes: ProbeSeries | null = null;
@@ -151,7 +149,6 @@ export class FrameSocket implements MessageSocket {
   /** Ends at once; what was not taken yet is lost. */
   destroy(reason: string, end: SocketEnd = 'broken'): void {
     if (this.#closed) return;
-    this.#reason = reason;
     this.#ws.terminate();
     this.#end(reason, end);
   }
@@ -192,6 +189,6 @@ export class FrameSocket implements MessageSocket {
     if (this.#ws.readyState !== WebSocket.CLOSED && this.#ws.readyState !== WebSocket.CLOSING) {
       this.#ws.terminate();
     }
-    this.#events.closed(this.#reason === '' ? reason : this.#reason, end);
+    this.#events.closed(reason, end);
   }
 }

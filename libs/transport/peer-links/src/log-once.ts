@@ -22,7 +22,7 @@ export class LogOnce {
   }
 
   /** All causes that begin so are over: the next occurrence is logged again. */
-  over(prefix: string): void {
-    for (const cause of this.#said) if (cause.startsWith(prefix)) this.#said.delete(cause);
+  reset(): void {
+    this.#said.clear();
   }
 }

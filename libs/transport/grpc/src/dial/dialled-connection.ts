@@ -15,7 +15,7 @@ import { Status, timerMs } from '@conclave/base';
 import { ControlQueue } from '../control-queue.js';
 import type { DeadlineWheel } from '../deadlines.js';
 import { FrameParser } from '../frame-parser.js';
-import { ErrorCode, Flag, PREFACE, Setting, WINDOW_DEFAULT } from '../frames.js';
+import { ERROR_NAMES, ErrorCode, Flag, PREFACE, Setting, WINDOW_DEFAULT } from '../frames.js';
 import type { OutBuffer } from '../out-buffer.js';
 import type { PeerSettings } from '../settings.js';
 import { AT_SOCKET_MAX } from '../write-line.js';
@@ -25,7 +25,6 @@ import {
   type DialledStreamOptions,
   type DialledStreamOwner,
   DialledStreams,
-  ERROR_NAMES,
 } from './dialled-streams.js';
 import { ServerFrames, type ServerFrameEvents } from './server-frames.js';
 import { type Pinger, SignsOfLife } from './signs-of-life.js';
@@ -205,10 +204,7 @@ export class DialledConnection implements DialledStreamOwner, ServerFrameEvents,
     const isDone = this.#state === 'leaving' && this.streams.size === 0;
     if (this.#state === 'closed' || (socket.writableLength >= AT_SOCKET_MAX && !isDone)) return;
     out.begin(socket);
-    if (this.control.length > 0) {
-      out.append(this.control.bytes, this.control.length);
-      this.control.clear();
-    }
+    this.control.writeTo(out);
     this.streams.write(out);
     out.end();
     if (this.#state === 'leaving' && this.streams.size === 0) this.close('');

@@ -7,6 +7,7 @@ import { Status } from '@conclave/base';
 import type { ControlQueue } from '../control-queue.js';
 import type { DeadlineWheel } from '../deadlines.js';
 import {
+  ERROR_NAMES,
   ErrorCode,
   Flag,
   Frame,
@@ -60,10 +61,6 @@ export interface DialledStreamOwner {
 const WAITING_MAX = 1_000_000;
 /** The connection's receive window is this many stream windows. */
 const STREAMS_IN_WINDOW = 4;
-
-export const ERROR_NAMES: ReadonlyMap<number, string> = new Map(
-  Object.entries(ErrorCode).map(([name, code]) => [code, name]),
-);
 
 export class DialledStreams implements DialHost, ServerStreamEvents {
   readonly deadlines: DeadlineWheel;

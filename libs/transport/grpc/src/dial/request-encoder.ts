@@ -11,7 +11,7 @@ import { assertLe, type Metadata } from '@conclave/base';
 
 import { TABLE_BYTES_DEFAULT } from '../frames.js';
 import { writeInteger, writeText } from '../hpack-encoder.js';
-import { STATIC_COUNT } from '../hpack-table.js';
+import { FIELD_OVERHEAD_BYTES, STATIC_COUNT } from '../hpack-table.js';
 import { CONTENT_TYPE } from '../metadata.js';
 import { timeoutText } from '../timeout.js';
 
@@ -29,7 +29,6 @@ const NAME_INDEX: Readonly<Record<string, number>> = Object.freeze({
   'user-agent': 58,
 });
 
-const FIELD_OVERHEAD_BYTES = 32;
 /** About what a request's own fields take of the header list that a server allows. */
 const OWN_BYTES = 400;
 /** Two names or values of any length, and their lengths. */

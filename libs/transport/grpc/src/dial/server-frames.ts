@@ -4,7 +4,15 @@
  *
  * Header blocks are put together and read here, since nothing may come between their parts.
  */
-import { ErrorCode, Flag, Frame, readUint32, SETTING_BYTES, STREAM_ID_MAX } from '../frames.js';
+import {
+  frameOrderError,
+  ErrorCode,
+  Flag,
+  Frame,
+  readUint32,
+  SETTING_BYTES,
+  STREAM_ID_MAX,
+} from '../frames.js';
 import type { FrameSink } from '../frame-parser.js';
 import { noSettings, type PeerSettings, readSettings, SETTINGS_MAX } from '../settings.js';
 import { AnswerHeads, type AnswerOutcome } from './answer-heads.js';
@@ -92,20 +100,9 @@ export class ServerFrames implements FrameSink {
 
   /** The rules of order: SETTINGS first, and nothing between the parts of a header block. */
   #mayComeNow(type: number, flags: number, id: number): boolean {
-    if (this.#blockId !== 0) {
-      if (type === Frame.CONTINUATION && id === this.#blockId) return true;
-      this.fault(ErrorCode.PROTOCOL_ERROR, 'no_continuation');
-      return false;
-    }
-    if (type === Frame.CONTINUATION) {
-      this.fault(ErrorCode.PROTOCOL_ERROR, 'unexpected_continuation');
-      return false;
-    }
-    if (!this.#hasSettings && (type !== Frame.SETTINGS || (flags & Flag.ACK) !== 0)) {
-      this.fault(ErrorCode.PROTOCOL_ERROR, 'no_settings_first');
-      return false;
-    }
-    return true;
+    const error = frameOrderError(type, flags, id, this.#blockId, this.#hasSettings);
+    if (error !== null) this.fault(ErrorCode.PROTOCOL_ERROR, error);
+    return error === null;
   }
 
   #gotSettings(flags: number, id: number, bytes: Buffer, lo: number, hi: number): void {

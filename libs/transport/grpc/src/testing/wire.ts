@@ -10,7 +10,7 @@ import { type CallHandler, peerAt } from '@conclave/base';
 import { Http2Connection } from '../connection.js';
 import type { ConnectionHost } from '../connection-host.js';
 import { DeadlineWheel } from '../deadlines.js';
-import { ErrorCode, Flag, Frame } from '../frames.js';
+import { ERROR_NAMES, Flag, Frame } from '../frames.js';
 import { HpackDecoder, huffmanScratch } from '../hpack-decoder.js';
 import { type GrpcLimits, grpcLimits } from '../limits.js';
 import { OutBuffer } from '../out-buffer.js';
@@ -163,10 +163,6 @@ class WireSocket extends Duplex {
     if (!this.isStuck) done();
   }
 }
-
-const ERROR_NAMES = new Map<number, string>(
-  Object.entries(ErrorCode).map(([name, code]) => [code, name]),
-);
 
 export interface WireRoom {
   readonly out: OutBuffer;
