@@ -32,7 +32,7 @@ import {
   encodeLinkFrames,
   sizeOfLinkFrame,
 } from '@conclave/wire';
-import { HeadTable, placeOf } from './heads.js';
+import { HeadTable, placeOf } from './header-table.js';
 import type { MessageSocket } from './message-socket.js';
 import type { CallsOptions } from './options.js';
 import { type EndItem, type Item, type Message, type Outbound, isMessage } from './outbound.js';

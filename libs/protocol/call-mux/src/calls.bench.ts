@@ -2,8 +2,8 @@
 // decoding and bookkeeping of both sides, without a socket. Run it bundled by esbuild, as the other benches.
 import { EMPTY_METADATA, peerAt, Status } from '@conclave/base';
 import { CallFrames } from '@conclave/wire';
-import { CallAnswerer } from './call-answerer.js';
-import { CallOpener } from './call-opener.js';
+import { CallAnswerer } from './mux-server.js';
+import { CallOpener } from './mux-client.js';
 import type { FrameSocketEvents, MessageSocket } from './message-socket.js';
 import type { CallsOptions, CallsPorts } from './options.js';
 

@@ -11,8 +11,8 @@ import {
   sendLong,
 } from '@conclave/base';
 import { encodeLinkFrames, LINK_FRAME_BYTES_MAX, LINK_UNARY_BYTES_MAX } from '@conclave/wire';
-import { CallAnswerer } from './call-answerer.js';
-import { CallOpener } from './call-opener.js';
+import { CallAnswerer } from './mux-server.js';
+import { CallOpener } from './mux-client.js';
 import { TEST_CALLS, TestSocket, Turns } from './testing/pair.js';
 
 const PUT = '/etcdserverpb.KV/Put';

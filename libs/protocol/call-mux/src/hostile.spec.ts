@@ -10,8 +10,8 @@ import {
 } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import { encodeLinkFrames, type LinkFrame } from '@conclave/wire';
-import { CallAnswerer } from './call-answerer.js';
-import { CallOpener } from './call-opener.js';
+import { CallAnswerer } from './mux-server.js';
+import { CallOpener } from './mux-client.js';
 import { TEST_CALLS, TestSocket, Turns } from './testing/pair.js';
 
 const seed = seedOf(process.env);

@@ -1,13 +1,17 @@
 export { DeadlineWheel } from './deadlines.js';
-export { GrpcCallError } from './dial/grpc-call-error.js';
-export { type GrpcCallOptions, GrpcChannel, type GrpcChannelOptions } from './dial/grpc-channel.js';
-export type { GrpcStream } from './dial/grpc-stream.js';
-export { createGrpcServer, type GrpcServer, type GrpcServerOptions } from './grpc-server.js';
+export { GrpcCallError } from './client/grpc-call-error.js';
+export {
+  type GrpcCallOptions,
+  GrpcChannel,
+  type GrpcChannelOptions,
+} from './client/grpc-channel.js';
+export type { GrpcStream } from './client/grpc-stream.js';
+export { createGrpcServer, type GrpcServer, type GrpcServerOptions } from './server/grpc-server.js';
 export { DEFAULT_GRPC_LIMITS, type GrpcLimits, grpcLimits } from './limits.js';
-export { HTTP_SERVICE } from './metadata.js';
-export type { HttpCall } from './server-call.js';
-export { encodeStatusText } from './status-text.js';
-export { parseTimeout } from './timeout.js';
+export { HTTP_SERVICE } from './messages/metadata.js';
+export type { HttpCall } from './server/server-call.js';
+export { encodeStatusText } from './messages/status-text.js';
+export { parseTimeout } from './messages/timeout.js';
 // Ports and HTTP/1.1 are the room `net`; whoever imported them from here still may.
 export {
   type BoundPort,

@@ -11,7 +11,7 @@ import {
   readMetadata,
   readPlace,
   readTimeout,
-} from './head-codec.js';
+} from './headers-codec.js';
 import {
   putSnapshotAck,
   putSnapshotBegin,

@@ -14,7 +14,7 @@ import {
   Status,
 } from '@conclave/base';
 
-import { createGrpcServer, type GrpcServer } from '../grpc-server.js';
+import { createGrpcServer, type GrpcServer } from '../server/grpc-server.js';
 import type { GrpcLimits } from '../limits.js';
 
 /** One call as its handler lived it. */

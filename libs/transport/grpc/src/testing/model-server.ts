@@ -6,10 +6,10 @@ import { Duplex } from 'node:stream';
 
 import type { ClientCall, Metadata, StatusCode } from '@conclave/base';
 
-import { Dialler } from '../dial/dialler.js';
-import type { DialledOptions } from '../dial/dialled-connection.js';
-import { Flag, Frame } from '../frames.js';
-import { HpackDecoder, huffmanScratch } from '../hpack-decoder.js';
+import { Dialler } from '../client/connection-pool.js';
+import type { DialledOptions } from '../client/client-connection.js';
+import { Flag, Frame } from '../http2/frames.js';
+import { HpackDecoder, huffmanScratch } from '../hpack/hpack-decoder.js';
 import { framesOf, PREFACE, type SentFrame } from './wire.js';
 
 /** Nobody keeps anything in it. */

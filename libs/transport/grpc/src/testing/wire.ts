@@ -7,14 +7,14 @@ import { Duplex } from 'node:stream';
 
 import { type CallHandler, peerAt } from '@conclave/base';
 
-import { Http2Connection } from '../connection.js';
-import type { ConnectionHost } from '../connection-host.js';
+import { Http2Connection } from '../server/connection.js';
+import type { ConnectionHost } from '../server/connection-host.js';
 import { DeadlineWheel } from '../deadlines.js';
-import { ERROR_NAMES, Flag, Frame } from '../frames.js';
-import { HpackDecoder, huffmanScratch } from '../hpack-decoder.js';
+import { ERROR_NAMES, Flag, Frame } from '../http2/frames.js';
+import { HpackDecoder, huffmanScratch } from '../hpack/hpack-decoder.js';
 import { type GrpcLimits, grpcLimits } from '../limits.js';
-import { OutBuffer } from '../out-buffer.js';
-import { RequestHeads } from '../request-heads.js';
+import { OutBuffer } from '../http2/out-buffer.js';
+import { RequestHeads } from '../server/request-header-reader.js';
 import { echoHandler, type SeenCall } from './echo.js';
 
 export const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1');

@@ -1,0 +1,298 @@
+/**
+ * The answering side: hands the Calls of a connection to a `CallHandler`.
+ *
+ * A Call counts as open until its `end` frame has left, so a peer that opens and cancels or never
+ * reads cannot pile up more than `callsMax`. When the link is lost every Call is cancelled.
+ *
+ * A Call that came in one frame goes to the handler's entrance for such, if it has one: all of a message,
+ * then `go`.
+ */
+import {
+  type UnaryServerCall,
+  type UnaryResponder,
+  type CallHandler,
+  type RequestHeaders,
+  EMPTY_METADATA,
+  LongMessage,
+  NumberMap,
+  type PeerIdentity,
+  Status,
+  type StatusCode,
+  type UnaryHandler,
+  withPlace,
+} from '@conclave/base';
+import {
+  EtcdError,
+  LINK_UNARY_BYTES_MAX,
+  type LinkFrame,
+  type MembersFrame,
+  type UnaryFrame,
+} from '@conclave/wire';
+import { AnsweredCall, type AnswererParts, DEADLINE_TEXT } from './mux-server-call.js';
+import { AskedDeadlines } from './unary-deadlines.js';
+import { CallScheduler } from './call-scheduler.js';
+import { HeadList, type HeardHead } from './header-table.js';
+import { LinkBudget } from './inbound.js';
+import type { FrameSocketEvents, MessageSocket } from './message-socket.js';
+import type { CallsOptions, CallsPorts } from './options.js';
+import { readFrames } from './read-frames.js';
+
+const NO_HEAD = 'the call refers to headers that were never sent';
+/** Of a Call whose handler is done with it. */
+const NO_HEAD_LEFT = { method: '', metadata: EMPTY_METADATA, timeoutMs: null } as const;
+
+export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
+  readonly #socket: MessageSocket;
+  readonly #options: CallsOptions;
+  readonly #handler: CallHandler;
+  readonly #peer: PeerIdentity;
+  readonly #scheduler: CallScheduler;
+  readonly #parts: AnswererParts;
+  readonly #heads = new HeadList();
+  readonly #calls = new Map<number, AnsweredCall>();
+  /** Those at an entrance for whole Calls. */
+  readonly #asked = new NumberMap<UnaryServerCall>();
+  /** Null: whoever asks sees to them. */
+  readonly #deadlines: AskedDeadlines | null;
+  /** That were asked by the message being read. */
+  #entrances: UnaryHandler[] = [];
+  readonly #ports: CallsPorts;
+  readonly #onClosed: (reason: string) => void;
+  #closed = false;
+
+  /** `peer` names the other side in `CallHead.peer`. */
+  constructor(
+    socket: MessageSocket,
+    options: CallsOptions,
+    handler: CallHandler,
+    peer: PeerIdentity,
+    onClosed: (reason: string) => void,
+    ports: CallsPorts,
+  ) {
+    this.#socket = socket;
+    this.#options = options;
+    this.#handler = handler;
+    this.#peer = peer;
+    this.#scheduler = new CallScheduler(socket, options, ports.scheduler);
+    this.#parts = {
+      options,
+      scheduler: this.#scheduler,
+      budget: new LinkBudget(options.linkBytesMax),
+      deadlines: ports.deadlines,
+      over: (callId) => this.#calls.delete(callId),
+    };
+    this.#deadlines =
+      ports.deadlines && new AskedDeadlines(ports.deadlines, (callId) => this.#exceeded(callId));
+    this.#onClosed = onClosed;
+    this.#ports = ports;
+  }
+
+  get openCalls(): number {
+    return this.#calls.size + this.#asked.size + this.#scheduler.answersWaiting;
+  }
+
+  /** Tells the other side who leads and who there is. */
+  pushMembers(frame: MembersFrame): void {
+    if (!this.#closed) this.#scheduler.control(frame);
+  }
+
+  /** The other side knows whole Calls in one frame. */
+  allowUnary(): void {
+    this.#scheduler.allowUnary();
+  }
+
+  /** Asks for no more Calls here; a client ends the connection once those open are over. */
+  leave(reason: string): void {
+    if (!this.#closed) this.#scheduler.control({ type: 'refusal', code: 'stopping', text: reason });
+  }
+
+  /** Ends what is open with UNAVAILABLE, and the connection behind it. */
+  breakOff(reason: string): void {
+    for (const call of [...this.#calls.values()]) call.breakOff(Status.UNAVAILABLE, reason);
+    for (const call of this.#asked.values()) this.#breakOff(call, Status.UNAVAILABLE, reason);
+    // In a later turn than the one in which these last words leave.
+    this.#ports.scheduler.yieldTo(() => this.#socket.close(reason));
+  }
+
+  #breakOff(call: UnaryServerCall, status: StatusCode, reason: string): void {
+    call.cancel();
+    this.onError(call, status, reason);
+  }
+
+  #exceeded(callId: number): void {
+    const call = this.#asked.get(callId);
+    if (call !== undefined) this.#breakOff(call, Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
+  }
+
+  close(reason: string): void {
+    this.#socket.close(reason);
+  }
+
+  message(bytes: Uint8Array): void {
+    for (const frame of readFrames(this.#socket, bytes, 'violation')) {
+      if (this.#closed) break;
+      this.#frame(frame);
+    }
+    const entrances = this.#entrances;
+    if (entrances.length === 0) return;
+    this.#entrances = [];
+    for (const entrance of entrances) entrance.flush();
+  }
+
+  #frame(frame: LinkFrame): void {
+    switch (frame.type) {
+      case 'unary':
+        return this.#unary(frame);
+      case 'head':
+        return this.#heads.keep(frame);
+      case 'open': {
+        const { callId, method, metadata, timeoutMs } = frame;
+        this.#open(callId, { method, metadata, timeoutMs, peer: this.#peer })?.begin(this.#handler);
+        return;
+      }
+      case 'data':
+        return this.#data(frame.callId, frame.fragment, frame.last);
+      case 'half-close':
+        return this.#halfClose(frame.callId);
+      case 'cancel':
+        return this.#cancel(frame.callId);
+      case 'credit':
+        return this.#calls.get(frame.callId)?.addCredit(frame.bytes);
+      case 'ping':
+        return this.#scheduler.control({ type: 'pong', token: frame.token });
+      case 'pong':
+        return;
+      default:
+        this.#socket.destroy(`unexpected ${frame.type} frame in a request`, 'violation');
+    }
+  }
+
+  #unary({ callId, head, timeoutMs, place, message }: UnaryFrame): void {
+    const known = this.#heads.get(head);
+    if (known === undefined) return this.#socket.destroy(NO_HEAD, 'violation');
+    const isLate = timeoutMs !== null && timeoutMs <= 0;
+    const entrance = isLate ? null : this.#entranceOf(known);
+    if (entrance !== null) {
+      if (!this.#mayOpen(callId)) return;
+      const { budget } = this.#parts;
+      if (budget.held + message.length > budget.max) return this.#refuse(callId);
+      const asked = entrance.handle(this, callId, message, timeoutMs, place);
+      return this.#keep(asked, entrance, timeoutMs);
+    }
+    const { method } = known;
+    const metadata = withPlace(known.metadata, place);
+    const call = this.#open(callId, { method, metadata, timeoutMs, peer: this.#peer });
+    call?.beginWhole(this.#handler, message);
+  }
+
+  #entranceOf(known: HeardHead): UnaryHandler | null {
+    if (known.whole === undefined) {
+      const { method, metadata } = known;
+      const head = { method, metadata, timeoutMs: null, peer: this.#peer };
+      known.whole = this.#handler.unary?.(head) ?? null;
+    }
+    return known.whole;
+  }
+
+  #keep(call: UnaryServerCall, entrance: UnaryHandler, timeoutMs: number | null): void {
+    if (this.#entrances.at(-1) !== entrance) this.#entrances.push(entrance);
+    if (call.isFinished) return;
+    this.#asked.set(call.callId, call);
+    this.#parts.budget.held += call.requestBytes;
+    if (timeoutMs !== null) this.#deadlines?.add(call.callId, timeoutMs);
+  }
+
+  onResponse(call: UnaryServerCall, message: Uint8Array | LongMessage): void {
+    const callId = this.#over(call);
+    if (this.#closed) return;
+    if (message.length <= LINK_UNARY_BYTES_MAX) {
+      const bytes = message instanceof LongMessage ? message.join() : message;
+      return this.#scheduler.answer({ type: 'answer', callId, message: bytes });
+    }
+    const large = new AnsweredCall(callId, { ...NO_HEAD_LEFT, peer: this.#peer }, this.#parts);
+    this.#calls.set(callId, large);
+    large.answerWhole(message);
+  }
+
+  onError(call: UnaryServerCall, status: StatusCode, message: string): void {
+    const callId = this.#over(call);
+    if (!this.#closed) this.#scheduler.answer({ type: 'end', callId, status, message });
+  }
+
+  #over({ callId: ticket, requestBytes }: UnaryServerCall): number {
+    if (this.#asked.delete(ticket)) {
+      this.#parts.budget.held -= requestBytes;
+      this.#deadlines?.remove(ticket);
+    }
+    return ticket;
+  }
+
+  /** Null: it was refused. */
+  #open(callId: number, head: RequestHeaders): AnsweredCall | null {
+    if (!this.#mayOpen(callId)) return null;
+    const call = new AnsweredCall(callId, head, this.#parts);
+    this.#calls.set(callId, call);
+    return call;
+  }
+
+  /** False: it was refused. */
+  #mayOpen(callId: number): boolean {
+    if (this.#calls.has(callId) || this.#asked.has(callId)) {
+      this.#socket.destroy(`call ${callId} is already open`, 'violation');
+      return false;
+    }
+    const { callsMax, linkBytesMax } = this.#options;
+    const isFull = this.openCalls >= callsMax || this.#scheduler.queuedBytes > linkBytesMax / 2;
+    if (isFull) this.#refuse(callId);
+    return !isFull;
+  }
+
+  #refuse(callId: number): void {
+    this.#scheduler.control({
+      type: 'end',
+      callId,
+      status: Status.RESOURCE_EXHAUSTED,
+      message: EtcdError.TOO_MANY_REQUESTS,
+    });
+  }
+
+  #data(callId: number, fragment: Uint8Array, last: boolean): void {
+    const nothing = this.#asked.has(callId) ? 'bad-order' : 'ok';
+    const outcome = this.#calls.get(callId)?.data(fragment, last) ?? nothing;
+    if (outcome !== 'ok') this.#socket.destroy(`call ${callId}: ${outcome}`, 'violation');
+  }
+
+  #halfClose(callId: number): void {
+    const inOrder = this.#calls.get(callId)?.halfClosed() ?? !this.#asked.has(callId);
+    if (!inOrder)
+      this.#socket.destroy(`call ${callId}: half-closed in the middle of a message`, 'violation');
+  }
+
+  #cancel(callId: number): void {
+    const asked = this.#asked.get(callId);
+    const call = this.#calls.get(callId);
+    if (asked === undefined && call === undefined) return;
+    if (this.#ports.allowsCancel?.() === false) {
+      return this.#socket.destroy('too many canceled calls', 'violation');
+    }
+    call?.cancelled();
+    if (asked === undefined) return;
+    this.#over(asked);
+    asked.cancel();
+  }
+
+  drained(): void {
+    this.#scheduler.drained();
+  }
+
+  closed(reason: string): void {
+    this.#closed = true;
+    const calls = [...this.#calls.values()];
+    for (const call of calls) call.cancelled();
+    const asked = this.#asked.values();
+    this.#asked.clear();
+    this.#deadlines?.clear();
+    for (const call of asked) call.cancel();
+    this.#onClosed(reason);
+  }
+}

@@ -1,0 +1,464 @@
+import { Status } from '@conclave/base';
+
+import { ErrorCode, Flag, Frame } from '../http2/frames.js';
+import { ModelServer, type ModelSocket, saidOn, turn } from '../testing/model-server.js';
+import {
+  block,
+  data,
+  field,
+  frame,
+  headers,
+  message,
+  setting,
+  SETTINGS,
+  uint32,
+} from '../testing/wire.js';
+
+const METHOD = '/test.Echo/Unary';
+const HEAD = [
+  [':status', '200'],
+  ['content-type', 'application/grpc'],
+] as const;
+const END = Flag.END_STREAM | Flag.END_HEADERS;
+
+let server: ModelServer;
+beforeEach(() => {
+  server = new ModelServer();
+});
+afterEach(() => server.close());
+
+/** A whole answer of one message. */
+function answer(id: number, text = 'ok'): Buffer {
+  const trailers = headers(id, [['grpc-status', '0']], END);
+  return Buffer.concat([headers(id, HEAD), data(id, message(text)), trailers]);
+}
+
+/** The connection is up once the server has spoken. */
+async function greeted(...settings: Buffer[]): Promise<ModelSocket> {
+  await turn();
+  const socket = server.socket;
+  socket.says(frame(Frame.SETTINGS, 0, 0, Buffer.concat(settings)));
+  await socket.heard();
+  return socket;
+}
+
+function unary(text = 'x'): ReturnType<ModelServer['ask']> {
+  const asked = server.ask(METHOD);
+  asked.call.send(Buffer.from(text));
+  asked.call.halfClose();
+  return asked;
+}
+
+function goAway(lastId: number, code: number, reason = ''): Buffer {
+  const rest = Buffer.concat([uint32(lastId), uint32(code), Buffer.from(reason)]);
+  return frame(Frame.GOAWAY, 0, 0, rest);
+}
+
+describe('what leaves', () => {
+  test('calls of one turn leave in one write, each block after the first a byte a field', async () => {
+    unary();
+    const socket = await greeted();
+    socket.says(answer(1));
+    for (let i = 0; i < 100; i++) unary(`m${i}`);
+    await turn();
+    expect(socket.writes).toBe(1);
+    const sent = await socket.heard();
+    const heads = sent.filter(({ type }) => type === Frame.HEADERS);
+    expect(heads).toHaveLength(100);
+    expect(heads.every(({ payload }) => payload.length === 7)).toBe(true);
+    expect(saidOn(sent, 201)).toEqual({ body: message('m99'), isOver: true });
+  });
+
+  test('nothing of a call leaves before the server has spoken', async () => {
+    const asked = unary();
+    await turn();
+    const sent = await server.socket.heard();
+    expect(sent.map(({ type }) => type)).toEqual([Frame.SETTINGS, Frame.WINDOW_UPDATE]);
+    server.socket.destroy();
+    await turn();
+    expect(asked.end).toMatch(
+      /^14 unsent: the server at http:\/\/model closed the connection during the handshake/,
+    );
+  });
+
+  test('a value that changes with each call is never entered in the table', async () => {
+    server.ask(METHOD);
+    const socket = await greeted();
+    const sizes: number[] = [];
+    for (let i = 0; i < 300; i++) {
+      server.ask(
+        METHOD,
+        new Map([
+          ['traceparent', `trace-${1000 + i}`],
+          ['token', 'secret'],
+        ]),
+      );
+      const [head] = await socket.heard();
+      const fields = socket.fields(head);
+      expect([fields.get('traceparent'), fields.get('token')]).toEqual([
+        `trace-${1000 + i}`,
+        'secret',
+      ]);
+      expect(fields.get(':path')).toBe(METHOD);
+      sizes.push(head?.payload.length ?? 0);
+    }
+    expect(new Set(sizes.slice(2)).size).toBe(1);
+  });
+
+  test('a message waits for the windows of the stream and of the connection', async () => {
+    server.ask(METHOD);
+    const socket = await greeted(setting(4, 10));
+    const asked = server.ask(METHOD);
+    expect(asked.call.send(Buffer.alloc(300_000))).toBe(false);
+    asked.call.halfClose();
+    expect(saidOn(await socket.heard(), 3).body).toHaveLength(10);
+    socket.says(frame(Frame.SETTINGS, 0, 0, setting(4, 5)));
+    socket.says(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(5)));
+    expect(saidOn(await socket.heard(), 3).body).toHaveLength(0);
+    socket.says(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(1_000_000)));
+    expect(saidOn(await socket.heard(), 3).body).toHaveLength(65_535 - 10);
+    socket.says(frame(Frame.WINDOW_UPDATE, 0, 0, uint32(1_000_000)));
+    let left = 300_005 - 65_535;
+    for (let isOver = false; !isOver;) {
+      const said = saidOn(await socket.heard(), 3);
+      left -= said.body.length;
+      isOver = said.isOver;
+    }
+    expect([left, asked.drains]).toEqual([0, 1]);
+  });
+
+  test('metadata too long for one frame goes on in CONTINUATION, and no server gets more than it takes', async () => {
+    const long = new Map([['long', 'v'.repeat(20_000)]]);
+    server.ask(METHOD, long);
+    const socket = await greeted();
+    unary();
+    const second = server.ask(
+      METHOD,
+      new Map([
+        ['raw-bin', '\0\xff'],
+        ['te', 'no'],
+      ]),
+    );
+    const raw = (await socket.heard()).find(({ id }) => id === 5);
+    expect(socket.fields(raw).get('raw-bin')).toBe('AP8=');
+    expect(socket.fields(raw).get('te')).toBe('trailers');
+    server.ask(METHOD, long);
+    const parts = await socket.heard();
+    expect(socket.fields(parts[0]).get('long')).toHaveLength(20_000);
+    expect(parts.map(({ type, flags }) => [type, flags])).toEqual([
+      [Frame.HEADERS, 0],
+      [Frame.CONTINUATION, Flag.END_HEADERS],
+    ]);
+    expect(second.end).toBeNull();
+    socket.says(frame(Frame.SETTINGS, 0, 0, setting(6, 10_000)));
+    const refused = server.ask(METHOD, long);
+    const odd = server.ask(METHOD, new Map([['a b', 'x']]));
+    await turn();
+    expect(refused.end).toMatch(
+      /^13 unsent: metadata size of 20436 bytes exceeds the server's limit of 10000/,
+    );
+    expect(odd.end).toBe(
+      '13 unsent: metadata "a b" contains characters that are not allowed in a header',
+    );
+  });
+});
+
+describe('streams', () => {
+  test('calls above what the server takes at a time wait, in their order', async () => {
+    const asked = ['a', 'b', 'c', 'd'].map((text) => unary(text));
+    const socket = await greeted(setting(3, 0));
+    socket.says(frame(Frame.SETTINGS, 0, 0, setting(3, 2)));
+    expect((await socket.heard()).filter(({ type }) => type === Frame.HEADERS)).toHaveLength(2);
+    asked[2]?.call.cancel();
+    socket.says(answer(1));
+    expect(saidOn(await socket.heard(), 5).body).toEqual(message('d'));
+    socket.says(answer(3), answer(5));
+    await turn();
+    expect(asked.map(({ end }) => end?.slice(0, 9))).toEqual([
+      '0 handler',
+      '0 handler',
+      '1 handler',
+      '0 handler',
+    ]);
+  });
+
+  test('when the numbers of streams are used up, the next call has a new connection', async () => {
+    server = new ModelServer({ firstStreamId: 0x7fff_ffff });
+    const last = unary('last');
+    const next = unary('next');
+    const socket = await greeted();
+    const second = await greeted();
+    expect(server.sockets).toHaveLength(2);
+    second.says(answer(1));
+    expect(next.messages).toEqual([]);
+    socket.says(answer(0x7fff_ffff));
+    await turn();
+    expect([last.end, socket.destroyed]).toEqual(['0 handler: ', true]);
+  });
+
+  test('a call given up is reset, and what still comes for it harms nobody', async () => {
+    const given = unary();
+    const socket = await greeted();
+    given.call.cancel();
+    const [reset] = await socket.heard();
+    expect([reset?.type, reset?.payload]).toEqual([Frame.RST_STREAM, uint32(ErrorCode.CANCEL)]);
+    const other = unary();
+    await turn();
+    socket.says(answer(1), answer(3));
+    expect([given.end, given.messages]).toEqual(['1 handler: context canceled', []]);
+    expect(other.end).toBe('0 handler: ');
+  });
+});
+
+describe('ends', () => {
+  test.each([
+    ['CANCEL', '14 lost'],
+    ['ENHANCE_YOUR_CALM', '8 lost'],
+    ['INADEQUATE_SECURITY', '7 lost'],
+    ['PROTOCOL_ERROR', '14 lost'],
+  ] as const)('a stream reset with %s ends its call alone, as %s', async (name, end) => {
+    const [broken, other] = [unary(), unary()];
+    const socket = await greeted();
+    socket.says(frame(Frame.RST_STREAM, 0, 1, uint32(ErrorCode[name])), answer(3));
+    expect(broken.end).toBe(`${end}: the server at http://model reset the stream: ${name}`);
+    expect(other.end).toBe('0 handler: ');
+  });
+
+  test('of a server that leaves: what it never saw is asked again, and the rest is answered', async () => {
+    const [seen, unseen, stream] = [unary(), unary('again'), server.ask(METHOD)];
+    for (const text of ['1', '2']) stream.call.send(Buffer.from(text));
+    const socket = await greeted();
+    socket.says(goAway(1, ErrorCode.NO_ERROR));
+    // Of two messages the first is gone.
+    expect(stream.end).toBe('14 unsent: the server at http://model is closing the connection');
+    await turn();
+    const second = server.socket;
+    second.says(SETTINGS);
+    expect(saidOn(await second.heard(), 1)).toEqual({ body: message('again'), isOver: true });
+    second.says(answer(1));
+    socket.says(answer(1));
+    await turn();
+    expect([seen.end, unseen.end]).toEqual(['0 handler: ', '0 handler: ']);
+    expect(socket.destroyed).toBe(true);
+  });
+
+  test('a call that is held up in the middle of its message is asked again, whole', async () => {
+    const asked = unary();
+    const socket = await greeted();
+    socket.says(answer(1));
+    const large = server.ask(METHOD);
+    large.call.send(Buffer.alloc(100_000, 'x'));
+    large.call.halfClose();
+    await turn();
+    socket.says(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(100_000)));
+    await turn();
+    socket.says(goAway(1, ErrorCode.NO_ERROR));
+    await turn();
+    const second = server.socket;
+    second.says(SETTINGS, frame(Frame.WINDOW_UPDATE, 0, 0, uint32(100_000)));
+    second.says(frame(Frame.WINDOW_UPDATE, 0, 1, uint32(100_000)));
+    const { body, isOver } = saidOn(await second.heard(), 1);
+    expect([body.length, isOver]).toEqual([100_005, true]);
+    second.says(answer(1));
+    expect([asked.end, large.end]).toEqual(['0 handler: ', '0 handler: ']);
+  });
+
+  test('a refused stream is asked again, but not for ever', async () => {
+    const asked = unary();
+    const socket = await greeted();
+    for (let id = 1; id < 9; id += 2) {
+      expect(asked.end).toBeNull();
+      socket.says(frame(Frame.RST_STREAM, 0, id, uint32(ErrorCode.REFUSED_STREAM)));
+      expect(saidOn(await socket.heard(), id + 2).isOver).toBe(id < 7);
+    }
+    expect(asked.end).toBe(
+      '14 unsent: the server at http://model reset the stream: REFUSED_STREAM',
+    );
+  });
+
+  test('calls that wait for a stream go on to the next connection, but not for ever', async () => {
+    const waiting = unary();
+    for (let i = 1; i <= 4; i++) {
+      const socket = await greeted(setting(3, 0));
+      expect(server.sockets).toHaveLength(i);
+      socket.says(goAway(0, ErrorCode.NO_ERROR));
+    }
+    expect(waiting.end).toBe('14 unsent: the server at http://model is closing the connection');
+    expect(server.sockets).toHaveLength(4);
+  });
+
+  test('why a server sent us away is told to the calls that end with the connection', async () => {
+    const asked = unary();
+    const socket = await greeted();
+    socket.says(goAway(1, ErrorCode.ENHANCE_YOUR_CALM, 'too_many_pings'));
+    socket.destroy();
+    await turn();
+    expect(asked.end).toBe(
+      '14 lost: the server at http://model is closing the connection: too_many_pings',
+    );
+  });
+
+  test('a connection that breaks is not told as one that was never made', async () => {
+    const asked = unary();
+    const socket = await greeted();
+    socket.destroy(new Error('read ECONNRESET'));
+    await turn();
+    expect(asked.end).toBe('14 lost: the connection to http://model was lost: read ECONNRESET');
+  });
+
+  test('an end waits behind the messages of a paused call, and comes once', async () => {
+    const asked = unary();
+    asked.call.pauseInput();
+    const socket = await greeted();
+    socket.says(answer(1));
+    socket.destroy();
+    await turn();
+    expect([asked.messages, asked.end]).toEqual([[], null]);
+    asked.call.resumeInput();
+    expect([asked.messages, asked.end, asked.ends]).toEqual([['ok'], '0 handler: ', 1]);
+  });
+
+  test('an answer without a status, or cut inside a message, is no success', async () => {
+    const [bare, cut] = [unary(), unary()];
+    const socket = await greeted();
+    socket.says(headers(1, HEAD), data(1, message('ok'), Flag.END_STREAM));
+    socket.says(headers(3, HEAD), data(3, message('whole').subarray(0, 7)));
+    socket.says(headers(3, [['grpc-status', '0']], END));
+    expect(bare.end).toBe('13 lost: the server ended the response without a status');
+    expect(cut.end).toBe('13 handler: the response ended in the middle of a message');
+  });
+
+  test('a page of a proxy is told by its status, or by its type', async () => {
+    const [busy, page] = [unary(), unary()];
+    const socket = await greeted();
+    socket.says(headers(1, [[':status', '502']]), data(1, Buffer.from('<html>'), Flag.END_STREAM));
+    const html = [
+      [':status', '200'],
+      ['content-type', 'text/html'],
+    ] as const;
+    socket.says(headers(3, html), data(3, Buffer.from('<html>'), Flag.END_STREAM));
+    expect(busy.end).toBe('14 handler: unexpected HTTP status code received from server: 502');
+    expect(page.end).toBe(
+      '2 handler: the response is not gRPC: unexpected content-type "text/html"',
+    );
+  });
+});
+
+const WRONG: readonly (readonly [string, Buffer])[] = [
+  ['a frame that is too large', frame(Frame.DATA, 0, 1, Buffer.alloc(16_385))],
+  ['a push', frame(Frame.PUSH_PROMISE, 4, 1, uint32(2))],
+  ['a header block that is none', frame(Frame.HEADERS, END, 1, [0xff, 0xff, 0xff, 0xff, 0xff])],
+  ['an answer nobody asked for', answer(77)],
+  ['a continuation of nothing', frame(Frame.CONTINUATION, 4, 1)],
+  ['a frame between the parts of a block', Buffer.concat([headers(1, HEAD, 0), SETTINGS])],
+  ['a window beyond all bounds', frame(Frame.WINDOW_UPDATE, 0, 0, uint32(0x7fff_ffff))],
+  ['a bad ping', frame(Frame.PING, 0, 0, [1])],
+  ['a setting that no frame size is', frame(Frame.SETTINGS, 0, 0, setting(5, 1))],
+];
+
+test.each(WRONG)(
+  '%s ends the connection with a reason, and the next call has a new one',
+  async (_name, bytes) => {
+    const asked = unary();
+    const socket = await greeted();
+    socket.says(bytes);
+    expect(asked.end).toMatch(
+      /^14 lost: HTTP\/2 protocol error from the server at http:\/\/model: \w+$/,
+    );
+    expect((await socket.heard()).map(({ type }) => type)).toEqual([Frame.GOAWAY]);
+    const next = unary();
+    (await greeted()).says(answer(1));
+    expect(next.end).toBe('0 handler: ');
+  },
+);
+
+test('a server of HTTP/1.1 is told from one of HTTP/2', async () => {
+  const asked = unary();
+  await turn();
+  server.socket.says(Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n'));
+  expect(asked.end).toBe(
+    '14 unsent: the server at http://model does not support HTTP/2; check the port and the scheme',
+  );
+});
+
+test('a server that sends more than it may loses the call, or the connection', async () => {
+  server = new ModelServer({ windowBytes: 100_000 });
+  const [greedy, other] = [unary(), unary()];
+  greedy.call.pauseInput();
+  const socket = await greeted();
+  const piece = data(1, Buffer.alloc(10_000));
+  socket.says(headers(1, HEAD), ...Array.from({ length: 11 }, () => piece), answer(3));
+  greedy.call.resumeInput();
+  expect(greedy.end).toMatch(/invalid response from .*: FLOW_CONTROL_ERROR$/);
+  expect(other.end).toBe('0 handler: ');
+});
+
+/** Everything a server may say that few do. */
+function oddAnswer(): Buffer {
+  const huffman = Buffer.from([0x48, 0x82, 0x64, 0x02]); // :status 302, as in RFC 7541 C.6.1
+  const interim = frame(
+    Frame.HEADERS,
+    4,
+    1,
+    block([
+      [':status', '103'],
+      ['link', '</a>'],
+    ]),
+  );
+  const parts = block([...HEAD, ['x-more', 'y'.repeat(30)]]);
+  const pieces = Array.from(parts, (byte, i) =>
+    frame(i === 0 ? Frame.HEADERS : Frame.CONTINUATION, i === parts.length - 1 ? 4 : 0, 1, [byte]),
+  );
+  const body = message('a'.repeat(20));
+  const padded = Buffer.concat([Buffer.from([3]), body.subarray(7), Buffer.alloc(3)]);
+  const trailers = Buffer.concat([
+    Buffer.from([0x3f, 0x01]), // The table shrinks to 32 bytes.
+    field('grpc-status', '9', 0x40),
+    field('grpc-message', 'n%C3%B6', 0x10),
+  ]);
+  const padding = Buffer.concat([Buffer.from([2]), Buffer.alloc(5), trailers, Buffer.alloc(2)]);
+  return Buffer.concat([
+    frame(Frame.PING, 0, 0, [1, 2, 3, 4, 5, 6, 7, 8]),
+    frame(0xfa, 0xff, 1, Buffer.from('unknown')),
+    interim,
+    frame(Frame.PRIORITY, 0, 1, [0, 0, 0, 3, 9]),
+    ...pieces,
+    data(1, []),
+    data(1, body.subarray(0, 7)),
+    frame(Frame.SETTINGS, 0, 0, Buffer.concat([setting(1, 0), setting(99, 7), setting(4, 0)])),
+    data(1, padded, Flag.PADDED),
+    frame(Frame.SETTINGS, Flag.ACK),
+    frame(Frame.HEADERS, END | Flag.PADDED | Flag.PRIORITY, 1, padding),
+    frame(Frame.HEADERS, END, 3, huffman),
+  ]);
+}
+
+test('odd but legal answers mean the same wherever they are cut', async () => {
+  const bytes = oddAnswer();
+  for (let cut = 0; cut <= bytes.length; cut++) {
+    const [odd, moved] = [unary(), unary()];
+    const socket = await greeted();
+    // The first cut stands for all of them: byte by byte.
+    if (cut === 0) for (const byte of bytes) socket.says(Buffer.from([byte]));
+    else for (const part of [bytes.subarray(0, cut), bytes.subarray(cut)]) socket.says(part);
+    expect([odd.messages, odd.end]).toEqual([['a'.repeat(20)], '9 handler: nö']);
+    expect(moved.end).toBe('2 handler: unexpected HTTP status code received from server: 302');
+    // The table is gone on both sides: the next request is spelled out.
+    unary();
+    const sent = await socket.heard();
+    const head = sent.find(({ type }) => type === Frame.HEADERS);
+    expect(head?.payload.subarray(0, 1)).toEqual(Buffer.from([0x20]));
+    server.close();
+    server = new ModelServer();
+  }
+});
+
+test('calls end at their deadline, which the server is told', async () => {
+  const late = server.ask(METHOD, new Map(), 30);
+  const socket = await greeted();
+  server.ask(METHOD, new Map(), 200_000_000);
+  const [head] = await socket.heard();
+  expect(socket.fields(head).get('grpc-timeout')).toBe('200000S');
+  while (late.end === null) await turn();
+  expect(late.end).toBe(`${Status.DEADLINE_EXCEEDED} lost: context deadline exceeded`);
+});

@@ -1,0 +1,253 @@
+/**
+ * The lifecycle of one HTTP/2 client connection (RFC 9113): dialling, the handshake, pings and
+ * shutdown. `DialledStreams` handles its calls.
+ *
+ * States: `dialling` (the socket is connecting); `greeting` (waiting for the server's SETTINGS);
+ * `open`; `leaving` (no new calls, and the connection closes after its last one); `closed`. A call
+ * gets a stream only in `open`, so nothing is sent to a server that does not speak HTTP/2.
+ *
+ * `flush` writes all frames of one event-loop iteration at once.
+ */
+import type { Duplex } from 'node:stream';
+
+import { Status, timerMs } from '@conclave/base';
+
+import { ControlQueue } from '../http2/control-queue.js';
+import type { DeadlineWheel } from '../deadlines.js';
+import { FrameParser } from '../http2/frame-parser.js';
+import { ERROR_NAMES, ErrorCode, Flag, PREFACE, Setting, WINDOW_DEFAULT } from '../http2/frames.js';
+import type { OutBuffer } from '../http2/out-buffer.js';
+import type { PeerSettings } from '../http2/settings.js';
+import { AT_SOCKET_MAX } from '../http2/write-queue.js';
+import { HEADER_LIST_BYTES_MAX } from './response-header-reader.js';
+import type { DialledCall } from './client-call.js';
+import {
+  type DialledStreamOptions,
+  type DialledStreamOwner,
+  DialledStreams,
+} from './client-streams.js';
+import { ServerFrames, type ServerFrameEvents } from './response-frame-reader.js';
+import { type Pinger, SignsOfLife } from './keepalive.js';
+
+export interface DialledOptions extends DialledStreamOptions {
+  readonly connectTimeoutMs: number;
+  readonly pingIntervalMs: number;
+}
+
+/** Whose connection it is. */
+export interface ConnectionOwner {
+  readonly deadlines: DeadlineWheel;
+  /** Have `connection.flush` run at the end of this turn. */
+  markDirty(connection: DialledConnection): void;
+  /** It takes no more calls. */
+  left(connection: DialledConnection): void;
+  /** The server has certainly not begun this call: it begins again, or ends `unsent`. */
+  notBegun(call: DialledCall, why: string): void;
+  closed(connection: DialledConnection): void;
+}
+
+/** Frames that a server may make us write while it does not read. */
+const ANSWERS_MAX = 10_000;
+const PING = new Uint8Array(8);
+/** What OpenSSL makes of a server that answers a TLS greeting in plain HTTP. */
+const PLAIN_ANSWER = /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
+
+export class DialledConnection implements DialledStreamOwner, ServerFrameEvents, Pinger {
+  readonly deadlines: DeadlineWheel;
+  readonly control = new ControlQueue();
+  readonly streams: DialledStreams;
+  readonly #socket: Duplex;
+  readonly #options: DialledOptions;
+  readonly #owner: ConnectionOwner;
+  readonly #parser: FrameParser;
+  readonly #life: SignsOfLife;
+  readonly #connectTimer: NodeJS.Timeout;
+  #state: 'dialling' | 'greeting' | 'open' | 'leaving' | 'closed' = 'dialling';
+  #isDirty = false;
+  /** Why the server will end the connection, if it said so. */
+  #farewell = '';
+
+  constructor(socket: Duplex, options: DialledOptions, owner: ConnectionOwner) {
+    this.#socket = socket;
+    this.#options = options;
+    this.#owner = owner;
+    this.deadlines = owner.deadlines;
+    this.streams = new DialledStreams(options, this);
+    this.#parser = new FrameParser(new ServerFrames(this, this.streams), false);
+    this.#life = new SignsOfLife(this, options.pingIntervalMs);
+    this.#connectTimer = setTimeout(() => {
+      const isThere = this.#state === 'greeting';
+      const text = isThere
+        ? 'connected, but the HTTP/2 handshake timed out'
+        : 'connection timed out';
+      this.close(`dial ${options.url}: ${text}`);
+    }, timerMs(options.connectTimeoutMs));
+    socket.once(options.isSecure ? 'secureConnect' : 'connect', () => this.#greet());
+    socket.on('data', (chunk: Buffer) => {
+      this.#life.answered();
+      this.#parser.push(chunk);
+    });
+    // In a later turn, so that one large request leaves the others theirs.
+    socket.on('drain', () => setImmediate(() => this.markDirty()));
+    socket.on('end', () => this.close(this.#lostText()));
+    socket.on('error', (error) => this.close(this.#faultText(error)));
+    socket.on('close', () => this.close(this.#lostText()));
+  }
+
+  get isOpen(): boolean {
+    return this.#state === 'open';
+  }
+
+  get hasOpenCalls(): boolean {
+    return this.streams.size > 0;
+  }
+
+  #lostText(): string {
+    const { url } = this.#options;
+    if (this.#farewell !== '') return this.#farewell;
+    if (this.#state !== 'greeting') return `the connection to ${url} was lost`;
+    const advice =
+      "check the port, the scheme and the client certificate, and see the server's log";
+    return `the server at ${url} closed the connection during the handshake; ${advice}`;
+  }
+
+  #faultText(error: Error & { code?: string; reason?: string; errors?: readonly Error[] }): string {
+    const { url } = this.#options;
+    if (PLAIN_ANSWER.test(error.code ?? '')) {
+      return `dial ${url}: the server does not use TLS; try http://`;
+    }
+    // With TLS 1.3 a server refuses us once the handshake is over.
+    const alert = /alert (.+)$/.exec(error.reason ?? '')?.[1];
+    if (alert !== undefined) return `the server at ${url} rejected the connection: tls: ${alert}`;
+    // Of a name with several addresses there is a fault for each.
+    const texts = error.errors?.map(({ message }) => message) ?? [error.message];
+    const isUp = this.#state !== 'dialling';
+    return `${isUp ? this.#lostText() : `dial ${url}`}: ${texts.join(', ')}`;
+  }
+
+  /** Nothing new from here on: it is time for another connection. */
+  leave(why: string): void {
+    if (this.#state === 'leaving' || this.#state === 'closed') return;
+    this.#state = 'leaving';
+    const waiting = this.streams.takeWaiting();
+    this.#owner.left(this);
+    for (const call of waiting) this.#owner.notBegun(call, why);
+    this.markDirty();
+  }
+
+  // ------------------------------------------------------------------ what the server meant
+
+  settingsCame(settings: PeerSettings): void {
+    this.streams.applySettings(settings);
+    this.control.settingsAck();
+    this.controlFrameQueued();
+    if (this.#state === 'greeting') {
+      this.#state = 'open';
+      clearTimeout(this.#connectTimer);
+      this.#life.start();
+    }
+    this.streams.beginWaiting();
+  }
+
+  pingCame(bytes: Buffer, at: number): void {
+    this.control.ping(Flag.ACK, bytes, at);
+    this.controlFrameQueued();
+  }
+
+  goAwayCame(lastId: number, code: number, reason: string): void {
+    const why = reason || (code === ErrorCode.NO_ERROR ? '' : (ERROR_NAMES.get(code) ?? `${code}`));
+    const text = `the server at ${this.#options.url} is closing the connection${why === '' ? '' : `: ${why}`}`;
+    if (code !== ErrorCode.NO_ERROR) this.#farewell = text;
+    this.leave(text);
+    this.streams.retryAbove(lastId, text);
+  }
+
+  notBegun(call: DialledCall, why: string): void {
+    this.#owner.notBegun(call, why);
+  }
+
+  // ------------------------------------------------------------------ writing
+
+  #greet(): void {
+    if (this.#state !== 'dialling') return;
+    this.#state = 'greeting';
+    const hello = new ControlQueue();
+    hello.settings([
+      [Setting.ENABLE_PUSH, 0],
+      [Setting.INITIAL_WINDOW_SIZE, this.#options.windowBytes],
+      [Setting.MAX_HEADER_LIST_SIZE, HEADER_LIST_BYTES_MAX],
+    ]);
+    const more = this.streams.connectionWindowBytes - WINDOW_DEFAULT;
+    if (more > 0) hello.windowUpdate(0, more);
+    this.#socket.write(
+      Buffer.concat([Buffer.from(PREFACE), hello.bytes.subarray(0, hello.length)]),
+    );
+  }
+
+  markDirty(): void {
+    if (this.#isDirty || this.#state === 'dialling' || this.#state === 'closed') return;
+    this.#isDirty = true;
+    this.#owner.markDirty(this);
+  }
+
+  /** A control frame waits that the server made us write. */
+  controlFrameQueued(): void {
+    this.markDirty();
+    if (this.control.frames > ANSWERS_MAX)
+      this.close(`the server at ${this.#options.url} is not reading from the connection`);
+  }
+
+  /** Writes what this turn brought, in one go. */
+  flush(out: OutBuffer): void {
+    this.#isDirty = false;
+    const socket = this.#socket;
+    const isDone = this.#state === 'leaving' && this.streams.size === 0;
+    if (this.#state === 'closed' || (socket.writableLength >= AT_SOCKET_MAX && !isDone)) return;
+    out.begin(socket);
+    this.control.writeTo(out);
+    this.streams.write(out);
+    out.end();
+    if (this.#state === 'leaving' && this.streams.size === 0) this.close('');
+  }
+
+  // ------------------------------------------------------------------ the end
+
+  ping(): void {
+    this.control.ping(0, PING, 0);
+    this.markDirty();
+  }
+
+  silent(): void {
+    this.close(`the server at ${this.#options.url} is not responding`);
+  }
+
+  /** The server broke a rule that concerns all calls. */
+  fail(code: ErrorCode, reason: string): void {
+    const { url } = this.#options;
+    if (this.#state === 'greeting') {
+      this.close(`the server at ${url} does not support HTTP/2; check the port and the scheme`);
+      return;
+    }
+    if (this.#state === 'closed') return;
+    this.control.clear();
+    this.control.goAway(0, code, reason);
+    this.#socket.write(this.control.bytes.subarray(0, this.control.length));
+    this.close(`HTTP/2 protocol error from the server at ${url}: ${reason}`);
+  }
+
+  /** Ends every call with this text, and the connection. */
+  close(text: string): void {
+    if (this.#state === 'closed') return;
+    const calls = this.streams.takeAll();
+    this.#state = 'closed';
+    clearTimeout(this.#connectTimer);
+    this.#life.stop();
+    this.#parser.stop();
+    this.#socket.destroy();
+    this.#owner.left(this);
+    this.#owner.closed(this);
+    for (const call of calls) {
+      call.lost(Status.UNAVAILABLE, text, call.isHeadSent ? 'lost' : 'unsent');
+    }
+  }
+}

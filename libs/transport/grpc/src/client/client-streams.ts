@@ -1,0 +1,319 @@
+/**
+ * The calls of one client connection: queues them until a stream is available, dispatches the
+ * server's frames to them, and enforces flow control.
+ */
+import { Status } from '@conclave/base';
+
+import type { ControlQueue } from '../http2/control-queue.js';
+import type { DeadlineWheel } from '../deadlines.js';
+import {
+  ERROR_NAMES,
+  ErrorCode,
+  Flag,
+  Frame,
+  FRAME_BYTES_MAX,
+  HEAD_BYTES,
+  STREAM_ID_MAX,
+  WINDOW_DEFAULT,
+  WINDOW_MAX,
+  writeHead,
+} from '../http2/frames.js';
+import { InboundWindow } from '../http2/inbound-window.js';
+import type { OutBuffer } from '../http2/out-buffer.js';
+import type { PeerSettings } from '../http2/settings.js';
+import { WriteLine } from '../http2/write-queue.js';
+import type { AnswerOutcome } from './response-header-reader.js';
+import type { DialHost, DialledCall } from './client-call.js';
+import { RequestEncoder } from './request-encoder.js';
+import type { ServerStreamEvents } from './response-frame-reader.js';
+import { type AnswerEnd, statusOfReset } from './response-status.js';
+
+export interface DialledStreamOptions {
+  /** The server's name in error messages. */
+  readonly url: string;
+  readonly authority: string;
+  readonly isSecure: boolean;
+  readonly messageBytesMax: number;
+  readonly windowBytes: number;
+  /** Must be odd. */
+  readonly firstStreamId: number;
+}
+
+/** The connection that owns the calls. */
+export interface DialledStreamOwner {
+  readonly deadlines: DeadlineWheel;
+  readonly control: ControlQueue;
+  /** New streams may be started. */
+  readonly isOpen: boolean;
+  /** Schedules a write at the end of this event-loop iteration. */
+  markDirty(): void;
+  /** A control frame was queued in response to the server. */
+  controlFrameQueued(): void;
+  /** Stops accepting calls. The connection closes after its last one. */
+  leave(why: string): void;
+  /** The server has certainly not processed this call, so it can be retried. */
+  notBegun(call: DialledCall, why: string): void;
+  /** Closes the connection with a connection error. */
+  fail(code: ErrorCode, reason: string): void;
+}
+
+/** The number of calls that may wait for a stream. */
+const WAITING_MAX = 1_000_000;
+/** The connection's receive window is this many stream windows. */
+const STREAMS_IN_WINDOW = 4;
+
+export class DialledStreams implements DialHost, ServerStreamEvents {
+  readonly deadlines: DeadlineWheel;
+  readonly messageBytesMax: number;
+  readonly windowBytes: number;
+  readonly connectionWindowBytes: number;
+  outWindow = WINDOW_DEFAULT;
+  readonly #url: string;
+  readonly #owner: DialledStreamOwner;
+  readonly #control: ControlQueue;
+  readonly #calls = new Map<number, DialledCall>();
+  /** The calls that have no stream yet, in order. */
+  readonly #waiting = new Set<DialledCall>();
+  readonly #encoder: RequestEncoder;
+  readonly #line = new WriteLine();
+  readonly #inbound: InboundWindow;
+  #nextId: number;
+  #streamsMax = Number.POSITIVE_INFINITY;
+  #initialWindow = WINDOW_DEFAULT;
+
+  constructor(options: DialledStreamOptions, owner: DialledStreamOwner) {
+    this.#url = options.url;
+    this.#owner = owner;
+    this.#control = owner.control;
+    this.deadlines = owner.deadlines;
+    this.messageBytesMax = options.messageBytesMax;
+    this.windowBytes = options.windowBytes;
+    this.#nextId = options.firstStreamId;
+    this.#encoder = new RequestEncoder(options.authority, options.isSecure);
+    const windowBytes = options.windowBytes * STREAMS_IN_WINDOW;
+    this.connectionWindowBytes = Math.min(WINDOW_MAX, Math.max(WINDOW_DEFAULT, windowBytes));
+    this.#inbound = new InboundWindow(this.connectionWindowBytes);
+  }
+
+  /** The number of calls that have a stream. */
+  get size(): number {
+    return this.#calls.size;
+  }
+
+  applySettings(settings: PeerSettings): void {
+    if (settings.tableBytes >= 0) this.#encoder.limitTable(settings.tableBytes);
+    if (settings.headerListBytes >= 0) this.#encoder.limitList(settings.headerListBytes);
+    if (settings.streamsMax >= 0) this.#streamsMax = settings.streamsMax;
+    if (settings.initialWindow >= 0) this.#changeWindows(settings.initialWindow);
+  }
+
+  write(out: OutBuffer): void {
+    this.#line.write(out);
+  }
+
+  /** Removes and returns the calls that have no stream yet. */
+  takeWaiting(): DialledCall[] {
+    const waiting = [...this.#waiting];
+    this.#waiting.clear();
+    return waiting;
+  }
+
+  /** Removes and returns all calls. */
+  takeAll(): DialledCall[] {
+    const calls = [...this.#calls.values(), ...this.takeWaiting()];
+    this.#line.clear();
+    this.#calls.clear();
+    return calls;
+  }
+
+  /** Hands back the calls that a GOAWAY with this last stream ID leaves unprocessed. */
+  retryAbove(lastId: number, why: string): void {
+    const unseen = [...this.#calls.values()].filter((call) => call.id > lastId || !call.isHeadSent);
+    for (const call of unseen) this.#calls.delete(call.id);
+    this.#notBegun(unseen, why);
+  }
+
+  open(call: DialledCall): void {
+    if (this.#owner.isOpen && this.#calls.size < this.#streamsMax && this.#waiting.size === 0) {
+      this.#begin(call);
+    } else if (this.#waiting.size < WAITING_MAX) this.#waiting.add(call);
+    else {
+      const text = `too many calls are queued for the server at ${this.#url} (limit ${WAITING_MAX})`;
+      queueMicrotask(() => call.fail(Status.RESOURCE_EXHAUSTED, text, 'unsent'));
+    }
+  }
+
+  #begin(call: DialledCall): void {
+    call.id = this.#nextId;
+    call.outWindow = this.#initialWindow;
+    this.#nextId += 2;
+    this.#calls.set(call.id, call);
+    this.wantsToWrite(call);
+    if (this.#nextId > STREAM_ID_MAX) this.#owner.leave('stream IDs are exhausted');
+  }
+
+  beginWaiting(): void {
+    for (const call of this.#waiting) {
+      if (!this.#owner.isOpen || this.#calls.size >= this.#streamsMax) return;
+      this.#waiting.delete(call);
+      this.#begin(call);
+    }
+  }
+
+  callEnded(call: DialledCall): void {
+    if (call.id === 0) {
+      this.#waiting.delete(call);
+      return;
+    }
+    if (!this.#calls.delete(call.id)) return;
+    // Of a call that never left its server knows nothing; its number stays unused.
+    if (call.isHeadSent) this.#control.reset(call.id, ErrorCode.CANCEL);
+    this.#owner.markDirty();
+    if (this.#waiting.size > 0) this.beginWaiting();
+  }
+
+  /** The server is done with the stream. */
+  #forget(call: DialledCall): void {
+    this.#calls.delete(call.id);
+    if (this.#waiting.size > 0) this.beginWaiting();
+    if (!this.#owner.isOpen && this.#calls.size === 0) this.#owner.markDirty();
+  }
+
+  wantsToWrite(call: DialledCall): void {
+    if (call.id === 0) return;
+    this.#line.add(call);
+    this.#owner.markDirty();
+  }
+
+  giveCredit(call: DialledCall, bytes: number): void {
+    this.#control.windowUpdate(call.id, bytes);
+    this.#owner.markDirty();
+  }
+
+  #changeWindows(initial: number): void {
+    const change = initial - this.#initialWindow;
+    this.#initialWindow = initial;
+    if (change !== 0) for (const call of this.#calls.values()) this.#widen(call, change);
+  }
+
+  #widen(call: DialledCall, change: number): void {
+    call.outWindow += change;
+    if (call.outWindow > WINDOW_MAX)
+      this.#owner.fail(ErrorCode.FLOW_CONTROL_ERROR, 'window_overflow');
+    else if (change > 0 && call.queuedBytes > 0) this.wantsToWrite(call);
+  }
+
+  windowUpdateCame(id: number, increment: number): void {
+    if (id !== 0) {
+      const call = this.#calls.get(id);
+      if (call === undefined) this.#isKnown(id, 'window_update_on_idle_stream');
+      else if (increment === 0) this.#break(call, ErrorCode.PROTOCOL_ERROR);
+      else this.#widen(call, increment);
+      return;
+    }
+    this.outWindow += increment;
+    if (increment === 0) this.#owner.fail(ErrorCode.PROTOCOL_ERROR, 'window_update_of_0');
+    else if (this.outWindow > WINDOW_MAX) {
+      this.#owner.fail(ErrorCode.FLOW_CONTROL_ERROR, 'window_overflow');
+    }
+    this.#line.unblock();
+    if (this.#line.hasReady) this.#owner.markDirty();
+  }
+
+  resetCame(id: number, code: number): void {
+    const call = this.#calls.get(id);
+    if (call === undefined) {
+      this.#isKnown(id, 'reset_of_idle_stream');
+      return;
+    }
+    this.#forget(call);
+    const name = ERROR_NAMES.get(code) ?? String(code);
+    const text = `the server at ${this.#url} reset the stream: ${name}`;
+    if (code === ErrorCode.REFUSED_STREAM) this.#notBegun([call], text);
+    else call.lost(statusOfReset(code), text, 'lost');
+  }
+
+  #notBegun(calls: readonly DialledCall[], why: string): void {
+    this.#line.leave(new Set(calls));
+    for (const call of calls) this.#owner.notBegun(call, why);
+  }
+
+  /** The head or the trailers of an answer. */
+  headCame(id: number, isEnd: boolean, outcome: AnswerOutcome): void {
+    const call = this.#calls.get(id);
+    if (call === undefined) this.#isKnown(id, 'headers_on_idle_stream');
+    else if (outcome.type !== 'fields') {
+      this.#break(call, ErrorCode.PROTOCOL_ERROR, `invalid headers (${outcome.type})`);
+    } else if (isEnd) this.#finish(call, outcome.end);
+    else if (!outcome.isInterim) call.headCame(outcome.end);
+  }
+
+  /** `end` is what the trailers told. */
+  #finish(call: DialledCall, end: AnswerEnd | null): void {
+    // Whatever we still had to say, nobody listens.
+    if (!call.isOutputOver) {
+      this.#control.reset(call.id, ErrorCode.NO_ERROR);
+      this.#owner.markDirty();
+    }
+    this.#forget(call);
+    call.inputEnded(end);
+  }
+
+  dataCame(id: number, length: number): void {
+    if (!this.#inbound.take(length)) {
+      this.#owner.fail(ErrorCode.FLOW_CONTROL_ERROR, 'connection_window_exceeded');
+      return;
+    }
+    const credit = this.#inbound.refill();
+    if (credit > 0) {
+      this.#control.windowUpdate(0, credit);
+      this.#owner.markDirty();
+    }
+    const call = this.#calls.get(id);
+    if (call === undefined) this.#isKnown(id, 'data_on_idle_stream');
+    else if (!call.countInput(length)) this.#break(call, ErrorCode.FLOW_CONTROL_ERROR);
+  }
+
+  bytesCame(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void {
+    const call = this.#calls.get(id);
+    if (call === undefined) return;
+    call.input(bytes, lo, hi);
+    if (isEnd && this.#calls.has(id)) this.#finish(call, null);
+  }
+
+  /** A stream without a call must have been one of ours. */
+  #isKnown(id: number, reason: string): void {
+    if ((id & 1) === 0 || id >= this.#nextId) this.#owner.fail(ErrorCode.PROTOCOL_ERROR, reason);
+  }
+
+  /** A stream error: the server broke a rule that concerns this call alone. */
+  #break(call: DialledCall, code: ErrorCode, what = ERROR_NAMES.get(code)): void {
+    this.#calls.delete(call.id);
+    this.#control.reset(call.id, code);
+    this.#owner.controlFrameQueued();
+    const text = `invalid response from the server at ${this.#url}: ${what}`;
+    call.lost(Status.INTERNAL, text, 'lost');
+    this.beginWaiting();
+  }
+
+  writeHead(call: DialledCall, out: OutBuffer): boolean {
+    const encoder = this.#encoder;
+    const fault = encoder.encode(call);
+    if (fault !== null) {
+      call.fail(Status.INTERNAL, fault, 'unsent');
+      return false;
+    }
+    call.isHeadSent = true;
+    let type: number = Frame.HEADERS;
+    for (let from = 0; from < encoder.length; from += FRAME_BYTES_MAX) {
+      const length = Math.min(encoder.length - from, FRAME_BYTES_MAX);
+      const flags = from + length === encoder.length ? Flag.END_HEADERS : 0;
+      out.reserve(HEAD_BYTES + length);
+      const at = writeHead(out.bytes, out.at, length, type, flags, call.id);
+      out.bytes.set(encoder.bytes.subarray(from, from + length), at);
+      out.at = at + length;
+      type = Frame.CONTINUATION;
+    }
+    return true;
+  }
+}

@@ -1,0 +1,100 @@
+/**
+ * CPU per unary call of the asking side: a promise to request bytes, the answer's bytes to its value.
+ *
+ *     npx esbuild libs/transport/grpc/src/client/client.bench.ts --bundle --platform=node --target=node20 \
+ *       --conditions=@conclave/source --outfile=node_modules/.dial.cjs && node node_modules/.dial.cjs
+ *
+ * No socket is involved; answers are those of a server whose header blocks are indexed. `DEPTH` (100) calls
+ * are under way at a time. Best of `ROUNDS` (5) rounds of `OPS` (200,000): nanoseconds per call.
+ */
+import { Duplex } from 'node:stream';
+
+import { EMPTY_METADATA } from '@conclave/base';
+
+import { data, frame, message, SETTINGS } from '../testing/wire.js';
+import { Dialler } from './connection-pool.js';
+import { UnaryAnswer } from './unary-promise.js';
+
+const OPS = Number(process.env['OPS'] ?? 200_000);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 5);
+const DEPTH = Number(process.env['DEPTH'] ?? 100);
+const BODY = message(Buffer.alloc(30, 0x61));
+const REQUEST = Buffer.alloc(270, 0x61);
+const HEAD = Buffer.from([0x88]);
+/** `grpc-status: 0`, spelled out. */
+const TRAILERS = Buffer.from('\0\x0bgrpc-status\x010', 'latin1');
+
+/** Takes everything; calls are numbered as HTTP/2 does it, so it knows what was asked. */
+class Answerer extends Duplex {
+  #id = 1;
+  override _read(): void {}
+  override _write(_chunk: Buffer, _encoding: string, done: () => void): void {
+    done();
+  }
+  override _writev(_chunks: { chunk: Buffer }[], done: () => void): void {
+    done();
+  }
+  prepare(calls: number): Buffer {
+    const parts: Buffer[] = [];
+    for (let i = 0; i < calls; i++, this.#id += 2) {
+      parts.push(
+        frame(1, 4, this.#id, HEAD),
+        data(this.#id, BODY),
+        frame(1, 5, this.#id, TRAILERS),
+      );
+    }
+    return Buffer.concat(parts);
+  }
+}
+
+async function main(): Promise<void> {
+  for (const timeoutMs of [null, 5000]) {
+    let best = Number.POSITIVE_INFINITY;
+    for (let round = 0; round < ROUNDS; round++) {
+      best = Math.min(best, await run(timeoutMs));
+    }
+    console.info(
+      `unary${timeoutMs === null ? '' : ' with deadline'}: ${best.toFixed(0)} ns per call`,
+    );
+  }
+}
+
+async function run(timeoutMs: number | null): Promise<number> {
+  const socket = new Answerer();
+  const options = {
+    url: 'http://bench',
+    authority: 'bench',
+    isSecure: false,
+    connectTimeoutMs: 5000,
+    pingIntervalMs: 10_000,
+    messageBytesMax: 0x7fff_ffff,
+    windowBytes: 1 << 20,
+    firstStreamId: 1,
+  };
+  const dialler = new Dialler(options, () => socket);
+  const ask = (): Promise<Uint8Array> =>
+    new Promise((resolve, reject) => {
+      const answer = new UnaryAnswer(resolve, reject);
+      const call = dialler.open('/etcdserverpb.KV/Put', EMPTY_METADATA, timeoutMs, answer);
+      call.send(REQUEST);
+      call.halfClose();
+    });
+  const chunks = Array.from({ length: OPS / DEPTH }, () => socket.prepare(DEPTH));
+  const client = async (): Promise<void> => {
+    for (let left = OPS / DEPTH; left > 0; left--) await ask();
+  };
+  const clients = Promise.all(Array.from({ length: DEPTH }, client));
+  socket.emit('connect');
+  socket.emit('data', Buffer.concat([SETTINGS, frame(8, 0, 0, [0x7f, 0, 0, 0])]));
+  const start = process.cpuUsage();
+  for (const chunk of chunks) {
+    await new Promise((resolve) => setImmediate(resolve));
+    socket.emit('data', chunk);
+  }
+  await clients;
+  const { user, system } = process.cpuUsage(start);
+  dialler.close('done');
+  return ((user + system) * 1000) / OPS;
+}
+
+void main().then(() => process.exit(0));

@@ -1,0 +1,241 @@
+/**
+ * The header blocks of requests (RFC 7541). What calls have in common is entered in the server's table
+ * once and is a byte each from then on; a value that changes with every call (a trace, a deadline) is
+ * spelled out, so that it drives nothing out of the table. Blocks of such bytes are remembered by what
+ * they say.
+ *
+ * Invariants: blocks are sent in the order they were written here; of the server's table this side knows each
+ * entry, since nobody else enters any.
+ */
+import { assertLe, type Metadata } from '@conclave/base';
+
+import { TABLE_BYTES_DEFAULT } from '../http2/frames.js';
+import { writeInteger, writeText } from '../hpack/hpack-encoder.js';
+import { FIELD_OVERHEAD_BYTES, STATIC_COUNT } from '../hpack/hpack-table.js';
+import { CONTENT_TYPE } from '../messages/metadata.js';
+import { timeoutText } from '../messages/timeout.js';
+
+const INDEXED = 0x80;
+const ENTER = 0x40;
+const METHOD_POST = 0x83;
+const SCHEME_HTTP = 0x86;
+const SCHEME_HTTPS = 0x87;
+/** Names of the fixed table that requests have. */
+const NAME_INDEX: Readonly<Record<string, number>> = Object.freeze({
+  ':authority': 1,
+  ':path': 4,
+  authorization: 23,
+  'content-type': 31,
+  'user-agent': 58,
+});
+
+/** About what a request's own fields take of the header list that a server allows. */
+const OWN_BYTES = 400;
+/** Two names or values of any length, and their lengths. */
+const FIELD_BYTES = 16;
+/** Longer values are not entered: they would drive out all others. */
+const ENTERED_BYTES_MAX = 512;
+/** Blocks of bytes that name entries are no longer. */
+const KEPT_BYTES_MAX = 24;
+const KEPT_BLOCKS_MAX = 100;
+const SEEN_MAX = 100;
+
+/** What the transport says itself; as metadata it is left out, as by gRPC's own clients. */
+const OURS = new Set(
+  (
+    'te content-type grpc-timeout grpc-encoding grpc-status grpc-message host connection ' +
+    'keep-alive proxy-connection transfer-encoding upgrade'
+  ).split(' '),
+);
+const NAME = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/;
+const VALUE = /^[\t\x20-\x7e\x80-\xff]*$/;
+
+export interface RequestHead {
+  readonly method: string;
+  readonly metadata: Metadata;
+  readonly timeoutMs: number | null;
+}
+
+interface Entry {
+  readonly value: string;
+  /** Entries are numbered as they come. */
+  readonly serial: number;
+}
+
+interface KeptBlock {
+  readonly timeoutMs: number | null;
+  /** Name, value, name, value, ... */
+  readonly metadata: readonly string[];
+  readonly tableChanges: number;
+  readonly bytes: Uint8Array;
+}
+
+export class RequestEncoder {
+  /** The block written last is `bytes[0, length)`. */
+  bytes = new Uint8Array(256);
+  length = 0;
+  readonly #authority: string;
+  readonly #scheme: number;
+  /** By name, or by value for paths, which alone begin with a slash. */
+  readonly #entries = new Map<string, Entry>();
+  /** The server's table from its oldest entry on: keys of `#entries` and sizes. */
+  readonly #table: { readonly key: string; readonly serial: number; readonly bytes: number }[] = [];
+  #tableBytes = 0;
+  #tableBytesMax = TABLE_BYTES_DEFAULT;
+  #newest = 0;
+  #tableChanges = 0;
+  #isResized = false;
+  /** Values met once, by name: met again, they are worth an entry. */
+  readonly #seen = new Map<string, string>();
+  readonly #kept = new Map<string, KeptBlock>();
+  #listBytesMax = Number.POSITIVE_INFINITY;
+
+  constructor(authority: string, isSecure: boolean) {
+    this.#authority = authority;
+    this.#scheme = isSecure ? SCHEME_HTTPS : SCHEME_HTTP;
+  }
+
+  /** The server's SETTINGS_HEADER_TABLE_SIZE. */
+  limitTable(bytes: number): void {
+    if (bytes >= this.#tableBytesMax) return;
+    this.#tableBytesMax = bytes;
+    this.#isResized = true;
+    this.#tableChanges++;
+    this.#shrinkTo(bytes);
+  }
+
+  /** The server's SETTINGS_MAX_HEADER_LIST_SIZE. */
+  limitList(bytes: number): void {
+    this.#listBytesMax = bytes;
+    this.#kept.clear();
+  }
+
+  /** Writes the block of a request; else answers what is wrong with its metadata, and nothing is written. */
+  encode(head: RequestHead): string | null {
+    const kept = this.#kept.get(head.method);
+    if (kept !== undefined && this.#isSame(kept, head)) {
+      this.bytes.set(kept.bytes);
+      this.length = kept.bytes.length;
+      return null;
+    }
+    const fault = this.#faultOf(head.metadata);
+    if (fault !== null) return fault;
+    const changes = this.#tableChanges;
+    this.#write(head);
+    if (changes === this.#tableChanges && this.length <= KEPT_BYTES_MAX) this.#keep(head);
+    return null;
+  }
+
+  #isSame(kept: KeptBlock, head: RequestHead): boolean {
+    const { metadata } = kept;
+    if (kept.tableChanges !== this.#tableChanges || kept.timeoutMs !== head.timeoutMs) return false;
+    if (head.metadata.size * 2 !== metadata.length) return false;
+    if (metadata.length === 0) return true;
+    let at = 0;
+    for (const [name, value] of head.metadata) {
+      if (metadata[at] !== name || metadata[at + 1] !== value) return false;
+      at += 2;
+    }
+    return true;
+  }
+
+  #keep({ method, metadata, timeoutMs }: RequestHead): void {
+    if (this.#kept.size >= KEPT_BLOCKS_MAX) this.#kept.clear();
+    const bytes = this.bytes.slice(0, this.length);
+    const flat = [...metadata].flat();
+    this.#kept.set(method, { timeoutMs, metadata: flat, tableChanges: this.#tableChanges, bytes });
+  }
+
+  #faultOf(metadata: Metadata): string | null {
+    let bytes = metadata.size === 0 ? 0 : OWN_BYTES;
+    for (const [name, value] of metadata) {
+      bytes += name.length + value.length + FIELD_OVERHEAD_BYTES;
+      const isFine = NAME.test(name.toLowerCase()) && (name.endsWith('-bin') || VALUE.test(value));
+      if (!isFine && !name.startsWith(':')) {
+        return `metadata ${JSON.stringify(name)} contains characters that are not allowed in a header`;
+      }
+    }
+    if (bytes <= this.#listBytesMax) return null;
+    return `metadata size of ${bytes} bytes exceeds the server's limit of ${this.#listBytesMax}`;
+  }
+
+  #write({ method, metadata, timeoutMs }: RequestHead): void {
+    this.length = 0;
+    if (this.#isResized) {
+      this.#isResized = false;
+      this.length = writeInteger(this.bytes, 0, 5, 0x20, this.#tableBytesMax);
+    }
+    this.bytes[this.length++] = METHOD_POST;
+    this.bytes[this.length++] = this.#scheme;
+    this.#field(':path', method, method, true);
+    this.#field(':authority', this.#authority, ':authority', true);
+    this.#field('te', 'trailers', 'te', true);
+    this.#field('content-type', CONTENT_TYPE, 'content-type', true);
+    if (!metadata.has('user-agent')) this.#field('user-agent', 'conclave', 'user-agent', true);
+    if (timeoutMs !== null) {
+      this.#field('grpc-timeout', timeoutText(timeoutMs), 'grpc-timeout', false);
+    }
+    for (const [given, value] of metadata) {
+      const name = given.toLowerCase();
+      if (OURS.has(name) || name.startsWith(':')) continue;
+      const text = name.endsWith('-bin') ? Buffer.from(value, 'latin1').toString('base64') : value;
+      this.#field(name, text, name, false);
+    }
+  }
+
+  #field(name: string, value: string, key: string, isLasting: boolean): void {
+    this.#reserve(name.length + value.length + FIELD_BYTES);
+    const entry = this.#entries.get(key);
+    if (entry !== undefined && entry.value === value) {
+      const index = STATIC_COUNT + 1 + this.#newest - entry.serial;
+      this.length = writeInteger(this.bytes, this.length, 7, INDEXED, index);
+      return;
+    }
+    const isEntered = isLasting || this.#wasSeen(name, value);
+    const size = name.length + value.length + FIELD_OVERHEAD_BYTES;
+    const mayEnter = isEntered && size <= Math.min(this.#tableBytesMax, ENTERED_BYTES_MAX);
+    const index = Object.hasOwn(NAME_INDEX, name) ? (NAME_INDEX[name] as number) : 0;
+    this.length = mayEnter
+      ? writeInteger(this.bytes, this.length, 6, ENTER, index)
+      : writeInteger(this.bytes, this.length, 4, 0, index);
+    if (index === 0) this.length = writeText(this.bytes, this.length, name);
+    this.length = writeText(this.bytes, this.length, value);
+    if (mayEnter) this.#enter(key, value, size);
+  }
+
+  #wasSeen(name: string, value: string): boolean {
+    if (this.#seen.get(name) === value) return true;
+    if (this.#seen.size >= SEEN_MAX) this.#seen.clear();
+    this.#seen.set(name, value);
+    return false;
+  }
+
+  /** As the server does it (RFC 7541 section 4.4): the oldest make room. */
+  #enter(key: string, value: string, bytes: number): void {
+    this.#shrinkTo(this.#tableBytesMax - bytes);
+    const serial = ++this.#newest;
+    this.#entries.set(key, { value, serial });
+    this.#table.push({ key, serial, bytes });
+    this.#tableBytes += bytes;
+    this.#tableChanges++;
+    assertLe(this.#tableBytes, this.#tableBytesMax, 'the table is within its bound');
+  }
+
+  #shrinkTo(bytes: number): void {
+    while (this.#tableBytes > bytes) {
+      const oldest = this.#table.shift();
+      if (oldest === undefined) return;
+      this.#tableBytes -= oldest.bytes;
+      // A newer value may have the key by now.
+      if (this.#entries.get(oldest.key)?.serial === oldest.serial) this.#entries.delete(oldest.key);
+    }
+  }
+
+  /** Room for so many further bytes. */
+  #reserve(bytes: number): void {
+    if (this.length + bytes <= this.bytes.length) return;
+    const grown = new Uint8Array((this.length + bytes) * 2);
+    grown.set(this.bytes.subarray(0, this.length));
+    this.bytes = grown;
+  }
+}

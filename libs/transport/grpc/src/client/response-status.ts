@@ -1,0 +1,85 @@
+/**
+ * What a gRPC answer's header fields say of its end: `grpc-status` and `grpc-message` (percent-encoded
+ * UTF-8), or the HTTP status when something that is no gRPC server answered.
+ */
+import { Status, type StatusCode } from '@conclave/base';
+
+import { ErrorCode } from '../http2/frames.js';
+import { answerContentType } from '../messages/metadata.js';
+
+export interface AnswerEnd {
+  readonly code: StatusCode;
+  readonly message: string;
+}
+
+const STATUS_MAX = Status.UNAUTHENTICATED;
+
+/** HTTP statuses with a meaning of their own (gRPC's http-grpc-status-mapping). */
+const BY_HTTP_STATUS: Readonly<Record<number, StatusCode>> = {
+  400: Status.INTERNAL,
+  401: Status.UNAUTHENTICATED,
+  403: Status.PERMISSION_DENIED,
+  404: Status.UNIMPLEMENTED,
+  429: Status.UNAVAILABLE,
+  502: Status.UNAVAILABLE,
+  503: Status.UNAVAILABLE,
+  504: Status.UNAVAILABLE,
+};
+
+/**
+ * Codes of RST_STREAM with a meaning of their own. Others are what proxies say of a server that they
+ * lost, each with a code of its taste.
+ */
+const BY_RESET: Readonly<Record<number, StatusCode>> = {
+  [ErrorCode.ENHANCE_YOUR_CALM]: Status.RESOURCE_EXHAUSTED,
+  [ErrorCode.INADEQUATE_SECURITY]: Status.PERMISSION_DENIED,
+};
+
+export function statusOfReset(code: number): StatusCode {
+  return BY_RESET[code] ?? Status.UNAVAILABLE;
+}
+
+/** The text of a `grpc-message`; what is not validly encoded is kept as it came. */
+export function decodeStatusText(text: string): string {
+  if (!text.includes('%')) return text;
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}
+
+function valueOf(fields: readonly string[], name: string): string | undefined {
+  for (let i = 0; i + 1 < fields.length; i += 2) if (fields[i] === name) return fields[i + 1];
+  return undefined;
+}
+
+/** A head that only says that another one will follow (RFC 9110 section 15.2). */
+export function isInterim(fields: readonly string[]): boolean {
+  return /^1\d\d$/.test(valueOf(fields, ':status') ?? '');
+}
+
+/** The end that these fields (name, value, ...) tell, or null if they tell none: trailers must still come. */
+export function readAnswerEnd(fields: readonly string[]): AnswerEnd | null {
+  const status = valueOf(fields, 'grpc-status');
+  if (status !== undefined) {
+    const code = /^\d+$/.test(status) ? Number(status) : STATUS_MAX + 1;
+    return {
+      code: code <= STATUS_MAX ? (code as StatusCode) : Status.UNKNOWN,
+      message: decodeStatusText(valueOf(fields, 'grpc-message') ?? ''),
+    };
+  }
+  const http = Number(valueOf(fields, ':status') ?? 200);
+  if (http !== 200) {
+    return {
+      code: BY_HTTP_STATUS[http] ?? Status.UNKNOWN,
+      message: `unexpected HTTP status code received from server: ${http}`,
+    };
+  }
+  const type = valueOf(fields, 'content-type');
+  if (type === undefined || answerContentType(type) !== null) return null;
+  return {
+    code: Status.UNKNOWN,
+    message: `the response is not gRPC: unexpected content-type ${JSON.stringify(type)}`,
+  };
+}

@@ -1,0 +1,122 @@
+/**
+ * The messages of one call on their way out: from what was sent to DATA frames.
+ *
+ * Invariant: `bytes` counts the messages not yet put in a frame, each with its head: five bytes, or
+ * none where the answer is no gRPC.
+ */
+import { LongMessage, assertEq, assertLe } from '@conclave/base';
+
+import { Frame, HEAD_BYTES, writeHead } from '../http2/frames.js';
+import { FRAME_HEAD_BYTES, writeFrameHead } from './framing.js';
+import type { OutBuffer } from '../http2/out-buffer.js';
+
+/** A line of messages; the usual answer has one, which costs no array. */
+export class CallOutput {
+  bytes = 0;
+  readonly headBytes: number;
+  #first: Uint8Array | LongMessage | null = null;
+  /** Bytes of the first that left already, its head included. */
+  #left = 0;
+  #more: (Uint8Array | LongMessage)[] | null = null;
+  #nextMore = 0;
+  /** Of those in line, pieces of many messages that have their heads. */
+  readonly #framed = new Set<Uint8Array | LongMessage>();
+
+  constructor(headBytes = FRAME_HEAD_BYTES) {
+    this.headBytes = headBytes;
+  }
+
+  /** Without heads no message may be empty. */
+  push(message: Uint8Array | LongMessage): void {
+    this.bytes += this.headBytes + message.length;
+    if (this.#first === null) this.#first = message;
+    else if (this.#more === null) this.#more = [message];
+    else this.#more.push(message);
+  }
+
+  /** Many messages in one piece, each behind its head. */
+  pushFramed(messages: Uint8Array): void {
+    assertEq(this.headBytes, FRAME_HEAD_BYTES, 'only messages of gRPC come with heads');
+    const isFirst = this.#first === null;
+    this.push(messages);
+    this.bytes -= this.headBytes;
+    if (isFirst) this.#left = this.headBytes;
+    else this.#framed.add(messages);
+  }
+
+  clear(): void {
+    this.bytes = 0;
+    this.#first = null;
+    this.#left = 0;
+    this.#more = null;
+    this.#nextMore = 0;
+    this.#framed.clear();
+  }
+
+  /** What has to wait does not hold the larger buffer that it may be a piece of. */
+  own(): void {
+    const first = this.#first;
+    if (first === null || first instanceof LongMessage) return;
+    if (first.buffer.byteLength > 2 * first.length) this.#first = first.slice();
+  }
+
+  /** Puts a DATA frame with the next `length` bytes into `out`. */
+  writeFrame(out: OutBuffer, id: number, length: number, flags: number): void {
+    out.reserve(HEAD_BYTES + length);
+    const at = writeHead(out.bytes, out.at, length, Frame.DATA, flags, id);
+    this.take(out.bytes, at, length);
+    out.at = at + length;
+  }
+
+  /** Moves the next `length` bytes to `out[from]`. */
+  take(out: Uint8Array, from: number, length: number): void {
+    assertLe(length, this.bytes, 'no more is taken than there is');
+    this.bytes -= length;
+    let at = from;
+    const end = from + length;
+    while (at < end) {
+      const message = this.#first as Uint8Array | LongMessage;
+      if (this.#left < this.headBytes) at = this.#takeHead(message, out, at, end);
+      const lo = this.#left - this.headBytes;
+      if (lo < 0) return;
+      const take = Math.min(end - at, message.length - lo);
+      if (message instanceof LongMessage) message.take(out, at, take);
+      else out.set(take === message.length ? message : message.subarray(lo, lo + take), at);
+      at += take;
+      this.#left += take;
+      if (lo + take === message.length) this.#shift();
+    }
+  }
+
+  #takeHead(message: Uint8Array | LongMessage, out: Uint8Array, from: number, end: number): number {
+    if (this.#left === 0 && end - from >= FRAME_HEAD_BYTES) {
+      writeFrameHead(out, from, message.length);
+      this.#left = FRAME_HEAD_BYTES;
+      return from + FRAME_HEAD_BYTES;
+    }
+    const head = new Uint8Array(FRAME_HEAD_BYTES);
+    writeFrameHead(head, 0, message.length);
+    let at = from;
+    while (at < end && this.#left < FRAME_HEAD_BYTES) out[at++] = head[this.#left++] as number;
+    return at;
+  }
+
+  #shift(): void {
+    this.#left = 0;
+    const more = this.#more;
+    if (more === null) {
+      this.#first = null;
+      return;
+    }
+    const first = more[this.#nextMore++] as Uint8Array | LongMessage;
+    this.#first = first;
+    if (this.#framed.size > 0 && this.#framed.delete(first)) this.#left = this.headBytes;
+    if (this.#nextMore === more.length) {
+      this.#more = null;
+      this.#nextMore = 0;
+    } else if (this.#nextMore >= 1024) {
+      more.splice(0, this.#nextMore);
+      this.#nextMore = 0;
+    }
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * Each family of clients, and each proxy with many clients behind it, does what it is known to do, often and fast:
+ * every call is answered and nobody is sent away. The bounds on floods must be above all of them.
+ */
+import { Flag, Frame } from '../http2/frames.js';
+import { CLIENT_HABITS, type ClientHabits } from '../testing/client-habits.js';
+import {
+  data,
+  field,
+  frame,
+  headers,
+  HELLO,
+  message,
+  PREFACE,
+  requestTo,
+  setting,
+  uint32,
+  Wire,
+} from '../testing/wire.js';
+
+const TEXT = 'x'.repeat(28);
+
+/** The frames that `words` name, on the stream `id`. */
+function said(words: string, id: number, method = 'Unary'): Buffer {
+  const frames: Buffer[] = [];
+  for (const word of words.split(' ')) {
+    const [name, bytes = '0'] = word.split('+');
+    switch (name) {
+      case '':
+        break;
+      case 'HEADERS':
+        frames.push(headers(id, requestTo(method)));
+        break;
+      case 'DATA':
+        frames.push(data(id, message(TEXT)));
+        break;
+      case 'LAST':
+        frames.push(data(id, message(TEXT), Flag.END_STREAM));
+        break;
+      case 'END':
+        frames.push(data(id, [], Flag.END_STREAM));
+        break;
+      case 'RESET':
+        frames.push(frame(Frame.RST_STREAM, 0, id, uint32(8)));
+        break;
+      case 'PING':
+        frames.push(frame(Frame.PING, 0, 0, Buffer.alloc(8)));
+        break;
+      case 'STREAM':
+        frames.push(frame(Frame.WINDOW_UPDATE, 0, id, uint32(Number(bytes))));
+        break;
+      case 'ALL':
+        frames.push(frame(Frame.WINDOW_UPDATE, 0, 0, uint32(Number(bytes))));
+        break;
+      default:
+        throw new Error(`no such frame: ${word}`);
+    }
+  }
+  return Buffer.concat(frames);
+}
+
+/** Far stricter than the defaults: what passes here was paid for, and passes in any number. */
+const STRICT = { floodPer10s: 20, resetBurst: 20, resetsPerSecond: 1 };
+
+function greeted(habits: ClientHabits): Wire {
+  const settings = Buffer.concat(habits.settings.map(([id, value]) => setting(id, value)));
+  return new Wire(STRICT).feed(
+    PREFACE,
+    frame(Frame.SETTINGS, 0, 0, settings),
+    said(habits.hello, 0),
+  );
+}
+
+/** Sends on each of `ids` what `before` says, then what the answers bring about; tells what was answered. */
+function turn(
+  wire: Wire,
+  ids: readonly number[],
+  before: string,
+  after: string,
+  read: string,
+): string[] {
+  const story = wire
+    .feed(...ids.map((id) => said(before, id, before.endsWith('LAST') ? 'Unary' : 'Bidi')))
+    .story();
+  wire.feed(...ids.map((id) => said(after, id)), said(read, 0));
+  return story;
+}
+
+const idsFrom = (first: number, count: number): number[] =>
+  Array.from({ length: count }, (_none, i) => first + 2 * i);
+
+const ended = (story: readonly string[]): number =>
+  story.filter((line) => /^END \d+ 0$/.test(line)).length;
+
+describe.each(CLIENT_HABITS.map((habits) => [habits.client, habits] as const))(
+  '%s',
+  (_, habits) => {
+    const { call, answered, message: asked, heard, cancel, read } = habits;
+
+    test('unary calls, 64 at a time', () => {
+      const wire = greeted(habits);
+      let count = 0;
+      for (let i = 0; i < 10; i++) {
+        count += ended(turn(wire, idsFrom(1 + 128 * i, 64), call, answered, read));
+      }
+      expect(wire.rejections).toEqual([]);
+      expect(count).toBe(640);
+    });
+
+    test('1,000 calls before the first answer', () => {
+      const wire = greeted(habits);
+      expect(ended(turn(wire, idsFrom(1, 1000), call, answered, read))).toBe(1000);
+      expect(wire.rejections).toEqual([]);
+    });
+
+    test('messages on one stream, each answered', () => {
+      const wire = greeted(habits).feed(said('HEADERS', 1, 'Bidi'));
+      for (let i = 0; i < 500; i++) turn(wire, [1], asked, heard, read);
+      expect(wire.rejections).toEqual([]);
+      expect(wire.calls[0]?.messages.length).toBe(500);
+    });
+
+    test('streams given up after their first answer leave the others alone', () => {
+      const wire = greeted(habits).feed(said(`HEADERS ${asked}`, 1, 'Bidi'));
+      for (let i = 0; i < 10; i++) {
+        turn(wire, idsFrom(3 + 128 * i, 64), `HEADERS ${asked}`, `${heard} ${cancel}`.trim(), read);
+      }
+      expect(wire.rejections).toEqual([]);
+      expect(wire.calls[0]?.cancelled).toBe(false);
+      expect(wire.connection.callCount).toBe(1);
+    });
+  },
+);
+
+test('a deadline that a client has indexed holds for each of its calls', () => {
+  const fields = Buffer.concat(
+    requestTo('Hang', [['grpc-timeout', '5S']]).map(([name, value]) => field(name, value, 0x40)),
+  );
+  const indexed = [0xc4, 0xc3, 0xc2, 0xc1, 0xc0, 0xbf, 0xbe];
+  const again = [3, 5, 7].map((id) => frame(Frame.HEADERS, Flag.END_HEADERS, id, indexed));
+  const wire = new Wire();
+  wire.feed(HELLO, frame(Frame.HEADERS, Flag.END_HEADERS, 1, fields), ...again);
+  expect(wire.calls.map(({ call }) => call.headers.timeoutMs)).toEqual([5000, 5000, 5000, 5000]);
+  wire.connection.destroy();
+});

@@ -1,0 +1,286 @@
+/**
+ * The lifecycle of one HTTP/2 server connection: its socket, settings, pings, timeouts and
+ * shutdown. `StreamDispatcher` handles its streams.
+ *
+ * States: `open`; `draining` (a first GOAWAY was sent, and calls in flight are still accepted);
+ * `leaving` (the final GOAWAY was sent, and the connection closes after its last call); `closing`
+ * (input is ignored while the last bytes are written); `closed`.
+ *
+ * Invalid input results in a stream error or a connection error, never in an exception. `flush`
+ * writes frames once per event-loop iteration, and `sweep` checks all timeouts.
+ */
+import type { Duplex } from 'node:stream';
+
+import { type PeerIdentity, unreachable } from '@conclave/base';
+
+import { type ClientFrameEvents, ClientFrames } from './request-frame-reader.js';
+import type { ConnectionHost } from './connection-host.js';
+import { ControlQueue, DRAIN_PING, KEEPALIVE_PING } from '../http2/control-queue.js';
+import type { DeadlineWheel } from '../deadlines.js';
+import { FloodCounters } from './floods.js';
+import { FrameParser } from '../http2/frame-parser.js';
+import { ErrorCode, Flag, STREAM_ID_MAX } from '../http2/frames.js';
+import type { GrpcLimits } from '../limits.js';
+import type { OutBuffer } from '../http2/out-buffer.js';
+import { PingPolicy } from './ping-policy.js';
+import type { RequestHeads } from './request-header-reader.js';
+import { greet, type PeerSettings } from '../http2/settings.js';
+import { StreamDispatcher, type StreamOwner } from './stream-dispatcher.js';
+import { type ConnectionState, Watchdog } from './watchdog.js';
+import { AT_SOCKET_MAX } from '../http2/write-queue.js';
+
+/** So long calls on their way are waited for if the client does not answer the ping. */
+const DRAIN_MS = 5000;
+/** So long a client has to take the last bytes. */
+const LINGER_MS = 1000;
+
+const nowMs = (): number => performance.now();
+
+export class Http2Connection implements StreamOwner, ClientFrameEvents, ConnectionState {
+  readonly limits: GrpcLimits;
+  readonly deadlines: DeadlineWheel;
+  readonly peer: PeerIdentity;
+  readonly control = new ControlQueue();
+  readonly pings: PingPolicy;
+  readonly floods: FloodCounters;
+  readonly #socket: Duplex;
+  readonly #host: ConnectionHost<Http2Connection>;
+  readonly #streams: StreamDispatcher;
+  readonly #frames: ClientFrames;
+  readonly #parser: FrameParser;
+  readonly #watchdog: Watchdog;
+  #state: 'open' | 'draining' | 'leaving' | 'closing' | 'closed' = 'open';
+  #stateMs: number;
+  #isDirty = false;
+  #isEnded = false;
+  #writtenBytes = 0;
+
+  constructor(
+    socket: Duplex,
+    heads: RequestHeads,
+    openedMs: number,
+    host: ConnectionHost<Http2Connection>,
+  ) {
+    const limits = host.limits;
+    this.limits = limits;
+    this.deadlines = host.deadlines;
+    this.peer = heads.peer;
+    this.#socket = socket;
+    this.#host = host;
+    this.#stateMs = openedMs;
+    this.floods = new FloodCounters(limits, openedMs);
+    this.pings = new PingPolicy(limits.keepaliveMinTimeMs);
+    this.#streams = new StreamDispatcher(this, openedMs);
+    this.#frames = new ClientFrames(limits, heads, this.floods, nowMs, this, this.#streams);
+    this.#parser = new FrameParser(this.#frames);
+    this.#watchdog = new Watchdog(limits, openedMs);
+    greet(this.control, limits);
+    this.markDirty();
+    this.#listen();
+  }
+
+  #listen(): void {
+    const socket = this.#socket;
+    socket.on('data', (chunk: Buffer) => {
+      this.#watchdog.heard();
+      this.#parser.push(chunk);
+      this.#streams.readEnded();
+    });
+    // A later turn: nobody waits for all of a large answer that its client takes as fast as it comes.
+    socket.on('drain', () => setImmediate(() => this.markDirty()));
+    socket.on('end', () => this.#close());
+    socket.on('error', () => this.destroy());
+    socket.on('close', () => this.destroy());
+    socket.resume();
+  }
+
+  get callCount(): number {
+    return this.#streams.size;
+  }
+
+  get queuedBytes(): number {
+    return this.#streams.queuedBytes;
+  }
+
+  get isLeaving(): boolean {
+    return this.#state === 'leaving';
+  }
+
+  get hasSettings(): boolean {
+    return this.#frames.hasSettings;
+  }
+
+  get isInsideFrame(): boolean {
+    return this.#frames.isInsideBlock || this.#parser.isInside;
+  }
+
+  get framesCompleted(): number {
+    return this.#frames.completed;
+  }
+
+  get isBlocked(): boolean {
+    return this.#streams.outWindow <= 0 || this.#socket.writableLength > 0;
+  }
+
+  get sentBytes(): number {
+    return this.#writtenBytes - this.#socket.writableLength;
+  }
+
+  // ------------------------------------------------------------------ what the client meant
+
+  settingsCame(settings: PeerSettings): void {
+    if (settings.tableBytes >= 0) this.#streams.encoder.limitTable(settings.tableBytes);
+    if (settings.initialWindow >= 0 && !this.#streams.changeWindows(settings.initialWindow)) return;
+    this.control.settingsAck();
+    this.controlFrameQueued();
+  }
+
+  pingCame(bytes: Buffer, at: number): void {
+    if (!this.pings.allows(nowMs(), this.#streams.size)) {
+      this.sendAway('too_many_pings');
+      return;
+    }
+    this.control.ping(Flag.ACK, bytes, at);
+    this.controlFrameQueued();
+  }
+
+  pingAnswered(firstByte: number): void {
+    if (firstByte === DRAIN_PING[0] && this.#state === 'draining') this.#leave();
+  }
+
+  streamClosed(): void {
+    this.#watchdog.used();
+    if (this.#state === 'leaving' && this.#streams.size === 0) this.markDirty();
+  }
+
+  // ------------------------------------------------------------------ writing
+
+  markDirty(): void {
+    if (this.#isDirty || this.#isEnded) return;
+    this.#isDirty = true;
+    this.#host.markDirty(this);
+  }
+
+  /** A control frame waits that the client made us write. */
+  controlFrameQueued(): void {
+    this.markDirty();
+    if (this.control.frames <= this.limits.pendingAcksMax || this.#state === 'closing') return;
+    this.#host.rejected(this.peer.address, 'too_many_pending_acks');
+    this.destroy();
+  }
+
+  /** Writes what this turn brought, in one go. */
+  flush(out: OutBuffer): void {
+    this.#isDirty = false;
+    const socket = this.#socket;
+    if (this.#isEnded || socket.destroyed || socket.writableEnded) return;
+    if (socket.writableLength >= AT_SOCKET_MAX && this.#state !== 'closing') return;
+    out.begin(socket);
+    this.control.writeTo(out);
+    this.#streams.write(out);
+    this.#writtenBytes += out.end();
+    if (this.#state === 'leaving' && this.#streams.size === 0) this.#close();
+    if (this.#state !== 'closing') return;
+    this.#isEnded = true;
+    socket.end();
+  }
+
+  // ------------------------------------------------------------------ time
+
+  /** Checks every rule about time. Called about once a second. */
+  sweep(now: number): void {
+    if (this.#state === 'closing') {
+      if (now - this.#stateMs > LINGER_MS) this.destroy();
+      return;
+    }
+    if (this.#state === 'draining' && now - this.#stateMs > DRAIN_MS) this.#leave();
+    this.#streams.sweep(now, () => this.#host.rejected(this.peer.address, 'stalled_reader'));
+    const due = this.#watchdog.check(now, this);
+    switch (due) {
+      case 'nothing':
+        return;
+      case 'ping':
+        this.control.ping(0, KEEPALIVE_PING, 0);
+        this.markDirty();
+        return;
+      case 'go-away':
+        this.goAway();
+        return;
+      case 'slow_frame':
+        this.sendAway(due);
+        return;
+      case 'no_settings':
+      case 'stalled_connection':
+        this.#host.rejected(this.peer.address, due);
+        this.destroy();
+        return;
+      case 'dead':
+        this.destroy();
+        return;
+      default:
+        unreachable(due);
+    }
+  }
+
+  // ------------------------------------------------------------------ leaving
+
+  /**
+   * Sends the client to another connection (GOAWAY, NO_ERROR). Calls it has already sent are taken
+   * until it answers a ping behind that GOAWAY; then the last GOAWAY tells which ones were.
+   */
+  goAway(): void {
+    if (this.#state !== 'open') return;
+    this.#enter('draining');
+    this.control.goAway(STREAM_ID_MAX, ErrorCode.NO_ERROR, '');
+    this.control.ping(0, DRAIN_PING, 0);
+    this.markDirty();
+  }
+
+  #leave(): void {
+    if (this.#state !== 'draining') return;
+    this.#enter('leaving');
+    this.control.goAway(this.#streams.lastStreamId, ErrorCode.NO_ERROR, '');
+    this.markDirty();
+  }
+
+  /** Ends every call that is still open with this status, and takes no more. */
+  endCalls(message: string): void {
+    this.#streams.endCalls(message);
+    this.#leave();
+  }
+
+  sendAway(reason: string): void {
+    this.fail(ErrorCode.ENHANCE_YOUR_CALM, reason);
+  }
+
+  /** A connection error: GOAWAY with its reason, then the end. */
+  fail(code: ErrorCode, reason: string): void {
+    if (this.#state === 'closing' || this.#state === 'closed') return;
+    this.#host.rejected(this.peer.address, reason);
+    this.control.goAway(this.#streams.lastStreamId, code, reason);
+    this.#close();
+  }
+
+  /** Nothing is read any more and no call goes on; what is written leaves at the end of the turn. */
+  #close(): void {
+    if (this.#state === 'closing' || this.#state === 'closed') return;
+    this.#enter('closing');
+    this.#parser.stop();
+    this.#streams.close();
+    this.markDirty();
+  }
+
+  #enter(state: 'draining' | 'leaving' | 'closing'): void {
+    this.#state = state;
+    this.#stateMs = nowMs();
+  }
+
+  /** Ends at once; what has not left is lost. */
+  destroy(): void {
+    if (this.#state === 'closed') return;
+    this.#close();
+    this.#state = 'closed';
+    this.#socket.destroy();
+    this.#host.connectionClosed(this);
+  }
+}

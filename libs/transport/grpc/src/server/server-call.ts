@@ -1,0 +1,215 @@
+/**
+ * An opened call on an HTTP/2 stream. Adds the request side to `ServerStream`: message framing,
+ * inbound flow control and pausing. The handler receives events only while the stream is open.
+ */
+import {
+  type CallHandler,
+  type RequestHeaders,
+  type LongMessage,
+  type ServerCall,
+  type ServerCallEvents,
+  Status,
+  type StatusCode,
+} from '@conclave/base';
+
+import type { FramingFailure } from '../messages/framing-failure.js';
+import { MessageReader } from '../messages/framing.js';
+import type { CallForm } from '../messages/metadata.js';
+import { type CallHost, ServerStream } from './server-stream.js';
+
+function framingAnswer(failure: FramingFailure): readonly [StatusCode, string] {
+  switch (failure.type) {
+    case 'too-large':
+      return [
+        Status.RESOURCE_EXHAUSTED,
+        `grpc: received message larger than max (${failure.length} vs. ${failure.max})`,
+      ];
+    case 'compressed':
+      return [Status.INTERNAL, 'grpc: compressed flag set with identity or empty encoding'];
+    case 'inflated-too-large':
+      return [
+        Status.RESOURCE_EXHAUSTED,
+        `grpc: received message after decompression larger than max ${failure.max}`,
+      ];
+    case 'not-inflated':
+      return [Status.INTERNAL, `grpc: failed to decompress the message: gzip: ${failure.text}`];
+    case 'bad-flag':
+      return [Status.INTERNAL, `grpc: received unexpected payload format ${failure.flag}`];
+  }
+}
+
+/** A request that is no gRPC: messages are pieces of the bodies, and the answer has a head. */
+export interface HttpCall extends ServerCall {
+  /** Comes before the first `send`; names are in lower case. */
+  respond(status: number, fields: readonly (readonly [name: string, value: string])[]): void;
+}
+
+export class Http2Call extends ServerStream implements HttpCall {
+  readonly headers: RequestHeaders;
+  readonly #reader: MessageReader;
+  #events: ServerCallEvents | null = null;
+  #isPaused = false;
+  #isReading = false;
+  #isHalfCloseTold = false;
+  /** The client's remaining window, and the bytes it has used since the last WINDOW_UPDATE. */
+  #inWindow: number;
+  #inUsed = 0;
+  #isDrainWanted = false;
+
+  constructor(id: number, head: RequestHeaders, form: CallForm, outWindow: number, host: CallHost) {
+    super(id, form.contentType, outWindow, host);
+    this.headers = head;
+    this.isInputOver = false;
+    this.#inWindow = host.limits.callCreditBytes;
+    const isHttp = form.contentType === '';
+    this.#reader = new MessageReader(host.limits.messageBytesMax, form.isGzip, isHttp);
+  }
+
+  /** Passes the call to its handler, unless its deadline has already passed. */
+  start(handler: CallHandler): void {
+    if (!this.startDeadline(this.headers.timeoutMs)) return;
+    const events = handler.open(this);
+    if (!this.isOpen) return;
+    this.#events = events;
+    this.work = this;
+  }
+
+  /** Answers a head no handler may see. */
+  refuse(httpStatus: number, code: StatusCode, message: string): void {
+    this.httpStatus = httpStatus;
+    this.end(code, message);
+  }
+
+  // ------------------------------------------------------------------ the handler's side
+
+  respond(status: number, fields: readonly (readonly [name: string, value: string])[]): void {
+    if (!this.isOpen) return;
+    this.httpStatus = status;
+    this.httpFields = fields;
+    this.host.wantsToWrite(this);
+  }
+
+  sendLong(message: LongMessage): boolean {
+    return this.#send(message);
+  }
+
+  send(message: Uint8Array): boolean {
+    return this.#send(message);
+  }
+
+  #send(message: Uint8Array | LongMessage): boolean {
+    if (!this.#mayQueue()) return true;
+    const output = this.output;
+    output.push(message);
+    this.host.carriesMessage();
+    return this.#queued(output.headBytes + message.length);
+  }
+
+  sendFramed(framed: Uint8Array, count: number): boolean {
+    if (!this.#mayQueue()) return true;
+    this.output.pushFramed(framed);
+    for (let i = 0; i < count; i++) this.host.carriesMessage();
+    return this.#queued(framed.length);
+  }
+
+  #mayQueue(): boolean {
+    if (!this.isOpen) return false;
+    if (this.queuedBytes < this.host.limits.callQueueBytesMax) return true;
+    this.breakOff(Status.RESOURCE_EXHAUSTED, 'grpc: the client reads too slowly');
+    return false;
+  }
+
+  #queued(bytes: number): boolean {
+    this.host.countQueued(bytes);
+    this.host.wantsToWrite(this);
+    if (this.queuedBytes < this.host.limits.callCreditBytes) return true;
+    this.#isDrainWanted = true;
+    return false;
+  }
+
+  override end(code: StatusCode, message: string): void {
+    if (!this.isOpen) return;
+    super.end(code, message);
+    // Any further request data is read and discarded.
+    if (this.#isPaused) this.#giveCredit();
+  }
+
+  pauseInput(): void {
+    if (this.isOpen) this.#isPaused = true;
+  }
+
+  resumeInput(): void {
+    if (!this.isOpen || !this.#isPaused) return;
+    this.#isPaused = false;
+    this.#deliver();
+    this.#giveCredit();
+  }
+
+  // ------------------------------------------------------------------ the client's side
+
+  /** Counts a DATA frame of `length` bytes; false if the client had no credit for it. */
+  countInput(length: number): boolean {
+    this.#inWindow -= length;
+    this.#inUsed += length;
+    return this.#inWindow >= 0;
+  }
+
+  input(bytes: Uint8Array, lo: number, hi: number): void {
+    if (this.isOpen) {
+      this.#reader.push(bytes, lo, hi);
+      this.#deliver();
+    }
+    this.#giveCredit();
+  }
+
+  inputEnded(): void {
+    this.isInputOver = true;
+    this.#deliver();
+  }
+
+  /** Gives back what was used, half a window at a time, unless the handler wants no more. */
+  #giveCredit(): void {
+    if (this.#inUsed < this.host.limits.callCreditBytes / 2 || this.isInputOver) return;
+    if (this.isClosed || (this.#isPaused && this.isOpen)) return;
+    this.#inWindow += this.#inUsed;
+    this.host.giveCredit(this.id, this.#inUsed);
+    this.#inUsed = 0;
+  }
+
+  /** Messages to the handler, one after the other, until it pauses or there are none. */
+  #deliver(): void {
+    if (this.#isReading) return;
+    this.#isReading = true;
+    while (this.isOpen && !this.#isPaused) {
+      const message = this.#reader.next();
+      if (message === null) break;
+      this.host.carriesMessage();
+      this.#events?.message(message);
+    }
+    this.#isReading = false;
+    if (!this.isOpen) return;
+    const failure = this.#reader.failure;
+    if (failure !== null) this.breakOff(...framingAnswer(failure));
+    else if (this.isInputOver && !this.#isPaused) this.#tellHalfClosed();
+  }
+
+  #tellHalfClosed(): void {
+    if (this.#isHalfCloseTold) return;
+    this.#isHalfCloseTold = true;
+    if (this.#reader.isInside) this.breakOff(Status.INTERNAL, 'unexpected EOF');
+    else this.#events?.halfClosed();
+  }
+
+  /** Notifies the handler that the stream ended without it. */
+  cancel(): void {
+    const events = this.#events;
+    this.#events = null;
+    events?.cancelled();
+  }
+
+  protected override dataWritten(): void {
+    if (!this.#isDrainWanted || this.queuedBytes > this.host.limits.callCreditBytes / 2) return;
+    this.#isDrainWanted = false;
+    if (this.isOpen) this.#events?.drained();
+  }
+}

@@ -1,0 +1,321 @@
+/**
+ * The streams of one server connection: opens them, dispatches their frames, and enforces the
+ * stream states and flow control of RFC 9113.
+ */
+import { Status } from '@conclave/base';
+import { TokenBucket } from '@conclave/sockets';
+
+import type { ClientStreamEvents } from './request-frame-reader.js';
+import type { ControlQueue } from '../http2/control-queue.js';
+import type { DeadlineWheel } from '../deadlines.js';
+import type { FloodCounters } from './floods.js';
+import { ErrorCode, WINDOW_DEFAULT, WINDOW_MAX } from '../http2/frames.js';
+import { ResponseEncoder } from '../hpack/hpack-encoder.js';
+import { InboundWindow } from '../http2/inbound-window.js';
+import type { GrpcLimits } from '../limits.js';
+import { NO_HEAD, PLAIN_FORM } from '../messages/metadata.js';
+import type { OutBuffer } from '../http2/out-buffer.js';
+import type { PingPolicy } from './ping-policy.js';
+import type { HeadOutcome } from './request-header-reader.js';
+import { Http2Call } from './server-call.js';
+import type { ServerStream } from './server-stream.js';
+import { StreamTable } from './stream-table.js';
+import { type Request, WholeCalls, type WholeCallsHost } from './unary-dispatcher.js';
+import { WriteLine } from '../http2/write-queue.js';
+
+/** The connection that owns the streams. */
+export interface StreamOwner {
+  readonly limits: GrpcLimits;
+  readonly deadlines: DeadlineWheel;
+  readonly control: ControlQueue;
+  readonly floods: FloodCounters;
+  readonly pings: PingPolicy;
+  /** The final GOAWAY has been sent, so new streams are ignored. */
+  readonly isLeaving: boolean;
+  /** Schedules a write at the end of this event-loop iteration. */
+  markDirty(): void;
+  /** A control frame was queued in response to the client. */
+  controlFrameQueued(): void;
+  streamClosed(): void;
+  /** Closes the connection with a connection error. */
+  fail(code: ErrorCode, reason: string): void;
+  /** Closes the connection with ENHANCE_YOUR_CALM. */
+  sendAway(reason: string): void;
+}
+
+const nowMs = (): number => performance.now();
+
+export class StreamDispatcher implements WholeCallsHost, ClientStreamEvents {
+  readonly limits: GrpcLimits;
+  readonly deadlines: DeadlineWheel;
+  readonly encoder = new ResponseEncoder();
+  outWindow = WINDOW_DEFAULT;
+  initialWindow = WINDOW_DEFAULT;
+  queuedBytes = 0;
+  readonly #owner: StreamOwner;
+  readonly #control: ControlQueue;
+  readonly #floods: FloodCounters;
+  readonly #pings: PingPolicy;
+  readonly #streams = new StreamTable();
+  readonly #line = new WriteLine();
+  readonly #whole = new WholeCalls(this, this.#streams);
+  readonly #opened: TokenBucket | null;
+  readonly #inbound: InboundWindow;
+
+  constructor(owner: StreamOwner, openedMs: number) {
+    const { limits } = owner;
+    this.limits = limits;
+    this.deadlines = owner.deadlines;
+    this.#owner = owner;
+    this.#control = owner.control;
+    this.#floods = owner.floods;
+    this.#pings = owner.pings;
+    const perSecond = limits.callsPerSecond;
+    this.#opened = perSecond > 0 ? new TokenBucket(perSecond, perSecond, openedMs) : null;
+    this.#inbound = new InboundWindow(limits.connectionWindowBytes);
+  }
+
+  get size(): number {
+    return this.#streams.calls.size;
+  }
+
+  /** The highest stream ID that may have been processed, for GOAWAY. */
+  get lastStreamId(): number {
+    return this.#streams.takenId;
+  }
+
+  /** Runs after all frames of one socket read have been dispatched. */
+  readEnded(): void {
+    this.#whole.over();
+  }
+
+  write(out: OutBuffer): void {
+    this.#line.write(out);
+  }
+
+  /** Resets the streams whose client has stopped reading, and calls `onStalled` before each. */
+  sweep(now: number, onStalled: () => void): void {
+    for (const call of this.#streams.sweep(now, this.queuedBytes, this.limits)) {
+      onStalled();
+      this.#breakStream(call.id, ErrorCode.CANCEL);
+    }
+    this.#line.prune(this.size);
+  }
+
+  /** Ends every open call with UNAVAILABLE. */
+  endCalls(message: string): void {
+    for (const call of this.#streams.calls.values()) call.breakOff(Status.UNAVAILABLE, message);
+  }
+
+  /** Discards all streams and cancels their handlers. */
+  close(): void {
+    this.#whole.forget();
+    this.#line.clear();
+    for (const call of this.#streams.clear()) call.gone();
+  }
+
+  /** Applies a new SETTINGS_INITIAL_WINDOW_SIZE. Returns false if a window overflows. */
+  changeWindows(initial: number): boolean {
+    const change = initial - this.initialWindow;
+    if (change === 0) return true;
+    this.initialWindow = initial;
+    for (const call of this.#streams.calls.values()) {
+      call.outWindow += change;
+      if (call.outWindow > WINDOW_MAX) {
+        this.#owner.fail(ErrorCode.FLOW_CONTROL_ERROR, 'window_overflow');
+        return false;
+      }
+      if (change > 0 && call.queuedBytes > 0) this.wantsToWrite(call);
+    }
+    return true;
+  }
+
+  windowUpdateCame(id: number, increment: number): void {
+    if (id === 0) {
+      this.outWindow += increment;
+      if (this.outWindow > WINDOW_MAX)
+        this.#owner.fail(ErrorCode.FLOW_CONTROL_ERROR, 'window_overflow');
+      this.#line.unblock();
+      if (this.#line.hasReady) this.#owner.markDirty();
+      return;
+    }
+    this.#whole.open();
+    const call = this.#streams.calls.get(id);
+    if (call === undefined) {
+      this.#isKnown(id, 'window_update_on_idle_stream');
+      return;
+    }
+    call.outWindow += increment;
+    if (increment === 0) this.#breakStream(id, ErrorCode.PROTOCOL_ERROR);
+    else if (call.outWindow > WINDOW_MAX) this.#breakStream(id, ErrorCode.FLOW_CONTROL_ERROR);
+    else if (call.queuedBytes > 0) this.wantsToWrite(call);
+  }
+
+  resetCame(id: number): void {
+    this.#whole.open();
+    const call = this.#streams.calls.get(id);
+    if (call === undefined) {
+      if (this.#isKnown(id, 'reset_of_idle_stream')) this.#countReset();
+      return;
+    }
+    // Whoever waited for an answer, or for long, is held up by us like any caller: that is no flood.
+    const isRapid = !call.isHeadSent && !this.#streams.isOld(id);
+    this.#forget(call);
+    call.gone();
+    if (isRapid) this.#countReset();
+  }
+
+  /** A stream without a call must have been one. */
+  #isKnown(id: number, reason: string): boolean {
+    if (this.#streams.isKnown(id)) return true;
+    this.#owner.fail(ErrorCode.PROTOCOL_ERROR, reason);
+    return false;
+  }
+
+  dataCame(id: number, length: number): void {
+    if (!this.#inbound.take(length)) {
+      this.#owner.fail(ErrorCode.FLOW_CONTROL_ERROR, 'connection_window_exceeded');
+      return;
+    }
+    const credit = this.#inbound.refill();
+    if (credit > 0) {
+      this.#control.windowUpdate(0, credit);
+      this.#owner.markDirty();
+    }
+    if (!this.#whole.dataCame(id, length)) this.counted(id, length);
+  }
+
+  counted(id: number, length: number): void {
+    const call = this.#streams.calls.get(id);
+    if (call === undefined) {
+      const isKnown = this.#isKnown(id, 'data_on_idle_stream');
+      if (isKnown && !this.#streams.isAbandoned(id)) this.#breakStream(id, ErrorCode.STREAM_CLOSED);
+    } else if (call.isInputOver || !(call instanceof Http2Call))
+      this.#breakStream(id, ErrorCode.STREAM_CLOSED);
+    else if (!call.countInput(length)) this.#breakStream(id, ErrorCode.FLOW_CONTROL_ERROR);
+  }
+
+  bytesCame(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void {
+    if (this.#whole.bytesCame(id, bytes, lo, hi, isEnd)) return;
+    const call = this.#streams.calls.get(id);
+    if (!(call instanceof Http2Call)) return;
+    call.input(bytes, lo, hi);
+    if (isEnd) call.inputEnded();
+  }
+
+  /** A new call, or the trailers of one. */
+  headCame(id: number, isEnd: boolean, outcome: HeadOutcome): void {
+    this.#whole.open();
+    if (id > this.#streams.seenId) {
+      this.#streams.seenId = id;
+      this.#open(id, isEnd, outcome);
+      return;
+    }
+    const call = this.#streams.calls.get(id);
+    if (call === undefined) {
+      if (!this.#streams.isAbandoned(id))
+        this.#owner.fail(ErrorCode.PROTOCOL_ERROR, 'old_stream_id');
+    } else if (call.isInputOver || !(call instanceof Http2Call))
+      this.#breakStream(id, ErrorCode.STREAM_CLOSED);
+    else if (!isEnd) this.#breakStream(id, ErrorCode.PROTOCOL_ERROR);
+    else call.inputEnded();
+  }
+
+  // ------------------------------------------------------------------ calls
+
+  #open(id: number, isEnd: boolean, outcome: HeadOutcome): void {
+    const { limits } = this;
+    if (this.#owner.isLeaving) {
+      // The client knows from the last GOAWAY that nobody saw this call.
+      this.#streams.abandon(id);
+      return;
+    }
+    if (this.#opened !== null && !this.#opened.take(nowMs())) {
+      this.#owner.sendAway('too_many_calls');
+      return;
+    }
+    this.#streams.takenId = id;
+    const isFull =
+      this.#streams.calls.size >= limits.concurrentStreamsMax ||
+      this.queuedBytes > limits.connectionQueueBytesMax ||
+      this.#streams.heldBytes > limits.heldMetadataBytesMax;
+    if (isFull) this.#refuse(id, isEnd, ErrorCode.REFUSED_STREAM);
+    else if (outcome.type === 'malformed') this.#refuse(id, isEnd, ErrorCode.PROTOCOL_ERROR);
+    else if (outcome.type !== 'request') this.#refuse(id, isEnd, ErrorCode.ENHANCE_YOUR_CALM);
+    else if (outcome.entrance !== null && !isEnd) this.#whole.wait(id, outcome);
+    else this.start(id, isEnd, outcome);
+  }
+
+  start(id: number, isEnd: boolean, request: Request): void {
+    const { result, handler, heldBytes } = request;
+    const head = result.ok ? result.head : NO_HEAD;
+    const form = result.ok ? result : PLAIN_FORM;
+    const call = new Http2Call(id, head, form, this.initialWindow, this);
+    call.heldBytes = heldBytes;
+    this.#streams.add(call);
+    this.#floods.used();
+    if (!result.ok) call.refuse(result.httpStatus, result.code, result.message);
+    else if (handler !== null) call.start(handler);
+    else call.end(Status.UNIMPLEMENTED, `unknown service ${result.service}`);
+    if (isEnd) call.inputEnded();
+  }
+
+  /** Resets a stream that never became a call. */
+  #refuse(id: number, isEnd: boolean, code: ErrorCode): void {
+    if (!isEnd) this.#streams.abandon(id);
+    this.#control.reset(id, code);
+    this.#owner.controlFrameQueued();
+    this.#countReset();
+  }
+
+  /** A stream error: the stream is reset, its handler told. */
+  #breakStream(id: number, code: ErrorCode): void {
+    const call = this.#streams.calls.get(id);
+    if (call === undefined || !call.isInputOver) this.#streams.abandon(id);
+    this.#control.reset(id, code);
+    this.#owner.controlFrameQueued();
+    if (call !== undefined) {
+      this.#forget(call);
+      call.gone();
+    }
+    this.#countReset();
+  }
+
+  #forget(call: ServerStream): void {
+    this.#streams.remove(call);
+    this.#owner.streamClosed();
+  }
+
+  callEnded(call: ServerStream): void {
+    if (!call.isInputOver) this.#streams.abandon(call.id);
+    this.#floods.answered();
+    this.#forget(call);
+  }
+
+  giveCredit(id: number, bytes: number): void {
+    this.#control.windowUpdate(id, bytes);
+    this.#owner.markDirty();
+  }
+
+  wantsToWrite(call: ServerStream): void {
+    this.#line.add(call);
+    this.#owner.markDirty();
+  }
+
+  countQueued(bytes: number): void {
+    this.queuedBytes += bytes;
+  }
+
+  carriesMessage(): void {
+    this.#floods.used();
+  }
+
+  sentSomething(isUse: boolean): void {
+    this.#pings.sentSomething();
+    if (isUse) this.#floods.used();
+  }
+
+  #countReset(): void {
+    if (!this.#floods.allowsReset(nowMs)) this.#owner.sendAway('too_many_resets');
+  }
+}
