@@ -18,8 +18,8 @@ export class Backoff {
 
   /** Milliseconds to wait now; between half of the step and all of it, never below `firstMs`. */
   next(): number {
-    const whole = Math.min(this.#maxMs, this.#firstMs * 2 ** Math.min(this.#failures++, 16));
-    return Math.max(this.#firstMs, whole / 2 + (whole / 2) * this.#random.fraction());
+    const stepMs = Math.min(this.#maxMs, this.#firstMs * 2 ** Math.min(this.#failures++, 16));
+    return Math.max(this.#firstMs, stepMs / 2 + (stepMs / 2) * this.#random.fraction());
   }
 
   reset(): void {

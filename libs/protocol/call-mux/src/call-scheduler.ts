@@ -32,13 +32,19 @@ import {
   encodeLinkFrames,
   sizeOfLinkFrame,
 } from '@conclave/wire';
-import { HeadTable, placeOf } from './header-table.js';
+import { SentHeaderTable, writeSequenceOf } from './header-table.js';
 import type { MessageSocket } from './message-socket.js';
 import type { CallsOptions } from './options.js';
-import { type EndItem, type Item, type Message, type Outbound, isMessage } from './outbound.js';
+import {
+  type EndItem,
+  type Item,
+  type Message,
+  type OutboundQueue,
+  isMessage,
+} from './outbound.js';
 
 /** Messages encoded per flush before other work gets its turn. */
-const BATCHES_PER_TURN = 8;
+const BATCHES_PER_FLUSH = 8;
 /** That wait besides those of Calls. */
 const CONTROL_FRAMES = 1_000;
 const FRAMES_PER_BATCH = LINK_BATCH_FRAMES_MAX / 4;
@@ -48,15 +54,15 @@ export class CallScheduler {
   readonly #options: CallsOptions;
   readonly #scheduler: Scheduler;
   readonly #control = new Fifo<LinkFrame>();
-  readonly #asked = new Fifo<UnaryClientCall>();
-  readonly #answers = new Fifo<AnswerFrame | EndFrame>();
-  #ring = new Fifo<Outbound>();
+  readonly #unaryCalls = new Fifo<UnaryClientCall>();
+  readonly #responses = new Fifo<AnswerFrame | EndFrame>();
+  #ring = new Fifo<OutboundQueue>();
   #scheduled = false;
   /** The socket is behind; `drained` goes on. */
   #waiting = false;
   #queuedBytes = 0;
   /** Null: the other side does not know whole Calls in one frame. */
-  #heads: HeadTable | null = null;
+  #headerTable: SentHeaderTable | null = null;
 
   constructor(socket: MessageSocket, options: CallsOptions, scheduler: Scheduler) {
     this.#socket = socket;
@@ -66,22 +72,22 @@ export class CallScheduler {
 
   /** From now on a whole Call may leave as one frame. */
   allowUnary(): void {
-    this.#heads ??= new HeadTable();
+    this.#headerTable ??= new SentHeaderTable();
   }
 
   /** Whether a Call with so many bytes may be handed to `ask` now. */
-  takes(bytes: number): boolean {
-    return this.#heads !== null && this.#queuedBytes + bytes <= this.#options.linkBytesMax;
+  acceptsUnary(bytes: number): boolean {
+    return this.#headerTable !== null && this.#queuedBytes + bytes <= this.#options.linkBytesMax;
   }
 
   /** Calls that stand in line, with those that were given up there. */
   get callsWaiting(): number {
-    return this.#asked.length + this.#ring.length;
+    return this.#unaryCalls.length + this.#ring.length;
   }
 
   /** Ends of whole Calls that have not left. */
-  get answersWaiting(): number {
-    return this.#answers.length;
+  get responsesWaiting(): number {
+    return this.#responses.length;
   }
 
   /** Message bytes of all Calls that have not left. */
@@ -100,30 +106,30 @@ export class CallScheduler {
   }
 
   /** A small Call to an other side that knows such frames. It is left out if it is given up before. */
-  ask(call: UnaryClientCall): void {
-    this.#asked.push(call);
+  queueUnary(call: UnaryClientCall): void {
+    this.#unaryCalls.push(call);
     this.#queuedBytes += call.request.length;
     this.#schedule();
   }
 
   /** How a whole Call ended; a message is small enough for one frame. */
-  answer(frame: AnswerFrame | EndFrame): void {
+  queueResponse(frame: AnswerFrame | EndFrame): void {
     if (this.#queuedBytes > this.#options.linkBytesMax) {
       return this.#socket.destroy('the send buffer of the connection is full');
     }
-    this.#answers.push(frame);
+    this.#responses.push(frame);
     if (frame.type === 'answer') this.#queuedBytes += frame.message.length;
     this.#schedule();
   }
 
-  push(out: Outbound, item: OpenFrame | { readonly type: 'half-close' } | EndItem): void {
+  push(out: OutboundQueue, item: OpenFrame | { readonly type: 'half-close' } | EndItem): void {
     if (out.isDropped) return;
     out.items.push(item);
-    this.#enter(out);
+    this.#enqueue(out);
   }
 
   /** False when the receiver's credit does not cover what is queued: `drained` will follow. */
-  message(out: Outbound, bytes: Message): boolean {
+  message(out: OutboundQueue, bytes: Message): boolean {
     if (out.isDropped) return true;
     if (this.#queuedBytes > this.#options.linkBytesMax) {
       this.#socket.destroy('the send buffer of the connection is full');
@@ -132,20 +138,20 @@ export class CallScheduler {
     out.items.push(bytes);
     out.queuedBytes += bytes.length;
     this.#queuedBytes += bytes.length;
-    this.#enter(out);
+    this.#enqueue(out);
     if (out.queuedBytes <= out.credit) return true;
-    out.isBehind = true;
+    out.needsDrain = true;
     return false;
   }
 
-  addCredit(out: Outbound, bytes: number): void {
+  addCredit(out: OutboundQueue, bytes: number): void {
     out.credit += bytes;
-    if (out.items.length > 0) this.#enter(out);
-    else this.#tellDrained(out);
+    if (out.items.length > 0) this.#enqueue(out);
+    else this.#notifyDrained(out);
   }
 
   /** Forgets all that waits of this Call. */
-  drop(out: Outbound): void {
+  drop(out: OutboundQueue): void {
     if (out.isDropped) return;
     out.isDropped = true;
     this.#queuedBytes -= out.queuedBytes;
@@ -161,12 +167,12 @@ export class CallScheduler {
   }
 
   /** A Call that was held may leave. */
-  release(out: Outbound): void {
+  release(out: OutboundQueue): void {
     out.isHeld = false;
-    this.#enter(out);
+    this.#enqueue(out);
   }
 
-  #enter(out: Outbound): void {
+  #enqueue(out: OutboundQueue): void {
     if (out.isHeld) return;
     if (!out.inRing) {
       out.inRing = true;
@@ -186,15 +192,15 @@ export class CallScheduler {
   }
 
   #flush(): void {
-    const behind: Outbound[] = [];
-    const ended: Outbound[] = [];
+    const backpressured: OutboundQueue[] = [];
+    const ended: OutboundQueue[] = [];
     for (let n = 0; this.#hasWork() && !this.#socket.isClosed; n++) {
-      if (n === BATCHES_PER_TURN) {
+      if (n === BATCHES_PER_FLUSH) {
         this.#schedule();
         break;
       }
       const full = this.#socket.bufferedBytes > this.#options.callBufferedBytesMax;
-      const batch = this.#fill(behind, ended);
+      const batch = this.#fill(backpressured, ended);
       if (batch.length === 0) break;
       if (full) {
         // The last batch before the pause: told when the socket has taken it.
@@ -205,21 +211,22 @@ export class CallScheduler {
       this.#socket.send(encodeLinkFrames(batch));
     }
     for (const out of ended) out.events.ended();
-    for (const out of behind) this.#tellDrained(out);
+    for (const out of backpressured) this.#notifyDrained(out);
   }
 
   #hasWork(): boolean {
-    const whole = this.#asked.length + this.#answers.length;
-    return whole + this.#control.length + this.#ring.length > 0;
+    const unaryCount = this.#unaryCalls.length + this.#responses.length;
+    return unaryCount + this.#control.length + this.#ring.length > 0;
   }
 
-  #tellDrained(out: Outbound): void {
-    if (!out.isBehind || out.isDropped || out.queuedBytes > out.credit || out.credit === 0) return;
-    out.isBehind = false;
+  #notifyDrained(out: OutboundQueue): void {
+    if (!out.needsDrain || out.isDropped || out.queuedBytes > out.credit || out.credit === 0)
+      return;
+    out.needsDrain = false;
     out.events.drained();
   }
 
-  #fill(behind: Outbound[], ended: Outbound[]): LinkFrame[] {
+  #fill(backpressured: OutboundQueue[], ended: OutboundQueue[]): LinkFrame[] {
     const batch: LinkFrame[] = [];
     let bytes = 0;
     while (bytes < this.#options.callBatchBytes && batch.length < FRAMES_PER_BATCH) {
@@ -228,15 +235,15 @@ export class CallScheduler {
       batch.push(frame);
       bytes += sizeOfLinkFrame(frame);
     }
-    bytes += this.#fillWhole(batch, bytes);
+    bytes += this.#fillUnary(batch, bytes);
     while (bytes < this.#options.callBatchBytes && batch.length < FRAMES_PER_BATCH) {
       const out = this.#ring.shift();
       if (out === undefined) break;
       out.inRing = false;
       if (out.isDropped) continue;
       bytes += this.#visit(out, batch, ended);
-      if (out.isBehind) behind.push(out);
-      if (this.#canGoOn(out)) {
+      if (out.needsDrain) backpressured.push(out);
+      if (this.#canSend(out)) {
         out.inRing = true;
         this.#ring.push(out);
       }
@@ -244,47 +251,55 @@ export class CallScheduler {
     return batch;
   }
 
-  #fillWhole(batch: LinkFrame[], before: number): number {
+  #fillUnary(batch: LinkFrame[], before: number): number {
     const share = this.#ring.length > 0 ? 2 : 1;
     const bytesMax = this.#options.callBatchBytes / share - before;
     const framesMax = FRAMES_PER_BATCH / share;
     let bytes = 0;
     while (bytes < bytesMax && batch.length < framesMax) {
-      const frame = this.#answers.shift();
+      const frame = this.#responses.shift();
       if (frame === undefined) break;
       if (frame.type === 'answer') this.#queuedBytes -= frame.message.length;
       bytes += sizeOfLinkFrame(frame);
       batch.push(frame);
     }
-    const heads = this.#heads;
-    while (heads !== null && bytes < bytesMax && batch.length < framesMax) {
-      const call = this.#asked.shift();
+    const headerTable = this.#headerTable;
+    while (headerTable !== null && bytes < bytesMax && batch.length < framesMax) {
+      const call = this.#unaryCalls.shift();
       if (call === undefined) break;
-      const { callId, request: message, writeSequence: place, timeoutMs } = call;
+      const { callId, request: message, writeSequence, timeoutMs } = call;
       this.#queuedBytes -= message.length;
       if (callId === 0) continue;
       const at = batch.length;
-      const head = heads.numberOfShared(call.method, call.metadata, place !== null, batch);
-      batch.push({ type: 'unary', callId, head, timeoutMs, place, message });
+      const headersIndex = headerTable.indexOfShared(
+        call.method,
+        call.metadata,
+        writeSequence !== null,
+        batch,
+      );
+      batch.push({ type: 'unary', callId, headersIndex, timeoutMs, writeSequence, message });
       call.isSent = true;
       for (let i = at; i < batch.length; i++) bytes += sizeOfLinkFrame(batch[i] as LinkFrame);
     }
     return bytes;
   }
 
-  #canGoOn(out: Outbound): boolean {
+  #canSend(out: OutboundQueue): boolean {
     const item = out.items.peek();
     if (item === undefined) return false;
     return !isMessage(item) || out.credit > 0 || item.length === out.at;
   }
 
   /** One Call's turn: its items until one frame's worth of data is taken. Answers the bytes. */
-  #visit(out: Outbound, batch: LinkFrame[], ended: Outbound[]): number {
+  #visit(out: OutboundQueue, batch: LinkFrame[], ended: OutboundQueue[]): number {
     const at = batch.length;
-    const whole = this.#heads === null ? null : this.#whole(out, this.#heads, batch, ended);
+    const singleFrame =
+      this.#headerTable === null
+        ? null
+        : this.#takeSingleFrame(out, this.#headerTable, batch, ended);
     let bytes = 0;
-    if (whole !== null) {
-      batch.push(whole);
+    if (singleFrame !== null) {
+      batch.push(singleFrame);
       out.isSent = true;
       // A head may stand before it.
       for (let i = at; i < batch.length; i++) bytes += sizeOfLinkFrame(batch[i] as LinkFrame);
@@ -313,14 +328,19 @@ export class CallScheduler {
       bytes += n + 16;
       // Of a long message one part a turn, as it lies: what would fill the turn up is a crumb.
       budget = item instanceof LongMessage ? 0 : budget - n;
-      this.#took(out, n, last);
+      this.#consume(out, n, last);
     }
     if (bytes > 0) out.isSent = true;
     return bytes;
   }
 
   /** The one frame that says all that waits of a Call, and takes it out; null: there is none. */
-  #whole(out: Outbound, heads: HeadTable, batch: LinkFrame[], ended: Outbound[]): LinkFrame | null {
+  #takeSingleFrame(
+    out: OutboundQueue,
+    headerTable: SentHeaderTable,
+    batch: LinkFrame[],
+    ended: OutboundQueue[],
+  ): LinkFrame | null {
     const { callId, items, isSent } = out;
     if (isSent || items.length < 2 || items.length > 3) return null;
     const open = items.length === 3 ? items.peek() : null;
@@ -337,9 +357,9 @@ export class CallScheduler {
       if (open === undefined || isMessage(open) || open.type !== 'open') return null;
       if (last.type !== 'half-close') return null;
       const { method, timeoutMs, metadata } = open;
-      const place = placeOf(metadata);
-      const head = heads.numberOf(method, metadata, place !== null, batch);
-      frame = { type: 'unary', callId, head, timeoutMs, place, message };
+      const writeSequence = writeSequenceOf(metadata);
+      const headersIndex = headerTable.indexOf(method, metadata, writeSequence !== null, batch);
+      frame = { type: 'unary', callId, headersIndex, timeoutMs, writeSequence, message };
     }
     this.#queuedBytes -= out.queuedBytes;
     out.queuedBytes = 0;
@@ -347,7 +367,7 @@ export class CallScheduler {
     return frame;
   }
 
-  #took(out: Outbound, bytes: number, last: boolean): void {
+  #consume(out: OutboundQueue, bytes: number, last: boolean): void {
     assertLe(bytes, out.credit, 'CallScheduler: data only against credit');
     out.credit -= bytes;
     out.queuedBytes -= bytes;

@@ -47,7 +47,7 @@ class End implements MessageSocket {
 }
 
 function measure(frames: number, size: number): string {
-  const [asking, answering] = [new End(), new End()];
+  const [clientSocket, serverSocket] = [new End(), new End()];
   const handler = {
     open: (call: { send(bytes: Uint8Array): boolean; end(code: 0, text: string): void }) => ({
       message: (bytes: Uint8Array) => void call.send(bytes.subarray(0, 30)),
@@ -56,18 +56,18 @@ function measure(frames: number, size: number): string {
       drained() {},
     }),
   };
-  const opener = new CallOpener(asking, OPTIONS, { members() {}, closed() {} }, PORTS);
-  const answerer = new CallAnswerer(answering, OPTIONS, handler, peerAt(''), () => {}, PORTS);
-  [asking.other, answering.other] = [answerer, opener];
-  if (frames >= CallFrames.UNARY) answerer.allowUnary();
-  opener.welcomed({ type: 'welcome', frames, callsMax: OPTIONS.callsMax, version: '' });
+  const client = new CallOpener(clientSocket, OPTIONS, { members() {}, closed() {} }, PORTS);
+  const server = new CallAnswerer(serverSocket, OPTIONS, handler, peerAt(''), () => {}, PORTS);
+  [clientSocket.other, serverSocket.other] = [server, client];
+  if (frames >= CallFrames.UNARY) server.allowUnary();
+  client.welcomed({ type: 'welcome', frames, callsMax: OPTIONS.callsMax, version: '' });
   const request = new Uint8Array(280);
-  let answers = 0;
-  const events = { message() {}, ended: () => void answers++, drained() {} };
+  let responses = 0;
+  const events = { message() {}, ended: () => void responses++, drained() {} };
   const run = (calls: number): void => {
     for (let waves = Math.ceil(calls / size); waves > 0; waves--) {
       for (let i = 0; i < size; i++) {
-        const call = opener.open('/etcdserverpb.KV/Put', EMPTY_METADATA, 7_000, events);
+        const call = client.open('/etcdserverpb.KV/Put', EMPTY_METADATA, 7_000, events);
         call.send(request);
         call.halfClose();
       }
@@ -77,12 +77,12 @@ function measure(frames: number, size: number): string {
     }
   };
   run(100_000);
-  [answers, asking.bytes, answering.bytes] = [0, 0, 0];
+  [responses, clientSocket.bytes, serverSocket.bytes] = [0, 0, 0];
   const before = process.cpuUsage();
   run(400_000);
   const { user, system } = process.cpuUsage(before);
-  const bytes = Math.round((asking.bytes + answering.bytes) / answers);
-  return `${((user + system) / answers).toFixed(2)} us and ${bytes} bytes a call`;
+  const bytes = Math.round((clientSocket.bytes + serverSocket.bytes) / responses);
+  return `${((user + system) / responses).toFixed(2)} us and ${bytes} bytes a call`;
 }
 
 for (const size of [1, 100, 1_000, 100, 1_000]) {

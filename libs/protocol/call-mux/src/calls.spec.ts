@@ -13,68 +13,76 @@ import {
 import { encodeLinkFrames, LINK_FRAME_BYTES_MAX, LINK_UNARY_BYTES_MAX } from '@conclave/wire';
 import { CallAnswerer } from './mux-server.js';
 import { CallOpener } from './mux-client.js';
-import { TEST_CALLS, TestSocket, Turns } from './testing/pair.js';
+import { TEST_CALLS, TestSocket, FakeEventLoop } from './testing/pair.js';
 
 const PUT = '/etcdserverpb.KV/Put';
 
-interface Asked {
+interface RecordedCall {
   readonly call: ClientCall;
   readonly messages: Uint8Array[];
   readonly ends: [code: number, text: string, origin: string][];
 }
 
-class Ends {
-  readonly turns = new Turns();
-  readonly asking: TestSocket;
-  readonly answering: TestSocket;
-  readonly opener: CallOpener;
-  readonly answerer: CallAnswerer;
+class MuxPair {
+  readonly loop = new FakeEventLoop();
+  readonly clientSocket: TestSocket;
+  readonly serverSocket: TestSocket;
+  readonly client: CallOpener;
+  readonly server: CallAnswerer;
   readonly calls: ServerCall[] = [];
   readonly cancelled: string[] = [];
   readonly left: string[] = [];
 
   constructor(
     callsMax = 100,
-    answer: (call: ServerCall, bytes: Uint8Array) => void = echo,
+    respond: (call: ServerCall, bytes: Uint8Array) => void = echo,
     options = TEST_CALLS,
   ) {
-    const { turns } = this;
-    [this.asking, this.answering] = TestSocket.pair(turns);
+    const { loop } = this;
+    [this.clientSocket, this.serverSocket] = TestSocket.pair(loop);
     const owner = {
       members() {},
       closed() {},
       leaving: (reason: string) => void this.left.push(reason),
     };
-    this.opener = new CallOpener(this.asking, TEST_CALLS, owner, turns.ports);
-    const handler = { open: (call: ServerCall) => this.#open(call, answer) };
+    this.client = new CallOpener(this.clientSocket, TEST_CALLS, owner, loop.ports);
+    const handler = { open: (call: ServerCall) => this.#open(call, respond) };
     const peer = peerAt('1.2.3.4:5');
-    this.answerer = new CallAnswerer(this.answering, options, handler, peer, () => {}, turns.ports);
-    this.asking.events = this.opener;
-    this.answering.events = this.answerer;
-    this.opener.awaitWelcome();
+    this.server = new CallAnswerer(this.serverSocket, options, handler, peer, () => {}, loop.ports);
+    this.clientSocket.events = this.client;
+    this.serverSocket.events = this.server;
+    this.client.awaitWelcome();
     if (callsMax > 0) this.welcome(callsMax);
   }
 
   welcome(callsMax: number): void {
-    this.answerer.allowUnary();
-    this.opener.welcomed({ type: 'welcome', frames: 2, callsMax, version: '1' });
+    this.server.allowUnary();
+    this.client.welcomed({ type: 'welcome', frames: 2, callsMax, version: '1' });
   }
 
-  #open(call: ServerCall, answer: (call: ServerCall, bytes: Uint8Array) => void): ServerCallEvents {
+  #open(
+    call: ServerCall,
+    respond: (call: ServerCall, bytes: Uint8Array) => void,
+  ): ServerCallEvents {
     this.calls.push(call);
     return {
-      message: (bytes) => answer(call, bytes),
+      message: (bytes) => respond(call, bytes),
       halfClosed() {},
       cancelled: () => void this.cancelled.push(call.headers.method),
       drained() {},
     };
   }
 
-  ask(bytes: Uint8Array, method = PUT, metadata: Metadata = EMPTY_METADATA, ms = 500): Asked {
+  request(
+    bytes: Uint8Array,
+    method = PUT,
+    metadata: Metadata = EMPTY_METADATA,
+    ms = 500,
+  ): RecordedCall {
     const messages: Uint8Array[] = [];
-    const ends: Asked['ends'] = [];
-    const call = this.opener.open(method, metadata, ms, {
-      message: (answer) => void messages.push(answer),
+    const ends: RecordedCall['ends'] = [];
+    const call = this.client.open(method, metadata, ms, {
+      message: (respond) => void messages.push(respond),
       ended: (code, text, origin = 'handler') => void ends.push([code, text, origin]),
       drained() {},
     });
@@ -96,13 +104,13 @@ function echo(call: ServerCall, bytes: Uint8Array): void {
 const OK = [Status.OK, '', 'handler'];
 
 test('calls of one turn are one frame each, in one message each way, their head said once', () => {
-  const ends = new Ends();
+  const ends = new MuxPair();
   const token = new Map([['token', 't.1']]);
-  const asked = [1, 2, 3].map((n) => ends.ask(Uint8Array.of(n), PUT, token));
-  ends.turns.run();
-  expect(ends.types(ends.asking)).toEqual([['head', 'unary', 'unary', 'unary']]);
-  expect(ends.types(ends.answering)).toEqual([['answer', 'answer', 'answer']]);
-  expect(asked.map(({ messages, ends: ended }) => [messages, ended])).toEqual(
+  const calls = [1, 2, 3].map((n) => ends.request(Uint8Array.of(n), PUT, token));
+  ends.loop.run();
+  expect(ends.types(ends.clientSocket)).toEqual([['head', 'unary', 'unary', 'unary']]);
+  expect(ends.types(ends.serverSocket)).toEqual([['answer', 'answer', 'answer']]);
+  expect(calls.map(({ messages, ends: ended }) => [messages, ended])).toEqual(
     [1, 2, 3].map((n) => [[Uint8Array.of(n)], [OK]]),
   );
   expect(ends.calls[2]?.headers).toEqual({
@@ -111,14 +119,14 @@ test('calls of one turn are one frame each, in one message each way, their head 
     timeoutMs: 500,
     peer: peerAt('1.2.3.4:5'),
   });
-  ends.ask(Uint8Array.of(4), PUT, token);
-  ends.turns.run();
-  expect(ends.types(ends.asking)[1]).toEqual(['unary']);
-  expect(ends.opener.openCalls + ends.answerer.openCalls).toBe(0);
+  ends.request(Uint8Array.of(4), PUT, token);
+  ends.loop.run();
+  expect(ends.types(ends.clientSocket)[1]).toEqual(['unary']);
+  expect(ends.client.openCalls + ends.server.openCalls).toBe(0);
 });
 
 test('writes of one session share a head, and each arrives as the one it is', () => {
-  const ends = new Ends();
+  const ends = new MuxPair();
   const writes = [1, 2, 3].map(
     (n) =>
       new Map([
@@ -129,14 +137,14 @@ test('writes of one session share a head, and each arrives as the one it is', ()
         ['conclave-address', `10.0.0.${n}:80`],
       ]),
   );
-  for (const metadata of writes) ends.ask(Uint8Array.of(1), PUT, metadata);
-  ends.turns.run();
-  expect(ends.types(ends.asking)).toEqual([['head', 'unary', 'unary', 'unary']]);
+  for (const metadata of writes) ends.request(Uint8Array.of(1), PUT, metadata);
+  ends.loop.run();
+  expect(ends.types(ends.clientSocket)).toEqual([['head', 'unary', 'unary', 'unary']]);
   expect(ends.calls.map(({ headers: head }) => head.metadata)).toEqual(writes);
 });
 
 test('a write keeps its session behind a call of the same client that has none', () => {
-  const ends = new Ends();
+  const ends = new MuxPair();
   const reads = new Map([['conclave-address', '10.0.0.1:80']]);
   const writes = new Map([
     ...reads,
@@ -144,131 +152,131 @@ test('a write keeps its session behind a call of the same client that has none',
     ['conclave-sequence', '1'],
     ['conclave-lowest', '1'],
   ]);
-  for (const metadata of [reads, writes]) ends.ask(Uint8Array.of(1), PUT, metadata);
-  ends.turns.run();
+  for (const metadata of [reads, writes]) ends.request(Uint8Array.of(1), PUT, metadata);
+  ends.loop.run();
   expect(ends.calls.map(({ headers: head }) => head.metadata)).toEqual([reads, writes]);
 });
 
 test('more heads than there are numbers: each call still arrives under its own', () => {
-  const ends = new Ends();
-  for (let n = 0; n < 40; n++) ends.ask(Uint8Array.of(n), `/a.B/M${n % 20}`);
-  ends.turns.run();
+  const ends = new MuxPair();
+  for (let n = 0; n < 40; n++) ends.request(Uint8Array.of(n), `/a.B/M${n % 20}`);
+  ends.loop.run();
   expect(ends.calls.map(({ headers: head }) => head.method)).toEqual(
     Array.from({ length: 40 }, (_, n) => `/a.B/M${n % 20}`),
   );
 });
 
 test('a request or answer that is larger than a frame goes in pieces, whole', () => {
-  const ends = new Ends();
+  const ends = new MuxPair();
   const large = new Uint8Array(LINK_UNARY_BYTES_MAX + 1).map((_, i) => i % 251);
   const small = large.subarray(0, LINK_UNARY_BYTES_MAX);
-  const asked = [ends.ask(large), ends.ask(small)];
-  ends.turns.run();
-  expect(ends.types(ends.asking)[0]).toEqual(['open', 'data', 'half-close', 'head', 'unary']);
-  expect(ends.types(ends.answering)[0]).toEqual(['data', 'end', 'answer']);
-  expect(asked.map(({ messages }) => messages.map((m) => m.length))).toEqual([
+  const calls = [ends.request(large), ends.request(small)];
+  ends.loop.run();
+  expect(ends.types(ends.clientSocket)[0]).toEqual(['open', 'data', 'half-close', 'head', 'unary']);
+  expect(ends.types(ends.serverSocket)[0]).toEqual(['data', 'end', 'answer']);
+  expect(calls.map(({ messages }) => messages.map((m) => m.length))).toEqual([
     [large.length],
     [small.length],
   ]);
-  expect(Buffer.compare(asked[0]?.messages[0] as Uint8Array, large)).toBe(0);
+  expect(Buffer.compare(calls[0]?.messages[0] as Uint8Array, large)).toBe(0);
 });
 
 test('an answer in pieces arrives as the same bytes, in pieces for who takes them so', () => {
   const bytes = new Uint8Array(3 * LINK_UNARY_BYTES_MAX).map((_, i) => i % 251);
-  const ends = new Ends(100, (call) => {
-    const pieces = [bytes.subarray(0, 5), bytes.subarray(5, 100_000), bytes.subarray(100_000)];
-    sendLong(call, new LongMessage(pieces, bytes.length));
+  const ends = new MuxPair(100, (call) => {
+    const chunks = [bytes.subarray(0, 5), bytes.subarray(5, 100_000), bytes.subarray(100_000)];
+    sendLong(call, new LongMessage(chunks, bytes.length));
     call.end(Status.OK, '');
   });
-  const whole = ends.ask(Uint8Array.of(1));
-  const inPieces: LongMessage[] = [];
-  const call = ends.opener.open(PUT, EMPTY_METADATA, 500, {
+  const joined = ends.request(Uint8Array.of(1));
+  const chunked: LongMessage[] = [];
+  const call = ends.client.open(PUT, EMPTY_METADATA, 500, {
     message() {},
-    longMessage: (message) => void inPieces.push(message),
+    longMessage: (message) => void chunked.push(message),
     ended() {},
     drained() {},
   });
   call.send(Uint8Array.of(2));
-  ends.turns.run();
-  expect(whole.messages).toEqual([bytes]);
-  expect(whole.ends).toEqual([[Status.OK, '', 'handler']]);
-  expect(inPieces.map((message) => message.join())).toEqual([bytes]);
+  ends.loop.run();
+  expect(joined.messages).toEqual([bytes]);
+  expect(joined.ends).toEqual([[Status.OK, '', 'handler']]);
+  expect(chunked.map((message) => message.join())).toEqual([bytes]);
 });
 
 test('an answer other than one message and OK keeps its status and text', () => {
-  const ends = new Ends(100, (call) => call.end(Status.NOT_FOUND, 'etcdserver: not there'));
-  const asked = ends.ask(Uint8Array.of(1));
-  ends.turns.run();
-  expect(asked.ends).toEqual([[Status.NOT_FOUND, 'etcdserver: not there', 'handler']]);
+  const ends = new MuxPair(100, (call) => call.end(Status.NOT_FOUND, 'etcdserver: not there'));
+  const calls = ends.request(Uint8Array.of(1));
+  ends.loop.run();
+  expect(calls.ends).toEqual([[Status.NOT_FOUND, 'etcdserver: not there', 'handler']]);
 });
 
 test('calls beyond what the other side takes wait for their turn, those before the welcome too', () => {
   const open: ServerCall[] = [];
-  const ends = new Ends(0, (call) => void open.push(call));
-  const asked = Array.from({ length: 5 }, (_, n) => ends.ask(Uint8Array.of(n)));
-  ends.turns.run();
-  expect(ends.asking.sent).toEqual([]);
+  const ends = new MuxPair(0, (call) => void open.push(call));
+  const calls = Array.from({ length: 5 }, (_, n) => ends.request(Uint8Array.of(n)));
+  ends.loop.run();
+  expect(ends.clientSocket.sent).toEqual([]);
   ends.welcome(2);
-  ends.turns.run();
+  ends.loop.run();
   expect(open).toHaveLength(2);
-  asked[2]?.call.cancel();
+  calls[2]?.call.cancel();
   echo(open[0] as ServerCall, Uint8Array.of(9));
-  ends.turns.run();
+  ends.loop.run();
   expect(open).toHaveLength(3);
   for (let n = 1; n < 4; n++) {
     echo(open[n] as ServerCall, Uint8Array.of(9));
-    ends.turns.run();
+    ends.loop.run();
   }
-  expect(asked.map((one) => one.ends)).toEqual([[OK], [OK], [], [OK], [OK]]);
+  expect(calls.map((one) => one.ends)).toEqual([[OK], [OK], [], [OK], [OK]]);
 });
 
 test('a deadline ends the call at both sides, and one that has passed is not begun', () => {
-  const ends = new Ends(100, () => {});
-  const asked = ends.ask(Uint8Array.of(1));
-  const late = ends.ask(Uint8Array.of(2), PUT, EMPTY_METADATA, 0);
-  ends.turns.run();
+  const ends = new MuxPair(100, () => {});
+  const calls = ends.request(Uint8Array.of(1));
+  const late = ends.request(Uint8Array.of(2), PUT, EMPTY_METADATA, 0);
+  ends.loop.run();
   expect(ends.calls).toHaveLength(1);
   expect(late.ends).toEqual([[Status.DEADLINE_EXCEEDED, 'context deadline exceeded', 'handler']]);
-  ends.turns.pass(490);
-  expect(asked.ends).toEqual([]);
-  ends.turns.pass(30);
-  expect(asked.ends).toEqual([[Status.DEADLINE_EXCEEDED, 'context deadline exceeded', 'lost']]);
+  ends.loop.pass(490);
+  expect(calls.ends).toEqual([]);
+  ends.loop.pass(30);
+  expect(calls.ends).toEqual([[Status.DEADLINE_EXCEEDED, 'context deadline exceeded', 'lost']]);
   expect(ends.cancelled).toEqual([PUT]);
-  expect(ends.opener.openCalls + ends.answerer.openCalls).toBe(0);
+  expect(ends.client.openCalls + ends.server.openCalls).toBe(0);
 });
 
 test('a side that is leaving lets calls end, takes none that waited, and is left by the client', () => {
   const open: ServerCall[] = [];
-  const ends = new Ends(1, (call) => void open.push(call));
-  const [first, second] = [ends.ask(Uint8Array.of(1)), ends.ask(Uint8Array.of(2))];
-  ends.turns.run();
-  ends.answerer.leave('etcdserver: server stopped');
-  ends.turns.run();
+  const ends = new MuxPair(1, (call) => void open.push(call));
+  const [first, second] = [ends.request(Uint8Array.of(1)), ends.request(Uint8Array.of(2))];
+  ends.loop.run();
+  ends.server.leave('etcdserver: server stopped');
+  ends.loop.run();
   expect(ends.left).toEqual(['etcdserver: server stopped']);
   expect(second.ends).toEqual([[Status.UNAVAILABLE, 'etcdserver: server stopped', 'unsent']]);
-  expect(ends.asking.isClosed).toBe(false);
+  expect(ends.clientSocket.isClosed).toBe(false);
   echo(open[0] as ServerCall, Uint8Array.of(7));
-  ends.turns.run();
+  ends.loop.run();
   expect(first.ends).toEqual([OK]);
-  expect(ends.asking.isClosed).toBe(true);
+  expect(ends.clientSocket.isClosed).toBe(true);
 });
 
 test('what is broken off ends with the reason, and its handler hears of it', () => {
-  const ends = new Ends(100, () => {});
-  const asked = ends.ask(Uint8Array.of(1));
-  ends.turns.run();
-  ends.answerer.breakOff('etcdserver: server stopped');
-  ends.turns.run();
-  expect(asked.ends).toEqual([[Status.UNAVAILABLE, 'etcdserver: server stopped', 'handler']]);
+  const ends = new MuxPair(100, () => {});
+  const calls = ends.request(Uint8Array.of(1));
+  ends.loop.run();
+  ends.server.breakOff('etcdserver: server stopped');
+  ends.loop.run();
+  expect(calls.ends).toEqual([[Status.UNAVAILABLE, 'etcdserver: server stopped', 'handler']]);
   expect(ends.cancelled).toEqual([PUT]);
-  expect(ends.answering.isClosed).toBe(true);
+  expect(ends.serverSocket.isClosed).toBe(true);
 });
 
 test('a lost connection tells what had left from what had not', () => {
-  const ends = new Ends(1, () => {});
-  const [first, second] = [ends.ask(Uint8Array.of(1)), ends.ask(Uint8Array.of(2))];
-  ends.turns.run();
-  ends.asking.destroy('gone');
+  const ends = new MuxPair(1, () => {});
+  const [first, second] = [ends.request(Uint8Array.of(1)), ends.request(Uint8Array.of(2))];
+  ends.loop.run();
+  ends.clientSocket.destroy('gone');
   const text = 'the connection to the member was lost';
   expect(first.ends).toEqual([[Status.UNAVAILABLE, text, 'lost']]);
   expect(second.ends).toEqual([[Status.UNAVAILABLE, text, 'unsent']]);
@@ -277,89 +285,94 @@ test('a lost connection tells what had left from what had not', () => {
 test('requests that would hold more than a connection may are refused, not kept', () => {
   const options = { ...TEST_CALLS, linkBytesMax: 100 };
   const open: ServerCall[] = [];
-  const ends = new Ends(100, (call) => void open.push(call), options);
-  const asked = [60, 60, 40].map((length) => ends.ask(new Uint8Array(length)));
-  ends.turns.run();
+  const ends = new MuxPair(100, (call) => void open.push(call), options);
+  const calls = [60, 60, 40].map((length) => ends.request(new Uint8Array(length)));
+  ends.loop.run();
   expect(open).toHaveLength(2);
-  expect(asked[1]?.ends).toEqual([
+  expect(calls[1]?.ends).toEqual([
     [Status.RESOURCE_EXHAUSTED, 'etcdserver: too many requests', 'handler'],
   ]);
   open[0]?.end(Status.OK, '');
-  ends.ask(new Uint8Array(60));
-  ends.turns.run();
+  ends.request(new Uint8Array(60));
+  ends.loop.run();
   expect(open).toHaveLength(3);
 });
 
 test('a handler that wants no more input hears of its end when it goes on', () => {
-  const heard: string[] = [];
-  const ends = new Ends();
-  const turns = ends.turns;
-  const [asking, answering] = TestSocket.pair(turns);
-  const opener = new CallOpener(asking, TEST_CALLS, { members() {}, closed() {} }, turns.ports);
+  const events: string[] = [];
+  const ends = new MuxPair();
+  const loop = ends.loop;
+  const [clientSocket, serverSocket] = TestSocket.pair(loop);
+  const client = new CallOpener(
+    clientSocket,
+    TEST_CALLS,
+    { members() {}, closed() {} },
+    loop.ports,
+  );
   let paused: ServerCall | null = null;
   const open = (call: ServerCall): ServerCallEvents => ({
     message: () => {
       paused = call;
       call.pauseInput();
     },
-    halfClosed: () => void heard.push('half closed'),
+    halfClosed: () => void events.push('half closed'),
     cancelled() {},
     drained() {},
   });
   const peer = peerAt('');
-  const answerer = new CallAnswerer(answering, TEST_CALLS, { open }, peer, () => {}, turns.ports);
-  [asking.events, answering.events] = [opener, answerer];
-  opener.welcomed({ type: 'welcome', frames: 2, callsMax: 9, version: '' });
-  const call = opener.open(PUT, EMPTY_METADATA, null, { message() {}, ended() {}, drained() {} });
+  const server = new CallAnswerer(serverSocket, TEST_CALLS, { open }, peer, () => {}, loop.ports);
+  [clientSocket.events, serverSocket.events] = [client, server];
+  client.welcomed({ type: 'welcome', frames: 2, callsMax: 9, version: '' });
+  const call = client.open(PUT, EMPTY_METADATA, null, { message() {}, ended() {}, drained() {} });
   call.send(Uint8Array.of(1));
   call.halfClose();
-  turns.run();
-  expect([asking.sent[0]?.[1]?.type, heard]).toEqual(['unary', []]);
+  loop.run();
+  expect([clientSocket.sent[0]?.[1]?.type, events]).toEqual(['unary', []]);
   (paused as ServerCall | null)?.resumeInput();
-  expect(heard).toEqual(['half closed']);
+  expect(events).toEqual(['half closed']);
 });
 
 test('a whole call under a head that was never said ends the connection', () => {
-  const ends = new Ends();
-  ends.answerer.message(Uint8Array.of(1, 20, 1, 3, 0, 0));
-  expect(ends.answering.reason).toBe('the call refers to headers that were never sent');
+  const ends = new MuxPair();
+  ends.server.message(Uint8Array.of(1, 20, 1, 3, 0, 0));
+  expect(ends.serverSocket.reason).toBe('the call refers to headers that were never sent');
 });
 
 test('a message to the server is no larger than it takes, also if each call has its own head', () => {
-  const ends = new Ends(20_000);
+  const ends = new MuxPair(20_000);
   const value = 'x'.repeat(700);
   for (let n = 0; n < 900; n++) {
-    ends.ask(Uint8Array.of(1), PUT, new Map([['traceparent', `${value}${n}`]]));
+    ends.request(Uint8Array.of(1), PUT, new Map([['traceparent', `${value}${n}`]]));
   }
-  ends.turns.run();
-  const bytes = ends.asking.sent.map((frames) => encodeLinkFrames(frames).length);
+  ends.loop.run();
+  const bytes = ends.clientSocket.sent.map((frames) => encodeLinkFrames(frames).length);
   expect(bytes.length).toBeGreaterThan(1);
   expect(Math.max(...bytes)).toBeLessThan(TEST_CALLS.callBatchBytes + LINK_FRAME_BYTES_MAX);
 });
 
 test('a time beyond all numbers of a frame is no deadline, and breaks nothing', () => {
-  const ends = new Ends();
-  const asked = [1e20, Number.MAX_VALUE, 0.5].map((ms) =>
-    ends.ask(Uint8Array.of(1), PUT, EMPTY_METADATA, ms),
+  const ends = new MuxPair();
+  const calls = [1e20, Number.MAX_VALUE, 0.5].map((ms) =>
+    ends.request(Uint8Array.of(1), PUT, EMPTY_METADATA, ms),
   );
-  const large = ends.ask(new Uint8Array(LINK_UNARY_BYTES_MAX + 1), PUT, EMPTY_METADATA, 1e20);
-  ends.turns.run();
-  expect([...asked, large].map((one) => one.ends)).toEqual([[OK], [OK], [OK], [OK]]);
+  const large = ends.request(new Uint8Array(LINK_UNARY_BYTES_MAX + 1), PUT, EMPTY_METADATA, 1e20);
+  ends.loop.run();
+  expect([...calls, large].map((one) => one.ends)).toEqual([[OK], [OK], [OK], [OK]]);
 });
 
 test('messages kept for handlers that want none count against what a connection may hold', () => {
   const options = { ...TEST_CALLS, linkBytesMax: 70_000 };
-  const ends = new Ends(100, (call) => call.pauseInput(), options);
+  const ends = new MuxPair(100, (call) => call.pauseInput(), options);
   const codes: number[] = [];
   for (let n = 0; n < 5; n++) {
-    const call = ends.opener.open(PUT, EMPTY_METADATA, null, {
+    const call = ends.client.open(PUT, EMPTY_METADATA, null, {
       message() {},
       ended: (code) => void codes.push(code),
       drained() {},
     });
     for (let i = 0; i < 2; i++) call.send(new Uint8Array(30_000));
   }
-  ends.turns.run();
+  ends.loop.run();
   expect(ends.calls).toHaveLength(5);
   expect(codes).toEqual([3, 4, 5].map(() => Status.RESOURCE_EXHAUSTED));
 });

@@ -11,7 +11,7 @@ import {
 } from '@conclave/base';
 import { CALL_HEADS_MAX, type HeadFrame, type LinkFrame } from '@conclave/wire';
 
-interface Head {
+interface HeaderEntry {
   readonly method: string;
   readonly metadata: Metadata;
 }
@@ -19,73 +19,78 @@ interface Head {
 /** More than that is not compared: it is said again. */
 const SHARED_NAMES_MAX = 8;
 
-interface SaidHead extends Head {
+interface SentHeaders extends HeaderEntry {
   /** Of writes of a session; other calls may have in their metadata what a place says for these. */
-  readonly isPlaced: boolean;
+  readonly isSequenced: boolean;
 }
 
 /** What calls have in common, said once: all but which write of its session each is. */
-export class HeadTable {
-  readonly #heads: SaidHead[] = [];
+export class SentHeaderTable {
+  readonly #headerTable: SentHeaders[] = [];
   #next = 0;
 
   /**
    * The number of a head; if it has none, it gets one by a frame that goes into `batch`. `isPlaced`:
    * `placeOf` finds a place in `metadata`.
    */
-  numberOf(method: string, metadata: Metadata, isPlaced: boolean, batch: LinkFrame[]): number {
-    const shared = isPlaced ? metadata.size - placed(metadata) : metadata.size;
-    const known = this.#find(method, metadata, isPlaced, shared);
+  indexOf(method: string, metadata: Metadata, isSequenced: boolean, batch: LinkFrame[]): number {
+    const shared = isSequenced ? metadata.size - sequenceFieldCount(metadata) : metadata.size;
+    const known = this.#find(method, metadata, isSequenced, shared);
     if (known >= 0) return known;
-    return this.#say(method, isPlaced ? withoutPlace(metadata) : metadata, isPlaced, batch);
+    return this.#add(
+      method,
+      isSequenced ? withoutWriteSequence(metadata) : metadata,
+      isSequenced,
+      batch,
+    );
   }
 
   /** The same where no place is in `metadata`: a Call that has one says it beside. */
-  numberOfShared(
+  indexOfShared(
     method: string,
     metadata: Metadata,
-    isPlaced: boolean,
+    isSequenced: boolean,
     batch: LinkFrame[],
   ): number {
-    const known = this.#find(method, metadata, isPlaced, metadata.size);
-    return known >= 0 ? known : this.#say(method, metadata, isPlaced, batch);
+    const known = this.#find(method, metadata, isSequenced, metadata.size);
+    return known >= 0 ? known : this.#add(method, metadata, isSequenced, batch);
   }
 
   /** -1: it was not said, or too long ago. */
-  #find(method: string, metadata: Metadata, isPlaced: boolean, shared: number): number {
-    const heads = this.#heads;
-    for (let i = 0; i < heads.length; i++) {
-      const known = heads[i] as SaidHead;
-      if (known.method !== method || known.isPlaced !== isPlaced) continue;
+  #find(method: string, metadata: Metadata, isSequenced: boolean, shared: number): number {
+    const entries = this.#headerTable;
+    for (let i = 0; i < entries.length; i++) {
+      const known = entries[i] as SentHeaders;
+      if (known.method !== method || known.isSequenced !== isSequenced) continue;
       if (isSame(known.metadata, metadata, shared)) return i;
     }
     return -1;
   }
 
-  #say(method: string, metadata: Metadata, isPlaced: boolean, batch: LinkFrame[]): number {
-    const head = this.#next;
-    this.#next = (head + 1) % CALL_HEADS_MAX;
-    this.#heads[head] = { method, metadata, isPlaced };
-    batch.push({ type: 'head', head, method, metadata });
-    return head;
+  #add(method: string, metadata: Metadata, isSequenced: boolean, batch: LinkFrame[]): number {
+    const headersIndex = this.#next;
+    this.#next = (headersIndex + 1) % CALL_HEADS_MAX;
+    this.#headerTable[headersIndex] = { method, metadata, isSequenced };
+    batch.push({ type: 'head', headersIndex, method, metadata });
+    return headersIndex;
   }
 }
 
 /** A head as the answering side has it. */
-export interface HeardHead extends Head {
+export interface ReceivedHeaders extends HeaderEntry {
   /** Answers whole Calls under it; null: nobody does; undefined: nobody was asked yet. */
-  whole: UnaryHandler | null | undefined;
+  unaryHandler: UnaryHandler | null | undefined;
 }
 
-export class HeadList {
-  readonly #heads: (HeardHead | undefined)[] = [];
+export class ReceivedHeaderTable {
+  readonly #headerTable: (ReceivedHeaders | undefined)[] = [];
 
-  keep({ head, method, metadata }: HeadFrame): void {
-    this.#heads[head] = { method, metadata, whole: undefined };
+  store({ headersIndex, method, metadata }: HeadFrame): void {
+    this.#headerTable[headersIndex] = { method, metadata, unaryHandler: undefined };
   }
 
-  get(number: number): HeardHead | undefined {
-    return this.#heads[number];
+  get(number: number): ReceivedHeaders | undefined {
+    return this.#headerTable[number];
   }
 }
 
@@ -98,22 +103,22 @@ function isSame(known: Metadata, metadata: Metadata, shared: number): boolean {
 }
 
 /** How many of its names are said by a place. */
-function placed(metadata: Metadata): number {
+function sequenceFieldCount(metadata: Metadata): number {
   return metadata.has(CallerMetadata.ADDRESS) ? 3 : 2;
 }
 
 /** Which write of its session a Call is, by its metadata; null: none. */
-export function placeOf(metadata: Metadata): WriteSequence | null {
+export function writeSequenceOf(metadata: Metadata): WriteSequence | null {
   const text = metadata.get(SessionMetadata.SEQUENCE);
   if (text === undefined) return null;
   const sequence = Number(text);
   const lowest = Number(metadata.get(SessionMetadata.LOWEST));
-  const isPlace = Number.isSafeInteger(sequence) && Number.isInteger(lowest);
-  if (!isPlace || lowest < 1 || lowest > sequence) return null;
+  const isValid = Number.isSafeInteger(sequence) && Number.isInteger(lowest);
+  if (!isValid || lowest < 1 || lowest > sequence) return null;
   return { sequence, lowest, address: metadata.get(CallerMetadata.ADDRESS) ?? '' };
 }
 
-function withoutPlace(metadata: Metadata): Metadata {
+function withoutWriteSequence(metadata: Metadata): Metadata {
   const shared = new Map(metadata);
   shared.delete(SessionMetadata.SEQUENCE);
   shared.delete(SessionMetadata.LOWEST);

@@ -12,7 +12,7 @@ import { seedOf } from '@conclave/testkit';
 import { encodeLinkFrames, type LinkFrame } from '@conclave/wire';
 import { CallAnswerer } from './mux-server.js';
 import { CallOpener } from './mux-client.js';
-import { TEST_CALLS, TestSocket, Turns } from './testing/pair.js';
+import { TEST_CALLS, TestSocket, FakeEventLoop } from './testing/pair.js';
 
 const seed = seedOf(process.env);
 const METHOD = '/a.B/C';
@@ -35,7 +35,7 @@ function randomFrame(random: Random): LinkFrame {
     case 5:
       return { type: 'credit', callId, bytes: 100 };
     case 6:
-      return { ...HEAD, head: random.below(2) };
+      return { ...HEAD, headersIndex: random.below(2) };
     case 7:
       return { type: 'answer', callId, message };
     case 8:
@@ -43,15 +43,22 @@ function randomFrame(random: Random): LinkFrame {
     case 9:
       return { type: 'ping', token: 1 };
     default: {
-      const place = random.chance(0.5) ? { sequence: 7, lowest: 3, address: '' } : null;
-      return { type: 'unary', callId, head: random.below(2), timeoutMs, place, message };
+      const writeSequence = random.chance(0.5) ? { sequence: 7, lowest: 3, address: '' } : null;
+      return {
+        type: 'unary',
+        callId,
+        headersIndex: random.below(2),
+        timeoutMs,
+        writeSequence,
+        message,
+      };
     }
   }
 }
 
 /** A handler that does anything at any time, and holds its events to what the port promises. */
-class Judge {
-  readonly broken: string[] = [];
+class CheckingHandler {
+  readonly violations: string[] = [];
   readonly #random: Random;
 
   constructor(random: Random) {
@@ -59,38 +66,38 @@ class Judge {
   }
 
   open(call: ServerCall): ServerCallEvents {
-    let [isOver, isHalfClosed] = [false, false];
+    let [isFinished, isHalfClosed] = [false, false];
     const act = (): void => {
-      if (isOver) return;
+      if (isFinished) return;
       const random = this.#random;
       if (random.chance(0.3)) call.send(new Uint8Array(random.pick([0, 10, 70_000])));
       if (random.chance(0.2)) call.pauseInput();
       if (random.chance(0.3)) call.resumeInput();
       if (!random.chance(0.3)) return;
-      isOver = true;
+      isFinished = true;
       call.end(Status.OK, '');
     };
-    const heard = (event: string): void => {
-      if (isOver) this.broken.push(`${event} after the end`);
-      if (event === 'message' && isHalfClosed) this.broken.push('a message after half close');
+    const check = (event: string): void => {
+      if (isFinished) this.violations.push(`${event} after the end`);
+      if (event === 'message' && isHalfClosed) this.violations.push('a message after half close');
     };
     act();
     return {
       message: () => {
-        heard('message');
+        check('message');
         act();
       },
       halfClosed: () => {
-        heard('half close');
+        check('half close');
         isHalfClosed = true;
         act();
       },
       cancelled: () => {
-        heard('cancelled');
-        isOver = true;
+        check('cancelled');
+        isFinished = true;
       },
       drained: () => {
-        heard('drained');
+        check('drained');
         act();
       },
     };
@@ -99,46 +106,46 @@ class Judge {
 
 test(`the answering side survives any frames (SEED=${seed})`, () => {
   const random = new Random(seed);
-  let answered = 0;
+  let responses = 0;
   for (let round = 0; round < 1_000; round++) {
-    const turns = new Turns();
-    const [, socket] = TestSocket.pair(turns);
-    const judge = new Judge(random.fork());
+    const loop = new FakeEventLoop();
+    const [, socket] = TestSocket.pair(loop);
+    const checker = new CheckingHandler(random.fork());
     const peer = peerAt('');
-    const answerer = new CallAnswerer(socket, TEST_CALLS, judge, peer, () => {}, turns.ports);
-    answerer.allowUnary();
-    socket.events = answerer;
+    const server = new CallAnswerer(socket, TEST_CALLS, checker, peer, () => {}, loop.ports);
+    server.allowUnary();
+    socket.events = server;
     // Some of what ends the connection at once, but not in each round.
     const isWild = random.chance(0.1);
-    answerer.message(encodeLinkFrames([0, 1].map((head) => ({ ...HEAD, head }))));
+    server.message(encodeLinkFrames([0, 1].map((head) => ({ ...HEAD, head }))));
     for (let n = 0; n < 6 && !socket.isClosed; n++) {
       const frames = Array.from({ length: 1 + random.below(5) }, () => randomFrame(random));
       const sane = frames.filter(({ type }) => type !== 'answer' && type !== 'end');
-      answerer.message(encodeLinkFrames(isWild ? frames : sane));
-      turns.pass(random.below(8));
+      server.message(encodeLinkFrames(isWild ? frames : sane));
+      loop.pass(random.below(8));
     }
-    answered += socket.sent.flat().filter(({ type }) => type === 'answer').length;
+    responses += socket.sent.flat().filter(({ type }) => type === 'answer').length;
     socket.destroy('the test is over');
-    turns.run();
-    expect(judge.broken).toEqual([]);
-    expect(answerer.openCalls).toBe(0);
+    loop.run();
+    expect(checker.violations).toEqual([]);
+    expect(server.openCalls).toBe(0);
   }
-  expect(answered).toBeGreaterThan(50);
+  expect(responses).toBeGreaterThan(50);
 });
 
 test(`the asking side survives any frames, and each call ends once (SEED=${seed})`, () => {
   const random = new Random(seed);
   for (let round = 0; round < 1_000; round++) {
-    const turns = new Turns();
-    const [socket] = TestSocket.pair(turns);
+    const loop = new FakeEventLoop();
+    const [socket] = TestSocket.pair(loop);
     const owner = { members() {}, closed() {} };
-    const opener = new CallOpener(socket, TEST_CALLS, owner, turns.ports);
-    socket.events = opener;
-    opener.welcomed({ type: 'welcome', frames: 2, callsMax: 3, version: '' });
+    const client = new CallOpener(socket, TEST_CALLS, owner, loop.ports);
+    socket.events = client;
+    client.welcomed({ type: 'welcome', frames: 2, callsMax: 3, version: '' });
     const ends = [0, 0, 0, 0];
     let late = 0;
     for (const i of ends.keys()) {
-      const call = opener.open(METHOD, EMPTY_METADATA, random.pick([null, 10]), {
+      const call = client.open(METHOD, EMPTY_METADATA, random.pick([null, 10]), {
         message: () => {
           if ((ends[i] ?? 0) > 0) late++;
           if (random.chance(0.3)) call.pauseInput();
@@ -152,23 +159,23 @@ test(`the asking side survives any frames, and each call ends once (SEED=${seed}
     }
     for (let n = 0; n < 6 && !socket.isClosed; n++) {
       const frames = Array.from({ length: 1 + random.below(4) }, () => randomFrame(random));
-      opener.message(encodeLinkFrames(frames.filter(({ type }) => type !== 'open')));
-      turns.pass(random.below(8));
+      client.message(encodeLinkFrames(frames.filter(({ type }) => type !== 'open')));
+      loop.pass(random.below(8));
     }
     socket.destroy('the test is over');
-    turns.run();
+    loop.run();
     expect([ends, late]).toEqual([[1, 1, 1, 1], 0]);
-    expect(opener.openCalls).toBe(0);
+    expect(client.openCalls).toBe(0);
   }
 });
 
 test('who asks without end and reads nothing is cut off', () => {
-  const turns = new Turns();
-  const [, socket] = TestSocket.pair(turns);
-  const judge = new Judge(new Random(1));
+  const loop = new FakeEventLoop();
+  const [, socket] = TestSocket.pair(loop);
+  const checker = new CheckingHandler(new Random(1));
   const options = { ...TEST_CALLS, callsMax: 10 };
-  const answerer = new CallAnswerer(socket, options, judge, peerAt(''), () => {}, turns.ports);
+  const server = new CallAnswerer(socket, options, checker, peerAt(''), () => {}, loop.ports);
   const pings = encodeLinkFrames(Array.from({ length: 1_000 }, () => ({ type: 'ping', token: 1 })));
-  for (let n = 0; n < 100 && !socket.isClosed; n++) answerer.message(pings);
+  for (let n = 0; n < 100 && !socket.isClosed; n++) server.message(pings);
   expect(socket.reason).toBe('the client is not reading its responses');
 });

@@ -31,7 +31,7 @@ export const COPY_BYTES_MAX = 16 * 1024;
 /** Messages held while paused; credit bounds their bytes, this the empty ones. */
 const READY_MAX = 65_536;
 
-export class Inbound {
+export class InboundMessages {
   readonly #owner: InboundOwner;
   readonly #budget: LinkBudget;
   readonly #creditBytes: number;
@@ -39,8 +39,8 @@ export class Inbound {
   #allowed: number;
   /** Received and not given back as credit. */
   #taken = 0;
-  #pieces: Uint8Array[] = [];
-  #piecesBytes = 0;
+  #fragments: Uint8Array[] = [];
+  #fragmentBytes = 0;
   readonly #ready = new Fifo<Uint8Array>();
   #readyBytes = 0;
   #paused = false;
@@ -69,15 +69,15 @@ export class Inbound {
     this.#allowed -= fragment.length;
     if (this.#allowed < 0) return 'over-credit';
     this.#taken += fragment.length;
-    if (last && this.#pieces.length === 0) {
+    if (last && this.#fragments.length === 0) {
       this.#accept(fragment.length <= COPY_BYTES_MAX ? copyOf(fragment) : fragment);
     } else {
-      this.#pieces.push(fragment);
-      this.#piecesBytes += fragment.length;
+      this.#fragments.push(fragment);
+      this.#fragmentBytes += fragment.length;
       this.#budget.held += fragment.length;
       const held = this.#budget.held > this.#budget.max;
-      if (this.#piecesBytes > this.#messageBytesMax || held) return 'too-large';
-      if (last) this.#acceptPieces();
+      if (this.#fragmentBytes > this.#messageBytesMax || held) return 'too-large';
+      if (last) this.#acceptFragments();
     }
     const isTooMuch = this.#readyBytes > 0 && this.#budget.held > this.#budget.max;
     if (isTooMuch || this.#ready.length > READY_MAX) return 'too-large';
@@ -85,15 +85,16 @@ export class Inbound {
     return 'ok';
   }
 
-  #acceptPieces(): void {
-    const pieces = this.#pieces;
-    const bytes = this.#piecesBytes;
+  #acceptFragments(): void {
+    const fragments = this.#fragments;
+    const bytes = this.#fragmentBytes;
     this.#budget.held -= bytes;
-    this.#pieces = [];
-    this.#piecesBytes = 0;
+    this.#fragments = [];
+    this.#fragmentBytes = 0;
     const isNext = !this.#paused && this.#ready.length === 0;
-    if (isNext && this.#owner.longMessage?.(new LongMessage([...pieces], bytes)) === true) return;
-    this.#accept(concatBytes(pieces));
+    if (isNext && this.#owner.longMessage?.(new LongMessage([...fragments], bytes)) === true)
+      return;
+    this.#accept(concatBytes(fragments));
   }
 
   #accept(message: Uint8Array): void {
@@ -117,7 +118,7 @@ export class Inbound {
   /** Runs `then` when every message before it was delivered. False: it was said before. */
   finish(then: () => void): boolean {
     if (this.#dropped) return true;
-    if (this.#finish !== null || this.#pieces.length > 0) return false;
+    if (this.#finish !== null || this.#fragments.length > 0) return false;
     this.#finish = then;
     this.#deliver();
     return true;
@@ -156,9 +157,9 @@ export class Inbound {
   drop(): void {
     if (this.#dropped) return;
     this.#dropped = true;
-    this.#budget.held -= this.#piecesBytes + this.#readyBytes;
-    this.#pieces = [];
-    this.#piecesBytes = 0;
+    this.#budget.held -= this.#fragmentBytes + this.#readyBytes;
+    this.#fragments = [];
+    this.#fragmentBytes = 0;
     this.#readyBytes = 0;
     this.#ready.clear();
   }

@@ -15,34 +15,34 @@ import {
 } from '@conclave/base';
 import { copyOf } from '@conclave/wire';
 import type { CallScheduler } from './call-scheduler.js';
-import { COPY_BYTES_MAX, Inbound, type InboundOwner, type LinkBudget } from './inbound.js';
+import { COPY_BYTES_MAX, InboundMessages, type InboundOwner, type LinkBudget } from './inbound.js';
 import type { MessageSocket } from './message-socket.js';
 import type { CallsOptions } from './options.js';
-import { Outbound, type OutboundEvents } from './outbound.js';
+import { OutboundQueue, type OutboundEvents } from './outbound.js';
 
-export interface OpenerParts {
+export interface MuxClientContext {
   readonly options: CallsOptions;
   readonly scheduler: CallScheduler;
   readonly budget: LinkBudget;
   readonly deadlines: DeadlineWheel | null;
   /** The Call is no more. */
-  over(call: OpenedCall): void;
+  onFinished(call: MuxClientCall): void;
 }
 
-export class OpenedCall implements ClientCall, OutboundEvents, InboundOwner, Expiring {
+export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, Expiring {
   readonly callId: number;
   deadlineBucket = -1;
-  isOver = false;
+  isFinished = false;
   readonly #events: ClientCallEvents;
-  readonly #parts: OpenerParts;
-  readonly #out: Outbound;
-  #in: Inbound | null = null;
+  readonly #context: MuxClientContext;
+  readonly #out: OutboundQueue;
+  #in: InboundMessages | null = null;
 
-  constructor(callId: number, events: ClientCallEvents, parts: OpenerParts) {
+  constructor(callId: number, events: ClientCallEvents, context: MuxClientContext) {
     this.callId = callId;
     this.#events = events;
-    this.#parts = parts;
-    this.#out = new Outbound(callId, parts.options.callCreditBytes, this);
+    this.#context = context;
+    this.#out = new OutboundQueue(callId, context.options.callCreditBytes, this);
   }
 
   get isHeld(): boolean {
@@ -55,17 +55,17 @@ export class OpenedCall implements ClientCall, OutboundEvents, InboundOwner, Exp
   }
 
   release(): void {
-    this.#parts.scheduler.release(this.#out);
+    this.#context.scheduler.release(this.#out);
   }
 
   /** It left whole, and comes back in pieces. */
-  goOn(): void {
+  markSent(): void {
     this.#out.isSent = true;
   }
 
   begin(method: string, metadata: Metadata, timeoutMs: number | null): void {
     const { callId } = this;
-    const { deadlines, scheduler } = this.#parts;
+    const { deadlines, scheduler } = this.#context;
     if (timeoutMs !== null) deadlines?.add(this, timeoutMs);
     scheduler.push(this.#out, { type: 'open', callId, method, metadata, timeoutMs });
   }
@@ -73,18 +73,18 @@ export class OpenedCall implements ClientCall, OutboundEvents, InboundOwner, Exp
   // ------------------------------------------------------------------ who asks
 
   send(message: Uint8Array): boolean {
-    return this.isOver || this.#parts.scheduler.message(this.#out, message);
+    return this.isFinished || this.#context.scheduler.message(this.#out, message);
   }
 
   halfClose(): void {
-    if (!this.isOver) this.#parts.scheduler.push(this.#out, { type: 'half-close' });
+    if (!this.isFinished) this.#context.scheduler.push(this.#out, { type: 'half-close' });
   }
 
   cancel(): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     const sent = this.#out.isSent;
     this.#close();
-    if (sent) this.#parts.scheduler.control({ type: 'cancel', callId: this.callId });
+    if (sent) this.#context.scheduler.control({ type: 'cancel', callId: this.callId });
   }
 
   pauseInput(): void {
@@ -97,7 +97,7 @@ export class OpenedCall implements ClientCall, OutboundEvents, InboundOwner, Exp
 
   // ------------------------------------------------------------------ who answers
 
-  answer(message: Uint8Array, socket: MessageSocket): void {
+  onResponse(message: Uint8Array, socket: MessageSocket): void {
     if (this.#in !== null) {
       this.data(message, true, socket);
       this.end(Status.OK, '', socket);
@@ -109,7 +109,7 @@ export class OpenedCall implements ClientCall, OutboundEvents, InboundOwner, Exp
 
   data(fragment: Uint8Array, last: boolean, socket: MessageSocket): void {
     const outcome = this.#input().data(fragment, last);
-    if (outcome === 'ok' || this.isOver) return;
+    if (outcome === 'ok' || this.isFinished) return;
     if (outcome !== 'too-large') return socket.destroy(`invalid response data: ${outcome}`);
     this.cancel();
     this.#events.ended(
@@ -126,7 +126,7 @@ export class OpenedCall implements ClientCall, OutboundEvents, InboundOwner, Exp
   }
 
   addCredit(bytes: number): void {
-    this.#parts.scheduler.addCredit(this.#out, bytes);
+    this.#context.scheduler.addCredit(this.#out, bytes);
   }
 
   lost(text: string): void {
@@ -146,41 +146,46 @@ export class OpenedCall implements ClientCall, OutboundEvents, InboundOwner, Exp
   }
 
   credit(bytes: number): void {
-    this.#parts.scheduler.control({ type: 'credit', callId: this.callId, bytes });
+    this.#context.scheduler.control({ type: 'credit', callId: this.callId, bytes });
   }
 
   drained(): void {
-    if (!this.isOver) this.#events.drained();
+    if (!this.isFinished) this.#events.drained();
   }
 
   ended(): void {}
 
   deadlineExceeded(): void {
     this.deadlineBucket = -1;
-    if (this.isOver) return;
+    if (this.isFinished) return;
     const origin = this.#out.isSent ? 'lost' : 'unsent';
     this.cancel();
     this.#events.ended(Status.DEADLINE_EXCEEDED, 'context deadline exceeded', origin);
   }
 
-  #input(): Inbound {
-    const { options, budget } = this.#parts;
-    this.#in ??= new Inbound(options.callCreditBytes, options.responseBytesMax, budget, this);
+  #input(): InboundMessages {
+    const { options, budget } = this.#context;
+    this.#in ??= new InboundMessages(
+      options.callCreditBytes,
+      options.responseBytesMax,
+      budget,
+      this,
+    );
     return this.#in;
   }
 
   #finish(status: StatusCode, message: string, origin: EndOrigin): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     this.#close();
     this.#events.ended(status, message, origin);
   }
 
   #close(): void {
-    const { deadlines, scheduler, over } = this.#parts;
-    this.isOver = true;
+    const { deadlines, scheduler, onFinished } = this.#context;
+    this.isFinished = true;
     if (this.deadlineBucket >= 0) deadlines?.remove(this);
     scheduler.drop(this.#out);
     this.#in?.drop();
-    over(this);
+    onFinished(this);
   }
 }

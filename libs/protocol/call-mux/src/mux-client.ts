@@ -32,11 +32,11 @@ import {
   fitsOpenFrame,
 } from '@conclave/wire';
 import { DEADLINE_TEXT } from './mux-server-call.js';
-import { AskedDeadlines } from './unary-deadlines.js';
+import { UnaryDeadlines } from './unary-deadlines.js';
 import { CallScheduler } from './call-scheduler.js';
 import { COPY_BYTES_MAX, LinkBudget } from './inbound.js';
 import type { FrameSocketEvents, MessageSocket } from './message-socket.js';
-import { OpenedCall, type OpenerParts } from './mux-client-call.js';
+import { MuxClientCall, type MuxClientContext } from './mux-client-call.js';
 import type { CallsOptions, CallsPorts } from './options.js';
 import { readFrames } from './read-frames.js';
 
@@ -57,20 +57,20 @@ export class CallOpener implements Channel, FrameSocketEvents {
   readonly #options: CallsOptions;
   readonly #events: CallOpenerEvents;
   readonly #scheduler: CallScheduler;
-  readonly #parts: OpenerParts;
-  readonly #calls = new NumberMap<OpenedCall>();
-  readonly #asked = new NumberMap<UnaryClientCall>();
-  readonly #deadlines: AskedDeadlines | null;
+  readonly #context: MuxClientContext;
+  readonly #calls = new NumberMap<MuxClientCall>();
+  readonly #unaryCalls = new NumberMap<UnaryClientCall>();
+  readonly #deadlines: UnaryDeadlines | null;
   /** Of the newest whole Call: known to fit into a frame. */
-  #fitting: Metadata | null = null;
+  #validatedMetadata: Metadata | null = null;
   /** Those that the other side has no room for yet. */
-  readonly #held = new Fifo<OpenedCall>();
+  readonly #held = new Fifo<MuxClientCall>();
   #nextId = 1;
   /** Calls that may leave or have left. */
-  #underWay = 0;
-  #underWayMax = Number.POSITIVE_INFINITY;
+  #inFlight = 0;
+  #inFlightMax = Number.POSITIVE_INFINITY;
   #lostText = 'the connection to the member was lost';
-  #isLeaving = false;
+  #isDraining = false;
   #closed = false;
 
   constructor(
@@ -83,19 +83,19 @@ export class CallOpener implements Channel, FrameSocketEvents {
     this.#options = options;
     this.#events = events;
     this.#scheduler = new CallScheduler(socket, options, ports.scheduler);
-    this.#parts = {
+    this.#context = {
       options,
       scheduler: this.#scheduler,
       budget: new LinkBudget(options.linkBytesMax),
       deadlines: ports.deadlines,
-      over: (call) => this.#over(call),
+      onFinished: (call) => this.#onFinished(call),
     };
     this.#deadlines =
-      ports.deadlines && new AskedDeadlines(ports.deadlines, (callId) => this.#exceeded(callId));
+      ports.deadlines && new UnaryDeadlines(ports.deadlines, (callId) => this.#exceeded(callId));
   }
 
   get openCalls(): number {
-    return this.#calls.size + this.#asked.size;
+    return this.#calls.size + this.#unaryCalls.size;
   }
 
   /** While the socket is behind, Calls that were given up still stand in line. */
@@ -116,12 +116,12 @@ export class CallOpener implements Channel, FrameSocketEvents {
 
   /** Calls may be opened from now on; they leave once the other side has said `welcome`. */
   awaitWelcome(): void {
-    this.#underWayMax = 0;
+    this.#inFlightMax = 0;
   }
 
   welcomed({ frames, callsMax }: Welcome): void {
     if (frames >= CallFrames.UNARY) this.allowUnary();
-    this.#underWayMax = callsMax;
+    this.#inFlightMax = callsMax;
     this.#release();
   }
 
@@ -143,9 +143,9 @@ export class CallOpener implements Channel, FrameSocketEvents {
       events.ended(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS, 'unsent');
       return NO_CALL;
     }
-    const call = new OpenedCall(this.#takeId(), events, this.#parts);
+    const call = new MuxClientCall(this.#takeId(), events, this.#context);
     this.#calls.set(call.callId, call);
-    if (this.#underWay < this.#underWayMax) this.#underWay++;
+    if (this.#inFlight < this.#inFlightMax) this.#inFlight++;
     else {
       call.hold();
       this.#held.push(call);
@@ -157,16 +157,16 @@ export class CallOpener implements Channel, FrameSocketEvents {
   sendUnary(call: UnaryClientCall): boolean {
     const { request, metadata, timeoutMs } = call;
     if (this.#closed || request.length > LINK_UNARY_BYTES_MAX) return false;
-    const hasRoom = this.#underWay < this.#underWayMax && !this.#isFull;
-    if (!hasRoom || !this.#scheduler.takes(request.length)) return false;
-    if (metadata !== this.#fitting && !fitsOpenFrame(call.method, metadata)) return false;
-    this.#fitting = metadata;
-    this.#underWay++;
+    const hasCapacity = this.#inFlight < this.#inFlightMax && !this.#isFull;
+    if (!hasCapacity || !this.#scheduler.acceptsUnary(request.length)) return false;
+    if (metadata !== this.#validatedMetadata && !fitsOpenFrame(call.method, metadata)) return false;
+    this.#validatedMetadata = metadata;
+    this.#inFlight++;
     call.callId = this.#takeId();
     call.isSent = false;
-    this.#asked.set(call.callId, call);
+    this.#unaryCalls.set(call.callId, call);
     if (timeoutMs !== null) this.#deadlines?.add(call.callId, timeoutMs);
-    this.#scheduler.ask(call);
+    this.#scheduler.queueUnary(call);
     return true;
   }
 
@@ -177,7 +177,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
   }
 
   #exceeded(callId: number): void {
-    const call = this.#asked.get(callId);
+    const call = this.#unaryCalls.get(callId);
     // Its answer began to come, in pieces.
     if (call === undefined) return this.#calls.get(callId)?.deadlineExceeded();
     this.cancelUnary(call);
@@ -187,50 +187,50 @@ export class CallOpener implements Channel, FrameSocketEvents {
 
   /** Undefined: it is no whole Call, or was over before. */
   #take(callId: number): UnaryClientCall | undefined {
-    const call = this.#asked.get(callId);
+    const call = this.#unaryCalls.get(callId);
     if (call === undefined) return undefined;
-    this.#asked.delete(callId);
+    this.#unaryCalls.delete(callId);
     this.#deadlines?.remove(callId);
     call.callId = 0;
-    this.#left();
+    this.#releaseSlot();
     return call;
   }
 
   #takeId(): number {
-    while (this.#calls.has(this.#nextId) || this.#asked.has(this.#nextId)) this.#step();
+    while (this.#calls.has(this.#nextId) || this.#unaryCalls.has(this.#nextId)) this.#advanceId();
     const id = this.#nextId;
-    this.#step();
+    this.#advanceId();
     return id;
   }
 
-  #step(): void {
+  #advanceId(): void {
     this.#nextId = this.#nextId + 1 === CALL_ID_END ? 1 : this.#nextId + 1;
   }
 
-  #over(call: OpenedCall): void {
+  #onFinished(call: MuxClientCall): void {
     this.#calls.delete(call.callId);
     this.#deadlines?.remove(call.callId);
-    if (call.isHeld) this.#closeIfLeft();
-    else this.#left();
+    if (call.isHeld) this.#closeIfDrained();
+    else this.#releaseSlot();
   }
 
   /** A Call that was under way is over. */
-  #left(): void {
-    this.#closeIfLeft();
-    this.#underWay--;
+  #releaseSlot(): void {
+    this.#closeIfDrained();
+    this.#inFlight--;
     if (this.#held.length > 0) this.#release();
   }
 
-  #closeIfLeft(): void {
-    if (this.#isLeaving && this.openCalls === 0) this.#socket.close('the connection was drained');
+  #closeIfDrained(): void {
+    if (this.#isDraining && this.openCalls === 0) this.#socket.close('the connection was drained');
   }
 
   #release(): void {
-    while (this.#underWay < this.#underWayMax) {
+    while (this.#inFlight < this.#inFlightMax) {
       const call = this.#held.shift();
       if (call === undefined) return;
-      if (call.isOver) continue;
-      this.#underWay++;
+      if (call.isFinished) continue;
+      this.#inFlight++;
       call.release();
     }
   }
@@ -245,9 +245,9 @@ export class CallOpener implements Channel, FrameSocketEvents {
   #frame(frame: LinkFrame): void {
     switch (frame.type) {
       case 'answer':
-        return this.#answer(frame.callId, frame.message);
+        return this.#onResponse(frame.callId, frame.message);
       case 'data':
-        if (this.#asked.has(frame.callId)) this.#inPieces(frame.callId);
+        if (this.#unaryCalls.has(frame.callId)) this.#continueAsStream(frame.callId);
         return this.#calls.get(frame.callId)?.data(frame.fragment, frame.last, this.#socket);
       case 'end':
         return this.#end(frame.callId, frame.status, frame.message);
@@ -260,41 +260,41 @@ export class CallOpener implements Channel, FrameSocketEvents {
       case 'pong':
         return;
       case 'refusal':
-        return this.#leave(frame.text);
+        return this.#drain(frame.text);
       default:
         this.#socket.destroy(`unexpected ${frame.type} frame in a response`);
     }
   }
 
-  #answer(callId: number, message: Uint8Array): void {
-    const whole = this.#take(callId);
-    if (whole === undefined) return this.#calls.get(callId)?.answer(message, this.#socket);
-    whole.onResponse(message.length <= COPY_BYTES_MAX ? copyOf(message) : message);
+  #onResponse(callId: number, message: Uint8Array): void {
+    const unaryCall = this.#take(callId);
+    if (unaryCall === undefined) return this.#calls.get(callId)?.onResponse(message, this.#socket);
+    unaryCall.onResponse(message.length <= COPY_BYTES_MAX ? copyOf(message) : message);
   }
 
   #end(callId: number, status: StatusCode, text: string): void {
-    const whole = this.#take(callId);
-    if (whole === undefined) return this.#calls.get(callId)?.end(status, text, this.#socket);
-    whole.onError(status, text, 'handler');
+    const unaryCall = this.#take(callId);
+    if (unaryCall === undefined) return this.#calls.get(callId)?.end(status, text, this.#socket);
+    unaryCall.onError(status, text, 'handler');
   }
 
   /** A whole Call whose answer is too large for one frame goes on like others. */
-  #inPieces(callId: number): void {
-    const whole = this.#asked.get(callId) as UnaryClientCall;
-    this.#asked.delete(callId);
-    const call = new OpenedCall(callId, new AnswerInPieces(whole), this.#parts);
-    call.goOn();
+  #continueAsStream(callId: number): void {
+    const unaryCall = this.#unaryCalls.get(callId) as UnaryClientCall;
+    this.#unaryCalls.delete(callId);
+    const call = new MuxClientCall(callId, new FragmentedResponse(unaryCall), this.#context);
+    call.markSent();
     this.#calls.set(callId, call);
   }
 
   /** Calls that have left go on; those held may try elsewhere. */
-  #leave(reason: string): void {
+  #drain(reason: string): void {
     this.#events.leaving?.(reason);
     this.#lostText = reason;
     for (let call = this.#held.shift(); call !== undefined; call = this.#held.shift()) {
       call.lost(reason);
     }
-    this.#isLeaving = true;
+    this.#isDraining = true;
     if (this.openCalls === 0) this.#socket.close('the connection has no open calls');
   }
 
@@ -315,10 +315,10 @@ export class CallOpener implements Channel, FrameSocketEvents {
     this.#held.clear();
     const calls = this.#calls.values();
     for (const call of calls) call.lost(this.#lostText);
-    const asked = this.#asked.values();
-    this.#asked.clear();
+    const unaryCalls = this.#unaryCalls.values();
+    this.#unaryCalls.clear();
     this.#deadlines?.clear();
-    for (const call of asked) {
+    for (const call of unaryCalls) {
       call.callId = 0;
       call.onError(Status.UNAVAILABLE, this.#lostText, call.isSent ? 'lost' : 'unsent');
     }
@@ -326,7 +326,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
 }
 
 /** The answer to a whole Call that does not come whole. */
-class AnswerInPieces implements ClientCallEvents {
+class FragmentedResponse implements ClientCallEvents {
   readonly #call: UnaryClientCall;
   #message: Uint8Array | LongMessage | null = null;
 

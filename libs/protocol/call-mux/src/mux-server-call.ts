@@ -14,76 +14,76 @@ import {
 } from '@conclave/base';
 import { EtcdError, copyOf } from '@conclave/wire';
 import type { CallScheduler } from './call-scheduler.js';
-import { COPY_BYTES_MAX, Inbound, type InboundOwner, type LinkBudget } from './inbound.js';
+import { COPY_BYTES_MAX, InboundMessages, type InboundOwner, type LinkBudget } from './inbound.js';
 import type { CallsOptions } from './options.js';
-import { Outbound, type OutboundEvents } from './outbound.js';
+import { OutboundQueue, type OutboundEvents } from './outbound.js';
 
 export const DEADLINE_TEXT = 'context deadline exceeded';
 
-export interface AnswererParts {
+export interface MuxServerContext {
   readonly options: CallsOptions;
   readonly scheduler: CallScheduler;
   readonly budget: LinkBudget;
   readonly deadlines: DeadlineWheel | null;
   /** Nothing more will leave of the Call. */
-  over(callId: number): unknown;
+  onFinished(callId: number): unknown;
 }
 
-export class AnsweredCall implements ServerCall, OutboundEvents, InboundOwner, Expiring {
+export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, Expiring {
   readonly headers: RequestHeaders;
   deadlineBucket = -1;
   readonly #callId: number;
-  readonly #parts: AnswererParts;
-  readonly #out: Outbound;
+  readonly #context: MuxServerContext;
+  readonly #out: OutboundQueue;
   /** Null: the request came whole, and its handler never asked to wait. */
-  #in: Inbound | null = null;
+  #in: InboundMessages | null = null;
   /** Null until the handler answered `open`; what comes meanwhile cannot be, for frames follow. */
   #events: ServerCallEvents | null = null;
   /** The handler ended it, or the other side cancelled. */
-  #over = false;
+  #isFinished = false;
   /** The request came in one frame: nothing may follow. */
-  #isWhole = false;
+  #isSingleFrame = false;
   /** Of such a request. */
   #heldBytes = 0;
 
-  constructor(callId: number, head: RequestHeaders, parts: AnswererParts) {
+  constructor(callId: number, headers: RequestHeaders, context: MuxServerContext) {
     this.#callId = callId;
-    this.headers = head;
-    this.#parts = parts;
-    this.#out = new Outbound(callId, parts.options.callCreditBytes, this);
+    this.headers = headers;
+    this.#context = context;
+    this.#out = new OutboundQueue(callId, context.options.callCreditBytes, this);
   }
 
   begin(handler: CallHandler): void {
-    if (this.#isLate()) return;
+    if (this.#isExpired()) return;
     this.#events = handler.open(this);
   }
 
   /** The request is one message, and all there is. */
-  beginWhole(handler: CallHandler, message: Uint8Array): void {
-    this.#isWhole = true;
-    const { budget } = this.#parts;
+  beginWithMessage(handler: CallHandler, message: Uint8Array): void {
+    this.#isSingleFrame = true;
+    const { budget } = this.#context;
     if (budget.held + message.length > budget.max) {
       return this.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
     }
     this.#heldBytes = message.length;
     budget.held += message.length;
     this.begin(handler);
-    if (this.#over) return;
+    if (this.#isFinished) return;
     this.message(message.length <= COPY_BYTES_MAX ? copyOf(message) : message);
-    if (this.#in === null) this.#tellHalfClosed();
-    else this.#in.finish(() => this.#tellHalfClosed());
+    if (this.#in === null) this.#notifyHalfClosed();
+    else this.#in.finish(() => this.#notifyHalfClosed());
   }
 
   /** It came whole and was answered so: only its answer is too large for one frame. */
-  answerWhole(message: Uint8Array | LongMessage): void {
-    this.#isWhole = true;
-    this.#parts.scheduler.message(this.#out, message);
+  sendLargeResponse(message: Uint8Array | LongMessage): void {
+    this.#isSingleFrame = true;
+    this.#context.scheduler.message(this.#out, message);
     this.end(Status.OK, '');
   }
 
-  #isLate(): boolean {
+  #isExpired(): boolean {
     const { timeoutMs } = this.headers;
-    const { deadlines } = this.#parts;
+    const { deadlines } = this.#context;
     if (timeoutMs === null || deadlines === null) return false;
     if (timeoutMs > 0) deadlines.add(this, timeoutMs);
     else this.end(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
@@ -93,21 +93,21 @@ export class AnsweredCall implements ServerCall, OutboundEvents, InboundOwner, E
   // ------------------------------------------------------------------ the handler's side
 
   send(message: Uint8Array): boolean {
-    return this.#over || this.#parts.scheduler.message(this.#out, message);
+    return this.#isFinished || this.#context.scheduler.message(this.#out, message);
   }
 
   sendLong(message: LongMessage): boolean {
-    return this.#over || this.#parts.scheduler.message(this.#out, message);
+    return this.#isFinished || this.#context.scheduler.message(this.#out, message);
   }
 
   end(status: StatusCode, message: string): void {
-    if (this.#over) return;
+    if (this.#isFinished) return;
     this.#finish();
-    this.#parts.scheduler.push(this.#out, { type: 'end', status, message });
+    this.#context.scheduler.push(this.#out, { type: 'end', status, message });
   }
 
   pauseInput(): void {
-    if (!this.#over) this.#input().pause();
+    if (!this.#isFinished) this.#input().pause();
   }
 
   resumeInput(): void {
@@ -117,11 +117,11 @@ export class AnsweredCall implements ServerCall, OutboundEvents, InboundOwner, E
   // ------------------------------------------------------------------ the other side
 
   data(fragment: Uint8Array, last: boolean): 'ok' | 'over-credit' | 'bad-order' {
-    if (this.#isWhole) return 'bad-order';
-    if (this.#over && this.#in === null) return 'ok';
+    if (this.#isSingleFrame) return 'bad-order';
+    if (this.#isFinished && this.#in === null) return 'ok';
     const outcome = this.#input().data(fragment, last);
     if (outcome !== 'too-large') return outcome;
-    this.breakOff(
+    this.abort(
       Status.RESOURCE_EXHAUSTED,
       'the request exceeds the maximum message size of the connection',
     );
@@ -129,27 +129,27 @@ export class AnsweredCall implements ServerCall, OutboundEvents, InboundOwner, E
   }
 
   halfClosed(): boolean {
-    if (this.#isWhole) return false;
-    if (this.#over && this.#in === null) return true;
-    return this.#input().finish(() => this.#tellHalfClosed());
+    if (this.#isSingleFrame) return false;
+    if (this.#isFinished && this.#in === null) return true;
+    return this.#input().finish(() => this.#notifyHalfClosed());
   }
 
   addCredit(bytes: number): void {
-    this.#parts.scheduler.addCredit(this.#out, bytes);
+    this.#context.scheduler.addCredit(this.#out, bytes);
   }
 
   /** The other side cancelled, or the link is gone. */
   cancelled(): void {
-    const wasOver = this.#over;
-    this.#parts.scheduler.drop(this.#out);
+    const wasFinished = this.#isFinished;
+    this.#context.scheduler.drop(this.#out);
     this.#finish();
-    this.#parts.over(this.#callId);
-    if (!wasOver) this.#events?.cancelled();
+    this.#context.onFinished(this.#callId);
+    if (!wasFinished) this.#events?.cancelled();
   }
 
   /** We end it, and its handler hears that it is over. */
-  breakOff(status: StatusCode, message: string): void {
-    if (this.#over) return;
+  abort(status: StatusCode, message: string): void {
+    if (this.#isFinished) return;
     const events = this.#events;
     this.end(status, message);
     events?.cancelled();
@@ -157,44 +157,49 @@ export class AnsweredCall implements ServerCall, OutboundEvents, InboundOwner, E
 
   deadlineExceeded(): void {
     this.deadlineBucket = -1;
-    this.breakOff(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
+    this.abort(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
   }
 
   // ------------------------------------------------------------------ its own parts
 
   message(bytes: Uint8Array): void {
-    if (!this.#over) this.#events?.message(bytes);
+    if (!this.#isFinished) this.#events?.message(bytes);
   }
 
   credit(bytes: number): void {
-    this.#parts.scheduler.control({ type: 'credit', callId: this.#callId, bytes });
+    this.#context.scheduler.control({ type: 'credit', callId: this.#callId, bytes });
   }
 
   drained(): void {
-    if (!this.#over) this.#events?.drained();
+    if (!this.#isFinished) this.#events?.drained();
   }
 
   /** Its last frame has left. */
   ended(): void {
-    this.#parts.over(this.#callId);
+    this.#context.onFinished(this.#callId);
   }
 
-  #tellHalfClosed(): void {
-    if (!this.#over) this.#events?.halfClosed();
+  #notifyHalfClosed(): void {
+    if (!this.#isFinished) this.#events?.halfClosed();
   }
 
-  #input(): Inbound {
-    const { options, budget } = this.#parts;
-    this.#in ??= new Inbound(options.callCreditBytes, options.requestBytesMax, budget, this);
+  #input(): InboundMessages {
+    const { options, budget } = this.#context;
+    this.#in ??= new InboundMessages(
+      options.callCreditBytes,
+      options.requestBytesMax,
+      budget,
+      this,
+    );
     return this.#in;
   }
 
   #finish(): void {
-    if (this.#over) return;
-    this.#over = true;
-    this.#parts.budget.held -= this.#heldBytes;
+    if (this.#isFinished) return;
+    this.#isFinished = true;
+    this.#context.budget.held -= this.#heldBytes;
     this.#heldBytes = 0;
-    if (this.deadlineBucket >= 0) this.#parts.deadlines?.remove(this);
+    if (this.deadlineBucket >= 0) this.#context.deadlines?.remove(this);
     this.#in?.drop();
   }
 }

@@ -28,18 +28,18 @@ import {
   type MembersFrame,
   type UnaryFrame,
 } from '@conclave/wire';
-import { AnsweredCall, type AnswererParts, DEADLINE_TEXT } from './mux-server-call.js';
-import { AskedDeadlines } from './unary-deadlines.js';
+import { MuxServerCall, type MuxServerContext, DEADLINE_TEXT } from './mux-server-call.js';
+import { UnaryDeadlines } from './unary-deadlines.js';
 import { CallScheduler } from './call-scheduler.js';
-import { HeadList, type HeardHead } from './header-table.js';
+import { ReceivedHeaderTable, type ReceivedHeaders } from './header-table.js';
 import { LinkBudget } from './inbound.js';
 import type { FrameSocketEvents, MessageSocket } from './message-socket.js';
 import type { CallsOptions, CallsPorts } from './options.js';
 import { readFrames } from './read-frames.js';
 
-const NO_HEAD = 'the call refers to headers that were never sent';
+const UNKNOWN_HEADERS_TEXT = 'the call refers to headers that were never sent';
 /** Of a Call whose handler is done with it. */
-const NO_HEAD_LEFT = { method: '', metadata: EMPTY_METADATA, timeoutMs: null } as const;
+const EMPTY_HEADERS = { method: '', metadata: EMPTY_METADATA, timeoutMs: null } as const;
 
 export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
   readonly #socket: MessageSocket;
@@ -47,15 +47,15 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
   readonly #handler: CallHandler;
   readonly #peer: PeerIdentity;
   readonly #scheduler: CallScheduler;
-  readonly #parts: AnswererParts;
-  readonly #heads = new HeadList();
-  readonly #calls = new Map<number, AnsweredCall>();
+  readonly #context: MuxServerContext;
+  readonly #headerTable = new ReceivedHeaderTable();
+  readonly #calls = new Map<number, MuxServerCall>();
   /** Those at an entrance for whole Calls. */
-  readonly #asked = new NumberMap<UnaryServerCall>();
+  readonly #unaryCalls = new NumberMap<UnaryServerCall>();
   /** Null: whoever asks sees to them. */
-  readonly #deadlines: AskedDeadlines | null;
+  readonly #deadlines: UnaryDeadlines | null;
   /** That were asked by the message being read. */
-  #entrances: UnaryHandler[] = [];
+  #unflushedHandlers: UnaryHandler[] = [];
   readonly #ports: CallsPorts;
   readonly #onClosed: (reason: string) => void;
   #closed = false;
@@ -74,21 +74,21 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
     this.#handler = handler;
     this.#peer = peer;
     this.#scheduler = new CallScheduler(socket, options, ports.scheduler);
-    this.#parts = {
+    this.#context = {
       options,
       scheduler: this.#scheduler,
       budget: new LinkBudget(options.linkBytesMax),
       deadlines: ports.deadlines,
-      over: (callId) => this.#calls.delete(callId),
+      onFinished: (callId) => this.#calls.delete(callId),
     };
     this.#deadlines =
-      ports.deadlines && new AskedDeadlines(ports.deadlines, (callId) => this.#exceeded(callId));
+      ports.deadlines && new UnaryDeadlines(ports.deadlines, (callId) => this.#exceeded(callId));
     this.#onClosed = onClosed;
     this.#ports = ports;
   }
 
   get openCalls(): number {
-    return this.#calls.size + this.#asked.size + this.#scheduler.answersWaiting;
+    return this.#calls.size + this.#unaryCalls.size + this.#scheduler.responsesWaiting;
   }
 
   /** Tells the other side who leads and who there is. */
@@ -108,20 +108,20 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
 
   /** Ends what is open with UNAVAILABLE, and the connection behind it. */
   breakOff(reason: string): void {
-    for (const call of [...this.#calls.values()]) call.breakOff(Status.UNAVAILABLE, reason);
-    for (const call of this.#asked.values()) this.#breakOff(call, Status.UNAVAILABLE, reason);
+    for (const call of [...this.#calls.values()]) call.abort(Status.UNAVAILABLE, reason);
+    for (const call of this.#unaryCalls.values()) this.#abort(call, Status.UNAVAILABLE, reason);
     // In a later turn than the one in which these last words leave.
     this.#ports.scheduler.yieldTo(() => this.#socket.close(reason));
   }
 
-  #breakOff(call: UnaryServerCall, status: StatusCode, reason: string): void {
+  #abort(call: UnaryServerCall, status: StatusCode, reason: string): void {
     call.cancel();
     this.onError(call, status, reason);
   }
 
   #exceeded(callId: number): void {
-    const call = this.#asked.get(callId);
-    if (call !== undefined) this.#breakOff(call, Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
+    const call = this.#unaryCalls.get(callId);
+    if (call !== undefined) this.#abort(call, Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
   }
 
   close(reason: string): void {
@@ -133,10 +133,10 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
       if (this.#closed) break;
       this.#frame(frame);
     }
-    const entrances = this.#entrances;
-    if (entrances.length === 0) return;
-    this.#entrances = [];
-    for (const entrance of entrances) entrance.flush();
+    const handlers = this.#unflushedHandlers;
+    if (handlers.length === 0) return;
+    this.#unflushedHandlers = [];
+    for (const handler of handlers) handler.flush();
   }
 
   #frame(frame: LinkFrame): void {
@@ -144,7 +144,7 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
       case 'unary':
         return this.#unary(frame);
       case 'head':
-        return this.#heads.keep(frame);
+        return this.#headerTable.store(frame);
       case 'open': {
         const { callId, method, metadata, timeoutMs } = frame;
         this.#open(callId, { method, metadata, timeoutMs, peer: this.#peer })?.begin(this.#handler);
@@ -167,77 +167,77 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
     }
   }
 
-  #unary({ callId, head, timeoutMs, place, message }: UnaryFrame): void {
-    const known = this.#heads.get(head);
-    if (known === undefined) return this.#socket.destroy(NO_HEAD, 'violation');
-    const isLate = timeoutMs !== null && timeoutMs <= 0;
-    const entrance = isLate ? null : this.#entranceOf(known);
-    if (entrance !== null) {
+  #unary({ callId, headersIndex: head, timeoutMs, writeSequence, message }: UnaryFrame): void {
+    const entry = this.#headerTable.get(head);
+    if (entry === undefined) return this.#socket.destroy(UNKNOWN_HEADERS_TEXT, 'violation');
+    const isExpired = timeoutMs !== null && timeoutMs <= 0;
+    const handler = isExpired ? null : this.#unaryHandlerFor(entry);
+    if (handler !== null) {
       if (!this.#mayOpen(callId)) return;
-      const { budget } = this.#parts;
+      const { budget } = this.#context;
       if (budget.held + message.length > budget.max) return this.#refuse(callId);
-      const asked = entrance.handle(this, callId, message, timeoutMs, place);
-      return this.#keep(asked, entrance, timeoutMs);
+      const unaryCall = handler.handle(this, callId, message, timeoutMs, writeSequence);
+      return this.#track(unaryCall, handler, timeoutMs);
     }
-    const { method } = known;
-    const metadata = withPlace(known.metadata, place);
+    const { method } = entry;
+    const metadata = withPlace(entry.metadata, writeSequence);
     const call = this.#open(callId, { method, metadata, timeoutMs, peer: this.#peer });
-    call?.beginWhole(this.#handler, message);
+    call?.beginWithMessage(this.#handler, message);
   }
 
-  #entranceOf(known: HeardHead): UnaryHandler | null {
-    if (known.whole === undefined) {
-      const { method, metadata } = known;
-      const head = { method, metadata, timeoutMs: null, peer: this.#peer };
-      known.whole = this.#handler.unary?.(head) ?? null;
+  #unaryHandlerFor(entry: ReceivedHeaders): UnaryHandler | null {
+    if (entry.unaryHandler === undefined) {
+      const { method, metadata } = entry;
+      const headers = { method, metadata, timeoutMs: null, peer: this.#peer };
+      entry.unaryHandler = this.#handler.unary?.(headers) ?? null;
     }
-    return known.whole;
+    return entry.unaryHandler;
   }
 
-  #keep(call: UnaryServerCall, entrance: UnaryHandler, timeoutMs: number | null): void {
-    if (this.#entrances.at(-1) !== entrance) this.#entrances.push(entrance);
+  #track(call: UnaryServerCall, handler: UnaryHandler, timeoutMs: number | null): void {
+    if (this.#unflushedHandlers.at(-1) !== handler) this.#unflushedHandlers.push(handler);
     if (call.isFinished) return;
-    this.#asked.set(call.callId, call);
-    this.#parts.budget.held += call.requestBytes;
+    this.#unaryCalls.set(call.callId, call);
+    this.#context.budget.held += call.requestBytes;
     if (timeoutMs !== null) this.#deadlines?.add(call.callId, timeoutMs);
   }
 
   onResponse(call: UnaryServerCall, message: Uint8Array | LongMessage): void {
-    const callId = this.#over(call);
+    const callId = this.#untrack(call);
     if (this.#closed) return;
     if (message.length <= LINK_UNARY_BYTES_MAX) {
       const bytes = message instanceof LongMessage ? message.join() : message;
-      return this.#scheduler.answer({ type: 'answer', callId, message: bytes });
+      return this.#scheduler.queueResponse({ type: 'answer', callId, message: bytes });
     }
-    const large = new AnsweredCall(callId, { ...NO_HEAD_LEFT, peer: this.#peer }, this.#parts);
+    const large = new MuxServerCall(callId, { ...EMPTY_HEADERS, peer: this.#peer }, this.#context);
     this.#calls.set(callId, large);
-    large.answerWhole(message);
+    large.sendLargeResponse(message);
   }
 
   onError(call: UnaryServerCall, status: StatusCode, message: string): void {
-    const callId = this.#over(call);
-    if (!this.#closed) this.#scheduler.answer({ type: 'end', callId, status, message });
+    const callId = this.#untrack(call);
+    if (!this.#closed) this.#scheduler.queueResponse({ type: 'end', callId, status, message });
   }
 
-  #over({ callId: ticket, requestBytes }: UnaryServerCall): number {
-    if (this.#asked.delete(ticket)) {
-      this.#parts.budget.held -= requestBytes;
-      this.#deadlines?.remove(ticket);
+  #untrack({ callId, requestBytes }: UnaryServerCall): number {
+    if (this.#unaryCalls.delete(callId)) {
+      this.#context.budget.held -= requestBytes;
+      this.#deadlines?.remove(callId);
     }
-    return ticket;
+    return callId;
   }
 
   /** Null: it was refused. */
-  #open(callId: number, head: RequestHeaders): AnsweredCall | null {
+  #open(callId: number, headers: RequestHeaders): MuxServerCall | null {
     if (!this.#mayOpen(callId)) return null;
-    const call = new AnsweredCall(callId, head, this.#parts);
+    const call = new MuxServerCall(callId, headers, this.#context);
     this.#calls.set(callId, call);
     return call;
   }
 
   /** False: it was refused. */
   #mayOpen(callId: number): boolean {
-    if (this.#calls.has(callId) || this.#asked.has(callId)) {
+    if (this.#calls.has(callId) || this.#unaryCalls.has(callId)) {
       this.#socket.destroy(`call ${callId} is already open`, 'violation');
       return false;
     }
@@ -257,28 +257,28 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
   }
 
   #data(callId: number, fragment: Uint8Array, last: boolean): void {
-    const nothing = this.#asked.has(callId) ? 'bad-order' : 'ok';
-    const outcome = this.#calls.get(callId)?.data(fragment, last) ?? nothing;
+    const fallback = this.#unaryCalls.has(callId) ? 'bad-order' : 'ok';
+    const outcome = this.#calls.get(callId)?.data(fragment, last) ?? fallback;
     if (outcome !== 'ok') this.#socket.destroy(`call ${callId}: ${outcome}`, 'violation');
   }
 
   #halfClose(callId: number): void {
-    const inOrder = this.#calls.get(callId)?.halfClosed() ?? !this.#asked.has(callId);
+    const inOrder = this.#calls.get(callId)?.halfClosed() ?? !this.#unaryCalls.has(callId);
     if (!inOrder)
       this.#socket.destroy(`call ${callId}: half-closed in the middle of a message`, 'violation');
   }
 
   #cancel(callId: number): void {
-    const asked = this.#asked.get(callId);
+    const unaryCall = this.#unaryCalls.get(callId);
     const call = this.#calls.get(callId);
-    if (asked === undefined && call === undefined) return;
+    if (unaryCall === undefined && call === undefined) return;
     if (this.#ports.allowsCancel?.() === false) {
       return this.#socket.destroy('too many canceled calls', 'violation');
     }
     call?.cancelled();
-    if (asked === undefined) return;
-    this.#over(asked);
-    asked.cancel();
+    if (unaryCall === undefined) return;
+    this.#untrack(unaryCall);
+    unaryCall.cancel();
   }
 
   drained(): void {
@@ -289,10 +289,10 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
     this.#closed = true;
     const calls = [...this.#calls.values()];
     for (const call of calls) call.cancelled();
-    const asked = this.#asked.values();
-    this.#asked.clear();
+    const unaryCall = this.#unaryCalls.values();
+    this.#unaryCalls.clear();
     this.#deadlines?.clear();
-    for (const call of asked) call.cancel();
+    for (const call of unaryCall) call.cancel();
     this.#onClosed(reason);
   }
 }

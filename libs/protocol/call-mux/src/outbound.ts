@@ -22,7 +22,7 @@ export interface OutboundEvents {
 }
 
 /** The sending half of one Call. */
-export class Outbound {
+export class OutboundQueue {
   readonly callId: number;
   readonly events: OutboundEvents;
   credit: number;
@@ -36,7 +36,7 @@ export class Outbound {
   inRing = false;
   isDropped = false;
   /** A `send` answered false: tell when there is room again. */
-  isBehind = false;
+  needsDrain = false;
   /** Waits until the other side has room for one more Call. */
   isHeld = false;
 

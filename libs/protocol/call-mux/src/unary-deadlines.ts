@@ -1,10 +1,10 @@
 /** The deadlines of whole Calls of one connection, by number. */
 import { type DeadlineWheel, type Expiring, NumberMap } from '@conclave/base';
 
-export class AskedDeadlines {
+export class UnaryDeadlines {
   readonly #wheel: DeadlineWheel;
   readonly #exceeded: (callId: number) => void;
-  readonly #waiting = new NumberMap<AskedDeadline>();
+  readonly #waiting = new NumberMap<UnaryDeadline>();
 
   constructor(wheel: DeadlineWheel, exceeded: (callId: number) => void) {
     this.#wheel = wheel;
@@ -12,7 +12,7 @@ export class AskedDeadlines {
   }
 
   add(callId: number, timeoutMs: number): void {
-    const deadline = new AskedDeadline(callId, this);
+    const deadline = new UnaryDeadline(callId, this);
     this.#waiting.set(callId, deadline);
     this.#wheel.add(deadline, timeoutMs);
   }
@@ -36,12 +36,12 @@ export class AskedDeadlines {
   }
 }
 
-class AskedDeadline implements Expiring {
+class UnaryDeadline implements Expiring {
   deadlineBucket = -1;
   readonly #callId: number;
-  readonly #owner: AskedDeadlines;
+  readonly #owner: UnaryDeadlines;
 
-  constructor(callId: number, owner: AskedDeadlines) {
+  constructor(callId: number, owner: UnaryDeadlines) {
     this.#callId = callId;
     this.#owner = owner;
   }

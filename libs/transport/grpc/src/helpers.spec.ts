@@ -3,7 +3,7 @@ import { TokenBucket } from '@conclave/sockets';
 
 import { DeadlineWheel, type Expiring } from './deadlines.js';
 import { grpcLimits } from './limits.js';
-import { answerContentType, decodeBinary, readHead } from './messages/metadata.js';
+import { responseContentType, decodeBinary, parseRequestHeaders } from './messages/metadata.js';
 import { PingPolicy } from './server/ping-policy.js';
 import { encodeStatusText } from './messages/status-text.js';
 import { parseTimeout } from './messages/timeout.js';
@@ -43,8 +43,8 @@ test.each([
   ['application/grpcx', null],
   ['application/json', null],
   ['', null],
-])('content type %p is answered with %p', (asked, answered) => {
-  expect(answerContentType(asked)).toBe(answered);
+])('content type %p is answered with %p', (calls, expected) => {
+  expect(responseContentType(calls)).toBe(expected);
 });
 
 test('binary metadata is base64 with or without padding, and dropped if it is not', () => {
@@ -58,11 +58,11 @@ test('binary metadata is base64 with or without padding, and dropped if it is no
 
 test('the first of several values counts, and a name like a prototype is a name', () => {
   const fields = [':method', 'POST', ':path', '/a.B/C', 'content-type', 'application/grpc'];
-  const result = readHead(
+  const result = parseRequestHeaders(
     [...fields, 'token', 'first', 'Token', 'second', '__proto__', 'x'],
     peerAt('p'),
   );
-  expect(result.ok && [...result.head.metadata]).toEqual([
+  expect(result.ok && [...result.headers.metadata]).toEqual([
     ['token', 'first'],
     ['__proto__', 'x'],
   ]);
@@ -72,10 +72,10 @@ test('the first of several values counts, and a name like a prototype is a name'
 describe('deadlines', () => {
   class Call implements Expiring {
     deadlineBucket = -1;
-    toldAt = -1;
+    expiredAt = -1;
     constructor(private readonly now: () => number) {}
     deadlineExceeded(): void {
-      this.toldAt = this.now();
+      this.expiredAt = this.now();
     }
   }
 
@@ -88,11 +88,11 @@ describe('deadlines', () => {
     wheel.add(c, 25);
     wheel.remove(c);
     for (now = 1001; now <= 1040; now++) wheel.expire();
-    expect(a.toldAt).toBeGreaterThanOrEqual(1005);
-    expect(a.toldAt).toBeLessThanOrEqual(1015);
-    expect(b.toldAt).toBeGreaterThanOrEqual(1025);
-    expect(b.toldAt).toBeLessThanOrEqual(1035);
-    expect(c.toldAt).toBe(-1);
+    expect(a.expiredAt).toBeGreaterThanOrEqual(1005);
+    expect(a.expiredAt).toBeLessThanOrEqual(1015);
+    expect(b.expiredAt).toBeGreaterThanOrEqual(1025);
+    expect(b.expiredAt).toBeLessThanOrEqual(1035);
+    expect(c.expiredAt).toBe(-1);
   });
 
   test('survive a pause of an hour, and a timeout of a thousand years', () => {
@@ -103,7 +103,7 @@ describe('deadlines', () => {
     wheel.add(late, 99_999_999 * 3_600_000);
     now = 3_600_000;
     wheel.expire();
-    expect([soon.toldAt, late.toldAt]).toEqual([3_600_000, -1]);
+    expect([soon.expiredAt, late.expiredAt]).toEqual([3_600_000, -1]);
     wheel.remove(late);
   });
 });
@@ -127,7 +127,7 @@ describe('rates', () => {
     ]);
     const served = new PingPolicy(5000);
     for (let now = 0; now < 10_000; now += 10) {
-      served.sentSomething();
+      served.onFrameSent();
       expect(served.allows(now, 1)).toBe(true);
     }
   });

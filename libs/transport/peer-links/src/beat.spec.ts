@@ -4,11 +4,11 @@ const at = (nowMs: number) => ({ monotonicMs: () => nowMs, wallMs: () => 0 });
 
 test('all beats of one period come in the same turn, whenever they began', () => {
   const beats = new SharedBeats();
-  const told: string[] = [];
-  beats.start(at(100), 1_000, (nowMs) => told.push(`a ${nowMs}`));
-  beats.start(at(700), 1_000, (nowMs) => told.push(`b ${nowMs}`));
+  const events: string[] = [];
+  beats.start(at(100), 1_000, (nowMs) => events.push(`a ${nowMs}`));
+  beats.start(at(700), 1_000, (nowMs) => events.push(`b ${nowMs}`));
   for (const nowMs of [900, 1_250, 1_500, 1_950, 2_200]) beats.pass(nowMs);
-  expect(told).toEqual(['a 1250', 'b 1250', 'a 2200', 'b 2200']);
+  expect(events).toEqual(['a 1250', 'b 1250', 'a 2200', 'b 2200']);
 });
 
 test('a beat tells how long the process stood still', () => {

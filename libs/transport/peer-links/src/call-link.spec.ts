@@ -97,7 +97,7 @@ class Member {
   }
 }
 
-class Answer implements ClientCallEvents {
+class RecordedResponse implements ClientCallEvents {
   readonly messages: Uint8Array[] = [];
   end: { code: number; text: string; origin: EndOrigin } | null = null;
   drains = 0;
@@ -130,7 +130,7 @@ interface Linked {
   readonly channel: CallOpener;
   readonly frames: readonly MembersFrame[];
   /** What the gateway was told of its links. */
-  readonly told: readonly string[];
+  readonly events: readonly string[];
 }
 
 async function linked(
@@ -143,7 +143,7 @@ async function linked(
   member.urls = [url];
   const channels: CallOpener[] = [];
   const frames: MembersFrame[] = [];
-  const told: string[] = [];
+  const events: string[] = [];
   const dialling = gatewayDial(
     options,
     testPorts(),
@@ -153,32 +153,38 @@ async function linked(
     met: () => ({
       up: (channel) => {
         channels.push(channel as CallOpener);
-        told.push('up');
+        events.push('up');
       },
       members: (frame) => void frames.push(frame),
-      closed: () => void told.push('closed'),
+      closed: () => void events.push('closed'),
     }),
     refused() {},
   });
   cleanups.push(() => dialling.close('test is over'));
   await until(() => channels.length > 0);
-  return { member, dialling, channel: channels[0] as CallOpener, frames, told };
+  return { member, dialling, channel: channels[0] as CallOpener, frames, events };
 }
 
-function ask(channel: Channel, method: string, ...messages: Uint8Array[]): Answer {
-  const answer = new Answer();
-  const call = channel.open(method, new Map([['token', 'x']]), 1_500, answer);
+function request(channel: Channel, method: string, ...messages: Uint8Array[]): RecordedResponse {
+  const response = new RecordedResponse();
+  const call = channel.open(method, new Map([['token', 'x']]), 1_500, response);
   for (const m of messages) call.send(m);
   call.halfClose();
-  return answer;
+  return response;
 }
 
 test('a call carries method, metadata, time left, messages and its end', async () => {
   const { member, channel } = await linked();
-  const answer = ask(channel, '/echo', Uint8Array.of(1, 2), new Uint8Array(0), Uint8Array.of(3));
-  await until(() => answer.end !== null);
-  expect(answer.messages.map((m) => [...m])).toEqual([[1, 2], [], [3]]);
-  expect(answer.end).toEqual({ code: Status.OK, text: 'well', origin: 'handler' });
+  const response = request(
+    channel,
+    '/echo',
+    Uint8Array.of(1, 2),
+    new Uint8Array(0),
+    Uint8Array.of(3),
+  );
+  await until(() => response.end !== null);
+  expect(response.messages.map((m) => [...m])).toEqual([[1, 2], [], [3]]);
+  expect(response.end).toEqual({ code: Status.OK, text: 'well', origin: 'handler' });
   const { head } = member.seen[0] as (typeof member.seen)[0];
   expect([head.method, head.metadata.get('token'), head.timeoutMs]).toEqual(['/echo', 'x', 1_500]);
   expect(channel.openCalls).toBe(0);
@@ -186,8 +192,8 @@ test('a call carries method, metadata, time left, messages and its end', async (
 
 test('a message larger than the credit arrives whole, in both directions', async () => {
   const { channel } = await linked();
-  const up = ask(channel, '/count', new Uint8Array(1_000_000));
-  const down = ask(channel, '/big', Uint8Array.of(9));
+  const up = request(channel, '/count', new Uint8Array(1_000_000));
+  const down = request(channel, '/big', Uint8Array.of(9));
   await until(() => up.end !== null && down.end !== null);
   expect([...(up.messages[0] as Uint8Array)]).toEqual([1_000_000 & 255, (1_000_000 >> 8) & 255]);
   expect(down.messages[0]?.length).toBe(3_000_000);
@@ -196,8 +202,8 @@ test('a message larger than the credit arrives whole, in both directions', async
 
 test('what leaves for gateways is counted, and what leaves for members is not', async () => {
   const { member, channel } = await linked();
-  const answer = ask(channel, '/big', Uint8Array.of(9));
-  await until(() => answer.end !== null);
+  const response = request(channel, '/big', Uint8Array.of(9));
+  await until(() => response.end !== null);
   const counted = member.toGateways;
   expect(counted).toBeGreaterThan(3_000_000);
   const other = { identity: () => identity(2n), slotOf: () => 0, judgeAnswer: () => null };
@@ -205,17 +211,17 @@ test('what leaves for gateways is counted, and what leaves for members is not', 
   cleanups.push(() => links.close('test is over'));
   links.setMember(1n, member.urls);
   await until(() => links.channel(1n) !== null);
-  const told = ask(links.channel(1n) as Channel, '/big', Uint8Array.of(9));
-  await until(() => told.end !== null);
+  const events = request(links.channel(1n) as Channel, '/big', Uint8Array.of(9));
+  await until(() => events.end !== null);
   expect(member.toGateways - counted).toBeLessThan(1_000_000);
 });
 
 test('a small call overtakes the large answer of another', async () => {
   const { channel } = await linked();
   const order: string[] = [];
-  const big = ask(channel, '/big', Uint8Array.of(1));
+  const big = request(channel, '/big', Uint8Array.of(1));
   big.onMessage = () => order.push('big');
-  const small = ask(channel, '/echo', Uint8Array.of(2));
+  const small = request(channel, '/echo', Uint8Array.of(2));
   small.onMessage = () => order.push('small');
   await until(() => big.end !== null && small.end !== null);
   expect(order).toEqual(['small', 'big']);
@@ -223,12 +229,12 @@ test('a small call overtakes the large answer of another', async () => {
 
 test('a reader that pauses holds up its own call and no other, within its credit', async () => {
   const { member, channel } = await linked();
-  const slow = new Answer();
+  const slow = new RecordedResponse();
   const call = channel.open('/echo', EMPTY_METADATA, null, slow);
   call.pauseInput();
   const chunk = new Uint8Array(100_000);
   for (let i = 0; i < 20; i++) call.send(chunk);
-  const other = ask(channel, '/echo', Uint8Array.of(1));
+  const other = request(channel, '/echo', Uint8Array.of(1));
   await until(() => other.end !== null);
   expect(slow.messages).toHaveLength(0);
   call.resumeInput();
@@ -239,56 +245,56 @@ test('a reader that pauses holds up its own call and no other, within its credit
 
 test('send says when the receiver is behind, and drained when it caught up', async () => {
   const { channel } = await linked();
-  const answer = new Answer();
-  const call = channel.open('/count', EMPTY_METADATA, null, answer);
+  const response = new RecordedResponse();
+  const call = channel.open('/count', EMPTY_METADATA, null, response);
   expect(call.send(new Uint8Array(1_000))).toBe(true);
   expect(call.send(new Uint8Array(600_000))).toBe(false);
-  await until(() => answer.drains === 1);
+  await until(() => response.drains === 1);
   call.halfClose();
-  await until(() => answer.end !== null);
+  await until(() => response.end !== null);
 });
 
 test('cancelling tells the handler, and nothing arrives afterwards', async () => {
   const { member, channel } = await linked();
-  const answer = new Answer();
-  const call = channel.open('/silent', EMPTY_METADATA, null, answer);
+  const response = new RecordedResponse();
+  const call = channel.open('/silent', EMPTY_METADATA, null, response);
   call.send(Uint8Array.of(1));
   await until(() => member.seen.length === 1);
   call.cancel();
   await until(() => member.seen[0]?.cancelled === true);
-  expect(answer.end).toBeNull();
+  expect(response.end).toBeNull();
   expect(channel.openCalls).toBe(0);
 });
 
 test('a lost link ends its calls: lost when something left, unsent when nothing did', async () => {
   const { member, channel } = await linked();
-  const lost = ask(channel, '/silent', Uint8Array.of(1));
+  const lost = request(channel, '/silent', Uint8Array.of(1));
   await until(() => member.seen.length === 1);
   member.server.close('gone');
   // Opened in the very turn in which the link ends: its frames never leave.
-  const unsent = ask(channel, '/silent', Uint8Array.of(1));
+  const unsent = request(channel, '/silent', Uint8Array.of(1));
   await member.loopback.close();
   await until(() => lost.end !== null && unsent.end !== null);
   expect(lost.end).toMatchObject({ code: Status.UNAVAILABLE, origin: 'lost' });
   expect(member.seen[0]?.cancelled).toBe(true);
-  const after = ask(channel, '/silent', Uint8Array.of(1));
+  const after = request(channel, '/silent', Uint8Array.of(1));
   expect(after.end).toMatchObject({ code: Status.UNAVAILABLE, origin: 'unsent' });
 });
 
 test('calls above the bound are refused on both sides, and open ones go on', async () => {
   const { channel } = await linked({ ...TEST_OPTIONS, callsMax: 3 });
-  const open = [1, 2, 3].map(() => ask(channel, '/silent', Uint8Array.of(1)));
-  const fourth = ask(channel, '/echo', Uint8Array.of(1));
+  const open = [1, 2, 3].map(() => request(channel, '/silent', Uint8Array.of(1)));
+  const fourth = request(channel, '/echo', Uint8Array.of(1));
   expect(fourth.end).toMatchObject({ code: Status.RESOURCE_EXHAUSTED, origin: 'unsent' });
   expect(open.every((a) => a.end === null)).toBe(true);
 });
 
 test('a request above its bound is refused and costs only that call', async () => {
   const { member, channel } = await linked({ ...TEST_OPTIONS, requestBytesMax: 100_000 });
-  const large = ask(channel, '/count', new Uint8Array(300_000));
+  const large = request(channel, '/count', new Uint8Array(300_000));
   await until(() => large.end !== null);
   expect(large.end).toMatchObject({ code: Status.RESOURCE_EXHAUSTED });
-  const next = ask(channel, '/echo', Uint8Array.of(5));
+  const next = request(channel, '/echo', Uint8Array.of(5));
   await until(() => next.end !== null);
   expect(next.end?.code).toBe(Status.OK);
   expect(member.seen).toHaveLength(2);
@@ -296,9 +302,9 @@ test('a request above its bound is refused and costs only that call', async () =
 
 test('metadata too large for a link is refused before it leaves', async () => {
   const { channel } = await linked();
-  const answer = new Answer();
-  channel.open('/echo', new Map([['a', 'x'.repeat(40_000)]]), null, answer);
-  expect(answer.end?.code).toBe(Status.RESOURCE_EXHAUSTED);
+  const response = new RecordedResponse();
+  channel.open('/echo', new Map([['a', 'x'.repeat(40_000)]]), null, response);
+  expect(response.end?.code).toBe(Status.RESOURCE_EXHAUSTED);
 });
 
 test('the member tells who leads at once, at a change, and as a heartbeat', async () => {
@@ -312,21 +318,21 @@ test('the member tells who leads at once, at a change, and as a heartbeat', asyn
 });
 
 test('a gateway dials again when a link ends, until it is told to stop', async () => {
-  const { member, dialling, told } = await linked();
+  const { member, dialling, events } = await linked();
   member.host.close('gone');
-  await until(() => told.join() === 'up,closed,up');
+  await until(() => events.join() === 'up,closed,up');
   dialling.close('enough');
-  await until(() => told.join() === 'up,closed,up,closed' && member.host.links === 0);
+  await until(() => events.join() === 'up,closed,up,closed' && member.host.links === 0);
 });
 
 test('10,000 small calls at once all get their own answer', async () => {
   const { channel } = await linked();
-  const answers = Array.from({ length: 10_000 }, (_, i) =>
-    ask(channel, '/echo', Uint8Array.of(i & 255, i >> 8)),
+  const responses = Array.from({ length: 10_000 }, (_, i) =>
+    request(channel, '/echo', Uint8Array.of(i & 255, i >> 8)),
   );
-  await until(() => answers.every((a) => a.end !== null));
-  const said = answers.map(
+  await until(() => responses.every((a) => a.end !== null));
+  const received = responses.map(
     ({ messages: [first] }) => first && (first[0] ?? 0) + (first[1] ?? 0) * 256,
   );
-  expect(said).toEqual(Array.from({ length: 10_000 }, (_, i) => i));
+  expect(received).toEqual(Array.from({ length: 10_000 }, (_, i) => i));
 });

@@ -6,8 +6,8 @@ import { Dialer } from './dialer.js';
 import { TEST_OPTIONS } from './testing/loopback.js';
 
 /** Of a server that answers every dialler so. */
-async function faultAt(status: number, words: string): Promise<string> {
-  const server = createServer((_request, response) => response.writeHead(status).end(words));
+async function dialError(status: number, body: string): Promise<string> {
+  const server = createServer((_request, response) => response.writeHead(status).end(body));
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const ports = {
@@ -25,9 +25,9 @@ async function faultAt(status: number, words: string): Promise<string> {
     const up = (): string => 'none';
     const dialer = new Dialer(TEST_OPTIONS, ports, target, [url], {
       ...{ up, refused: () => undefined },
-      failed: (fault) => {
+      failed: (error) => {
         dialer.close('over');
-        failed(fault);
+        failed(error);
       },
     });
   });
@@ -44,6 +44,6 @@ test.each([
       'check that the URL is the peer URL of a member (usually port 2380)',
   ],
   [503, '', 'URL: unexpected HTTP status 503'],
-])('who answers %d %j', async (status, words, text) => {
-  expect(await faultAt(status, words)).toBe(text);
+])('who answers %d %j', async (status, body, text) => {
+  expect(await dialError(status, body)).toBe(text);
 });

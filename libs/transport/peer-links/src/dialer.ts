@@ -19,7 +19,7 @@ import {
   type SocketEnd,
   clientOptions,
 } from './frame-socket.js';
-import { readHelloAnswer } from './handshake.js';
+import { readHelloResponse } from './handshake.js';
 import { dialTarget } from './link-url.js';
 import {
   LINK_VERSION_HEADER,
@@ -31,7 +31,7 @@ import { LogOnce } from './log-once.js';
 import type { LinkOptions } from './options.js';
 
 /** Characters of a refusal that are shown. */
-const WORDS_MAX = 300;
+const BODY_CHARS_MAX = 300;
 
 export interface LinkPorts {
   readonly clock: Clock;
@@ -59,7 +59,7 @@ export interface DialerEvents {
    * Connected and accepted: answers who takes the socket's events, or a text why the owner does not
    * want this connection.
    */
-  up(socket: FrameSocket, answer: HelloAnswer): FrameSocketEvents | string;
+  up(socket: FrameSocket, response: HelloAnswer): FrameSocketEvents | string;
   /** The other side does not want us; it is asked again, for it may learn. */
   refused(code: RefusalCode, text: string): void;
   /** No connection came to be. */
@@ -74,9 +74,9 @@ export class Dialer {
   readonly #backoff: Backoff;
   readonly #logOnce: LogOnce;
   #urls: readonly string[];
-  #turn = 0;
+  #urlIndex = 0;
   #timer: NodeJS.Timeout | null = null;
-  #dialling: WebSocket | null = null;
+  #connecting: WebSocket | null = null;
   #socket: FrameSocket | null = null;
   #closed = false;
   /** When the attempts began to fail; null while the link stands or none has failed. */
@@ -103,12 +103,12 @@ export class Dialer {
   setUrls(urls: readonly string[]): void {
     if (urls.join() === this.#urls.join()) return;
     this.#urls = urls;
-    this.#turn = 0;
-    this.hurry();
+    this.#urlIndex = 0;
+    this.dialNow();
   }
 
   /** Dials now instead of waiting for the back-off. */
-  hurry(): void {
+  dialNow(): void {
     if (this.#timer === null || this.#closed) return;
     clearTimeout(this.#timer);
     this.#timer = null;
@@ -120,8 +120,8 @@ export class Dialer {
     this.#closed = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
-    this.#dialling?.terminate();
-    this.#dialling = null;
+    this.#connecting?.terminate();
+    this.#connecting = null;
     const socket = this.#socket;
     this.#socket = null;
     socket?.close(reason);
@@ -138,7 +138,7 @@ export class Dialer {
 
   #dial(): void {
     if (this.#urls.length === 0) return this.#failed('no peer URL is known');
-    const url = this.#urls[this.#turn++ % this.#urls.length] as string;
+    const url = this.#urls[this.#urlIndex++ % this.#urls.length] as string;
     const target = dialTarget(url, this.#target.path);
     if (!target.ok) return this.#failed(target.text);
     let socket: Socket;
@@ -152,25 +152,25 @@ export class Dialer {
     const headers = { [LINK_VERSION_HEADER]: String(LINK_VERSION_MAX) };
     const options = { ...this.#clientOptions(), headers, createConnection: () => socket };
     const ws = new WebSocket(target.url, options);
-    this.#dialling = ws;
+    this.#connecting = ws;
     const fail = (error: Error): void => {
-      if (this.#dialling !== ws) return;
-      this.#dialling = null;
+      if (this.#connecting !== ws) return;
+      this.#connecting = null;
       this.#failed(`${url}: ${error.message}${adviceFor(error)}`);
     };
     ws.on('error', fail);
     ws.once('unexpected-response', (request, response) => {
-      readWords(response, (words) => {
+      readBodyPrefix(response, (body) => {
         request.destroy();
-        fail(new Error(refusalText(response.statusCode ?? 0, words)));
+        fail(new Error(refusalText(response.statusCode ?? 0, body)));
       });
     });
     let version: number | null = null;
     ws.once('upgrade', (response) => (version = negotiatedVersion(response.headers)));
     ws.once('open', () => {
-      if (this.#dialling !== ws) return ws.terminate();
+      if (this.#connecting !== ws) return ws.terminate();
       ws.off('error', fail);
-      this.#greet(ws, url, version);
+      this.#handshake(ws, url, version);
     });
   }
 
@@ -180,7 +180,7 @@ export class Dialer {
   }
 
   /** The WebSocket is open: say who we are and wait for the answer. */
-  #greet(ws: WebSocket, url: string, version: number | null): void {
+  #handshake(ws: WebSocket, url: string, version: number | null): void {
     const { pingMs, livenessMs, closeMs, handshakeMs } = this.#options;
     const { clock, startBeat } = this.#ports;
     const timeout = setTimeout(() => socket.destroy('handshake timed out'), handshakeMs);
@@ -191,13 +191,13 @@ export class Dialer {
       {
         message: (bytes) => {
           clearTimeout(timeout);
-          this.#answered(socket, bytes, url, version);
+          this.#onHelloResponse(socket, bytes, url, version);
         },
         drained() {},
         closed: (reason) => {
           clearTimeout(timeout);
-          if (this.#dialling !== ws) return;
-          this.#dialling = null;
+          if (this.#connecting !== ws) return;
+          this.#connecting = null;
           this.#failed(`${url}: ${reason}`);
         },
       },
@@ -205,23 +205,28 @@ export class Dialer {
     socket.send(encodeLinkFrames([this.#target.hello()]));
   }
 
-  #answered(socket: FrameSocket, bytes: Uint8Array, url: string, version: number | null): void {
-    const answer = readHelloAnswer(bytes);
-    this.#dialling = null;
-    if (answer.type === 'refusal') {
+  #onHelloResponse(
+    socket: FrameSocket,
+    bytes: Uint8Array,
+    url: string,
+    version: number | null,
+  ): void {
+    const response = readHelloResponse(bytes);
+    this.#connecting = null;
+    if (response.type === 'refusal') {
       socket.close('refused');
-      this.#logOnce.log(`refused ${answer.code}`, 'warn', 'connection rejected by member', {
+      this.#logOnce.log(`refused ${response.code}`, 'warn', 'connection rejected by member', {
         to: this.#target.label,
         url,
         path: this.#target.path,
-        code: answer.code,
-        error: answer.text,
+        code: response.code,
+        error: response.text,
       });
-      this.#events.refused(answer.code, answer.text);
+      this.#events.refused(response.code, response.text);
       return this.#wait(this.#backoff.next());
     }
-    socket.linkVersion = version ?? legacyVersion(answer.feature);
-    const owner = this.#events.up(socket, answer);
+    socket.linkVersion = version ?? legacyVersion(response.feature);
+    const owner = this.#events.up(socket, response);
     if (typeof owner === 'string') {
       socket.close(owner);
       return this.#wait(this.#backoff.next());
@@ -229,7 +234,7 @@ export class Dialer {
     this.#logOnce.reset();
     this.#failingSinceMs = null;
     // The next search begins with the first URL again: it is the one that is likeliest.
-    this.#turn = 0;
+    this.#urlIndex = 0;
     this.#socket = socket;
     this.#backoff.reset();
     const closed = (reason: string, end: SocketEnd): void => {
@@ -262,16 +267,16 @@ export class Dialer {
 }
 
 /** The beginning of what a server says. */
-function readWords(response: IncomingMessage, done: (words: string) => void): void {
-  let words = '';
+function readBodyPrefix(response: IncomingMessage, done: (body: string) => void): void {
+  let body = '';
   response.setEncoding('utf8');
-  response.on('data', (piece: string) => (words = (words + piece).slice(0, WORDS_MAX)));
-  response.once('close', () => done(words.trim()));
+  response.on('data', (chunk: string) => (body = (body + chunk).slice(0, BODY_CHARS_MAX)));
+  response.once('close', () => done(body.trim()));
 }
 
-function refusalText(status: number, words: string): string {
+function refusalText(status: number, body: string): string {
   // Wrong scheme, or a certificate that does not do: the port itself says so.
-  if ((status === 400 || status === 403) && words !== '') return words;
+  if ((status === 400 || status === 403) && body !== '') return body;
   const text = `unexpected HTTP status ${status}`;
   if (status < 400 || status >= 500) return text;
   return `${text}; check that the URL is the peer URL of a member (usually port 2380)`;

@@ -24,13 +24,13 @@ export interface Liveness {
   /** How long the other side may take to agree to an end. */
   readonly closeMs: number;
   /** Whoever was heard since the last ping is not asked again: for a side that wants no round trip. */
-  readonly sparesPings?: boolean;
+  readonly pingsOnlyWhenIdle?: boolean;
   /** Absent: the socket has a timer of its own. */
   readonly startBeat?: typeof startBeat;
 }
 
 /** WebSocket's code for a connection that is ended on purpose. */
-const GOODBYE = 1000;
+const NORMAL_CLOSURE = 1000;
 
 /** WebSocket options of both sides. */
 export const SOCKET_LIMITS = {
@@ -64,7 +64,7 @@ export class FrameSocket implements MessageSocket {
   readonly #beat: { stop(): void };
   readonly #clock: Clock;
   readonly #closeMs: number;
-  #heardMs: number;
+  #receivedMs: number;
   #pingSentMs = -1;
   #rttMs = -1;
   #closed = false;
@@ -80,24 +80,24 @@ export class FrameSocket implements MessageSocket {
     this.#events = events;
     this.#clock = liveness.clock;
     this.#closeMs = liveness.closeMs;
-    this.#heardMs = liveness.clock.monotonicMs();
+    this.#receivedMs = liveness.clock.monotonicMs();
     ws.binaryType = 'nodebuffer';
     ws.on('message', (data, isBinary) => this.#message(data as Buffer, isBinary));
-    ws.on('ping', () => this.#heard());
+    ws.on('ping', () => this.#onReceived());
     ws.on('pong', () => this.#pong());
     ws.on('error', (error: Error & { code?: string }) => {
       this.#end(error.message, error.code?.startsWith('WS_ERR_') ? 'violation' : 'broken');
     });
     ws.on('close', (code, text) => {
       const reason = text.length > 0 ? text.toString('utf8') : `closed with code ${code}`;
-      this.#end(reason, code === GOODBYE ? 'orderly' : 'broken');
+      this.#end(reason, code === NORMAL_CLOSURE ? 'orderly' : 'broken');
     });
     const start = liveness.startBeat ?? startBeat;
     this.#beat = start(liveness.clock, liveness.pingMs, (now, paused) => {
-      this.#heardMs += paused;
-      const silentMs = now - this.#heardMs;
+      this.#receivedMs += paused;
+      const silentMs = now - this.#receivedMs;
       if (silentMs > liveness.livenessMs) this.destroy('keepalive timed out');
-      else if (!liveness.sparesPings || silentMs >= liveness.pingMs) this.#ping(now);
+      else if (!liveness.pingsOnlyWhenIdle || silentMs >= liveness.pingMs) this.#ping(now);
     });
   }
 
@@ -139,7 +139,7 @@ export class FrameSocket implements MessageSocket {
   /** Lets what was sent leave, then ends; for a refusal or the end of the process. */
   close(reason: string): void {
     if (this.#closed) return;
-    this.#ws.close(GOODBYE, reason.replace(/[^ -~]/g, '?').slice(0, 100));
+    this.#ws.close(NORMAL_CLOSURE, reason.replace(/[^ -~]/g, '?').slice(0, 100));
     const timer = setTimeout(() => this.#ws.terminate(), this.#closeMs);
     timer.unref();
     this.#ws.once('close', () => clearTimeout(timer));
@@ -153,13 +153,13 @@ export class FrameSocket implements MessageSocket {
     this.#end(reason, end);
   }
 
-  #heard(): void {
-    this.#heardMs = this.#clock.monotonicMs();
+  #onReceived(): void {
+    this.#receivedMs = this.#clock.monotonicMs();
   }
 
   #message(data: Buffer, isBinary: boolean): void {
     if (this.#closed) return;
-    this.#heard();
+    this.#onReceived();
     if (!isBinary)
       return this.destroy('unexpected text message; frames must be binary', 'violation');
     this.#events.message(new Uint8Array(data.buffer, data.byteOffset, data.length));
@@ -173,9 +173,9 @@ export class FrameSocket implements MessageSocket {
   }
 
   #pong(): void {
-    this.#heard();
+    this.#onReceived();
     if (this.#pingSentMs < 0) return;
-    this.#rttMs = this.#heardMs - this.#pingSentMs;
+    this.#rttMs = this.#receivedMs - this.#pingSentMs;
     this.#pingSentMs = -1;
     this.onRoundTrip?.(this.#rttMs);
   }

@@ -18,13 +18,13 @@ export function gatewayDial(options: LinkOptions, ports: LinkPorts, name: string
     };
     const target = { label: url, path: '/link', payloadBytesMax, hello };
     const dialer = new Dialer(options, ports, target, [url], {
-      up(socket, answer) {
-        const link = owner.met(answer);
+      up(socket, response) {
+        const link = owner.met(response);
         if (typeof link === 'string') return link;
-        const opener = new CallOpener(socket, options, link, LINK_CALLS_PORTS);
-        if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) opener.allowUnary();
-        link.up(opener);
-        return opener;
+        const client = new CallOpener(socket, options, link, LINK_CALLS_PORTS);
+        if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) client.allowUnary();
+        link.up(client);
+        return client;
       },
       refused: (code) => owner.refused(code),
       failed() {},

@@ -55,7 +55,7 @@ export function readClientHello(bytes: Uint8Array): ClientHello | RefusalReason 
 }
 
 /** The first message of the one dialled. */
-export function readHelloAnswer(bytes: Uint8Array): HelloAnswer | Refusal {
+export function readHelloResponse(bytes: Uint8Array): HelloAnswer | Refusal {
   const frame = firstFrame(bytes);
   if (!('type' in frame)) return refusal(frame.code, frame.text);
   if (frame.type === 'hello-answer' || frame.type === 'refusal') return frame;

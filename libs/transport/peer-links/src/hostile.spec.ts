@@ -13,7 +13,7 @@ import { Loopback, TEST_OPTIONS, identity, testPorts, until } from './testing/lo
 const SELF = identity(2n);
 const MASKED = 0x80;
 
-class Victim {
+class TestServer {
   readonly options = { ...TEST_OPTIONS, handshakeMs: 300, connectionsMax: 20 };
   readonly host: LinkHost;
   readonly peers: PeerLinks;
@@ -68,19 +68,19 @@ class Victim {
   }
 }
 
-let victim: Victim;
+let target: TestServer;
 beforeEach(async () => {
-  victim = new Victim();
-  await victim.loopback.listen();
+  target = new TestServer();
+  await target.loopback.listen();
 });
 afterEach(async () => {
   // It still serves an honest gateway.
   const honest = await dial('/link');
   honest.ws.terminate();
-  victim.host.close('over');
-  victim.peers.close('over');
-  victim.server.close('over');
-  await victim.loopback.close();
+  target.host.close('over');
+  target.peers.close('over');
+  target.server.close('over');
+  await target.loopback.close();
 });
 
 const UPGRADE = (path: string, extra = ''): string =>
@@ -90,7 +90,7 @@ const UPGRADE = (path: string, extra = ''): string =>
 /** Sends raw bytes after the upgrade; resolves with all that came back once the socket closed. */
 function raw(path: string, frames: readonly Uint8Array[], extra = ''): Promise<string> {
   return new Promise((resolve) => {
-    const socket = connect(victim.loopback.port, '127.0.0.1');
+    const socket = connect(target.loopback.port, '127.0.0.1');
     let got = '';
     socket.on('error', () => {});
     socket.on('data', (bytes) => {
@@ -113,7 +113,7 @@ function frame(first: number, payload: Uint8Array, announced = payload.length): 
 }
 
 async function dial(path: string): Promise<{ ws: WebSocket; closed: Promise<string> }> {
-  const ws = new WebSocket(`ws://127.0.0.1:${victim.loopback.port}${path}`);
+  const ws = new WebSocket(`ws://127.0.0.1:${target.loopback.port}${path}`);
   ws.on('error', () => {});
   const closed = new Promise<string>((done) => {
     ws.once('close', (_code, reason) => done(reason.toString()));
@@ -139,7 +139,7 @@ async function dial(path: string): Promise<{ ws: WebSocket; closed: Promise<stri
 
 test('a socket that never says hello is closed after the handshake time', async () => {
   expect(await raw('/link', [])).toMatch(/101 Switching/);
-  await until(() => victim.server.connections === 0);
+  await until(() => target.server.connections === 0);
 });
 
 test.each([
@@ -163,7 +163,7 @@ test.each([
 test('what no process of ours sends is told of in one line, with who and why', async () => {
   for (let i = 0; i < 3; i++) await raw('/raft', [frame(0x81, Uint8Array.of(97))]);
   await raw('/link', [frame(0xf2, Uint8Array.of(1))]);
-  expect(victim.lines).toEqual([
+  expect(target.lines).toEqual([
     [
       'warn',
       'closed connection after a protocol violation',
@@ -182,7 +182,7 @@ test('a connection that is lost, or ended on purpose, is no violation', async ()
   const honest = await dial('/raft');
   honest.ws.close(1000);
   await honest.closed;
-  expect(victim.lines).toEqual([]);
+  expect(target.lines).toEqual([]);
 });
 
 test('fragments of one byte are ended by their number', async () => {
@@ -196,8 +196,8 @@ test('a page in a browser (Origin) and strange upgrades are refused', async () =
 });
 
 test('a sub-protocol header of 100 KiB does not get through', async () => {
-  const answer = await raw('/link', [], `Sec-WebSocket-Protocol: ${'x'.repeat(100_000)}\r\n`);
-  expect(answer).not.toMatch(/101 Switching/);
+  const response = await raw('/link', [], `Sec-WebSocket-Protocol: ${'x'.repeat(100_000)}\r\n`);
+  expect(response).not.toMatch(/101 Switching/);
 });
 
 test('connections above the bound are turned away', async () => {
@@ -205,7 +205,7 @@ test('connections above the bound are turned away', async () => {
   const more = await Promise.all([1, 2, 3].map(() => raw('/link', [])));
   expect(more.filter((text) => /503/.test(text)).length).toBeGreaterThanOrEqual(2);
   for (const { ws } of idle) ws.terminate();
-  await until(() => victim.server.connections === 0);
+  await until(() => target.server.connections === 0);
 });
 
 const BAD_CALLS: [string, LinkFrame[]][] = [

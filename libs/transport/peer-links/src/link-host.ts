@@ -44,7 +44,7 @@ export class LinkHost {
       this.#options,
       this.#ports.handler,
       peerAt(`${name} ${peer}`),
-      () => this.#left(link),
+      () => this.#onLinkClosed(link),
       LINK_CALLS_PORTS,
     );
     if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) link.allowUnary();
@@ -58,10 +58,10 @@ export class LinkHost {
   /** Leader, term or members changed: everybody linked is told now. */
   changed(): void {
     if (this.#links.size === 0) return;
-    this.#tell(this.#ports.members());
+    this.#broadcast(this.#ports.members());
   }
 
-  #left(link: CallAnswerer): void {
+  #onLinkClosed(link: CallAnswerer): void {
     this.#links.delete(link);
     if (this.#links.size > 0) return;
     this.#beat?.stop();
@@ -70,10 +70,10 @@ export class LinkHost {
 
   #heartbeat(): void {
     // No members: unchanged since the frame before.
-    this.#tell({ ...this.#ports.members(), members: [] });
+    this.#broadcast({ ...this.#ports.members(), members: [] });
   }
 
-  #tell(frame: MembersFrame): void {
+  #broadcast(frame: MembersFrame): void {
     for (const link of this.#links) link.pushMembers(frame);
   }
 

@@ -90,26 +90,33 @@ export class LinkServer {
     const peer = `${request.socket.remoteAddress ?? 'local'}:${request.socket.remotePort ?? 0}`;
     const version = negotiatedVersion(request.headers);
     server.handleUpgrade(request, socket, head, (ws) => {
-      this.#greet(ws, path as LinkPath, peer, version);
+      this.#handshake(ws, path as LinkPath, peer, version);
     });
     return true;
   }
 
-  #greet(ws: WebSocket, path: LinkPath, peer: string, version: number | null): void {
+  #handshake(ws: WebSocket, path: LinkPath, peer: string, version: number | null): void {
     const { pingMs, livenessMs, closeMs, handshakeMs } = this.#options;
     const { clock, startBeat } = this.#ports;
     const timeout = setTimeout(() => socket.destroy('handshake timed out'), handshakeMs);
     timeout.unref();
-    let heard = false;
+    let hasHello = false;
     const socket = new FrameSocket(
       ws,
-      { clock, pingMs, livenessMs, closeMs, sparesPings: true, ...(startBeat && { startBeat }) },
+      {
+        clock,
+        pingMs,
+        livenessMs,
+        closeMs,
+        pingsOnlyWhenIdle: true,
+        ...(startBeat && { startBeat }),
+      },
       {
         message: (bytes) => {
           // Nothing may follow a hello before its answer.
-          if (heard)
+          if (hasHello)
             return socket.destroy('received a frame before the handshake completed', 'violation');
-          heard = true;
+          hasHello = true;
           clearTimeout(timeout);
           const hello = readHello(bytes);
           if (!('type' in hello)) return this.#refuse(socket, hello, path, peer);
@@ -117,9 +124,9 @@ export class LinkServer {
           this.#hello(socket, hello, path, peer);
         },
         drained() {},
-        closed: (why, end) => {
+        closed: (reason, end) => {
           clearTimeout(timeout);
-          this.#closedBy(socket, why, end, path, peer);
+          this.#closedBy(socket, reason, end, path, peer);
         },
       },
     );
@@ -133,30 +140,36 @@ export class LinkServer {
         reason = { code: 'stopping', text: 'the member is stopping' };
       }
       if (reason !== null) return this.#refuse(socket, reason, path, peer);
-      socket.send(encodeLinkFrames([this.#answer()]));
+      socket.send(encodeLinkFrames([this.#helloResponse()]));
       const owner = this.#ports.accepted(socket, hello, path, peer);
       socket.handTo({
         message: (frame) => owner.message(frame),
         drained: () => owner.drained(),
-        closed: (why, end) => {
-          this.#closedBy(socket, why, end, path, peer);
-          owner.closed(why, end);
+        closed: (reason, end) => {
+          this.#closedBy(socket, reason, end, path, peer);
+          owner.closed(reason, end);
         },
       });
     });
   }
 
   /** One line a cause, path and host: whoever does it once may do it all day. */
-  #closedBy(socket: FrameSocket, why: string, end: SocketEnd, path: LinkPath, peer: string): void {
+  #closedBy(
+    socket: FrameSocket,
+    reason: string,
+    end: SocketEnd,
+    path: LinkPath,
+    peer: string,
+  ): void {
     this.#sockets.delete(socket);
     if (end !== 'violation') return;
     const host = peer.slice(0, peer.lastIndexOf(':'));
     const text = 'closed connection after a protocol violation';
-    const fields = { 'remote-peer': peer, path, error: why };
-    this.#logOnce.log(`violation ${why} ${path} ${host}`, 'warn', text, fields);
+    const fields = { 'remote-peer': peer, path, error: reason };
+    this.#logOnce.log(`violation ${reason} ${path} ${host}`, 'warn', text, fields);
   }
 
-  #answer(): HelloAnswer {
+  #helloResponse(): HelloAnswer {
     const { clusterId, memberId, incarnation, feature, name } = this.#ports.identity();
     return { type: 'hello-answer', clusterId, memberId, incarnation, feature, name };
   }

@@ -61,8 +61,8 @@ test.each(CASES)('a dialer uses version $version with $other', async (expected) 
     offered = request.headers[LINK_VERSION_HEADER];
     if (header !== undefined) headers.push(`${LINK_VERSION_HEADER}: ${header}`);
   });
-  const answer = encodeLinkFrames([{ type: 'hello-answer', ...identity(1n), feature }]);
-  server.on('connection', (ws) => ws.once('message', () => ws.send(answer)));
+  const response = encodeLinkFrames([{ type: 'hello-answer', ...identity(1n), feature }]);
+  server.on('connection', (ws) => ws.once('message', () => ws.send(response)));
   await new Promise((resolve) => server.once('listening', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const hello = (): Hello => memberHello(identity(2n), 1n);

@@ -8,21 +8,21 @@ const CAUSES_MAX = 1_024;
 
 export class LogOnce {
   readonly #probe: Probe;
-  readonly #said = new Set<string>();
+  readonly #logged = new Set<string>();
 
   constructor(probe: Probe) {
     this.#probe = probe;
   }
 
   log(cause: string, level: LogLevel, message: string, fields: LogFields): void {
-    if (this.#said.has(cause)) return;
-    if (this.#said.size >= CAUSES_MAX) this.#said.clear();
-    this.#said.add(cause);
+    if (this.#logged.has(cause)) return;
+    if (this.#logged.size >= CAUSES_MAX) this.#logged.clear();
+    this.#logged.add(cause);
     this.#probe.log(level, message, fields);
   }
 
   /** All causes that begin so are over: the next occurrence is logged again. */
   reset(): void {
-    this.#said.clear();
+    this.#logged.clear();
   }
 }

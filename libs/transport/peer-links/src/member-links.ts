@@ -63,9 +63,9 @@ export class MemberLinks {
       },
       entry.urls,
       {
-        up: (socket, answer) => {
-          const fault = this.#ports.judgeAnswer(answer, to);
-          if (fault !== null) return fault;
+        up: (socket, response) => {
+          const error = this.#ports.validateHelloResponse(response, to);
+          if (error !== null) return error;
           const owner = {
             members() {},
             closed: () => {

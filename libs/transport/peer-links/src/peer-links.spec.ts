@@ -15,7 +15,7 @@ import {
 } from '@conclave/wire';
 import { WebSocket } from 'ws';
 import type { FrameSocketEvents } from './frame-socket.js';
-import { readHelloAnswer } from './handshake.js';
+import { readHelloResponse } from './handshake.js';
 import { LinkServer } from './link-server.js';
 import type { LinkOptions } from './options.js';
 import { PeerLinks } from './peer-links.js';
@@ -43,7 +43,8 @@ class Member {
       probe,
       identity: () => self,
       slotOf: (id: bigint) => Number(id),
-      judgeAnswer: (answer: HelloAnswer, id: bigint) => judgeAnswer(answer, id, self, lookup(id)),
+      judgeAnswer: (response: HelloAnswer, id: bigint) =>
+        judgeAnswer(response, id, self, lookup(id)),
     };
     this.peers = new PeerLinks(options, ports, {
       messages: (_from, messages) => this.got.push(...messages),
@@ -229,12 +230,12 @@ test('a peer that cannot be reached for long is told of once, by its id when it 
 async function dial(
   url: string,
   hello: Partial<Hello>,
-): Promise<{ ws: WebSocket; answer: ReturnType<typeof readHelloAnswer> }> {
+): Promise<{ ws: WebSocket; response: ReturnType<typeof readHelloResponse> }> {
   const ws = new WebSocket(`${url.replace('http', 'ws')}/raft`);
   ws.on('error', () => {});
   await new Promise((done) => ws.once('open', done));
   const { clusterId, memberId, incarnation, feature, name } = identity(1n);
-  const whole: Hello = {
+  const fullHello: Hello = {
     type: 'hello',
     role: 'member',
     clusterId,
@@ -247,9 +248,9 @@ async function dial(
     peerURLs: [],
     ...hello,
   };
-  ws.send(encodeLinkFrames([whole]));
+  ws.send(encodeLinkFrames([fullHello]));
   const bytes = await new Promise<Buffer>((done) => ws.once('message', done));
-  return { ws, answer: readHelloAnswer(new Uint8Array(bytes)) };
+  return { ws, response: readHelloResponse(new Uint8Array(bytes)) };
 }
 
 test.each([
@@ -270,9 +271,9 @@ test.each([
   b.known.set(4n, { state: 'removed', incarnation: null });
   b.known.set(5n, { state: 'member', incarnation: 1n });
   const url = await b.loopback.listen();
-  const { ws, answer } = await dial(url, hello);
-  expect(answer).toMatchObject({ type: 'refusal', code });
-  expect((answer as { text: string }).text).toMatch(text);
+  const { ws, response } = await dial(url, hello);
+  expect(response).toMatchObject({ type: 'refusal', code });
+  expect((response as { text: string }).text).toMatch(text);
   await new Promise((done) => ws.once('close', done));
 });
 
@@ -291,7 +292,7 @@ test('a second connection of a peer replaces the first, whose late frames are dr
   const first = await dial(url, {});
   const second = await dial(url, {});
   await new Promise((done) => first.ws.once('close', done));
-  expect(second.answer.type).toBe('hello-answer');
+  expect(second.response.type).toBe('hello-answer');
   expect(second.ws.readyState).toBe(WebSocket.OPEN);
   second.ws.terminate();
 });

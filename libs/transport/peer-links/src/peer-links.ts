@@ -32,7 +32,7 @@ export interface PeerLinksPorts extends LinkPorts {
   /** The raft slot of a member; 0 when it has none (any more): its frames are dropped. */
   slotOf(memberId: bigint): number;
   /** Is the one who answered the member we meant? A reason why not, or null. */
-  judgeAnswer(answer: HelloAnswer, memberId: bigint): string | null;
+  validateHelloResponse(response: HelloAnswer, memberId: bigint): string | null;
 }
 
 export interface PeerEvents {
@@ -94,7 +94,7 @@ export class PeerLinks {
       },
       urls,
       {
-        up: (socket, answer) => this.#up(peer, socket, answer),
+        up: (socket, response) => this.#up(peer, socket, response),
         refused: (code, text) => this.#events.refused(id, code, text),
         failed() {},
       },
@@ -172,8 +172,8 @@ export class PeerLinks {
     }
   }
 
-  #up(peer: Peer, socket: FrameSocket, answer: HelloAnswer): FrameSocketEvents | string {
-    const fault = this.#ports.judgeAnswer(answer, peer.id);
+  #up(peer: Peer, socket: FrameSocket, response: HelloAnswer): FrameSocketEvents | string {
+    const fault = this.#ports.validateHelloResponse(response, peer.id);
     if (fault !== null) {
       this.#ports.probe.log('warn', 'found an unexpected member at the peer URL', {
         to: hexId(peer.id),
@@ -221,7 +221,7 @@ export class PeerLinks {
     this.#incoming.set(from, socket);
     older?.destroy('replaced by a newer connection from the same peer');
     // A peer that reaches us can be reached, most likely.
-    this.#peers.get(from)?.dialer.hurry();
+    this.#peers.get(from)?.dialer.dialNow();
     const labels = Object.freeze({ From: hexId(from) });
     return {
       message: (bytes) => {

@@ -155,11 +155,11 @@ class OutgoingStream implements SnapshotStreamSender {
       },
       urls,
       {
-        up: (socket, answer) => {
-          const fault = ports.judgeAnswer(answer, to);
-          if (fault === null) return this.#up(socket);
-          this.#ended(fault);
-          return fault;
+        up: (socket, response) => {
+          const error = ports.validateHelloResponse(response, to);
+          if (error === null) return this.#up(socket);
+          this.#ended(error);
+          return error;
         },
         refused: (code, text) => this.#ended(`${code}: ${text}`),
         failed: (text) => this.#ended(text),

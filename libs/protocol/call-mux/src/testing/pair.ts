@@ -15,7 +15,7 @@ export const TEST_CALLS: CallsOptions = Object.freeze({
 });
 
 /** Turns and time that go on only when told. */
-export class Turns {
+export class FakeEventLoop {
   nowMs = 0;
   readonly #tasks: (() => void)[] = [];
   #ticks = new Set<() => void>();
@@ -61,14 +61,14 @@ export class TestSocket implements MessageSocket {
   /** Frames sent, by message. */
   readonly sent: LinkFrame[][] = [];
   reason = '';
-  readonly #turns: Turns;
+  readonly #loop: FakeEventLoop;
 
-  constructor(turns: Turns) {
-    this.#turns = turns;
+  constructor(loop: FakeEventLoop) {
+    this.#loop = loop;
   }
 
-  static pair(turns: Turns): [TestSocket, TestSocket] {
-    const ends: [TestSocket, TestSocket] = [new TestSocket(turns), new TestSocket(turns)];
+  static pair(loop: FakeEventLoop): [TestSocket, TestSocket] {
+    const ends: [TestSocket, TestSocket] = [new TestSocket(loop), new TestSocket(loop)];
     ends[0].other = ends[1];
     ends[1].other = ends[0];
     return ends;
@@ -77,14 +77,14 @@ export class TestSocket implements MessageSocket {
   send(bytes: Uint8Array): void {
     if (this.isClosed) return;
     this.sent.push(decodeLinkFrames(bytes));
-    this.#turns.later(() => {
+    this.#loop.later(() => {
       if (this.other?.isClosed === false) this.other.events?.message(bytes);
     });
   }
 
   sendAndTell(bytes: Uint8Array): void {
     this.send(bytes);
-    this.#turns.later(() => this.events?.drained());
+    this.#loop.later(() => this.events?.drained());
   }
 
   close(reason: string): void {
@@ -95,7 +95,7 @@ export class TestSocket implements MessageSocket {
     if (this.isClosed) return;
     this.isClosed = true;
     this.reason = reason;
-    this.#turns.later(() => this.other?.destroy(reason));
+    this.#loop.later(() => this.other?.destroy(reason));
     this.events?.closed(reason, 'broken');
   }
 }

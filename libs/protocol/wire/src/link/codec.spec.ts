@@ -52,16 +52,23 @@ const FRAMES: LinkFrame[] = [
   { type: 'data', callId: 1, fragment: new Uint8Array(0), last: true },
   { type: 'data', callId: 1, fragment: new Uint8Array(LINK_FRAGMENT_BYTES_MAX), last: false },
   { type: 'half-close', callId: 300 },
-  { type: 'head', head: 15, method: OPEN.method, metadata: OPEN.metadata },
+  { type: 'head', headersIndex: 15, method: OPEN.method, metadata: OPEN.metadata },
   {
     type: 'unary',
     callId: 2 ** 32 - 1,
-    head: 15,
+    headersIndex: 15,
     timeoutMs: 0,
-    place: { sequence: 2 ** 40, lowest: 1, address: '10.0.0.7:1' },
+    writeSequence: { sequence: 2 ** 40, lowest: 1, address: '10.0.0.7:1' },
     message: Uint8Array.of(1, 2),
   },
-  { type: 'unary', callId: 1, head: 0, timeoutMs: null, place: null, message: new Uint8Array(0) },
+  {
+    type: 'unary',
+    callId: 1,
+    headersIndex: 0,
+    timeoutMs: null,
+    writeSequence: null,
+    message: new Uint8Array(0),
+  },
   { type: 'answer', callId: 1, message: Uint8Array.of(3) },
   { type: 'client-hello', frames: 2, name: '@conclave/client 1.2.3' },
   { type: 'welcome', frames: 2, callsMax: 2 ** 32 - 1, version: '1.2.3' },
@@ -112,7 +119,7 @@ const FRAMES: LinkFrame[] = [
   { type: 'snapshot-ack', snapshotId: 1n, state: 'refused', next: 2, credit: 4, text: 'busy' },
 ];
 
-function refusal(bytes: Uint8Array | readonly number[]): string {
+function decodeError(bytes: Uint8Array | readonly number[]): string {
   try {
     decodeLinkFrames(Uint8Array.from(bytes));
   } catch (error) {
@@ -153,45 +160,45 @@ describe('link frames', () => {
   });
 
   test('rejects an unknown format or type', () => {
-    expect(refusal([2])).toBe('link frame: unsupported format 2 (expected 1)');
-    expect(refusal([1, 0])).toBe('link frame: unknown frame type 0');
-    expect(refusal([1, 99])).toBe('link frame: unknown frame type 99');
-    expect(refusal([])).toBe('link frame: unexpected end of input');
+    expect(decodeError([2])).toBe('link frame: unsupported format 2 (expected 1)');
+    expect(decodeError([1, 0])).toBe('link frame: unknown frame type 0');
+    expect(decodeError([1, 99])).toBe('link frame: unknown frame type 99');
+    expect(decodeError([])).toBe('link frame: unexpected end of input');
   });
 
   test('rejects values that are out of range', () => {
-    expect(refusal([1, 7, 0])).toBe('link frame: call ID must not be 0');
-    expect(refusal([1, 7, 0x80, 0x80, 0x80, 0x80, 0x10])).toBe(
+    expect(decodeError([1, 7, 0])).toBe('link frame: call ID must not be 0');
+    expect(decodeError([1, 7, 0x80, 0x80, 0x80, 0x80, 0x10])).toBe(
       'link frame: number exceeds 4294967295',
     );
-    expect(refusal([1, 7, 0x81, 0x00])).toBe('link frame: overlong varint');
-    expect(refusal([1, 9, 1, 17, 0])).toBe('link frame: unknown status 17');
-    expect(refusal([1, 10, 1, 0])).toBe('link frame: credit must not be 0');
-    expect(refusal([1, 24, 1, 0, 0, 5, 5])).toBe(
+    expect(decodeError([1, 7, 0x81, 0x00])).toBe('link frame: overlong varint');
+    expect(decodeError([1, 9, 1, 17, 0])).toBe('link frame: unknown status 17');
+    expect(decodeError([1, 10, 1, 0])).toBe('link frame: credit must not be 0');
+    expect(decodeError([1, 24, 1, 0, 0, 5, 5])).toBe(
       'link frame: the lowest sequence number must be at least 1',
     );
-    expect(refusal([1, 20, 1, 16, 0, 0])).toBe('link frame: unknown head 16');
-    expect(refusal([1, 22, 0, 0])).toBe('link frame: the call frame version must not be 0');
-    expect(refusal([1, 23, 1, 0, 0])).toBe('link frame: the call limit must not be 0');
-    expect(refusal([1, 3, 10, 0])).toBe('link frame: unknown refusal 10');
-    expect(refusal([1, 5, 1, 0x80, 0x80, 0x04])).toMatch(/^link frame: length 65536 exceeds/);
-    expect(refusal([1, 5, 1, 5, 1])).toBe('link frame: unexpected end of input');
-    expect(refusal([1, 13, 1, ...Array(8).fill(0), 0x7f])).toMatch(
+    expect(decodeError([1, 20, 1, 16, 0, 0])).toBe('link frame: unknown head 16');
+    expect(decodeError([1, 22, 0, 0])).toBe('link frame: the call frame version must not be 0');
+    expect(decodeError([1, 23, 1, 0, 0])).toBe('link frame: the call limit must not be 0');
+    expect(decodeError([1, 3, 10, 0])).toBe('link frame: unknown refusal 10');
+    expect(decodeError([1, 5, 1, 0x80, 0x80, 0x04])).toMatch(/^link frame: length 65536 exceeds/);
+    expect(decodeError([1, 5, 1, 5, 1])).toBe('link frame: unexpected end of input');
+    expect(decodeError([1, 13, 1, ...Array(8).fill(0), 0x7f])).toMatch(
       /count exceeds the remaining input/,
     );
   });
 
   test('rejects a role that does not match the member ID', () => {
     const hello = FRAMES[0] as LinkFrame & { type: 'hello' };
-    expect(refusal(encodeLinkFrames([{ ...hello, from: 0n }]))).toMatch(/role/);
-    expect(refusal(encodeLinkFrames([{ ...hello, role: 'gateway' }]))).toMatch(/role/);
+    expect(decodeError(encodeLinkFrames([{ ...hello, from: 0n }]))).toMatch(/role/);
+    expect(decodeError(encodeLinkFrames([{ ...hello, role: 'gateway' }]))).toMatch(/role/);
   });
 
   test('verifies the checksum of a snapshot chunk', () => {
     const chunk = FRAMES.find((f) => f.type === 'snapshot-chunk') as LinkFrame;
     const bytes = encodeLinkFrames([chunk]);
     bytes[bytes.length - 1] = 0;
-    expect(refusal(bytes)).toBe('link frame: checksum mismatch in snapshot chunk 2');
+    expect(decodeError(bytes)).toBe('link frame: checksum mismatch in snapshot chunk 2');
   });
 
   test('limits the metadata of a call', () => {
@@ -201,11 +208,15 @@ describe('link frames', () => {
     expect(fitsOpenFrame('m'.repeat(1025), OPEN.metadata)).toBe(false);
     const large = new Map([['k', 'x'.repeat(32 * 1024)]]);
     expect(fitsOpenFrame(OPEN.method, large)).toBe(false);
-    expect(refusal(encodeLinkFrames([{ ...OPEN, metadata: many }]))).toMatch(/number exceeds 100/);
-    expect(refusal(encodeLinkFrames([{ ...OPEN, metadata: large }]))).not.toBe('none');
+    expect(decodeError(encodeLinkFrames([{ ...OPEN, metadata: many }]))).toMatch(
+      /number exceeds 100/,
+    );
+    expect(decodeError(encodeLinkFrames([{ ...OPEN, metadata: large }]))).not.toBe('none');
     const sum = new Map([...'abc'].map((k) => [k, k.repeat(16_000)]));
-    expect(refusal(encodeLinkFrames([{ ...OPEN, metadata: sum }]))).toMatch(/metadata too large/);
-    expect(refusal([1, 4, 1, 1, 0x6d, 0, 2, 1, 0x61, 0, 1, 0x61, 0])).toMatch(
+    expect(decodeError(encodeLinkFrames([{ ...OPEN, metadata: sum }]))).toMatch(
+      /metadata too large/,
+    );
+    expect(decodeError([1, 4, 1, 1, 0x6d, 0, 2, 1, 0x61, 0, 1, 0x61, 0])).toMatch(
       /duplicate metadata name/,
     );
   });

@@ -6,10 +6,10 @@ import {
   METADATA_BYTES_MAX,
   METADATA_FIELDS_MAX,
   putMetadata,
-  putPlace,
+  putWriteSequence,
   putTimeout,
   readMetadata,
-  readPlace,
+  readWriteSequence,
   readTimeout,
 } from './headers-codec.js';
 import {
@@ -68,7 +68,7 @@ const STATUS_END = 17;
 /** The first byte of a frame. */
 const FrameType = {
   HELLO: 1,
-  HELLO_ANSWER: 2,
+  HELLO_RESPONSE: 2,
   REFUSAL: 3,
   OPEN: 4,
   DATA: 5,
@@ -85,9 +85,9 @@ const FrameType = {
   SNAPSHOT_END: 16,
   SNAPSHOT_ACK: 17,
   MEMBERS_DATED: 18,
-  HEAD: 19,
+  HEADERS: 19,
   UNARY: 20,
-  ANSWER: 21,
+  RESPONSE: 21,
   CLIENT_HELLO: 22,
   WELCOME: 23,
   WRITE: 24,
@@ -110,7 +110,7 @@ const REFUSALS: readonly RefusalCode[] = [
 ];
 
 /** Truncates `text` to a length that the decoder accepts. */
-function bounded(text: string, bytesMax: number): string {
+function truncate(text: string, bytesMax: number): string {
   if (utf8Length(text) <= bytesMax) return text;
   return text.slice(0, Math.floor(bytesMax / 3));
 }
@@ -118,9 +118,9 @@ function bounded(text: string, bytesMax: number): string {
 /** Encodes the frames as one WebSocket message. Copies fragments and chunks. */
 export function encodeLinkFrames(frames: readonly LinkFrame[]): Uint8Array {
   assertLe(frames.length, LINK_BATCH_FRAMES_MAX, 'frames in a batch');
-  let guess = 1;
-  for (let i = 0; i < frames.length; i++) guess += sizeOfLinkFrame(frames[i] as LinkFrame);
-  const w = new ByteWriter(guess);
+  let estimatedBytes = 1;
+  for (let i = 0; i < frames.length; i++) estimatedBytes += sizeOfLinkFrame(frames[i] as LinkFrame);
+  const w = new ByteWriter(estimatedBytes);
   w.u8(LINK_FORMAT);
   for (let i = 0; i < frames.length; i++) putFrame(frames[i] as LinkFrame, w);
   return w.finish();
@@ -132,7 +132,7 @@ export function sizeOfLinkFrame(frame: LinkFrame): number {
     case 'data':
       return 12 + frame.fragment.length;
     case 'unary': {
-      const address = frame.place === null ? 0 : frame.place.address.length;
+      const address = frame.writeSequence === null ? 0 : frame.writeSequence.address.length;
       return 48 + address + frame.message.length;
     }
     case 'answer':
@@ -159,7 +159,7 @@ function putFrame(frame: LinkFrame, w: ByteWriter): void {
     case 'unary':
     case 'answer':
     case 'head':
-      return putWhole(frame, w);
+      return putSingleFrameCall(frame, w);
     case 'data':
       assertLe(frame.fragment.length, LINK_FRAGMENT_BYTES_MAX, 'fragment bytes');
       putCall(frame.last ? FrameType.DATA_LAST : FrameType.DATA, frame.callId, w);
@@ -169,7 +169,7 @@ function putFrame(frame: LinkFrame, w: ByteWriter): void {
     case 'end':
       putCall(FrameType.END, frame.callId, w);
       w.u8(frame.status);
-      return w.string(bounded(frame.message, TEXT_BYTES_MAX));
+      return w.string(truncate(frame.message, TEXT_BYTES_MAX));
     case 'credit':
       putCall(FrameType.CREDIT, frame.callId, w);
       return w.number(frame.bytes);
@@ -210,21 +210,21 @@ function putFrame(frame: LinkFrame, w: ByteWriter): void {
 }
 
 /** Encodes the frames of single-frame calls. */
-function putWhole(frame: UnaryFrame | AnswerFrame | HeadFrame, w: ByteWriter): void {
+function putSingleFrameCall(frame: UnaryFrame | AnswerFrame | HeadFrame, w: ByteWriter): void {
   if (frame.type === 'head') {
-    w.u8(FrameType.HEAD);
-    w.u8(frame.head);
+    w.u8(FrameType.HEADERS);
+    w.u8(frame.headersIndex);
     w.string(frame.method);
     return putMetadata(frame.metadata, w);
   }
   assertLe(frame.message.length, LINK_UNARY_BYTES_MAX, 'bytes of a message in one frame');
   if (frame.type === 'unary') {
-    const { place } = frame;
-    putCall(place === null ? FrameType.UNARY : FrameType.WRITE, frame.callId, w);
-    w.u8(frame.head);
+    const { writeSequence } = frame;
+    putCall(writeSequence === null ? FrameType.UNARY : FrameType.WRITE, frame.callId, w);
+    w.u8(frame.headersIndex);
     putTimeout(frame.timeoutMs, w);
-    if (place !== null) putPlace(place, w);
-  } else putCall(FrameType.ANSWER, frame.callId, w);
+    if (writeSequence !== null) putWriteSequence(writeSequence, w);
+  } else putCall(FrameType.RESPONSE, frame.callId, w);
   w.bytes(frame.message);
 }
 
@@ -232,7 +232,7 @@ function putClientHandshake(frame: ClientHello | Welcome, w: ByteWriter): void {
   w.u8(frame.type === 'welcome' ? FrameType.WELCOME : FrameType.CLIENT_HELLO);
   w.number(frame.frames);
   if (frame.type === 'welcome') w.number(frame.callsMax);
-  w.string(bounded(frame.type === 'welcome' ? frame.version : frame.name, NAME_BYTES_MAX));
+  w.string(truncate(frame.type === 'welcome' ? frame.version : frame.name, NAME_BYTES_MAX));
 }
 
 function putCall(type: number, callId: number, w: ByteWriter): void {
@@ -245,7 +245,7 @@ function putHandshake(frame: Hello | HelloAnswer | Refusal, w: ByteWriter): void
   if (frame.type === 'refusal') {
     w.u8(FrameType.REFUSAL);
     w.u8(REFUSALS.indexOf(frame.code));
-    return w.string(bounded(frame.text, TEXT_BYTES_MAX));
+    return w.string(truncate(frame.text, TEXT_BYTES_MAX));
   }
   if (frame.type === 'hello') {
     w.u8(FrameType.HELLO);
@@ -256,13 +256,13 @@ function putHandshake(frame: Hello | HelloAnswer | Refusal, w: ByteWriter): void
     w.u64(frame.incarnation);
     w.u64(frame.session);
   } else {
-    w.u8(FrameType.HELLO_ANSWER);
+    w.u8(FrameType.HELLO_RESPONSE);
     w.u64(frame.clusterId);
     w.u64(frame.memberId);
     w.u64(frame.incarnation);
   }
   w.number(frame.feature);
-  w.string(bounded(frame.name, NAME_BYTES_MAX));
+  w.string(truncate(frame.name, NAME_BYTES_MAX));
   if (frame.type === 'hello-answer') return;
   putUrls(frame.peerURLs, HELLO_URLS_MAX, w);
 }
@@ -294,7 +294,7 @@ function putMembers(frame: MembersFrame, w: ByteWriter): void {
   for (const member of frame.members) {
     w.u64(member.id);
     w.bool(member.learner);
-    w.string(bounded(member.name, NAME_BYTES_MAX));
+    w.string(truncate(member.name, NAME_BYTES_MAX));
     putUrls(member.linkUrls, URLS_MAX, w);
   }
 }
@@ -330,20 +330,20 @@ function readFrame(r: ByteReader): LinkFrame {
     case FrameType.UNARY:
     case FrameType.WRITE: {
       const callId = readCallId(r);
-      const head = r.u8Below(CALL_HEADS_MAX, 'head');
+      const headersIndex = r.u8Below(CALL_HEADS_MAX, 'head');
       const timeoutMs = readTimeout(r);
-      const place = type === FrameType.WRITE ? readPlace(r) : null;
+      const writeSequence = type === FrameType.WRITE ? readWriteSequence(r) : null;
       const message = r.view(LINK_UNARY_BYTES_MAX);
-      return { type: 'unary', callId, head, timeoutMs, place, message };
+      return { type: 'unary', callId, headersIndex, timeoutMs, writeSequence, message };
     }
-    case FrameType.ANSWER: {
+    case FrameType.RESPONSE: {
       const callId = readCallId(r);
       return { type: 'answer', callId, message: r.view(LINK_UNARY_BYTES_MAX) };
     }
-    case FrameType.HEAD: {
-      const head = r.u8Below(CALL_HEADS_MAX, 'head');
+    case FrameType.HEADERS: {
+      const headersIndex = r.u8Below(CALL_HEADS_MAX, 'head');
       const method = r.string(METHOD_BYTES_MAX);
-      return { type: 'head', head, method, metadata: readMetadata(r) };
+      return { type: 'head', headersIndex, method, metadata: readMetadata(r) };
     }
     case FrameType.DATA:
     case FrameType.DATA_LAST: {
@@ -413,15 +413,15 @@ function readHandshake(
     return { type: 'hello', role, ...ids, feature, name, peerURLs };
   }
   if (type === FrameType.CLIENT_HELLO) {
-    return { type: 'client-hello', frames: readFrames(r), name: r.string(NAME_BYTES_MAX) };
+    return { type: 'client-hello', frames: readFramesVersion(r), name: r.string(NAME_BYTES_MAX) };
   }
   if (type === FrameType.WELCOME) {
-    const frames = readFrames(r);
+    const frames = readFramesVersion(r);
     const callsMax = r.number(CALL_ID_MAX);
     if (callsMax === 0) r.fail('the call limit must not be 0');
     return { type: 'welcome', frames, callsMax, version: r.string(NAME_BYTES_MAX) };
   }
-  if (type !== FrameType.HELLO_ANSWER) r.fail(`unknown frame type ${type}`);
+  if (type !== FrameType.HELLO_RESPONSE) r.fail(`unknown frame type ${type}`);
   const clusterId = r.u64();
   const memberId = r.u64();
   const incarnation = r.u64();
@@ -430,7 +430,7 @@ function readHandshake(
   return { type: 'hello-answer', clusterId, memberId, incarnation, feature, name };
 }
 
-function readFrames(r: ByteReader): number {
+function readFramesVersion(r: ByteReader): number {
   const frames = r.number();
   if (frames === 0) r.fail('the call frame version must not be 0');
   return frames;

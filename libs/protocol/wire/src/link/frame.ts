@@ -165,7 +165,7 @@ export interface EndFrame {
  */
 export interface HeadFrame {
   readonly type: 'head';
-  readonly head: number;
+  readonly headersIndex: number;
   readonly method: string;
   readonly metadata: Metadata;
 }
@@ -175,11 +175,11 @@ export interface UnaryFrame {
   readonly type: 'unary';
   readonly callId: CallId;
   /** The index of a previously sent `head` frame. */
-  readonly head: number;
+  readonly headersIndex: number;
   /** The remaining time in whole milliseconds, or null for no deadline. */
   readonly timeoutMs: number | null;
   /** Null unless the call is a write in a session. */
-  readonly place: WriteSequence | null;
+  readonly writeSequence: WriteSequence | null;
   /** At most LINK_UNARY_BYTES_MAX bytes. After decoding, a view of the input. */
   readonly message: Uint8Array;
 }

@@ -17,14 +17,17 @@ export const METADATA_BYTES_MAX = 32 * 1024;
 const ADDRESS_BYTES_MAX = 255;
 
 /** Encodes `lowest` as a distance, which is small because most writes complete in order. */
-export function putPlace({ sequence, lowest, address }: WriteSequence, w: ByteWriter): void {
+export function putWriteSequence(
+  { sequence, lowest, address }: WriteSequence,
+  w: ByteWriter,
+): void {
   assert(lowest >= 1 && lowest <= sequence, 'the lowest sequence is in [1, sequence]');
   w.number(sequence);
   w.number(sequence - lowest);
   w.string(address.slice(0, ADDRESS_BYTES_MAX / 3));
 }
 
-export function readPlace(r: ByteReader): WriteSequence {
+export function readWriteSequence(r: ByteReader): WriteSequence {
   const sequence = r.number();
   const lowest = sequence - r.number();
   if (lowest < 1) r.fail('the lowest sequence number must be at least 1');

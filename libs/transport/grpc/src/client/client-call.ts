@@ -18,12 +18,12 @@ import type { DeadlineWheel, Expiring } from '../deadlines.js';
 import { Flag, FRAME_BYTES_MAX } from '../http2/frames.js';
 import { MessageReader } from '../messages/framing.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
-import { TURN_BYTES, type Writer, Wrote } from '../http2/write-queue.js';
-import type { RequestHead } from './request-encoder.js';
-import type { AnswerEnd } from './response-status.js';
+import { WRITE_QUANTUM_BYTES, type StreamWriter, WriteResult } from '../http2/write-queue.js';
+import type { OutgoingHeaders } from './request-encoder.js';
+import type { ResponseStatus } from './response-status.js';
 
 /** What a call needs from the connection it belongs to. */
-export interface DialHost {
+export interface ClientCallHost {
   readonly deadlines: DeadlineWheel;
   readonly messageBytesMax: number;
   /** Bytes that a server may have on the way on one stream. */
@@ -31,57 +31,57 @@ export interface DialHost {
   /** Credit for DATA of ours on the whole connection. */
   outWindow: number;
   /** Writes the HEADERS of a call; false: they cannot be written, and the call has ended. */
-  writeHead(call: DialledCall, out: OutBuffer): boolean;
+  writeHeaders(call: Http2ClientCall, out: OutBuffer): boolean;
   /** Have `call.write` run at the end of this turn. */
-  wantsToWrite(call: DialledCall): void;
+  scheduleWrite(call: Http2ClientCall): void;
   /** The server may send so much more on this stream. */
-  giveCredit(call: DialledCall, bytes: number): void;
+  sendWindowUpdate(call: Http2ClientCall, bytes: number): void;
   /** Nobody here wants to know more of the call. */
-  callEnded(call: DialledCall): void;
+  callEnded(call: Http2ClientCall): void;
 }
 
 /** Queued messages above this make `send` answer false; at half of it comes `drained`. */
 const CREDIT_BYTES = 256 * 1024;
 
 /** So often a call begins again that no server has begun. */
-const MOVES_MAX = 3;
+const RETRIES_MAX = 3;
 
-interface End extends AnswerEnd {
+interface CallEnd extends ResponseStatus {
   readonly origin: EndOrigin;
 }
 
-export class DialledCall implements ClientCall, Expiring, RequestHead, Writer {
+export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, StreamWriter {
   readonly method: string;
   readonly metadata: Metadata;
   readonly timeoutMs: number | null;
   /** 0: it has no stream yet. */
   id = 0;
   deadlineBucket = -1;
-  isInLine = false;
+  isQueued = false;
   /** Credit for DATA of ours; below zero after a server lowered its initial window. */
   outWindow = 0;
   /** The server may know of the call. */
-  isHeadSent = false;
+  areHeadersSent = false;
   /** All that we say was said: END_STREAM. */
-  isOutputOver = false;
-  #moves = 0;
-  #host: DialHost;
+  isOutputEnded = false;
+  #retries = 0;
+  #host: ClientCallHost;
   readonly #events: ClientCallEvents;
   readonly #reader: MessageReader;
   readonly #output = new CallOutput();
   /** Messages that were to be sent, and the first of them, for a call that must begin again. */
   #messages = 0;
   #first: Uint8Array | null = null;
-  #isAnswered = false;
+  #hasResponse = false;
   #isHalfClosed = false;
   #isEnded = false;
   #isPaused = false;
   #isReading = false;
   #isDrainWanted = false;
   /** What the head of the answer says of its end. */
-  #told: AnswerEnd | null = null;
+  #headerStatus: ResponseStatus | null = null;
   /** The stream is over; told once all messages before it are. */
-  #end: End | null = null;
+  #end: CallEnd | null = null;
   #inWindow: number;
   #inUsed = 0;
 
@@ -90,7 +90,7 @@ export class DialledCall implements ClientCall, Expiring, RequestHead, Writer {
     metadata: Metadata,
     timeoutMs: number | null,
     events: ClientCallEvents,
-    host: DialHost,
+    host: ClientCallHost,
   ) {
     this.method = method;
     this.metadata = metadata;
@@ -112,22 +112,22 @@ export class DialledCall implements ClientCall, Expiring, RequestHead, Writer {
   }
 
   /** Of a call that no server has begun: false if more was sent than is still known, or too often. */
-  get mayBeginAgain(): boolean {
-    if (this.#isEnded || this.#isAnswered || this.#moves === MOVES_MAX) return false;
-    return !this.isHeadSent || this.#messages <= 1;
+  get canRetry(): boolean {
+    if (this.#isEnded || this.#hasResponse || this.#retries === RETRIES_MAX) return false;
+    return !this.areHeadersSent || this.#messages <= 1;
   }
 
   /** From now on the call is this connection's, as if nothing had been sent. */
-  beginAgain(host: DialHost): void {
-    if (this.isHeadSent) {
+  resetForRetry(host: ClientCallHost): void {
+    if (this.areHeadersSent) {
       this.#output.clear();
       if (this.#first !== null) this.#output.push(this.#first);
     }
-    this.#moves++;
+    this.#retries++;
     this.#host = host;
     this.id = 0;
-    this.isHeadSent = false;
-    this.isOutputOver = false;
+    this.areHeadersSent = false;
+    this.isOutputEnded = false;
   }
 
   // ------------------------------------------------------------------ who asks
@@ -136,7 +136,7 @@ export class DialledCall implements ClientCall, Expiring, RequestHead, Writer {
     if (this.#isEnded || this.#isHalfClosed) return true;
     if (this.#messages++ === 0) this.#first = message;
     this.#output.push(message);
-    this.#host.wantsToWrite(this);
+    this.#host.scheduleWrite(this);
     if (this.#output.bytes < CREDIT_BYTES) return true;
     this.#isDrainWanted = true;
     return false;
@@ -145,7 +145,7 @@ export class DialledCall implements ClientCall, Expiring, RequestHead, Writer {
   halfClose(): void {
     if (this.#isEnded || this.#isHalfClosed) return;
     this.#isHalfClosed = true;
-    this.#host.wantsToWrite(this);
+    this.#host.scheduleWrite(this);
   }
 
   cancel(): void {
@@ -160,11 +160,11 @@ export class DialledCall implements ClientCall, Expiring, RequestHead, Writer {
     if (!this.#isPaused) return;
     this.#isPaused = false;
     this.#deliver();
-    this.#giveCredit();
+    this.#updateWindow();
   }
 
   deadlineExceeded(): void {
-    const origin = this.isHeadSent ? 'lost' : 'unsent';
+    const origin = this.areHeadersSent ? 'lost' : 'unsent';
     this.fail(Status.DEADLINE_EXCEEDED, 'context deadline exceeded', origin);
   }
 
@@ -181,10 +181,10 @@ export class DialledCall implements ClientCall, Expiring, RequestHead, Writer {
   // ------------------------------------------------------------------ the server
 
   /** The head of an answer that goes on. */
-  headCame(end: AnswerEnd | null): void {
-    this.#isAnswered = true;
+  onHeaders(end: ResponseStatus | null): void {
+    this.#hasResponse = true;
     this.#first = null;
-    this.#told ??= end;
+    this.#headerStatus ??= end;
   }
 
   /** Counts a DATA frame of `length` bytes; false if the server had no credit for it. */
@@ -196,32 +196,32 @@ export class DialledCall implements ClientCall, Expiring, RequestHead, Writer {
 
   input(bytes: Uint8Array, lo: number, hi: number): void {
     // A page of a proxy's, say: its status has told enough.
-    if (this.#told === null || this.#told.code === Status.OK) {
+    if (this.#headerStatus === null || this.#headerStatus.code === Status.OK) {
       this.#reader.push(bytes, lo, hi);
       this.#deliver();
     }
-    this.#giveCredit();
+    this.#updateWindow();
   }
 
   /** The server has ended the stream; `end` is what its trailers told. */
-  inputEnded(end: AnswerEnd | null): void {
-    const told = this.#told ?? end;
-    if (told === null) {
+  inputEnded(end: ResponseStatus | null): void {
+    const status = this.#headerStatus ?? end;
+    if (status === null) {
       this.lost(Status.INTERNAL, 'the server ended the response without a status', 'lost');
-    } else this.lost(told.code, told.message, 'handler');
+    } else this.lost(status.code, status.message, 'handler');
   }
 
   /** Nothing more will come; what did come is told before. */
   lost(code: StatusCode, message: string, origin: EndOrigin): void {
     this.#end ??= { code, message, origin };
     this.#isHalfClosed = true;
-    this.isOutputOver = true;
+    this.isOutputEnded = true;
     this.#output.clear();
-    if (this.#isDrainWanted) this.#tellDrained();
+    if (this.#isDrainWanted) this.#notifyDrained();
     this.#deliver();
   }
 
-  #tellDrained(): void {
+  #notifyDrained(): void {
     this.#isDrainWanted = false;
     this.#events.drained();
   }
@@ -243,10 +243,10 @@ export class DialledCall implements ClientCall, Expiring, RequestHead, Writer {
           ? `received message larger than max (${failure.length} vs. ${failure.max})`
           : 'the response is compressed or has invalid framing';
       this.fail(Status.RESOURCE_EXHAUSTED, text, 'handler');
-    } else if (this.#end !== null) this.#tellEnd(this.#end);
+    } else if (this.#end !== null) this.#notifyEnd(this.#end);
   }
 
-  #tellEnd({ code, message, origin }: End): void {
+  #notifyEnd({ code, message, origin }: CallEnd): void {
     const isCut = code === Status.OK && this.#reader.isInside;
     if (isCut)
       this.fail(Status.INTERNAL, 'the response ended in the middle of a message', 'handler');
@@ -254,47 +254,47 @@ export class DialledCall implements ClientCall, Expiring, RequestHead, Writer {
   }
 
   /** Gives back what was used, half a window at a time, unless nobody wants more. */
-  #giveCredit(): void {
+  #updateWindow(): void {
     if (this.#inUsed * 2 < this.#host.windowBytes || this.#isPaused) return;
     if (this.#isEnded || this.#end !== null) return;
     this.#inWindow += this.#inUsed;
-    this.#host.giveCredit(this, this.#inUsed);
+    this.#host.sendWindowUpdate(this, this.#inUsed);
     this.#inUsed = 0;
   }
 
   // ------------------------------------------------------------------ writing
 
-  write(out: OutBuffer): Wrote {
-    if (this.#isEnded) return Wrote.All;
-    if (!this.isHeadSent && !this.#host.writeHead(this, out)) return Wrote.All;
-    const wrote = this.#output.bytes > 0 ? this.#writeData(out) : Wrote.All;
-    if (this.#isHalfClosed && !this.isOutputOver && this.#output.bytes === 0) {
-      this.isOutputOver = true;
+  write(out: OutBuffer): WriteResult {
+    if (this.#isEnded) return WriteResult.All;
+    if (!this.areHeadersSent && !this.#host.writeHeaders(this, out)) return WriteResult.All;
+    const result = this.#output.bytes > 0 ? this.#writeData(out) : WriteResult.All;
+    if (this.#isHalfClosed && !this.isOutputEnded && this.#output.bytes === 0) {
+      this.isOutputEnded = true;
       this.#output.writeFrame(out, this.id, 0, Flag.END_STREAM);
     }
-    return wrote;
+    return result;
   }
 
-  #writeData(out: OutBuffer): Wrote {
+  #writeData(out: OutBuffer): WriteResult {
     const output = this.#output;
     const host = this.#host;
-    let turn = TURN_BYTES;
-    let wrote: Wrote = Wrote.All;
+    let quantum = WRITE_QUANTUM_BYTES;
+    let result: WriteResult = WriteResult.All;
     while (output.bytes > 0) {
       const window = Math.min(this.outWindow, host.outWindow);
-      if (turn <= 0) wrote = Wrote.More;
+      if (quantum <= 0) result = WriteResult.More;
       else if (window <= 0) {
-        wrote = this.outWindow <= 0 ? Wrote.StreamBlocked : Wrote.ConnectionBlocked;
+        result = this.outWindow <= 0 ? WriteResult.StreamBlocked : WriteResult.ConnectionBlocked;
       }
-      if (wrote !== Wrote.All) break;
+      if (result !== WriteResult.All) break;
       const length = Math.min(output.bytes, FRAME_BYTES_MAX, window);
-      this.isOutputOver = this.#isHalfClosed && length === output.bytes;
-      output.writeFrame(out, this.id, length, this.isOutputOver ? Flag.END_STREAM : 0);
+      this.isOutputEnded = this.#isHalfClosed && length === output.bytes;
+      output.writeFrame(out, this.id, length, this.isOutputEnded ? Flag.END_STREAM : 0);
       this.outWindow -= length;
       host.outWindow -= length;
-      turn -= length;
+      quantum -= length;
     }
-    if (this.#isDrainWanted && output.bytes <= CREDIT_BYTES / 2) this.#tellDrained();
-    return wrote;
+    if (this.#isDrainWanted && output.bytes <= CREDIT_BYTES / 2) this.#notifyDrained();
+    return result;
   }
 }

@@ -1,7 +1,12 @@
 import { Status } from '@conclave/base';
 
 import { ErrorCode, Flag, Frame } from '../http2/frames.js';
-import { ModelServer, type ModelSocket, saidOn, turn } from '../testing/model-server.js';
+import {
+  ModelServer,
+  type ModelSocket,
+  streamData,
+  nextIteration,
+} from '../testing/model-server.js';
 import {
   block,
   data,
@@ -15,7 +20,7 @@ import {
 } from '../testing/wire.js';
 
 const METHOD = '/test.Echo/Unary';
-const HEAD = [
+const RESPONSE_HEADERS = [
   [':status', '200'],
   ['content-type', 'application/grpc'],
 ] as const;
@@ -28,25 +33,25 @@ beforeEach(() => {
 afterEach(() => server.close());
 
 /** A whole answer of one message. */
-function answer(id: number, text = 'ok'): Buffer {
+function response(id: number, text = 'ok'): Buffer {
   const trailers = headers(id, [['grpc-status', '0']], END);
-  return Buffer.concat([headers(id, HEAD), data(id, message(text)), trailers]);
+  return Buffer.concat([headers(id, RESPONSE_HEADERS), data(id, message(text)), trailers]);
 }
 
 /** The connection is up once the server has spoken. */
 async function greeted(...settings: Buffer[]): Promise<ModelSocket> {
-  await turn();
+  await nextIteration();
   const socket = server.socket;
-  socket.says(frame(Frame.SETTINGS, 0, 0, Buffer.concat(settings)));
-  await socket.heard();
+  socket.receive(frame(Frame.SETTINGS, 0, 0, Buffer.concat(settings)));
+  await socket.readFrames();
   return socket;
 }
 
-function unary(text = 'x'): ReturnType<ModelServer['ask']> {
-  const asked = server.ask(METHOD);
-  asked.call.send(Buffer.from(text));
-  asked.call.halfClose();
-  return asked;
+function unary(text = 'x'): ReturnType<ModelServer['request']> {
+  const calls = server.request(METHOD);
+  calls.call.send(Buffer.from(text));
+  calls.call.halfClose();
+  return calls;
 }
 
 function goAway(lastId: number, code: number, reason = ''): Buffer {
@@ -58,102 +63,102 @@ describe('what leaves', () => {
   test('calls of one turn leave in one write, each block after the first a byte a field', async () => {
     unary();
     const socket = await greeted();
-    socket.says(answer(1));
+    socket.receive(response(1));
     for (let i = 0; i < 100; i++) unary(`m${i}`);
-    await turn();
+    await nextIteration();
     expect(socket.writes).toBe(1);
-    const sent = await socket.heard();
-    const heads = sent.filter(({ type }) => type === Frame.HEADERS);
-    expect(heads).toHaveLength(100);
-    expect(heads.every(({ payload }) => payload.length === 7)).toBe(true);
-    expect(saidOn(sent, 201)).toEqual({ body: message('m99'), isOver: true });
+    const sent = await socket.readFrames();
+    const headerFrames = sent.filter(({ type }) => type === Frame.HEADERS);
+    expect(headerFrames).toHaveLength(100);
+    expect(headerFrames.every(({ payload }) => payload.length === 7)).toBe(true);
+    expect(streamData(sent, 201)).toEqual({ body: message('m99'), isOver: true });
   });
 
   test('nothing of a call leaves before the server has spoken', async () => {
-    const asked = unary();
-    await turn();
-    const sent = await server.socket.heard();
+    const calls = unary();
+    await nextIteration();
+    const sent = await server.socket.readFrames();
     expect(sent.map(({ type }) => type)).toEqual([Frame.SETTINGS, Frame.WINDOW_UPDATE]);
     server.socket.destroy();
-    await turn();
-    expect(asked.end).toMatch(
+    await nextIteration();
+    expect(calls.end).toMatch(
       /^14 unsent: the server at http:\/\/model closed the connection during the handshake/,
     );
   });
 
   test('a value that changes with each call is never entered in the table', async () => {
-    server.ask(METHOD);
+    server.request(METHOD);
     const socket = await greeted();
     const sizes: number[] = [];
     for (let i = 0; i < 300; i++) {
-      server.ask(
+      server.request(
         METHOD,
         new Map([
           ['traceparent', `trace-${1000 + i}`],
           ['token', 'secret'],
         ]),
       );
-      const [head] = await socket.heard();
-      const fields = socket.fields(head);
+      const [headerFrame] = await socket.readFrames();
+      const fields = socket.fields(headerFrame);
       expect([fields.get('traceparent'), fields.get('token')]).toEqual([
         `trace-${1000 + i}`,
         'secret',
       ]);
       expect(fields.get(':path')).toBe(METHOD);
-      sizes.push(head?.payload.length ?? 0);
+      sizes.push(headerFrame?.payload.length ?? 0);
     }
     expect(new Set(sizes.slice(2)).size).toBe(1);
   });
 
   test('a message waits for the windows of the stream and of the connection', async () => {
-    server.ask(METHOD);
+    server.request(METHOD);
     const socket = await greeted(setting(4, 10));
-    const asked = server.ask(METHOD);
-    expect(asked.call.send(Buffer.alloc(300_000))).toBe(false);
-    asked.call.halfClose();
-    expect(saidOn(await socket.heard(), 3).body).toHaveLength(10);
-    socket.says(frame(Frame.SETTINGS, 0, 0, setting(4, 5)));
-    socket.says(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(5)));
-    expect(saidOn(await socket.heard(), 3).body).toHaveLength(0);
-    socket.says(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(1_000_000)));
-    expect(saidOn(await socket.heard(), 3).body).toHaveLength(65_535 - 10);
-    socket.says(frame(Frame.WINDOW_UPDATE, 0, 0, uint32(1_000_000)));
+    const calls = server.request(METHOD);
+    expect(calls.call.send(Buffer.alloc(300_000))).toBe(false);
+    calls.call.halfClose();
+    expect(streamData(await socket.readFrames(), 3).body).toHaveLength(10);
+    socket.receive(frame(Frame.SETTINGS, 0, 0, setting(4, 5)));
+    socket.receive(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(5)));
+    expect(streamData(await socket.readFrames(), 3).body).toHaveLength(0);
+    socket.receive(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(1_000_000)));
+    expect(streamData(await socket.readFrames(), 3).body).toHaveLength(65_535 - 10);
+    socket.receive(frame(Frame.WINDOW_UPDATE, 0, 0, uint32(1_000_000)));
     let left = 300_005 - 65_535;
     for (let isOver = false; !isOver;) {
-      const said = saidOn(await socket.heard(), 3);
-      left -= said.body.length;
-      isOver = said.isOver;
+      const parsed = streamData(await socket.readFrames(), 3);
+      left -= parsed.body.length;
+      isOver = parsed.isOver;
     }
-    expect([left, asked.drains]).toEqual([0, 1]);
+    expect([left, calls.drains]).toEqual([0, 1]);
   });
 
   test('metadata too long for one frame goes on in CONTINUATION, and no server gets more than it takes', async () => {
     const long = new Map([['long', 'v'.repeat(20_000)]]);
-    server.ask(METHOD, long);
+    server.request(METHOD, long);
     const socket = await greeted();
     unary();
-    const second = server.ask(
+    const second = server.request(
       METHOD,
       new Map([
         ['raw-bin', '\0\xff'],
         ['te', 'no'],
       ]),
     );
-    const raw = (await socket.heard()).find(({ id }) => id === 5);
+    const raw = (await socket.readFrames()).find(({ id }) => id === 5);
     expect(socket.fields(raw).get('raw-bin')).toBe('AP8=');
     expect(socket.fields(raw).get('te')).toBe('trailers');
-    server.ask(METHOD, long);
-    const parts = await socket.heard();
+    server.request(METHOD, long);
+    const parts = await socket.readFrames();
     expect(socket.fields(parts[0]).get('long')).toHaveLength(20_000);
     expect(parts.map(({ type, flags }) => [type, flags])).toEqual([
       [Frame.HEADERS, 0],
       [Frame.CONTINUATION, Flag.END_HEADERS],
     ]);
     expect(second.end).toBeNull();
-    socket.says(frame(Frame.SETTINGS, 0, 0, setting(6, 10_000)));
-    const refused = server.ask(METHOD, long);
-    const odd = server.ask(METHOD, new Map([['a b', 'x']]));
-    await turn();
+    socket.receive(frame(Frame.SETTINGS, 0, 0, setting(6, 10_000)));
+    const refused = server.request(METHOD, long);
+    const odd = server.request(METHOD, new Map([['a b', 'x']]));
+    await nextIteration();
     expect(refused.end).toMatch(
       /^13 unsent: metadata size of 20436 bytes exceeds the server's limit of 10000/,
     );
@@ -165,16 +170,18 @@ describe('what leaves', () => {
 
 describe('streams', () => {
   test('calls above what the server takes at a time wait, in their order', async () => {
-    const asked = ['a', 'b', 'c', 'd'].map((text) => unary(text));
+    const calls = ['a', 'b', 'c', 'd'].map((text) => unary(text));
     const socket = await greeted(setting(3, 0));
-    socket.says(frame(Frame.SETTINGS, 0, 0, setting(3, 2)));
-    expect((await socket.heard()).filter(({ type }) => type === Frame.HEADERS)).toHaveLength(2);
-    asked[2]?.call.cancel();
-    socket.says(answer(1));
-    expect(saidOn(await socket.heard(), 5).body).toEqual(message('d'));
-    socket.says(answer(3), answer(5));
-    await turn();
-    expect(asked.map(({ end }) => end?.slice(0, 9))).toEqual([
+    socket.receive(frame(Frame.SETTINGS, 0, 0, setting(3, 2)));
+    expect((await socket.readFrames()).filter(({ type }) => type === Frame.HEADERS)).toHaveLength(
+      2,
+    );
+    calls[2]?.call.cancel();
+    socket.receive(response(1));
+    expect(streamData(await socket.readFrames(), 5).body).toEqual(message('d'));
+    socket.receive(response(3), response(5));
+    await nextIteration();
+    expect(calls.map(({ end }) => end?.slice(0, 9))).toEqual([
       '0 handler',
       '0 handler',
       '1 handler',
@@ -189,10 +196,10 @@ describe('streams', () => {
     const socket = await greeted();
     const second = await greeted();
     expect(server.sockets).toHaveLength(2);
-    second.says(answer(1));
+    second.receive(response(1));
     expect(next.messages).toEqual([]);
-    socket.says(answer(0x7fff_ffff));
-    await turn();
+    socket.receive(response(0x7fff_ffff));
+    await nextIteration();
     expect([last.end, socket.destroyed]).toEqual(['0 handler: ', true]);
   });
 
@@ -200,11 +207,11 @@ describe('streams', () => {
     const given = unary();
     const socket = await greeted();
     given.call.cancel();
-    const [reset] = await socket.heard();
+    const [reset] = await socket.readFrames();
     expect([reset?.type, reset?.payload]).toEqual([Frame.RST_STREAM, uint32(ErrorCode.CANCEL)]);
     const other = unary();
-    await turn();
-    socket.says(answer(1), answer(3));
+    await nextIteration();
+    socket.receive(response(1), response(3));
     expect([given.end, given.messages]).toEqual(['1 handler: context canceled', []]);
     expect(other.end).toBe('0 handler: ');
   });
@@ -219,59 +226,62 @@ describe('ends', () => {
   ] as const)('a stream reset with %s ends its call alone, as %s', async (name, end) => {
     const [broken, other] = [unary(), unary()];
     const socket = await greeted();
-    socket.says(frame(Frame.RST_STREAM, 0, 1, uint32(ErrorCode[name])), answer(3));
+    socket.receive(frame(Frame.RST_STREAM, 0, 1, uint32(ErrorCode[name])), response(3));
     expect(broken.end).toBe(`${end}: the server at http://model reset the stream: ${name}`);
     expect(other.end).toBe('0 handler: ');
   });
 
   test('of a server that leaves: what it never saw is asked again, and the rest is answered', async () => {
-    const [seen, unseen, stream] = [unary(), unary('again'), server.ask(METHOD)];
+    const [seen, unseen, stream] = [unary(), unary('again'), server.request(METHOD)];
     for (const text of ['1', '2']) stream.call.send(Buffer.from(text));
     const socket = await greeted();
-    socket.says(goAway(1, ErrorCode.NO_ERROR));
+    socket.receive(goAway(1, ErrorCode.NO_ERROR));
     // Of two messages the first is gone.
     expect(stream.end).toBe('14 unsent: the server at http://model is closing the connection');
-    await turn();
+    await nextIteration();
     const second = server.socket;
-    second.says(SETTINGS);
-    expect(saidOn(await second.heard(), 1)).toEqual({ body: message('again'), isOver: true });
-    second.says(answer(1));
-    socket.says(answer(1));
-    await turn();
+    second.receive(SETTINGS);
+    expect(streamData(await second.readFrames(), 1)).toEqual({
+      body: message('again'),
+      isOver: true,
+    });
+    second.receive(response(1));
+    socket.receive(response(1));
+    await nextIteration();
     expect([seen.end, unseen.end]).toEqual(['0 handler: ', '0 handler: ']);
     expect(socket.destroyed).toBe(true);
   });
 
   test('a call that is held up in the middle of its message is asked again, whole', async () => {
-    const asked = unary();
+    const calls = unary();
     const socket = await greeted();
-    socket.says(answer(1));
-    const large = server.ask(METHOD);
+    socket.receive(response(1));
+    const large = server.request(METHOD);
     large.call.send(Buffer.alloc(100_000, 'x'));
     large.call.halfClose();
-    await turn();
-    socket.says(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(100_000)));
-    await turn();
-    socket.says(goAway(1, ErrorCode.NO_ERROR));
-    await turn();
+    await nextIteration();
+    socket.receive(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(100_000)));
+    await nextIteration();
+    socket.receive(goAway(1, ErrorCode.NO_ERROR));
+    await nextIteration();
     const second = server.socket;
-    second.says(SETTINGS, frame(Frame.WINDOW_UPDATE, 0, 0, uint32(100_000)));
-    second.says(frame(Frame.WINDOW_UPDATE, 0, 1, uint32(100_000)));
-    const { body, isOver } = saidOn(await second.heard(), 1);
+    second.receive(SETTINGS, frame(Frame.WINDOW_UPDATE, 0, 0, uint32(100_000)));
+    second.receive(frame(Frame.WINDOW_UPDATE, 0, 1, uint32(100_000)));
+    const { body, isOver } = streamData(await second.readFrames(), 1);
     expect([body.length, isOver]).toEqual([100_005, true]);
-    second.says(answer(1));
-    expect([asked.end, large.end]).toEqual(['0 handler: ', '0 handler: ']);
+    second.receive(response(1));
+    expect([calls.end, large.end]).toEqual(['0 handler: ', '0 handler: ']);
   });
 
   test('a refused stream is asked again, but not for ever', async () => {
-    const asked = unary();
+    const calls = unary();
     const socket = await greeted();
     for (let id = 1; id < 9; id += 2) {
-      expect(asked.end).toBeNull();
-      socket.says(frame(Frame.RST_STREAM, 0, id, uint32(ErrorCode.REFUSED_STREAM)));
-      expect(saidOn(await socket.heard(), id + 2).isOver).toBe(id < 7);
+      expect(calls.end).toBeNull();
+      socket.receive(frame(Frame.RST_STREAM, 0, id, uint32(ErrorCode.REFUSED_STREAM)));
+      expect(streamData(await socket.readFrames(), id + 2).isOver).toBe(id < 7);
     }
-    expect(asked.end).toBe(
+    expect(calls.end).toBe(
       '14 unsent: the server at http://model reset the stream: REFUSED_STREAM',
     );
   });
@@ -281,49 +291,49 @@ describe('ends', () => {
     for (let i = 1; i <= 4; i++) {
       const socket = await greeted(setting(3, 0));
       expect(server.sockets).toHaveLength(i);
-      socket.says(goAway(0, ErrorCode.NO_ERROR));
+      socket.receive(goAway(0, ErrorCode.NO_ERROR));
     }
     expect(waiting.end).toBe('14 unsent: the server at http://model is closing the connection');
     expect(server.sockets).toHaveLength(4);
   });
 
   test('why a server sent us away is told to the calls that end with the connection', async () => {
-    const asked = unary();
+    const calls = unary();
     const socket = await greeted();
-    socket.says(goAway(1, ErrorCode.ENHANCE_YOUR_CALM, 'too_many_pings'));
+    socket.receive(goAway(1, ErrorCode.ENHANCE_YOUR_CALM, 'too_many_pings'));
     socket.destroy();
-    await turn();
-    expect(asked.end).toBe(
+    await nextIteration();
+    expect(calls.end).toBe(
       '14 lost: the server at http://model is closing the connection: too_many_pings',
     );
   });
 
   test('a connection that breaks is not told as one that was never made', async () => {
-    const asked = unary();
+    const calls = unary();
     const socket = await greeted();
     socket.destroy(new Error('read ECONNRESET'));
-    await turn();
-    expect(asked.end).toBe('14 lost: the connection to http://model was lost: read ECONNRESET');
+    await nextIteration();
+    expect(calls.end).toBe('14 lost: the connection to http://model was lost: read ECONNRESET');
   });
 
   test('an end waits behind the messages of a paused call, and comes once', async () => {
-    const asked = unary();
-    asked.call.pauseInput();
+    const calls = unary();
+    calls.call.pauseInput();
     const socket = await greeted();
-    socket.says(answer(1));
+    socket.receive(response(1));
     socket.destroy();
-    await turn();
-    expect([asked.messages, asked.end]).toEqual([[], null]);
-    asked.call.resumeInput();
-    expect([asked.messages, asked.end, asked.ends]).toEqual([['ok'], '0 handler: ', 1]);
+    await nextIteration();
+    expect([calls.messages, calls.end]).toEqual([[], null]);
+    calls.call.resumeInput();
+    expect([calls.messages, calls.end, calls.ends]).toEqual([['ok'], '0 handler: ', 1]);
   });
 
   test('an answer without a status, or cut inside a message, is no success', async () => {
     const [bare, cut] = [unary(), unary()];
     const socket = await greeted();
-    socket.says(headers(1, HEAD), data(1, message('ok'), Flag.END_STREAM));
-    socket.says(headers(3, HEAD), data(3, message('whole').subarray(0, 7)));
-    socket.says(headers(3, [['grpc-status', '0']], END));
+    socket.receive(headers(1, RESPONSE_HEADERS), data(1, message('ok'), Flag.END_STREAM));
+    socket.receive(headers(3, RESPONSE_HEADERS), data(3, message('whole').subarray(0, 7)));
+    socket.receive(headers(3, [['grpc-status', '0']], END));
     expect(bare.end).toBe('13 lost: the server ended the response without a status');
     expect(cut.end).toBe('13 handler: the response ended in the middle of a message');
   });
@@ -331,12 +341,15 @@ describe('ends', () => {
   test('a page of a proxy is told by its status, or by its type', async () => {
     const [busy, page] = [unary(), unary()];
     const socket = await greeted();
-    socket.says(headers(1, [[':status', '502']]), data(1, Buffer.from('<html>'), Flag.END_STREAM));
+    socket.receive(
+      headers(1, [[':status', '502']]),
+      data(1, Buffer.from('<html>'), Flag.END_STREAM),
+    );
     const html = [
       [':status', '200'],
       ['content-type', 'text/html'],
     ] as const;
-    socket.says(headers(3, html), data(3, Buffer.from('<html>'), Flag.END_STREAM));
+    socket.receive(headers(3, html), data(3, Buffer.from('<html>'), Flag.END_STREAM));
     expect(busy.end).toBe('14 handler: unexpected HTTP status code received from server: 502');
     expect(page.end).toBe(
       '2 handler: the response is not gRPC: unexpected content-type "text/html"',
@@ -348,9 +361,12 @@ const WRONG: readonly (readonly [string, Buffer])[] = [
   ['a frame that is too large', frame(Frame.DATA, 0, 1, Buffer.alloc(16_385))],
   ['a push', frame(Frame.PUSH_PROMISE, 4, 1, uint32(2))],
   ['a header block that is none', frame(Frame.HEADERS, END, 1, [0xff, 0xff, 0xff, 0xff, 0xff])],
-  ['an answer nobody asked for', answer(77)],
+  ['an answer nobody asked for', response(77)],
   ['a continuation of nothing', frame(Frame.CONTINUATION, 4, 1)],
-  ['a frame between the parts of a block', Buffer.concat([headers(1, HEAD, 0), SETTINGS])],
+  [
+    'a frame between the parts of a block',
+    Buffer.concat([headers(1, RESPONSE_HEADERS, 0), SETTINGS]),
+  ],
   ['a window beyond all bounds', frame(Frame.WINDOW_UPDATE, 0, 0, uint32(0x7fff_ffff))],
   ['a bad ping', frame(Frame.PING, 0, 0, [1])],
   ['a setting that no frame size is', frame(Frame.SETTINGS, 0, 0, setting(5, 1))],
@@ -359,24 +375,24 @@ const WRONG: readonly (readonly [string, Buffer])[] = [
 test.each(WRONG)(
   '%s ends the connection with a reason, and the next call has a new one',
   async (_name, bytes) => {
-    const asked = unary();
+    const calls = unary();
     const socket = await greeted();
-    socket.says(bytes);
-    expect(asked.end).toMatch(
+    socket.receive(bytes);
+    expect(calls.end).toMatch(
       /^14 lost: HTTP\/2 protocol error from the server at http:\/\/model: \w+$/,
     );
-    expect((await socket.heard()).map(({ type }) => type)).toEqual([Frame.GOAWAY]);
+    expect((await socket.readFrames()).map(({ type }) => type)).toEqual([Frame.GOAWAY]);
     const next = unary();
-    (await greeted()).says(answer(1));
+    (await greeted()).receive(response(1));
     expect(next.end).toBe('0 handler: ');
   },
 );
 
 test('a server of HTTP/1.1 is told from one of HTTP/2', async () => {
-  const asked = unary();
-  await turn();
-  server.socket.says(Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n'));
-  expect(asked.end).toBe(
+  const calls = unary();
+  await nextIteration();
+  server.socket.receive(Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n'));
+  expect(calls.end).toBe(
     '14 unsent: the server at http://model does not support HTTP/2; check the port and the scheme',
   );
 });
@@ -386,15 +402,19 @@ test('a server that sends more than it may loses the call, or the connection', a
   const [greedy, other] = [unary(), unary()];
   greedy.call.pauseInput();
   const socket = await greeted();
-  const piece = data(1, Buffer.alloc(10_000));
-  socket.says(headers(1, HEAD), ...Array.from({ length: 11 }, () => piece), answer(3));
+  const chunk = data(1, Buffer.alloc(10_000));
+  socket.receive(
+    headers(1, RESPONSE_HEADERS),
+    ...Array.from({ length: 11 }, () => chunk),
+    response(3),
+  );
   greedy.call.resumeInput();
   expect(greedy.end).toMatch(/invalid response from .*: FLOW_CONTROL_ERROR$/);
   expect(other.end).toBe('0 handler: ');
 });
 
 /** Everything a server may say that few do. */
-function oddAnswer(): Buffer {
+function unusualResponse(): Buffer {
   const huffman = Buffer.from([0x48, 0x82, 0x64, 0x02]); // :status 302, as in RFC 7541 C.6.1
   const interim = frame(
     Frame.HEADERS,
@@ -405,8 +425,8 @@ function oddAnswer(): Buffer {
       ['link', '</a>'],
     ]),
   );
-  const parts = block([...HEAD, ['x-more', 'y'.repeat(30)]]);
-  const pieces = Array.from(parts, (byte, i) =>
+  const parts = block([...RESPONSE_HEADERS, ['x-more', 'y'.repeat(30)]]);
+  const fragments = Array.from(parts, (byte, i) =>
     frame(i === 0 ? Frame.HEADERS : Frame.CONTINUATION, i === parts.length - 1 ? 4 : 0, 1, [byte]),
   );
   const body = message('a'.repeat(20));
@@ -422,7 +442,7 @@ function oddAnswer(): Buffer {
     frame(0xfa, 0xff, 1, Buffer.from('unknown')),
     interim,
     frame(Frame.PRIORITY, 0, 1, [0, 0, 0, 3, 9]),
-    ...pieces,
+    ...fragments,
     data(1, []),
     data(1, body.subarray(0, 7)),
     frame(Frame.SETTINGS, 0, 0, Buffer.concat([setting(1, 0), setting(99, 7), setting(4, 0)])),
@@ -434,31 +454,31 @@ function oddAnswer(): Buffer {
 }
 
 test('odd but legal answers mean the same wherever they are cut', async () => {
-  const bytes = oddAnswer();
+  const bytes = unusualResponse();
   for (let cut = 0; cut <= bytes.length; cut++) {
     const [odd, moved] = [unary(), unary()];
     const socket = await greeted();
     // The first cut stands for all of them: byte by byte.
-    if (cut === 0) for (const byte of bytes) socket.says(Buffer.from([byte]));
-    else for (const part of [bytes.subarray(0, cut), bytes.subarray(cut)]) socket.says(part);
+    if (cut === 0) for (const byte of bytes) socket.receive(Buffer.from([byte]));
+    else for (const part of [bytes.subarray(0, cut), bytes.subarray(cut)]) socket.receive(part);
     expect([odd.messages, odd.end]).toEqual([['a'.repeat(20)], '9 handler: nö']);
     expect(moved.end).toBe('2 handler: unexpected HTTP status code received from server: 302');
     // The table is gone on both sides: the next request is spelled out.
     unary();
-    const sent = await socket.heard();
-    const head = sent.find(({ type }) => type === Frame.HEADERS);
-    expect(head?.payload.subarray(0, 1)).toEqual(Buffer.from([0x20]));
+    const sent = await socket.readFrames();
+    const headerFrame = sent.find(({ type }) => type === Frame.HEADERS);
+    expect(headerFrame?.payload.subarray(0, 1)).toEqual(Buffer.from([0x20]));
     server.close();
     server = new ModelServer();
   }
 });
 
 test('calls end at their deadline, which the server is told', async () => {
-  const late = server.ask(METHOD, new Map(), 30);
+  const late = server.request(METHOD, new Map(), 30);
   const socket = await greeted();
-  server.ask(METHOD, new Map(), 200_000_000);
-  const [head] = await socket.heard();
-  expect(socket.fields(head).get('grpc-timeout')).toBe('200000S');
-  while (late.end === null) await turn();
+  server.request(METHOD, new Map(), 200_000_000);
+  const [headerFrame] = await socket.readFrames();
+  expect(socket.fields(headerFrame).get('grpc-timeout')).toBe('200000S');
+  while (late.end === null) await nextIteration();
   expect(late.end).toBe(`${Status.DEADLINE_EXCEEDED} lost: context deadline exceeded`);
 });

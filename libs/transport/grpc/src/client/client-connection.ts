@@ -18,18 +18,18 @@ import { FrameParser } from '../http2/frame-parser.js';
 import { ERROR_NAMES, ErrorCode, Flag, PREFACE, Setting, WINDOW_DEFAULT } from '../http2/frames.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 import type { PeerSettings } from '../http2/settings.js';
-import { AT_SOCKET_MAX } from '../http2/write-queue.js';
+import { SOCKET_BUFFER_BYTES_MAX } from '../http2/write-queue.js';
 import { HEADER_LIST_BYTES_MAX } from './response-header-reader.js';
-import type { DialledCall } from './client-call.js';
+import type { Http2ClientCall } from './client-call.js';
 import {
-  type DialledStreamOptions,
-  type DialledStreamOwner,
-  DialledStreams,
+  type ClientStreamOptions,
+  type ClientStreamOwner,
+  ClientStreams,
 } from './client-streams.js';
-import { ServerFrames, type ServerFrameEvents } from './response-frame-reader.js';
-import { type Pinger, SignsOfLife } from './keepalive.js';
+import { ResponseFrameReader, type ClientConnectionEvents } from './response-frame-reader.js';
+import { type Pinger, ClientKeepalive } from './keepalive.js';
 
-export interface DialledOptions extends DialledStreamOptions {
+export interface ClientConnectionOptions extends ClientStreamOptions {
   readonly connectTimeoutMs: number;
   readonly pingIntervalMs: number;
 }
@@ -38,43 +38,43 @@ export interface DialledOptions extends DialledStreamOptions {
 export interface ConnectionOwner {
   readonly deadlines: DeadlineWheel;
   /** Have `connection.flush` run at the end of this turn. */
-  markDirty(connection: DialledConnection): void;
+  markDirty(connection: Http2ClientConnection): void;
   /** It takes no more calls. */
-  left(connection: DialledConnection): void;
+  left(connection: Http2ClientConnection): void;
   /** The server has certainly not begun this call: it begins again, or ends `unsent`. */
-  notBegun(call: DialledCall, why: string): void;
-  closed(connection: DialledConnection): void;
+  retryUnprocessed(call: Http2ClientCall, reason: string): void;
+  closed(connection: Http2ClientConnection): void;
 }
 
 /** Frames that a server may make us write while it does not read. */
-const ANSWERS_MAX = 10_000;
+const PENDING_CONTROL_FRAMES_MAX = 10_000;
 const PING = new Uint8Array(8);
 /** What OpenSSL makes of a server that answers a TLS greeting in plain HTTP. */
-const PLAIN_ANSWER = /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
+const PLAINTEXT_RESPONSE = /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
 
-export class DialledConnection implements DialledStreamOwner, ServerFrameEvents, Pinger {
+export class Http2ClientConnection implements ClientStreamOwner, ClientConnectionEvents, Pinger {
   readonly deadlines: DeadlineWheel;
   readonly control = new ControlQueue();
-  readonly streams: DialledStreams;
+  readonly streams: ClientStreams;
   readonly #socket: Duplex;
-  readonly #options: DialledOptions;
+  readonly #options: ClientConnectionOptions;
   readonly #owner: ConnectionOwner;
   readonly #parser: FrameParser;
-  readonly #life: SignsOfLife;
+  readonly #keepalive: ClientKeepalive;
   readonly #connectTimer: NodeJS.Timeout;
   #state: 'dialling' | 'greeting' | 'open' | 'leaving' | 'closed' = 'dialling';
   #isDirty = false;
   /** Why the server will end the connection, if it said so. */
-  #farewell = '';
+  #goAwayText = '';
 
-  constructor(socket: Duplex, options: DialledOptions, owner: ConnectionOwner) {
+  constructor(socket: Duplex, options: ClientConnectionOptions, owner: ConnectionOwner) {
     this.#socket = socket;
     this.#options = options;
     this.#owner = owner;
     this.deadlines = owner.deadlines;
-    this.streams = new DialledStreams(options, this);
-    this.#parser = new FrameParser(new ServerFrames(this, this.streams), false);
-    this.#life = new SignsOfLife(this, options.pingIntervalMs);
+    this.streams = new ClientStreams(options, this);
+    this.#parser = new FrameParser(new ResponseFrameReader(this, this.streams), false);
+    this.#keepalive = new ClientKeepalive(this, options.pingIntervalMs);
     this.#connectTimer = setTimeout(() => {
       const isThere = this.#state === 'greeting';
       const text = isThere
@@ -82,15 +82,15 @@ export class DialledConnection implements DialledStreamOwner, ServerFrameEvents,
         : 'connection timed out';
       this.close(`dial ${options.url}: ${text}`);
     }, timerMs(options.connectTimeoutMs));
-    socket.once(options.isSecure ? 'secureConnect' : 'connect', () => this.#greet());
+    socket.once(options.isSecure ? 'secureConnect' : 'connect', () => this.#sendPreface());
     socket.on('data', (chunk: Buffer) => {
-      this.#life.answered();
+      this.#keepalive.onReceived();
       this.#parser.push(chunk);
     });
     // In a later turn, so that one large request leaves the others theirs.
     socket.on('drain', () => setImmediate(() => this.markDirty()));
     socket.on('end', () => this.close(this.#lostText()));
-    socket.on('error', (error) => this.close(this.#faultText(error)));
+    socket.on('error', (error) => this.close(this.#errorText(error)));
     socket.on('close', () => this.close(this.#lostText()));
   }
 
@@ -104,16 +104,16 @@ export class DialledConnection implements DialledStreamOwner, ServerFrameEvents,
 
   #lostText(): string {
     const { url } = this.#options;
-    if (this.#farewell !== '') return this.#farewell;
+    if (this.#goAwayText !== '') return this.#goAwayText;
     if (this.#state !== 'greeting') return `the connection to ${url} was lost`;
     const advice =
       "check the port, the scheme and the client certificate, and see the server's log";
     return `the server at ${url} closed the connection during the handshake; ${advice}`;
   }
 
-  #faultText(error: Error & { code?: string; reason?: string; errors?: readonly Error[] }): string {
+  #errorText(error: Error & { code?: string; reason?: string; errors?: readonly Error[] }): string {
     const { url } = this.#options;
-    if (PLAIN_ANSWER.test(error.code ?? '')) {
+    if (PLAINTEXT_RESPONSE.test(error.code ?? '')) {
       return `dial ${url}: the server does not use TLS; try http://`;
     }
     // With TLS 1.3 a server refuses us once the handshake is over.
@@ -126,49 +126,49 @@ export class DialledConnection implements DialledStreamOwner, ServerFrameEvents,
   }
 
   /** Nothing new from here on: it is time for another connection. */
-  leave(why: string): void {
+  leave(reason: string): void {
     if (this.#state === 'leaving' || this.#state === 'closed') return;
     this.#state = 'leaving';
     const waiting = this.streams.takeWaiting();
     this.#owner.left(this);
-    for (const call of waiting) this.#owner.notBegun(call, why);
+    for (const call of waiting) this.#owner.retryUnprocessed(call, reason);
     this.markDirty();
   }
 
   // ------------------------------------------------------------------ what the server meant
 
-  settingsCame(settings: PeerSettings): void {
+  onSettings(settings: PeerSettings): void {
     this.streams.applySettings(settings);
     this.control.settingsAck();
     this.controlFrameQueued();
     if (this.#state === 'greeting') {
       this.#state = 'open';
       clearTimeout(this.#connectTimer);
-      this.#life.start();
+      this.#keepalive.start();
     }
     this.streams.beginWaiting();
   }
 
-  pingCame(bytes: Buffer, at: number): void {
+  onPing(bytes: Buffer, at: number): void {
     this.control.ping(Flag.ACK, bytes, at);
     this.controlFrameQueued();
   }
 
-  goAwayCame(lastId: number, code: number, reason: string): void {
+  onGoAway(lastId: number, code: number, reason: string): void {
     const why = reason || (code === ErrorCode.NO_ERROR ? '' : (ERROR_NAMES.get(code) ?? `${code}`));
     const text = `the server at ${this.#options.url} is closing the connection${why === '' ? '' : `: ${why}`}`;
-    if (code !== ErrorCode.NO_ERROR) this.#farewell = text;
+    if (code !== ErrorCode.NO_ERROR) this.#goAwayText = text;
     this.leave(text);
     this.streams.retryAbove(lastId, text);
   }
 
-  notBegun(call: DialledCall, why: string): void {
-    this.#owner.notBegun(call, why);
+  retryUnprocessed(call: Http2ClientCall, reason: string): void {
+    this.#owner.retryUnprocessed(call, reason);
   }
 
   // ------------------------------------------------------------------ writing
 
-  #greet(): void {
+  #sendPreface(): void {
     if (this.#state !== 'dialling') return;
     this.#state = 'greeting';
     const hello = new ControlQueue();
@@ -193,7 +193,7 @@ export class DialledConnection implements DialledStreamOwner, ServerFrameEvents,
   /** A control frame waits that the server made us write. */
   controlFrameQueued(): void {
     this.markDirty();
-    if (this.control.frames > ANSWERS_MAX)
+    if (this.control.frames > PENDING_CONTROL_FRAMES_MAX)
       this.close(`the server at ${this.#options.url} is not reading from the connection`);
   }
 
@@ -202,7 +202,8 @@ export class DialledConnection implements DialledStreamOwner, ServerFrameEvents,
     this.#isDirty = false;
     const socket = this.#socket;
     const isDone = this.#state === 'leaving' && this.streams.size === 0;
-    if (this.#state === 'closed' || (socket.writableLength >= AT_SOCKET_MAX && !isDone)) return;
+    if (this.#state === 'closed' || (socket.writableLength >= SOCKET_BUFFER_BYTES_MAX && !isDone))
+      return;
     out.begin(socket);
     this.control.writeTo(out);
     this.streams.write(out);
@@ -217,7 +218,7 @@ export class DialledConnection implements DialledStreamOwner, ServerFrameEvents,
     this.markDirty();
   }
 
-  silent(): void {
+  onPingTimeout(): void {
     this.close(`the server at ${this.#options.url} is not responding`);
   }
 
@@ -241,13 +242,13 @@ export class DialledConnection implements DialledStreamOwner, ServerFrameEvents,
     const calls = this.streams.takeAll();
     this.#state = 'closed';
     clearTimeout(this.#connectTimer);
-    this.#life.stop();
+    this.#keepalive.stop();
     this.#parser.stop();
     this.#socket.destroy();
     this.#owner.left(this);
     this.#owner.closed(this);
     for (const call of calls) {
-      call.lost(Status.UNAVAILABLE, text, call.isHeadSent ? 'lost' : 'unsent');
+      call.lost(Status.UNAVAILABLE, text, call.areHeadersSent ? 'lost' : 'unsent');
     }
   }
 }

@@ -12,23 +12,23 @@ import {
   Flag,
   Frame,
   FRAME_BYTES_MAX,
-  HEAD_BYTES,
+  FRAME_HEADER_BYTES,
   STREAM_ID_MAX,
   WINDOW_DEFAULT,
   WINDOW_MAX,
-  writeHead,
+  writeFrameHeader,
 } from '../http2/frames.js';
 import { InboundWindow } from '../http2/inbound-window.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 import type { PeerSettings } from '../http2/settings.js';
-import { WriteLine } from '../http2/write-queue.js';
-import type { AnswerOutcome } from './response-header-reader.js';
-import type { DialHost, DialledCall } from './client-call.js';
+import { WriteQueue } from '../http2/write-queue.js';
+import type { ResponseHeaderOutcome } from './response-header-reader.js';
+import type { ClientCallHost, Http2ClientCall } from './client-call.js';
 import { RequestEncoder } from './request-encoder.js';
-import type { ServerStreamEvents } from './response-frame-reader.js';
-import { type AnswerEnd, statusOfReset } from './response-status.js';
+import type { ResponseStreamEvents } from './response-frame-reader.js';
+import { type ResponseStatus, statusOfReset } from './response-status.js';
 
-export interface DialledStreamOptions {
+export interface ClientStreamOptions {
   /** The server's name in error messages. */
   readonly url: string;
   readonly authority: string;
@@ -40,7 +40,7 @@ export interface DialledStreamOptions {
 }
 
 /** The connection that owns the calls. */
-export interface DialledStreamOwner {
+export interface ClientStreamOwner {
   readonly deadlines: DeadlineWheel;
   readonly control: ControlQueue;
   /** New streams may be started. */
@@ -50,9 +50,9 @@ export interface DialledStreamOwner {
   /** A control frame was queued in response to the server. */
   controlFrameQueued(): void;
   /** Stops accepting calls. The connection closes after its last one. */
-  leave(why: string): void;
+  leave(reason: string): void;
   /** The server has certainly not processed this call, so it can be retried. */
-  notBegun(call: DialledCall, why: string): void;
+  retryUnprocessed(call: Http2ClientCall, reason: string): void;
   /** Closes the connection with a connection error. */
   fail(code: ErrorCode, reason: string): void;
 }
@@ -62,26 +62,26 @@ const WAITING_MAX = 1_000_000;
 /** The connection's receive window is this many stream windows. */
 const STREAMS_IN_WINDOW = 4;
 
-export class DialledStreams implements DialHost, ServerStreamEvents {
+export class ClientStreams implements ClientCallHost, ResponseStreamEvents {
   readonly deadlines: DeadlineWheel;
   readonly messageBytesMax: number;
   readonly windowBytes: number;
   readonly connectionWindowBytes: number;
   outWindow = WINDOW_DEFAULT;
   readonly #url: string;
-  readonly #owner: DialledStreamOwner;
+  readonly #owner: ClientStreamOwner;
   readonly #control: ControlQueue;
-  readonly #calls = new Map<number, DialledCall>();
+  readonly #calls = new Map<number, Http2ClientCall>();
   /** The calls that have no stream yet, in order. */
-  readonly #waiting = new Set<DialledCall>();
+  readonly #waiting = new Set<Http2ClientCall>();
   readonly #encoder: RequestEncoder;
-  readonly #line = new WriteLine();
+  readonly #writeQueue = new WriteQueue();
   readonly #inbound: InboundWindow;
   #nextId: number;
   #streamsMax = Number.POSITIVE_INFINITY;
   #initialWindow = WINDOW_DEFAULT;
 
-  constructor(options: DialledStreamOptions, owner: DialledStreamOwner) {
+  constructor(options: ClientStreamOptions, owner: ClientStreamOwner) {
     this.#url = options.url;
     this.#owner = owner;
     this.#control = owner.control;
@@ -108,32 +108,34 @@ export class DialledStreams implements DialHost, ServerStreamEvents {
   }
 
   write(out: OutBuffer): void {
-    this.#line.write(out);
+    this.#writeQueue.write(out);
   }
 
   /** Removes and returns the calls that have no stream yet. */
-  takeWaiting(): DialledCall[] {
+  takeWaiting(): Http2ClientCall[] {
     const waiting = [...this.#waiting];
     this.#waiting.clear();
     return waiting;
   }
 
   /** Removes and returns all calls. */
-  takeAll(): DialledCall[] {
+  takeAll(): Http2ClientCall[] {
     const calls = [...this.#calls.values(), ...this.takeWaiting()];
-    this.#line.clear();
+    this.#writeQueue.clear();
     this.#calls.clear();
     return calls;
   }
 
   /** Hands back the calls that a GOAWAY with this last stream ID leaves unprocessed. */
-  retryAbove(lastId: number, why: string): void {
-    const unseen = [...this.#calls.values()].filter((call) => call.id > lastId || !call.isHeadSent);
+  retryAbove(lastId: number, reason: string): void {
+    const unseen = [...this.#calls.values()].filter(
+      (call) => call.id > lastId || !call.areHeadersSent,
+    );
     for (const call of unseen) this.#calls.delete(call.id);
-    this.#notBegun(unseen, why);
+    this.#retryUnprocessed(unseen, reason);
   }
 
-  open(call: DialledCall): void {
+  open(call: Http2ClientCall): void {
     if (this.#owner.isOpen && this.#calls.size < this.#streamsMax && this.#waiting.size === 0) {
       this.#begin(call);
     } else if (this.#waiting.size < WAITING_MAX) this.#waiting.add(call);
@@ -143,12 +145,12 @@ export class DialledStreams implements DialHost, ServerStreamEvents {
     }
   }
 
-  #begin(call: DialledCall): void {
+  #begin(call: Http2ClientCall): void {
     call.id = this.#nextId;
     call.outWindow = this.#initialWindow;
     this.#nextId += 2;
     this.#calls.set(call.id, call);
-    this.wantsToWrite(call);
+    this.scheduleWrite(call);
     if (this.#nextId > STREAM_ID_MAX) this.#owner.leave('stream IDs are exhausted');
   }
 
@@ -160,32 +162,32 @@ export class DialledStreams implements DialHost, ServerStreamEvents {
     }
   }
 
-  callEnded(call: DialledCall): void {
+  callEnded(call: Http2ClientCall): void {
     if (call.id === 0) {
       this.#waiting.delete(call);
       return;
     }
     if (!this.#calls.delete(call.id)) return;
     // Of a call that never left its server knows nothing; its number stays unused.
-    if (call.isHeadSent) this.#control.reset(call.id, ErrorCode.CANCEL);
+    if (call.areHeadersSent) this.#control.reset(call.id, ErrorCode.CANCEL);
     this.#owner.markDirty();
     if (this.#waiting.size > 0) this.beginWaiting();
   }
 
   /** The server is done with the stream. */
-  #forget(call: DialledCall): void {
+  #forget(call: Http2ClientCall): void {
     this.#calls.delete(call.id);
     if (this.#waiting.size > 0) this.beginWaiting();
     if (!this.#owner.isOpen && this.#calls.size === 0) this.#owner.markDirty();
   }
 
-  wantsToWrite(call: DialledCall): void {
+  scheduleWrite(call: Http2ClientCall): void {
     if (call.id === 0) return;
-    this.#line.add(call);
+    this.#writeQueue.add(call);
     this.#owner.markDirty();
   }
 
-  giveCredit(call: DialledCall, bytes: number): void {
+  sendWindowUpdate(call: Http2ClientCall, bytes: number): void {
     this.#control.windowUpdate(call.id, bytes);
     this.#owner.markDirty();
   }
@@ -196,18 +198,18 @@ export class DialledStreams implements DialHost, ServerStreamEvents {
     if (change !== 0) for (const call of this.#calls.values()) this.#widen(call, change);
   }
 
-  #widen(call: DialledCall, change: number): void {
+  #widen(call: Http2ClientCall, change: number): void {
     call.outWindow += change;
     if (call.outWindow > WINDOW_MAX)
       this.#owner.fail(ErrorCode.FLOW_CONTROL_ERROR, 'window_overflow');
-    else if (change > 0 && call.queuedBytes > 0) this.wantsToWrite(call);
+    else if (change > 0 && call.queuedBytes > 0) this.scheduleWrite(call);
   }
 
-  windowUpdateCame(id: number, increment: number): void {
+  onWindowUpdate(id: number, increment: number): void {
     if (id !== 0) {
       const call = this.#calls.get(id);
       if (call === undefined) this.#isKnown(id, 'window_update_on_idle_stream');
-      else if (increment === 0) this.#break(call, ErrorCode.PROTOCOL_ERROR);
+      else if (increment === 0) this.#resetStream(call, ErrorCode.PROTOCOL_ERROR);
       else this.#widen(call, increment);
       return;
     }
@@ -216,11 +218,11 @@ export class DialledStreams implements DialHost, ServerStreamEvents {
     else if (this.outWindow > WINDOW_MAX) {
       this.#owner.fail(ErrorCode.FLOW_CONTROL_ERROR, 'window_overflow');
     }
-    this.#line.unblock();
-    if (this.#line.hasReady) this.#owner.markDirty();
+    this.#writeQueue.unblock();
+    if (this.#writeQueue.hasReady) this.#owner.markDirty();
   }
 
-  resetCame(id: number, code: number): void {
+  onReset(id: number, code: number): void {
     const call = this.#calls.get(id);
     if (call === undefined) {
       this.#isKnown(id, 'reset_of_idle_stream');
@@ -229,29 +231,29 @@ export class DialledStreams implements DialHost, ServerStreamEvents {
     this.#forget(call);
     const name = ERROR_NAMES.get(code) ?? String(code);
     const text = `the server at ${this.#url} reset the stream: ${name}`;
-    if (code === ErrorCode.REFUSED_STREAM) this.#notBegun([call], text);
+    if (code === ErrorCode.REFUSED_STREAM) this.#retryUnprocessed([call], text);
     else call.lost(statusOfReset(code), text, 'lost');
   }
 
-  #notBegun(calls: readonly DialledCall[], why: string): void {
-    this.#line.leave(new Set(calls));
-    for (const call of calls) this.#owner.notBegun(call, why);
+  #retryUnprocessed(calls: readonly Http2ClientCall[], reason: string): void {
+    this.#writeQueue.remove(new Set(calls));
+    for (const call of calls) this.#owner.retryUnprocessed(call, reason);
   }
 
   /** The head or the trailers of an answer. */
-  headCame(id: number, isEnd: boolean, outcome: AnswerOutcome): void {
+  onHeaders(id: number, isEnd: boolean, outcome: ResponseHeaderOutcome): void {
     const call = this.#calls.get(id);
     if (call === undefined) this.#isKnown(id, 'headers_on_idle_stream');
     else if (outcome.type !== 'fields') {
-      this.#break(call, ErrorCode.PROTOCOL_ERROR, `invalid headers (${outcome.type})`);
+      this.#resetStream(call, ErrorCode.PROTOCOL_ERROR, `invalid headers (${outcome.type})`);
     } else if (isEnd) this.#finish(call, outcome.end);
-    else if (!outcome.isInterim) call.headCame(outcome.end);
+    else if (!outcome.isInterim) call.onHeaders(outcome.end);
   }
 
   /** `end` is what the trailers told. */
-  #finish(call: DialledCall, end: AnswerEnd | null): void {
+  #finish(call: Http2ClientCall, end: ResponseStatus | null): void {
     // Whatever we still had to say, nobody listens.
-    if (!call.isOutputOver) {
+    if (!call.isOutputEnded) {
       this.#control.reset(call.id, ErrorCode.NO_ERROR);
       this.#owner.markDirty();
     }
@@ -259,7 +261,7 @@ export class DialledStreams implements DialHost, ServerStreamEvents {
     call.inputEnded(end);
   }
 
-  dataCame(id: number, length: number): void {
+  onDataFrame(id: number, length: number): void {
     if (!this.#inbound.take(length)) {
       this.#owner.fail(ErrorCode.FLOW_CONTROL_ERROR, 'connection_window_exceeded');
       return;
@@ -271,10 +273,10 @@ export class DialledStreams implements DialHost, ServerStreamEvents {
     }
     const call = this.#calls.get(id);
     if (call === undefined) this.#isKnown(id, 'data_on_idle_stream');
-    else if (!call.countInput(length)) this.#break(call, ErrorCode.FLOW_CONTROL_ERROR);
+    else if (!call.countInput(length)) this.#resetStream(call, ErrorCode.FLOW_CONTROL_ERROR);
   }
 
-  bytesCame(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void {
+  onDataChunk(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void {
     const call = this.#calls.get(id);
     if (call === undefined) return;
     call.input(bytes, lo, hi);
@@ -287,7 +289,7 @@ export class DialledStreams implements DialHost, ServerStreamEvents {
   }
 
   /** A stream error: the server broke a rule that concerns this call alone. */
-  #break(call: DialledCall, code: ErrorCode, what = ERROR_NAMES.get(code)): void {
+  #resetStream(call: Http2ClientCall, code: ErrorCode, what = ERROR_NAMES.get(code)): void {
     this.#calls.delete(call.id);
     this.#control.reset(call.id, code);
     this.#owner.controlFrameQueued();
@@ -296,20 +298,20 @@ export class DialledStreams implements DialHost, ServerStreamEvents {
     this.beginWaiting();
   }
 
-  writeHead(call: DialledCall, out: OutBuffer): boolean {
+  writeHeaders(call: Http2ClientCall, out: OutBuffer): boolean {
     const encoder = this.#encoder;
-    const fault = encoder.encode(call);
-    if (fault !== null) {
-      call.fail(Status.INTERNAL, fault, 'unsent');
+    const error = encoder.encode(call);
+    if (error !== null) {
+      call.fail(Status.INTERNAL, error, 'unsent');
       return false;
     }
-    call.isHeadSent = true;
+    call.areHeadersSent = true;
     let type: number = Frame.HEADERS;
     for (let from = 0; from < encoder.length; from += FRAME_BYTES_MAX) {
       const length = Math.min(encoder.length - from, FRAME_BYTES_MAX);
       const flags = from + length === encoder.length ? Flag.END_HEADERS : 0;
-      out.reserve(HEAD_BYTES + length);
-      const at = writeHead(out.bytes, out.at, length, type, flags, call.id);
+      out.reserve(FRAME_HEADER_BYTES + length);
+      const at = writeFrameHeader(out.bytes, out.at, length, type, flags, call.id);
       out.bytes.set(encoder.bytes.subarray(from, from + length), at);
       out.at = at + length;
       type = Frame.CONTINUATION;

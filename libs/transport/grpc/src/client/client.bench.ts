@@ -12,20 +12,20 @@ import { Duplex } from 'node:stream';
 import { EMPTY_METADATA } from '@conclave/base';
 
 import { data, frame, message, SETTINGS } from '../testing/wire.js';
-import { Dialler } from './connection-pool.js';
-import { UnaryAnswer } from './unary-promise.js';
+import { ClientConnectionPool } from './connection-pool.js';
+import { UnaryPromise } from './unary-promise.js';
 
 const OPS = Number(process.env['OPS'] ?? 200_000);
 const ROUNDS = Number(process.env['ROUNDS'] ?? 5);
 const DEPTH = Number(process.env['DEPTH'] ?? 100);
 const BODY = message(Buffer.alloc(30, 0x61));
 const REQUEST = Buffer.alloc(270, 0x61);
-const HEAD = Buffer.from([0x88]);
+const HEADER_BLOCK = Buffer.from([0x88]);
 /** `grpc-status: 0`, spelled out. */
 const TRAILERS = Buffer.from('\0\x0bgrpc-status\x010', 'latin1');
 
 /** Takes everything; calls are numbered as HTTP/2 does it, so it knows what was asked. */
-class Answerer extends Duplex {
+class FakeServer extends Duplex {
   #id = 1;
   override _read(): void {}
   override _write(_chunk: Buffer, _encoding: string, done: () => void): void {
@@ -38,7 +38,7 @@ class Answerer extends Duplex {
     const parts: Buffer[] = [];
     for (let i = 0; i < calls; i++, this.#id += 2) {
       parts.push(
-        frame(1, 4, this.#id, HEAD),
+        frame(1, 4, this.#id, HEADER_BLOCK),
         data(this.#id, BODY),
         frame(1, 5, this.#id, TRAILERS),
       );
@@ -60,7 +60,7 @@ async function main(): Promise<void> {
 }
 
 async function run(timeoutMs: number | null): Promise<number> {
-  const socket = new Answerer();
+  const socket = new FakeServer();
   const options = {
     url: 'http://bench',
     authority: 'bench',
@@ -71,17 +71,17 @@ async function run(timeoutMs: number | null): Promise<number> {
     windowBytes: 1 << 20,
     firstStreamId: 1,
   };
-  const dialler = new Dialler(options, () => socket);
-  const ask = (): Promise<Uint8Array> =>
+  const pool = new ClientConnectionPool(options, () => socket);
+  const request = (): Promise<Uint8Array> =>
     new Promise((resolve, reject) => {
-      const answer = new UnaryAnswer(resolve, reject);
-      const call = dialler.open('/etcdserverpb.KV/Put', EMPTY_METADATA, timeoutMs, answer);
+      const promise = new UnaryPromise(resolve, reject);
+      const call = pool.open('/etcdserverpb.KV/Put', EMPTY_METADATA, timeoutMs, promise);
       call.send(REQUEST);
       call.halfClose();
     });
   const chunks = Array.from({ length: OPS / DEPTH }, () => socket.prepare(DEPTH));
   const client = async (): Promise<void> => {
-    for (let left = OPS / DEPTH; left > 0; left--) await ask();
+    for (let left = OPS / DEPTH; left > 0; left--) await request();
   };
   const clients = Promise.all(Array.from({ length: DEPTH }, client));
   socket.emit('connect');
@@ -93,7 +93,7 @@ async function run(timeoutMs: number | null): Promise<number> {
   }
   await clients;
   const { user, system } = process.cpuUsage(start);
-  dialler.close('done');
+  pool.close('done');
   return ((user + system) * 1000) / OPS;
 }
 

@@ -9,24 +9,24 @@ import { type ClientCallEvents, type Metadata, Status } from '@conclave/base';
 
 import { DeadlineWheel } from '../deadlines.js';
 import { OutBuffer } from '../http2/out-buffer.js';
-import { DialledCall } from './client-call.js';
+import { Http2ClientCall } from './client-call.js';
 import {
   type ConnectionOwner,
-  DialledConnection,
-  type DialledOptions,
+  Http2ClientConnection,
+  type ClientConnectionOptions,
 } from './client-connection.js';
 
-export class Dialler implements ConnectionOwner {
+export class ClientConnectionPool implements ConnectionOwner {
   readonly deadlines = new DeadlineWheel();
-  readonly #options: DialledOptions;
+  readonly #options: ClientConnectionOptions;
   readonly #dialSocket: () => Duplex;
-  readonly #connections = new Set<DialledConnection>();
-  #current: DialledConnection | null = null;
+  readonly #connections = new Set<Http2ClientConnection>();
+  #current: Http2ClientConnection | null = null;
   #out: OutBuffer | null = null;
-  #dirty: DialledConnection[] = [];
+  #dirty: Http2ClientConnection[] = [];
   readonly #flush = (): void => this.#flushConnections();
 
-  constructor(options: DialledOptions, dialSocket: () => Duplex) {
+  constructor(options: ClientConnectionOptions, dialSocket: () => Duplex) {
     this.#options = options;
     this.#dialSocket = dialSocket;
   }
@@ -36,40 +36,40 @@ export class Dialler implements ConnectionOwner {
     metadata: Metadata,
     timeoutMs: number | null,
     events: ClientCallEvents,
-  ): DialledCall {
+  ): Http2ClientCall {
     const connection = this.#connected();
-    const call = new DialledCall(method, metadata, timeoutMs, events, connection.streams);
+    const call = new Http2ClientCall(method, metadata, timeoutMs, events, connection.streams);
     connection.streams.open(call);
     return call;
   }
 
-  #connected(): DialledConnection {
+  #connected(): Http2ClientConnection {
     if (this.#current !== null) return this.#current;
-    const connection = new DialledConnection(this.#dialSocket(), this.#options, this);
+    const connection = new Http2ClientConnection(this.#dialSocket(), this.#options, this);
     this.#connections.add(connection);
     this.#current = connection;
     return connection;
   }
 
-  left(connection: DialledConnection): void {
+  left(connection: Http2ClientConnection): void {
     if (this.#current === connection) this.#current = null;
   }
 
-  notBegun(call: DialledCall, why: string): void {
-    if (!call.mayBeginAgain) {
-      call.lost(Status.UNAVAILABLE, why, 'unsent');
+  retryUnprocessed(call: Http2ClientCall, reason: string): void {
+    if (!call.canRetry) {
+      call.lost(Status.UNAVAILABLE, reason, 'unsent');
       return;
     }
     const next = this.#connected();
-    call.beginAgain(next.streams);
+    call.resetForRetry(next.streams);
     next.streams.open(call);
   }
 
-  closed(connection: DialledConnection): void {
+  closed(connection: Http2ClientConnection): void {
     this.#connections.delete(connection);
   }
 
-  markDirty(connection: DialledConnection): void {
+  markDirty(connection: Http2ClientConnection): void {
     this.#dirty.push(connection);
     if (this.#dirty.length === 1) process.nextTick(this.#flush);
   }

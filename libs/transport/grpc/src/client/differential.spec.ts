@@ -10,9 +10,9 @@ import { type MethodDefinition, Server, ServerCredentials } from '@grpc/grpc-js'
 import { Status } from '@conclave/base';
 
 import { Flag, Frame } from '../http2/frames.js';
-import { type Chance, mutate, seeded } from '../testing/fuzz.js';
+import { type FuzzRandom, mutate, seeded } from '../testing/fuzz.js';
 import { startRig } from '../testing/echo.js';
-import { type AskedCall, ModelServer, turn } from '../testing/model-server.js';
+import { type RecordedCall, ModelServer, nextIteration } from '../testing/model-server.js';
 import {
   data,
   type Fields,
@@ -68,16 +68,16 @@ async function grpcJs(): Promise<EchoServer> {
  * With settings as few servers have them, that change while calls are under way. The number of streams does
  * not: of those on the way when it falls, a server refuses some.
  */
-async function nodeHttp2(chance: Chance): Promise<EchoServer> {
-  const maxConcurrentStreams = 1 + chance.below(20);
+async function nodeHttp2(random: FuzzRandom): Promise<EchoServer> {
+  const maxConcurrentStreams = 1 + random.below(20);
   const settings = (): http2.Settings => ({
     maxConcurrentStreams,
-    headerTableSize: [0, 64, 4096][chance.below(3)] as number,
-    initialWindowSize: [100, 1000, 65_535, 1 << 20][chance.below(4)] as number,
+    headerTableSize: [0, 64, 4096][random.below(3)] as number,
+    initialWindowSize: [100, 1000, 65_535, 1 << 20][random.below(4)] as number,
   });
   const server = http2.createServer({ settings: settings() });
   server.on('stream', (stream) => {
-    if (chance.below(5) === 0) stream.session?.settings(settings());
+    if (random.below(5) === 0) stream.session?.settings(settings());
     stream.on('error', () => undefined);
     stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
     const fields = { ':status': 200, 'content-type': 'application/grpc' };
@@ -89,13 +89,13 @@ async function nodeHttp2(chance: Chance): Promise<EchoServer> {
   return { port: (server.address() as AddressInfo).port, close };
 }
 
-async function course(channel: GrpcChannel, chance: Chance): Promise<void> {
-  const metadata = new Map(chance.below(3) === 0 ? [[`x-${chance.below(9)}`, 'v'.repeat(40)]] : []);
-  const timeoutMs = chance.below(2) === 0 ? { timeoutMs: 50_000 + chance.below(3) } : {};
+async function runRandomCall(channel: GrpcChannel, random: FuzzRandom): Promise<void> {
+  const metadata = new Map(random.below(3) === 0 ? [[`x-${random.below(9)}`, 'v'.repeat(40)]] : []);
+  const timeoutMs = random.below(2) === 0 ? { timeoutMs: 50_000 + random.below(3) } : {};
   const stream = channel.stream('/test.Echo/Bidi', { metadata, ...timeoutMs });
-  const large = chance.below(15) === 0 ? 400_000 : 300;
-  const sent = Array.from({ length: chance.below(6) }, () => chance.bytes(chance.below(large)));
-  if (chance.below(8) === 0) {
+  const large = random.below(15) === 0 ? 400_000 : 300;
+  const sent = Array.from({ length: random.below(6) }, () => random.bytes(random.below(large)));
+  if (random.below(8) === 0) {
     stream.cancel();
     await expect(stream.next()).rejects.toMatchObject({ code: Status.CANCELLED });
     return;
@@ -107,7 +107,7 @@ async function course(channel: GrpcChannel, chance: Chance): Promise<void> {
   let read = 0;
   for await (const bytes of stream) {
     expect(Buffer.compare(bytes, sent[read++] as Buffer)).toBe(0);
-    if (chance.below(4) === 0) await turn();
+    if (random.below(4) === 0) await nextIteration();
   }
   await writes;
   expect(read).toBe(sent.length);
@@ -116,25 +116,25 @@ async function course(channel: GrpcChannel, chance: Chance): Promise<void> {
 test.each(['grpc-js', 'node:http2', 'our own server'])(
   '%s answers random calls as they were asked',
   async (kind) => {
-    const chance = seeded();
+    const random = seeded();
     const server =
       kind === 'grpc-js'
         ? await grpcJs()
         : kind === 'node:http2'
-          ? await nodeHttp2(chance)
+          ? await nodeHttp2(random)
           : await startRig();
     const channel = new GrpcChannel(`127.0.0.1:${server.port}`, {
-      windowBytes: [65_535, 1000, 1 << 20][chance.below(3)] as number,
+      windowBytes: [65_535, 1000, 1 << 20][random.below(3)] as number,
     });
     for (let round = 0; round < 5; round++) {
-      await Promise.all(Array.from({ length: 60 }, () => course(channel, chance)));
+      await Promise.all(Array.from({ length: 60 }, () => runRandomCall(channel, random)));
     }
     channel.close();
     await server.close();
   },
 );
 
-const HEAD: Fields = [
+const RESPONSE_HEADERS: Fields = [
   [':status', '200'],
   ['content-type', 'application/grpc'],
 ];
@@ -143,10 +143,10 @@ const END = Flag.END_STREAM | Flag.END_HEADERS;
 /** What a server says to four calls. */
 const CONVERSATION = Buffer.concat([
   SETTINGS,
-  headers(1, HEAD),
+  headers(1, RESPONSE_HEADERS),
   data(1, message('one')),
   frame(Frame.SETTINGS, 0, 0, Buffer.concat([setting(4, 9), setting(3, 3), setting(1, 0)])),
-  headers(3, HEAD, 0),
+  headers(3, RESPONSE_HEADERS, 0),
   frame(Frame.CONTINUATION, 4, 3),
   headers(1, [['grpc-status', '0']], END),
   frame(Frame.WINDOW_UPDATE, 0, 5, uint32(100)),
@@ -165,30 +165,30 @@ const CONVERSATION = Buffer.concat([
 ]);
 
 test('broken answers end calls, each once, and hold nothing', async () => {
-  const chance = seeded();
+  const random = seeded();
   const inputs = Number(process.env['FUZZ_INPUTS'] ?? 2000);
   let good = 0;
   for (let done = 0; done < inputs; done++) {
     const server = new ModelServer();
-    const asked: AskedCall[] = [];
+    const calls: RecordedCall[] = [];
     for (let i = 0; i < 4; i++) {
-      const one = server.ask('/a.B/C', new Map(), i === 3 ? 60_000 : null);
+      const one = server.request('/a.B/C', new Map(), i === 3 ? 60_000 : null);
       one.call.send(Buffer.alloc(20));
       one.call.halfClose();
-      asked.push(one);
+      calls.push(one);
     }
-    await turn();
-    const bytes = mutate(chance, CONVERSATION, SETTINGS.length);
-    const cut = done % 3 === 0 ? 1 + chance.below(bytes.length) : bytes.length;
+    await nextIteration();
+    const bytes = mutate(random, CONVERSATION, SETTINGS.length);
+    const cut = done % 3 === 0 ? 1 + random.below(bytes.length) : bytes.length;
     for (let at = 0; at < bytes.length; at += cut) {
-      server.sockets[0]?.says(bytes.subarray(at, at + cut));
-      if (chance.below(4) === 0) await turn();
+      server.sockets[0]?.receive(bytes.subarray(at, at + cut));
+      if (random.below(4) === 0) await nextIteration();
     }
-    await turn();
-    if (asked[0]?.end === '0 handler: ') good++;
+    await nextIteration();
+    if (calls[0]?.end === '0 handler: ') good++;
     server.close();
-    if (asked.some(({ ends }) => ends !== 1)) {
-      const ends = asked.map((one) => `${one.ends} ${one.end}`).join('; ');
+    if (calls.some(({ ends }) => ends !== 1)) {
+      const ends = calls.map((one) => `${one.ends} ${one.end}`).join('; ');
       throw new Error(`input ${done}: ${ends}: ${bytes.toString('hex')}`);
     }
   }

@@ -30,10 +30,10 @@ describe('GrpcChannel', () => {
   });
 
   test('a unary call returns its answer, calls share one connection', async () => {
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       ['one', 'two', 'three'].map((text) => channel.unary('/test.Echo/Unary', encodeUtf8(text))),
     );
-    expect(answers.map((bytes) => decodeUtf8(bytes))).toEqual(['one', 'two', 'three']);
+    expect(responses.map((bytes) => decodeUtf8(bytes))).toEqual(['one', 'two', 'three']);
   });
 
   test('calls leave nothing on the connection', async () => {
@@ -46,8 +46,8 @@ describe('GrpcChannel', () => {
   });
 
   test("the server's code and text are kept, percent-encoding undone", async () => {
-    const fault = channel.unary('/test.Echo/Fail', encodeUtf8('50% of Zürich'));
-    await expect(fault).rejects.toMatchObject({
+    const failure = channel.unary('/test.Echo/Fail', encodeUtf8('50% of Zürich'));
+    await expect(failure).rejects.toMatchObject({
       code: Status.FAILED_PRECONDITION,
       message: '50% of Zürich',
       origin: 'handler',
@@ -66,8 +66,8 @@ describe('GrpcChannel', () => {
   });
 
   test('a call that is not answered ends at its deadline, and the server hears of it', async () => {
-    const fault = channel.unary('/test.Echo/Hang', encodeUtf8('x'), { timeoutMs: 50 });
-    await expect(fault).rejects.toMatchObject({ code: Status.DEADLINE_EXCEEDED });
+    const failure = channel.unary('/test.Echo/Hang', encodeUtf8('x'), { timeoutMs: 50 });
+    await expect(failure).rejects.toMatchObject({ code: Status.DEADLINE_EXCEEDED });
   });
 
   test('a stream goes both ways and ends in good order', async () => {
@@ -99,11 +99,11 @@ describe('GrpcChannel', () => {
     const port = (server.address() as net.AddressInfo).port;
     await new Promise((resolve) => server.close(resolve));
     const dead = new GrpcChannel(`http://127.0.0.1:${port}`);
-    const fault = await dead.unary('/test.Echo/Unary', encodeUtf8('x')).catch((error) => error);
+    const failure = await dead.unary('/test.Echo/Unary', encodeUtf8('x')).catch((error) => error);
     dead.close();
-    expect(fault).toBeInstanceOf(GrpcCallError);
-    expect(fault).toMatchObject({ code: Status.UNAVAILABLE, origin: 'unsent' });
-    expect(fault.message).toBe(
+    expect(failure).toBeInstanceOf(GrpcCallError);
+    expect(failure).toMatchObject({ code: Status.UNAVAILABLE, origin: 'unsent' });
+    expect(failure.message).toBe(
       `dial http://127.0.0.1:${port}: connect ECONNREFUSED 127.0.0.1:${port}`,
     );
   });
@@ -113,10 +113,10 @@ describe('GrpcChannel', () => {
     await new Promise((resolve) => server.once('listening', resolve));
     const url = `https://127.0.0.1:${(server.address() as net.AddressInfo).port}`;
     const secure = new GrpcChannel(url);
-    const fault = await secure.unary('/test.Echo/Unary', encodeUtf8('x')).catch((error) => error);
+    const failure = await secure.unary('/test.Echo/Unary', encodeUtf8('x')).catch((error) => error);
     secure.close();
     await new Promise((resolve) => server.close(resolve));
-    expect(fault.message).toBe(`dial ${url}: the server does not use TLS; try http://`);
+    expect(failure.message).toBe(`dial ${url}: the server does not use TLS; try http://`);
   });
 
   test('a connection that is lost ends its calls as lost, and the next call dials again', async () => {
@@ -159,8 +159,8 @@ describe('GrpcChannel', () => {
   test('times beyond what a timer holds are no end at once', async () => {
     const ages = 2 ** 40;
     const patient = new GrpcChannel(`127.0.0.1:${rig.port}`, { connectTimeoutMs: ages });
-    const answer = await patient.unary('/test.Echo/Unary', encodeUtf8('x'), { timeoutMs: ages });
-    expect(decodeUtf8(answer)).toBe('x');
+    const response = await patient.unary('/test.Echo/Unary', encodeUtf8('x'), { timeoutMs: ages });
+    expect(decodeUtf8(response)).toBe('x');
     patient.close();
   });
 
@@ -172,8 +172,8 @@ describe('GrpcChannel', () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const port = (server.address() as net.AddressInfo).port;
     const odd = new GrpcChannel(`http://127.0.0.1:${port}`);
-    const fault = odd.unary('/a.B/C', encodeUtf8('x'));
-    await expect(fault).rejects.toMatchObject({
+    const failure = odd.unary('/a.B/C', encodeUtf8('x'));
+    await expect(failure).rejects.toMatchObject({
       code: Status.UNAVAILABLE,
       message: 'unexpected HTTP status code received from server: 503',
     });
@@ -201,7 +201,7 @@ test('a server is pinged while a call is open, every 10 s at most, and never wit
   const port = (server.address() as net.AddressInfo).port;
   const channel = new GrpcChannel(`127.0.0.1:${port}`, { pingIntervalMs: 2_000 });
   try {
-    const once = (): Promise<void> => channel.unary('/a.B/C', encodeUtf8('x')).then(nobody, nobody);
+    const once = (): Promise<void> => channel.unary('/a.B/C', encodeUtf8('x')).then(ignore, ignore);
     await once();
     jest.advanceTimersByTime(60_000);
     // A ping that had left would arrive before this answer.
@@ -223,4 +223,4 @@ test('a server is pinged while a call is open, every 10 s at most, and never wit
   }
 });
 
-function nobody(): void {}
+function ignore(): void {}

@@ -18,10 +18,10 @@ import {
   Status,
 } from '@conclave/base';
 
-import { Dialler } from './connection-pool.js';
+import { ClientConnectionPool } from './connection-pool.js';
 import { GrpcStream } from './grpc-stream.js';
 import { PING_INTERVAL_MS_MIN } from './keepalive.js';
-import { UnaryAnswer } from './unary-promise.js';
+import { UnaryPromise } from './unary-promise.js';
 
 export interface GrpcChannelOptions {
   /** For `https:`: trust, client certificate, server name, as of `node:tls`. */
@@ -54,7 +54,7 @@ export class GrpcChannel implements Channel {
   readonly url: string;
   readonly #options: GrpcChannelOptions;
   /** From the first call on. */
-  #dialler: Dialler | null = null;
+  #pool: ClientConnectionPool | null = null;
   #isClosed = false;
 
   /** `url`: `http://host:port` or `https://host:port`; a bare `host:port` means `http`. */
@@ -63,7 +63,7 @@ export class GrpcChannel implements Channel {
     this.#options = options;
   }
 
-  #begin(): Dialler {
+  #begin(): ClientConnectionPool {
     const { tls, ...options } = this.#options;
     const at = new URL(this.url);
     const settings = {
@@ -76,7 +76,7 @@ export class GrpcChannel implements Channel {
       windowBytes: options.windowBytes ?? WINDOW_BYTES,
       firstStreamId: 1,
     };
-    return new Dialler(settings, () => dialSocket(at, tls).setNoDelay(true));
+    return new ClientConnectionPool(settings, () => dialSocket(at, tls).setNoDelay(true));
   }
 
   open(
@@ -86,8 +86,8 @@ export class GrpcChannel implements Channel {
     events: ClientCallEvents,
   ): ClientCall {
     if (!this.#isClosed) {
-      this.#dialler ??= this.#begin();
-      return this.#dialler.open(method, metadata, timeoutMs, events);
+      this.#pool ??= this.#begin();
+      return this.#pool.open(method, metadata, timeoutMs, events);
     }
     queueMicrotask(() => events.ended(Status.UNAVAILABLE, CLOSED_TEXT, 'unsent'));
     return NO_CALL;
@@ -97,7 +97,7 @@ export class GrpcChannel implements Channel {
   unary(method: string, request: Uint8Array, options: GrpcCallOptions = {}): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const { metadata = EMPTY_METADATA, timeoutMs = null } = options;
-      const call = this.open(method, metadata, timeoutMs, new UnaryAnswer(resolve, reject));
+      const call = this.open(method, metadata, timeoutMs, new UnaryPromise(resolve, reject));
       call.send(request);
       call.halfClose();
     });
@@ -113,6 +113,6 @@ export class GrpcChannel implements Channel {
   /** Ends all calls and the connection; nothing can be opened afterwards. */
   close(): void {
     this.#isClosed = true;
-    this.#dialler?.close(CLOSED_TEXT);
+    this.#pool?.close(CLOSED_TEXT);
   }
 }

@@ -20,13 +20,13 @@ export class GrpcStream implements AsyncIterable<Uint8Array> {
   #waiter: Waiter | null = null;
   #drainWaiters: (() => void)[] = [];
   /** Undefined while open; null after an end in good order. */
-  #fault: GrpcCallError | null | undefined = undefined;
+  #error: GrpcCallError | null | undefined = undefined;
 
   constructor(open: (events: ClientCallEvents) => ClientCall) {
     this.#call = open({
-      message: (bytes) => this.#came(bytes),
+      message: (bytes) => this.#onMessage(bytes),
       ended: (code, message, origin) => {
-        this.#fault =
+        this.#error =
           code === Status.OK ? null : new GrpcCallError(code, message, origin ?? 'handler');
         this.#drained();
         this.#settle();
@@ -37,7 +37,7 @@ export class GrpcStream implements AsyncIterable<Uint8Array> {
 
   /** Sends one message; resolves when the next one may be sent. */
   async send(message: Uint8Array): Promise<void> {
-    if (this.#fault !== undefined || this.#call.send(message)) return;
+    if (this.#error !== undefined || this.#call.send(message)) return;
     await new Promise<void>((resolve) => this.#drainWaiters.push(resolve));
   }
 
@@ -69,7 +69,7 @@ export class GrpcStream implements AsyncIterable<Uint8Array> {
     };
   }
 
-  #came(bytes: Uint8Array): void {
+  #onMessage(bytes: Uint8Array): void {
     this.#held.push(bytes);
     if (this.#held.length >= HELD_MAX) this.#call.pauseInput();
     this.#settle();
@@ -82,11 +82,11 @@ export class GrpcStream implements AsyncIterable<Uint8Array> {
     if (message !== undefined) {
       this.#waiter = null;
       waiter.resolve({ done: false, value: message });
-      if (this.#held.length === 0 && this.#fault === undefined) this.#call.resumeInput();
-    } else if (this.#fault !== undefined) {
+      if (this.#held.length === 0 && this.#error === undefined) this.#call.resumeInput();
+    } else if (this.#error !== undefined) {
       this.#waiter = null;
-      if (this.#fault === null) waiter.resolve({ done: true, value: undefined });
-      else waiter.reject(this.#fault);
+      if (this.#error === null) waiter.resolve({ done: true, value: undefined });
+      else waiter.reject(this.#error);
     }
   }
 

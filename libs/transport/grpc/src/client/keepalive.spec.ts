@@ -1,23 +1,23 @@
-import { type Pinger, PING_INTERVAL_MS_MIN, SignsOfLife } from './keepalive.js';
+import { type Pinger, PING_INTERVAL_MS_MIN, ClientKeepalive } from './keepalive.js';
 
-let told: string[];
-let life: SignsOfLife;
+let events: string[];
+let keepalive: ClientKeepalive;
 
 beforeEach(() => {
   jest.useFakeTimers({ doNotFake: ['setImmediate'] });
-  told = [];
+  events = [];
   const pinger: Pinger = {
     hasOpenCalls: true,
-    ping: () => void told.push('ping'),
-    silent: () => void told.push('silent'),
+    ping: () => void events.push('ping'),
+    onPingTimeout: () => void events.push('silent'),
   };
-  life = new SignsOfLife(pinger, 1);
-  life.start();
+  keepalive = new ClientKeepalive(pinger, 1);
+  keepalive.start();
   jest.advanceTimersByTime(PING_INTERVAL_MS_MIN);
 });
 
 afterEach(() => {
-  life.stop();
+  keepalive.stop();
   jest.useRealTimers();
 });
 
@@ -26,14 +26,14 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 test('a server that answers no ping before the next is due is given up', async () => {
   jest.advanceTimersByTime(PING_INTERVAL_MS_MIN);
   await turn();
-  expect(told).toEqual(['ping', 'silent']);
+  expect(events).toEqual(['ping', 'silent']);
 });
 
 test('an answer that this process was too busy to read counts', async () => {
   jest.advanceTimersByTime(PING_INTERVAL_MS_MIN);
   // Sockets are read behind the timers of a turn.
-  life.answered();
+  keepalive.onReceived();
   await turn();
   jest.advanceTimersByTime(PING_INTERVAL_MS_MIN);
-  expect(told).toEqual(['ping', 'ping']);
+  expect(events).toEqual(['ping', 'ping']);
 });

@@ -16,14 +16,14 @@ export interface Pinger {
   readonly hasOpenCalls: boolean;
   ping(): void;
   /** A ping was not answered before the next was due. */
-  silent(): void;
+  onPingTimeout(): void;
 }
 
-export class SignsOfLife {
+export class ClientKeepalive {
   readonly #pinger: Pinger;
   readonly #intervalMs: number;
   #timer: NodeJS.Timeout | null = null;
-  #isAnswered = true;
+  #hasReceived = true;
 
   constructor(pinger: Pinger, intervalMs: number) {
     this.#pinger = pinger;
@@ -41,20 +41,20 @@ export class SignsOfLife {
     this.#timer = null;
   }
 
-  answered(): void {
-    this.#isAnswered = true;
+  onReceived(): void {
+    this.#hasReceived = true;
   }
 
   #tick(): void {
     // After a pause of ours the answer may be there, and is read only after timers.
-    if (!this.#isAnswered) setImmediate(() => this.#judge());
+    if (!this.#hasReceived) setImmediate(() => this.#checkTimeout());
     else if (this.#pinger.hasOpenCalls) {
-      this.#isAnswered = false;
+      this.#hasReceived = false;
       this.#pinger.ping();
     }
   }
 
-  #judge(): void {
-    if (!this.#isAnswered && this.#timer !== null) this.#pinger.silent();
+  #checkTimeout(): void {
+    if (!this.#hasReceived && this.#timer !== null) this.#pinger.onPingTimeout();
   }
 }

@@ -16,7 +16,7 @@ import { CONTENT_TYPE } from '../messages/metadata.js';
 import { timeoutText } from '../messages/timeout.js';
 
 const INDEXED = 0x80;
-const ENTER = 0x40;
+const INCREMENTAL_INDEXING = 0x40;
 const METHOD_POST = 0x83;
 const SCHEME_HTTP = 0x86;
 const SCHEME_HTTPS = 0x87;
@@ -34,14 +34,14 @@ const OWN_BYTES = 400;
 /** Two names or values of any length, and their lengths. */
 const FIELD_BYTES = 16;
 /** Longer values are not entered: they would drive out all others. */
-const ENTERED_BYTES_MAX = 512;
+const INDEXED_BYTES_MAX = 512;
 /** Blocks of bytes that name entries are no longer. */
-const KEPT_BYTES_MAX = 24;
-const KEPT_BLOCKS_MAX = 100;
+const CACHED_BYTES_MAX = 24;
+const CACHED_BLOCKS_MAX = 100;
 const SEEN_MAX = 100;
 
 /** What the transport says itself; as metadata it is left out, as by gRPC's own clients. */
-const OURS = new Set(
+const RESERVED_NAMES = new Set(
   (
     'te content-type grpc-timeout grpc-encoding grpc-status grpc-message host connection ' +
     'keep-alive proxy-connection transfer-encoding upgrade'
@@ -50,7 +50,7 @@ const OURS = new Set(
 const NAME = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/;
 const VALUE = /^[\t\x20-\x7e\x80-\xff]*$/;
 
-export interface RequestHead {
+export interface OutgoingHeaders {
   readonly method: string;
   readonly metadata: Metadata;
   readonly timeoutMs: number | null;
@@ -62,7 +62,7 @@ interface Entry {
   readonly serial: number;
 }
 
-interface KeptBlock {
+interface CachedBlock {
   readonly timeoutMs: number | null;
   /** Name, value, name, value, ... */
   readonly metadata: readonly string[];
@@ -87,7 +87,7 @@ export class RequestEncoder {
   #isResized = false;
   /** Values met once, by name: met again, they are worth an entry. */
   readonly #seen = new Map<string, string>();
-  readonly #kept = new Map<string, KeptBlock>();
+  readonly #cache = new Map<string, CachedBlock>();
   #listBytesMax = Number.POSITIVE_INFINITY;
 
   constructor(authority: string, isSecure: boolean) {
@@ -107,46 +107,47 @@ export class RequestEncoder {
   /** The server's SETTINGS_MAX_HEADER_LIST_SIZE. */
   limitList(bytes: number): void {
     this.#listBytesMax = bytes;
-    this.#kept.clear();
+    this.#cache.clear();
   }
 
   /** Writes the block of a request; else answers what is wrong with its metadata, and nothing is written. */
-  encode(head: RequestHead): string | null {
-    const kept = this.#kept.get(head.method);
-    if (kept !== undefined && this.#isSame(kept, head)) {
-      this.bytes.set(kept.bytes);
-      this.length = kept.bytes.length;
+  encode(headers: OutgoingHeaders): string | null {
+    const cached = this.#cache.get(headers.method);
+    if (cached !== undefined && this.#isSame(cached, headers)) {
+      this.bytes.set(cached.bytes);
+      this.length = cached.bytes.length;
       return null;
     }
-    const fault = this.#faultOf(head.metadata);
-    if (fault !== null) return fault;
+    const error = this.#validate(headers.metadata);
+    if (error !== null) return error;
     const changes = this.#tableChanges;
-    this.#write(head);
-    if (changes === this.#tableChanges && this.length <= KEPT_BYTES_MAX) this.#keep(head);
+    this.#write(headers);
+    if (changes === this.#tableChanges && this.length <= CACHED_BYTES_MAX) this.#store(headers);
     return null;
   }
 
-  #isSame(kept: KeptBlock, head: RequestHead): boolean {
-    const { metadata } = kept;
-    if (kept.tableChanges !== this.#tableChanges || kept.timeoutMs !== head.timeoutMs) return false;
-    if (head.metadata.size * 2 !== metadata.length) return false;
+  #isSame(cached: CachedBlock, headers: OutgoingHeaders): boolean {
+    const { metadata } = cached;
+    if (cached.tableChanges !== this.#tableChanges || cached.timeoutMs !== headers.timeoutMs)
+      return false;
+    if (headers.metadata.size * 2 !== metadata.length) return false;
     if (metadata.length === 0) return true;
     let at = 0;
-    for (const [name, value] of head.metadata) {
+    for (const [name, value] of headers.metadata) {
       if (metadata[at] !== name || metadata[at + 1] !== value) return false;
       at += 2;
     }
     return true;
   }
 
-  #keep({ method, metadata, timeoutMs }: RequestHead): void {
-    if (this.#kept.size >= KEPT_BLOCKS_MAX) this.#kept.clear();
+  #store({ method, metadata, timeoutMs }: OutgoingHeaders): void {
+    if (this.#cache.size >= CACHED_BLOCKS_MAX) this.#cache.clear();
     const bytes = this.bytes.slice(0, this.length);
     const flat = [...metadata].flat();
-    this.#kept.set(method, { timeoutMs, metadata: flat, tableChanges: this.#tableChanges, bytes });
+    this.#cache.set(method, { timeoutMs, metadata: flat, tableChanges: this.#tableChanges, bytes });
   }
 
-  #faultOf(metadata: Metadata): string | null {
+  #validate(metadata: Metadata): string | null {
     let bytes = metadata.size === 0 ? 0 : OWN_BYTES;
     for (const [name, value] of metadata) {
       bytes += name.length + value.length + FIELD_OVERHEAD_BYTES;
@@ -159,7 +160,7 @@ export class RequestEncoder {
     return `metadata size of ${bytes} bytes exceeds the server's limit of ${this.#listBytesMax}`;
   }
 
-  #write({ method, metadata, timeoutMs }: RequestHead): void {
+  #write({ method, metadata, timeoutMs }: OutgoingHeaders): void {
     this.length = 0;
     if (this.#isResized) {
       this.#isResized = false;
@@ -177,13 +178,13 @@ export class RequestEncoder {
     }
     for (const [given, value] of metadata) {
       const name = given.toLowerCase();
-      if (OURS.has(name) || name.startsWith(':')) continue;
+      if (RESERVED_NAMES.has(name) || name.startsWith(':')) continue;
       const text = name.endsWith('-bin') ? Buffer.from(value, 'latin1').toString('base64') : value;
       this.#field(name, text, name, false);
     }
   }
 
-  #field(name: string, value: string, key: string, isLasting: boolean): void {
+  #field(name: string, value: string, key: string, isStable: boolean): void {
     this.#reserve(name.length + value.length + FIELD_BYTES);
     const entry = this.#entries.get(key);
     if (entry !== undefined && entry.value === value) {
@@ -191,16 +192,16 @@ export class RequestEncoder {
       this.length = writeInteger(this.bytes, this.length, 7, INDEXED, index);
       return;
     }
-    const isEntered = isLasting || this.#wasSeen(name, value);
+    const shouldIndex = isStable || this.#wasSeen(name, value);
     const size = name.length + value.length + FIELD_OVERHEAD_BYTES;
-    const mayEnter = isEntered && size <= Math.min(this.#tableBytesMax, ENTERED_BYTES_MAX);
+    const isIndexed = shouldIndex && size <= Math.min(this.#tableBytesMax, INDEXED_BYTES_MAX);
     const index = Object.hasOwn(NAME_INDEX, name) ? (NAME_INDEX[name] as number) : 0;
-    this.length = mayEnter
-      ? writeInteger(this.bytes, this.length, 6, ENTER, index)
+    this.length = isIndexed
+      ? writeInteger(this.bytes, this.length, 6, INCREMENTAL_INDEXING, index)
       : writeInteger(this.bytes, this.length, 4, 0, index);
     if (index === 0) this.length = writeText(this.bytes, this.length, name);
     this.length = writeText(this.bytes, this.length, value);
-    if (mayEnter) this.#enter(key, value, size);
+    if (isIndexed) this.#insert(key, value, size);
   }
 
   #wasSeen(name: string, value: string): boolean {
@@ -211,7 +212,7 @@ export class RequestEncoder {
   }
 
   /** As the server does it (RFC 7541 section 4.4): the oldest make room. */
-  #enter(key: string, value: string, bytes: number): void {
+  #insert(key: string, value: string, bytes: number): void {
     this.#shrinkTo(this.#tableBytesMax - bytes);
     const serial = ++this.#newest;
     this.#entries.set(key, { value, serial });

@@ -5,9 +5,9 @@
 import { Status, type StatusCode } from '@conclave/base';
 
 import { ErrorCode } from '../http2/frames.js';
-import { answerContentType } from '../messages/metadata.js';
+import { responseContentType } from '../messages/metadata.js';
 
-export interface AnswerEnd {
+export interface ResponseStatus {
   readonly code: StatusCode;
   readonly message: string;
 }
@@ -60,7 +60,7 @@ export function isInterim(fields: readonly string[]): boolean {
 }
 
 /** The end that these fields (name, value, ...) tell, or null if they tell none: trailers must still come. */
-export function readAnswerEnd(fields: readonly string[]): AnswerEnd | null {
+export function readResponseStatus(fields: readonly string[]): ResponseStatus | null {
   const status = valueOf(fields, 'grpc-status');
   if (status !== undefined) {
     const code = /^\d+$/.test(status) ? Number(status) : STATUS_MAX + 1;
@@ -77,7 +77,7 @@ export function readAnswerEnd(fields: readonly string[]): AnswerEnd | null {
     };
   }
   const type = valueOf(fields, 'content-type');
-  if (type === undefined || answerContentType(type) !== null) return null;
+  if (type === undefined || responseContentType(type) !== null) return null;
   return {
     code: Status.UNKNOWN,
     message: `the response is not gRPC: unexpected content-type ${JSON.stringify(type)}`,

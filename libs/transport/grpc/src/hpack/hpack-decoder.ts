@@ -10,7 +10,7 @@ import { Buffer } from 'node:buffer';
 
 import { TABLE_BYTES_DEFAULT } from '../http2/frames.js';
 import { isFieldName, isFieldValue } from '../http2/header-rules.js';
-import { FIELD_OVERHEAD_BYTES, FieldTable, STATIC_COUNT, STATIC_FIELDS } from './hpack-table.js';
+import { FIELD_OVERHEAD_BYTES, DynamicTable, STATIC_COUNT, STATIC_FIELDS } from './hpack-table.js';
 import { decodedBytesMax, decodeHuffman } from './huffman.js';
 
 const SIZE_UPDATES_MAX = 2;
@@ -34,7 +34,7 @@ export function huffmanScratch(headerBlockBytesMax: number): Buffer {
 export class HpackDecoder {
   readonly #limits: HeaderLimits;
   readonly #scratch: Buffer;
-  readonly #table = new FieldTable();
+  readonly #table = new DynamicTable();
   /** Name, value, name, value, ... of the block decoded last; used again for the next. */
   readonly fields: string[] = [];
   /** The block decoded last had more fields or bytes than allowed; `fields` holds some of them. */
@@ -71,9 +71,9 @@ export class HpackDecoder {
     this.#bytes = bytes;
     this.#at = lo;
     this.#end = hi;
-    const isWhole = this.#readBlock();
+    const isValid = this.#readBlock();
     this.#bytes = this.#scratch;
-    return isWhole;
+    return isValid;
   }
 
   #readBlock(): boolean {
@@ -109,15 +109,15 @@ export class HpackDecoder {
       return true;
     }
     const table = this.#table;
-    const entered = index - STATIC_COUNT - 1;
-    if (entered >= table.count) return false;
-    this.#take(table.name(entered), table.value(entered), table.isValid(entered));
+    const dynamicIndex = index - STATIC_COUNT - 1;
+    if (dynamicIndex >= table.count) return false;
+    this.#take(table.name(dynamicIndex), table.value(dynamicIndex), table.isValid(dynamicIndex));
     return true;
   }
 
   #readLiteral(first: number): boolean {
-    const isEntered = (first & 0x40) !== 0;
-    const index = this.#readInteger(isEntered ? 6 : 4);
+    const isIndexed = (first & 0x40) !== 0;
+    const index = this.#readInteger(isIndexed ? 6 : 4);
     if (index < 0) return false;
     let name: string;
     let isValid = true;
@@ -128,15 +128,15 @@ export class HpackDecoder {
     } else if (index <= STATIC_COUNT) {
       name = STATIC_FIELDS[(index - 1) * 2] as string;
     } else {
-      const entered = index - STATIC_COUNT - 1;
-      if (entered >= this.#table.count) return false;
-      name = this.#table.name(entered);
+      const dynamicIndex = index - STATIC_COUNT - 1;
+      if (dynamicIndex >= this.#table.count) return false;
+      name = this.#table.name(dynamicIndex);
       // A name that broke a rule breaks it again; its value alone does not make this field bad.
-      isValid = this.#table.isValid(entered) || isNameText(name);
+      isValid = this.#table.isValid(dynamicIndex) || isNameText(name);
     }
     if (!this.#readString(false)) return false;
     isValid &&= this.#isTextValid;
-    if (isEntered) this.#table.enter(name, this.#text, isValid);
+    if (isIndexed) this.#table.insert(name, this.#text, isValid);
     this.#take(name, this.#text, isValid);
     return true;
   }

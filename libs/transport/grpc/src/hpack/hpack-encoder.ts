@@ -23,7 +23,7 @@ const STATUS_200 = 0x88;
 const STATUS_NAME_INDEX = 8;
 const CONTENT_TYPE_INDEX = 31;
 const INDEXED = 0x80;
-const ENTER = 0x40;
+const INCREMENTAL_INDEXING = 0x40;
 /** The newest entry of the client's table. */
 const NEWEST_INDEX = 62;
 
@@ -31,7 +31,7 @@ const GRPC_STATUS = 'grpc-status';
 const GRPC_MESSAGE = 'grpc-message';
 
 /** What is in the client's table. */
-const enum Entered {
+const enum TableContents {
   Nothing,
   /** `content-type` is the newest. */
   ContentType,
@@ -89,7 +89,7 @@ export function messageField(message: string): string {
 
 /** The encoding side of one connection. */
 export class ResponseEncoder {
-  #entered: Entered = Entered.Nothing;
+  #tableContents: TableContents = TableContents.Nothing;
   /** The client's table is smaller than the default: nothing may be entered. */
   #isSmall = false;
   #tableBytes = TABLE_BYTES_DEFAULT;
@@ -101,7 +101,7 @@ export class ResponseEncoder {
     this.#isSmall = true;
     this.#tableBytes = bytes;
     this.#isResized = true;
-    this.#entered = Entered.Nothing;
+    this.#tableContents = TableContents.Nothing;
   }
 
   /** An upper bound of what the writers below put out for these texts. */
@@ -110,16 +110,17 @@ export class ResponseEncoder {
   }
 
   /** `:status: 200` and the content type. */
-  writeHead(out: Uint8Array, from: number, contentType: string): number {
+  writeHeaders(out: Uint8Array, from: number, contentType: string): number {
     let at = this.#begin(out, from);
     out[at++] = STATUS_200;
     if (contentType === CONTENT_TYPE && !this.#isSmall) {
-      if (this.#entered !== Entered.Nothing) {
-        out[at] = INDEXED | (this.#entered === Entered.All ? NEWEST_INDEX + 2 : NEWEST_INDEX);
+      if (this.#tableContents !== TableContents.Nothing) {
+        out[at] =
+          INDEXED | (this.#tableContents === TableContents.All ? NEWEST_INDEX + 2 : NEWEST_INDEX);
         return at + 1;
       }
-      this.#entered = Entered.ContentType;
-      at = writeInteger(out, at, 6, ENTER, CONTENT_TYPE_INDEX);
+      this.#tableContents = TableContents.ContentType;
+      at = writeInteger(out, at, 6, INCREMENTAL_INDEXING, CONTENT_TYPE_INDEX);
       return writeText(out, at, contentType);
     }
     return this.#writeContentType(out, at, contentType);
@@ -129,15 +130,15 @@ export class ResponseEncoder {
   writeTrailers(out: Uint8Array, from: number, code: StatusCode, message: string): number {
     let at = this.#begin(out, from);
     if (code === 0 && message.length === 0) {
-      if (this.#entered === Entered.All) {
+      if (this.#tableContents === TableContents.All) {
         out[at] = INDEXED | (NEWEST_INDEX + 1);
         out[at + 1] = INDEXED | NEWEST_INDEX;
         return at + 2;
       }
-      if (this.#entered === Entered.ContentType) {
-        this.#entered = Entered.All;
-        at = writeField(out, at, ENTER, GRPC_STATUS, '0');
-        return writeField(out, at, ENTER, GRPC_MESSAGE, '');
+      if (this.#tableContents === TableContents.ContentType) {
+        this.#tableContents = TableContents.All;
+        at = writeField(out, at, INCREMENTAL_INDEXING, GRPC_STATUS, '0');
+        return writeField(out, at, INCREMENTAL_INDEXING, GRPC_MESSAGE, '');
       }
     }
     return this.#writeStatus(out, at, code, message);
@@ -163,7 +164,7 @@ export class ResponseEncoder {
   }
 
   /** The head of an answer that is no gRPC; names are in lower case. */
-  writeHttpHead(
+  writeHttpHeaders(
     out: Uint8Array,
     from: number,
     status: number,

@@ -29,7 +29,7 @@ export const FIELD_OVERHEAD_BYTES = 32;
 const SLOTS = TABLE_BYTES_DEFAULT / FIELD_OVERHEAD_BYTES;
 
 /** The fields a client entered, the newest at index 0. */
-export class FieldTable {
+export class DynamicTable {
   readonly #names: string[] = [];
   readonly #values: string[] = [];
   readonly #areValid: boolean[] = [];
@@ -67,7 +67,7 @@ export class FieldTable {
   }
 
   /** A field larger than the table empties it and is not entered (RFC 7541 section 4.4). */
-  enter(name: string, value: string, isValid: boolean): void {
+  insert(name: string, value: string, isValid: boolean): void {
     const bytes = name.length + value.length + FIELD_OVERHEAD_BYTES;
     this.#generation++;
     this.#shrinkTo(this.#limit - bytes);

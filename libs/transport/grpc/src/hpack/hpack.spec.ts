@@ -2,7 +2,7 @@
 import { decodeHuffman, decodedBytesMax } from './huffman.js';
 import { HpackDecoder, huffmanScratch } from './hpack-decoder.js';
 import { messageField, ResponseEncoder } from './hpack-encoder.js';
-import { FieldTable } from './hpack-table.js';
+import { DynamicTable } from './hpack-table.js';
 import { DEFAULT_GRPC_LIMITS } from '../limits.js';
 
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex');
@@ -132,16 +132,16 @@ test('a bomb of references to one large entry takes no memory', () => {
 });
 
 test('a field larger than the table empties it', () => {
-  const table = new FieldTable();
-  table.enter('a', 'b', true);
-  table.enter('c', 'd', true);
+  const table = new DynamicTable();
+  table.insert('a', 'b', true);
+  table.insert('c', 'd', true);
   expect([table.name(0), table.name(1), table.count]).toEqual(['c', 'a', 2]);
   table.resize(40);
   expect([table.name(0), table.count]).toEqual(['c', 1]);
-  table.enter('x', 'y'.repeat(10), true);
+  table.insert('x', 'y'.repeat(10), true);
   expect(table.count).toBe(0);
   table.resize(4096);
-  for (let i = 0; i < 1000; i++) table.enter('', '', true);
+  for (let i = 0; i < 1000; i++) table.insert('', '', true);
   expect(table.count).toBe(128);
 });
 
@@ -176,8 +176,8 @@ describe('the encoder', () => {
         'grpc-status: 5',
         'grpc-message: gone',
       ]);
-      expect(decode(one, written(encoder.writeHead(out, 0, 'application/grpc')))).toEqual(head);
-      expect(decode(one, written(encoder.writeHead(out, 0, 'application/grpc+x')))).toEqual([
+      expect(decode(one, written(encoder.writeHeaders(out, 0, 'application/grpc')))).toEqual(head);
+      expect(decode(one, written(encoder.writeHeaders(out, 0, 'application/grpc+x')))).toEqual([
         ':status: 200',
         'content-type: application/grpc+x',
       ]);
@@ -191,19 +191,19 @@ describe('the encoder', () => {
         'grpc-message: x',
       ]);
     }
-    expect(encoder.writeHead(out, 0, 'application/grpc')).toBe(2);
+    expect(encoder.writeHeaders(out, 0, 'application/grpc')).toBe(2);
     expect(encoder.writeTrailers(out, 0, 0, '')).toBe(2);
   });
 
   test('follows a smaller table at once and spells everything out', () => {
     const encoder = new ResponseEncoder();
-    encoder.writeHead(out, 0, 'application/grpc');
+    encoder.writeHeaders(out, 0, 'application/grpc');
     encoder.limitTable(10);
     encoder.limitTable(4096);
-    const block = written(encoder.writeHead(out, 0, 'application/grpc'));
+    const block = written(encoder.writeHeaders(out, 0, 'application/grpc'));
     expect(block[0]).toBe(0x20 | 10);
     expect(decode(decoder(), block)?.length).toBe(2);
-    expect(encoder.writeHead(out, 0, 'application/grpc')).toBe(block.length - 1);
+    expect(encoder.writeHeaders(out, 0, 'application/grpc')).toBe(block.length - 1);
   });
 
   test('cuts a text that fits no frame, between characters', () => {

@@ -39,7 +39,7 @@ interface Tree {
   readonly mayEnd: Uint8Array;
 }
 
-function growTree(): Tree {
+function buildTree(): Tree {
   const children = new Int16Array(NODES * 2);
   const mayEnd = new Uint8Array(NODES);
   let nodes = 1;
@@ -67,7 +67,7 @@ function growTree(): Tree {
 }
 
 /** Where four bits lead from each node. */
-function growSteps(children: Tree['children']): Int32Array {
+function buildSteps(children: Tree['children']): Int32Array {
   const steps = new Int32Array(NODES * 16);
   for (let from = 0; from < NODES; from++) {
     for (let nibble = 0; nibble < 16; nibble++) {
@@ -94,11 +94,11 @@ interface Tables {
 }
 
 /** Made for the first string that needs them, of which a start sees none. */
-let made: Tables | null = null;
+let tables: Tables | null = null;
 
 function makeTables(): Tables {
-  const { children, mayEnd } = growTree();
-  return { steps: growSteps(children), mayEnd };
+  const { children, mayEnd } = buildTree();
+  return { steps: buildSteps(children), mayEnd };
 }
 
 /** Room that the text of `length` coded bytes may need. */
@@ -111,7 +111,7 @@ export function decodedBytesMax(length: number): number {
  * the code is broken: an end-of-string inside, or an ending that is not up to seven bits of ones.
  */
 export function decodeHuffman(bytes: Uint8Array, lo: number, hi: number, out: Uint8Array): number {
-  const { steps, mayEnd } = (made ??= makeTables());
+  const { steps, mayEnd } = (tables ??= makeTables());
   let node = 0;
   let length = 0;
   for (let at = lo; at < hi; at++) {

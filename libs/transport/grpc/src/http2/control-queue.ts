@@ -7,9 +7,9 @@
 import {
   Flag,
   Frame,
-  HEAD_BYTES,
+  FRAME_HEADER_BYTES,
   RST_BYTES,
-  writeHead,
+  writeFrameHeader,
   writeReset,
   writeUint32,
 } from './frames.js';
@@ -19,12 +19,12 @@ import type { OutBuffer } from './out-buffer.js';
 export const KEEPALIVE_PING = new Uint8Array([1, 0, 0, 0, 0, 0, 0, 0]);
 export const DRAIN_PING = new Uint8Array([2, 0, 0, 0, 0, 0, 0, 0]);
 
-const FIRST_BYTES = 64;
+const INITIAL_BYTES = 64;
 /** A larger buffer is not kept. */
-const KEPT_BYTES = 1024;
+const RETAINED_BYTES_MAX = 1024;
 
 export class ControlQueue {
-  bytes = new Uint8Array(FIRST_BYTES);
+  bytes = new Uint8Array(INITIAL_BYTES);
   length = 0;
   frames = 0;
 
@@ -38,10 +38,10 @@ export class ControlQueue {
   clear(): void {
     this.length = 0;
     this.frames = 0;
-    if (this.bytes.length > KEPT_BYTES) this.bytes = new Uint8Array(FIRST_BYTES);
+    if (this.bytes.length > RETAINED_BYTES_MAX) this.bytes = new Uint8Array(INITIAL_BYTES);
   }
 
-  #room(bytes: number): void {
+  #reserve(bytes: number): void {
     this.frames++;
     const needed = this.length + bytes;
     if (needed <= this.bytes.length) return;
@@ -52,8 +52,8 @@ export class ControlQueue {
 
   settings(entries: readonly (readonly [number, number])[]): void {
     const length = entries.length * 6;
-    this.#room(HEAD_BYTES + length);
-    let at = writeHead(this.bytes, this.length, length, Frame.SETTINGS, 0, 0);
+    this.#reserve(FRAME_HEADER_BYTES + length);
+    let at = writeFrameHeader(this.bytes, this.length, length, Frame.SETTINGS, 0, 0);
     for (const [id, value] of entries) {
       this.bytes[at] = id >>> 8;
       this.bytes[at + 1] = id & 255;
@@ -63,34 +63,34 @@ export class ControlQueue {
   }
 
   settingsAck(): void {
-    this.#room(HEAD_BYTES);
-    this.length = writeHead(this.bytes, this.length, 0, Frame.SETTINGS, Flag.ACK, 0);
+    this.#reserve(FRAME_HEADER_BYTES);
+    this.length = writeFrameHeader(this.bytes, this.length, 0, Frame.SETTINGS, Flag.ACK, 0);
   }
 
   /** `payload[at, at + 8)` is the payload. */
   ping(flags: number, payload: Uint8Array, at: number): void {
-    this.#room(HEAD_BYTES + 8);
-    const end = writeHead(this.bytes, this.length, 8, Frame.PING, flags, 0);
+    this.#reserve(FRAME_HEADER_BYTES + 8);
+    const end = writeFrameHeader(this.bytes, this.length, 8, Frame.PING, flags, 0);
     for (let i = 0; i < 8; i++) this.bytes[end + i] = payload[at + i] as number;
     this.length = end + 8;
   }
 
   reset(id: number, code: number): void {
-    this.#room(RST_BYTES);
+    this.#reserve(RST_BYTES);
     this.length = writeReset(this.bytes, this.length, id, code);
   }
 
   windowUpdate(id: number, increment: number): void {
-    this.#room(HEAD_BYTES + 4);
-    const end = writeHead(this.bytes, this.length, 4, Frame.WINDOW_UPDATE, 0, id);
+    this.#reserve(FRAME_HEADER_BYTES + 4);
+    const end = writeFrameHeader(this.bytes, this.length, 4, Frame.WINDOW_UPDATE, 0, id);
     this.length = writeUint32(this.bytes, end, increment);
   }
 
   /** `reason` is ASCII. */
   goAway(lastId: number, code: number, reason: string): void {
     const length = 8 + reason.length;
-    this.#room(HEAD_BYTES + length);
-    let at = writeHead(this.bytes, this.length, length, Frame.GOAWAY, 0, 0);
+    this.#reserve(FRAME_HEADER_BYTES + length);
+    let at = writeFrameHeader(this.bytes, this.length, length, Frame.GOAWAY, 0, 0);
     at = writeUint32(this.bytes, writeUint32(this.bytes, at, lastId), code);
     for (let i = 0; i < reason.length; i++) this.bytes[at++] = reason.charCodeAt(i);
     this.length = at;

@@ -12,7 +12,7 @@ import {
   Flag,
   Frame,
   FRAME_BYTES_MAX,
-  HEAD_BYTES,
+  FRAME_HEADER_BYTES,
   PREFACE,
   readUint32,
 } from './frames.js';
@@ -35,12 +35,12 @@ export interface FrameSink {
     isLast: boolean,
   ): void;
   /** The bytes cannot be read on: a connection error. */
-  fault(code: ErrorCode, reason: string): void;
+  onError(code: ErrorCode, reason: string): void;
 }
 
 const enum Mode {
   Preface,
-  Head,
+  Header,
   Body,
   Data,
   Skip,
@@ -51,7 +51,7 @@ export class FrameParser {
   readonly #sink: FrameSink;
   #mode: Mode;
   #isStopped = false;
-  readonly #head = Buffer.allocUnsafe(HEAD_BYTES);
+  readonly #header = Buffer.allocUnsafe(FRAME_HEADER_BYTES);
   /** Bytes of the preface or of a head seen so far. */
   #seen = 0;
   #length = 0;
@@ -69,7 +69,7 @@ export class FrameParser {
   /** A client has something to say before its first frame, a server has not. */
   constructor(sink: FrameSink, hasPreface = true) {
     this.#sink = sink;
-    this.#mode = hasPreface ? Mode.Preface : Mode.Head;
+    this.#mode = hasPreface ? Mode.Preface : Mode.Header;
   }
 
   /** True inside a frame other than DATA, or inside a frame head: somebody may be dawdling. */
@@ -90,8 +90,8 @@ export class FrameParser {
         case Mode.Preface:
           at = this.#readPreface(chunk, at);
           break;
-        case Mode.Head:
-          at = this.#readHead(chunk, at);
+        case Mode.Header:
+          at = this.#readHeader(chunk, at);
           break;
         case Mode.Body:
           at = this.#readBody(chunk, at);
@@ -106,53 +106,53 @@ export class FrameParser {
     }
   }
 
-  #fault(code: ErrorCode, reason: string): void {
+  #fail(code: ErrorCode, reason: string): void {
     this.stop();
-    this.#sink.fault(code, reason);
+    this.#sink.onError(code, reason);
   }
 
   #readPreface(chunk: Buffer, from: number): number {
     let at = from;
     while (at < chunk.length && this.#seen < PREFACE.length) {
       if (chunk[at++] !== PREFACE[this.#seen++]) {
-        this.#fault(ErrorCode.PROTOCOL_ERROR, 'bad_preface');
+        this.#fail(ErrorCode.PROTOCOL_ERROR, 'bad_preface');
         return at;
       }
     }
-    if (this.#seen === PREFACE.length) this.#toHead();
+    if (this.#seen === PREFACE.length) this.#expectHeader();
     return at;
   }
 
-  #toHead(): void {
-    this.#mode = Mode.Head;
+  #expectHeader(): void {
+    this.#mode = Mode.Header;
     this.#seen = 0;
     this.#body = null;
   }
 
-  #readHead(chunk: Buffer, from: number): number {
-    if (this.#seen === 0 && chunk.length - from >= HEAD_BYTES) {
-      return this.#begin(chunk, from, chunk, from + HEAD_BYTES);
+  #readHeader(chunk: Buffer, from: number): number {
+    if (this.#seen === 0 && chunk.length - from >= FRAME_HEADER_BYTES) {
+      return this.#begin(chunk, from, chunk, from + FRAME_HEADER_BYTES);
     }
     let at = from;
-    while (at < chunk.length && this.#seen < HEAD_BYTES) {
-      this.#head[this.#seen++] = chunk[at++] as number;
+    while (at < chunk.length && this.#seen < FRAME_HEADER_BYTES) {
+      this.#header[this.#seen++] = chunk[at++] as number;
     }
-    if (this.#seen < HEAD_BYTES) return at;
+    if (this.#seen < FRAME_HEADER_BYTES) return at;
     this.#seen = 0;
-    return this.#begin(this.#head, 0, chunk, at);
+    return this.#begin(this.#header, 0, chunk, at);
   }
 
   /** A head is complete at `head[headAt]`; its payload starts at `chunk[at]`. */
-  #begin(head: Buffer, headAt: number, chunk: Buffer, at: number): number {
+  #begin(header: Buffer, headerAt: number, chunk: Buffer, at: number): number {
     const length =
-      ((head[headAt] as number) << 16) |
-      ((head[headAt + 1] as number) << 8) |
-      (head[headAt + 2] as number);
-    const type = head[headAt + 3] as number;
-    const flags = head[headAt + 4] as number;
-    const id = readUint32(head, headAt + 5) & 0x7fffffff;
+      ((header[headerAt] as number) << 16) |
+      ((header[headerAt + 1] as number) << 8) |
+      (header[headerAt + 2] as number);
+    const type = header[headerAt + 3] as number;
+    const flags = header[headerAt + 4] as number;
+    const id = readUint32(header, headerAt + 5) & 0x7fffffff;
     if (length > FRAME_BYTES_MAX) {
-      this.#fault(ErrorCode.FRAME_SIZE_ERROR, 'frame_too_large');
+      this.#fail(ErrorCode.FRAME_SIZE_ERROR, 'frame_too_large');
       return at;
     }
     this.#length = length;
@@ -183,7 +183,7 @@ export class FrameParser {
     chunk.copy(body, this.#bodyBytes, at, at + take);
     this.#bodyBytes += take;
     if (this.#bodyBytes === this.#length) {
-      this.#toHead();
+      this.#expectHeader();
       this.#sink.frame(this.#type, this.#flags, this.#id, body, 0, this.#length);
     }
     return at + take;
@@ -192,7 +192,7 @@ export class FrameParser {
   #skip(chunk: Buffer, at: number): number {
     const take = Math.min(chunk.length - at, this.#left);
     this.#left -= take;
-    if (this.#left === 0) this.#toHead();
+    if (this.#left === 0) this.#expectHeader();
     return at + take;
   }
 
@@ -202,7 +202,7 @@ export class FrameParser {
     const length = this.#length;
     const isPadded = (this.#flags & Flag.PADDED) !== 0;
     if (isPadded && length === 0) {
-      this.#fault(ErrorCode.FRAME_SIZE_ERROR, 'no_pad_length');
+      this.#fail(ErrorCode.FRAME_SIZE_ERROR, 'no_pad_length');
       return at;
     }
     const end = at + length;
@@ -222,28 +222,28 @@ export class FrameParser {
     if (this.#padding < 0) {
       const padding = chunk[at++] as number;
       if (padding >= this.#length) {
-        this.#fault(ErrorCode.PROTOCOL_ERROR, 'too_much_padding');
+        this.#fail(ErrorCode.PROTOCOL_ERROR, 'too_much_padding');
         return at;
       }
       this.#padding = padding;
       this.#left = this.#length - 1 - padding;
-      if (this.#left === 0) this.#piece(chunk, at, at);
+      if (this.#left === 0) this.#emitData(chunk, at, at);
     }
     if (this.#left > 0) {
       const take = Math.min(chunk.length - at, this.#left);
       if (take === 0) return at;
       this.#left -= take;
-      this.#piece(chunk, at, at + take);
+      this.#emitData(chunk, at, at + take);
       at += take;
     }
     if (this.#left > 0 || this.#isStopped) return at;
     const padding = Math.min(chunk.length - at, this.#padding);
     this.#padding -= padding;
-    if (this.#padding === 0) this.#toHead();
+    if (this.#padding === 0) this.#expectHeader();
     return at + padding;
   }
 
-  #piece(chunk: Buffer, lo: number, hi: number): void {
+  #emitData(chunk: Buffer, lo: number, hi: number): void {
     const isFirst = this.#isFirst;
     this.#isFirst = false;
     const isLast = this.#left === 0;

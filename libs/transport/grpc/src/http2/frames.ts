@@ -5,7 +5,7 @@
  * bytes: length (24 bits), type, flags, stream id (31 bits).
  */
 
-export const HEAD_BYTES = 9;
+export const FRAME_HEADER_BYTES = 9;
 /** The frame size of a peer that says nothing else; we announce no other and send no larger. */
 export const FRAME_BYTES_MAX = 16_384;
 export const WINDOW_DEFAULT = 65_535;
@@ -90,7 +90,7 @@ export function writeUint32(out: Uint8Array, at: number, value: number): number 
 }
 
 /** Writes a frame head at `out[at]`; the payload of `length` bytes is the caller's. */
-export function writeHead(
+export function writeFrameHeader(
   out: Uint8Array,
   at: number,
   length: number,
@@ -106,10 +106,10 @@ export function writeHead(
   return writeUint32(out, at + 5, id);
 }
 
-export const RST_BYTES = HEAD_BYTES + 4;
+export const RST_BYTES = FRAME_HEADER_BYTES + 4;
 
 export function writeReset(out: Uint8Array, at: number, id: number, code: number): number {
-  return writeUint32(out, writeHead(out, at, 4, Frame.RST_STREAM, 0, id), code);
+  return writeUint32(out, writeFrameHeader(out, at, 4, Frame.RST_STREAM, 0, id), code);
 }
 
 /**

@@ -46,38 +46,38 @@ export class BlockCollector {
 }
 
 /** Blocks remembered of each connection, and how long one may be. */
-const KEPT_BLOCKS = 8;
-const KEPT_BYTES_MAX = 256;
+const CACHED_BLOCKS = 8;
+const CACHED_BYTES_MAX = 256;
 
-interface KeptBlock<T> {
+interface CachedBlock<T> {
   readonly bytes: Uint8Array;
   readonly generation: number;
-  readonly meaning: T;
+  readonly value: T;
 }
 
 /** What blocks meant, by their bytes and the generation of the decoder's table. */
-export class KeptBlocks<T> {
-  readonly #kept: KeptBlock<T>[] = [];
+export class HeaderBlockCache<T> {
+  readonly #cache: CachedBlock<T>[] = [];
   #next = 0;
 
   find(bytes: Buffer, lo: number, hi: number, generation: number): T | null {
     const length = hi - lo;
-    if (length > KEPT_BYTES_MAX) return null;
-    for (let i = 0; i < this.#kept.length; i++) {
-      const kept = this.#kept[i] as KeptBlock<T>;
-      if (kept.generation !== generation || kept.bytes.length !== length) continue;
+    if (length > CACHED_BYTES_MAX) return null;
+    for (let i = 0; i < this.#cache.length; i++) {
+      const cached = this.#cache[i] as CachedBlock<T>;
+      if (cached.generation !== generation || cached.bytes.length !== length) continue;
       let same = 0;
-      while (same < length && kept.bytes[same] === bytes[lo + same]) same++;
-      if (same === length) return kept.meaning;
+      while (same < length && cached.bytes[same] === bytes[lo + same]) same++;
+      if (same === length) return cached.value;
     }
     return null;
   }
 
   /** Too long ones are not kept. The block must have left the table as it was. */
-  keep(bytes: Buffer, lo: number, hi: number, generation: number, meaning: T): void {
-    if (hi - lo > KEPT_BYTES_MAX) return;
+  store(bytes: Buffer, lo: number, hi: number, generation: number, value: T): void {
+    if (hi - lo > CACHED_BYTES_MAX) return;
     const copy = new Uint8Array(bytes.subarray(lo, hi));
-    this.#kept[this.#next] = { bytes: copy, generation, meaning };
-    this.#next = (this.#next + 1) % KEPT_BLOCKS;
+    this.#cache[this.#next] = { bytes: copy, generation, value };
+    this.#next = (this.#next + 1) % CACHED_BLOCKS;
   }
 }

@@ -75,7 +75,7 @@ export function readSettings(
 }
 
 /** Our settings, and the connection's window. */
-export function greet(control: ControlQueue, limits: GrpcLimits): void {
+export function queueServerSettings(control: ControlQueue, limits: GrpcLimits): void {
   // A list within the announced size always fits a block, whatever the client compresses.
   const headerBytesMax = Math.min(limits.headerBytesMax, limits.headerBlockBytesMax);
   control.settings([

@@ -8,7 +8,7 @@ import { FRAME_BYTES_MAX } from './frames.js';
 import type { OutBuffer } from './out-buffer.js';
 
 /** How a call's turn to write ended. */
-export const enum Wrote {
+export const enum WriteResult {
   /** Nothing is left, or the call waits for whoever fills it. */
   All,
   /** The windows of the stream or the connection are used up. */
@@ -19,29 +19,29 @@ export const enum Wrote {
 }
 
 /** A call that stands in line. */
-export interface Writer {
+export interface StreamWriter {
   /** Waits for its turn to write, or for the connection's window. Belongs to the line. */
-  isInLine: boolean;
+  isQueued: boolean;
   readonly queuedBytes: number;
   /** Puts into `out` what there is, as far as the windows go. */
-  write(out: OutBuffer): Wrote;
+  write(out: OutBuffer): WriteResult;
 }
 
 /** What one call may write in its turn. */
-export const TURN_BYTES = 4 * FRAME_BYTES_MAX;
+export const WRITE_QUANTUM_BYTES = 4 * FRAME_BYTES_MAX;
 
 /** Bytes a connection may have at its socket: above it, calls wait until the socket has taken all. */
-export const AT_SOCKET_MAX = 128 * 1024;
+export const SOCKET_BUFFER_BYTES_MAX = 128 * 1024;
 /** Closed calls stay in the list of the blocked until it is this much longer than the open ones. */
-const CLOSED_KEPT = 1000;
+const CLOSED_RETAINED_MAX = 1000;
 
-export class WriteLine {
-  #ready: Writer[] = [];
-  #blocked: Writer[] = [];
+export class WriteQueue {
+  #ready: StreamWriter[] = [];
+  #blocked: StreamWriter[] = [];
 
-  add(call: Writer): void {
-    if (call.isInLine) return;
-    call.isInLine = true;
+  add(call: StreamWriter): void {
+    if (call.isQueued) return;
+    call.isQueued = true;
     this.#ready.push(call);
   }
 
@@ -61,13 +61,13 @@ export class WriteLine {
   write(out: OutBuffer): void {
     const ready = this.#ready;
     let next = 0;
-    while (next < ready.length && out.waiting < AT_SOCKET_MAX) {
-      const call = ready[next++] as Writer;
-      call.isInLine = false;
-      const wrote = call.write(out);
-      if (wrote === Wrote.More) this.add(call);
-      else if (wrote === Wrote.ConnectionBlocked && !call.isInLine) {
-        call.isInLine = true;
+    while (next < ready.length && out.waiting < SOCKET_BUFFER_BYTES_MAX) {
+      const call = ready[next++] as StreamWriter;
+      call.isQueued = false;
+      const result = call.write(out);
+      if (result === WriteResult.More) this.add(call);
+      else if (result === WriteResult.ConnectionBlocked && !call.isQueued) {
+        call.isQueued = true;
         this.#blocked.push(call);
       }
     }
@@ -76,16 +76,16 @@ export class WriteLine {
   }
 
   /** These calls write nothing here any more; another line may have them. */
-  leave(gone: ReadonlySet<Writer>): void {
-    const stays = (call: Writer): boolean => !gone.has(call);
+  remove(removed: ReadonlySet<StreamWriter>): void {
+    const stays = (call: StreamWriter): boolean => !removed.has(call);
     this.#ready = this.#ready.filter(stays);
     this.#blocked = this.#blocked.filter(stays);
-    for (const call of gone) call.isInLine = false;
+    for (const call of removed) call.isQueued = false;
   }
 
   /** Forgets closed calls once they are many. */
   prune(openCalls: number): void {
-    if (this.#blocked.length <= openCalls + CLOSED_KEPT) return;
+    if (this.#blocked.length <= openCalls + CLOSED_RETAINED_MAX) return;
     this.#blocked = this.#blocked.filter((call) => call.queuedBytes > 0);
   }
 

@@ -6,29 +6,29 @@
  */
 import { LongMessage, assertEq, assertLe } from '@conclave/base';
 
-import { Frame, HEAD_BYTES, writeHead } from '../http2/frames.js';
-import { FRAME_HEAD_BYTES, writeFrameHead } from './framing.js';
+import { Frame, FRAME_HEADER_BYTES, writeFrameHeader } from '../http2/frames.js';
+import { MESSAGE_PREFIX_BYTES, writeMessagePrefix } from './framing.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 
 /** A line of messages; the usual answer has one, which costs no array. */
 export class CallOutput {
   bytes = 0;
-  readonly headBytes: number;
+  readonly prefixBytes: number;
   #first: Uint8Array | LongMessage | null = null;
   /** Bytes of the first that left already, its head included. */
-  #left = 0;
+  #sentBytes = 0;
   #more: (Uint8Array | LongMessage)[] | null = null;
   #nextMore = 0;
   /** Of those in line, pieces of many messages that have their heads. */
   readonly #framed = new Set<Uint8Array | LongMessage>();
 
-  constructor(headBytes = FRAME_HEAD_BYTES) {
-    this.headBytes = headBytes;
+  constructor(prefixBytes = MESSAGE_PREFIX_BYTES) {
+    this.prefixBytes = prefixBytes;
   }
 
   /** Without heads no message may be empty. */
   push(message: Uint8Array | LongMessage): void {
-    this.bytes += this.headBytes + message.length;
+    this.bytes += this.prefixBytes + message.length;
     if (this.#first === null) this.#first = message;
     else if (this.#more === null) this.#more = [message];
     else this.#more.push(message);
@@ -36,18 +36,18 @@ export class CallOutput {
 
   /** Many messages in one piece, each behind its head. */
   pushFramed(messages: Uint8Array): void {
-    assertEq(this.headBytes, FRAME_HEAD_BYTES, 'only messages of gRPC come with heads');
+    assertEq(this.prefixBytes, MESSAGE_PREFIX_BYTES, 'only messages of gRPC come with heads');
     const isFirst = this.#first === null;
     this.push(messages);
-    this.bytes -= this.headBytes;
-    if (isFirst) this.#left = this.headBytes;
+    this.bytes -= this.prefixBytes;
+    if (isFirst) this.#sentBytes = this.prefixBytes;
     else this.#framed.add(messages);
   }
 
   clear(): void {
     this.bytes = 0;
     this.#first = null;
-    this.#left = 0;
+    this.#sentBytes = 0;
     this.#more = null;
     this.#nextMore = 0;
     this.#framed.clear();
@@ -62,8 +62,8 @@ export class CallOutput {
 
   /** Puts a DATA frame with the next `length` bytes into `out`. */
   writeFrame(out: OutBuffer, id: number, length: number, flags: number): void {
-    out.reserve(HEAD_BYTES + length);
-    const at = writeHead(out.bytes, out.at, length, Frame.DATA, flags, id);
+    out.reserve(FRAME_HEADER_BYTES + length);
+    const at = writeFrameHeader(out.bytes, out.at, length, Frame.DATA, flags, id);
     this.take(out.bytes, at, length);
     out.at = at + length;
   }
@@ -76,33 +76,39 @@ export class CallOutput {
     const end = from + length;
     while (at < end) {
       const message = this.#first as Uint8Array | LongMessage;
-      if (this.#left < this.headBytes) at = this.#takeHead(message, out, at, end);
-      const lo = this.#left - this.headBytes;
+      if (this.#sentBytes < this.prefixBytes) at = this.#takePrefix(message, out, at, end);
+      const lo = this.#sentBytes - this.prefixBytes;
       if (lo < 0) return;
       const take = Math.min(end - at, message.length - lo);
       if (message instanceof LongMessage) message.take(out, at, take);
       else out.set(take === message.length ? message : message.subarray(lo, lo + take), at);
       at += take;
-      this.#left += take;
+      this.#sentBytes += take;
       if (lo + take === message.length) this.#shift();
     }
   }
 
-  #takeHead(message: Uint8Array | LongMessage, out: Uint8Array, from: number, end: number): number {
-    if (this.#left === 0 && end - from >= FRAME_HEAD_BYTES) {
-      writeFrameHead(out, from, message.length);
-      this.#left = FRAME_HEAD_BYTES;
-      return from + FRAME_HEAD_BYTES;
+  #takePrefix(
+    message: Uint8Array | LongMessage,
+    out: Uint8Array,
+    from: number,
+    end: number,
+  ): number {
+    if (this.#sentBytes === 0 && end - from >= MESSAGE_PREFIX_BYTES) {
+      writeMessagePrefix(out, from, message.length);
+      this.#sentBytes = MESSAGE_PREFIX_BYTES;
+      return from + MESSAGE_PREFIX_BYTES;
     }
-    const head = new Uint8Array(FRAME_HEAD_BYTES);
-    writeFrameHead(head, 0, message.length);
+    const prefix = new Uint8Array(MESSAGE_PREFIX_BYTES);
+    writeMessagePrefix(prefix, 0, message.length);
     let at = from;
-    while (at < end && this.#left < FRAME_HEAD_BYTES) out[at++] = head[this.#left++] as number;
+    while (at < end && this.#sentBytes < MESSAGE_PREFIX_BYTES)
+      out[at++] = prefix[this.#sentBytes++] as number;
     return at;
   }
 
   #shift(): void {
-    this.#left = 0;
+    this.#sentBytes = 0;
     const more = this.#more;
     if (more === null) {
       this.#first = null;
@@ -110,7 +116,7 @@ export class CallOutput {
     }
     const first = more[this.#nextMore++] as Uint8Array | LongMessage;
     this.#first = first;
-    if (this.#framed.size > 0 && this.#framed.delete(first)) this.#left = this.headBytes;
+    if (this.#framed.size > 0 && this.#framed.delete(first)) this.#sentBytes = this.prefixBytes;
     if (this.#nextMore === more.length) {
       this.#more = null;
       this.#nextMore = 0;

@@ -1,12 +1,12 @@
 import { Random } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 
-import { MessageReader, writeFrameHead } from './framing.js';
+import { MessageReader, writeMessagePrefix } from './framing.js';
 
 function framed(messages: readonly Uint8Array[]): Uint8Array {
   const parts = messages.map((message) => {
     const frame = new Uint8Array(5 + message.length);
-    writeFrameHead(frame, 0, message.length);
+    writeMessagePrefix(frame, 0, message.length);
     frame.set(message, 5);
     return frame;
   });

@@ -13,7 +13,7 @@ import { assert } from '@conclave/base';
 import type { FramingFailure } from './framing-failure.js';
 import { inflate } from './inflate.js';
 
-export const FRAME_HEAD_BYTES = 5;
+export const MESSAGE_PREFIX_BYTES = 5;
 
 /** Cuts the request bytes of one call into messages. */
 export class MessageReader {
@@ -28,7 +28,7 @@ export class MessageReader {
   /** `#chunk` is a buffer of our own: there may be room behind `#end`. */
   #isOwn = false;
   /** Bytes of a message's head seen so far, and what they said. */
-  #headBytes = 0;
+  #prefixBytes = 0;
   #flag = 0;
   #announced = 0;
   /** Length of the message being collected; -1 while its head is incomplete. */
@@ -51,7 +51,7 @@ export class MessageReader {
 
   /** True if the bytes so far end inside a message: an end of the stream now cuts it. */
   get isInside(): boolean {
-    return this.#headBytes > 0 || this.#length >= 0;
+    return this.#prefixBytes > 0 || this.#length >= 0;
   }
 
   /** Takes `chunk[lo, hi)` over; messages are views of it where possible. */
@@ -92,7 +92,7 @@ export class MessageReader {
       this.#chunk = null;
       return chunk.subarray(this.#at, this.#end);
     }
-    if (this.#length < 0 && !this.#readHead(chunk)) return null;
+    if (this.#length < 0 && !this.#readPrefix(chunk)) return null;
     const message = this.#readBody(chunk);
     return message === null || this.#flag === 0 ? message : this.#inflated(message);
   }
@@ -104,15 +104,15 @@ export class MessageReader {
     return null;
   }
 
-  #readHead(chunk: Uint8Array): boolean {
-    while (this.#headBytes < FRAME_HEAD_BYTES && this.#at < this.#end) {
+  #readPrefix(chunk: Uint8Array): boolean {
+    while (this.#prefixBytes < MESSAGE_PREFIX_BYTES && this.#at < this.#end) {
       const byte = chunk[this.#at++] as number;
-      if (this.#headBytes++ === 0) {
+      if (this.#prefixBytes++ === 0) {
         this.#flag = byte;
         this.#announced = 0;
       } else this.#announced = this.#announced * 256 + byte;
     }
-    if (this.#headBytes < FRAME_HEAD_BYTES) {
+    if (this.#prefixBytes < MESSAGE_PREFIX_BYTES) {
       this.#chunk = null;
       return false;
     }
@@ -122,7 +122,7 @@ export class MessageReader {
     if (flag > 1) return this.#fail({ type: 'bad-flag', flag });
     if (length > this.#max) return this.#fail({ type: 'too-large', length, max: this.#max });
     this.#length = length;
-    this.#headBytes = 0;
+    this.#prefixBytes = 0;
     return true;
   }
 
@@ -135,7 +135,7 @@ export class MessageReader {
       return message;
     }
     const take = here < missing ? here : missing;
-    const body = this.#roomFor(take);
+    const body = this.#reserve(take);
     body.set(chunk.subarray(this.#at, this.#at + take), this.#bodyBytes);
     this.#bodyBytes += take;
     if (take < missing) {
@@ -156,7 +156,7 @@ export class MessageReader {
   }
 
   /** The buffer being filled, grown to hold `more` further bytes by doubling. */
-  #roomFor(more: number): Uint8Array {
+  #reserve(more: number): Uint8Array {
     const needed = this.#bodyBytes + more;
     const body = this.#body;
     if (body !== null && body.length >= needed) return body;
@@ -175,7 +175,7 @@ export class MessageReader {
 }
 
 /** Writes the five bytes before a message of `length` bytes at `out[at]`. */
-export function writeFrameHead(out: Uint8Array, at: number, length: number): void {
+export function writeMessagePrefix(out: Uint8Array, at: number, length: number): void {
   out[at] = 0;
   out[at + 1] = length >>> 24;
   out[at + 2] = (length >>> 16) & 255;

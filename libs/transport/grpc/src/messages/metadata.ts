@@ -16,7 +16,7 @@ import {
 import { parseTimeout } from './timeout.js';
 
 /** The head of a call that was refused before it had one. */
-export const NO_HEAD: RequestHeaders = Object.freeze({
+export const EMPTY_HEADERS: RequestHeaders = Object.freeze({
   method: '',
   metadata: EMPTY_METADATA,
   timeoutMs: null,
@@ -24,7 +24,7 @@ export const NO_HEAD: RequestHeaders = Object.freeze({
 });
 
 /** An answer given before any handler saw the call. */
-export interface HeadRefusal {
+export interface HeaderRejection {
   readonly ok: false;
   readonly httpStatus: number;
   readonly code: StatusCode;
@@ -32,32 +32,35 @@ export interface HeadRefusal {
 }
 
 /** How the messages of a call are put. */
-export interface CallForm {
+export interface CallEncoding {
   /** Of the answer; empty: it is no gRPC. */
   readonly contentType: string;
   /** The client may compress its messages; answers never are. */
   readonly isGzip: boolean;
 }
 
-export type HeadResult =
-  | (CallForm & {
+export type ParsedHeaders =
+  | (CallEncoding & {
       readonly ok: true;
-      readonly head: RequestHeaders;
+      readonly headers: RequestHeaders;
       /** Service and method of the path `/service/method`. */
       readonly service: string;
     })
-  | HeadRefusal;
+  | HeaderRejection;
 
 /** What gRPC calls its content. */
 export const CONTENT_TYPE = 'application/grpc';
 /** The service of requests that are no gRPC, for whoever serves HTTP here. */
 export const HTTP_SERVICE = '';
-export const PLAIN_FORM: CallForm = Object.freeze({ contentType: CONTENT_TYPE, isGzip: false });
+export const PLAIN_ENCODING: CallEncoding = Object.freeze({
+  contentType: CONTENT_TYPE,
+  isGzip: false,
+});
 /** A longer one is answered with the plain one. */
 const CONTENT_TYPE_BYTES_MAX = 64;
 
 /** The answer's content type for a request's, or null if the request is no gRPC. */
-export function answerContentType(requested: string): string | null {
+export function responseContentType(requested: string): string | null {
   if (requested === CONTENT_TYPE) return CONTENT_TYPE;
   const lower = requested.toLowerCase();
   if (!lower.startsWith(CONTENT_TYPE)) return null;
@@ -67,7 +70,7 @@ export function answerContentType(requested: string): string | null {
   return lower.length <= CONTENT_TYPE_BYTES_MAX ? lower : CONTENT_TYPE;
 }
 
-function refuse(httpStatus: number, code: StatusCode, message: string): HeadRefusal {
+function refuse(httpStatus: number, code: StatusCode, message: string): HeaderRejection {
   return { ok: false, httpStatus, code, message };
 }
 
@@ -84,7 +87,7 @@ export function decodeBinary(value: string): string | null {
   return Buffer.from(first, 'base64').toString('latin1');
 }
 
-interface RawHead {
+interface RawHeaders {
   method: string;
   path: string;
   contentType: string;
@@ -93,8 +96,8 @@ interface RawHead {
   metadata: Map<string, string> | null;
 }
 
-function collect(fields: readonly string[]): RawHead {
-  const raw: RawHead = {
+function collect(fields: readonly string[]): RawHeaders {
+  const raw: RawHeaders = {
     method: '',
     path: '',
     contentType: '',
@@ -134,7 +137,7 @@ function collect(fields: readonly string[]): RawHead {
   return raw;
 }
 
-function addMetadata(raw: RawHead, name: string, value: string): void {
+function addMetadata(raw: RawHeaders, name: string, value: string): void {
   const text = name.endsWith('-bin') ? decodeBinary(value) : value;
   if (text === null) return;
   raw.metadata ??= new Map();
@@ -142,37 +145,37 @@ function addMetadata(raw: RawHead, name: string, value: string): void {
 }
 
 /** All its fields become metadata, also those of the transport. */
-function readHttpHead(fields: readonly string[], peer: PeerIdentity): HeadResult {
+function parseHttpHeaders(fields: readonly string[], peer: PeerIdentity): ParsedHeaders {
   const metadata = new Map<string, string>();
   for (let i = 0; i + 1 < fields.length; i += 2) {
     const name = fields[i] as string;
     const before = metadata.get(name);
-    const joint = name === 'cookie' ? '; ' : ', ';
+    const separator = name === 'cookie' ? '; ' : ', ';
     const value = fields[i + 1] as string;
-    metadata.set(name, before === undefined ? value : before + joint + value);
+    metadata.set(name, before === undefined ? value : before + separator + value);
   }
-  const head = { method: '', metadata, timeoutMs: null, peer };
-  return { ok: true, head, service: HTTP_SERVICE, contentType: '', isGzip: false };
+  const headers = { method: '', metadata, timeoutMs: null, peer };
+  return { ok: true, headers, service: HTTP_SERVICE, contentType: '', isGzip: false };
 }
 
 /**
  * Reads the header fields, given as name, value, name, value, ... in their order on the wire.
  * `takesHttp`: what is no gRPC is a request all the same.
  */
-export function readHead(
+export function parseRequestHeaders(
   fields: readonly string[],
   peer: PeerIdentity,
-  takesHttp = false,
-): HeadResult {
+  acceptsHttp = false,
+): ParsedHeaders {
   const raw = collect(fields);
-  if (takesHttp && (raw.method !== 'POST' || answerContentType(raw.contentType) === null)) {
-    return readHttpHead(fields, peer);
+  if (acceptsHttp && (raw.method !== 'POST' || responseContentType(raw.contentType) === null)) {
+    return parseHttpHeaders(fields, peer);
   }
   if (raw.method !== 'POST') {
     const text = `received a HEADERS frame with :method "${raw.method}" which should be POST`;
     return refuse(405, Status.INTERNAL, text);
   }
-  const contentType = answerContentType(raw.contentType);
+  const contentType = responseContentType(raw.contentType);
   if (contentType === null) {
     const text = `invalid gRPC request content-type ${JSON.stringify(raw.contentType)}`;
     return refuse(415, Status.INVALID_ARGUMENT, text);
@@ -195,6 +198,6 @@ export function readHead(
     const text = `grpc: Decompressor is not installed for grpc-encoding ${JSON.stringify(raw.encoding)}`;
     return refuse(200, Status.UNIMPLEMENTED, text);
   }
-  const head = { method: path, metadata: raw.metadata ?? EMPTY_METADATA, timeoutMs, peer };
-  return { ok: true, head, service: path.slice(1, slash), contentType, isGzip };
+  const headers = { method: path, metadata: raw.metadata ?? EMPTY_METADATA, timeoutMs, peer };
+  return { ok: true, headers, service: path.slice(1, slash), contentType, isGzip };
 }

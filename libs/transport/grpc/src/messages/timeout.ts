@@ -32,7 +32,7 @@ const DIGITS_MAX = 99_999_999;
 
 /** The header for a deadline so far away, never earlier; what eight digits do not hold is cut. */
 export function timeoutText(ms: number): string {
-  const whole = Math.max(1, Math.ceil(ms));
-  if (whole <= DIGITS_MAX) return `${whole}m`;
+  const roundedMs = Math.max(1, Math.ceil(ms));
+  if (roundedMs <= DIGITS_MAX) return `${roundedMs}m`;
   return `${Math.min(DIGITS_MAX, Math.ceil(ms / 1000))}S`;
 }

@@ -14,7 +14,7 @@ import { type Rig, type RigOptions, startRig } from '../testing/echo.js';
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1');
 const EMPTY_SETTINGS = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
 /** Rules about time are looked at every 10 ms. */
-const IMPATIENT = { sweepMs: 10 };
+const FAST_SWEEP = { sweepMs: 10 };
 const SETTINGS = 4;
 const GOAWAY = 7;
 
@@ -52,7 +52,7 @@ function session(settings = {}): ClientHttp2Session {
 }
 
 /** Everything a socket says until it is closed, or until `enough`. */
-function heard(socket: Socket, enough: (all: Buffer) => boolean = () => false): Promise<Buffer> {
+function received(socket: Socket, enough: (all: Buffer) => boolean = () => false): Promise<Buffer> {
   return new Promise((resolve) => {
     let all = Buffer.alloc(0);
     socket.on('data', (chunk: Buffer) => {
@@ -80,21 +80,21 @@ function frame(
   stream: number,
   payload: Buffer = Buffer.alloc(0),
 ): Buffer {
-  const head = Buffer.alloc(9);
-  head.writeUIntBE(payload.length, 0, 3);
-  head[3] = type;
-  head[4] = flags;
-  head.writeUInt32BE(stream, 5);
-  return Buffer.concat([head, payload]);
+  const header = Buffer.alloc(9);
+  header.writeUIntBE(payload.length, 0, 3);
+  header[3] = type;
+  header[4] = flags;
+  header.writeUInt32BE(stream, 5);
+  return Buffer.concat([header, payload]);
 }
 
-const HEAD = { ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' };
+const REQUEST_HEADERS = { ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' };
 
 function message(body: Buffer, flag = 0): Buffer {
-  const head = Buffer.alloc(5);
-  head[0] = flag;
-  head.writeUInt32BE(body.length, 1);
-  return Buffer.concat([head, body]);
+  const header = Buffer.alloc(5);
+  header[0] = flag;
+  header.writeUInt32BE(body.length, 1);
+  return Buffer.concat([header, body]);
 }
 
 interface Reply {
@@ -107,7 +107,7 @@ interface Reply {
 
 function ask(headers: Record<string, string>, body: Buffer, via = session()): Promise<Reply> {
   return new Promise((resolve) => {
-    const stream = via.request({ ...HEAD, ':path': '/test.Echo/Unary', ...headers });
+    const stream = via.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Unary', ...headers });
     const all: Buffer[] = [];
     let seen: Record<string, unknown> = {};
     stream.on('response', (fields) => (seen = { ...seen, ...fields }));
@@ -147,40 +147,40 @@ async function until(test: () => boolean): Promise<void> {
 test('the preface is understood when it comes in single bytes', async () => {
   await start();
   const socket = await socketTo(rig.port);
-  const answer = heard(socket, (all) => all.length >= 9);
+  const response = received(socket, (all) => all.length >= 9);
   for (const byte of Buffer.concat([PREFACE, EMPTY_SETTINGS])) {
     await new Promise<void>((sent) => socket.write(Buffer.from([byte]), () => sent()));
   }
-  expect(frames(await answer)[0]?.type).toBe(SETTINGS);
+  expect(frames(await response)[0]?.type).toBe(SETTINGS);
 });
 
 test('an HTTP/1.1 request in single bytes reaches the HTTP/1.1 side', async () => {
   await start();
   const socket = await socketTo(rig.port);
-  const answer = heard(socket);
+  const response = received(socket);
   for (const byte of Buffer.from('PRI /x HTTP/1.1\r\n\r\nGET /x HTTP/1.1\r\nHost: a\r\n\r\n')) {
     await new Promise<void>((sent) => socket.write(Buffer.from([byte]), () => sent()));
   }
-  expect((await answer).toString()).toContain('HTTP/1.1 400 Bad Request');
+  expect((await response).toString()).toContain('HTTP/1.1 400 Bad Request');
   const good = await socketTo(rig.port);
   good.write('GET /x HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
-  expect((await heard(good)).toString()).toContain('GET /x');
+  expect((await received(good)).toString()).toContain('GET /x');
 });
 
 test('a TLS hello at a plain port is answered, with one log line', async () => {
   await start();
   const socket = await socketTo(rig.port);
   socket.write(Buffer.from([0x16, 3, 1, 2, 0, 1]));
-  expect((await heard(socket)).toString()).toContain('HTTP/1.1 400');
+  expect((await received(socket)).toString()).toContain('HTTP/1.1 400');
   expect(lines.map((line) => line.fields['reason'])).toEqual([expect.stringContaining('not TLS')]);
 });
 
 test('a silent connection is closed after its time', async () => {
   await start({ firstByteMs: 30 });
-  expect((await heard(await socketTo(rig.port))).length).toBe(0);
+  expect((await received(await socketTo(rig.port))).length).toBe(0);
   const half = await socketTo(rig.port);
   half.write(PREFACE.subarray(0, 10));
-  expect((await heard(half)).length).toBe(0);
+  expect((await received(half)).length).toBe(0);
 });
 
 test('an HTTP/1.1 head that never ends is cut off', async () => {
@@ -188,7 +188,7 @@ test('an HTTP/1.1 head that never ends is cut off', async () => {
   const socket = await socketTo(rig.port);
   socket.write('GET / HTTP/1.1\r\nX: ');
   const trickle = setInterval(() => socket.write('y'), 20);
-  await heard(socket);
+  await received(socket);
   clearInterval(trickle);
 });
 
@@ -196,11 +196,11 @@ test('a huge HTTP/1.1 head is answered 431', async () => {
   await start();
   const socket = await socketTo(rig.port);
   socket.write(`GET / HTTP/1.1\r\nX: ${'y'.repeat(40_000)}\r\n\r\n`);
-  expect((await heard(socket)).toString()).toContain('431');
+  expect((await received(socket)).toString()).toContain('431');
 });
 
 test('garbage of any kind ends its own connection and nothing else', async () => {
-  await start({ limits: { ...IMPATIENT, silenceMs: 100, keepaliveTimeoutMs: 100 } });
+  await start({ limits: { ...FAST_SWEEP, silenceMs: 100, keepaliveTimeoutMs: 100 } });
   let seed = Number(process.env['SEED'] ?? 20261122);
   console.info(`SEED=${seed}`);
   const next = (): number => (seed = (seed * 1103515245 + 12345) % 0x80000000);
@@ -212,7 +212,7 @@ test('garbage of any kind ends its own connection and nothing else', async () =>
     if (round % 2 === 0) socket.write(Buffer.concat([PREFACE, EMPTY_SETTINGS, junk]));
     else socket.write(junk);
     socket.end();
-    await heard(socket, (all) => all.length > EMPTY_SETTINGS.length);
+    await received(socket, (all) => all.length > EMPTY_SETTINGS.length);
     if (round % 4 === 0) socket.destroy();
   }
   await stillServes();
@@ -287,7 +287,7 @@ test.each([
 
 test('a message in single-byte DATA frames is put together', async () => {
   await start();
-  const stream = session().request({ ...HEAD, ':path': '/test.Echo/Bidi' });
+  const stream = session().request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Bidi' });
   const got = new Promise<Buffer>((resolve) => stream.on('data', resolve));
   const bytes = message(Buffer.from('split'));
   for (const byte of bytes) await new Promise((sent) => stream.write(Buffer.from([byte]), sent));
@@ -315,7 +315,7 @@ test('10,000 streams opened and reset at once end in GOAWAY, and their handlers 
   const burst = (): void => {
     for (let i = 0; i < 200 && sent < 10_000 && !attacker.destroyed && !attacker.closed; i++) {
       sent++;
-      const stream = attacker.request({ ...HEAD, ':path': '/test.Echo/Hang' });
+      const stream = attacker.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Hang' });
       stream.on('error', () => undefined);
       stream.close(constants.NGHTTP2_CANCEL);
     }
@@ -335,11 +335,11 @@ test('10,000 streams opened and reset at once end in GOAWAY, and their handlers 
 test('pings faster than allowed end in GOAWAY too_many_pings', async () => {
   await start();
   const socket = await socketTo(rig.port);
-  const answer = heard(socket);
+  const response = received(socket);
   socket.write(Buffer.concat([PREFACE, EMPTY_SETTINGS]));
   const ping = frame(6, 0, 0, Buffer.alloc(8));
   for (let i = 0; i < 6; i++) socket.write(ping);
-  const goaway = frames(await answer).find((each) => each.type === GOAWAY);
+  const goaway = frames(await response).find((each) => each.type === GOAWAY);
   expect(goaway?.payload.readUInt32BE(4)).toBe(constants.NGHTTP2_ENHANCE_YOUR_CALM);
   expect(goaway?.payload.subarray(8).toString()).toBe('too_many_pings');
 });
@@ -347,9 +347,9 @@ test('pings faster than allowed end in GOAWAY too_many_pings', async () => {
 test('SETTINGS without end are sent away', async () => {
   await start({ limits: { settingsPer10s: 20 } });
   const socket = await socketTo(rig.port);
-  const answer = heard(socket);
+  const response = received(socket);
   socket.write(Buffer.concat([PREFACE, ...Array.from({ length: 200 }, () => EMPTY_SETTINGS)]));
-  const goaway = frames(await answer).find((each) => each.type === GOAWAY);
+  const goaway = frames(await response).find((each) => each.type === GOAWAY);
   expect(goaway?.payload.subarray(8).toString()).toBe('too_many_settings');
 });
 
@@ -357,7 +357,7 @@ test('more streams than allowed are refused, the others are served', async () =>
   await start({ limits: { concurrentStreamsMax: 2 } });
   const via = session();
   await new Promise((known) => via.once('remoteSettings', known));
-  const hanging = [1, 2].map(() => via.request({ ...HEAD, ':path': '/test.Echo/Hang' }));
+  const hanging = [1, 2].map(() => via.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Hang' }));
   await until(() => rig.calls.length === 2);
   const third = ask({}, message(Buffer.from('x')), via);
   hanging[0]?.close(constants.NGHTTP2_CANCEL);
@@ -368,7 +368,7 @@ test('more streams than allowed are refused, the others are served', async () =>
 test('a reader that stops holds the handler up at its credit and nobody else', async () => {
   await start();
   const slow = session({ initialWindowSize: 0 });
-  const stream = slow.request({ ...HEAD, ':path': '/test.Echo/Pour' });
+  const stream = slow.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Pour' });
   stream.on('error', () => undefined);
   stream.end(message(Buffer.from('1000')));
   await until(() => rig.calls[0]?.halfClosed === true);
@@ -381,7 +381,7 @@ test('a reader that stops holds the handler up at its credit and nobody else', a
 test('a handler that ignores the credit loses the call at the bound', async () => {
   await start({ limits: { callQueueBytesMax: 4 * 1024 * 1024 } });
   const slow = session({ initialWindowSize: 0 });
-  const stream = slow.request({ ...HEAD, ':path': '/test.Echo/Flood' });
+  const stream = slow.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Flood' });
   stream.on('error', () => undefined);
   stream.end(message(Buffer.alloc(0)));
   await until(() => rig.calls[0]?.cancelled === true);
@@ -389,9 +389,9 @@ test('a handler that ignores the credit loses the call at the bound', async () =
 });
 
 test('a stalled reader that holds memory is cut off', async () => {
-  await start({ limits: { ...IMPATIENT, stalledMs: 50 } });
+  await start({ limits: { ...FAST_SWEEP, stalledMs: 50 } });
   const slow = session({ initialWindowSize: 0 });
-  const stream = slow.request({ ...HEAD, ':path': '/test.Echo/Pour' });
+  const stream = slow.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Pour' });
   stream.on('error', () => undefined);
   stream.end(message(Buffer.from('1000')));
   await until(() => rig.calls[0]?.cancelled === true);
@@ -399,9 +399,9 @@ test('a stalled reader that holds memory is cut off', async () => {
 });
 
 test('a slow reader of one large answer is no stalled one', async () => {
-  await start({ limits: { ...IMPATIENT, stalledMs: 1500, callQueueBytesMax: 1 << 30 } });
+  await start({ limits: { ...FAST_SWEEP, stalledMs: 1500, callQueueBytesMax: 1 << 30 } });
   const slow = session({ initialWindowSize: 64 * 1024 });
-  const stream = slow.request({ ...HEAD, ':path': '/test.Echo/Huge' });
+  const stream = slow.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Huge' });
   stream.end(message(Buffer.alloc(0)));
   let got = 0;
   stream.on('data', (chunk: Buffer) => {
@@ -416,7 +416,7 @@ test('a slow reader of one large answer is no stalled one', async () => {
 });
 
 test('a quick reader gets its large answer a piece a turn, and others theirs between', async () => {
-  await start({ limits: { ...IMPATIENT, callQueueBytesMax: 1 << 30 } });
+  await start({ limits: { ...FAST_SWEEP, callQueueBytesMax: 1 << 30 } });
   const quick = session({ initialWindowSize: 2 ** 30 });
   await new Promise((connected) => quick.once('connect', connected));
   quick.setLocalWindowSize(2 ** 30);
@@ -432,7 +432,7 @@ test('a quick reader gets its large answer a piece a turn, and others theirs bet
     bytesMost = Math.max(bytesMost, bytes);
     return Reflect.apply(write, this, args) as boolean;
   });
-  const stream = quick.request({ ...HEAD, ':path': '/test.Echo/Huge' });
+  const stream = quick.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Huge' });
   stream.end(message(Buffer.alloc(0)));
   stream.resume();
   await new Promise((done) => stream.on('close', done));
@@ -442,18 +442,18 @@ test('a quick reader gets its large answer a piece a turn, and others theirs bet
 });
 
 test('a connection that never sends SETTINGS is closed', async () => {
-  await start({ limits: { ...IMPATIENT, settingsMs: 100 } });
+  await start({ limits: { ...FAST_SWEEP, settingsMs: 100 } });
   const socket = await socketTo(rig.port);
   socket.write(PREFACE);
-  await heard(socket);
+  await received(socket);
   expect(rig.grpc.connectionCount).toBe(0);
 });
 
 test('a client that goes silent is pinged and then dropped', async () => {
-  await start({ limits: { ...IMPATIENT, keepaliveIntervalMs: 100, keepaliveTimeoutMs: 100 } });
+  await start({ limits: { ...FAST_SWEEP, keepaliveIntervalMs: 100, keepaliveTimeoutMs: 100 } });
   const socket = await socketTo(rig.port);
   socket.write(Buffer.concat([PREFACE, EMPTY_SETTINGS]));
-  const all = await heard(socket);
+  const all = await received(socket);
   expect(frames(all).some((each) => each.type === 6)).toBe(true);
 });
 
@@ -470,15 +470,15 @@ test('an upgrade goes to the hook, and is a plain request where that does not ta
     'HTTP2-Settings: AAMAAABk\r\nContent-Length: 2\r\n\r\n{}';
   const link = await socketTo(rig.port);
   link.write(upgrade('/link', 'Upgrade'));
-  expect((await heard(link)).toString()).toMatch(/^HTTP\/1.1 101/);
+  expect((await received(link)).toString()).toMatch(/^HTTP\/1.1 101/);
 
   const socket = await socketTo(rig.port);
-  const ended = heard(socket);
+  const ended = received(socket);
   socket.write(upgrade('/one', 'Upgrade, HTTP2-Settings'));
   await new Promise((done) => socket.once('data', done));
   socket.write(upgrade('/two', 'HTTP2-Settings, Upgrade, close'));
-  const answers = (await ended).toString();
-  expect(answers.match(/HTTP\/1.1 200|POST \/one|POST \/two/g)).toEqual([
+  const responses = (await ended).toString();
+  expect(responses.match(/HTTP\/1.1 200|POST \/one|POST \/two/g)).toEqual([
     'HTTP/1.1 200',
     'POST /one',
     'HTTP/1.1 200',

@@ -21,7 +21,7 @@ import {
 const TEXT = 'x'.repeat(28);
 
 /** The frames that `words` name, on the stream `id`. */
-function said(words: string, id: number, method = 'Unary'): Buffer {
+function parsed(words: string, id: number, method = 'Unary'): Buffer {
   const frames: Buffer[] = [];
   for (const word of words.split(' ')) {
     const [name, bytes = '0'] = word.split('+');
@@ -67,41 +67,48 @@ function greeted(habits: ClientHabits): Wire {
   return new Wire(STRICT).feed(
     PREFACE,
     frame(Frame.SETTINGS, 0, 0, settings),
-    said(habits.hello, 0),
+    parsed(habits.hello, 0),
   );
 }
 
 /** Sends on each of `ids` what `before` says, then what the answers bring about; tells what was answered. */
-function turn(
+function exchange(
   wire: Wire,
   ids: readonly number[],
   before: string,
   after: string,
   read: string,
 ): string[] {
-  const story = wire
-    .feed(...ids.map((id) => said(before, id, before.endsWith('LAST') ? 'Unary' : 'Bidi')))
-    .story();
-  wire.feed(...ids.map((id) => said(after, id)), said(read, 0));
-  return story;
+  const transcript = wire
+    .feed(...ids.map((id) => parsed(before, id, before.endsWith('LAST') ? 'Unary' : 'Bidi')))
+    .transcript();
+  wire.feed(...ids.map((id) => parsed(after, id)), parsed(read, 0));
+  return transcript;
 }
 
 const idsFrom = (first: number, count: number): number[] =>
   Array.from({ length: count }, (_none, i) => first + 2 * i);
 
-const ended = (story: readonly string[]): number =>
-  story.filter((line) => /^END \d+ 0$/.test(line)).length;
+const ended = (transcript: readonly string[]): number =>
+  transcript.filter((line) => /^END \d+ 0$/.test(line)).length;
 
 describe.each(CLIENT_HABITS.map((habits) => [habits.client, habits] as const))(
   '%s',
   (_, habits) => {
-    const { call, answered, message: asked, heard, cancel, read } = habits;
+    const {
+      call,
+      afterResponse: answered,
+      message: calls,
+      afterMessage: heard,
+      cancel,
+      read,
+    } = habits;
 
     test('unary calls, 64 at a time', () => {
       const wire = greeted(habits);
       let count = 0;
       for (let i = 0; i < 10; i++) {
-        count += ended(turn(wire, idsFrom(1 + 128 * i, 64), call, answered, read));
+        count += ended(exchange(wire, idsFrom(1 + 128 * i, 64), call, answered, read));
       }
       expect(wire.rejections).toEqual([]);
       expect(count).toBe(640);
@@ -109,21 +116,27 @@ describe.each(CLIENT_HABITS.map((habits) => [habits.client, habits] as const))(
 
     test('1,000 calls before the first answer', () => {
       const wire = greeted(habits);
-      expect(ended(turn(wire, idsFrom(1, 1000), call, answered, read))).toBe(1000);
+      expect(ended(exchange(wire, idsFrom(1, 1000), call, answered, read))).toBe(1000);
       expect(wire.rejections).toEqual([]);
     });
 
     test('messages on one stream, each answered', () => {
-      const wire = greeted(habits).feed(said('HEADERS', 1, 'Bidi'));
-      for (let i = 0; i < 500; i++) turn(wire, [1], asked, heard, read);
+      const wire = greeted(habits).feed(parsed('HEADERS', 1, 'Bidi'));
+      for (let i = 0; i < 500; i++) exchange(wire, [1], calls, heard, read);
       expect(wire.rejections).toEqual([]);
       expect(wire.calls[0]?.messages.length).toBe(500);
     });
 
     test('streams given up after their first answer leave the others alone', () => {
-      const wire = greeted(habits).feed(said(`HEADERS ${asked}`, 1, 'Bidi'));
+      const wire = greeted(habits).feed(parsed(`HEADERS ${calls}`, 1, 'Bidi'));
       for (let i = 0; i < 10; i++) {
-        turn(wire, idsFrom(3 + 128 * i, 64), `HEADERS ${asked}`, `${heard} ${cancel}`.trim(), read);
+        exchange(
+          wire,
+          idsFrom(3 + 128 * i, 64),
+          `HEADERS ${calls}`,
+          `${heard} ${cancel}`.trim(),
+          read,
+        );
       }
       expect(wire.rejections).toEqual([]);
       expect(wire.calls[0]?.cancelled).toBe(false);

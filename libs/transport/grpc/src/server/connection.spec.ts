@@ -298,11 +298,11 @@ function bomb(): [string, string][] {
 test.each(WRONG)('%s gets its error', (_name, bytes, expected) => {
   for (const cut of [bytes.length, 1, 7]) {
     const wire = new Wire().feed(HELLO);
-    wire.story();
+    wire.transcript();
     for (let at = 0; at < bytes.length; at += cut) wire.feed(bytes.subarray(at, at + cut));
     const last =
       wire
-        .story()
+        .transcript()
         .filter((line) => line !== 'ACK')
         .at(-1) ?? '';
     expect([cut, last.split(' ').slice(0, expected.split(' ').length).join(' ')]).toEqual([
@@ -311,13 +311,13 @@ test.each(WRONG)('%s gets its error', (_name, bytes, expected) => {
     ]);
     if (expected.startsWith('GOAWAY')) {
       // Nothing is read behind it, and the handler knows.
-      expect(wire.feed(headers(99, REQUEST, END)).story()).toEqual([]);
+      expect(wire.feed(headers(99, REQUEST, END)).transcript()).toEqual([]);
       expect(
         wire.calls.every((seen) => seen.cancelled || !seen.call.headers.method.endsWith('Hang')),
       ).toBe(true);
       expect(wire.connection.callCount).toBe(0);
       expect(wire.socket.writableEnded).toBe(true);
-    } else expect(wire.feed(call(99, 'ok')).story().at(-1)).toBe('END 99 0');
+    } else expect(wire.feed(call(99, 'ok')).transcript().at(-1)).toBe('END 99 0');
     wire.connection.destroy();
   }
 });
@@ -344,7 +344,7 @@ test.each([
     'GOAWAY PROTOCOL_ERROR no_settings_first',
   ],
 ])('%s ends the connection', (_name, bytes, expected) => {
-  expect(new Wire().feed(bytes).story()).toEqual([expected]);
+  expect(new Wire().feed(bytes).transcript()).toEqual([expected]);
 });
 
 test.each([
@@ -374,7 +374,7 @@ test.each([
   ],
 ])('%s is borne', (_name, bytes) => {
   const wire = new Wire().feed(HELLO, bytes);
-  expect(wire.feed(call(99, 'ok')).story().slice(-2)).toEqual(['DATA 99 7', 'END 99 0']);
+  expect(wire.feed(call(99, 'ok')).transcript().slice(-2)).toEqual(['DATA 99 7', 'END 99 0']);
   wire.connection.destroy();
 });
 
@@ -392,7 +392,7 @@ test.each([
     const fields = REQUEST.filter(([name]) => name !== ':authority');
     const odd = Buffer.concat([field(':authority', authority, first), block(fields)]);
     const wire = new Wire().feed(HELLO, frame(1, 4, 1, odd), data(1, message('x'), 1));
-    expect(wire.story().at(-1)).toBe('END 1 0');
+    expect(wire.transcript().at(-1)).toBe('END 1 0');
   }
 });
 
@@ -414,7 +414,7 @@ test('all calls of a turn leave in one write', () => {
   wire.bytes();
   wire.feed(...Array.from({ length: 50 }, (_, i) => call(2 * i + 1, 'x')));
   expect(wire.socket.sent.length).toBe(1);
-  expect(wire.story().filter((line) => line.startsWith('END')).length).toBe(50);
+  expect(wire.transcript().filter((line) => line.startsWith('END')).length).toBe(50);
 });
 
 test('the same header block is understood again, and not once the table has changed', () => {
@@ -423,19 +423,22 @@ test('the same header block is understood again, and not once the table has chan
   wire.feed(frame(1, 4, 1, entered), data(1, message('a'), 1));
   const indexed = Buffer.from([0xc3, 0xc2, 0xc1, 0xc0, 0xbf, 0xbe]);
   for (let id = 3; id < 20; id += 2) wire.feed(frame(1, 4, id, indexed), data(id, message('b'), 1));
-  expect(wire.story().filter((line) => line.startsWith('END')).length).toBe(9 + 1);
+  expect(wire.transcript().filter((line) => line.startsWith('END')).length).toBe(9 + 1);
   // Another entry moves every index by one: the old block now begins with :scheme, and lacks te.
   const moved = Buffer.concat([block(REQUEST), field('x', 'y', 0x40)]);
   wire.feed(frame(1, 4, 21, moved), data(21, message('c'), 1));
   wire.feed(frame(1, 4, 23, indexed), data(23, message('d'), 1));
-  expect(wire.story()).toEqual(['DATA 21 6', 'END 21 0', 'END 23 13']);
+  expect(wire.transcript()).toEqual(['DATA 21 6', 'END 21 0', 'END 23 13']);
 });
 
 test('a client with a table of its own size gets fields it can read', () => {
   for (const size of [0, 60, 4095]) {
     const wire = new Wire().feed(PREFACE, frame(4, 0, 0, setting(Setting.HEADER_TABLE_SIZE, size)));
     wire.feed(call(1, 'a'), call(3, 'b'));
-    expect(wire.story().filter((line) => line.startsWith('END'))).toEqual(['END 1 0', 'END 3 0']);
+    expect(wire.transcript().filter((line) => line.startsWith('END'))).toEqual([
+      'END 1 0',
+      'END 3 0',
+    ]);
   }
 });
 
@@ -443,17 +446,17 @@ test('DATA waits for both windows and goes on with either update', () => {
   const wire = new Wire();
   wire.feed(PREFACE, frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, 10)));
   wire.feed(call(1, 'x'.repeat(100_000)));
-  expect(wire.story()).toEqual(['ACK', 'DATA 1 10']);
-  expect(wire.feed(frame(8, 0, 1, uint32(20))).story()).toEqual(['DATA 1 20']);
+  expect(wire.transcript()).toEqual(['ACK', 'DATA 1 10']);
+  expect(wire.feed(frame(8, 0, 1, uint32(20))).transcript()).toEqual(['DATA 1 20']);
   wire.feed(frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, 0)));
-  expect(wire.feed(frame(8, 0, 1, uint32(10))).story()).toEqual(['ACK']);
+  expect(wire.feed(frame(8, 0, 1, uint32(10))).transcript()).toEqual(['ACK']);
   wire.feed(frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, 1_000_000)));
   const sent = wire.frames().filter(({ type }) => type === Frame.DATA);
   expect(sent.reduce((n, { payload }) => n + payload.length, 30)).toBe(65_535);
   expect(
     wire
       .feed(frame(8, 0, 0, uint32(100_000)))
-      .story()
+      .transcript()
       .at(-1),
   ).toBe('END 1 0');
 });
@@ -462,17 +465,17 @@ test('a call that waits for the window holds up no other that needs none', () =>
   const wire = new Wire();
   wire.feed(PREFACE, frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, 0)));
   wire.feed(call(1, 'held'), call(3, 'no', requestTo('Fail')));
-  expect(wire.story().filter((line) => line.startsWith('END'))).toEqual(['END 3 9']);
+  expect(wire.transcript().filter((line) => line.startsWith('END'))).toEqual(['END 3 9']);
 });
 
 test('a client that overruns its credit loses the stream, and the connection at that of all', () => {
   const wire = new Wire().feed(HELLO, HANG);
   wire.calls[0]?.call.pauseInput();
-  wire.story();
+  wire.transcript();
   const chunk = data(1, Buffer.alloc(16_384));
   for (let i = 0; i < 16; i++) wire.feed(chunk);
-  expect(wire.story()).toEqual([]);
-  expect(wire.feed(chunk).story()).toEqual(['RST 1 FLOW_CONTROL_ERROR']);
+  expect(wire.transcript()).toEqual([]);
+  expect(wire.feed(chunk).transcript()).toEqual(['RST 1 FLOW_CONTROL_ERROR']);
   expect(wire.calls[0]?.cancelled).toBe(true);
 });
 
@@ -493,17 +496,17 @@ test('credit comes back as a handler reads, and not while it is paused', () => {
 
 test('draining takes what was on its way, then tells the last stream and closes', () => {
   const wire = new Wire().feed(HELLO, HANG);
-  wire.story();
+  wire.transcript();
   wire.connection.goAway();
-  expect(wire.flush().story()).toEqual(['GOAWAY NO_ERROR', 'PING']);
-  expect(wire.feed(call(3, 'late')).story().at(-1)).toBe('END 3 0');
+  expect(wire.flush().transcript()).toEqual(['GOAWAY NO_ERROR', 'PING']);
+  expect(wire.feed(call(3, 'late')).transcript().at(-1)).toBe('END 3 0');
   wire.feed(frame(6, Flag.ACK, 0, [2, 0, 0, 0, 0, 0, 0, 0]));
   const last = wire.frames();
   expect(last.map(({ type }) => type)).toEqual([Frame.GOAWAY]);
   expect(last[0]?.payload.readUInt32BE(0)).toBe(3);
-  expect(wire.feed(call(5, 'too late')).story()).toEqual([]);
+  expect(wire.feed(call(5, 'too late')).transcript()).toEqual([]);
   wire.calls[0]?.call.end(0, '');
-  expect(wire.flush().story()).toEqual(['END 1 0', 'RST 1 NO_ERROR']);
+  expect(wire.flush().transcript()).toEqual(['END 1 0', 'RST 1 NO_ERROR']);
   expect(wire.socket.writableEnded).toBe(true);
 });
 
@@ -517,19 +520,19 @@ test('padding is no part of a message, and counts for credit', () => {
   const text = message('padded');
   const padded = Buffer.concat([Buffer.from([200]), text, Buffer.alloc(200)]);
   const wire = new Wire().feed(HELLO, headers(1), data(1, padded, Flag.PADDED | Flag.END_STREAM));
-  expect(wire.story().slice(-2)).toEqual([`DATA 1 ${text.length}`, 'END 1 0']);
+  expect(wire.transcript().slice(-2)).toEqual([`DATA 1 ${text.length}`, 'END 1 0']);
   const head = block(REQUEST);
   const paddedHead = Buffer.concat([Buffer.from([3, 0, 0, 0, 0, 16]), head, Buffer.alloc(3)]);
   const flags = Flag.PADDED | Flag.PRIORITY | Flag.END_HEADERS;
   expect(
     wire
       .feed(frame(1, flags, 3, paddedHead), data(3, text, 1))
-      .story()
+      .transcript()
       .at(-1),
   ).toBe('END 3 0');
 });
 
 test('SETTINGS are acknowledged before frames that keep to them', () => {
   const wire = new Wire().feed(HELLO, call(1, 'x'), SETTINGS);
-  expect(wire.story()).toEqual(['ACK', 'ACK', 'DATA 1 6', 'END 1 0']);
+  expect(wire.transcript()).toEqual(['ACK', 'ACK', 'DATA 1 6', 'END 1 0']);
 });

@@ -13,7 +13,7 @@ import type { Duplex } from 'node:stream';
 
 import { type PeerIdentity, unreachable } from '@conclave/base';
 
-import { type ClientFrameEvents, ClientFrames } from './request-frame-reader.js';
+import { type ServerConnectionEvents, RequestFrameReader } from './request-frame-reader.js';
 import type { ConnectionHost } from './connection-host.js';
 import { ControlQueue, DRAIN_PING, KEEPALIVE_PING } from '../http2/control-queue.js';
 import type { DeadlineWheel } from '../deadlines.js';
@@ -23,11 +23,11 @@ import { ErrorCode, Flag, STREAM_ID_MAX } from '../http2/frames.js';
 import type { GrpcLimits } from '../limits.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 import { PingPolicy } from './ping-policy.js';
-import type { RequestHeads } from './request-header-reader.js';
-import { greet, type PeerSettings } from '../http2/settings.js';
+import type { RequestHeaderReader } from './request-header-reader.js';
+import { queueServerSettings, type PeerSettings } from '../http2/settings.js';
 import { StreamDispatcher, type StreamOwner } from './stream-dispatcher.js';
 import { type ConnectionState, Watchdog } from './watchdog.js';
-import { AT_SOCKET_MAX } from '../http2/write-queue.js';
+import { SOCKET_BUFFER_BYTES_MAX } from '../http2/write-queue.js';
 
 /** So long calls on their way are waited for if the client does not answer the ping. */
 const DRAIN_MS = 5000;
@@ -36,7 +36,7 @@ const LINGER_MS = 1000;
 
 const nowMs = (): number => performance.now();
 
-export class Http2Connection implements StreamOwner, ClientFrameEvents, ConnectionState {
+export class Http2ServerConnection implements StreamOwner, ServerConnectionEvents, ConnectionState {
   readonly limits: GrpcLimits;
   readonly deadlines: DeadlineWheel;
   readonly peer: PeerIdentity;
@@ -44,9 +44,9 @@ export class Http2Connection implements StreamOwner, ClientFrameEvents, Connecti
   readonly pings: PingPolicy;
   readonly floods: FloodCounters;
   readonly #socket: Duplex;
-  readonly #host: ConnectionHost<Http2Connection>;
+  readonly #host: ConnectionHost<Http2ServerConnection>;
   readonly #streams: StreamDispatcher;
-  readonly #frames: ClientFrames;
+  readonly #frames: RequestFrameReader;
   readonly #parser: FrameParser;
   readonly #watchdog: Watchdog;
   #state: 'open' | 'draining' | 'leaving' | 'closing' | 'closed' = 'open';
@@ -57,24 +57,31 @@ export class Http2Connection implements StreamOwner, ClientFrameEvents, Connecti
 
   constructor(
     socket: Duplex,
-    heads: RequestHeads,
+    headerReader: RequestHeaderReader,
     openedMs: number,
-    host: ConnectionHost<Http2Connection>,
+    host: ConnectionHost<Http2ServerConnection>,
   ) {
     const limits = host.limits;
     this.limits = limits;
     this.deadlines = host.deadlines;
-    this.peer = heads.peer;
+    this.peer = headerReader.peer;
     this.#socket = socket;
     this.#host = host;
     this.#stateMs = openedMs;
     this.floods = new FloodCounters(limits, openedMs);
     this.pings = new PingPolicy(limits.keepaliveMinTimeMs);
     this.#streams = new StreamDispatcher(this, openedMs);
-    this.#frames = new ClientFrames(limits, heads, this.floods, nowMs, this, this.#streams);
+    this.#frames = new RequestFrameReader(
+      limits,
+      headerReader,
+      this.floods,
+      nowMs,
+      this,
+      this.#streams,
+    );
     this.#parser = new FrameParser(this.#frames);
     this.#watchdog = new Watchdog(limits, openedMs);
-    greet(this.control, limits);
+    queueServerSettings(this.control, limits);
     this.markDirty();
     this.#listen();
   }
@@ -82,7 +89,7 @@ export class Http2Connection implements StreamOwner, ClientFrameEvents, Connecti
   #listen(): void {
     const socket = this.#socket;
     socket.on('data', (chunk: Buffer) => {
-      this.#watchdog.heard();
+      this.#watchdog.onReceived();
       this.#parser.push(chunk);
       this.#streams.readEnded();
     });
@@ -128,23 +135,23 @@ export class Http2Connection implements StreamOwner, ClientFrameEvents, Connecti
 
   // ------------------------------------------------------------------ what the client meant
 
-  settingsCame(settings: PeerSettings): void {
+  onSettings(settings: PeerSettings): void {
     if (settings.tableBytes >= 0) this.#streams.encoder.limitTable(settings.tableBytes);
     if (settings.initialWindow >= 0 && !this.#streams.changeWindows(settings.initialWindow)) return;
     this.control.settingsAck();
     this.controlFrameQueued();
   }
 
-  pingCame(bytes: Buffer, at: number): void {
+  onPing(bytes: Buffer, at: number): void {
     if (!this.pings.allows(nowMs(), this.#streams.size)) {
-      this.sendAway('too_many_pings');
+      this.rejectAbuse('too_many_pings');
       return;
     }
     this.control.ping(Flag.ACK, bytes, at);
     this.controlFrameQueued();
   }
 
-  pingAnswered(firstByte: number): void {
+  onPingAck(firstByte: number): void {
     if (firstByte === DRAIN_PING[0] && this.#state === 'draining') this.#leave();
   }
 
@@ -174,7 +181,7 @@ export class Http2Connection implements StreamOwner, ClientFrameEvents, Connecti
     this.#isDirty = false;
     const socket = this.#socket;
     if (this.#isEnded || socket.destroyed || socket.writableEnded) return;
-    if (socket.writableLength >= AT_SOCKET_MAX && this.#state !== 'closing') return;
+    if (socket.writableLength >= SOCKET_BUFFER_BYTES_MAX && this.#state !== 'closing') return;
     out.begin(socket);
     this.control.writeTo(out);
     this.#streams.write(out);
@@ -207,7 +214,7 @@ export class Http2Connection implements StreamOwner, ClientFrameEvents, Connecti
         this.goAway();
         return;
       case 'slow_frame':
-        this.sendAway(due);
+        this.rejectAbuse(due);
         return;
       case 'no_settings':
       case 'stalled_connection':
@@ -249,7 +256,7 @@ export class Http2Connection implements StreamOwner, ClientFrameEvents, Connecti
     this.#leave();
   }
 
-  sendAway(reason: string): void {
+  rejectAbuse(reason: string): void {
     this.fail(ErrorCode.ENHANCE_YOUR_CALM, reason);
   }
 

@@ -26,7 +26,7 @@ import {
   setting,
   uint32,
   Wire,
-  wireRoom,
+  createSharedBuffers,
 } from '../testing/wire.js';
 
 const ONE_BYTE = new Uint8Array(1);
@@ -49,7 +49,12 @@ function session(settings = {}): ClientHttp2Session {
   return made;
 }
 
-function ask(via: ClientHttp2Session, body: Buffer, cuts: number[], extra = {}): Promise<Buffer> {
+function request(
+  via: ClientHttp2Session,
+  body: Buffer,
+  cuts: number[],
+  extra = {},
+): Promise<Buffer> {
   return new Promise((resolve) => {
     const fields = { ':method': 'POST', ':path': '/test.Echo/Bidi', te: 'trailers', ...extra };
     const stream = via.request({ 'content-type': 'application/grpc', ...fields });
@@ -69,39 +74,39 @@ function ask(via: ClientHttp2Session, body: Buffer, cuts: number[], extra = {}):
 jest.setTimeout(30_000);
 
 test('node:http2 gets back what it sent, however it cuts, indexes and limits', async () => {
-  const chance = seeded();
+  const random = seeded();
   for (let round = 0; round < 6; round++) {
     const via = session({
-      headerTableSize: [0, 64, 4096, 65_536][chance.below(4)],
-      initialWindowSize: [0, 1000, 65_535, 1 << 20][1 + chance.below(3)],
+      headerTableSize: [0, 64, 4096, 65_536][random.below(4)],
+      initialWindowSize: [0, 1000, 65_535, 1 << 20][1 + random.below(3)],
     });
-    const asked = Array.from({ length: 1 + chance.below(40) }, async () => {
-      const count = chance.below(6);
-      const large = chance.below(10) === 0 ? 60_000 : 300;
+    const calls = Array.from({ length: 1 + random.below(40) }, async () => {
+      const count = random.below(6);
+      const large = random.below(10) === 0 ? 60_000 : 300;
       const body = Buffer.concat(
-        Array.from({ length: count }, () => message(chance.bytes(chance.below(large)))),
+        Array.from({ length: count }, () => message(random.bytes(random.below(large)))),
       );
-      const cuts = Array.from({ length: chance.below(8) }, () => chance.below(30));
-      const extra = chance.below(2)
-        ? { [`x-${chance.below(5)}`]: 'v'.repeat(chance.below(300)) }
+      const cuts = Array.from({ length: random.below(8) }, () => random.below(30));
+      const extra = random.below(2)
+        ? { [`x-${random.below(5)}`]: 'v'.repeat(random.below(300)) }
         : {};
-      expect((await ask(via, body, cuts, extra)).equals(body)).toBe(true);
+      expect((await request(via, body, cuts, extra)).equals(body)).toBe(true);
     });
-    await Promise.all(asked);
+    await Promise.all(calls);
   }
 });
 
 test('grpc-js gets back what it sent, many calls at a time, some of them cancelled', async () => {
-  const chance = seeded();
+  const random = seeded();
   const client = new Client(`127.0.0.1:${rig.port}`, credentials.createInsecure());
   const same = (value: Buffer): Buffer => value;
-  const asked = Array.from({ length: 150 }, async () => {
-    const body = chance.bytes(chance.below(chance.below(20) === 0 ? 100_000 : 500));
+  const calls = Array.from({ length: 150 }, async () => {
+    const body = random.bytes(random.below(random.below(20) === 0 ? 100_000 : 500));
     const metadata = new Metadata();
-    if (chance.below(3) === 0) metadata.add('token', `t${chance.below(1000)}`);
-    const deadline = Date.now() + 50_000 + chance.below(1000);
+    if (random.below(3) === 0) metadata.add('token', `t${random.below(1000)}`);
+    const deadline = Date.now() + 50_000 + random.below(1000);
     const path = '/test.Echo/Unary';
-    const isCancelled = chance.below(8) === 0;
+    const isCancelled = random.below(8) === 0;
     await new Promise<void>((resolve) => {
       const options = { deadline };
       const pending = client.makeUnaryRequest(
@@ -119,24 +124,24 @@ test('grpc-js gets back what it sent, many calls at a time, some of them cancell
       if (isCancelled) setImmediate(() => pending.cancel());
     });
   });
-  await Promise.all(asked);
+  await Promise.all(calls);
   client.close();
 });
 
 test('chunks of one byte and chunks of many calls are the same calls', async () => {
   const calls = Array.from({ length: 40 }, (_, i) => call(2 * i + 1, `text ${i}`));
   const bytes = Buffer.concat([HELLO, ...calls]);
-  const stories = [bytes.length, 1, 13, 1000].map((cut) => {
+  const transcripts = [bytes.length, 1, 13, 1000].map((cut) => {
     const wire = new Wire();
     for (let at = 0; at < bytes.length; at += cut) wire.feed(bytes.subarray(at, at + cut));
-    return wire.story();
+    return wire.transcript();
   });
-  for (const story of stories) expect(story).toEqual(stories[0]);
-  expect(stories[0]?.length).toBe(81);
+  for (const transcript of transcripts) expect(transcript).toEqual(transcripts[0]);
+  expect(transcripts[0]?.length).toBe(81);
   const socket = connect(rig.port, '127.0.0.1');
   open.push(socket);
   socket.on('error', () => undefined);
-  const answered = new Promise<Buffer>((resolve) => {
+  const response = new Promise<Buffer>((resolve) => {
     let all = Buffer.alloc(0);
     socket.on('data', (chunk: Buffer) => {
       all = Buffer.concat([all, chunk]);
@@ -146,7 +151,7 @@ test('chunks of one byte and chunks of many calls are the same calls', async () 
   for (let at = 0; at < bytes.length; at += 700) {
     await new Promise<void>((sent) => socket.write(bytes.subarray(at, at + 700), () => sent()));
   }
-  expect((await answered).includes('text 0')).toBe(true);
+  expect((await response).includes('text 0')).toBe(true);
 });
 
 /** Conversations of legal clients, to be broken. */
@@ -207,16 +212,16 @@ function conversations(): Buffer[] {
 }
 
 test('broken conversations end in frames, never in an exception, and hold nothing', () => {
-  const chance = seeded();
+  const random = seeded();
   const bases = conversations();
-  const room = wireRoom();
+  const buffers = createSharedBuffers();
   const inputs = Number(process.env['FUZZ_INPUTS'] ?? 20_000);
   let done = 0;
   let ended = 0;
   for (; done < inputs; done++) {
-    const bytes = mutate(chance, bases[done % bases.length] as Buffer);
-    const wire = new Wire({}, room);
-    const cut = done % 3 === 0 ? 1 + chance.below(bytes.length) : bytes.length;
+    const bytes = mutate(random, bases[done % bases.length] as Buffer);
+    const wire = new Wire({}, buffers);
+    const cut = done % 3 === 0 ? 1 + random.below(bytes.length) : bytes.length;
     for (let at = 0; at < bytes.length; at += cut) wire.feed(bytes.subarray(at, at + cut));
     if (wire.socket.writableEnded) ended++;
     wire.connection.destroy();
@@ -232,27 +237,27 @@ test('broken conversations end in frames, never in an exception, and hold nothin
 }, 1_000_000);
 
 test('broken header blocks are refused or read, never an exception, and keep to the limits', () => {
-  const chance = seeded();
+  const random = seeded();
   const limits = grpcLimits({ headerFieldsMax: 10, headerBytesMax: 500 });
-  const scratch = wireRoom().scratch;
+  const scratch = createSharedBuffers().scratch;
   const blocks = [
     block(REQUEST),
     Buffer.concat(REQUEST.map(([name, value]) => field(name, value, 0x40))),
     Buffer.from('3fe12082868441 8cf1e3c2e5f23a6ba0ab90f4ff'.replace(' ', ''), 'hex'),
     Buffer.from('828684be5886a8eb10649cbf', 'hex'),
   ].map((bytes) => Buffer.concat([Buffer.alloc(24), bytes]));
-  let whole = 0;
+  let decodedCount = 0;
   for (let round = 0; round < 8_000; round++) {
     const decoder = new HpackDecoder(limits, scratch);
     for (let n = 0; n < 3; n++) {
-      const base = blocks[chance.below(blocks.length)] as Buffer;
-      const isRandom = chance.below(4) === 0;
-      const bad = isRandom ? chance.bytes(chance.below(60)) : mutate(chance, base).subarray(24);
+      const base = blocks[random.below(blocks.length)] as Buffer;
+      const isRandom = random.below(4) === 0;
+      const bad = isRandom ? random.bytes(random.below(60)) : mutate(random, base).subarray(24);
       if (!decoder.decode(bad, 0, bad.length)) break;
-      whole++;
+      decodedCount++;
       const bytes = decoder.fields.reduce((sum, text) => sum + text.length, 0);
       if (decoder.fields.length > 28 || bytes > 500) throw new Error('over the limits');
     }
   }
-  expect(whole).toBeGreaterThan(500);
+  expect(decodedCount).toBeGreaterThan(500);
 });

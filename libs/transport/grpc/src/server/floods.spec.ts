@@ -30,7 +30,7 @@ function flood(wire: Wire, make: (i: number) => Buffer, max = 20_000): [number, 
   for (let i = 0; i < max; i++) {
     const end = wire
       .feed(make(i))
-      .story()
+      .transcript()
       .find((line) => line.startsWith('GOAWAY'));
     if (end !== undefined) return [i, end];
   }
@@ -115,7 +115,7 @@ test('streams over the limit are refused, and a client that goes on is sent away
   expect(
     wire
       .feed(headers(21, HANG, END))
-      .story()
+      .transcript()
       .at(-1),
   ).toBe('RST 21 REFUSED_STREAM');
   expect(flood(wire, (i) => headers(2 * i + 23, HANG, END))[1]).toBe(calm('too_many_resets'));
@@ -149,7 +149,7 @@ test('a header block in nine parts is taken, in ten not', () => {
       wire.feed(frame(i === 0 ? 1 : 9, flags, 1, bytes.subarray(i * cut, (i + 1) * cut)));
     }
     wire.feed(data(1, message('x'), Flag.END_STREAM));
-    expect(wire.story().at(-1)).toBe(last);
+    expect(wire.transcript().at(-1)).toBe(last);
   }
 });
 
@@ -170,7 +170,7 @@ test('a client that reads nothing gets no more than what its socket and its queu
   let refused = 0;
   for (let i = 0; i < 100; i++) {
     wire.feed(call(2 * i + 1, 'x'.repeat(50_000)));
-    if (wire.story().some((line) => line.endsWith('REFUSED_STREAM'))) refused++;
+    if (wire.transcript().some((line) => line.endsWith('REFUSED_STREAM'))) refused++;
   }
   expect(wire.connection.queuedBytes).toBeLessThan(1.2 * 1024 * 1024);
   expect(refused).toBeGreaterThan(70);
@@ -229,24 +229,24 @@ test('calls that hold much metadata for a byte a field are refused (HPACK bomb)'
   // What is over makes room again.
   wire.calls[0]?.call.end(0, '');
   for (const seen of wire.calls) seen.call.end(0, '');
-  expect(wire.flush().feed(call(9001, 'x')).story().at(-1)).toBe('END 9001 0');
+  expect(wire.flush().feed(call(9001, 'x')).transcript().at(-1)).toBe('END 9001 0');
 });
 
 test('a frame or a header block that does not go on is given up', () => {
-  const dawdles: readonly Buffer[] = [
+  const partialFrames: readonly Buffer[] = [
     headers(1, REQUEST, 0),
     frame(4, 0, 0, [], 6),
     Buffer.from([0, 0]),
     frame(99, 0, 0, [1], 1000),
   ];
-  for (const start of dawdles) {
+  for (const start of partialFrames) {
     const wire = new Wire().feed(HELLO, start);
     const now = performance.now();
     wire.connection.sweep(now);
     wire.connection.sweep(now + 9000);
-    expect(wire.flush().story().at(-1)).not.toContain('GOAWAY');
+    expect(wire.flush().transcript().at(-1)).not.toContain('GOAWAY');
     wire.connection.sweep(now + 11_000);
-    expect(wire.flush().story()).toEqual([calm('slow_frame')]);
+    expect(wire.flush().transcript()).toEqual([calm('slow_frame')]);
   }
 });
 
@@ -258,16 +258,16 @@ test('a client that does not close after GOAWAY is cut off', () => {
 });
 
 test('an idle connection is sent away only if the operator wants it', () => {
-  const story = (idleMs: number): string[] => {
+  const transcript = (idleMs: number): string[] => {
     const wire = new Wire({ idleMs }).feed(HELLO, call(1, 'x'));
-    wire.story();
+    wire.transcript();
     const now = performance.now();
     wire.connection.sweep(now);
     wire.connection.sweep(now + 50_000);
-    return wire.flush().story();
+    return wire.flush().transcript();
   };
-  expect(story(0)).toEqual([]);
-  expect(story(40_000)).toEqual(['GOAWAY NO_ERROR', 'PING']);
+  expect(transcript(0)).toEqual([]);
+  expect(transcript(40_000)).toEqual(['GOAWAY NO_ERROR', 'PING']);
 });
 
 test('a client that has an answer cut into crumbs by tiny windows', () => {
@@ -281,8 +281,8 @@ test('a client that has an answer cut into crumbs by tiny windows', () => {
 
 test('a stream of small messages brings housekeeping for each, however few frames answer them', () => {
   const wire = new Wire().feed(HELLO, headers(1, requestTo('Bidi')));
-  const piece = [data(1, message('x')), frame(Frame.WINDOW_UPDATE, 0, 0, uint32(6))];
-  wire.feed(...Array.from({ length: 2_000 }, () => [...piece, ...piece.slice(1)]).flat());
+  const chunk = [data(1, message('x')), frame(Frame.WINDOW_UPDATE, 0, 0, uint32(6))];
+  wire.feed(...Array.from({ length: 2_000 }, () => [...chunk, ...chunk.slice(1)]).flat());
   expect(wire.rejections).toEqual([]);
 });
 
@@ -309,12 +309,12 @@ test('a client that answers our early ends with resets is welcome', () => {
 test('a paused call holds no more than its credit, however small the pieces', () => {
   const wire = new Wire().feed(HELLO, headers(1, HANG));
   wire.calls[0]?.call.pauseInput();
-  const piece = data(1, [0]);
-  const many = Buffer.concat(Array.from({ length: 2048 }, () => piece));
+  const chunk = data(1, [0]);
+  const many = Buffer.concat(Array.from({ length: 2048 }, () => chunk));
   const begin = process.cpuUsage();
   for (let i = 0; i < 128; i++) wire.feed(many);
   // Work that grew with what is held would take minutes; CPU time is the same on a busy machine.
   expect(process.cpuUsage(begin).user).toBeLessThan(5_000_000);
-  expect(wire.story().some((line) => line.startsWith('RST'))).toBe(false);
-  expect(wire.feed(piece).story()).toEqual(['RST 1 FLOW_CONTROL_ERROR']);
+  expect(wire.transcript().some((line) => line.startsWith('RST'))).toBe(false);
+  expect(wire.feed(chunk).transcript()).toEqual(['RST 1 FLOW_CONTROL_ERROR']);
 });

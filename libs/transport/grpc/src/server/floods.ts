@@ -26,10 +26,10 @@ const WINDOW_S = 10;
  * Clients built on gRPC's C core send two window updates for a call before its answer, HAProxy up to
  * four for a DATA frame. Eight cost less than the frame that pays for them.
  */
-const PAID_BY_USE = 8;
-const PAID_MAX = 100_000;
+const ALLOWANCE_PER_USE = 8;
+const ALLOWANCE_MAX = 100_000;
 /** Resets that ended calls may have paid for in advance. */
-const PAID_RESETS_MAX = 10_000;
+const RESET_ALLOWANCE_MAX = 10_000;
 
 /** The counters of one connection. Buckets are made when first needed. */
 export class FloodCounters {
@@ -37,8 +37,8 @@ export class FloodCounters {
   readonly #startMs: number;
   readonly #buckets = new Map<Flood, TokenBucket>();
   readonly #resets: TokenBucket;
-  #paid = 0;
-  #paidResets = 0;
+  #allowance = 0;
+  #resetAllowance = 0;
 
   constructor(limits: GrpcLimits, nowMs: number) {
     this.#limits = limits;
@@ -48,20 +48,20 @@ export class FloodCounters {
 
   /** A call began, a message came or is to leave, or a DATA frame worth its head left. */
   used(): void {
-    if (this.#paid < PAID_MAX) this.#paid += PAID_BY_USE;
+    if (this.#allowance < ALLOWANCE_MAX) this.#allowance += ALLOWANCE_PER_USE;
   }
 
   /** A call was answered to its end. */
-  answered(): void {
-    if (this.#paidResets < PAID_RESETS_MAX) this.#paidResets++;
+  onCallCompleted(): void {
+    if (this.#resetAllowance < RESET_ALLOWANCE_MAX) this.#resetAllowance++;
   }
 
   /** False once there are too many of this kind; `nowMs` is asked for only if nothing has paid. */
   allows(kind: Flood, nowMs: () => number): boolean {
     // Settings can touch every open call: nothing pays for those.
     const isSettings = kind === 'too_many_settings';
-    if (this.#paid > 0 && !isSettings) {
-      this.#paid--;
+    if (this.#allowance > 0 && !isSettings) {
+      this.#allowance--;
       return true;
     }
     let bucket = this.#buckets.get(kind);
@@ -75,8 +75,8 @@ export class FloodCounters {
 
   /** A call was opened for nothing: either side reset it before it had an answer, or it was over. */
   allowsReset(nowMs: () => number): boolean {
-    if (this.#paidResets > 0) {
-      this.#paidResets--;
+    if (this.#resetAllowance > 0) {
+      this.#resetAllowance--;
       return true;
     }
     return this.#resets.take(nowMs());

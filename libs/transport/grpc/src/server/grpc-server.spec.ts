@@ -30,7 +30,7 @@ afterEach(async () => {
   await rig.close();
 });
 
-interface Answer {
+interface UnaryResult {
   readonly value?: Buffer;
   readonly error?: ServiceError;
 }
@@ -40,7 +40,7 @@ function unary(
   request: Buffer,
   options = {},
   metadata = new Metadata(),
-): Promise<Answer> {
+): Promise<UnaryResult> {
   return new Promise((resolve) => {
     client.makeUnaryRequest(path(method), same, same, request, metadata, options, (error, value) =>
       resolve({ ...(error ? { error } : {}), ...(value ? { value } : {}) }),

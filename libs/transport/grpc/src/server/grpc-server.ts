@@ -11,14 +11,14 @@ import type { Duplex } from 'node:stream';
 import { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from '@conclave/sockets';
 import { type CallHandler, NO_PROBE, type PeerIdentity, type Probe, timerMs } from '@conclave/base';
 
-import { Http2Connection } from './connection.js';
+import { Http2ServerConnection } from './connection.js';
 import type { ConnectionHost } from './connection-host.js';
 import { DeadlineWheel } from '../deadlines.js';
 import { huffmanScratch } from '../hpack/hpack-decoder.js';
 import { type GrpcLimits, grpcLimits } from '../limits.js';
 import { HTTP_SERVICE } from '../messages/metadata.js';
 import { OutBuffer } from '../http2/out-buffer.js';
-import { type HandlerOf, RequestHeads } from './request-header-reader.js';
+import { type HandlerOf, RequestHeaderReader } from './request-header-reader.js';
 
 export interface GrpcServerOptions {
   /**
@@ -48,19 +48,19 @@ export interface GrpcServer {
 }
 
 /** What calls broken off at the end of a shutdown get to send their status. */
-const LAST_WORDS_MS = 200;
+const FINAL_FLUSH_MS = 200;
 
-class Http2Server implements GrpcServer, ConnectionHost<Http2Connection> {
+class Http2Server implements GrpcServer, ConnectionHost<Http2ServerConnection> {
   readonly limits: GrpcLimits;
   readonly deadlines = new DeadlineWheel();
   readonly #services: ReadonlyMap<string, CallHandler>;
   readonly #shutdownMessage: string;
   readonly #probe: Probe;
   readonly #logRate = new TokenBucket(LOG_BURST, LOGS_PER_SECOND, performance.now());
-  readonly #connections = new Set<Http2Connection>();
+  readonly #connections = new Set<Http2ServerConnection>();
   readonly #out = new OutBuffer();
   readonly scratch: Buffer;
-  #dirty: Http2Connection[] = [];
+  #dirty: Http2ServerConnection[] = [];
   #isFlushPlanned = false;
   #sweeper: NodeJS.Timeout | null = null;
   #whenEmpty: (() => void) | null = null;
@@ -93,8 +93,8 @@ class Http2Server implements GrpcServer, ConnectionHost<Http2Connection> {
       return;
     }
     const handlerOf = isGrpcAlone ? this.#grpcHandlerOf : this.#handlerOf;
-    const heads = new RequestHeads(this.limits, peer, this.scratch, handlerOf);
-    this.#connections.add(new Http2Connection(socket, heads, performance.now(), this));
+    const headerReader = new RequestHeaderReader(this.limits, peer, this.scratch, handlerOf);
+    this.#connections.add(new Http2ServerConnection(socket, headerReader, performance.now(), this));
     this.#sweeper ??= setInterval(() => this.#sweep(), timerMs(this.limits.sweepMs)).unref();
   }
 
@@ -102,7 +102,7 @@ class Http2Server implements GrpcServer, ConnectionHost<Http2Connection> {
   readonly #grpcHandlerOf: HandlerOf = (service) =>
     service === HTTP_SERVICE ? null : this.#handlerOf(service);
 
-  markDirty(connection: Http2Connection): void {
+  markDirty(connection: Http2ServerConnection): void {
     this.#dirty.push(connection);
     if (this.#isFlushPlanned) return;
     this.#isFlushPlanned = true;
@@ -116,7 +116,7 @@ class Http2Server implements GrpcServer, ConnectionHost<Http2Connection> {
     for (const connection of connections) connection.flush(this.#out);
   }
 
-  connectionClosed(connection: Http2Connection): void {
+  connectionClosed(connection: Http2ServerConnection): void {
     this.#connections.delete(connection);
     if (this.#connections.size > 0) return;
     if (this.#sweeper !== null) clearInterval(this.#sweeper);
@@ -142,7 +142,7 @@ class Http2Server implements GrpcServer, ConnectionHost<Http2Connection> {
       setImmediate(done);
       return;
     }
-    const grace = setTimeout(() => this.#cutOff(), timerMs(graceMs));
+    const grace = setTimeout(() => this.#abortCalls(), timerMs(graceMs));
     this.#whenEmpty = () => {
       clearTimeout(grace);
       done();
@@ -150,11 +150,11 @@ class Http2Server implements GrpcServer, ConnectionHost<Http2Connection> {
     for (const connection of this.#connections) connection.goAway();
   }
 
-  #cutOff(): void {
+  #abortCalls(): void {
     for (const connection of this.#connections) connection.endCalls(this.#shutdownMessage);
     setTimeout(() => {
       for (const connection of this.#connections) connection.destroy();
-    }, LAST_WORDS_MS);
+    }, FINAL_FLUSH_MS);
   }
 }
 

@@ -16,7 +16,7 @@ function compressed(body: Buffer): Buffer {
 const squeezed = (text: string): Buffer => compressed(gzipSync(text));
 
 /** What the handler of `method` got, and how the call ended: code and text. */
-function ask(method: string, more: Fields, ...messages: Buffer[]): [string[], string] {
+function request(method: string, more: Fields, ...messages: Buffer[]): [string[], string] {
   const wire = new Wire({ messageBytesMax: BYTES_MAX }).feed(HELLO);
   wire.feed(headers(1, requestTo(method, more)));
   for (const each of messages) wire.feed(data(1, each));
@@ -32,7 +32,7 @@ function ask(method: string, more: Fields, ...messages: Buffer[]): [string[], st
 }
 
 test('each message of a stream is compressed or not, as its flag says', () => {
-  const [got, end] = ask(
+  const [got, end] = request(
     'Bidi',
     GZIP,
     squeezed('one'),
@@ -45,21 +45,21 @@ test('each message of a stream is compressed or not, as its flag says', () => {
 });
 
 test('a message may be as large as one that is not compressed, and no larger', () => {
-  expect(ask('Unary', GZIP, squeezed('x'.repeat(BYTES_MAX)))[0][0]?.length).toBe(BYTES_MAX);
-  const [got, end] = ask('Unary', GZIP, squeezed('x'.repeat(BYTES_MAX + 1)));
+  expect(request('Unary', GZIP, squeezed('x'.repeat(BYTES_MAX)))[0][0]?.length).toBe(BYTES_MAX);
+  const [got, end] = request('Unary', GZIP, squeezed('x'.repeat(BYTES_MAX + 1)));
   expect(got).toEqual([]);
   expect(end).toBe('8 grpc: received message after decompression larger than max 100000');
 });
 
 test('what is no gzip, or cut, or not said to be gzip, ends the call', () => {
   const failed = '13 grpc: failed to decompress the message: gzip: ';
-  expect(ask('Unary', GZIP, compressed(Buffer.from('plain')))[1]).toBe(
+  expect(request('Unary', GZIP, compressed(Buffer.from('plain')))[1]).toBe(
     `${failed}incorrect header check`,
   );
-  expect(ask('Unary', GZIP, compressed(gzipSync('x'.repeat(999)).subarray(0, 20)))[1]).toBe(
+  expect(request('Unary', GZIP, compressed(gzipSync('x'.repeat(999)).subarray(0, 20)))[1]).toBe(
     `${failed}unexpected end of file`,
   );
-  expect(ask('Unary', [['grpc-encoding', 'identity']], squeezed('x'))[1]).toBe(
+  expect(request('Unary', [['grpc-encoding', 'identity']], squeezed('x'))[1]).toBe(
     '13 grpc: compressed flag set with identity or empty encoding',
   );
 });

@@ -22,7 +22,7 @@ export class PingPolicy {
   }
 
   /** The server sent header or data frames. */
-  sentSomething(): void {
+  onFrameSent(): void {
     this.#sent = true;
   }
 

@@ -16,43 +16,43 @@ import {
 import type { Flood, FloodCounters } from './floods.js';
 import type { FrameSink } from '../http2/frame-parser.js';
 import type { GrpcLimits } from '../limits.js';
-import type { HeadOutcome, RequestHeads } from './request-header-reader.js';
+import type { RequestHeaderOutcome, RequestHeaderReader } from './request-header-reader.js';
 import { noSettings, type PeerSettings, readSettings, SETTINGS_MAX } from '../http2/settings.js';
 
 /** What a client meant. */
-export interface ClientFrameEvents {
+export interface ServerConnectionEvents {
   /** The connection ends with this error. */
   fail(code: ErrorCode, reason: string): void;
   /** ... because the client does too much of something. */
-  sendAway(reason: string): void;
+  rejectAbuse(reason: string): void;
   /** The settings are borrowed. */
-  settingsCame(settings: PeerSettings): void;
+  onSettings(settings: PeerSettings): void;
   /** The payload is `bytes[at, at + 8)`. */
-  pingCame(bytes: Buffer, at: number): void;
-  pingAnswered(firstByte: number): void;
+  onPing(bytes: Buffer, at: number): void;
+  onPingAck(firstByte: number): void;
 }
 
 /** The frames that concern streams and flow control. */
-export interface ClientStreamEvents {
-  windowUpdateCame(id: number, increment: number): void;
-  resetCame(id: number): void;
+export interface RequestStreamEvents {
+  onWindowUpdate(id: number, increment: number): void;
+  onReset(id: number): void;
   /** A whole header block. */
-  headCame(id: number, isEnd: boolean, outcome: HeadOutcome): void;
+  onHeaders(id: number, isEnd: boolean, outcome: RequestHeaderOutcome): void;
   /** The first piece of a DATA frame; `length` counts for flow control. */
-  dataCame(id: number, length: number): void;
+  onDataFrame(id: number, length: number): void;
   /** A piece of a DATA frame: `bytes[lo, hi)`. */
-  bytesCame(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void;
+  onDataChunk(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void;
 }
 
-export class ClientFrames implements FrameSink {
+export class RequestFrameReader implements FrameSink {
   /** The client's first SETTINGS have come. */
   hasSettings = false;
   /** Frames that came so far. */
   completed = 0;
   readonly #limits: GrpcLimits;
-  readonly #events: ClientFrameEvents;
-  readonly #streams: ClientStreamEvents;
-  readonly #heads: RequestHeads;
+  readonly #events: ServerConnectionEvents;
+  readonly #streams: RequestStreamEvents;
+  readonly #headerReader: RequestHeaderReader;
   readonly #floods: FloodCounters;
   readonly #nowMs: () => number;
   readonly #settings: PeerSettings = noSettings();
@@ -62,14 +62,14 @@ export class ClientFrames implements FrameSink {
 
   constructor(
     limits: GrpcLimits,
-    heads: RequestHeads,
+    headerReader: RequestHeaderReader,
     floods: FloodCounters,
     nowMs: () => number,
-    events: ClientFrameEvents,
-    streams: ClientStreamEvents,
+    events: ServerConnectionEvents,
+    streams: RequestStreamEvents,
   ) {
     this.#limits = limits;
-    this.#heads = heads;
+    this.#headerReader = headerReader;
     this.#floods = floods;
     this.#nowMs = nowMs;
     this.#events = events;
@@ -80,107 +80,107 @@ export class ClientFrames implements FrameSink {
     return this.#blockId !== 0;
   }
 
-  fault(code: ErrorCode, reason: string): void {
+  onError(code: ErrorCode, reason: string): void {
     this.#events.fail(code, reason);
   }
 
   frame(type: number, flags: number, id: number, bytes: Buffer, lo: number, hi: number): void {
-    if (!this.#mayComeNow(type, flags, id)) return;
+    if (!this.#checkOrder(type, flags, id)) return;
     const length = hi - lo;
     this.completed++;
     switch (type) {
       case Frame.HEADERS:
-        this.#gotHeaders(flags, id, bytes, lo, hi);
+        this.#readHeaders(flags, id, bytes, lo, hi);
         return;
       case Frame.CONTINUATION:
-        this.#gotContinuation(flags, bytes, lo, hi);
+        this.#readContinuation(flags, bytes, lo, hi);
         return;
       case Frame.WINDOW_UPDATE:
-        if (length !== 4) this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_window_update');
-        else this.#gotWindowUpdate(id, readUint32(bytes, lo) & 0x7fffffff);
+        if (length !== 4) this.onError(ErrorCode.FRAME_SIZE_ERROR, 'bad_window_update');
+        else this.#readWindowUpdate(id, readUint32(bytes, lo) & 0x7fffffff);
         return;
       case Frame.PING:
-        if (id !== 0) this.fault(ErrorCode.PROTOCOL_ERROR, 'ping_on_stream');
-        else if (length !== 8) this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_ping');
-        else this.#gotPing(flags, bytes, lo);
+        if (id !== 0) this.onError(ErrorCode.PROTOCOL_ERROR, 'ping_on_stream');
+        else if (length !== 8) this.onError(ErrorCode.FRAME_SIZE_ERROR, 'bad_ping');
+        else this.#readPing(flags, bytes, lo);
         return;
       case Frame.SETTINGS:
-        this.#gotSettings(flags, id, bytes, lo, hi);
+        this.#readSettings(flags, id, bytes, lo, hi);
         return;
       case Frame.RST_STREAM:
-        if (length !== 4) this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_reset');
-        else if (id === 0) this.fault(ErrorCode.PROTOCOL_ERROR, 'reset_without_stream');
-        else this.#streams.resetCame(id);
+        if (length !== 4) this.onError(ErrorCode.FRAME_SIZE_ERROR, 'bad_reset');
+        else if (id === 0) this.onError(ErrorCode.PROTOCOL_ERROR, 'reset_without_stream');
+        else this.#streams.onReset(id);
         return;
       case Frame.PRIORITY:
-        if (id === 0) this.fault(ErrorCode.PROTOCOL_ERROR, 'priority_without_stream');
-        else if (length !== 5) this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_priority');
-        else if (this.#isBearable('too_many_priorities')) this.#checkDependency(id, bytes, lo);
+        if (id === 0) this.onError(ErrorCode.PROTOCOL_ERROR, 'priority_without_stream');
+        else if (length !== 5) this.onError(ErrorCode.FRAME_SIZE_ERROR, 'bad_priority');
+        else if (this.#checkRate('too_many_priorities')) this.#checkDependency(id, bytes, lo);
         return;
       case Frame.PUSH_PROMISE:
-        this.fault(ErrorCode.PROTOCOL_ERROR, 'push_from_client');
+        this.onError(ErrorCode.PROTOCOL_ERROR, 'push_from_client');
         return;
       case Frame.GOAWAY:
-        if (id !== 0) this.fault(ErrorCode.PROTOCOL_ERROR, 'goaway_on_stream');
-        else if (length < 8) this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_goaway');
-        else this.#isBearable('too_many_unknown_frames');
+        if (id !== 0) this.onError(ErrorCode.PROTOCOL_ERROR, 'goaway_on_stream');
+        else if (length < 8) this.onError(ErrorCode.FRAME_SIZE_ERROR, 'bad_goaway');
+        else this.#checkRate('too_many_unknown_frames');
         return;
       default:
-        this.#isBearable('too_many_unknown_frames');
+        this.#checkRate('too_many_unknown_frames');
     }
   }
 
   /** The rules of order: SETTINGS first, and nothing between the parts of a header block. */
-  #mayComeNow(type: number, flags: number, id: number): boolean {
+  #checkOrder(type: number, flags: number, id: number): boolean {
     const error = frameOrderError(type, flags, id, this.#blockId, this.hasSettings);
-    if (error !== null) this.fault(ErrorCode.PROTOCOL_ERROR, error);
+    if (error !== null) this.onError(ErrorCode.PROTOCOL_ERROR, error);
     return error === null;
   }
 
-  #gotSettings(flags: number, id: number, bytes: Buffer, lo: number, hi: number): void {
+  #readSettings(flags: number, id: number, bytes: Buffer, lo: number, hi: number): void {
     if (id !== 0) {
-      this.fault(ErrorCode.PROTOCOL_ERROR, 'settings_on_stream');
+      this.onError(ErrorCode.PROTOCOL_ERROR, 'settings_on_stream');
       return;
     }
     const isAck = (flags & Flag.ACK) !== 0;
     if (isAck ? hi > lo : (hi - lo) % SETTING_BYTES !== 0) {
-      this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_settings');
+      this.onError(ErrorCode.FRAME_SIZE_ERROR, 'bad_settings');
       return;
     }
     this.hasSettings = true;
-    if (!this.#isBearable('too_many_settings') || isAck) return;
+    if (!this.#checkRate('too_many_settings') || isAck) return;
     if (hi - lo > SETTINGS_MAX * SETTING_BYTES) {
-      this.#events.sendAway('too_many_settings');
+      this.#events.rejectAbuse('too_many_settings');
       return;
     }
     const error = readSettings(bytes, lo, hi, this.#settings);
-    if (error !== null) this.fault(error, 'bad_setting');
-    else this.#events.settingsCame(this.#settings);
+    if (error !== null) this.onError(error, 'bad_setting');
+    else this.#events.onSettings(this.#settings);
   }
 
-  #gotPing(flags: number, bytes: Buffer, lo: number): void {
-    if ((flags & Flag.ACK) === 0) this.#events.pingCame(bytes, lo);
-    else if (this.#isBearable('too_many_unknown_frames')) {
-      this.#events.pingAnswered(bytes[lo] as number);
+  #readPing(flags: number, bytes: Buffer, lo: number): void {
+    if ((flags & Flag.ACK) === 0) this.#events.onPing(bytes, lo);
+    else if (this.#checkRate('too_many_unknown_frames')) {
+      this.#events.onPingAck(bytes[lo] as number);
     }
   }
 
-  #gotWindowUpdate(id: number, increment: number): void {
-    if (!this.#isBearable('too_many_window_updates')) return;
+  #readWindowUpdate(id: number, increment: number): void {
+    if (!this.#checkRate('too_many_window_updates')) return;
     if (id === 0 && increment === 0) {
-      this.fault(ErrorCode.PROTOCOL_ERROR, 'window_update_of_0');
-    } else this.#streams.windowUpdateCame(id, increment);
+      this.onError(ErrorCode.PROTOCOL_ERROR, 'window_update_of_0');
+    } else this.#streams.onWindowUpdate(id, increment);
   }
 
   #checkDependency(id: number, bytes: Buffer, at: number): boolean {
     if ((readUint32(bytes, at) & STREAM_ID_MAX) !== id) return true;
-    this.fault(ErrorCode.PROTOCOL_ERROR, 'stream_depends_on_itself');
+    this.onError(ErrorCode.PROTOCOL_ERROR, 'stream_depends_on_itself');
     return false;
   }
 
-  #isBearable(kind: Flood): boolean {
+  #checkRate(kind: Flood): boolean {
     if (this.#floods.allows(kind, this.#nowMs)) return true;
-    this.#events.sendAway(kind);
+    this.#events.rejectAbuse(kind);
     return false;
   }
 
@@ -198,24 +198,24 @@ export class ClientFrames implements FrameSink {
   ): void {
     const isEnd = isLast && (flags & Flag.END_STREAM) !== 0;
     if (isFirst) {
-      if (!this.#mayComeNow(Frame.DATA, flags, id)) return;
+      if (!this.#checkOrder(Frame.DATA, flags, id)) return;
       this.completed++;
       if (id === 0) {
-        this.fault(ErrorCode.PROTOCOL_ERROR, 'data_without_stream');
+        this.onError(ErrorCode.PROTOCOL_ERROR, 'data_without_stream');
         return;
       }
       const isEmpty = isLast && lo === hi && !isEnd;
-      if (isEmpty && !this.#isBearable('too_many_empty_frames')) return;
-      this.#streams.dataCame(id, length);
+      if (isEmpty && !this.#checkRate('too_many_empty_frames')) return;
+      this.#streams.onDataFrame(id, length);
     }
-    this.#streams.bytesCame(id, bytes, lo, hi, isEnd);
+    this.#streams.onDataChunk(id, bytes, lo, hi, isEnd);
   }
 
   // ------------------------------------------------------------------ HEADERS
 
-  #gotHeaders(flags: number, id: number, bytes: Buffer, from: number, to: number): void {
+  #readHeaders(flags: number, id: number, bytes: Buffer, from: number, to: number): void {
     if ((id & 1) === 0) {
-      this.fault(ErrorCode.PROTOCOL_ERROR, 'even_stream_id');
+      this.onError(ErrorCode.PROTOCOL_ERROR, 'even_stream_id');
       return;
     }
     let lo = from;
@@ -230,35 +230,36 @@ export class ClientFrames implements FrameSink {
       else lo += 5;
     }
     if (lo > to) {
-      this.fault(ErrorCode.FRAME_SIZE_ERROR, 'headers_too_short');
+      this.onError(ErrorCode.FRAME_SIZE_ERROR, 'headers_too_short');
       return;
     }
     if (lo > hi) {
-      this.fault(ErrorCode.PROTOCOL_ERROR, 'too_much_padding');
+      this.onError(ErrorCode.PROTOCOL_ERROR, 'too_much_padding');
       return;
     }
     if ((flags & Flag.END_HEADERS) === 0) {
       this.#blockId = id;
       this.#blockFlags = flags;
-      if (!this.#heads.collect(bytes, lo, hi)) this.#events.sendAway('header_block_too_large');
+      if (!this.#headerReader.collect(bytes, lo, hi))
+        this.#events.rejectAbuse('header_block_too_large');
     } else if (hi - lo > this.#limits.headerBlockBytesMax) {
-      this.#events.sendAway('header_block_too_large');
-    } else this.#gotBlock(flags, id, this.#heads.read(bytes, lo, hi));
+      this.#events.rejectAbuse('header_block_too_large');
+    } else this.#dispatchBlock(flags, id, this.#headerReader.read(bytes, lo, hi));
   }
 
-  #gotContinuation(flags: number, bytes: Buffer, lo: number, hi: number): void {
-    if (!this.#heads.collect(bytes, lo, hi)) {
-      this.#events.sendAway('header_block_too_large');
+  #readContinuation(flags: number, bytes: Buffer, lo: number, hi: number): void {
+    if (!this.#headerReader.collect(bytes, lo, hi)) {
+      this.#events.rejectAbuse('header_block_too_large');
       return;
     }
     if ((flags & Flag.END_HEADERS) === 0) return;
     const id = this.#blockId;
     this.#blockId = 0;
-    this.#gotBlock(this.#blockFlags, id, this.#heads.readCollected());
+    this.#dispatchBlock(this.#blockFlags, id, this.#headerReader.readCollected());
   }
 
-  #gotBlock(flags: number, id: number, outcome: HeadOutcome): void {
-    if (outcome.type === 'broken') this.fault(ErrorCode.COMPRESSION_ERROR, 'bad_header_block');
-    else this.#streams.headCame(id, (flags & Flag.END_STREAM) !== 0, outcome);
+  #dispatchBlock(flags: number, id: number, outcome: RequestHeaderOutcome): void {
+    if (outcome.type === 'broken') this.onError(ErrorCode.COMPRESSION_ERROR, 'bad_header_block');
+    else this.#streams.onHeaders(id, (flags & Flag.END_STREAM) !== 0, outcome);
   }
 }

@@ -4,24 +4,29 @@
  */
 import type { CallHandler, Metadata, PeerIdentity, UnaryHandler } from '@conclave/base';
 
-import { Entrances } from './unary-handler-cache.js';
-import { BlockCollector, KeptBlocks } from '../http2/header-blocks.js';
+import { UnaryHandlerCache } from './unary-handler-cache.js';
+import { BlockCollector, HeaderBlockCache } from '../http2/header-blocks.js';
 import { areFieldsInOrder } from '../http2/header-rules.js';
 import { HpackDecoder } from '../hpack/hpack-decoder.js';
 import type { GrpcLimits } from '../limits.js';
-import { CONTENT_TYPE, HTTP_SERVICE, type HeadResult, readHead } from '../messages/metadata.js';
+import {
+  CONTENT_TYPE,
+  HTTP_SERVICE,
+  type ParsedHeaders,
+  parseRequestHeaders,
+} from '../messages/metadata.js';
 
 /** By full service name; null: nobody knows it. */
 export type HandlerOf = (service: string) => CallHandler | null;
 
 /** What a header block turned out to be. */
-export type HeadOutcome =
+export type RequestHeaderOutcome =
   | {
       readonly type: 'request';
-      readonly result: HeadResult;
+      readonly result: ParsedHeaders;
       readonly handler: CallHandler | null;
       /** Where calls under this head may go that come whole; null: nowhere. */
-      readonly entrance: UnaryHandler | null;
+      readonly unaryHandler: UnaryHandler | null;
       /** What the call's metadata holds beyond what other calls share with it. */
       readonly heldBytes: number;
     }
@@ -31,12 +36,12 @@ export type HeadOutcome =
   /** The connection's tables are out of step: COMPRESSION_ERROR for the connection. */
   | { readonly type: 'broken' };
 
-const MALFORMED: HeadOutcome = Object.freeze({ type: 'malformed' });
-const TOO_LARGE: HeadOutcome = Object.freeze({ type: 'too-large' });
-const BROKEN: HeadOutcome = Object.freeze({ type: 'broken' });
+const MALFORMED: RequestHeaderOutcome = Object.freeze({ type: 'malformed' });
+const TOO_LARGE: RequestHeaderOutcome = Object.freeze({ type: 'too-large' });
+const BROKEN: RequestHeaderOutcome = Object.freeze({ type: 'broken' });
 
 /** Of more metadata than this nothing is kept for the next call. */
-const KNOWN_BYTES_MAX = 4_096;
+const CACHED_METADATA_BYTES_MAX = 4_096;
 /** What a field costs in memory beyond its bytes. */
 const FIELD_OVERHEAD_BYTES = 96;
 
@@ -53,13 +58,13 @@ function metadataBytes(metadata: Metadata): number {
  */
 const INDEXED_BYTES_MAX = 16;
 
-export class RequestHeads {
+export class RequestHeaderReader {
   readonly peer: PeerIdentity;
   readonly #handlerOf: HandlerOf;
   readonly #decoder: HpackDecoder;
   readonly #blocks: BlockCollector;
-  readonly #kept = new KeptBlocks<HeadOutcome>();
-  readonly #entrances = new Entrances();
+  readonly #cache = new HeaderBlockCache<RequestHeaderOutcome>();
+  readonly #unaryHandlers = new UnaryHandlerCache();
 
   constructor(limits: GrpcLimits, peer: PeerIdentity, scratch: Buffer, handlerOf: HandlerOf) {
     this.peer = peer;
@@ -74,46 +79,46 @@ export class RequestHeads {
   }
 
   /** Reads the block collected so far. */
-  readCollected(): HeadOutcome {
+  readCollected(): RequestHeaderOutcome {
     const block = this.#blocks.take();
     return this.read(block, 0, block.length);
   }
 
   /** Reads the whole block `bytes[lo, hi)`; it must not be longer than allowed. */
-  read(bytes: Buffer, lo: number, hi: number): HeadOutcome {
+  read(bytes: Buffer, lo: number, hi: number): RequestHeaderOutcome {
     const generation = this.#decoder.generation;
-    const kept = this.#kept.find(bytes, lo, hi, generation);
-    if (kept !== null) return kept;
+    const cached = this.#cache.find(bytes, lo, hi, generation);
+    if (cached !== null) return cached;
     const outcome = this.#decode(bytes, lo, hi);
     if (
       outcome.type === 'request' &&
       outcome.result.ok &&
-      (outcome.result.head.timeoutMs === null || hi - lo <= INDEXED_BYTES_MAX) &&
+      (outcome.result.headers.timeoutMs === null || hi - lo <= INDEXED_BYTES_MAX) &&
       this.#decoder.generation === generation
     ) {
-      this.#kept.keep(bytes, lo, hi, generation, { ...outcome, heldBytes: 0 });
+      this.#cache.store(bytes, lo, hi, generation, { ...outcome, heldBytes: 0 });
     }
     return outcome;
   }
 
-  #decode(bytes: Buffer, lo: number, hi: number): HeadOutcome {
+  #decode(bytes: Buffer, lo: number, hi: number): RequestHeaderOutcome {
     const decoder = this.#decoder;
     if (!decoder.decode(bytes, lo, hi)) return BROKEN;
     if (decoder.isTooLarge) return TOO_LARGE;
     if (decoder.isMalformed || !areFieldsInOrder(decoder.fields)) return MALFORMED;
-    const takesHttp = this.#handlerOf(HTTP_SERVICE) !== null;
-    const result = readHead(decoder.fields, this.peer, takesHttp);
+    const acceptsHttp = this.#handlerOf(HTTP_SERVICE) !== null;
+    const result = parseRequestHeaders(decoder.fields, this.peer, acceptsHttp);
     const handler = result.ok ? this.#handlerOf(result.service) : null;
-    const heldBytes = result.ok ? metadataBytes(result.head.metadata) : 0;
-    const entrance = this.#entranceOf(result, handler);
-    return { type: 'request', result, handler, entrance, heldBytes };
+    const heldBytes = result.ok ? metadataBytes(result.headers.metadata) : 0;
+    const unaryHandler = this.#unaryHandlerFor(result, handler);
+    return { type: 'request', result, handler, unaryHandler, heldBytes };
   }
 
   /** Who compresses or wants another content type is served as calls are that are opened. */
-  #entranceOf(result: HeadResult, handler: CallHandler | null): UnaryHandler | null {
+  #unaryHandlerFor(result: ParsedHeaders, handler: CallHandler | null): UnaryHandler | null {
     if (!result.ok || handler === null) return null;
-    if (metadataBytes(result.head.metadata) > KNOWN_BYTES_MAX) return null;
+    if (metadataBytes(result.headers.metadata) > CACHED_METADATA_BYTES_MAX) return null;
     if (result.isGzip || result.contentType !== CONTENT_TYPE) return null;
-    return this.#entrances.of(result.head, handler);
+    return this.#unaryHandlers.get(result.headers, handler);
   }
 }

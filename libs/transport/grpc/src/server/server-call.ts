@@ -14,10 +14,10 @@ import {
 
 import type { FramingFailure } from '../messages/framing-failure.js';
 import { MessageReader } from '../messages/framing.js';
-import type { CallForm } from '../messages/metadata.js';
-import { type CallHost, ServerStream } from './server-stream.js';
+import type { CallEncoding } from '../messages/metadata.js';
+import { type ServerCallHost, ServerStream } from './server-stream.js';
 
-function framingAnswer(failure: FramingFailure): readonly [StatusCode, string] {
+function framingStatus(failure: FramingFailure): readonly [StatusCode, string] {
   switch (failure.type) {
     case 'too-large':
       return [
@@ -44,22 +44,28 @@ export interface HttpCall extends ServerCall {
   respond(status: number, fields: readonly (readonly [name: string, value: string])[]): void;
 }
 
-export class Http2Call extends ServerStream implements HttpCall {
+export class Http2ServerCall extends ServerStream implements HttpCall {
   readonly headers: RequestHeaders;
   readonly #reader: MessageReader;
   #events: ServerCallEvents | null = null;
   #isPaused = false;
   #isReading = false;
-  #isHalfCloseTold = false;
+  #isHalfCloseNotified = false;
   /** The client's remaining window, and the bytes it has used since the last WINDOW_UPDATE. */
   #inWindow: number;
   #inUsed = 0;
   #isDrainWanted = false;
 
-  constructor(id: number, head: RequestHeaders, form: CallForm, outWindow: number, host: CallHost) {
+  constructor(
+    id: number,
+    headers: RequestHeaders,
+    form: CallEncoding,
+    outWindow: number,
+    host: ServerCallHost,
+  ) {
     super(id, form.contentType, outWindow, host);
-    this.headers = head;
-    this.isInputOver = false;
+    this.headers = headers;
+    this.isInputEnded = false;
     this.#inWindow = host.limits.callCreditBytes;
     const isHttp = form.contentType === '';
     this.#reader = new MessageReader(host.limits.messageBytesMax, form.isGzip, isHttp);
@@ -86,7 +92,7 @@ export class Http2Call extends ServerStream implements HttpCall {
     if (!this.isOpen) return;
     this.httpStatus = status;
     this.httpFields = fields;
-    this.host.wantsToWrite(this);
+    this.host.scheduleWrite(this);
   }
 
   sendLong(message: LongMessage): boolean {
@@ -101,27 +107,27 @@ export class Http2Call extends ServerStream implements HttpCall {
     if (!this.#mayQueue()) return true;
     const output = this.output;
     output.push(message);
-    this.host.carriesMessage();
-    return this.#queued(output.headBytes + message.length);
+    this.host.countMessage();
+    return this.#queued(output.prefixBytes + message.length);
   }
 
   sendFramed(framed: Uint8Array, count: number): boolean {
     if (!this.#mayQueue()) return true;
     this.output.pushFramed(framed);
-    for (let i = 0; i < count; i++) this.host.carriesMessage();
+    for (let i = 0; i < count; i++) this.host.countMessage();
     return this.#queued(framed.length);
   }
 
   #mayQueue(): boolean {
     if (!this.isOpen) return false;
     if (this.queuedBytes < this.host.limits.callQueueBytesMax) return true;
-    this.breakOff(Status.RESOURCE_EXHAUSTED, 'grpc: the client reads too slowly');
+    this.abort(Status.RESOURCE_EXHAUSTED, 'grpc: the client reads too slowly');
     return false;
   }
 
   #queued(bytes: number): boolean {
     this.host.countQueued(bytes);
-    this.host.wantsToWrite(this);
+    this.host.scheduleWrite(this);
     if (this.queuedBytes < this.host.limits.callCreditBytes) return true;
     this.#isDrainWanted = true;
     return false;
@@ -131,7 +137,7 @@ export class Http2Call extends ServerStream implements HttpCall {
     if (!this.isOpen) return;
     super.end(code, message);
     // Any further request data is read and discarded.
-    if (this.#isPaused) this.#giveCredit();
+    if (this.#isPaused) this.#updateWindow();
   }
 
   pauseInput(): void {
@@ -142,7 +148,7 @@ export class Http2Call extends ServerStream implements HttpCall {
     if (!this.isOpen || !this.#isPaused) return;
     this.#isPaused = false;
     this.#deliver();
-    this.#giveCredit();
+    this.#updateWindow();
   }
 
   // ------------------------------------------------------------------ the client's side
@@ -159,20 +165,20 @@ export class Http2Call extends ServerStream implements HttpCall {
       this.#reader.push(bytes, lo, hi);
       this.#deliver();
     }
-    this.#giveCredit();
+    this.#updateWindow();
   }
 
   inputEnded(): void {
-    this.isInputOver = true;
+    this.isInputEnded = true;
     this.#deliver();
   }
 
   /** Gives back what was used, half a window at a time, unless the handler wants no more. */
-  #giveCredit(): void {
-    if (this.#inUsed < this.host.limits.callCreditBytes / 2 || this.isInputOver) return;
+  #updateWindow(): void {
+    if (this.#inUsed < this.host.limits.callCreditBytes / 2 || this.isInputEnded) return;
     if (this.isClosed || (this.#isPaused && this.isOpen)) return;
     this.#inWindow += this.#inUsed;
-    this.host.giveCredit(this.id, this.#inUsed);
+    this.host.sendWindowUpdate(this.id, this.#inUsed);
     this.#inUsed = 0;
   }
 
@@ -183,20 +189,20 @@ export class Http2Call extends ServerStream implements HttpCall {
     while (this.isOpen && !this.#isPaused) {
       const message = this.#reader.next();
       if (message === null) break;
-      this.host.carriesMessage();
+      this.host.countMessage();
       this.#events?.message(message);
     }
     this.#isReading = false;
     if (!this.isOpen) return;
     const failure = this.#reader.failure;
-    if (failure !== null) this.breakOff(...framingAnswer(failure));
-    else if (this.isInputOver && !this.#isPaused) this.#tellHalfClosed();
+    if (failure !== null) this.abort(...framingStatus(failure));
+    else if (this.isInputEnded && !this.#isPaused) this.#notifyHalfClosed();
   }
 
-  #tellHalfClosed(): void {
-    if (this.#isHalfCloseTold) return;
-    this.#isHalfCloseTold = true;
-    if (this.#reader.isInside) this.breakOff(Status.INTERNAL, 'unexpected EOF');
+  #notifyHalfClosed(): void {
+    if (this.#isHalfCloseNotified) return;
+    this.#isHalfCloseNotified = true;
+    if (this.#reader.isInside) this.abort(Status.INTERNAL, 'unexpected EOF');
     else this.#events?.halfClosed();
   }
 

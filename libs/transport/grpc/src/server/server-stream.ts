@@ -23,62 +23,62 @@ import {
   Flag,
   Frame,
   FRAME_BYTES_MAX,
-  HEAD_BYTES,
+  FRAME_HEADER_BYTES,
   RST_BYTES,
-  writeHead,
+  writeFrameHeader,
   writeReset,
 } from '../http2/frames.js';
-import { FRAME_HEAD_BYTES, writeFrameHead } from '../messages/framing.js';
+import { MESSAGE_PREFIX_BYTES, writeMessagePrefix } from '../messages/framing.js';
 import { messageField, type ResponseEncoder } from '../hpack/hpack-encoder.js';
 import type { GrpcLimits } from '../limits.js';
 import { CONTENT_TYPE } from '../messages/metadata.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
-import { TURN_BYTES, type Writer, Wrote } from '../http2/write-queue.js';
+import { WRITE_QUANTUM_BYTES, type StreamWriter, WriteResult } from '../http2/write-queue.js';
 
 /** What a call needs from the connection it belongs to. */
-export interface CallHost {
+export interface ServerCallHost {
   readonly limits: GrpcLimits;
   readonly deadlines: DeadlineWheel;
   readonly encoder: ResponseEncoder;
   /** Credit for DATA of ours on the whole connection. */
   outWindow: number;
   /** Have `call.write` run at the end of this turn. */
-  wantsToWrite(call: ServerStream): void;
+  scheduleWrite(call: ServerStream): void;
   /** Bytes came to (or left) the queues of this connection. */
   countQueued(bytes: number): void;
   /** A message came, or is to leave: the client does some housekeeping for each. */
-  carriesMessage(): void;
+  countMessage(): void;
   /** A HEADERS or DATA frame was written; `isUse`: DATA worth its head. */
-  sentSomething(isUse: boolean): void;
+  onFrameSent(isUse: boolean): void;
   /** The client may send so much more on this stream. */
-  giveCredit(id: number, bytes: number): void;
+  sendWindowUpdate(id: number, bytes: number): void;
   /** The answer has left completely; the stream is no more. */
   callEnded(call: ServerStream): void;
 }
 
 /** A client that opens its window by less makes us cut an answer into crumbs. */
-const CRUMB_BYTES = 1024;
+const USEFUL_FRAME_BYTES_MIN = 1024;
 
 const DEADLINE_TEXT = 'context deadline exceeded';
 /** An upper bound for the encoded lengths of a header field's name and value. */
 const FIELD_BYTES = 12;
 const NO_FIELDS: readonly (readonly [name: string, value: string])[] = [];
 
-export class ServerStream implements UnaryResponder, Expiring, Writer {
+export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
   readonly id: number;
   deadlineBucket = -1;
   /** When the client stopped reading, or -1. Maintained by the connection's sweep. */
   stalledSinceMs = -1;
-  isInLine = false;
+  isQueued = false;
   /** The memory used by the request headers. Maintained by the connection. */
   heldBytes = 0;
   /** The send window. It is negative if the client has lowered its initial window size. */
   outWindow: number;
   /** The client has sent END_STREAM. */
-  isInputOver = true;
+  isInputEnded = true;
   /** The response headers have been written. */
-  isHeadSent = false;
-  protected readonly host: CallHost;
+  areHeadersSent = false;
+  protected readonly host: ServerCallHost;
   /** Cancelled if the stream ends before the handler has finished. */
   protected work: { cancel(): void } | null = null;
   protected httpStatus = 200;
@@ -95,7 +95,7 @@ export class ServerStream implements UnaryResponder, Expiring, Writer {
   #code: StatusCode = Status.OK;
   #message = '';
 
-  constructor(id: number, contentType: string, outWindow: number, host: CallHost) {
+  constructor(id: number, contentType: string, outWindow: number, host: ServerCallHost) {
     this.id = id;
     this.#contentType = contentType;
     this.outWindow = outWindow;
@@ -112,12 +112,12 @@ export class ServerStream implements UnaryResponder, Expiring, Writer {
 
   /** The response bytes that are not yet in a frame. */
   get queuedBytes(): number {
-    if (this.#response !== null) return FRAME_HEAD_BYTES + this.#response.length;
+    if (this.#response !== null) return MESSAGE_PREFIX_BYTES + this.#response.length;
     return this.#output === null ? 0 : this.#output.bytes;
   }
 
   protected get output(): CallOutput {
-    return (this.#output ??= new CallOutput(this.#contentType === '' ? 0 : FRAME_HEAD_BYTES));
+    return (this.#output ??= new CallOutput(this.#contentType === '' ? 0 : MESSAGE_PREFIX_BYTES));
   }
 
   /** Reports whether no bytes were written since the previous call. */
@@ -130,7 +130,7 @@ export class ServerStream implements UnaryResponder, Expiring, Writer {
   /** Passes a complete unary request to its handler, unless its deadline has already passed. */
   startUnary(handler: UnaryHandler, message: Uint8Array, timeoutMs: number | null): void {
     if (!this.startDeadline(timeoutMs)) return;
-    this.host.carriesMessage();
+    this.host.countMessage();
     const call = handler.handle(this, this.id, message, timeoutMs, null);
     if (this.#state === 'open') this.work = call;
   }
@@ -148,10 +148,10 @@ export class ServerStream implements UnaryResponder, Expiring, Writer {
 
   onResponse(_call: UnaryServerCall, message: Uint8Array | LongMessage): void {
     if (this.#state !== 'open') return;
-    const length = FRAME_HEAD_BYTES + message.length;
+    const length = MESSAGE_PREFIX_BYTES + message.length;
     if (length > FRAME_BYTES_MAX || message instanceof LongMessage) this.output.push(message);
     else this.#response = message;
-    this.host.carriesMessage();
+    this.host.countMessage();
     this.host.countQueued(length);
     this.end(Status.OK, '');
   }
@@ -167,22 +167,22 @@ export class ServerStream implements UnaryResponder, Expiring, Writer {
     this.#code = code;
     this.#message = message;
     this.#stopDeadline();
-    this.host.wantsToWrite(this);
+    this.host.scheduleWrite(this);
   }
 
   deadlineExceeded(): void {
-    this.breakOff(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
+    this.abort(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
   }
 
   /** Ends the call with a status and cancels its handler. */
-  breakOff(code: StatusCode, message: string): void {
+  abort(code: StatusCode, message: string): void {
     const { work } = this;
     this.end(code, message);
     work?.cancel();
   }
 
   /** Closes a stream that either side has reset. Discards its output and cancels its handler. */
-  gone(): void {
+  discard(): void {
     if (this.#state === 'closed') return;
     const { work } = this;
     this.#state = 'closed';
@@ -197,69 +197,76 @@ export class ServerStream implements UnaryResponder, Expiring, Writer {
   // ------------------------------------------------------------------ writing
 
   /** Puts into `out` what this turn brought, as far as the windows go. */
-  write(out: OutBuffer): Wrote {
-    if (this.#state === 'closed') return Wrote.All;
+  write(out: OutBuffer): WriteResult {
+    if (this.#state === 'closed') return WriteResult.All;
     const response = this.#response;
     if (response !== null) {
       this.#response = null;
-      if (this.#writeResponse(out, response)) return Wrote.All;
+      if (this.#writeResponse(out, response)) return WriteResult.All;
       this.output.push(response);
     }
-    if (!this.isHeadSent) {
-      this.isHeadSent = true;
-      if (this.#contentType === '') this.#writeHttpHead(out);
+    if (!this.areHeadersSent) {
+      this.areHeadersSent = true;
+      if (this.#contentType === '') this.#writeHttpHeaders(out);
       else if (this.#state === 'ending' && this.queuedBytes === 0) {
         this.#writeTrailersOnly(out);
-        return Wrote.All;
-      } else this.#writeHead(out);
+        return WriteResult.All;
+      } else this.#writeHeaders(out);
     }
-    const wrote = this.queuedBytes > 0 ? this.#writeData(out) : Wrote.All;
+    const result = this.queuedBytes > 0 ? this.#writeData(out) : WriteResult.All;
     if (this.queuedBytes === 0 && this.#state === 'ending') this.#writeTrailers(out);
-    else if (wrote !== Wrote.All) this.output.own();
-    return wrote;
+    else if (result !== WriteResult.All) this.output.own();
+    return result;
   }
 
   /** Writes the headers, the message and the trailers in one go. Returns false if a window is full. */
   #writeResponse(out: OutBuffer, response: Uint8Array): boolean {
     const { id, host } = this;
-    const length = FRAME_HEAD_BYTES + response.length;
+    const length = MESSAGE_PREFIX_BYTES + response.length;
     if (length > this.outWindow || length > host.outWindow) return false;
     const { encoder } = host;
-    out.reserve(3 * HEAD_BYTES + 2 * encoder.blockBytesMax(CONTENT_TYPE, '') + length);
+    out.reserve(3 * FRAME_HEADER_BYTES + 2 * encoder.blockBytesMax(CONTENT_TYPE, '') + length);
     const { bytes } = out;
-    let at = out.at + HEAD_BYTES;
-    let end = encoder.writeHead(bytes, at, CONTENT_TYPE);
-    writeHead(bytes, out.at, end - at, Frame.HEADERS, Flag.END_HEADERS, id);
-    at = writeHead(bytes, end, length, Frame.DATA, 0, id);
-    writeFrameHead(bytes, at, response.length);
-    bytes.set(response, at + FRAME_HEAD_BYTES);
+    let at = out.at + FRAME_HEADER_BYTES;
+    let end = encoder.writeHeaders(bytes, at, CONTENT_TYPE);
+    writeFrameHeader(bytes, out.at, end - at, Frame.HEADERS, Flag.END_HEADERS, id);
+    at = writeFrameHeader(bytes, end, length, Frame.DATA, 0, id);
+    writeMessagePrefix(bytes, at, response.length);
+    bytes.set(response, at + MESSAGE_PREFIX_BYTES);
     const trailersAt = at + length;
-    at = trailersAt + HEAD_BYTES;
+    at = trailersAt + FRAME_HEADER_BYTES;
     end = encoder.writeTrailers(bytes, at, Status.OK, '');
-    writeHead(bytes, trailersAt, end - at, Frame.HEADERS, Flag.END_HEADERS | Flag.END_STREAM, id);
+    writeFrameHeader(
+      bytes,
+      trailersAt,
+      end - at,
+      Frame.HEADERS,
+      Flag.END_HEADERS | Flag.END_STREAM,
+      id,
+    );
     out.at = end;
     host.outWindow -= length;
     host.countQueued(-length);
-    host.sentSomething(true);
-    this.#letGo(out);
+    host.onFrameSent(true);
+    this.#closeStream(out);
     return true;
   }
 
   /** Runs after DATA frames were written. */
   protected dataWritten(): void {}
 
-  #writeData(out: OutBuffer): Wrote {
+  #writeData(out: OutBuffer): WriteResult {
     const output = this.output;
     const host = this.host;
-    let turn = TURN_BYTES;
-    let wrote: Wrote = Wrote.All;
+    let quantum = WRITE_QUANTUM_BYTES;
+    let result: WriteResult = WriteResult.All;
     while (output.bytes > 0) {
       const window = Math.min(this.outWindow, host.outWindow);
-      if (turn <= 0) wrote = Wrote.More;
+      if (quantum <= 0) result = WriteResult.More;
       else if (window <= 0) {
-        wrote = this.outWindow <= 0 ? Wrote.StreamBlocked : Wrote.ConnectionBlocked;
+        result = this.outWindow <= 0 ? WriteResult.StreamBlocked : WriteResult.ConnectionBlocked;
       }
-      if (wrote !== Wrote.All) break;
+      if (result !== WriteResult.All) break;
       const wanted = Math.min(output.bytes, FRAME_BYTES_MAX);
       const length = wanted < window ? wanted : window;
       output.writeFrame(out, this.id, length, 0);
@@ -267,68 +274,68 @@ export class ServerStream implements UnaryResponder, Expiring, Writer {
       host.outWindow -= length;
       this.#takenBytes += length;
       host.countQueued(-length);
-      host.sentSomething(length === wanted || length >= CRUMB_BYTES);
-      turn -= length;
+      host.onFrameSent(length === wanted || length >= USEFUL_FRAME_BYTES_MIN);
+      quantum -= length;
     }
     this.dataWritten();
-    return wrote;
+    return result;
   }
 
-  #writeHead(out: OutBuffer): void {
+  #writeHeaders(out: OutBuffer): void {
     const encoder = this.host.encoder;
-    out.reserve(HEAD_BYTES + encoder.blockBytesMax(this.#contentType, ''));
-    const lo = out.at + HEAD_BYTES;
-    const hi = encoder.writeHead(out.bytes, lo, this.#contentType);
+    out.reserve(FRAME_HEADER_BYTES + encoder.blockBytesMax(this.#contentType, ''));
+    const lo = out.at + FRAME_HEADER_BYTES;
+    const hi = encoder.writeHeaders(out.bytes, lo, this.#contentType);
     this.#finishHeaders(out, hi - lo, Flag.END_HEADERS);
   }
 
-  #writeHttpHead(out: OutBuffer): void {
+  #writeHttpHeaders(out: OutBuffer): void {
     const { encoder } = this.host;
     let bytes = encoder.blockBytesMax('', '');
     for (const [name, value] of this.httpFields) bytes += FIELD_BYTES + name.length + value.length;
-    out.reserve(HEAD_BYTES + bytes);
-    const lo = out.at + HEAD_BYTES;
-    const hi = encoder.writeHttpHead(out.bytes, lo, this.httpStatus, this.httpFields);
+    out.reserve(FRAME_HEADER_BYTES + bytes);
+    const lo = out.at + FRAME_HEADER_BYTES;
+    const hi = encoder.writeHttpHeaders(out.bytes, lo, this.httpStatus, this.httpFields);
     this.#finishHeaders(out, hi - lo, Flag.END_HEADERS);
   }
 
   #writeTrailers(out: OutBuffer): void {
     if (this.#contentType === '') {
-      out.reserve(HEAD_BYTES + RST_BYTES);
-      out.at = writeHead(out.bytes, out.at, 0, Frame.DATA, Flag.END_STREAM, this.id);
-      this.host.sentSomething(false);
-      this.#letGo(out);
+      out.reserve(FRAME_HEADER_BYTES + RST_BYTES);
+      out.at = writeFrameHeader(out.bytes, out.at, 0, Frame.DATA, Flag.END_STREAM, this.id);
+      this.host.onFrameSent(false);
+      this.#closeStream(out);
       return;
     }
     const encoder = this.host.encoder;
     const message = messageField(this.#message);
-    out.reserve(HEAD_BYTES + encoder.blockBytesMax('', message) + RST_BYTES);
-    const lo = out.at + HEAD_BYTES;
+    out.reserve(FRAME_HEADER_BYTES + encoder.blockBytesMax('', message) + RST_BYTES);
+    const lo = out.at + FRAME_HEADER_BYTES;
     const hi = encoder.writeTrailers(out.bytes, lo, this.#code, message);
     this.#finishHeaders(out, hi - lo, Flag.END_HEADERS | Flag.END_STREAM);
-    this.#letGo(out);
+    this.#closeStream(out);
   }
 
   #writeTrailersOnly(out: OutBuffer): void {
     const encoder = this.host.encoder;
     const message = messageField(this.#message);
-    out.reserve(HEAD_BYTES + encoder.blockBytesMax(this.#contentType, message) + RST_BYTES);
-    const lo = out.at + HEAD_BYTES;
+    out.reserve(FRAME_HEADER_BYTES + encoder.blockBytesMax(this.#contentType, message) + RST_BYTES);
+    const lo = out.at + FRAME_HEADER_BYTES;
     const type = this.#contentType;
     const http = this.httpStatus;
     const hi = encoder.writeTrailersOnly(out.bytes, lo, http, type, this.#code, message);
     this.#finishHeaders(out, hi - lo, Flag.END_HEADERS | Flag.END_STREAM);
-    this.#letGo(out);
+    this.#closeStream(out);
   }
 
   #finishHeaders(out: OutBuffer, length: number, flags: number): void {
-    out.at = writeHead(out.bytes, out.at, length, Frame.HEADERS, flags, this.id) + length;
-    this.host.sentSomething(false);
+    out.at = writeFrameHeader(out.bytes, out.at, length, Frame.HEADERS, flags, this.id) + length;
+    this.host.onFrameSent(false);
   }
 
   /** The answer is complete: a client that still sends is told to stop (RFC 9113 section 8.1). */
-  #letGo(out: OutBuffer): void {
-    if (!this.isInputOver) out.at = writeReset(out.bytes, out.at, this.id, 0);
+  #closeStream(out: OutBuffer): void {
+    if (!this.isInputEnded) out.at = writeReset(out.bytes, out.at, this.id, 0);
     this.#state = 'closed';
     this.host.callEnded(this);
   }

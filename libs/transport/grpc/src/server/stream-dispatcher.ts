@@ -5,7 +5,7 @@
 import { Status } from '@conclave/base';
 import { TokenBucket } from '@conclave/sockets';
 
-import type { ClientStreamEvents } from './request-frame-reader.js';
+import type { RequestStreamEvents } from './request-frame-reader.js';
 import type { ControlQueue } from '../http2/control-queue.js';
 import type { DeadlineWheel } from '../deadlines.js';
 import type { FloodCounters } from './floods.js';
@@ -13,15 +13,19 @@ import { ErrorCode, WINDOW_DEFAULT, WINDOW_MAX } from '../http2/frames.js';
 import { ResponseEncoder } from '../hpack/hpack-encoder.js';
 import { InboundWindow } from '../http2/inbound-window.js';
 import type { GrpcLimits } from '../limits.js';
-import { NO_HEAD, PLAIN_FORM } from '../messages/metadata.js';
+import { EMPTY_HEADERS, PLAIN_ENCODING } from '../messages/metadata.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 import type { PingPolicy } from './ping-policy.js';
-import type { HeadOutcome } from './request-header-reader.js';
-import { Http2Call } from './server-call.js';
+import type { RequestHeaderOutcome } from './request-header-reader.js';
+import { Http2ServerCall } from './server-call.js';
 import type { ServerStream } from './server-stream.js';
 import { StreamTable } from './stream-table.js';
-import { type Request, WholeCalls, type WholeCallsHost } from './unary-dispatcher.js';
-import { WriteLine } from '../http2/write-queue.js';
+import {
+  type DecodedRequest,
+  UnaryDispatcher,
+  type UnaryDispatcherHost,
+} from './unary-dispatcher.js';
+import { WriteQueue } from '../http2/write-queue.js';
 
 /** The connection that owns the streams. */
 export interface StreamOwner {
@@ -40,12 +44,12 @@ export interface StreamOwner {
   /** Closes the connection with a connection error. */
   fail(code: ErrorCode, reason: string): void;
   /** Closes the connection with ENHANCE_YOUR_CALM. */
-  sendAway(reason: string): void;
+  rejectAbuse(reason: string): void;
 }
 
 const nowMs = (): number => performance.now();
 
-export class StreamDispatcher implements WholeCallsHost, ClientStreamEvents {
+export class StreamDispatcher implements UnaryDispatcherHost, RequestStreamEvents {
   readonly limits: GrpcLimits;
   readonly deadlines: DeadlineWheel;
   readonly encoder = new ResponseEncoder();
@@ -57,8 +61,8 @@ export class StreamDispatcher implements WholeCallsHost, ClientStreamEvents {
   readonly #floods: FloodCounters;
   readonly #pings: PingPolicy;
   readonly #streams = new StreamTable();
-  readonly #line = new WriteLine();
-  readonly #whole = new WholeCalls(this, this.#streams);
+  readonly #writeQueue = new WriteQueue();
+  readonly #unary = new UnaryDispatcher(this, this.#streams);
   readonly #opened: TokenBucket | null;
   readonly #inbound: InboundWindow;
 
@@ -86,32 +90,32 @@ export class StreamDispatcher implements WholeCallsHost, ClientStreamEvents {
 
   /** Runs after all frames of one socket read have been dispatched. */
   readEnded(): void {
-    this.#whole.over();
+    this.#unary.onReadEnded();
   }
 
   write(out: OutBuffer): void {
-    this.#line.write(out);
+    this.#writeQueue.write(out);
   }
 
   /** Resets the streams whose client has stopped reading, and calls `onStalled` before each. */
   sweep(now: number, onStalled: () => void): void {
     for (const call of this.#streams.sweep(now, this.queuedBytes, this.limits)) {
       onStalled();
-      this.#breakStream(call.id, ErrorCode.CANCEL);
+      this.#resetStream(call.id, ErrorCode.CANCEL);
     }
-    this.#line.prune(this.size);
+    this.#writeQueue.prune(this.size);
   }
 
   /** Ends every open call with UNAVAILABLE. */
   endCalls(message: string): void {
-    for (const call of this.#streams.calls.values()) call.breakOff(Status.UNAVAILABLE, message);
+    for (const call of this.#streams.calls.values()) call.abort(Status.UNAVAILABLE, message);
   }
 
   /** Discards all streams and cancels their handlers. */
   close(): void {
-    this.#whole.forget();
-    this.#line.clear();
-    for (const call of this.#streams.clear()) call.gone();
+    this.#unary.forget();
+    this.#writeQueue.clear();
+    for (const call of this.#streams.clear()) call.discard();
   }
 
   /** Applies a new SETTINGS_INITIAL_WINDOW_SIZE. Returns false if a window overflows. */
@@ -125,43 +129,43 @@ export class StreamDispatcher implements WholeCallsHost, ClientStreamEvents {
         this.#owner.fail(ErrorCode.FLOW_CONTROL_ERROR, 'window_overflow');
         return false;
       }
-      if (change > 0 && call.queuedBytes > 0) this.wantsToWrite(call);
+      if (change > 0 && call.queuedBytes > 0) this.scheduleWrite(call);
     }
     return true;
   }
 
-  windowUpdateCame(id: number, increment: number): void {
+  onWindowUpdate(id: number, increment: number): void {
     if (id === 0) {
       this.outWindow += increment;
       if (this.outWindow > WINDOW_MAX)
         this.#owner.fail(ErrorCode.FLOW_CONTROL_ERROR, 'window_overflow');
-      this.#line.unblock();
-      if (this.#line.hasReady) this.#owner.markDirty();
+      this.#writeQueue.unblock();
+      if (this.#writeQueue.hasReady) this.#owner.markDirty();
       return;
     }
-    this.#whole.open();
+    this.#unary.openPending();
     const call = this.#streams.calls.get(id);
     if (call === undefined) {
       this.#isKnown(id, 'window_update_on_idle_stream');
       return;
     }
     call.outWindow += increment;
-    if (increment === 0) this.#breakStream(id, ErrorCode.PROTOCOL_ERROR);
-    else if (call.outWindow > WINDOW_MAX) this.#breakStream(id, ErrorCode.FLOW_CONTROL_ERROR);
-    else if (call.queuedBytes > 0) this.wantsToWrite(call);
+    if (increment === 0) this.#resetStream(id, ErrorCode.PROTOCOL_ERROR);
+    else if (call.outWindow > WINDOW_MAX) this.#resetStream(id, ErrorCode.FLOW_CONTROL_ERROR);
+    else if (call.queuedBytes > 0) this.scheduleWrite(call);
   }
 
-  resetCame(id: number): void {
-    this.#whole.open();
+  onReset(id: number): void {
+    this.#unary.openPending();
     const call = this.#streams.calls.get(id);
     if (call === undefined) {
       if (this.#isKnown(id, 'reset_of_idle_stream')) this.#countReset();
       return;
     }
     // Whoever waited for an answer, or for long, is held up by us like any caller: that is no flood.
-    const isRapid = !call.isHeadSent && !this.#streams.isOld(id);
+    const isRapid = !call.areHeadersSent && !this.#streams.isOld(id);
     this.#forget(call);
-    call.gone();
+    call.discard();
     if (isRapid) this.#countReset();
   }
 
@@ -172,7 +176,7 @@ export class StreamDispatcher implements WholeCallsHost, ClientStreamEvents {
     return false;
   }
 
-  dataCame(id: number, length: number): void {
+  onDataFrame(id: number, length: number): void {
     if (!this.#inbound.take(length)) {
       this.#owner.fail(ErrorCode.FLOW_CONTROL_ERROR, 'connection_window_exceeded');
       return;
@@ -182,30 +186,30 @@ export class StreamDispatcher implements WholeCallsHost, ClientStreamEvents {
       this.#control.windowUpdate(0, credit);
       this.#owner.markDirty();
     }
-    if (!this.#whole.dataCame(id, length)) this.counted(id, length);
+    if (!this.#unary.onDataFrame(id, length)) this.countData(id, length);
   }
 
-  counted(id: number, length: number): void {
+  countData(id: number, length: number): void {
     const call = this.#streams.calls.get(id);
     if (call === undefined) {
       const isKnown = this.#isKnown(id, 'data_on_idle_stream');
-      if (isKnown && !this.#streams.isAbandoned(id)) this.#breakStream(id, ErrorCode.STREAM_CLOSED);
-    } else if (call.isInputOver || !(call instanceof Http2Call))
-      this.#breakStream(id, ErrorCode.STREAM_CLOSED);
-    else if (!call.countInput(length)) this.#breakStream(id, ErrorCode.FLOW_CONTROL_ERROR);
+      if (isKnown && !this.#streams.isAbandoned(id)) this.#resetStream(id, ErrorCode.STREAM_CLOSED);
+    } else if (call.isInputEnded || !(call instanceof Http2ServerCall))
+      this.#resetStream(id, ErrorCode.STREAM_CLOSED);
+    else if (!call.countInput(length)) this.#resetStream(id, ErrorCode.FLOW_CONTROL_ERROR);
   }
 
-  bytesCame(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void {
-    if (this.#whole.bytesCame(id, bytes, lo, hi, isEnd)) return;
+  onDataChunk(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void {
+    if (this.#unary.onDataChunk(id, bytes, lo, hi, isEnd)) return;
     const call = this.#streams.calls.get(id);
-    if (!(call instanceof Http2Call)) return;
+    if (!(call instanceof Http2ServerCall)) return;
     call.input(bytes, lo, hi);
     if (isEnd) call.inputEnded();
   }
 
   /** A new call, or the trailers of one. */
-  headCame(id: number, isEnd: boolean, outcome: HeadOutcome): void {
-    this.#whole.open();
+  onHeaders(id: number, isEnd: boolean, outcome: RequestHeaderOutcome): void {
+    this.#unary.openPending();
     if (id > this.#streams.seenId) {
       this.#streams.seenId = id;
       this.#open(id, isEnd, outcome);
@@ -215,15 +219,15 @@ export class StreamDispatcher implements WholeCallsHost, ClientStreamEvents {
     if (call === undefined) {
       if (!this.#streams.isAbandoned(id))
         this.#owner.fail(ErrorCode.PROTOCOL_ERROR, 'old_stream_id');
-    } else if (call.isInputOver || !(call instanceof Http2Call))
-      this.#breakStream(id, ErrorCode.STREAM_CLOSED);
-    else if (!isEnd) this.#breakStream(id, ErrorCode.PROTOCOL_ERROR);
+    } else if (call.isInputEnded || !(call instanceof Http2ServerCall))
+      this.#resetStream(id, ErrorCode.STREAM_CLOSED);
+    else if (!isEnd) this.#resetStream(id, ErrorCode.PROTOCOL_ERROR);
     else call.inputEnded();
   }
 
   // ------------------------------------------------------------------ calls
 
-  #open(id: number, isEnd: boolean, outcome: HeadOutcome): void {
+  #open(id: number, isEnd: boolean, outcome: RequestHeaderOutcome): void {
     const { limits } = this;
     if (this.#owner.isLeaving) {
       // The client knows from the last GOAWAY that nobody saw this call.
@@ -231,7 +235,7 @@ export class StreamDispatcher implements WholeCallsHost, ClientStreamEvents {
       return;
     }
     if (this.#opened !== null && !this.#opened.take(nowMs())) {
-      this.#owner.sendAway('too_many_calls');
+      this.#owner.rejectAbuse('too_many_calls');
       return;
     }
     this.#streams.takenId = id;
@@ -242,15 +246,15 @@ export class StreamDispatcher implements WholeCallsHost, ClientStreamEvents {
     if (isFull) this.#refuse(id, isEnd, ErrorCode.REFUSED_STREAM);
     else if (outcome.type === 'malformed') this.#refuse(id, isEnd, ErrorCode.PROTOCOL_ERROR);
     else if (outcome.type !== 'request') this.#refuse(id, isEnd, ErrorCode.ENHANCE_YOUR_CALM);
-    else if (outcome.entrance !== null && !isEnd) this.#whole.wait(id, outcome);
+    else if (outcome.unaryHandler !== null && !isEnd) this.#unary.wait(id, outcome);
     else this.start(id, isEnd, outcome);
   }
 
-  start(id: number, isEnd: boolean, request: Request): void {
+  start(id: number, isEnd: boolean, request: DecodedRequest): void {
     const { result, handler, heldBytes } = request;
-    const head = result.ok ? result.head : NO_HEAD;
-    const form = result.ok ? result : PLAIN_FORM;
-    const call = new Http2Call(id, head, form, this.initialWindow, this);
+    const headers = result.ok ? result.headers : EMPTY_HEADERS;
+    const form = result.ok ? result : PLAIN_ENCODING;
+    const call = new Http2ServerCall(id, headers, form, this.initialWindow, this);
     call.heldBytes = heldBytes;
     this.#streams.add(call);
     this.#floods.used();
@@ -269,14 +273,14 @@ export class StreamDispatcher implements WholeCallsHost, ClientStreamEvents {
   }
 
   /** A stream error: the stream is reset, its handler told. */
-  #breakStream(id: number, code: ErrorCode): void {
+  #resetStream(id: number, code: ErrorCode): void {
     const call = this.#streams.calls.get(id);
-    if (call === undefined || !call.isInputOver) this.#streams.abandon(id);
+    if (call === undefined || !call.isInputEnded) this.#streams.abandon(id);
     this.#control.reset(id, code);
     this.#owner.controlFrameQueued();
     if (call !== undefined) {
       this.#forget(call);
-      call.gone();
+      call.discard();
     }
     this.#countReset();
   }
@@ -287,18 +291,18 @@ export class StreamDispatcher implements WholeCallsHost, ClientStreamEvents {
   }
 
   callEnded(call: ServerStream): void {
-    if (!call.isInputOver) this.#streams.abandon(call.id);
-    this.#floods.answered();
+    if (!call.isInputEnded) this.#streams.abandon(call.id);
+    this.#floods.onCallCompleted();
     this.#forget(call);
   }
 
-  giveCredit(id: number, bytes: number): void {
+  sendWindowUpdate(id: number, bytes: number): void {
     this.#control.windowUpdate(id, bytes);
     this.#owner.markDirty();
   }
 
-  wantsToWrite(call: ServerStream): void {
-    this.#line.add(call);
+  scheduleWrite(call: ServerStream): void {
+    this.#writeQueue.add(call);
     this.#owner.markDirty();
   }
 
@@ -306,16 +310,16 @@ export class StreamDispatcher implements WholeCallsHost, ClientStreamEvents {
     this.queuedBytes += bytes;
   }
 
-  carriesMessage(): void {
+  countMessage(): void {
     this.#floods.used();
   }
 
-  sentSomething(isUse: boolean): void {
-    this.#pings.sentSomething();
+  onFrameSent(isUse: boolean): void {
+    this.#pings.onFrameSent();
     if (isUse) this.#floods.used();
   }
 
   #countReset(): void {
-    if (!this.#floods.allowsReset(nowMs)) this.#owner.sendAway('too_many_resets');
+    if (!this.#floods.allowsReset(nowMs)) this.#owner.rejectAbuse('too_many_resets');
   }
 }

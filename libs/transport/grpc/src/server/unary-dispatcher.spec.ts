@@ -6,7 +6,7 @@ import {
   type UnaryHandler,
 } from '@conclave/base';
 import { Flag, Frame, Setting } from '../http2/frames.js';
-import { type Chance, seeded } from '../testing/fuzz.js';
+import { type FuzzRandom, seeded } from '../testing/fuzz.js';
 import {
   call,
   data,
@@ -19,92 +19,93 @@ import {
   setting,
   uint32,
   Wire,
-  wireRoom,
+  createSharedBuffers,
 } from '../testing/wire.js';
 
-interface Asked extends UnaryServerCall {
+interface RecordedUnaryCall extends UnaryServerCall {
   readonly text: string;
   readonly timeoutMs: number | null;
   isCancelled: boolean;
-  answer(text: string): void;
+  respond(text: string): void;
 }
 
 /** Does what the methods of `test.Echo` do that are opened. */
-class Entrances {
-  readonly asked: Asked[] = [];
-  goes = 0;
+class UnaryHandlerCache {
+  readonly calls: RecordedUnaryCall[] = [];
+  flushes = 0;
 
   readonly of = ({ method }: { readonly method: string }): UnaryHandler | null => {
     const name = method.slice('/test.Echo/'.length);
     if (!['Unary', 'Fail', 'Hang'].includes(name)) return null;
     return {
-      handle: (asker, ticket, bytes, timeoutMs) => this.#ask(name, asker, ticket, bytes, timeoutMs),
-      flush: () => void this.goes++,
+      handle: (responder, callId, bytes, timeoutMs) =>
+        this.#handle(name, responder, callId, bytes, timeoutMs),
+      flush: () => void this.flushes++,
     };
   };
 
-  #ask(
+  #handle(
     name: string,
-    asker: UnaryResponder,
-    ticket: number,
+    responder: UnaryResponder,
+    callId: number,
     bytes: Uint8Array,
     timeoutMs: number | null,
   ): UnaryServerCall {
     const text = Buffer.from(bytes).toString('latin1');
-    const asked: Asked = {
-      callId: ticket,
+    const calls: RecordedUnaryCall = {
+      callId,
       text,
       timeoutMs,
       requestBytes: bytes.length,
       isFinished: false,
       isCancelled: false,
-      cancel: () => void (asked.isCancelled = true),
-      answer: (answer) => asker.onResponse(asked, Buffer.from(answer, 'latin1')),
+      cancel: () => void (calls.isCancelled = true),
+      respond: (respond) => responder.onResponse(calls, Buffer.from(respond, 'latin1')),
     };
-    this.asked.push(asked);
-    if (name === 'Unary') asker.onResponse(asked, bytes);
-    if (name === 'Fail') asker.onError(asked, Status.FAILED_PRECONDITION, text);
-    return asked;
+    this.calls.push(calls);
+    if (name === 'Unary') responder.onResponse(calls, bytes);
+    if (name === 'Fail') responder.onError(calls, Status.FAILED_PRECONDITION, text);
+    return calls;
   }
 }
 
 /** Most clients tell what is left of their time, which is never the same twice. */
-function deadlineOf(chance: Chance): Fields {
-  const us = [0, 1 + chance.below(30_000), 1_000_000 + chance.below(1_000)][chance.below(4)];
+function deadlineOf(random: FuzzRandom): Fields {
+  const us = [0, 1 + random.below(30_000), 1_000_000 + random.below(1_000)][random.below(4)];
   return us === undefined ? [] : [['grpc-timeout', `${us}u`]];
 }
 
 /** What clients send in any order, right and wrong; the same heads come again and again. */
-function conversation(chance: Chance): Buffer {
+function conversation(random: FuzzRandom): Buffer {
   const parts: Buffer[] = [HELLO];
-  if (chance.below(2) === 0) {
-    parts.push(frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, chance.below(60))));
+  if (random.below(2) === 0) {
+    parts.push(frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, random.below(60))));
   }
   let id = 1;
-  for (let n = 3 + chance.below(12); n > 0; n--) {
-    const method = ['Unary', 'Unary', 'Unary', 'Fail', 'Hang', 'Bidi'][chance.below(6)] as string;
-    const size = [3, 3, 30, 30, 300, 20_000][chance.below(6)] as number;
+  for (let n = 3 + random.below(12); n > 0; n--) {
+    const method = ['Unary', 'Unary', 'Unary', 'Fail', 'Hang', 'Bidi'][random.below(6)] as string;
+    const size = [3, 3, 30, 30, 300, 20_000][random.below(6)] as number;
     const text = 'a'.repeat(size);
-    const head = requestTo(method, deadlineOf(chance));
-    const earlier = 1 + 2 * chance.below(id);
-    switch (chance.below(10)) {
+    const fields = requestTo(method, deadlineOf(random));
+    const earlier = 1 + 2 * random.below(id);
+    switch (random.below(10)) {
       case 0:
-        parts.push(frame(Frame.WINDOW_UPDATE, 0, chance.below(2) * earlier, uint32(1 + size)));
+        parts.push(frame(Frame.WINDOW_UPDATE, 0, random.below(2) * earlier, uint32(1 + size)));
         break;
       case 1:
         parts.push(frame(Frame.RST_STREAM, 0, Math.min(earlier, id), uint32(8)));
         break;
       case 2:
-        parts.push(headers(id, head), data(id, message(text).subarray(0, 7)));
+        parts.push(headers(id, fields), data(id, message(text).subarray(0, 7)));
         parts.push(data(id, message(text).subarray(7), Flag.END_STREAM));
         id += 2;
         break;
       case 3:
-        parts.push(headers(id, head), call(id + 2, text, head));
+        parts.push(headers(id, fields), call(id + 2, text, fields));
         id += 4;
         break;
       default:
-        parts.push(call(id, text, head));
+        parts.push(call(id, text, fields));
         id += 2;
     }
   }
@@ -112,18 +113,18 @@ function conversation(chance: Chance): Buffer {
 }
 
 test('a client gets the same bytes whichever way its calls go', () => {
-  const chance = seeded();
-  const room = wireRoom();
-  let asked = 0;
+  const random = seeded();
+  const buffers = createSharedBuffers();
+  let calls = 0;
   for (let round = 0; round < 1_000; round++) {
-    const entrances = new Entrances();
-    const wires = [new Wire({}, room, entrances.of), new Wire({}, room)];
+    const handlers = new UnaryHandlerCache();
+    const wires = [new Wire({}, buffers, handlers.of), new Wire({}, buffers)];
     const compare = (): void => {
-      const [whole, opened] = wires.map((wire) => wire.flush().bytes().toString('hex'));
-      if (whole !== opened) throw new Error(`round ${round}: ${whole} is not ${opened}`);
+      const [direct, opened] = wires.map((wire) => wire.flush().bytes().toString('hex'));
+      if (direct !== opened) throw new Error(`round ${round}: ${direct} is not ${opened}`);
     };
-    const bytes = conversation(chance);
-    const cut = chance.below(2) === 0 ? bytes.length : 1 + chance.below(500);
+    const bytes = conversation(random);
+    const cut = random.below(2) === 0 ? bytes.length : 1 + random.below(500);
     for (let at = 0; at < bytes.length; at += cut) {
       for (const wire of wires) wire.feed(bytes.subarray(at, at + cut));
       compare();
@@ -138,34 +139,38 @@ test('a client gets the same bytes whichever way its calls go', () => {
     compare();
     for (const { connection } of wires) connection.destroy();
     expect(wires.map(({ connection }) => connection.queuedBytes)).toEqual([0, 0]);
-    asked += entrances.asked.length;
+    calls += handlers.calls.length;
   }
-  expect(asked).toBeGreaterThan(500);
+  expect(calls).toBeGreaterThan(500);
 });
 
 describe('an entrance', () => {
   const HANG = requestTo('Hang');
-  let entrance = new Entrances();
+  let unaryHandler = new UnaryHandlerCache();
   let wire = new Wire();
   beforeEach(() => {
-    entrance = new Entrances();
-    wire = new Wire({}, wireRoom(), entrance.of);
+    unaryHandler = new UnaryHandlerCache();
+    wire = new Wire({}, createSharedBuffers(), unaryHandler.of);
     wire.feed(HELLO).bytes();
   });
 
   test('is told when a chunk is over, once for all that it brought', () => {
     wire.feed(call(3, 'a', HANG), call(5, 'b', HANG), call(7, 'c', HANG).subarray(0, 30));
-    expect(entrance.asked.map(({ text }) => text)).toEqual(['a', 'b']);
-    expect(entrance.goes).toBe(1);
+    expect(unaryHandler.calls.map(({ text }) => text)).toEqual(['a', 'b']);
+    expect(unaryHandler.flushes).toBe(1);
   });
 
   test('hears of a client that goes away, and what it answers then reaches nobody', () => {
     wire.feed(call(3, 'a', HANG), call(5, 'b', HANG), call(7, 'c', HANG));
-    const [a, b, c] = entrance.asked as [Asked, Asked, Asked];
-    b.answer('yes');
+    const [a, b, c] = unaryHandler.calls as [
+      RecordedUnaryCall,
+      RecordedUnaryCall,
+      RecordedUnaryCall,
+    ];
+    b.respond('yes');
     wire.feed(frame(Frame.RST_STREAM, 0, 3, uint32(8)));
-    a.answer('late');
-    expect(wire.flush().story()).toEqual(['DATA 5 8', 'END 5 0']);
+    a.respond('late');
+    expect(wire.flush().transcript()).toEqual(['DATA 5 8', 'END 5 0']);
     wire.connection.destroy();
     expect([a, b, c].map(({ isCancelled }) => isCancelled)).toEqual([true, false, true]);
   });
@@ -175,29 +180,35 @@ describe('an entrance', () => {
       requestTo('Hang', [['grpc-timeout', left]]),
     ) as [Fields, Fields, Fields];
     wire.feed(call(3, 'first', first), call(5, 'a', soon), call(7, 'b', late)).bytes();
-    const [one, a, b] = entrance.asked as [Asked, Asked, Asked];
+    const [one, a, b] = unaryHandler.calls as [
+      RecordedUnaryCall,
+      RecordedUnaryCall,
+      RecordedUnaryCall,
+    ];
     expect([one.timeoutMs, a.timeoutMs, b.timeoutMs]).toEqual([999.999, 20, 30]);
-    a.answer('in time');
+    a.respond('in time');
     wire.flush().bytes();
     wire.nowMs = 50;
     wire.deadlines.expire();
-    expect(wire.flush().story()).toEqual(['END 7 4']);
+    expect(wire.flush().transcript()).toEqual(['END 7 4']);
     expect([a.isCancelled, b.isCancelled]).toEqual([false, true]);
-    b.answer('late');
-    expect(wire.flush().story()).toEqual([]);
-    expect(wire.feed(call(9, 'c', requestTo('Hang', [['grpc-timeout', '0m']]))).story()).toEqual([
-      'END 9 4',
-    ]);
-    expect(entrance.asked).toHaveLength(3);
+    b.respond('late');
+    expect(wire.flush().transcript()).toEqual([]);
+    expect(
+      wire.feed(call(9, 'c', requestTo('Hang', [['grpc-timeout', '0m']]))).transcript(),
+    ).toEqual(['END 9 4']);
+    expect(unaryHandler.calls).toHaveLength(3);
   });
 
   test('has its answer sent when the window of its stream opens, and no byte sooner', () => {
     const none = frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, 0));
     wire.feed(none, call(3, 'a', HANG)).bytes();
-    entrance.asked[0]?.answer('12345');
-    expect(wire.flush().story()).toEqual([]);
-    expect(wire.feed(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(9))).story()).toEqual(['DATA 3 9']);
-    const rest = wire.feed(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(9))).story();
+    unaryHandler.calls[0]?.respond('12345');
+    expect(wire.flush().transcript()).toEqual([]);
+    expect(wire.feed(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(9))).transcript()).toEqual([
+      'DATA 3 9',
+    ]);
+    const rest = wire.feed(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(9))).transcript();
     expect(rest).toEqual(['DATA 3 1', 'END 3 0']);
   });
 });

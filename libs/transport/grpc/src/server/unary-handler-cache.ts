@@ -5,32 +5,35 @@
 import type { CallHandler, RequestHeaders, Metadata, UnaryHandler } from '@conclave/base';
 
 /** Of more heads than these the oldest is forgotten. */
-const HEADS_MAX = 8;
+const ENTRIES_MAX = 8;
 /** More names than these are not compared. */
 const NAMES_MAX = 8;
 
-interface KnownHead {
-  readonly head: RequestHeaders;
-  readonly entrance: UnaryHandler | null;
+interface CacheEntry {
+  readonly headers: RequestHeaders;
+  readonly unaryHandler: UnaryHandler | null;
 }
 
-export class Entrances {
-  readonly #known: KnownHead[] = [];
+export class UnaryHandlerCache {
+  readonly #entries: CacheEntry[] = [];
   #next = 0;
 
   /** Returns null if the call must be opened. `handler` serves the service in `head`. */
-  of(head: RequestHeaders, handler: CallHandler): UnaryHandler | null {
-    if (handler.unary === undefined || head.metadata.size > NAMES_MAX) return null;
-    for (const known of this.#known) {
-      if (known.head.method === head.method && isSame(known.head.metadata, head.metadata)) {
-        return known.entrance;
+  get(headers: RequestHeaders, handler: CallHandler): UnaryHandler | null {
+    if (handler.unary === undefined || headers.metadata.size > NAMES_MAX) return null;
+    for (const entry of this.#entries) {
+      if (
+        entry.headers.method === headers.method &&
+        isSame(entry.headers.metadata, headers.metadata)
+      ) {
+        return entry.unaryHandler;
       }
     }
-    const shared = { ...head, timeoutMs: null };
-    const entrance = handler.unary(shared);
-    this.#known[this.#next] = { head: shared, entrance };
-    this.#next = (this.#next + 1) % HEADS_MAX;
-    return entrance;
+    const shared = { ...headers, timeoutMs: null };
+    const unaryHandler = handler.unary(shared);
+    this.#entries[this.#next] = { headers: shared, unaryHandler };
+    this.#next = (this.#next + 1) % ENTRIES_MAX;
+    return unaryHandler;
   }
 }
 

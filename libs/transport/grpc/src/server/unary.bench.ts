@@ -9,7 +9,16 @@
  * another; `the same deadline` is indexed, as `GrpcChannel` has it.
  * Told for each load, best of `ROUNDS` (5) rounds of `OPS` (200,000): nanoseconds per call.
  */
-import { frame, field, data, HELLO, message, requestTo, Wire, wireRoom } from '../testing/wire.js';
+import {
+  frame,
+  field,
+  data,
+  HELLO,
+  message,
+  requestTo,
+  Wire,
+  createSharedBuffers,
+} from '../testing/wire.js';
 
 const OPS = Number(process.env['OPS'] ?? 200_000);
 const ROUNDS = Number(process.env['ROUNDS'] ?? 5);
@@ -45,7 +54,7 @@ for (const deadline of ['no', 'another', 'the same'] as const) {
   const first = deadline === 'the same' ? [ENTERED, field('grpc-timeout', '5S', 0x40)] : [ENTERED];
   let bestNs = Number.POSITIVE_INFINITY;
   for (let round = 0; round < ROUNDS; round++) {
-    const wire = new Wire({}, wireRoom());
+    const wire = new Wire({}, createSharedBuffers());
     wire.feed(HELLO, frame(1, 4, 1, Buffer.concat(first)), data(1, BODY, 1));
     // The client takes everything, at once.
     wire.feed(frame(8, 0, 0, [0x7f, 0, 0, 0]));

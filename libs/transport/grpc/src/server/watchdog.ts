@@ -5,7 +5,7 @@
 import type { GrpcLimits } from '../limits.js';
 
 /** What the connection is to do now. */
-export type Due =
+export type WatchdogAction =
   | 'nothing'
   | 'ping'
   | 'go-away'
@@ -32,8 +32,8 @@ export interface ConnectionState {
 export class Watchdog {
   readonly #limits: GrpcLimits;
   readonly #openedMs: number;
-  #heard = true;
-  #heardMs: number;
+  #hasReceived = true;
+  #receivedMs: number;
   #framesSeen = -1;
   #insideMs = -1;
   #wasBusy = false;
@@ -45,14 +45,14 @@ export class Watchdog {
   constructor(limits: GrpcLimits, nowMs: number) {
     this.#limits = limits;
     this.#openedMs = nowMs;
-    this.#heardMs = nowMs;
+    this.#receivedMs = nowMs;
     this.#busyMs = nowMs;
     this.#sentMs = nowMs;
   }
 
   /** Bytes came. */
-  heard(): void {
-    this.#heard = true;
+  onReceived(): void {
+    this.#hasReceived = true;
   }
 
   /** A call ended since the last check, so the connection was in use. */
@@ -60,23 +60,23 @@ export class Watchdog {
     this.#wasBusy = true;
   }
 
-  check(nowMs: number, state: ConnectionState): Due {
+  check(nowMs: number, state: ConnectionState): WatchdogAction {
     const limits = this.#limits;
-    if (this.#heard) {
-      this.#heard = false;
-      this.#heardMs = nowMs;
+    if (this.#hasReceived) {
+      this.#hasReceived = false;
+      this.#receivedMs = nowMs;
       this.#pingMs = -1;
     }
     if (state.callCount > 0 || this.#wasBusy) this.#busyMs = nowMs;
     this.#wasBusy = false;
     if (!state.hasSettings && nowMs - this.#openedMs > limits.settingsMs) return 'no_settings';
-    if (this.#isDawdling(nowMs, state)) return 'slow_frame';
+    if (this.#isFrameOverdue(nowMs, state)) return 'slow_frame';
     if (this.#isStalled(nowMs, state)) return 'stalled_connection';
     if (limits.idleMs > 0 && nowMs - this.#busyMs > limits.idleMs) return 'go-away';
     return this.#keepAlive(nowMs);
   }
 
-  #isDawdling(nowMs: number, state: ConnectionState): boolean {
+  #isFrameOverdue(nowMs: number, state: ConnectionState): boolean {
     if (!state.isInsideFrame) this.#insideMs = -1;
     else if (this.#insideMs < 0 || state.framesCompleted !== this.#framesSeen)
       this.#insideMs = nowMs;
@@ -96,13 +96,13 @@ export class Watchdog {
     return nowMs - this.#sentMs > this.#limits.stalledMs;
   }
 
-  #keepAlive(nowMs: number): Due {
+  #keepAlive(nowMs: number): WatchdogAction {
     const limits = this.#limits;
     const wanted = limits.keepaliveIntervalMs > 0 ? limits.keepaliveIntervalMs : limits.silenceMs;
     if (this.#pingMs >= 0) {
       return nowMs - this.#pingMs > limits.keepaliveTimeoutMs ? 'dead' : 'nothing';
     }
-    if (nowMs - this.#heardMs < Math.min(wanted, limits.silenceMs)) return 'nothing';
+    if (nowMs - this.#receivedMs < Math.min(wanted, limits.silenceMs)) return 'nothing';
     this.#pingMs = nowMs;
     return 'ping';
   }

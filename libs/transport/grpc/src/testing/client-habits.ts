@@ -13,10 +13,10 @@ export interface ClientHabits {
   readonly hello: string;
   /** A unary call until its answer, and what the answer makes the client send. */
   readonly call: string;
-  readonly answered: string;
+  readonly afterResponse: string;
   /** A message on a stream, and what its answer makes the client send. */
   readonly message: string;
-  readonly heard: string;
+  readonly afterMessage: string;
   /** How a stream is given up. */
   readonly cancel: string;
   /** Sent once for all answers that were read together. */
@@ -36,9 +36,9 @@ export const CLIENT_HABITS: readonly ClientHabits[] = [
     ],
     hello: 'ALL+4128769',
     call: 'HEADERS STREAM+5 LAST',
-    answered: 'ALL+5',
+    afterResponse: 'ALL+5',
     message: 'DATA',
-    heard: 'ALL+37 STREAM+37',
+    afterMessage: 'ALL+37 STREAM+37',
     cancel: 'RESET',
     read: 'PING',
   },
@@ -47,9 +47,9 @@ export const CLIENT_HABITS: readonly ClientHabits[] = [
     settings: [],
     hello: '',
     call: 'HEADERS LAST',
-    answered: '',
+    afterResponse: '',
     message: 'DATA',
-    heard: '',
+    afterMessage: '',
     cancel: 'RESET',
     read: 'ALL+2112 PING',
   },
@@ -63,9 +63,9 @@ export const CLIENT_HABITS: readonly ClientHabits[] = [
     ],
     hello: 'ALL+983041',
     call: 'HEADERS LAST',
-    answered: '',
+    afterResponse: '',
     message: 'DATA',
-    heard: '',
+    afterMessage: '',
     cancel: 'RESET',
     read: 'PING',
   },
@@ -74,9 +74,9 @@ export const CLIENT_HABITS: readonly ClientHabits[] = [
     settings: [[4, 65_535]],
     hello: '',
     call: 'HEADERS LAST',
-    answered: '',
+    afterResponse: '',
     message: 'DATA',
-    heard: '',
+    afterMessage: '',
     cancel: 'END RESET',
     read: 'ALL+2112',
   },
@@ -89,9 +89,9 @@ export const CLIENT_HABITS: readonly ClientHabits[] = [
     ],
     hello: '',
     call: 'HEADERS LAST',
-    answered: 'STREAM+16320 ALL+16320 STREAM+64 ALL+64',
+    afterResponse: 'STREAM+16320 ALL+16320 STREAM+64 ALL+64',
     message: 'DATA',
-    heard: 'STREAM+16320 ALL+16320 STREAM+64 ALL+64',
+    afterMessage: 'STREAM+16320 ALL+16320 STREAM+64 ALL+64',
     cancel: 'END RESET',
     read: '',
   },
@@ -106,9 +106,9 @@ export const CLIENT_HABITS: readonly ClientHabits[] = [
     ],
     hello: 'ALL+25100289',
     call: 'HEADERS LAST',
-    answered: '',
+    afterResponse: '',
     message: 'DATA',
-    heard: '',
+    afterMessage: '',
     cancel: 'RESET',
     read: '',
   },
@@ -121,9 +121,9 @@ export const CLIENT_HABITS: readonly ClientHabits[] = [
     ],
     hello: 'ALL+4128769',
     call: 'HEADERS LAST',
-    answered: '',
+    afterResponse: '',
     message: 'DATA',
-    heard: '',
+    afterMessage: '',
     cancel: 'RESET',
     read: '',
   },
@@ -136,9 +136,9 @@ export const CLIENT_HABITS: readonly ClientHabits[] = [
     ],
     hello: 'ALL+2147418112',
     call: 'HEADERS LAST',
-    answered: '',
+    afterResponse: '',
     message: 'DATA',
-    heard: '',
+    afterMessage: '',
     cancel: 'RESET',
     read: '',
   },

@@ -2,7 +2,7 @@
 import { seedOf } from '@conclave/testkit';
 
 /** A generator that is the same for the same seed. */
-export class Chance {
+export class FuzzRandom {
   #state: number;
 
   constructor(seed: number) {
@@ -23,41 +23,41 @@ export class Chance {
 }
 
 /** Its seed is printed; `SEED=` gives another. */
-export function seeded(): Chance {
+export function seeded(): FuzzRandom {
   const seed = seedOf(process.env);
   console.info(`SEED=${seed}`);
-  return new Chance(seed);
+  return new FuzzRandom(seed);
 }
 
 /** `bytes` with up to four faults, all behind the first `kept` bytes. */
-export function mutate(chance: Chance, bytes: Buffer, kept = 24): Buffer {
+export function mutate(random: FuzzRandom, bytes: Buffer, preservedBytes = 24): Buffer {
   let out = Buffer.from(bytes);
-  for (let n = 1 + chance.below(4); n > 0; n--) {
-    const at = kept + chance.below(out.length - kept);
-    switch (chance.below(6)) {
+  for (let n = 1 + random.below(4); n > 0; n--) {
+    const at = preservedBytes + random.below(out.length - preservedBytes);
+    switch (random.below(6)) {
       case 0:
-        out[at] = chance.below(256);
+        out[at] = random.below(256);
         break;
       case 1:
-        out[at] = (out[at] as number) ^ (1 << chance.below(8));
+        out[at] = (out[at] as number) ^ (1 << random.below(8));
         break;
       case 2:
         out = Buffer.concat([
           out.subarray(0, at),
-          chance.bytes(1 + chance.below(8)),
+          random.bytes(1 + random.below(8)),
           out.subarray(at),
         ]);
         break;
       case 3:
-        out = Buffer.concat([out.subarray(0, at), out.subarray(at + 1 + chance.below(8))]);
+        out = Buffer.concat([out.subarray(0, at), out.subarray(at + 1 + random.below(8))]);
         break;
       case 4:
         out = Buffer.concat([out, out.subarray(at)]);
         break;
       default:
-        out[at] = chance.below(2) ? 0xff : 0;
+        out[at] = random.below(2) ? 0xff : 0;
     }
-    if (out.length <= kept + 6) return Buffer.from(bytes);
+    if (out.length <= preservedBytes + 6) return Buffer.from(bytes);
   }
   return out;
 }

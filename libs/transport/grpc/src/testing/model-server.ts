@@ -6,8 +6,8 @@ import { Duplex } from 'node:stream';
 
 import type { ClientCall, Metadata, StatusCode } from '@conclave/base';
 
-import { Dialler } from '../client/connection-pool.js';
-import type { DialledOptions } from '../client/client-connection.js';
+import { ClientConnectionPool } from '../client/connection-pool.js';
+import type { ClientConnectionOptions } from '../client/client-connection.js';
 import { Flag, Frame } from '../http2/frames.js';
 import { HpackDecoder, huffmanScratch } from '../hpack/hpack-decoder.js';
 import { framesOf, PREFACE, type SentFrame } from './wire.js';
@@ -24,7 +24,7 @@ export class ModelSocket extends Duplex {
     { headerFieldsMax: 1000, headerBytesMax: 1e6, headerBlockBytesMax: 65_536 },
     SCRATCH,
   );
-  #head: SentFrame | null = null;
+  #headersFrame: SentFrame | null = null;
   readonly #parts: Buffer[] = [];
   readonly #fields = new Map<SentFrame, ReadonlyMap<string, string>>();
 
@@ -45,13 +45,13 @@ export class ModelSocket extends Duplex {
   }
 
   /** One chunk for the client. */
-  says(...parts: Buffer[]): void {
+  receive(...parts: Buffer[]): void {
     this.emit('data', Buffer.concat(parts));
   }
 
   /** What came since the last look; writes are seen once the turn is over. */
-  async heard(): Promise<SentFrame[]> {
-    await turn();
+  async readFrames(): Promise<SentFrame[]> {
+    await nextIteration();
     const bytes = Buffer.concat(this.#sent.splice(0));
     const isFirst = bytes.subarray(0, PREFACE.length).equals(PREFACE);
     const frames = framesOf(isFirst ? bytes.subarray(PREFACE.length) : bytes);
@@ -71,7 +71,7 @@ export class ModelSocket extends Duplex {
 
   /** In the order in which they came, so that the table stays in step. */
   #read(sent: SentFrame): void {
-    if (sent.type === Frame.HEADERS) this.#head = sent;
+    if (sent.type === Frame.HEADERS) this.#headersFrame = sent;
     else if (sent.type !== Frame.CONTINUATION) return;
     this.#parts.push(sent.payload);
     if ((sent.flags & Flag.END_HEADERS) === 0) return;
@@ -82,17 +82,17 @@ export class ModelSocket extends Duplex {
     for (let i = 0; i < fields.length; i += 2) {
       map.set(fields[i] as string, fields[i + 1] as string);
     }
-    this.#fields.set(this.#head as SentFrame, map);
+    this.#fields.set(this.#headersFrame as SentFrame, map);
   }
 }
 
 /** All that was begun in this turn has run. */
-export function turn(): Promise<void> {
+export function nextIteration(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
 /** A call and all that its asker was told. */
-export interface AskedCall {
+export interface RecordedCall {
   readonly call: ClientCall;
   readonly messages: string[];
   /** `code origin: message` */
@@ -103,9 +103,9 @@ export interface AskedCall {
 
 export class ModelServer {
   readonly sockets: ModelSocket[] = [];
-  readonly dialler: Dialler;
+  readonly pool: ClientConnectionPool;
 
-  constructor(options: Partial<DialledOptions> = {}) {
+  constructor(options: Partial<ClientConnectionOptions> = {}) {
     const settings = {
       url: 'http://model',
       authority: 'model',
@@ -117,7 +117,7 @@ export class ModelServer {
       firstStreamId: 1,
       ...options,
     };
-    this.dialler = new Dialler(settings, () => {
+    this.pool = new ClientConnectionPool(settings, () => {
       const socket = new ModelSocket();
       this.sockets.push(socket);
       queueMicrotask(() => socket.emit('connect'));
@@ -130,26 +130,30 @@ export class ModelServer {
     return this.sockets.at(-1) as ModelSocket;
   }
 
-  ask(method: string, metadata: Metadata = new Map(), timeoutMs: number | null = null): AskedCall {
-    const asked = { messages: [] as string[], end: null as string | null, ends: 0, drains: 0 };
-    const call = this.dialler.open(method, metadata, timeoutMs, {
-      message: (bytes) => void asked.messages.push(Buffer.from(bytes).toString('latin1')),
+  request(
+    method: string,
+    metadata: Metadata = new Map(),
+    timeoutMs: number | null = null,
+  ): RecordedCall {
+    const calls = { messages: [] as string[], end: null as string | null, ends: 0, drains: 0 };
+    const call = this.pool.open(method, metadata, timeoutMs, {
+      message: (bytes) => void calls.messages.push(Buffer.from(bytes).toString('latin1')),
       ended: (code: StatusCode, message, origin) => {
-        asked.ends++;
-        asked.end = `${code} ${origin}: ${message}`;
+        calls.ends++;
+        calls.end = `${code} ${origin}: ${message}`;
       },
-      drained: () => void asked.drains++,
+      drained: () => void calls.drains++,
     });
-    return Object.assign(asked, { call });
+    return Object.assign(calls, { call });
   }
 
   close(): void {
-    this.dialler.close('the test is over');
+    this.pool.close('the test is over');
   }
 }
 
 /** Of the frames of one stream: the payload of its DATA, and whether it was ended. */
-export function saidOn(
+export function streamData(
   frames: readonly SentFrame[],
   id: number,
 ): { body: Buffer; isOver: boolean } {

@@ -7,14 +7,14 @@ import { Duplex } from 'node:stream';
 
 import { type CallHandler, peerAt } from '@conclave/base';
 
-import { Http2Connection } from '../server/connection.js';
+import { Http2ServerConnection } from '../server/connection.js';
 import type { ConnectionHost } from '../server/connection-host.js';
 import { DeadlineWheel } from '../deadlines.js';
 import { ERROR_NAMES, Flag, Frame } from '../http2/frames.js';
 import { HpackDecoder, huffmanScratch } from '../hpack/hpack-decoder.js';
 import { type GrpcLimits, grpcLimits } from '../limits.js';
 import { OutBuffer } from '../http2/out-buffer.js';
-import { RequestHeads } from '../server/request-header-reader.js';
+import { RequestHeaderReader } from '../server/request-header-reader.js';
 import { echoHandler, type SeenCall } from './echo.js';
 
 export const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1');
@@ -26,12 +26,12 @@ export function frame(
   payload: Buffer | readonly number[] = [],
   length = payload.length,
 ): Buffer {
-  const head = Buffer.alloc(9);
-  head.writeUIntBE(length, 0, 3);
-  head[3] = type;
-  head[4] = flags;
-  head.writeUInt32BE(id, 5);
-  return Buffer.concat([head, Buffer.from(payload)]);
+  const header = Buffer.alloc(9);
+  header.writeUIntBE(length, 0, 3);
+  header[3] = type;
+  header[4] = flags;
+  header.writeUInt32BE(id, 5);
+  return Buffer.concat([header, Buffer.from(payload)]);
 }
 
 export const SETTINGS = frame(Frame.SETTINGS);
@@ -54,15 +54,15 @@ export function uint32(value: number): Buffer {
 export function field(name: string, value: string, first = 0): Buffer {
   const text = (s: string): Buffer => {
     const bytes = Buffer.from(s, 'latin1');
-    const head: number[] = [];
+    const header: number[] = [];
     let rest = bytes.length;
-    if (rest < 127) head.push(rest);
+    if (rest < 127) header.push(rest);
     else {
-      head.push(127);
-      for (rest -= 127; rest >= 128; rest >>>= 7) head.push((rest & 127) | 128);
-      head.push(rest);
+      header.push(127);
+      for (rest -= 127; rest >= 128; rest >>>= 7) header.push((rest & 127) | 128);
+      header.push(rest);
     }
-    return Buffer.concat([Buffer.from(head), bytes]);
+    return Buffer.concat([Buffer.from(header), bytes]);
   };
   return Buffer.concat([Buffer.from([first]), text(name), text(value)]);
 }
@@ -104,9 +104,9 @@ export function data(id: number, payload: Buffer | readonly number[], flags = 0)
 
 export function message(body: string | Buffer): Buffer {
   const bytes = Buffer.from(body as string);
-  const head = Buffer.alloc(5);
-  head.writeUInt32BE(bytes.length, 1);
-  return Buffer.concat([head, bytes]);
+  const header = Buffer.alloc(5);
+  header.writeUInt32BE(bytes.length, 1);
+  return Buffer.concat([header, bytes]);
 }
 
 /** A whole unary call. */
@@ -164,23 +164,23 @@ class WireSocket extends Duplex {
   }
 }
 
-export interface WireRoom {
+export interface SharedBuffers {
   readonly out: OutBuffer;
   readonly scratch: Buffer;
 }
 
-export function wireRoom(): WireRoom {
+export function createSharedBuffers(): SharedBuffers {
   return { out: new OutBuffer(), scratch: huffmanScratch(16_384) };
 }
 
-export class Wire implements ConnectionHost<Http2Connection> {
+export class Wire implements ConnectionHost<Http2ServerConnection> {
   readonly limits: GrpcLimits;
   /** Of its deadlines, which pass when `deadlines.expire` is called. */
   nowMs = 0;
   readonly deadlines = new DeadlineWheel(() => this.nowMs);
   readonly scratch: Buffer;
   readonly socket = new WireSocket();
-  readonly connection: Http2Connection;
+  readonly connection: Http2ServerConnection;
   readonly calls: SeenCall[] = [];
   readonly rejections: string[] = [];
   isClosed = false;
@@ -192,18 +192,23 @@ export class Wire implements ConnectionHost<Http2Connection> {
   /** `room` is what a server's connections share; a test with many wires makes one. */
   constructor(
     limits: Partial<GrpcLimits> = {},
-    room: WireRoom = wireRoom(),
-    whole: CallHandler['unary'] = () => null,
+    buffers: SharedBuffers = createSharedBuffers(),
+    unary: CallHandler['unary'] = () => null,
   ) {
-    this.#handler = { ...echoHandler(this.calls, () => undefined), unary: whole };
+    this.#handler = { ...echoHandler(this.calls, () => undefined), unary };
     this.limits = grpcLimits(limits);
-    this.scratch = room.scratch;
-    this.#out = room.out;
+    this.scratch = buffers.scratch;
+    this.#out = buffers.out;
     this.#decoder = new HpackDecoder(this.limits, this.scratch);
     const handlerOf = (service: string): CallHandler | null =>
       service === 'test.Echo' ? this.#handler : null;
-    const heads = new RequestHeads(this.limits, peerAt('peer'), this.scratch, handlerOf);
-    this.connection = new Http2Connection(this.socket, heads, performance.now(), this);
+    const headerReader = new RequestHeaderReader(
+      this.limits,
+      peerAt('peer'),
+      this.scratch,
+      handlerOf,
+    );
+    this.connection = new Http2ServerConnection(this.socket, headerReader, performance.now(), this);
   }
 
   markDirty(): void {
@@ -225,7 +230,7 @@ export class Wire implements ConnectionHost<Http2Connection> {
   }
 
   flush(): this {
-    for (let turns = 0; this.#isDirty && turns < 10_000; turns++) {
+    for (let iterations = 0; this.#isDirty && iterations < 10_000; iterations++) {
       this.#isDirty = false;
       this.connection.flush(this.#out);
     }
@@ -254,22 +259,22 @@ export class Wire implements ConnectionHost<Http2Connection> {
    * What the client got, in words: `GOAWAY code reason`, `RST id code`, `END id grpc-status`,
    * `DATA id bytes`, `ACK`, `PONG`. The greeting and credit are left out.
    */
-  story(): string[] {
-    const story: string[] = [];
+  transcript(): string[] {
+    const transcript: string[] = [];
     for (const sent of this.frames()) {
       const { type, flags, id, payload } = sent;
       if (type === Frame.GOAWAY) {
         const code = ERROR_NAMES.get(payload.readUInt32BE(4));
-        story.push(`GOAWAY ${code} ${payload.subarray(8).toString()}`.trim());
+        transcript.push(`GOAWAY ${code} ${payload.subarray(8).toString()}`.trim());
       } else if (type === Frame.RST_STREAM) {
-        story.push(`RST ${id} ${ERROR_NAMES.get(payload.readUInt32BE(0))}`);
+        transcript.push(`RST ${id} ${ERROR_NAMES.get(payload.readUInt32BE(0))}`);
       } else if (type === Frame.HEADERS) {
         const fields = this.fields(sent);
-        if (flags & Flag.END_STREAM) story.push(`END ${id} ${fields.get('grpc-status')}`);
-      } else if (type === Frame.DATA) story.push(`DATA ${id} ${payload.length}`);
-      else if (type === Frame.SETTINGS && flags & Flag.ACK) story.push('ACK');
-      else if (type === Frame.PING) story.push(flags & Flag.ACK ? 'PONG' : 'PING');
+        if (flags & Flag.END_STREAM) transcript.push(`END ${id} ${fields.get('grpc-status')}`);
+      } else if (type === Frame.DATA) transcript.push(`DATA ${id} ${payload.length}`);
+      else if (type === Frame.SETTINGS && flags & Flag.ACK) transcript.push('ACK');
+      else if (type === Frame.PING) transcript.push(flags & Flag.ACK ? 'PONG' : 'PING');
     }
-    return story;
+    return transcript;
   }
 }

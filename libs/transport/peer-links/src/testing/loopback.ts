@@ -87,7 +87,7 @@ export class Loopback {
   }
 }
 
-const LOOK_MS = 2;
+const POLL_MS = 2;
 
 /**
  * Resolves when `condition` holds; looks again after each turn, and fails after as many looks as there
@@ -95,13 +95,13 @@ const LOOK_MS = 2;
  * machine what is waited for is as slow as the looking.
  */
 export function until(condition: () => boolean, limitMs = 20_000): Promise<void> {
-  let looks = 0;
+  let polls = 0;
   return new Promise((resolve, reject) => {
-    const look = (): void => {
+    const poll = (): void => {
       if (condition()) resolve();
-      else if (++looks * LOOK_MS > limitMs) reject(new Error(`never happened: ${condition}`));
-      else setTimeout(look, LOOK_MS);
+      else if (++polls * POLL_MS > limitMs) reject(new Error(`never happened: ${condition}`));
+      else setTimeout(poll, POLL_MS);
     };
-    look();
+    poll();
   });
 }
