@@ -1,7 +1,4 @@
-/**
- * Waiting before dialling again: doubles up to a bound, with jitter, so that many dialers do not
- * come back at the same moment. Starts over once a connection has stood.
- */
+/** Exponential backoff with jitter, so that clients do not all reconnect at the same time. */
 import type { Random } from '@conclave/base';
 
 export class Backoff {
@@ -16,7 +13,7 @@ export class Backoff {
     this.#random = random;
   }
 
-  /** Milliseconds to wait now; between half of the step and all of it, never below `firstMs`. */
+  /** Returns a delay in ms between half of the current step and all of it, at least `firstMs`. */
   next(): number {
     const stepMs = Math.min(this.#maxMs, this.#firstMs * 2 ** Math.min(this.#failures++, 16));
     return Math.max(this.#firstMs, stepMs / 2 + (stepMs / 2) * this.#random.fraction());

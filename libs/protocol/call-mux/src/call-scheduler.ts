@@ -1,17 +1,17 @@
 /**
- * What leaves over a link that carries Calls: one frame of at most 64 KiB per Call in turn, so that
- * one large answer holds up nobody, and everything of one event-loop turn in few WebSocket messages.
+ * Schedules the outgoing frames of a connection. Calls are served round-robin, at most 64 KiB at a
+ * time, so that a large response does not delay others. The frames of one event-loop iteration are
+ * batched into few socket messages.
  *
- * A Call's items leave in its own order. Data leaves only against the credit the receiver gave. When
- * the socket is behind, nothing more is encoded until it caught up: what waits, waits here, where the
- * turns are fair.
+ * Each call's items are sent in order, and data only within the receiver's credit. Under
+ * backpressure nothing is encoded, so data waits here, where scheduling is fair.
  *
- * Where the other side knows them, a Call that is whole when its turn comes leaves as one frame (`unary`,
- * `answer`), which is most of them: requests and answers are small. Those that were handed over whole wait
- * by themselves; while others wait, too, they have half of each message.
+ * If the peer supports it, a small complete request or response is sent as one frame (`unary`,
+ * `answer`). Unary calls have their own queues, which get half of each batch while other calls are
+ * waiting.
  *
- * Invariants: a Call is in the ring at most once; credit never falls below 0; after `drop` nothing of
- * that Call leaves.
+ * Invariants: a call is in the ring at most once, credit is never negative, and nothing of a call
+ * is sent after `drop`.
  */
 import {
   Fifo,
@@ -43,9 +43,9 @@ import {
   isMessage,
 } from './outbound.js';
 
-/** Messages encoded per flush before other work gets its turn. */
+/** The number of socket messages that one flush encodes before it yields. */
 const BATCHES_PER_FLUSH = 8;
-/** That wait besides those of Calls. */
+/** The allowance for queued control frames that belong to no call. */
 const CONTROL_FRAMES = 1_000;
 const FRAMES_PER_BATCH = LINK_BATCH_FRAMES_MAX / 4;
 
@@ -58,10 +58,10 @@ export class CallScheduler {
   readonly #responses = new Fifo<AnswerFrame | EndFrame>();
   #ring = new Fifo<OutboundQueue>();
   #scheduled = false;
-  /** The socket is behind; `drained` goes on. */
+  /** The socket's buffer is full. `drained` resumes sending. */
   #waiting = false;
   #queuedBytes = 0;
-  /** Null: the other side does not know whole Calls in one frame. */
+  /** Null if the peer does not support single-frame calls. */
   #headerTable: SentHeaderTable | null = null;
 
   constructor(socket: MessageSocket, options: CallsOptions, scheduler: Scheduler) {
@@ -70,34 +70,34 @@ export class CallScheduler {
     this.#scheduler = scheduler;
   }
 
-  /** From now on a whole Call may leave as one frame. */
+  /** Enables single-frame calls. */
   allowUnary(): void {
     this.#headerTable ??= new SentHeaderTable();
   }
 
-  /** Whether a Call with so many bytes may be handed to `ask` now. */
+  /** Reports whether `queueUnary` can accept a request of this size. */
   acceptsUnary(bytes: number): boolean {
     return this.#headerTable !== null && this.#queuedBytes + bytes <= this.#options.linkBytesMax;
   }
 
-  /** Calls that stand in line, with those that were given up there. */
+  /** The number of queued calls, including those that were cancelled while queued. */
   get callsWaiting(): number {
     return this.#unaryCalls.length + this.#ring.length;
   }
 
-  /** Ends of whole Calls that have not left. */
+  /** The number of unary responses and errors that have not been sent. */
   get responsesWaiting(): number {
     return this.#responses.length;
   }
 
-  /** Message bytes of all Calls that have not left. */
+  /** The message bytes of all calls that have not been sent. */
   get queuedBytes(): number {
     return this.#queuedBytes;
   }
 
-  /** Ahead of all Calls. */
+  /** Queues a frame ahead of all calls. */
   control(frame: LinkFrame): void {
-    // Some for each Call; more are answers to somebody who does not take them.
+    // Each call needs only a few control frames. More means that the peer is not reading.
     if (this.#control.length > 4 * this.#options.callsMax + CONTROL_FRAMES) {
       return this.#socket.destroy('the client is not reading its responses', 'violation');
     }
@@ -105,14 +105,14 @@ export class CallScheduler {
     this.#schedule();
   }
 
-  /** A small Call to an other side that knows such frames. It is left out if it is given up before. */
+  /** Queues a single-frame request. It is skipped if it is cancelled before it is sent. */
   queueUnary(call: UnaryClientCall): void {
     this.#unaryCalls.push(call);
     this.#queuedBytes += call.request.length;
     this.#schedule();
   }
 
-  /** How a whole Call ended; a message is small enough for one frame. */
+  /** Queues the result of a unary call. A response must fit in one frame. */
   queueResponse(frame: AnswerFrame | EndFrame): void {
     if (this.#queuedBytes > this.#options.linkBytesMax) {
       return this.#socket.destroy('the send buffer of the connection is full');
@@ -128,7 +128,7 @@ export class CallScheduler {
     this.#enqueue(out);
   }
 
-  /** False when the receiver's credit does not cover what is queued: `drained` will follow. */
+  /** Returns false if the queued bytes exceed the credit. `drained` is then called later. */
   message(out: OutboundQueue, bytes: Message): boolean {
     if (out.isDropped) return true;
     if (this.#queuedBytes > this.#options.linkBytesMax) {
@@ -150,7 +150,7 @@ export class CallScheduler {
     else this.#notifyDrained(out);
   }
 
-  /** Forgets all that waits of this Call. */
+  /** Discards everything that is queued for the call. */
   drop(out: OutboundQueue): void {
     if (out.isDropped) return;
     out.isDropped = true;
@@ -159,14 +159,14 @@ export class CallScheduler {
     out.items.clear();
   }
 
-  /** The socket took what it had. */
+  /** Resumes sending after the socket has drained. */
   drained(): void {
     if (!this.#waiting) return;
     this.#waiting = false;
     this.#flush();
   }
 
-  /** A Call that was held may leave. */
+  /** Allows a held call to be sent. */
   release(out: OutboundQueue): void {
     out.isHeld = false;
     this.#enqueue(out);
@@ -181,7 +181,7 @@ export class CallScheduler {
     this.#schedule();
   }
 
-  /** At the end of the turn, after all sockets that have something to say were read. */
+  /** Flushes at the end of the event-loop iteration, after all readable sockets were read. */
   #schedule(): void {
     if (this.#scheduled || this.#waiting) return;
     this.#scheduled = true;
@@ -203,7 +203,7 @@ export class CallScheduler {
       const batch = this.#fill(backpressured, ended);
       if (batch.length === 0) break;
       if (full) {
-        // The last batch before the pause: told when the socket has taken it.
+        // Pause until the socket has accepted this batch.
         this.#waiting = true;
         this.#socket.sendAndTell(encodeLinkFrames(batch));
         break;
@@ -290,7 +290,7 @@ export class CallScheduler {
     return !isMessage(item) || out.credit > 0 || item.length === out.at;
   }
 
-  /** One Call's turn: its items until one frame's worth of data is taken. Answers the bytes. */
+  /** Takes one call's items, up to one frame of data. Returns the number of bytes added. */
   #visit(out: OutboundQueue, batch: LinkFrame[], ended: OutboundQueue[]): number {
     const at = batch.length;
     const singleFrame =
@@ -301,7 +301,7 @@ export class CallScheduler {
     if (singleFrame !== null) {
       batch.push(singleFrame);
       out.isSent = true;
-      // A head may stand before it.
+      // A `head` frame may precede it.
       for (let i = at; i < batch.length; i++) bytes += sizeOfLinkFrame(batch[i] as LinkFrame);
       return bytes;
     }
@@ -326,7 +326,7 @@ export class CallScheduler {
       const last = out.at === item.length;
       batch.push({ type: 'data', callId, fragment, last });
       bytes += n + 16;
-      // Of a long message one part a turn, as it lies: what would fill the turn up is a crumb.
+      // Send one chunk of a long message per visit. Filling the budget would leave tiny fragments.
       budget = item instanceof LongMessage ? 0 : budget - n;
       this.#consume(out, n, last);
     }
@@ -334,7 +334,7 @@ export class CallScheduler {
     return bytes;
   }
 
-  /** The one frame that says all that waits of a Call, and takes it out; null: there is none. */
+  /** Dequeues the whole call as one frame, or returns null if that is not possible. */
   #takeSingleFrame(
     out: OutboundQueue,
     headerTable: SentHeaderTable,
@@ -378,7 +378,7 @@ export class CallScheduler {
   }
 }
 
-/** No spread: it costs more than all else here. */
+/** Avoids object spread, which would dominate the cost. */
 function frameOf(item: Exclude<Item, Message>, callId: number): LinkFrame {
   if (item.type === 'open') return item;
   if (item.type === 'half-close') return { type: 'half-close', callId };

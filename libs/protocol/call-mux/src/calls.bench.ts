@@ -1,5 +1,5 @@
-// CPU time of unary calls between two ends in this process, as plain frames and as one frame each way: encoding,
-// decoding and bookkeeping of both sides, without a socket. Run it bundled by esbuild, as the other benches.
+// Measures the CPU time of a unary call on both sides, without a socket, with plain frames and with
+// single frames. Bundle it with esbuild to run it.
 import { EMPTY_METADATA, peerAt, Status } from '@conclave/base';
 import { CallFrames } from '@conclave/wire';
 import { CallAnswerer } from './mux-server.js';
@@ -71,7 +71,7 @@ function measure(frames: number, size: number): string {
         call.send(request);
         call.halfClose();
       }
-      // Tasks add tasks.
+      // A task may append further tasks.
       for (let i = 0; i < tasks.length; i++) tasks[i]?.();
       tasks.length = 0;
     }

@@ -1,4 +1,4 @@
-// Calls between two ends in memory, where the other side knows whole Calls in one frame.
+// Tests calls between an in-memory client and server that support single-frame calls.
 import {
   type ClientCall,
   EMPTY_METADATA,
@@ -103,7 +103,7 @@ function echo(call: ServerCall, bytes: Uint8Array): void {
 
 const OK = [Status.OK, '', 'handler'];
 
-test('calls of one turn are one frame each, in one message each way, their head said once', () => {
+test('batches the calls of one iteration as single frames and sends their headers once', () => {
   const ends = new MuxPair();
   const token = new Map([['token', 't.1']]);
   const calls = [1, 2, 3].map((n) => ends.request(Uint8Array.of(n), PUT, token));
@@ -125,7 +125,7 @@ test('calls of one turn are one frame each, in one message each way, their head 
   expect(ends.client.openCalls + ends.server.openCalls).toBe(0);
 });
 
-test('writes of one session share a head, and each arrives as the one it is', () => {
+test('shares headers between the writes of a session and preserves their sequence numbers', () => {
   const ends = new MuxPair();
   const writes = [1, 2, 3].map(
     (n) =>
@@ -143,7 +143,7 @@ test('writes of one session share a head, and each arrives as the one it is', ()
   expect(ends.calls.map(({ headers: head }) => head.metadata)).toEqual(writes);
 });
 
-test('a write keeps its session behind a call of the same client that has none', () => {
+test('preserves the session of a write that follows a read from the same client', () => {
   const ends = new MuxPair();
   const reads = new Map([['conclave-address', '10.0.0.1:80']]);
   const writes = new Map([
@@ -157,7 +157,7 @@ test('a write keeps its session behind a call of the same client that has none',
   expect(ends.calls.map(({ headers: head }) => head.metadata)).toEqual([reads, writes]);
 });
 
-test('more heads than there are numbers: each call still arrives under its own', () => {
+test("preserves each call's headers when the header table overflows", () => {
   const ends = new MuxPair();
   for (let n = 0; n < 40; n++) ends.request(Uint8Array.of(n), `/a.B/M${n % 20}`);
   ends.loop.run();
@@ -166,7 +166,7 @@ test('more heads than there are numbers: each call still arrives under its own',
   );
 });
 
-test('a request or answer that is larger than a frame goes in pieces, whole', () => {
+test('fragments a request or response that is larger than a frame', () => {
   const ends = new MuxPair();
   const large = new Uint8Array(LINK_UNARY_BYTES_MAX + 1).map((_, i) => i % 251);
   const small = large.subarray(0, LINK_UNARY_BYTES_MAX);
@@ -181,7 +181,7 @@ test('a request or answer that is larger than a frame goes in pieces, whole', ()
   expect(Buffer.compare(calls[0]?.messages[0] as Uint8Array, large)).toBe(0);
 });
 
-test('an answer in pieces arrives as the same bytes, in pieces for who takes them so', () => {
+test('delivers a long response in chunks if the caller supports it, and joined otherwise', () => {
   const bytes = new Uint8Array(3 * LINK_UNARY_BYTES_MAX).map((_, i) => i % 251);
   const ends = new MuxPair(100, (call) => {
     const chunks = [bytes.subarray(0, 5), bytes.subarray(5, 100_000), bytes.subarray(100_000)];
@@ -203,14 +203,14 @@ test('an answer in pieces arrives as the same bytes, in pieces for who takes the
   expect(chunked.map((message) => message.join())).toEqual([bytes]);
 });
 
-test('an answer other than one message and OK keeps its status and text', () => {
+test('preserves the status and message of an error', () => {
   const ends = new MuxPair(100, (call) => call.end(Status.NOT_FOUND, 'etcdserver: not there'));
   const calls = ends.request(Uint8Array.of(1));
   ends.loop.run();
   expect(calls.ends).toEqual([[Status.NOT_FOUND, 'etcdserver: not there', 'handler']]);
 });
 
-test('calls beyond what the other side takes wait for their turn, those before the welcome too', () => {
+test("holds calls until the welcome and while the server's limit is reached", () => {
   const open: ServerCall[] = [];
   const ends = new MuxPair(0, (call) => void open.push(call));
   const calls = Array.from({ length: 5 }, (_, n) => ends.request(Uint8Array.of(n)));
@@ -230,7 +230,7 @@ test('calls beyond what the other side takes wait for their turn, those before t
   expect(calls.map((one) => one.ends)).toEqual([[OK], [OK], [], [OK], [OK]]);
 });
 
-test('a deadline ends the call at both sides, and one that has passed is not begun', () => {
+test('enforces a deadline on both sides and does not start an expired call', () => {
   const ends = new MuxPair(100, () => {});
   const calls = ends.request(Uint8Array.of(1));
   const late = ends.request(Uint8Array.of(2), PUT, EMPTY_METADATA, 0);
@@ -245,7 +245,7 @@ test('a deadline ends the call at both sides, and one that has passed is not beg
   expect(ends.client.openCalls + ends.server.openCalls).toBe(0);
 });
 
-test('a side that is leaving lets calls end, takes none that waited, and is left by the client', () => {
+test('draining completes calls in flight, fails held calls and closes the connection', () => {
   const open: ServerCall[] = [];
   const ends = new MuxPair(1, (call) => void open.push(call));
   const [first, second] = [ends.request(Uint8Array.of(1)), ends.request(Uint8Array.of(2))];
@@ -261,7 +261,7 @@ test('a side that is leaving lets calls end, takes none that waited, and is left
   expect(ends.clientSocket.isClosed).toBe(true);
 });
 
-test('what is broken off ends with the reason, and its handler hears of it', () => {
+test('aborting ends calls with the reason and cancels their handlers', () => {
   const ends = new MuxPair(100, () => {});
   const calls = ends.request(Uint8Array.of(1));
   ends.loop.run();
@@ -272,7 +272,7 @@ test('what is broken off ends with the reason, and its handler hears of it', () 
   expect(ends.serverSocket.isClosed).toBe(true);
 });
 
-test('a lost connection tells what had left from what had not', () => {
+test('distinguishes sent from unsent calls when the connection is lost', () => {
   const ends = new MuxPair(1, () => {});
   const [first, second] = [ends.request(Uint8Array.of(1)), ends.request(Uint8Array.of(2))];
   ends.loop.run();
@@ -282,7 +282,7 @@ test('a lost connection tells what had left from what had not', () => {
   expect(second.ends).toEqual([[Status.UNAVAILABLE, text, 'unsent']]);
 });
 
-test('requests that would hold more than a connection may are refused, not kept', () => {
+test("rejects requests that exceed the connection's memory limit", () => {
   const options = { ...TEST_CALLS, linkBytesMax: 100 };
   const open: ServerCall[] = [];
   const ends = new MuxPair(100, (call) => void open.push(call), options);
@@ -298,7 +298,7 @@ test('requests that would hold more than a connection may are refused, not kept'
   expect(open).toHaveLength(3);
 });
 
-test('a handler that wants no more input hears of its end when it goes on', () => {
+test('delays the half-close until a paused handler resumes', () => {
   const events: string[] = [];
   const ends = new MuxPair();
   const loop = ends.loop;
@@ -332,13 +332,13 @@ test('a handler that wants no more input hears of its end when it goes on', () =
   expect(events).toEqual(['half closed']);
 });
 
-test('a whole call under a head that was never said ends the connection', () => {
+test('closes the connection if a call refers to unknown headers', () => {
   const ends = new MuxPair();
   ends.server.message(Uint8Array.of(1, 20, 1, 3, 0, 0));
   expect(ends.serverSocket.reason).toBe('the call refers to headers that were never sent');
 });
 
-test('a message to the server is no larger than it takes, also if each call has its own head', () => {
+test('limits the batch size when every call has different headers', () => {
   const ends = new MuxPair(20_000);
   const value = 'x'.repeat(700);
   for (let n = 0; n < 900; n++) {
@@ -350,7 +350,7 @@ test('a message to the server is no larger than it takes, also if each call has 
   expect(Math.max(...bytes)).toBeLessThan(TEST_CALLS.callBatchBytes + LINK_FRAME_BYTES_MAX);
 });
 
-test('a time beyond all numbers of a frame is no deadline, and breaks nothing', () => {
+test('accepts a timeout that is too large to encode', () => {
   const ends = new MuxPair();
   const calls = [1e20, Number.MAX_VALUE, 0.5].map((ms) =>
     ends.request(Uint8Array.of(1), PUT, EMPTY_METADATA, ms),
@@ -360,7 +360,7 @@ test('a time beyond all numbers of a frame is no deadline, and breaks nothing', 
   expect([...calls, large].map((one) => one.ends)).toEqual([[OK], [OK], [OK], [OK]]);
 });
 
-test('messages kept for handlers that want none count against what a connection may hold', () => {
+test("counts the messages of paused calls against the connection's memory limit", () => {
   const options = { ...TEST_CALLS, linkBytesMax: 70_000 };
   const ends = new MuxPair(100, (call) => call.pauseInput(), options);
   const codes: number[] = [];

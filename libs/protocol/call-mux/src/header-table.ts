@@ -1,6 +1,6 @@
 /**
- * Heads of Calls that were said before, by number: `HeadTable` at the side that opens Calls, `HeadList`
- * at the one that answers them.
+ * The header tables, which let a call refer to a method and metadata by index. The client has a
+ * `SentHeaderTable` and the server a `ReceivedHeaderTable`.
  */
 import {
   CallerMetadata,
@@ -16,22 +16,22 @@ interface HeaderEntry {
   readonly metadata: Metadata;
 }
 
-/** More than that is not compared: it is said again. */
+/** Metadata with more fields is sent again instead of being compared. */
 const SHARED_NAMES_MAX = 8;
 
 interface SentHeaders extends HeaderEntry {
-  /** Of writes of a session; other calls may have in their metadata what a place says for these. */
+  /** The entry is for session writes, whose sequence fields are sent separately. */
   readonly isSequenced: boolean;
 }
 
-/** What calls have in common, said once: all but which write of its session each is. */
+/** Assigns indexes to the headers that calls share, which exclude the write sequence. */
 export class SentHeaderTable {
   readonly #headerTable: SentHeaders[] = [];
   #next = 0;
 
   /**
-   * The number of a head; if it has none, it gets one by a frame that goes into `batch`. `isPlaced`:
-   * `placeOf` finds a place in `metadata`.
+   * Returns the index of the headers, and appends a `head` frame to `batch` if they are new.
+   * `isSequenced` is true if `metadata` contains a write sequence.
    */
   indexOf(method: string, metadata: Metadata, isSequenced: boolean, batch: LinkFrame[]): number {
     const shared = isSequenced ? metadata.size - sequenceFieldCount(metadata) : metadata.size;
@@ -45,7 +45,7 @@ export class SentHeaderTable {
     );
   }
 
-  /** The same where no place is in `metadata`: a Call that has one says it beside. */
+  /** Like `indexOf`, for metadata from which the write sequence is already separate. */
   indexOfShared(
     method: string,
     metadata: Metadata,
@@ -56,7 +56,7 @@ export class SentHeaderTable {
     return known >= 0 ? known : this.#add(method, metadata, isSequenced, batch);
   }
 
-  /** -1: it was not said, or too long ago. */
+  /** Returns -1 if the headers are not in the table. */
   #find(method: string, metadata: Metadata, isSequenced: boolean, shared: number): number {
     const entries = this.#headerTable;
     for (let i = 0; i < entries.length; i++) {
@@ -76,9 +76,9 @@ export class SentHeaderTable {
   }
 }
 
-/** A head as the answering side has it. */
+/** An entry of the server's table. */
 export interface ReceivedHeaders extends HeaderEntry {
-  /** Answers whole Calls under it; null: nobody does; undefined: nobody was asked yet. */
+  /** Null if the method has no unary handler, and undefined until the first lookup. */
   unaryHandler: UnaryHandler | null | undefined;
 }
 
@@ -94,7 +94,7 @@ export class ReceivedHeaderTable {
   }
 }
 
-/** `shared`: how many names of `metadata` are in its head. */
+/** `shared` is the number of fields of `metadata` that belong in the table. */
 function isSame(known: Metadata, metadata: Metadata, shared: number): boolean {
   if (known === metadata) return true;
   if (known.size !== shared || shared > SHARED_NAMES_MAX) return false;
@@ -102,12 +102,12 @@ function isSame(known: Metadata, metadata: Metadata, shared: number): boolean {
   return true;
 }
 
-/** How many of its names are said by a place. */
+/** Returns the number of metadata fields that make up the write sequence. */
 function sequenceFieldCount(metadata: Metadata): number {
   return metadata.has(CallerMetadata.ADDRESS) ? 3 : 2;
 }
 
-/** Which write of its session a Call is, by its metadata; null: none. */
+/** Parses the write sequence in `metadata`. Returns null if there is no valid one. */
 export function writeSequenceOf(metadata: Metadata): WriteSequence | null {
   const text = metadata.get(SessionMetadata.SEQUENCE);
   if (text === undefined) return null;

@@ -1,5 +1,5 @@
-// Whatever frames arrive, in whatever order: nothing throws, handlers and callers hear what the ports promise,
-// and nothing is left.
+// Sends random frames in random order, and checks that nothing throws, that events follow the
+// `Call` contract, and that no call leaks.
 import {
   EMPTY_METADATA,
   peerAt,
@@ -56,7 +56,7 @@ function randomFrame(random: Random): LinkFrame {
   }
 }
 
-/** A handler that does anything at any time, and holds its events to what the port promises. */
+/** A handler that acts randomly and records events that violate the `Call` contract. */
 class CheckingHandler {
   readonly violations: string[] = [];
   readonly #random: Random;
@@ -104,7 +104,7 @@ class CheckingHandler {
   }
 }
 
-test(`the answering side survives any frames (SEED=${seed})`, () => {
+test(`the server tolerates random frames (SEED=${seed})`, () => {
   const random = new Random(seed);
   let responses = 0;
   for (let round = 0; round < 1_000; round++) {
@@ -115,7 +115,7 @@ test(`the answering side survives any frames (SEED=${seed})`, () => {
     const server = new CallAnswerer(socket, TEST_CALLS, checker, peer, () => {}, loop.ports);
     server.allowUnary();
     socket.events = server;
-    // Some of what ends the connection at once, but not in each round.
+    // Only some rounds include frames that close the connection immediately.
     const isWild = random.chance(0.1);
     server.message(encodeLinkFrames([0, 1].map((head) => ({ ...HEAD, head }))));
     for (let n = 0; n < 6 && !socket.isClosed; n++) {
@@ -133,7 +133,7 @@ test(`the answering side survives any frames (SEED=${seed})`, () => {
   expect(responses).toBeGreaterThan(50);
 });
 
-test(`the asking side survives any frames, and each call ends once (SEED=${seed})`, () => {
+test(`the client tolerates random frames and ends each call once (SEED=${seed})`, () => {
   const random = new Random(seed);
   for (let round = 0; round < 1_000; round++) {
     const loop = new FakeEventLoop();
@@ -169,7 +169,7 @@ test(`the asking side survives any frames, and each call ends once (SEED=${seed}
   }
 });
 
-test('who asks without end and reads nothing is cut off', () => {
+test('disconnects a client that keeps sending and never reads', () => {
   const loop = new FakeEventLoop();
   const [, socket] = TestSocket.pair(loop);
   const checker = new CheckingHandler(new Random(1));

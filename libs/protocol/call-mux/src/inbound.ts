@@ -1,14 +1,14 @@
 /**
- * The receiving half of one Call: puts fragments together, holds messages while the owner is paused,
- * and gives credit back for what was taken.
+ * The receiving half of a call: reassembles fragments, buffers messages while the owner is paused,
+ * and returns credit.
  *
- * Invariants: `#allowed` is what the sender may still send; more than that is a broken peer. While
- * paused no credit goes out, so at most one credit's worth waits here.
+ * `#allowed` is the sender's remaining credit, and exceeding it is a protocol violation. No credit
+ * is returned while paused, which bounds the buffer.
  */
 import { concatBytes, Fifo, LongMessage } from '@conclave/base';
 import { copyOf } from '@conclave/wire';
 
-/** Bytes held for all Calls of a link. */
+/** The bytes that are buffered for all calls of a connection. */
 export class LinkBudget {
   held = 0;
   readonly max: number;
@@ -20,15 +20,15 @@ export class LinkBudget {
 
 export interface InboundOwner {
   message(bytes: Uint8Array): void;
-  /** A message that came in pieces, as they are. Absent, or false: it wants it whole. */
+  /** Receives a message as chunks. If absent or false, the joined message goes to `message`. */
   longMessage?(message: LongMessage): boolean;
-  /** The sender may send `bytes` more. */
+  /** Grants the sender `bytes` more credit. */
   credit(bytes: number): void;
 }
 
-/** Smaller messages are copied, so that a kept value does not pin the whole batch it came in. */
+/** Smaller messages are copied, so that retaining one does not pin its whole batch. */
 export const COPY_BYTES_MAX = 16 * 1024;
-/** Messages held while paused; credit bounds their bytes, this the empty ones. */
+/** Limits the messages buffered while paused, because empty ones use no credit. */
 const READY_MAX = 65_536;
 
 export class InboundMessages {
@@ -37,7 +37,7 @@ export class InboundMessages {
   readonly #creditBytes: number;
   readonly #messageBytesMax: number;
   #allowed: number;
-  /** Received and not given back as credit. */
+  /** The bytes received since credit was last returned. */
   #taken = 0;
   #fragments: Uint8Array[] = [];
   #fragmentBytes = 0;
@@ -45,7 +45,7 @@ export class InboundMessages {
   #readyBytes = 0;
   #paused = false;
   #delivering = false;
-  /** What comes behind the last message: half close or end. */
+  /** Delivers the half-close or end after the last message. */
   #finish: (() => void) | null = null;
   #dropped = false;
 
@@ -62,7 +62,7 @@ export class InboundMessages {
     this.#allowed = creditBytes;
   }
 
-  /** `over-credit` and `bad-order`: the peer is broken. `too-large`: only this Call must end. */
+  /** `over-credit` and `bad-order` are protocol violations. `too-large` fails only this call. */
   data(fragment: Uint8Array, last: boolean): 'ok' | 'over-credit' | 'bad-order' | 'too-large' {
     if (this.#dropped) return 'ok';
     if (this.#finish !== null) return 'bad-order';
@@ -115,7 +115,7 @@ export class InboundMessages {
     this.#owner.credit(bytes);
   }
 
-  /** Runs `then` when every message before it was delivered. False: it was said before. */
+  /** Runs `then` after all earlier messages. Returns false if repeated or inside a message. */
   finish(then: () => void): boolean {
     if (this.#dropped) return true;
     if (this.#finish !== null || this.#fragments.length > 0) return false;
@@ -148,12 +148,12 @@ export class InboundMessages {
     if (this.#paused || this.#dropped || this.#ready.length > 0) return;
     const then = this.#finish;
     if (then === null) return;
-    // Kept as a marker that nothing may follow; runs once.
+    // Stays non-null, so that later data is rejected.
     this.#finish = NOTHING;
     then();
   }
 
-  /** The Call is over: nothing more is delivered. */
+  /** Discards buffered data and stops delivery. */
   drop(): void {
     if (this.#dropped) return;
     this.#dropped = true;

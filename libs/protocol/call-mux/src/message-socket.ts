@@ -1,34 +1,34 @@
 /**
- * What Calls travel over: a connection that carries whole binary messages in order. Room `link` has it for
- * `ws`, room `sdk` for any WebSocket.
+ * The transport under a multiplexed connection: ordered delivery of binary messages. `peer-links`
+ * implements it for `ws`, and the SDK for any WebSocket.
  */
 
 /**
- * How a connection ended. `orderly`: either side said goodbye; `broken`: it was lost, or we gave it up;
- * `violation`: the other side sent what no process of ours does.
+ * How a connection ended. `orderly`: either side closed it. `broken`: it was lost or destroyed.
+ * `violation`: the peer violated the protocol.
  */
 export type SocketEnd = 'orderly' | 'broken' | 'violation';
 
 export interface FrameSocketEvents {
   message(bytes: Uint8Array): void;
-  /** The socket took what was waiting: asked for only after `bufferedBytes` was high. */
+  /** The socket has accepted the bytes of a `sendAndNotify`. */
   drained(): void;
-  /** Once, and last. */
+  /** The final event. It is called exactly once. */
   closed(reason: string, end: SocketEnd): void;
 }
 
 export interface MessageSocket {
   readonly isClosed: boolean;
-  /** Bytes handed to `send` that the system has not taken yet. */
+  /** The bytes passed to `send` that the operating system has not yet accepted. */
   readonly bufferedBytes: number;
-  /** Of the last ping, in milliseconds; -1 before the first answer. */
+  /** The round-trip time of the last ping, or -1 before the first pong. */
   readonly rttMs: number;
-  /** `bytes` must not change afterwards. A closed socket drops them. */
+  /** The caller must not modify `bytes` afterwards. A closed socket discards them. */
   send(bytes: Uint8Array): void;
-  /** As `send`; calls `drained` when these bytes have been taken. */
+  /** Like `send`, and calls `drained` once the bytes have been accepted. */
   sendAndTell(bytes: Uint8Array): void;
-  /** Lets what was sent leave, then ends. */
+  /** Flushes pending data and closes the connection. */
   close(reason: string): void;
-  /** Ends at once; what was not taken yet is lost. */
+  /** Closes the connection immediately and discards pending data. */
   destroy(reason: string, end?: SocketEnd): void;
 }

@@ -1,6 +1,6 @@
 /**
- * One Call as the asking side has it. Most are one small message each way; what a stream needs besides is
- * made when the first piece of one comes.
+ * The client side of one call. Most calls have one small message in each direction, so the inbound
+ * queue is created on demand.
  */
 import {
   type ClientCall,
@@ -25,7 +25,7 @@ export interface MuxClientContext {
   readonly scheduler: CallScheduler;
   readonly budget: LinkBudget;
   readonly deadlines: DeadlineWheel | null;
-  /** The Call is no more. */
+  /** Reports that the call has finished. */
   onFinished(call: MuxClientCall): void;
 }
 
@@ -49,7 +49,7 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
     return this.#out.isHeld;
   }
 
-  /** Nothing leaves until `release`. */
+  /** Prevents sending until `release`. */
   hold(): void {
     this.#out.isHeld = true;
   }
@@ -58,7 +58,7 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
     this.#context.scheduler.release(this.#out);
   }
 
-  /** It left whole, and comes back in pieces. */
+  /** Records that the request was already sent as a single frame. */
   markSent(): void {
     this.#out.isSent = true;
   }
@@ -70,7 +70,7 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
     scheduler.push(this.#out, { type: 'open', callId, method, metadata, timeoutMs });
   }
 
-  // ------------------------------------------------------------------ who asks
+  // Called by the application.
 
   send(message: Uint8Array): boolean {
     return this.isFinished || this.#context.scheduler.message(this.#out, message);
@@ -95,7 +95,7 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
     this.#in?.resume();
   }
 
-  // ------------------------------------------------------------------ who answers
+  // Called for frames from the server.
 
   onResponse(message: Uint8Array, socket: MessageSocket): void {
     if (this.#in !== null) {
@@ -133,7 +133,7 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
     this.#finish(Status.UNAVAILABLE, text, this.#out.isSent ? 'lost' : 'unsent');
   }
 
-  // ------------------------------------------------------------------ its own parts
+  // Called by the inbound and outbound queues and the deadline wheel.
 
   message(bytes: Uint8Array): void {
     this.#events.message(bytes);

@@ -1,11 +1,11 @@
 /**
- * The asking side: Calls over one connection, as a `Channel`.
+ * The client side of a multiplexed connection, as a `Channel`.
  *
- * When the connection is lost every open Call ends with UNAVAILABLE; `unsent` if certainly nothing of it
- * left this process, else `lost`: then nobody knows what became of it.
+ * If the connection is lost, every open call ends with UNAVAILABLE. The origin is `unsent` if no
+ * part of the call left this process, and otherwise `lost`: its outcome is unknown.
  *
- * Invariants: a Call ends exactly once; frames of a Call that ended here are dropped, for the other
- * side may not know yet; no more Calls have left than the other side takes at a time.
+ * A call ends exactly once, and later frames for it are ignored. The number of calls in flight
+ * never exceeds the server's limit.
  */
 import {
   type Channel,
@@ -43,12 +43,12 @@ import { readFrames } from './read-frames.js';
 const CALL_ID_END = 0x1_0000_0000;
 
 export interface CallOpenerEvents {
-  /** The member says who leads and who there is; also its sign of life. */
+  /** Receives the leader and membership. These frames also serve as the member's heartbeat. */
   members(frame: MembersFrame): void;
   closed(reason: string): void;
-  /** The other side wants no further Calls: the next ones need another connection. */
+  /** The server is draining, so new calls need another connection. */
   leaving?(reason: string): void;
-  /** What Calls are told that end with the connection. */
+  /** Returns the status message for calls that end because the connection closed. */
   lostText?(reason: string): string;
 }
 
@@ -61,12 +61,12 @@ export class CallOpener implements Channel, FrameSocketEvents {
   readonly #calls = new NumberMap<MuxClientCall>();
   readonly #unaryCalls = new NumberMap<UnaryClientCall>();
   readonly #deadlines: UnaryDeadlines | null;
-  /** Of the newest whole Call: known to fit into a frame. */
+  /** The metadata of the last unary call, which is known to fit in a frame. */
   #validatedMetadata: Metadata | null = null;
-  /** Those that the other side has no room for yet. */
+  /** The calls that are waiting for the server's concurrency limit. */
   readonly #held = new Fifo<MuxClientCall>();
   #nextId = 1;
-  /** Calls that may leave or have left. */
+  /** The number of calls that have been released to the scheduler. */
   #inFlight = 0;
   #inFlightMax = Number.POSITIVE_INFINITY;
   #lostText = 'the connection to the member was lost';
@@ -98,7 +98,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
     return this.#calls.size + this.#unaryCalls.size;
   }
 
-  /** While the socket is behind, Calls that were given up still stand in line. */
+  /** Under backpressure, cancelled calls stay queued, so they count as well. */
   get #isFull(): boolean {
     const { callsMax } = this.#options;
     const waiting = Math.max(this.#held.length, this.#scheduler.callsWaiting);
@@ -109,12 +109,12 @@ export class CallOpener implements Channel, FrameSocketEvents {
     return this.#socket.rttMs;
   }
 
-  /** The other side knows whole Calls in one frame. */
+  /** Enables single-frame calls. The server must support them. */
   allowUnary(): void {
     this.#scheduler.allowUnary();
   }
 
-  /** Calls may be opened from now on; they leave once the other side has said `welcome`. */
+  /** Holds new calls until the server's `welcome` arrives. */
   awaitWelcome(): void {
     this.#inFlightMax = 0;
   }
@@ -178,14 +178,14 @@ export class CallOpener implements Channel, FrameSocketEvents {
 
   #exceeded(callId: number): void {
     const call = this.#unaryCalls.get(callId);
-    // Its answer began to come, in pieces.
+    // A fragmented response has started to arrive.
     if (call === undefined) return this.#calls.get(callId)?.deadlineExceeded();
     this.cancelUnary(call);
     const origin = call.isSent ? 'lost' : 'unsent';
     call.onError(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT, origin);
   }
 
-  /** Undefined: it is no whole Call, or was over before. */
+  /** Removes and returns a unary call, or returns undefined if there is none with this ID. */
   #take(callId: number): UnaryClientCall | undefined {
     const call = this.#unaryCalls.get(callId);
     if (call === undefined) return undefined;
@@ -214,7 +214,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
     else this.#releaseSlot();
   }
 
-  /** A Call that was under way is over. */
+  /** Runs when an in-flight call has finished. */
   #releaseSlot(): void {
     this.#closeIfDrained();
     this.#inFlight--;
@@ -278,7 +278,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
     unaryCall.onError(status, text, 'handler');
   }
 
-  /** A whole Call whose answer is too large for one frame goes on like others. */
+  /** Converts a unary call to an ordinary one, because its response is fragmented. */
   #continueAsStream(callId: number): void {
     const unaryCall = this.#unaryCalls.get(callId) as UnaryClientCall;
     this.#unaryCalls.delete(callId);
@@ -287,7 +287,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
     this.#calls.set(callId, call);
   }
 
-  /** Calls that have left go on; those held may try elsewhere. */
+  /** Calls in flight continue. Held calls end as `unsent`, so they can be retried elsewhere. */
   #drain(reason: string): void {
     this.#events.leaving?.(reason);
     this.#lostText = reason;
@@ -298,7 +298,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
     if (this.openCalls === 0) this.#socket.close('the connection has no open calls');
   }
 
-  /** Asks for a sign of life; the answer is a message like any other. */
+  /** Sends a ping. The pong arrives as an ordinary socket message. */
   ping(token: number): void {
     this.#scheduler.control({ type: 'ping', token });
   }
@@ -310,7 +310,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
   closed(reason: string): void {
     this.#closed = true;
     this.#lostText = this.#events.lostText?.(reason) ?? this.#lostText;
-    // First the link, so that nobody opens a Call here; then the Calls, which may move elsewhere.
+    // Notify the owner first, so that retries of the calls below do not use this connection.
     this.#events.closed(reason);
     this.#held.clear();
     const calls = this.#calls.values();
@@ -325,7 +325,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
   }
 }
 
-/** The answer to a whole Call that does not come whole. */
+/** Collects the fragmented response of a unary call. */
 class FragmentedResponse implements ClientCallEvents {
   readonly #call: UnaryClientCall;
   #message: Uint8Array | LongMessage | null = null;

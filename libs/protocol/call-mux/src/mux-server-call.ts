@@ -1,6 +1,4 @@
-/**
- * One Call as the answering side has it: what its handler may do, and what comes for it.
- */
+/** The server side of one call: connects its handler to the frames of the connection. */
 import {
   type CallHandler,
   type RequestHeaders,
@@ -25,7 +23,7 @@ export interface MuxServerContext {
   readonly scheduler: CallScheduler;
   readonly budget: LinkBudget;
   readonly deadlines: DeadlineWheel | null;
-  /** Nothing more will leave of the Call. */
+  /** Reports that no more frames will be sent for the call. */
   onFinished(callId: number): unknown;
 }
 
@@ -35,15 +33,15 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
   readonly #callId: number;
   readonly #context: MuxServerContext;
   readonly #out: OutboundQueue;
-  /** Null: the request came whole, and its handler never asked to wait. */
+  /** Created on demand. A single-frame request needs it only if the handler pauses. */
   #in: InboundMessages | null = null;
-  /** Null until the handler answered `open`; what comes meanwhile cannot be, for frames follow. */
+  /** Null until the handler's `open` has returned. */
   #events: ServerCallEvents | null = null;
-  /** The handler ended it, or the other side cancelled. */
+  /** The handler ended the call, or the client cancelled it. */
   #isFinished = false;
-  /** The request came in one frame: nothing may follow. */
+  /** The request arrived in one frame, so no data may follow. */
   #isSingleFrame = false;
-  /** Of such a request. */
+  /** The size of a single-frame request, which counts against the budget. */
   #heldBytes = 0;
 
   constructor(callId: number, headers: RequestHeaders, context: MuxServerContext) {
@@ -58,7 +56,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     this.#events = handler.open(this);
   }
 
-  /** The request is one message, and all there is. */
+  /** Starts a call whose request is this one message. */
   beginWithMessage(handler: CallHandler, message: Uint8Array): void {
     this.#isSingleFrame = true;
     const { budget } = this.#context;
@@ -74,7 +72,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     else this.#in.finish(() => this.#notifyHalfClosed());
   }
 
-  /** It came whole and was answered so: only its answer is too large for one frame. */
+  /** Sends a unary response that is too large for one frame. */
   sendLargeResponse(message: Uint8Array | LongMessage): void {
     this.#isSingleFrame = true;
     this.#context.scheduler.message(this.#out, message);
@@ -90,7 +88,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     return timeoutMs <= 0;
   }
 
-  // ------------------------------------------------------------------ the handler's side
+  // Called by the handler.
 
   send(message: Uint8Array): boolean {
     return this.#isFinished || this.#context.scheduler.message(this.#out, message);
@@ -114,7 +112,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     this.#in?.resume();
   }
 
-  // ------------------------------------------------------------------ the other side
+  // Called for frames from the client.
 
   data(fragment: Uint8Array, last: boolean): 'ok' | 'over-credit' | 'bad-order' {
     if (this.#isSingleFrame) return 'bad-order';
@@ -138,7 +136,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     this.#context.scheduler.addCredit(this.#out, bytes);
   }
 
-  /** The other side cancelled, or the link is gone. */
+  /** The client cancelled the call, or the connection was closed. */
   cancelled(): void {
     const wasFinished = this.#isFinished;
     this.#context.scheduler.drop(this.#out);
@@ -147,7 +145,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     if (!wasFinished) this.#events?.cancelled();
   }
 
-  /** We end it, and its handler hears that it is over. */
+  /** Ends the call with a status and cancels its handler. */
   abort(status: StatusCode, message: string): void {
     if (this.#isFinished) return;
     const events = this.#events;
@@ -160,7 +158,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     this.abort(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
   }
 
-  // ------------------------------------------------------------------ its own parts
+  // Called by the inbound and outbound queues.
 
   message(bytes: Uint8Array): void {
     if (!this.#isFinished) this.#events?.message(bytes);
@@ -174,7 +172,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     if (!this.#isFinished) this.#events?.drained();
   }
 
-  /** Its last frame has left. */
+  /** The final frame has been sent. */
   ended(): void {
     this.#context.onFinished(this.#callId);
   }

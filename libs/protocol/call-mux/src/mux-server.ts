@@ -1,11 +1,11 @@
 /**
- * The answering side: hands the Calls of a connection to a `CallHandler`.
+ * The server side of a multiplexed connection: dispatches its calls to a `CallHandler`.
  *
- * A Call counts as open until its `end` frame has left, so a peer that opens and cancels or never
- * reads cannot pile up more than `callsMax`. When the link is lost every Call is cancelled.
+ * A call counts as open until its `end` frame has been sent, so a client that never reads cannot
+ * accumulate more than `callsMax`. Closing the connection cancels every call.
  *
- * A Call that came in one frame goes to the handler's entrance for such, if it has one: all of a message,
- * then `go`.
+ * A request that arrives in one frame goes to the method's `UnaryHandler`, if there is one.
+ * Handlers are flushed after each socket message.
  */
 import {
   type UnaryServerCall,
@@ -38,7 +38,7 @@ import type { CallsOptions, CallsPorts } from './options.js';
 import { readFrames } from './read-frames.js';
 
 const UNKNOWN_HEADERS_TEXT = 'the call refers to headers that were never sent';
-/** Of a Call whose handler is done with it. */
+/** Placeholder headers for a call whose handler has already finished. */
 const EMPTY_HEADERS = { method: '', metadata: EMPTY_METADATA, timeoutMs: null } as const;
 
 export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
@@ -50,17 +50,17 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
   readonly #context: MuxServerContext;
   readonly #headerTable = new ReceivedHeaderTable();
   readonly #calls = new Map<number, MuxServerCall>();
-  /** Those at an entrance for whole Calls. */
+  /** The calls that a `UnaryHandler` is processing. */
   readonly #unaryCalls = new NumberMap<UnaryServerCall>();
-  /** Null: whoever asks sees to them. */
+  /** Null if the client enforces deadlines. */
   readonly #deadlines: UnaryDeadlines | null;
-  /** That were asked by the message being read. */
+  /** The handlers that received calls from the current socket message. */
   #unflushedHandlers: UnaryHandler[] = [];
   readonly #ports: CallsPorts;
   readonly #onClosed: (reason: string) => void;
   #closed = false;
 
-  /** `peer` names the other side in `CallHead.peer`. */
+  /** `peer` identifies the client in `RequestHeaders.peer`. */
   constructor(
     socket: MessageSocket,
     options: CallsOptions,
@@ -91,26 +91,26 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
     return this.#calls.size + this.#unaryCalls.size + this.#scheduler.responsesWaiting;
   }
 
-  /** Tells the other side who leads and who there is. */
+  /** Sends the current leader and membership to the client. */
   pushMembers(frame: MembersFrame): void {
     if (!this.#closed) this.#scheduler.control(frame);
   }
 
-  /** The other side knows whole Calls in one frame. */
+  /** Enables single-frame calls. The client must support them. */
   allowUnary(): void {
     this.#scheduler.allowUnary();
   }
 
-  /** Asks for no more Calls here; a client ends the connection once those open are over. */
+  /** Requests that the client open no more calls and close the connection after its last one. */
   leave(reason: string): void {
     if (!this.#closed) this.#scheduler.control({ type: 'refusal', code: 'stopping', text: reason });
   }
 
-  /** Ends what is open with UNAVAILABLE, and the connection behind it. */
+  /** Ends all open calls with UNAVAILABLE and then closes the connection. */
   breakOff(reason: string): void {
     for (const call of [...this.#calls.values()]) call.abort(Status.UNAVAILABLE, reason);
     for (const call of this.#unaryCalls.values()) this.#abort(call, Status.UNAVAILABLE, reason);
-    // In a later turn than the one in which these last words leave.
+    // Deferred, so that the `end` frames are sent first.
     this.#ports.scheduler.yieldTo(() => this.#socket.close(reason));
   }
 
@@ -227,7 +227,7 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
     return callId;
   }
 
-  /** Null: it was refused. */
+  /** Returns null if the call was rejected. */
   #open(callId: number, headers: RequestHeaders): MuxServerCall | null {
     if (!this.#mayOpen(callId)) return null;
     const call = new MuxServerCall(callId, headers, this.#context);
@@ -235,7 +235,7 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
     return call;
   }
 
-  /** False: it was refused. */
+  /** Returns false if the call was rejected. */
   #mayOpen(callId: number): boolean {
     if (this.#calls.has(callId) || this.#unaryCalls.has(callId)) {
       this.#socket.destroy(`call ${callId} is already open`, 'violation');

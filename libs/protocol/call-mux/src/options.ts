@@ -1,26 +1,26 @@
 import type { DeadlineWheel, Scheduler } from '@conclave/base';
 
-/** Bounds of the Calls on one connection, in bytes unless the name says otherwise. */
+/** The limits of one connection. Sizes are in bytes. */
 export interface CallsOptions {
-  /** Calls stop being written to a socket that has this much unsent. */
+  /** Sending pauses while the socket has more than this buffered. */
   readonly callBufferedBytesMax: number;
-  /** Bytes of Calls in one message. */
+  /** The target size of one socket message. */
   readonly callBatchBytes: number;
-  /** Credit of each direction of each Call. */
+  /** The initial credit of each call, in each direction. */
   readonly callCreditBytes: number;
-  /** Largest request message taken; an edge may have its own, smaller bound. */
+  /** The size limit of a request message. A client endpoint may enforce a lower one. */
   readonly requestBytesMax: number;
   readonly responseBytesMax: number;
-  /** Calls open on one connection. */
+  /** The maximum number of open calls. */
   readonly callsMax: number;
-  /** Bytes held for all Calls of one connection, in each direction. */
+  /** The limit on bytes buffered for all calls, in each direction. */
   readonly linkBytesMax: number;
 }
 
 export interface CallsPorts {
   readonly scheduler: Scheduler;
-  /** Ends Calls whose time is up; null: whoever opens them sees to it. */
+  /** Enforces deadlines. Null if the code that opens the calls enforces them. */
   readonly deadlines: DeadlineWheel | null;
-  /** Asked when the other side gives a Call up; false: it does so too often. Absent: as often as it likes. */
+  /** Rate-limits the peer's cancellations. Returning false closes the connection. */
   allowsCancel?(): boolean;
 }

@@ -1,4 +1,4 @@
-/** What waits to leave of one Call, and how far it is. `CallScheduler` alone changes it. */
+/** The send queue of one call. Only `CallScheduler` modifies it. */
 import { Fifo, LongMessage, type StatusCode } from '@conclave/base';
 import type { OpenFrame } from '@conclave/wire';
 
@@ -17,27 +17,27 @@ export function isMessage(item: Item): item is Message {
 
 export interface OutboundEvents {
   drained(): void;
-  /** The `end` frame left: nothing of the Call is to come. */
+  /** The `end` frame has been sent. */
   ended(): void;
 }
 
-/** The sending half of one Call. */
+/** The sending half of a call. */
 export class OutboundQueue {
   readonly callId: number;
   readonly events: OutboundEvents;
   credit: number;
-  /** Something of the Call was handed to the socket. */
+  /** Part of the call has been passed to the socket. */
   isSent = false;
   readonly items = new Fifo<Item>();
-  /** Message bytes in `items`. */
+  /** The message bytes in `items`. */
   queuedBytes = 0;
-  /** Bytes of the first item that have left. */
+  /** The bytes of the first item that have been sent. */
   at = 0;
   inRing = false;
   isDropped = false;
-  /** A `send` answered false: tell when there is room again. */
+  /** `send` returned false, so `drained` is due once there is credit. */
   needsDrain = false;
-  /** Waits until the other side has room for one more Call. */
+  /** The call is waiting for the server's concurrency limit. */
   isHeld = false;
 
   constructor(callId: number, credit: number, events: OutboundEvents) {

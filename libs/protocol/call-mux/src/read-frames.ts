@@ -1,10 +1,9 @@
-/** How each end of a connection takes a message apart. */
 import { DecodeError, type LinkFrame, decodeLinkFrames } from '@conclave/wire';
 import type { MessageSocket, SocketEnd } from './message-socket.js';
 
 /**
- * The frames of one message; their bytes are views of it. A broken message has none, and `socket` is
- * destroyed, with `end`.
+ * Decodes one socket message into frames that are views of `bytes`. If the message is invalid,
+ * destroys `socket` with `end` and returns no frames.
  */
 export function readFrames(
   socket: MessageSocket,

@@ -1,4 +1,4 @@
-// Calls that are handed over whole at one end, and taken whole at the other.
+// Tests the unary path from `sendUnary` to a `UnaryHandler`.
 import {
   type UnaryServerCall,
   type UnaryResponder,
@@ -32,7 +32,7 @@ class FakeClientCall implements UnaryClientCall {
   callId = 0;
   isSent = false;
   readonly ends: (Uint8Array | [code: number, text: string, origin: EndOrigin])[] = [];
-  /** Of the answers, those that came in pieces. */
+  /** The number of responses that arrived as a `LongMessage`. */
   chunkedResponses = 0;
 
   constructor(
@@ -97,13 +97,13 @@ class FakeServerCall implements UnaryServerCall {
   }
 }
 
-/** Takes what is asked of it and answers when told. */
+/** Records calls, which the test then completes. */
 class FakeUnaryHandler implements UnaryHandler {
   readonly headers: RequestHeaders[] = [];
   readonly taken: FakeServerCall[] = [];
   readonly opened: ServerCall[] = [];
   readonly events: string[] = [];
-  /** Answers at once, with this. */
+  /** If set, every call gets this response immediately. */
   echo: Uint8Array | null = null;
   hasUnary = true;
 
@@ -146,7 +146,7 @@ class MuxPair {
   readonly client: CallOpener;
   readonly server: CallAnswerer;
 
-  /** `keepsTime`: which of the two ends calls whose time is up. */
+  /** `deadlineOwner` is the side that enforces deadlines. */
   constructor(options = TEST_CALLS, deadlineOwner: 'opener' | 'answerer' | 'nobody' = 'nobody') {
     const { scheduler, deadlines } = this.loop.ports;
     const portsOf = (side: string) => ({
@@ -187,7 +187,7 @@ class MuxPair {
   }
 }
 
-test('calls of one turn are asked one after the other, then told to go; their head is prepared once', () => {
+test('handles the calls of one iteration, flushes once and reuses the handler', () => {
   const ends = new MuxPair();
   const session = new Map([['conclave-session', '00000000000000ab']]);
   const calls = [1, 2, 3].map((n) => ends.request(Uint8Array.of(n), WRITE_SEQUENCE, session));
@@ -208,7 +208,7 @@ test('calls of one turn are asked one after the other, then told to go; their he
   expect(ends.open).toBe(0);
 });
 
-test('an answer within ask, a refusal, and one that is too large for a frame all arrive once', () => {
+test('delivers a synchronous response, an error and a large response once each', () => {
   const ends = new MuxPair();
   const large = new Uint8Array(3 * LINK_UNARY_BYTES_MAX).map((_, i) => i % 251);
   ends.handler.echo = Uint8Array.of(7);
@@ -225,12 +225,12 @@ test('an answer within ask, a refusal, and one that is too large for a frame all
     [[Status.NOT_FOUND, 'etcdserver: not there', 'handler']],
   ]);
   expect(Buffer.compare(calls[2]?.ends[0] as Uint8Array, large)).toBe(0);
-  // Nobody puts together what its asker may take as it comes.
+  // A large response is delivered in chunks, without being joined.
   expect(calls.map((call) => call.chunkedResponses)).toEqual([0, 0, 1]);
   expect(ends.open).toBe(0);
 });
 
-test('what the entrance does not take is opened, with its place in words', () => {
+test('opens a call that has no unary handler, with its write sequence in the metadata', () => {
   const ends = new MuxPair();
   ends.handler.hasUnary = false;
   const call = ends.request(new Uint8Array(0), WRITE_SEQUENCE);
@@ -244,7 +244,7 @@ test('what the entrance does not take is opened, with its place in words', () =>
   expect(ends.open).toBe(0);
 });
 
-test('a call given up before it left never leaves, and one that has left is cancelled', () => {
+test('skips a call that is cancelled before it is sent, and cancels a sent one on the server', () => {
   const ends = new MuxPair();
   const left = ends.request(Uint8Array.of(1));
   ends.loop.run();
@@ -258,7 +258,7 @@ test('a call given up before it left never leaves, and one that has left is canc
   expect([left.ends, waiting.ends, ends.open]).toEqual([[], [], 0]);
 });
 
-test('a lost connection ends each call once, tells what had left, and cancels the work', () => {
+test('a lost connection ends each call once with its origin and cancels the handler', () => {
   const ends = new MuxPair();
   const left = ends.request(Uint8Array.of(1));
   ends.loop.run();
@@ -273,7 +273,7 @@ test('a lost connection ends each call once, tells what had left, and cancels th
   expect(ends.open).toBe(0);
 });
 
-test('requests beyond what a connection may hold, and calls beyond its number, are refused', () => {
+test("rejects requests above the connection's memory and call limits", () => {
   const refused = [Status.RESOURCE_EXHAUSTED, 'etcdserver: too many requests', 'handler'];
   const small = new MuxPair({ ...TEST_CALLS, linkBytesMax: 100 });
   const held = [60, 60].map((length) => small.request(new Uint8Array(length)));
@@ -285,7 +285,7 @@ test('requests beyond what a connection may hold, and calls beyond its number, a
   expect(small.handler.taken).toHaveLength(2);
 
   const few = new MuxPair({ ...TEST_CALLS, callsMax: 2 });
-  // The answers of the first two have not left while the message is read.
+  // The first two responses are still queued when the third request is read.
   few.handler.echo = Uint8Array.of(1);
   const calls = [1, 2, 3].map((n) => few.request(Uint8Array.of(n)));
   few.loop.run();
@@ -296,7 +296,7 @@ test('requests beyond what a connection may hold, and calls beyond its number, a
   ]);
 });
 
-test('frames that follow a whole call, or use its number, end the connection', () => {
+test('closes the connection if a frame continues a unary call or reuses its ID', () => {
   const frames = [
     { type: 'half-close', callId: 1 },
     { type: 'data', callId: 1, fragment: new Uint8Array(1), last: true },
@@ -312,7 +312,7 @@ test('frames that follow a whole call, or use its number, end the connection', (
   }
 });
 
-test('a side that breaks off ends whole calls with the reason', () => {
+test('aborting ends unary calls with the reason', () => {
   const ends = new MuxPair();
   const call = ends.request(Uint8Array.of(1));
   ends.loop.run();
@@ -322,11 +322,11 @@ test('a side that breaks off ends whole calls with the reason', () => {
   expect(ends.handler.taken[0]?.isCancelled).toBe(true);
 });
 
-describe.each(['opener', 'answerer'] as const)('where the %s keeps time', (keeper) => {
+describe.each(['opener', 'answerer'] as const)('with deadlines enforced by the %s', (keeper) => {
   const late = [Status.DEADLINE_EXCEEDED, 'context deadline exceeded'];
   const origin = keeper === 'opener' ? 'lost' : 'handler';
 
-  test('a call whose time is up is cancelled and told so, and one that was answered is not', () => {
+  test('cancels an expired call but not a completed one', () => {
     const ends = new MuxPair(TEST_CALLS, keeper);
     const calls = [1, 2].map((n) => ends.request(Uint8Array.of(n)));
     ends.loop.run();
@@ -340,7 +340,7 @@ describe.each(['opener', 'answerer'] as const)('where the %s keeps time', (keepe
     expect([completed?.isCancelled, hanging?.isCancelled, ends.open]).toEqual([false, true, 0]);
   });
 
-  test('nothing is left of the deadlines of calls that are over, were given up or lost', () => {
+  test('removes the deadlines of cancelled and lost calls', () => {
     const ends = new MuxPair(TEST_CALLS, keeper);
     const [first, second] = [1, 2].map((n) => ends.request(Uint8Array.of(n)));
     ends.loop.run();
@@ -355,7 +355,7 @@ describe.each(['opener', 'answerer'] as const)('where the %s keeps time', (keepe
   });
 });
 
-test('time may be up while the answer comes in pieces', () => {
+test('enforces the deadline during a fragmented response', () => {
   const ends = new MuxPair({ ...TEST_CALLS, callCreditBytes: 1_000 }, 'opener');
   const call = ends.request(Uint8Array.of(1));
   ends.loop.run();
@@ -367,7 +367,7 @@ test('time may be up while the answer comes in pieces', () => {
   expect([ends.open, ends.loop.isTicking]).toEqual([0, false]);
 });
 
-test('calls that are given up before they leave do not pile up', () => {
+test('bounds the queue of calls that are cancelled before they are sent', () => {
   const { client, loop } = new MuxPair();
   const events = { message() {}, ended() {}, drained() {} };
   let taken = 0;

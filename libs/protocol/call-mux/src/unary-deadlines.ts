@@ -1,4 +1,4 @@
-/** The deadlines of whole Calls of one connection, by number. */
+/** The deadlines of one connection's unary calls, by call ID. */
 import { type DeadlineWheel, type Expiring, NumberMap } from '@conclave/base';
 
 export class UnaryDeadlines {
@@ -17,7 +17,7 @@ export class UnaryDeadlines {
     this.#wheel.add(deadline, timeoutMs);
   }
 
-  /** Its Call is over, whether it had a deadline or not. */
+  /** Does nothing if the call has no deadline. */
   remove(callId: number): void {
     const deadline = this.#waiting.get(callId);
     if (deadline === undefined) return;

@@ -1,4 +1,4 @@
-/** The wheel of deadlines on this process's clock and timers. */
+/** A deadline wheel that uses the process's clock and timers. */
 import { DeadlineWheel as Wheel } from '@conclave/base';
 
 export type { Expiring } from '@conclave/base';

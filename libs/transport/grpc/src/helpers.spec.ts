@@ -17,10 +17,10 @@ describe('grpc-timeout', () => {
     ['1u', 0.001],
     ['1n', 0.000001],
     ['0S', 0],
-  ])('%s is %d ms', (text, ms) => expect(parseTimeout(text)).toBeCloseTo(ms, 9));
+  ])('parses %s as %d ms', (text, ms) => expect(parseTimeout(text)).toBeCloseTo(ms, 9));
 
   test.each(['', 'S', '1', '123456789S', '-1S', '1.5S', ' 1S', '1s', '1__proto__', '1 S', '0x1S'])(
-    '%p is none',
+    'rejects %p',
     (text) => expect(parseTimeout(text)).toBeNull(),
   );
 });
@@ -31,7 +31,7 @@ test.each([
   ['é\n', '%C3%A9%0A'],
   [' a b ', '%20a b%20'],
   ['', ''],
-])('grpc-message %p travels as %p', (text, encoded) => {
+])('encodes grpc-message %p as %p', (text, encoded) => {
   expect(encodeStatusText(text)).toBe(encoded);
   expect(decodeURIComponent(encoded)).toBe(text);
 });
@@ -43,11 +43,11 @@ test.each([
   ['application/grpcx', null],
   ['application/json', null],
   ['', null],
-])('content type %p is answered with %p', (calls, expected) => {
+])('responds to content type %p with %p', (calls, expected) => {
   expect(responseContentType(calls)).toBe(expected);
 });
 
-test('binary metadata is base64 with or without padding, and dropped if it is not', () => {
+test('decodes binary metadata with or without padding and rejects invalid base64', () => {
   expect(decodeBinary('AP+A')).toBe('\u0000\u00ff\u0080');
   expect(decodeBinary('AP8')).toBe('\u0000\u00ff');
   expect(decodeBinary('AP8=')).toBe('\u0000\u00ff');
@@ -56,7 +56,7 @@ test('binary metadata is base64 with or without padding, and dropped if it is no
   expect(decodeBinary('=AAA')).toBeNull();
 });
 
-test('the first of several values counts, and a name like a prototype is a name', () => {
+test('uses the first value of a repeated header and accepts __proto__ as a name', () => {
   const fields = [':method', 'POST', ':path', '/a.B/C', 'content-type', 'application/grpc'];
   const result = parseRequestHeaders(
     [...fields, 'token', 'first', 'Token', 'second', '__proto__', 'x'],
@@ -79,7 +79,7 @@ describe('deadlines', () => {
     }
   }
 
-  test('are told at or just after their time, never before, and not if removed', () => {
+  test('expire on time or slightly late, and not after removal', () => {
     let now = 1000;
     const wheel = new DeadlineWheel(() => now);
     const [a, b, c] = [new Call(() => now), new Call(() => now), new Call(() => now)];
@@ -95,7 +95,7 @@ describe('deadlines', () => {
     expect(c.expiredAt).toBe(-1);
   });
 
-  test('survive a pause of an hour, and a timeout of a thousand years', () => {
+  test('tolerate a one-hour pause and a very large timeout', () => {
     let now = 0;
     const wheel = new DeadlineWheel(() => now);
     const [soon, late] = [new Call(() => now), new Call(() => now)];
@@ -108,8 +108,8 @@ describe('deadlines', () => {
   });
 });
 
-describe('rates', () => {
-  test('a token bucket gives its burst and then its rate', () => {
+describe('rate limits', () => {
+  test('a token bucket allows its burst and then its rate', () => {
     const bucket = new TokenBucket(3, 1, 0);
     expect([0, 0, 0, 0].map((now) => bucket.take(now))).toEqual([true, true, true, false]);
     expect(bucket.take(999)).toBe(false);
@@ -117,7 +117,7 @@ describe('rates', () => {
     expect(bucket.take(1e9)).toBe(true);
   });
 
-  test('three pings too soon are too many, answers of ours wipe the strikes out', () => {
+  test('rejects the third early ping unless the server has sent data', () => {
     const policy = new PingPolicy(5000);
     expect([0, 1000, 2000, 3000].map((now) => policy.allows(now, 1))).toEqual([
       true,
@@ -132,7 +132,7 @@ describe('rates', () => {
     }
   });
 
-  test('without an open call even slow pings are strikes', () => {
+  test('counts infrequent pings as strikes if no call is open', () => {
     const policy = new PingPolicy(5000);
     expect([0, 6000, 12_000, 18_000].map((now) => policy.allows(now, 0)).at(-1)).toBe(false);
     const busy = new PingPolicy(5000);
@@ -140,7 +140,7 @@ describe('rates', () => {
   });
 });
 
-test('limits that contradict each other are a broken invariant', () => {
+test('grpcLimits rejects inconsistent limits', () => {
   expect(() => grpcLimits({ messageBytesMax: 0 })).toThrow('messageBytesMax is positive');
   expect(() => grpcLimits({ callCreditBytes: 1024 })).toThrow('not below the protocol default');
   expect(() => grpcLimits({ connectionWindowBytes: 100_000 })).toThrow('holds one call');

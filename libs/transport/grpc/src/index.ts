@@ -12,7 +12,7 @@ export { HTTP_SERVICE } from './messages/metadata.js';
 export type { HttpCall } from './server/server-call.js';
 export { encodeStatusText } from './messages/status-text.js';
 export { parseTimeout } from './messages/timeout.js';
-// Ports and HTTP/1.1 are the room `net`; whoever imported them from here still may.
+// Re-exported from @conclave/sockets.
 export {
   type BoundPort,
   canReusePort,

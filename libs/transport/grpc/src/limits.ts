@@ -1,73 +1,70 @@
-/**
- * What one client may cost. Every limit has a default that suits an open port; the app sets those
- * an operator has a flag for.
- */
+/** The resource limits for gRPC clients. The defaults are safe for a public port. */
 import { assertLe, assertLt } from '@conclave/base';
 
 export interface GrpcLimits {
-  /** Largest request message, in bytes; a larger one is RESOURCE_EXHAUSTED. */
+  /** A larger request message fails with RESOURCE_EXHAUSTED. */
   readonly messageBytesMax: number;
   /**
-   * Calls open at once on one connection. etcd's flag `--max-concurrent-streams` has no limit as its
-   * default; here it has one, far above what clients use, because a call costs memory.
+   * The limit on open calls per connection. etcd's `--max-concurrent-streams` is unlimited by
+   * default, but every call uses memory.
    */
   readonly concurrentStreamsMax: number;
   readonly connectionsMax: number;
-  /** Header fields of one call: number, and bytes as HTTP/2 counts them (32 more for each field). */
+  /** The header list of one call. Each field counts 32 additional bytes, as in HTTP/2. */
   readonly headerFieldsMax: number;
   readonly headerBytesMax: number;
-  /** The block that carries them: compressed bytes, and CONTINUATION frames. */
+  /** The encoded size of a header block, and its number of CONTINUATION frames. */
   readonly headerBlockBytesMax: number;
   readonly continuationsMax: number;
   /**
-   * Metadata that open calls of one connection hold, with 96 bytes more for each field: references
-   * to the table let a client fill memory with a byte a field. Above it new calls are refused.
+   * The metadata of a connection's open calls, counting 96 additional bytes per field. New calls
+   * are refused above it, because one-byte indexed fields could otherwise exhaust memory.
    */
   readonly heldMetadataBytesMax: number;
-  /** Credit of one call in each direction: above it `send` answers false, or the client waits. */
+  /** The receive window of a stream, and the queue size at which `send` returns false. */
   readonly callCreditBytes: number;
-  /** A call whose handler ignores the credit ends once this much is queued. */
+  /** A call whose handler ignores backpressure ends once this much is queued. */
   readonly callQueueBytesMax: number;
-  /** With so much queued on one connection, its new calls are refused (REFUSED_STREAM). */
+  /** New calls get REFUSED_STREAM while a connection has more than this queued. */
   readonly connectionQueueBytesMax: number;
-  /** A connection that takes nothing for `stalledMs` while more than this waits is cut off. */
+  /** A connection is closed if it has more than this queued and is stalled for `stalledMs`. */
   readonly stalledQueueBytes: number;
-  /** Bytes a client may have on the way to us on one connection. */
+  /** The receive window of a connection. */
   readonly connectionWindowBytes: number;
   /**
-   * Calls that either side resets before they had an answer, within about a second of their start
-   * and beyond the number of those answered: burst, and how many a second in the long run.
+   * The burst and sustained rate of streams that are reset before a response, within about a second
+   * of their start. Each completed call allows one more reset.
    */
   readonly resetBurst: number;
   readonly resetsPerSecond: number;
-  /** SETTINGS frames on one connection in 10 s. */
+  /** The number of SETTINGS frames per connection in 10 s. */
   readonly settingsPer10s: number;
   /**
-   * PRIORITY, empty DATA, unknown frames and window updates that no call and no DATA of ours paid
-   * for: of each kind so many on one connection in 10 s. Pings: see `keepaliveMinTimeMs`.
+   * The number of PRIORITY, empty DATA, unknown and WINDOW_UPDATE frames per connection in 10 s,
+   * each, in addition to the allowance that useful traffic earns.
    */
   readonly floodPer10s: number;
-  /** Calls opened on one connection in a second; 0 any number, as etcd. */
+  /** The rate of new calls per connection. 0 is unlimited, as in etcd. */
   readonly callsPerSecond: number;
-  /** Acknowledgements and resets that wait because the client does not read. */
+  /** The number of control frames that may be queued for a client that does not read. */
   readonly pendingAcksMax: number;
-  /** First SETTINGS of a client must be there by then. */
+  /** The timeout for the client's first SETTINGS frame. */
   readonly settingsMs: number;
-  /** A header block, or any frame but DATA, must be complete so long after its first byte. */
+  /** The timeout for completing a header block or a frame other than DATA. */
   readonly frameMs: number;
-  /** Keepalive pings of a client no more often than this (`--grpc-keepalive-min-time`). */
+  /** The minimum interval between a client's pings (`--grpc-keepalive-min-time`). */
   readonly keepaliveMinTimeMs: number;
-  /** After this long without a byte we ping (`--grpc-keepalive-interval`); 0 never. */
+  /** The silence after which the server pings (`--grpc-keepalive-interval`). 0 uses `silenceMs`. */
   readonly keepaliveIntervalMs: number;
-  /** ... and give up this much later (`--grpc-keepalive-timeout`). */
+  /** The time to wait for a ping acknowledgment (`--grpc-keepalive-timeout`). */
   readonly keepaliveTimeoutMs: number;
-  /** At the latest after this long without a byte we ping as well, whatever the interval above. */
+  /** The server pings after this much silence, even if `keepaliveIntervalMs` is longer. */
   readonly silenceMs: number;
-  /** How often the rules about time are checked. */
+  /** The interval at which timeouts are checked. */
   readonly sweepMs: number;
-  /** A connection without a call is closed after this long; 0 never, as etcd. */
+  /** A connection without calls is closed after this time. 0 disables this, as in etcd. */
   readonly idleMs: number;
-  /** A client that takes nothing for this long while more than its credit waits is cut off. */
+  /** The time after which a stream or connection that holds memory and is not read is closed. */
   readonly stalledMs: number;
 }
 
@@ -102,7 +99,7 @@ export const DEFAULT_GRPC_LIMITS: GrpcLimits = Object.freeze({
   stalledMs: 30_000,
 });
 
-/** The limits with `changes` put in; broken relations are a programmer's error. */
+/** Returns the defaults with `changes` applied. Asserts that the limits are consistent. */
 export function grpcLimits(changes: Partial<GrpcLimits>): GrpcLimits {
   const limits = Object.freeze({ ...DEFAULT_GRPC_LIMITS, ...changes });
   assertLt(0, limits.messageBytesMax, 'messageBytesMax is positive');

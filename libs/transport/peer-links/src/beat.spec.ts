@@ -2,7 +2,7 @@ import { SharedBeats } from './beat.js';
 
 const at = (nowMs: number) => ({ monotonicMs: () => nowMs, wallMs: () => 0 });
 
-test('all beats of one period come in the same turn, whenever they began', () => {
+test('runs tasks with the same period together, regardless of their start time', () => {
   const beats = new SharedBeats();
   const events: string[] = [];
   beats.start(at(100), 1_000, (nowMs) => events.push(`a ${nowMs}`));
@@ -11,7 +11,7 @@ test('all beats of one period come in the same turn, whenever they began', () =>
   expect(events).toEqual(['a 1250', 'b 1250', 'a 2200', 'b 2200']);
 });
 
-test('a beat tells how long the process stood still', () => {
+test('reports how long the process was stalled', () => {
   const beats = new SharedBeats();
   const paused: number[] = [];
   beats.start(at(0), 1_000, (_nowMs, pausedMs) => paused.push(pausedMs));
@@ -20,7 +20,7 @@ test('a beat tells how long the process stood still', () => {
   expect(paused).toEqual([0, 5_300]);
 });
 
-test('a beat that was stopped does not come, nor one that another beat stops', () => {
+test('does not run a task that another task has stopped', () => {
   const beats = new SharedBeats();
   let count = 0;
   beats.start(at(0), 1_000, () => second.stop());

@@ -1,10 +1,9 @@
 /**
- * A periodic timer that does not mistake our own pause for silence of others.
+ * Periodic timers that do not mistake a local stall for a silent peer.
  *
- * Node runs timers before it reads sockets: after a stall (a stopped process, a long collection) a
- * timer would find every peer silent whose bytes lie in the socket buffer. So the timer only sets a
- * flag; the beat is delivered from `setImmediate`, after sockets were read, and says how much longer
- * than one period our own loop stood still.
+ * Node runs timers before it reads sockets, so after a stall a plain timer would see peers as
+ * silent while their bytes are unread. The task therefore runs from `setImmediate`, after sockets
+ * were read, and receives the length of the stall.
  */
 import type { Clock } from '@conclave/base';
 
@@ -12,10 +11,10 @@ export interface Beat {
   stop(): void;
 }
 
-/** `pausedMs`: how much longer than one period our own loop stood still. */
+/** `pausedMs` is the lateness of this run in excess of one period. */
 export type BeatTask = (nowMs: number, pausedMs: number) => void;
 
-/** Calls `beat(nowMs, pausedMs)` every `periodMs`. Does not keep the process alive. */
+/** Runs `beat` every `periodMs`. Does not keep the process alive. */
 export function startBeat(clock: Clock, periodMs: number, beat: BeatTask): Beat {
   let last = clock.monotonicMs();
   let pending = false;
@@ -42,13 +41,13 @@ export function startBeat(clock: Clock, periodMs: number, beat: BeatTask): Beat 
 }
 
 /**
- * Beats without timers of their own, for a process that wakes up often enough for something else: each
- * wake-up costs more than what is done in it. All of one period come in the same turn.
+ * Periodic tasks that run on the process's existing wake-ups, because a wake-up costs more than the
+ * task. Tasks with the same period run in the same event-loop iteration.
  */
 export class SharedBeats {
   readonly #beats = new Set<SharedBeat>();
 
-  /** As `startBeat`. */
+  /** Has the same contract as `startBeat`. */
   readonly start = (clock: Clock, periodMs: number, beat: BeatTask): Beat => {
     const nowMs = clock.monotonicMs();
     const shared = { periodMs, beat, lastMs: nowMs, dueMs: nextOf(periodMs, nowMs) };
@@ -56,7 +55,7 @@ export class SharedBeats {
     return { stop: () => void this.#beats.delete(shared) };
   };
 
-  /** The process is awake; to be called after sockets were read. */
+  /** Runs the tasks that are due. Must be called after sockets were read. */
   pass(nowMs: number): void {
     for (const shared of this.#beats) {
       const { periodMs, lastMs, dueMs } = shared;

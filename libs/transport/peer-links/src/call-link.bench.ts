@@ -1,5 +1,5 @@
-// Unary calls over one link between two ends in this process: calls a second, in waves of 64 and
-// 1,000. Both ends share the CPU. Run it bundled by esbuild, as the other benches.
+// Measures unary calls per second over one link, in batches of 64 and 1,000. Both sides run in this
+// process. Bundle it with esbuild to run it.
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type Channel, EMPTY_METADATA, NO_PROBE, Random, Status } from '@conclave/base';

@@ -1,4 +1,4 @@
-// Calls over a link: as a gateway dials, against a LinkServer with a LinkHost (member).
+// Tests calls from a gateway's dialer to a member's `LinkServer` and `LinkHost`.
 import {
   type Channel,
   type ClientCallEvents,
@@ -22,7 +22,7 @@ import { Loopback, TEST_OPTIONS, identity, testPorts, until } from './testing/lo
 
 type Handler = (call: ServerCall) => ServerCallEvents;
 
-/** Calls by method: `/echo`, `/big`, `/silent`, `/count`. */
+/** Serves the methods `/echo`, `/big`, `/silent` and `/count`. */
 class Member {
   readonly host: LinkHost;
   readonly server: LinkServer;
@@ -31,11 +31,11 @@ class Member {
   readonly calls: ServerCall[] = [];
   leaderId = 1n;
   urls: string[] = [];
-  /** Term and index of the last entry applied. */
+  /** The term and index of the last applied entry. */
   applied: [number, number] = [3, 9];
-  /** Bytes that it counted as sent to gateways. */
+  /** The value of `conclave_gateway_sent_bytes_total`. */
   toGateways = 0;
-  /** Members it tells of besides itself. */
+  /** The other members in its membership reports. */
   others: MembersFrame['members'] = [];
 
   constructor(id: bigint, options: LinkOptions, handler: Handler | null = null) {
@@ -129,7 +129,7 @@ interface Linked {
   readonly dialling: Dialling;
   readonly channel: CallOpener;
   readonly frames: readonly MembersFrame[];
-  /** What the gateway was told of its links. */
+  /** The link events that the gateway received. */
   readonly events: readonly string[];
 }
 
@@ -173,7 +173,7 @@ function request(channel: Channel, method: string, ...messages: Uint8Array[]): R
   return response;
 }
 
-test('a call carries method, metadata, time left, messages and its end', async () => {
+test('transmits the method, metadata, timeout, messages and status', async () => {
   const { member, channel } = await linked();
   const response = request(
     channel,
@@ -190,7 +190,7 @@ test('a call carries method, metadata, time left, messages and its end', async (
   expect(channel.openCalls).toBe(0);
 });
 
-test('a message larger than the credit arrives whole, in both directions', async () => {
+test('transmits a message that exceeds the credit, in both directions', async () => {
   const { channel } = await linked();
   const up = request(channel, '/count', new Uint8Array(1_000_000));
   const down = request(channel, '/big', Uint8Array.of(9));
@@ -200,7 +200,7 @@ test('a message larger than the credit arrives whole, in both directions', async
   expect((down.messages[0] as Uint8Array).every((b) => b === 9)).toBe(true);
 });
 
-test('what leaves for gateways is counted, and what leaves for members is not', async () => {
+test('counts bytes sent to gateways but not to members', async () => {
   const { member, channel } = await linked();
   const response = request(channel, '/big', Uint8Array.of(9));
   await until(() => response.end !== null);
@@ -216,7 +216,7 @@ test('what leaves for gateways is counted, and what leaves for members is not', 
   expect(member.toGateways - counted).toBeLessThan(1_000_000);
 });
 
-test('a small call overtakes the large answer of another', async () => {
+test('a small call overtakes a large response', async () => {
   const { channel } = await linked();
   const order: string[] = [];
   const big = request(channel, '/big', Uint8Array.of(1));
@@ -227,7 +227,7 @@ test('a small call overtakes the large answer of another', async () => {
   expect(order).toEqual(['small', 'big']);
 });
 
-test('a reader that pauses holds up its own call and no other, within its credit', async () => {
+test('a paused reader blocks only its own call', async () => {
   const { member, channel } = await linked();
   const slow = new RecordedResponse();
   const call = channel.open('/echo', EMPTY_METADATA, null, slow);
@@ -243,7 +243,7 @@ test('a reader that pauses holds up its own call and no other, within its credit
   await until(() => member.seen[0]?.cancelled === true);
 });
 
-test('send says when the receiver is behind, and drained when it caught up', async () => {
+test('send signals backpressure, and drained follows', async () => {
   const { channel } = await linked();
   const response = new RecordedResponse();
   const call = channel.open('/count', EMPTY_METADATA, null, response);
@@ -254,7 +254,7 @@ test('send says when the receiver is behind, and drained when it caught up', asy
   await until(() => response.end !== null);
 });
 
-test('cancelling tells the handler, and nothing arrives afterwards', async () => {
+test('cancellation reaches the handler and ends the events', async () => {
   const { member, channel } = await linked();
   const response = new RecordedResponse();
   const call = channel.open('/silent', EMPTY_METADATA, null, response);
@@ -266,12 +266,12 @@ test('cancelling tells the handler, and nothing arrives afterwards', async () =>
   expect(channel.openCalls).toBe(0);
 });
 
-test('a lost link ends its calls: lost when something left, unsent when nothing did', async () => {
+test('a lost link ends sent calls as lost and the others as unsent', async () => {
   const { member, channel } = await linked();
   const lost = request(channel, '/silent', Uint8Array.of(1));
   await until(() => member.seen.length === 1);
   member.server.close('gone');
-  // Opened in the very turn in which the link ends: its frames never leave.
+  // Opened in the iteration in which the link closes, so its frames are never sent.
   const unsent = request(channel, '/silent', Uint8Array.of(1));
   await member.loopback.close();
   await until(() => lost.end !== null && unsent.end !== null);
@@ -281,7 +281,7 @@ test('a lost link ends its calls: lost when something left, unsent when nothing 
   expect(after.end).toMatchObject({ code: Status.UNAVAILABLE, origin: 'unsent' });
 });
 
-test('calls above the bound are refused on both sides, and open ones go on', async () => {
+test('rejects calls above the limit without affecting open calls', async () => {
   const { channel } = await linked({ ...TEST_OPTIONS, callsMax: 3 });
   const open = [1, 2, 3].map(() => request(channel, '/silent', Uint8Array.of(1)));
   const fourth = request(channel, '/echo', Uint8Array.of(1));
@@ -289,7 +289,7 @@ test('calls above the bound are refused on both sides, and open ones go on', asy
   expect(open.every((a) => a.end === null)).toBe(true);
 });
 
-test('a request above its bound is refused and costs only that call', async () => {
+test('rejects an oversized request without affecting other calls', async () => {
   const { member, channel } = await linked({ ...TEST_OPTIONS, requestBytesMax: 100_000 });
   const large = request(channel, '/count', new Uint8Array(300_000));
   await until(() => large.end !== null);
@@ -300,14 +300,14 @@ test('a request above its bound is refused and costs only that call', async () =
   expect(member.seen).toHaveLength(2);
 });
 
-test('metadata too large for a link is refused before it leaves', async () => {
+test('rejects oversized metadata before sending it', async () => {
   const { channel } = await linked();
   const response = new RecordedResponse();
   channel.open('/echo', new Map([['a', 'x'.repeat(40_000)]]), null, response);
   expect(response.end?.code).toBe(Status.RESOURCE_EXHAUSTED);
 });
 
-test('the member tells who leads at once, at a change, and as a heartbeat', async () => {
+test('reports the leader on connect, on change and as a heartbeat', async () => {
   const { member, frames } = await linked();
   await until(() => frames.length > 0);
   expect(frames[0]).toMatchObject({ leaderId: 1n, term: 3, members: [{ id: 1n }] });
@@ -317,7 +317,7 @@ test('the member tells who leads at once, at a change, and as a heartbeat', asyn
   await until(() => frames.some((f) => f.members.length === 0));
 });
 
-test('a gateway dials again when a link ends, until it is told to stop', async () => {
+test('a gateway reconnects until it is closed', async () => {
   const { member, dialling, events } = await linked();
   member.host.close('gone');
   await until(() => events.join() === 'up,closed,up');
@@ -325,7 +325,7 @@ test('a gateway dials again when a link ends, until it is told to stop', async (
   await until(() => events.join() === 'up,closed,up,closed' && member.host.links === 0);
 });
 
-test('10,000 small calls at once all get their own answer', async () => {
+test('matches the responses of 10,000 concurrent calls', async () => {
   const { channel } = await linked();
   const responses = Array.from({ length: 10_000 }, (_, i) =>
     request(channel, '/echo', Uint8Array.of(i & 255, i >> 8)),

@@ -1,11 +1,11 @@
-/** What is said where a link cannot be had. */
+/** Tests the error messages of failed connection attempts. */
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { NO_PROBE } from '@conclave/base';
 import { Dialer } from './dialer.js';
 import { TEST_OPTIONS } from './testing/loopback.js';
 
-/** Of a server that answers every dialler so. */
+/** Returns the dialer's error for a server that always sends this response. */
 async function dialError(status: number, body: string): Promise<string> {
   const server = createServer((_request, response) => response.writeHead(status).end(body));
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
@@ -44,6 +44,6 @@ test.each([
       'check that the URL is the peer URL of a member (usually port 2380)',
   ],
   [503, '', 'URL: unexpected HTTP status 503'],
-])('who answers %d %j', async (status, body, text) => {
+])('reports the HTTP response %d %j', async (status, body, text) => {
   expect(await dialError(status, body)).toBe(text);
 });

@@ -1,9 +1,8 @@
 /**
- * Keeps one connection to one target standing: dials its URLs in turn, says hello, hands the open
- * socket to the owner, and dials again after its end, with back-off.
+ * Maintains a link to one target: tries its URLs in rotation, performs the handshake, passes the
+ * socket to the owner, and reconnects with backoff.
  *
- * Invariants: at most one connection or attempt at a time; `up` and its `closed` alternate; nothing
- * happens after `close`.
+ * There is at most one connection or attempt at a time, and none after `close`.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
@@ -30,24 +29,24 @@ import {
 import { LogOnce } from './log-once.js';
 import type { LinkOptions } from './options.js';
 
-/** Characters of a refusal that are shown. */
+/** The number of characters of an HTTP error body that are reported. */
 const BODY_CHARS_MAX = 300;
 
 export interface LinkPorts {
   readonly clock: Clock;
-  /** For jitter alone. */
+  /** Used only for jitter. */
   readonly random: Pick<Random, 'fraction'>;
   readonly probe: Probe;
-  /** For `https` URLs; null or absent: a server is judged by the authorities that Node knows. */
+  /** For `https` URLs. If null or absent, servers are verified against Node's default CAs. */
   readonly tls?: Tls | null;
-  /** For signs of life; absent: each connection has a timer of its own. */
+  /** Schedules keepalives. If absent, each connection has its own timer. */
   readonly startBeat?: Liveness['startBeat'];
 }
 
 export interface DialerTarget {
-  /** Frames are sent unmasked in effect: see `clientOptions`. */
+  /** Uses a zero WebSocket mask. See `clientOptions`. */
   readonly plain?: boolean;
-  /** For logs. */
+  /** Used in logs. */
   readonly label: string;
   readonly path: string;
   readonly payloadBytesMax: number;
@@ -55,14 +54,11 @@ export interface DialerTarget {
 }
 
 export interface DialerEvents {
-  /**
-   * Connected and accepted: answers who takes the socket's events, or a text why the owner does not
-   * want this connection.
-   */
+  /** The handshake succeeded. Returns the socket's event handler, or a reason to reject it. */
   up(socket: FrameSocket, response: HelloAnswer): FrameSocketEvents | string;
-  /** The other side does not want us; it is asked again, for it may learn. */
+  /** The peer refused the handshake. The dialer retries, because the peer's state may change. */
   refused(code: RefusalCode, text: string): void;
-  /** No connection came to be. */
+  /** The connection attempt failed. */
   failed(text: string): void;
 }
 
@@ -79,7 +75,7 @@ export class Dialer {
   #connecting: WebSocket | null = null;
   #socket: FrameSocket | null = null;
   #closed = false;
-  /** When the attempts began to fail; null while the link stands or none has failed. */
+  /** The time of the first of the current series of failures, or null. */
   #failingSinceMs: number | null = null;
 
   constructor(
@@ -99,7 +95,7 @@ export class Dialer {
     this.#wait(0);
   }
 
-  /** For the next attempt, which comes at once if they changed; a connection that stands stays. */
+  /** Sets the URLs, and skips the backoff if they changed. An established connection stays open. */
   setUrls(urls: readonly string[]): void {
     if (urls.join() === this.#urls.join()) return;
     this.#urls = urls;
@@ -107,7 +103,7 @@ export class Dialer {
     this.dialNow();
   }
 
-  /** Dials now instead of waiting for the back-off. */
+  /** Skips the current backoff. */
   dialNow(): void {
     if (this.#timer === null || this.#closed) return;
     clearTimeout(this.#timer);
@@ -147,7 +143,7 @@ export class Dialer {
     } catch (error) {
       return this.#failed(`${url}: ${(error as Error).message}`);
     }
-    // Until the WebSocket is open, which takes this limit away.
+    // `ws` clears this timeout once the WebSocket is open.
     socket.setTimeout(this.#options.handshakeMs);
     const headers = { [LINK_VERSION_HEADER]: String(LINK_VERSION_MAX) };
     const options = { ...this.#clientOptions(), headers, createConnection: () => socket };
@@ -179,7 +175,7 @@ export class Dialer {
     return clientOptions(this.#options.handshakeMs, payloadBytesMax, plain);
   }
 
-  /** The WebSocket is open: say who we are and wait for the answer. */
+  /** Sends `hello` on an open WebSocket and waits for the response. */
   #handshake(ws: WebSocket, url: string, version: number | null): void {
     const { pingMs, livenessMs, closeMs, handshakeMs } = this.#options;
     const { clock, startBeat } = this.#ports;
@@ -233,7 +229,7 @@ export class Dialer {
     }
     this.#logOnce.reset();
     this.#failingSinceMs = null;
-    // The next search begins with the first URL again: it is the one that is likeliest.
+    // The first URL is the most likely to work, so the next attempt starts there.
     this.#urlIndex = 0;
     this.#socket = socket;
     this.#backoff.reset();
@@ -253,7 +249,7 @@ export class Dialer {
   #failed(text: string): void {
     const nowMs = this.#ports.clock.monotonicMs();
     this.#failingSinceMs ??= nowMs;
-    // Everybody starts, and starts again, at his own time: that is no news yet.
+    // Brief failures are normal while members start or restart.
     if (nowMs - this.#failingSinceMs >= this.#options.failingMs) {
       this.#logOnce.log(`failed ${text}`, 'warn', 'failed to connect to member', {
         to: this.#target.label,
@@ -266,7 +262,7 @@ export class Dialer {
   }
 }
 
-/** The beginning of what a server says. */
+/** Reads the start of a response body. */
 function readBodyPrefix(response: IncomingMessage, done: (body: string) => void): void {
   let body = '';
   response.setEncoding('utf8');
@@ -275,14 +271,14 @@ function readBodyPrefix(response: IncomingMessage, done: (body: string) => void)
 }
 
 function refusalText(status: number, body: string): string {
-  // Wrong scheme, or a certificate that does not do: the port itself says so.
+  // The body of these responses explains a wrong scheme or a rejected certificate.
   if ((status === 400 || status === 403) && body !== '') return body;
   const text = `unexpected HTTP status ${status}`;
   if (status < 400 || status >= 500) return text;
   return `${text}; check that the URL is the peer URL of a member (usually port 2380)`;
 }
 
-/** Whose certificate is refused in the handshake is not told more. */
+/** A server that rejects a client certificate only closes the connection. */
 function adviceFor({ message }: Error): string {
   return /socket hang up|ECONNRESET/.test(message)
     ? ' (see the log of the remote member for the reason)'

@@ -1,13 +1,9 @@
 /**
- * One WebSocket between two of our processes, as both ends use it: whole binary messages, liveness,
- * back-pressure, an end that comes exactly once.
+ * A WebSocket between Conclave processes, with binary messages, keepalives and backpressure.
  *
- * Limits (each a way in which a stranger could hurt us): no compression, few fragments, bounded
- * message size; text, a wrong mask, reserved bits or an over-long message end the connection in
- * `ws`, which reports an error; nothing here throws for what arrives.
- *
- * Invariants: `closed` is called once, and no `message` after it; bytes handed out are plain
- * `Uint8Array`s that nobody writes to again.
+ * Compression is disabled, and fragments and message sizes are limited. Invalid input closes the
+ * connection and never throws. `closed` is the final event and is called once. Delivered bytes are
+ * plain `Uint8Array`s that are never modified afterwards.
  */
 import type { Clock, ProbeSeries } from '@conclave/base';
 import type { FrameSocketEvents, MessageSocket, SocketEnd } from '@conclave/call-mux';
@@ -21,18 +17,18 @@ export interface Liveness {
   readonly clock: Clock;
   readonly pingMs: number;
   readonly livenessMs: number;
-  /** How long the other side may take to agree to an end. */
+  /** The timeout for the closing handshake. */
   readonly closeMs: number;
-  /** Whoever was heard since the last ping is not asked again: for a side that wants no round trip. */
+  /** Pings only after `pingMs` of silence. For a side that does not measure round-trip time. */
   readonly pingsOnlyWhenIdle?: boolean;
-  /** Absent: the socket has a timer of its own. */
+  /** If absent, the socket has its own timer. */
   readonly startBeat?: typeof startBeat;
 }
 
-/** WebSocket's code for a connection that is ended on purpose. */
+/** The WebSocket close code for an orderly shutdown. */
 const NORMAL_CLOSURE = 1000;
 
-/** WebSocket options of both sides. */
+/** The WebSocket options of both sides. */
 export const SOCKET_LIMITS = {
   perMessageDeflate: false,
   maxFragments: 16,
@@ -41,8 +37,8 @@ export const SOCKET_LIMITS = {
 } as const;
 
 /**
- * `plain`: with a mask of zeros. A mask keeps what a browser sends from looking like a request to a proxy on
- * the way; between members it only costs a pass over each byte at either end.
+ * `plain` uses a zero mask. Masking protects proxies from browser scripts. Between members it only
+ * adds a pass over every byte on each side.
  */
 export function clientOptions(
   handshakeMs: number,
@@ -69,12 +65,12 @@ export class FrameSocket implements MessageSocket {
   #rttMs = -1;
   #closed = false;
   onRoundTrip: ((ms: number) => void) | null = null;
-  /** Counts the bytes that are sent. */
+  /** Counts the bytes sent. */
   sentBytes: ProbeSeries | null = null;
   /** The negotiated protocol version. It is set when the handshake of a link completes. */
   linkVersion: number = LinkVersion.BASE;
 
-  /** `ws` is open. */
+  /** `ws` must be open. */
   constructor(ws: WebSocket, liveness: Liveness, events: FrameSocketEvents) {
     this.#ws = ws;
     this.#events = events;
@@ -105,29 +101,25 @@ export class FrameSocket implements MessageSocket {
     return this.#closed;
   }
 
-  /** Bytes handed to `send` that the system has not taken yet. */
   get bufferedBytes(): number {
     return this.#ws.bufferedAmount;
   }
 
-  /** Of the last ping; -1 before the first answer. */
   get rttMs(): number {
     return this.#rttMs;
   }
 
-  /** Gives the connection to its next owner (after the hello). */
+  /** Replaces the event handler, after the handshake. */
   handTo(events: FrameSocketEvents): void {
     this.#events = events;
   }
 
-  /** `bytes` must not change afterwards. A closed socket drops them. */
   send(bytes: Uint8Array): void {
     if (this.#closed) return;
     this.sentBytes?.add(bytes.length);
     this.#ws.send(bytes, { binary: true, compress: false });
   }
 
-  /** As `send`; calls `drained` when these bytes have been taken. */
   sendAndTell(bytes: Uint8Array): void {
     if (this.#closed) return;
     this.sentBytes?.add(bytes.length);
@@ -136,7 +128,6 @@ export class FrameSocket implements MessageSocket {
     });
   }
 
-  /** Lets what was sent leave, then ends; for a refusal or the end of the process. */
   close(reason: string): void {
     if (this.#closed) return;
     this.#ws.close(NORMAL_CLOSURE, reason.replace(/[^ -~]/g, '?').slice(0, 100));
@@ -146,7 +137,6 @@ export class FrameSocket implements MessageSocket {
     this.#end(reason, 'orderly');
   }
 
-  /** Ends at once; what was not taken yet is lost. */
   destroy(reason: string, end: SocketEnd = 'broken'): void {
     if (this.#closed) return;
     this.#ws.terminate();
@@ -166,7 +156,7 @@ export class FrameSocket implements MessageSocket {
   }
 
   #ping(now: number): void {
-    // One ping at a time: a second one would make the first one's round trip look short.
+    // Only one ping is outstanding, because a second would distort the round-trip time.
     if (this.#pingSentMs >= 0 || this.#ws.readyState !== WebSocket.OPEN) return;
     this.#pingSentMs = now;
     this.#ws.ping();
@@ -185,7 +175,7 @@ export class FrameSocket implements MessageSocket {
     this.#closed = true;
     this.#beat.stop();
     this.#ws.removeAllListeners('message');
-    // A late error must find a listener, or it would end the process.
+    // The error listener stays attached, because an unhandled late error would crash the process.
     if (this.#ws.readyState !== WebSocket.CLOSED && this.#ws.readyState !== WebSocket.CLOSING) {
       this.#ws.terminate();
     }

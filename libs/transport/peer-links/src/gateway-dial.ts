@@ -1,4 +1,4 @@
-/** How a gateway reaches its members: calls over a WebSocket, dialled again after its end. */
+/** Connects a gateway to members, and reconnects when a link closes. */
 import type { Dial } from '@conclave/router';
 import type { Hello } from '@conclave/wire';
 import { CallOpener } from '@conclave/call-mux';
@@ -6,7 +6,7 @@ import { Dialer, type LinkPorts } from './dialer.js';
 import { LEGACY_UNARY_FEATURE, LinkVersion } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 
-/** `name`: for the members' logs. */
+/** `name` identifies the gateway in the members' logs. */
 export function gatewayDial(options: LinkOptions, ports: LinkPorts, name: string): Dial {
   const { payloadBytesMax } = options;
   const feature = LEGACY_UNARY_FEATURE;
@@ -29,7 +29,7 @@ export function gatewayDial(options: LinkOptions, ports: LinkPorts, name: string
       refused: (code) => owner.refused(code),
       failed() {},
     });
-    // Later: we may be inside the dialer's call.
+    // Deferred, because this may run inside a dialer callback.
     return { close: (reason) => queueMicrotask(() => dialer.close(reason)) };
   };
 }

@@ -1,6 +1,6 @@
 /**
- * The first words of every connection: `hello` from the one who dialled, `hello-answer` or `refusal`
- * from the other. Nothing else is accepted before, and only so many bytes of it.
+ * Parses the first message of a connection: `hello` from the dialer, and `hello-answer` or
+ * `refusal` from the listener. No other frame may precede it.
  */
 import {
   type ClientHello,
@@ -15,7 +15,7 @@ import {
   decodeLinkFrames,
 } from '@conclave/wire';
 
-/** A hello is a few hundred bytes; a stranger may send no more. */
+/** Limits the input of an unauthenticated peer. A typical `hello` has a few hundred bytes. */
 export const HELLO_BYTES_MAX = 4_096;
 
 export function refusal(code: RefusalCode, text: string): Refusal {
@@ -40,21 +40,21 @@ function firstFrame(bytes: Uint8Array): LinkFrame | RefusalReason {
   }
 }
 
-/** The first message of a dialler; anything but a hello is a reason to refuse. */
+/** Parses a dialer's first message, or returns the reason to refuse it. */
 export function readHello(bytes: Uint8Array): Hello | RefusalReason {
   const frame = firstFrame(bytes);
   if (!('type' in frame) || frame.type === 'hello') return frame;
   return { code: 'bad-hello', text: `expected a handshake, got a ${frame.type} frame` };
 }
 
-/** The first message of a client. */
+/** Parses a client's first message, or returns the reason to refuse it. */
 export function readClientHello(bytes: Uint8Array): ClientHello | RefusalReason {
   const frame = firstFrame(bytes);
   if (!('type' in frame) || frame.type === 'client-hello') return frame;
   return { code: 'bad-hello', text: `expected a client handshake, got a ${frame.type} frame` };
 }
 
-/** The first message of the one dialled. */
+/** Parses the listener's first message. Invalid input becomes a refusal. */
 export function readHelloResponse(bytes: Uint8Array): HelloAnswer | Refusal {
   const frame = firstFrame(bytes);
   if (!('type' in frame)) return refusal(frame.code, frame.text);

@@ -1,4 +1,4 @@
-// Strangers and broken peers on the link port: each connection ends, and the server serves on.
+// Tests invalid input on the peer port. The connection closes, and the server keeps serving.
 import { connect } from 'node:net';
 import { NO_PROBE, type ServerCallEvents, Status } from '@conclave/base';
 import { judgeHello } from '@conclave/member';
@@ -19,7 +19,7 @@ class TestServer {
   readonly peers: PeerLinks;
   readonly server: LinkServer;
   readonly loopback: Loopback;
-  /** Level, message and fields of what it logged. */
+  /** The level, message and fields of each log entry. */
   readonly lines: unknown[][] = [];
 
   constructor() {
@@ -74,7 +74,7 @@ beforeEach(async () => {
   await target.loopback.listen();
 });
 afterEach(async () => {
-  // It still serves an honest gateway.
+  // A valid gateway can still connect.
   const honest = await dial('/link');
   honest.ws.terminate();
   target.host.close('over');
@@ -87,7 +87,7 @@ const UPGRADE = (path: string, extra = ''): string =>
   `GET ${path} HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n` +
   `Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n${extra}\r\n`;
 
-/** Sends raw bytes after the upgrade; resolves with all that came back once the socket closed. */
+/** Sends raw bytes after the upgrade. Resolves with all received data when the socket closes. */
 function raw(path: string, frames: readonly Uint8Array[], extra = ''): Promise<string> {
   return new Promise((resolve) => {
     const socket = connect(target.loopback.port, '127.0.0.1');
@@ -102,7 +102,7 @@ function raw(path: string, frames: readonly Uint8Array[], extra = ''): Promise<s
   });
 }
 
-/** A masked client frame with any first byte and announced length. */
+/** Builds a masked client frame with an arbitrary first byte and declared length. */
 function frame(first: number, payload: Uint8Array, announced = payload.length): Uint8Array {
   const head =
     announced < 126
@@ -137,7 +137,7 @@ async function dial(path: string): Promise<{ ws: WebSocket; closed: Promise<stri
   return { ws, closed };
 }
 
-test('a socket that never says hello is closed after the handshake time', async () => {
+test('closes a connection that sends no hello within the timeout', async () => {
   expect(await raw('/link', [])).toMatch(/101 Switching/);
   await until(() => target.server.connections === 0);
 });
@@ -154,13 +154,13 @@ test.each([
   ['garbage for a hello', frame(0x82, Uint8Array.of(LINK_FORMAT, 99, 1, 2, 3))],
   ['another format', frame(0x82, Uint8Array.of(200))],
   ['an empty message', frame(0x82, new Uint8Array(0))],
-])('%s before the hello ends the connection', async (_what, bytes) => {
+])('closes the connection on %s before the hello', async (_what, bytes) => {
   for (const path of ['/link', '/raft', '/raft/snapshot']) {
     expect(await raw(path, [bytes])).toMatch(/101 Switching/);
   }
 });
 
-test('what no process of ours sends is told of in one line, with who and why', async () => {
+test('logs a protocol violation once, with the peer and the reason', async () => {
   for (let i = 0; i < 3; i++) await raw('/raft', [frame(0x81, Uint8Array.of(97))]);
   await raw('/link', [frame(0xf2, Uint8Array.of(1))]);
   expect(target.lines).toEqual([
@@ -177,7 +177,7 @@ test('what no process of ours sends is told of in one line, with who and why', a
   ]);
 });
 
-test('a connection that is lost, or ended on purpose, is no violation', async () => {
+test('does not log a timeout or an orderly close as a violation', async () => {
   await raw('/link', []);
   const honest = await dial('/raft');
   honest.ws.close(1000);
@@ -185,22 +185,22 @@ test('a connection that is lost, or ended on purpose, is no violation', async ()
   expect(target.lines).toEqual([]);
 });
 
-test('fragments of one byte are ended by their number', async () => {
+test('limits the number of fragments', async () => {
   const many = Array.from({ length: 40 }, (_, i) => frame(i === 0 ? 0x02 : 0x00, Uint8Array.of(1)));
   await raw('/link', many);
 });
 
-test('a page in a browser (Origin) and strange upgrades are refused', async () => {
+test('rejects an upgrade with an Origin header or an unknown path', async () => {
   expect(await raw('/link', [], 'Origin: http://evil.example\r\n')).toMatch(/403 Forbidden/);
   expect(await raw('/other', [])).toBe('');
 });
 
-test('a sub-protocol header of 100 KiB does not get through', async () => {
+test('rejects a 100 KiB subprotocol header', async () => {
   const response = await raw('/link', [], `Sec-WebSocket-Protocol: ${'x'.repeat(100_000)}\r\n`);
   expect(response).not.toMatch(/101 Switching/);
 });
 
-test('connections above the bound are turned away', async () => {
+test('rejects connections above the limit', async () => {
   const idle = await Promise.all(Array.from({ length: 19 }, () => dial('/link')));
   const more = await Promise.all([1, 2, 3].map(() => raw('/link', [])));
   expect(more.filter((text) => /503/.test(text)).length).toBeGreaterThanOrEqual(2);
@@ -239,13 +239,13 @@ const BAD_CALLS: [string, LinkFrame[]][] = [
   ['an end from the asking side', [{ type: 'end', callId: 1, status: 0, message: '' }]],
 ];
 
-test.each(BAD_CALLS)('%s ends the link', async (_what, frames) => {
+test.each(BAD_CALLS)('closes the link on %s', async (_what, frames) => {
   const { ws, closed } = await dial('/link');
   ws.send(encodeLinkFrames(frames));
   await closed;
 });
 
-test('frames for calls nobody opened are ignored', async () => {
+test('ignores frames for unknown calls', async () => {
   const { ws } = await dial('/link');
   ws.send(
     encodeLinkFrames([
@@ -261,7 +261,7 @@ test('frames for calls nobody opened are ignored', async () => {
   ws.terminate();
 });
 
-test('a storm of opens and cancels leaves nothing behind', async () => {
+test('stays responsive after many opened and cancelled calls', async () => {
   const { ws } = await dial('/link');
   for (let i = 0; i < 20; i++) {
     const frames: LinkFrame[] = [];
@@ -281,7 +281,7 @@ test.each([
   ['random bytes', Uint8Array.from({ length: 300 }, (_, i) => (i * 37) & 255)],
   ['a frame cut short', Uint8Array.of(1, 0, 0, 0)],
   ['a link frame', encodeLinkFrames([{ type: 'ping', token: 1 }])],
-])('%s on /raft ends the link of that peer', async (_what, bytes) => {
+])('closes a /raft link on %s', async (_what, bytes) => {
   const { ws, closed } = await dial('/raft');
   ws.send(bytes);
   await closed;

@@ -1,7 +1,8 @@
 /**
- * The member's side of `/link`: answers the Calls of gateways and other members, and tells each of
- * them who leads and who there is: at once, at every change, and as a heartbeat, so that a member
- * that is cut off or stopped is noticed by its silence.
+ * The member's side of `/link`: serves the calls of gateways and other members.
+ *
+ * It reports the leader and membership on connect, on every change, and as a heartbeat, so that
+ * callers detect a partitioned or stopped member by its silence.
  */
 import { type CallHandler, type ProbeSeries, hexId, peerAt, seriesOf } from '@conclave/base';
 import type { Hello, MembersFrame } from '@conclave/wire';
@@ -14,7 +15,7 @@ import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 
 export interface LinkHostPorts extends LinkPorts {
   readonly handler: CallHandler;
-  /** What this member knows now; `leaderId` 0n when it has lost contact with a quorum. */
+  /** Returns the current state. `leaderId` is 0n if the member has lost contact with a quorum. */
   members(): MembersFrame;
 }
 
@@ -23,7 +24,7 @@ export class LinkHost {
   readonly #ports: LinkHostPorts;
   readonly #links = new Set<CallAnswerer>();
   readonly #toGateways: ProbeSeries;
-  /** Null while nobody is linked. */
+  /** Null while there are no links. */
   #beat: Beat | null = null;
 
   constructor(options: LinkOptions, ports: LinkHostPorts) {
@@ -55,7 +56,7 @@ export class LinkHost {
     return link;
   }
 
-  /** Leader, term or members changed: everybody linked is told now. */
+  /** Reports a change of the leader, term or membership on every link. */
   changed(): void {
     if (this.#links.size === 0) return;
     this.#broadcast(this.#ports.members());
@@ -69,7 +70,7 @@ export class LinkHost {
   }
 
   #heartbeat(): void {
-    // No members: unchanged since the frame before.
+    // An empty list means that the membership is unchanged.
     this.#broadcast({ ...this.#ports.members(), members: [] });
   }
 

@@ -1,9 +1,8 @@
 /**
- * The accepting side: takes HTTP upgrades on `/raft`, `/raft/snapshot` and `/link`, hears the hello,
- * asks the owner whether it is welcome, answers, and hands the connection to the room that serves
- * the path. It has no port of its own: whoever listens gives it the upgrade requests.
+ * Accepts WebSocket upgrades on `/raft`, `/raft/snapshot` and `/link`, performs the handshake, and
+ * passes each connection to the handler of its path. The owner of the port supplies the upgrades.
  *
- * A stranger can cost us at most `connectionsMax` sockets for `handshakeMs` each.
+ * Unauthenticated peers can hold at most `connectionsMax` sockets, for `handshakeMs` each.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -32,17 +31,17 @@ export type LinkPath = '/raft' | '/raft/snapshot' | '/link';
 export interface LinkServerPorts extends Pick<LinkPorts, 'clock' | 'probe' | 'startBeat'> {
   identity(): LinkIdentity;
   /**
-   * Is this hello welcome? May take a while (an incarnation met for the first time is made durable
-   * before it is answered); `done` with null to accept.
+   * Validates a `hello`, and calls `done` with null to accept it. May be asynchronous, because a
+   * new incarnation is persisted first.
    */
   admit(hello: Hello, path: LinkPath, done: (reason: RefusalReason | null) => void): void;
-  /** Takes over an accepted connection; its answer has been sent. */
+  /** Takes ownership of a connection after the handshake response has been sent. */
   accepted(socket: FrameSocket, hello: Hello, path: LinkPath, peer: string): FrameSocketEvents;
 }
 
 const PATHS: ReadonlySet<string> = new Set(['/raft', '/raft/snapshot', '/link']);
 
-/** Events of a socket whose owner is not decided. */
+/** The event handler of a refused connection. */
 const IGNORED: FrameSocketEvents = Object.freeze({ message() {}, drained() {}, closed() {} });
 
 export class LinkServer {
@@ -52,7 +51,7 @@ export class LinkServer {
   readonly #plain: WebSocketServer;
   readonly #logOnce: LogOnce;
   readonly #sockets = new Set<FrameSocket>();
-  /** Upgraded or being upgraded. */
+  /** Includes connections whose upgrade is in progress. */
   #connections = 0;
   #closed = false;
 
@@ -71,13 +70,13 @@ export class LinkServer {
     return this.#connections;
   }
 
-  /** True when the request was for one of our paths and is dealt with. */
+  /** Returns true if the request was for a link path and has been handled. */
   handleUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
     const path = (request.url ?? '').split('?', 1)[0] as string;
     if (!PATHS.has(path)) return false;
     socket.on('error', () => socket.destroy());
     if (this.#closed) return reject(socket, '503 Service Unavailable');
-    // Browsers send Origin, our processes never: a page must not reach this port.
+    // Only browsers send Origin, and web pages must not reach this port.
     if (request.headers.origin !== undefined) return reject(socket, '403 Forbidden');
     if (this.#connections >= this.#options.connectionsMax) {
       return reject(socket, '503 Service Unavailable');
@@ -113,7 +112,7 @@ export class LinkServer {
       },
       {
         message: (bytes) => {
-          // Nothing may follow a hello before its answer.
+          // The dialer must wait for the handshake response.
           if (hasHello)
             return socket.destroy('received a frame before the handshake completed', 'violation');
           hasHello = true;
@@ -153,7 +152,7 @@ export class LinkServer {
     });
   }
 
-  /** One line a cause, path and host: whoever does it once may do it all day. */
+  /** Logs a violation once per reason, path and host, so that a peer cannot flood the log. */
   #closedBy(
     socket: FrameSocket,
     reason: string,
@@ -193,7 +192,7 @@ export class LinkServer {
     socket.close(reason.code);
   }
 
-  /** Ends all connections; later upgrades are refused. */
+  /** Closes all connections and rejects later upgrades. */
   close(reason: string): void {
     this.#closed = true;
     for (const socket of [...this.#sockets]) socket.close(reason);

@@ -1,12 +1,13 @@
-/**
- * From a peer URL as etcd writes it (`https://10.0.0.1:2380`, `unix://path`) to what a WebSocket dials.
- */
+/** Converts an etcd peer URL (`https://10.0.0.1:2380`, `unix://path`) to a WebSocket target. */
 import { type DialUrl, parseDialUrl } from '@conclave/sockets';
 
 export type DialTarget =
   | {
       readonly ok: true;
-      /** Of the request. The socket under it is opened by `to`, so it is never `wss`. */
+      /**
+       * The request URL. It is always `ws:`, because the socket, including TLS, is opened from
+       * `to`.
+       */
       readonly url: string;
       readonly to: DialUrl;
     }

@@ -1,6 +1,6 @@
 /**
- * Logs a trouble once until it is over: a peer that cannot be reached is dialled ten times a second
- * and must not fill the log. At most `CAUSES_MAX` are remembered; then all are forgotten.
+ * Logs each distinct cause once, so that repeated failures do not flood the log. The set of causes
+ * is cleared when it reaches `CAUSES_MAX`.
  */
 import type { LogFields, LogLevel, Probe } from '@conclave/base';
 
@@ -21,7 +21,7 @@ export class LogOnce {
     this.#probe.log(level, message, fields);
   }
 
-  /** All causes that begin so are over: the next occurrence is logged again. */
+  /** Allows every cause to be logged again. */
   reset(): void {
     this.#logged.clear();
   }

@@ -1,6 +1,6 @@
 /**
- * A member's own links to other members, for what only the leader can answer (keepalives, time to
- * live, promotion). Dialled when first asked for and kept then.
+ * A member's links to other members, for requests that it forwards to the leader (lease keepalives,
+ * TTL queries and promotion). A link is opened on first use and then kept open.
  */
 import { type Channel, hexId } from '@conclave/base';
 import { memberHello } from '@conclave/wire';
@@ -26,7 +26,7 @@ export class MemberLinks {
     this.#ports = ports;
   }
 
-  /** Adds a member, or changes where it is reached. */
+  /** Adds a member or updates its URLs. */
   setMember(id: bigint, urls: readonly string[]): void {
     const entry = this.#entries.get(id);
     if (entry === undefined) {
@@ -43,7 +43,7 @@ export class MemberLinks {
     entry?.dialer?.close('the member was removed');
   }
 
-  /** The channel to a member; null while there is none. The first question dials. */
+  /** Returns the channel to a member, or null if it is not connected. The first call dials. */
   channel(id: bigint): Channel | null {
     const entry = this.#entries.get(id);
     if (entry === undefined) return null;

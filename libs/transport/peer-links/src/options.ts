@@ -1,32 +1,30 @@
-/**
- * Bounds and times of all links, in one frozen object. Bytes are bytes, times milliseconds.
- */
+/** The limits and timeouts of all links. */
 import type { CallsOptions, CallsPorts } from '@conclave/call-mux';
 
 export interface LinkOptions extends CallsOptions {
-  /** From the accepted connection to a hello, and from dialling to its answer. */
+  /** The timeout for each step of the handshake. */
   readonly handshakeMs: number;
-  /** Dialling again: from the first to the second, doubling, with jitter. */
+  /** The initial and maximum reconnect delay. */
   readonly backoffMs: number;
   readonly backoffMaxMs: number;
-  /** Attempts that fail for so long are worth a line in the log. */
+  /** Connection failures are logged once they have lasted this long. */
   readonly failingMs: number;
-  /** A ping this often; a connection silent for `livenessMs` is given up. */
+  /** The ping interval. A connection that is silent for `livenessMs` is closed. */
   readonly pingMs: number;
   readonly livenessMs: number;
-  /** How long the other side may take to agree to the end of a connection. */
+  /** The timeout for the WebSocket closing handshake. */
   readonly closeMs: number;
-  /** How often a member repeats what it knows of the leader to those linked to it. */
+  /** The interval of a member's heartbeat on `/link`. */
   readonly reportMs: number;
-  /** Bytes not yet taken by the socket above which a peer frame is dropped. */
+  /** Raft messages are dropped while a peer's socket has more than this buffered. */
   readonly peerBufferedBytesMax: number;
-  /** Messages to one peer waiting for the end of the turn. */
+  /** The limit on Raft messages to one peer in one flush. */
   readonly peerMessagesMax: number;
-  /** Largest WebSocket message on `/raft`: a frame, or one entry that alone is larger. */
+  /** The WebSocket message size limit on `/raft`. It must fit the largest log entry. */
   readonly raftPayloadBytesMax: number;
-  /** Largest WebSocket message on `/link` and `/raft/snapshot`. */
+  /** The WebSocket message size limit on `/link` and `/raft/snapshot`. */
   readonly payloadBytesMax: number;
-  /** Accepted connections, of all paths together. */
+  /** The limit on accepted connections, across all paths. */
   readonly connectionsMax: number;
 }
 
@@ -35,7 +33,7 @@ export const DEFAULT_LINK_OPTIONS: LinkOptions = Object.freeze({
   backoffMs: 100,
   backoffMaxMs: 2_000,
   failingMs: 3_000,
-  // As etcd has it: three within the silence that ends a connection.
+  // Three pings per liveness timeout, as in etcd.
   pingMs: 1_667,
   livenessMs: 5_000,
   closeMs: 1_000,
@@ -54,7 +52,7 @@ export const DEFAULT_LINK_OPTIONS: LinkOptions = Object.freeze({
   connectionsMax: 4_096,
 });
 
-/** Who opens a Call over a link watches its deadline: room `router`, or the member that passes it on. */
+/** Links enforce no deadlines. The caller does: the router, or the forwarding member. */
 export const LINK_CALLS_PORTS: CallsPorts = Object.freeze({
   scheduler: { yieldTo: (task: () => void) => void setImmediate(task) },
   deadlines: null,

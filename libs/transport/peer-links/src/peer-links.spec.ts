@@ -1,4 +1,4 @@
-// Peer links: two members' PeerLinks over real sockets.
+// Tests the peer and snapshot links of two members over loopback sockets.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -110,7 +110,7 @@ async function pair(): Promise<[Member, Member]> {
   return [a, b];
 }
 
-test('messages of several turns arrive once, in order, with the slots of the receiver', async () => {
+test("delivers messages once and in order, with the receiver's slots", async () => {
   const [a, b] = await pair();
   for (let i = 1; i <= 300; i++) {
     a.peers.send(2n, [heartbeat(i)]);
@@ -121,7 +121,7 @@ test('messages of several turns arrive once, in order, with the slots of the rec
   expect(b.got[0]).toMatchObject({ from: 1, to: 2, term: 5 });
 });
 
-test('an entry of 5 MiB arrives whole', async () => {
+test('delivers an entry of 5 MiB', async () => {
   const [a, b] = await pair();
   a.peers.send(2n, [append(9, 5 * 1024 * 1024)]);
   await until(() => b.got.length === 1);
@@ -129,7 +129,7 @@ test('an entry of 5 MiB arrives whole', async () => {
   expect([data.length, data[0], data.at(-1)]).toEqual([5 * 1024 * 1024, 9, 9]);
 });
 
-test('messages to a peer that is not connected are dropped and reported, never kept', async () => {
+test('drops messages to a disconnected peer and reports it unreachable', async () => {
   const a = new Member(identity(1n));
   a.peers.setPeer(2n, 'b', ['http://127.0.0.1:1']);
   a.peers.send(2n, [heartbeat(1), heartbeat(2)]);
@@ -138,7 +138,7 @@ test('messages to a peer that is not connected are dropped and reported, never k
   expect(a.unreachable).toEqual([2n]);
 });
 
-test('a URL that nobody can dial is a failed attempt, and the next one is tried', async () => {
+test('skips invalid URLs', async () => {
   const a = new Member(identity(1n));
   const b = new Member(identity(2n));
   const url = await b.loopback.listen();
@@ -146,13 +146,13 @@ test('a URL that nobody can dial is a failed attempt, and the next one is tried'
   await until(() => a.peers.isConnected(2n));
 });
 
-test('a peer that does not read makes frames drop, not memory grow', async () => {
+test('drops frames while the peer does not read', async () => {
   const a = new Member(identity(1n), { ...TEST_OPTIONS, peerBufferedBytesMax: 1024 * 1024 });
   const b = new Member(identity(2n));
   const url = await b.loopback.listen();
   a.peers.setPeer(2n, 'b', [url]);
   await until(() => a.peers.isConnected(2n));
-  // All in one turn of our own loop: nobody can read meanwhile.
+  // Microtasks do not yield to the event loop, so the peer cannot read.
   for (let i = 0; i < 20; i++) {
     a.peers.send(2n, [append(i + 1, 500_000)]);
     await Promise.resolve();
@@ -162,7 +162,7 @@ test('a peer that does not read makes frames drop, not memory grow', async () =>
   await until(() => b.got.length === 20 - a.unreachable.length);
 });
 
-test('the link comes back after the peer was gone', async () => {
+test('reconnects after the peer restarts', async () => {
   const [a, b] = await pair();
   const { port } = b.loopback;
   await b.loopback.close();
@@ -174,14 +174,14 @@ test('the link comes back after the peer was gone', async () => {
   await until(() => again.got.length === 1);
 });
 
-/** The log lines of a member, each as `message to`. */
+/** Records log entries as `message to`. */
 function logging(): { lines: string[]; probe: Probe } {
   const lines: string[] = [];
   const log: Probe['log'] = (_level, message, fields) => lines.push(`${message} ${fields?.['to']}`);
   return { lines, probe: { ...NO_PROBE, log } };
 }
 
-test('a peer that says goodbye is told of as news, one that is lost as trouble', async () => {
+test('logs an orderly disconnect as info and a lost connection as a warning', async () => {
   const lines: string[] = [];
   const log: Probe['log'] = (level, message) => void lines.push(`${level} ${message}`);
   const a = new Member(identity(1n), TEST_OPTIONS, { ...NO_PROBE, log });
@@ -197,7 +197,7 @@ test('a peer that says goodbye is told of as news, one that is lost as trouble',
   await until(() => lines.includes('warn peer became inactive (message send to peer failed)'));
 });
 
-test('a peer that is back before it was missed for long is not told of in the log', async () => {
+test('does not log a brief connection failure', async () => {
   const { lines, probe } = logging();
   const options = { ...TEST_OPTIONS, failingMs: 60_000 };
   const a = new Member(identity(1n), options, probe);
@@ -216,7 +216,7 @@ test('a peer that is back before it was missed for long is not told of in the lo
   expect(lines.filter((line) => line.startsWith('failed to connect'))).toEqual([]);
 });
 
-test('a peer that cannot be reached for long is told of once, by its id when it has no name', async () => {
+test('logs an unreachable peer once, by ID if it has no name', async () => {
   const { lines, probe } = logging();
   const a = new Member(identity(1n), { ...TEST_OPTIONS, failingMs: 50 }, probe);
   a.peers.setPeer(2n, '', ['http://127.0.0.1:1']);
@@ -226,7 +226,7 @@ test('a peer that cannot be reached for long is told of once, by its id when it 
   expect(lines).toEqual(['failed to connect to member 2']);
 });
 
-/** Dials `/raft` by hand; resolves with the answer to `hello`. */
+/** Connects to `/raft` without a dialer, and resolves with the handshake response. */
 async function dial(
   url: string,
   hello: Partial<Hello>,
@@ -265,7 +265,7 @@ test.each([
     /gateways are not allowed/,
   ],
   ['bad-hello', { from: 2n }, /invalid member ID 2 in the handshake/],
-])('a hello is refused: %s %o', async (code, hello, text) => {
+])('refuses a hello with %s: %o', async (code, hello, text) => {
   const b = new Member(identity(2n));
   b.known.set(9n, { state: 'unknown', incarnation: null });
   b.known.set(4n, { state: 'removed', incarnation: null });
@@ -277,7 +277,7 @@ test.each([
   await new Promise((done) => ws.once('close', done));
 });
 
-test('the one who dials learns the code of a refusal, and goes on asking', async () => {
+test('reports a refusal to the dialer, which keeps retrying', async () => {
   const a = new Member({ ...identity(1n), clusterId: 8n });
   const b = new Member(identity(2n));
   a.peers.setPeer(2n, 'b', [await b.loopback.listen()]);
@@ -286,7 +286,7 @@ test('the one who dials learns the code of a refusal, and goes on asking', async
   expect(a.peers.isConnected(2n)).toBe(false);
 });
 
-test('a second connection of a peer replaces the first, whose late frames are dropped', async () => {
+test('a second connection from a peer replaces the first', async () => {
   const b = new Member(identity(2n));
   const url = await b.loopback.listen();
   const first = await dial(url, {});
@@ -297,7 +297,7 @@ test('a second connection of a peer replaces the first, whose late frames are dr
   second.ws.terminate();
 });
 
-test('a snapshot stream carries begin, chunks, end one way and acks the other', async () => {
+test('a snapshot stream delivers its begin, chunk and end frames', async () => {
   const [a, b] = await pair();
   const seen: string[] = [];
   b.receiver = {
@@ -345,7 +345,7 @@ test('a snapshot stream carries begin, chunks, end one way and acks the other', 
   await until(() => seen.at(-1) === 'closed');
 });
 
-test('a snapshot stream to nobody ends with a reason', async () => {
+test('a snapshot stream reports a connection failure', async () => {
   const a = new Member(identity(1n));
   const ends: string[] = [];
   a.snapshots.open(2n, ['http://127.0.0.1:1'], {
@@ -358,7 +358,7 @@ test('a snapshot stream to nobody ends with a reason', async () => {
   expect(ends[0]).toMatch(/ECONNREFUSED/);
 });
 
-test('peers meet at socket files whose names look like host and port', async () => {
+test('connects over Unix sockets whose names look like host:port', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'peers-'));
   cleanups.push(() => rmSync(directory, { recursive: true, force: true }));
   const [a, b] = [new Member(identity(1n)), new Member(identity(2n))];
@@ -370,7 +370,7 @@ test('peers meet at socket files whose names look like host and port', async () 
   expect(b.got[0]?.commit).toBe(4);
 });
 
-test('a member is among the peers it knows, as at etcd', () => {
+test('counts the local member as a known peer, as etcd does', () => {
   const known: unknown[] = [];
   const gauge: Probe['gauge'] = (name, value, labels) => void known.push([name, value, labels]);
   const a = new Member(identity(1n), TEST_OPTIONS, { ...NO_PROBE, gauge });

@@ -1,14 +1,12 @@
 /**
- * Raft messages between members: one outgoing connection to each peer, one incoming from each.
+ * Transports Raft messages, over one outgoing and one incoming connection per peer.
  *
- * Sending never blocks and never fails loudly: what cannot leave is dropped and the peer reported
- * unreachable, once a turn, for Raft repeats what matters. Messages of one turn go in one frame.
+ * Sending never blocks or throws. Messages that cannot be sent are dropped and the peer is reported
+ * unreachable, because Raft retransmits. Messages that are queued together are batched.
  *
- * Epochs: a new connection from a peer takes the place of the older one, and whatever still arrives
- * on the older one is dropped, so no late frame overtakes a newer one.
- *
- * Invariants: at most one outgoing and one incoming connection per peer; frames of an incoming
- * connection are delivered in order, and only for the members it said hello for.
+ * A new connection from a peer replaces the old one, whose late frames are dropped, so frames are
+ * never reordered. A frame is delivered only if its cluster, sender and recipient match the
+ * handshake.
  */
 import { assert, hexId } from '@conclave/base';
 import {
@@ -29,17 +27,17 @@ import type { LinkOptions } from './options.js';
 
 export interface PeerLinksPorts extends LinkPorts {
   identity(): LinkIdentity;
-  /** The raft slot of a member; 0 when it has none (any more): its frames are dropped. */
+  /** Returns a member's Raft slot, or 0 if it has none, in which case its frames are dropped. */
   slotOf(memberId: bigint): number;
-  /** Is the one who answered the member we meant? A reason why not, or null. */
+  /** Returns null if the response is from the expected member, and otherwise an error message. */
   validateHelloResponse(response: HelloAnswer, memberId: bigint): string | null;
 }
 
 export interface PeerEvents {
   messages(from: bigint, messages: readonly RaftMessage[]): void;
-  /** Messages to this peer were dropped; at most once a turn. */
+  /** Messages to this peer were dropped. Called at most once per flush. */
   unreachable(to: bigint): void;
-  /** The outgoing connection came up or went down. */
+  /** The outgoing connection was established or lost. */
   connected(to: bigint, isUp: boolean): void;
   refused(to: bigint, code: RefusalCode, text: string): void;
 }
@@ -52,7 +50,7 @@ interface Peer {
   readonly to: PeerLabels;
   readonly pair: PeerLabels;
   socket: FrameSocket | null;
-  /** For the end of the turn. */
+  /** The messages for the next flush. */
   waiting: RaftMessage[];
 }
 
@@ -62,7 +60,7 @@ export class PeerLinks {
   readonly #events: PeerEvents;
   readonly #peers = new Map<bigint, Peer>();
   readonly #incoming = new Map<bigint, FrameSocket>();
-  /** Peers with messages waiting. */
+  /** The peers that have queued messages. */
   readonly #dirty = new Set<Peer>();
   #flushing = false;
   #closed = false;
@@ -71,12 +69,12 @@ export class PeerLinks {
     this.#options = options;
     this.#ports = ports;
     this.#events = events;
-    // As at etcd, a member knows itself.
+    // etcd counts the local member as a known peer.
     const self = hexId(ports.identity().memberId);
     ports.probe.gauge('etcd_network_known_peers', 1, { Local: self, Remote: self });
   }
 
-  /** Adds a peer, or changes where it is reached. `urls`: etcd peer URLs, tried in turn. */
+  /** Adds a peer or updates its peer URLs, which are tried in rotation. */
   setPeer(id: bigint, name: string, urls: readonly string[]): void {
     assert(id !== this.#ports.identity().memberId, 'PeerLinks: nobody is his own peer');
     const known = this.#peers.get(id);
@@ -111,7 +109,7 @@ export class PeerLinks {
     this.#ports.probe.gauge('etcd_network_known_peers', 1, peer.pair);
   }
 
-  /** The peer is no member any more: both connections end. */
+  /** Closes both connections of a removed member. */
   removePeer(id: bigint): void {
     const peer = this.#peers.get(id);
     if (peer !== undefined) {
@@ -128,12 +126,12 @@ export class PeerLinks {
     return this.#peers.get(id)?.socket != null;
   }
 
-  /** Of the last ping; -1 when unknown. */
+  /** Returns the round-trip time of the last ping, or -1 if it is unknown. */
   rttMs(id: bigint): number {
     return this.#peers.get(id)?.socket?.rttMs ?? -1;
   }
 
-  /** Sends with the other messages of this turn. An unknown peer's are dropped. */
+  /** Queues messages for the next flush. Messages to an unknown peer are dropped. */
   send(to: bigint, messages: readonly RaftMessage[]): void {
     const peer = this.#peers.get(to);
     if (peer === undefined || messages.length === 0) return;
@@ -194,7 +192,7 @@ export class PeerLinks {
     };
     probe.log('info', 'established TCP streaming connection with remote peer', stream);
     probe.log('info', 'peer became active', { 'peer-id': hexId(peer.id) });
-    // Not inside the dialer's call: the owner may answer by sending.
+    // Deferred, because the owner may send from the callback.
     queueMicrotask(() => peer.socket === socket && this.#events.connected(peer.id, true));
     return {
       message: () => socket.destroy('unexpected message on a send-only connection'),
@@ -203,7 +201,7 @@ export class PeerLinks {
         peer.socket = null;
         probe.gauge('etcd_network_active_peers', 0, peer.pair);
         probe.count('etcd_network_disconnected_peers_total', 1, peer.pair);
-        // A member that says goodbye is no trouble of ours.
+        // An orderly shutdown of the peer does not warrant a warning.
         const level = end === 'orderly' ? 'info' : 'warn';
         const error = { error: reason };
         probe.log(level, 'lost TCP streaming connection with remote peer', { ...stream, ...error });
@@ -214,13 +212,13 @@ export class PeerLinks {
     };
   }
 
-  /** Takes over a connection on `/raft` whose hello was accepted. */
+  /** Takes ownership of an accepted `/raft` connection. */
   accepted(socket: FrameSocket, hello: Hello): FrameSocketEvents {
     const from = hello.from;
     const older = this.#incoming.get(from);
     this.#incoming.set(from, socket);
     older?.destroy('replaced by a newer connection from the same peer');
-    // A peer that reaches us can be reached, most likely.
+    // The peer is evidently running, so reconnect without waiting for the backoff.
     this.#peers.get(from)?.dialer.dialNow();
     const labels = Object.freeze({ From: hexId(from) });
     return {

@@ -1,9 +1,9 @@
 /**
- * Snapshot streams: a connection of their own for each, so that heartbeats never wait behind them.
+ * Transports snapshots, each on its own connection, so that they never delay heartbeats.
  *
- * This room carries frames and knows nothing of their order or content beyond the wire's checks;
- * resuming, credit in chunks, and hashes are the business of those who send and receive. A stream is
- * one connection: when it ends, the sender opens another and the receiver says where to go on.
+ * This file only carries frames. The sender and receiver handle order, flow control, hashes and
+ * resumption. After a disconnect, the sender opens a new stream and the receiver selects the next
+ * chunk.
  */
 import { hexId } from '@conclave/base';
 import { readFrames } from '@conclave/call-mux';
@@ -24,7 +24,7 @@ import type { PeerLinksPorts } from './peer-links.js';
 
 /** The sending end. Frames sent before `opened` or after `closed` are dropped. */
 export interface SnapshotStreamSender {
-  /** False: the socket is behind, wait for `drained`. */
+  /** Returns false if the socket's buffer is full. The caller should then wait for `drained`. */
   send(frame: SnapshotBeginFrame | SnapshotChunkFrame | SnapshotEndFrame): boolean;
   close(reason: string): void;
 }
@@ -33,7 +33,7 @@ export interface SnapshotSenderEvents {
   opened(): void;
   ack(frame: SnapshotAckFrame): void;
   drained(): void;
-  /** Once, and last; also when no connection came to be. */
+  /** The final event. It is called once, even if the connection was never established. */
   closed(reason: string): void;
 }
 
@@ -45,19 +45,19 @@ export interface SnapshotStreamReceiver {
 
 export interface SnapshotReceiverEvents {
   begin(frame: SnapshotBeginFrame): void;
-  /** `data` is a view that pins its message; its checksum has been checked. */
+  /** `data` is a view that pins its socket message. Its checksum has been verified. */
   chunk(frame: SnapshotChunkFrame): void;
   end(frame: SnapshotEndFrame): void;
   closed(reason: string): void;
 }
 
-/** Who receives: asked for each accepted stream. */
+/** Creates the receiver for an accepted stream. */
 export type SnapshotAcceptor = (
   from: bigint,
   stream: SnapshotStreamReceiver,
 ) => SnapshotReceiverEvents;
 
-/** Bytes not yet taken by the socket above which a sender should wait: two chunks. */
+/** The socket buffer size, two chunks, above which `send` returns false. */
 const BUFFERED_BYTES_MAX = 2 * 1024 * 1024;
 
 export class SnapshotLinks {
@@ -73,7 +73,7 @@ export class SnapshotLinks {
     this.#accept = accept;
   }
 
-  /** Opens a stream to a peer; one attempt at each URL's turn, no repetition. */
+  /** Opens a stream to a peer. Makes one connection attempt, to the first URL. */
   open(to: bigint, urls: readonly string[], events: SnapshotSenderEvents): SnapshotStreamSender {
     const stream: OutgoingStream = new OutgoingStream(
       this.#options,
@@ -93,7 +93,7 @@ export class SnapshotLinks {
     return stream;
   }
 
-  /** Takes over a connection on `/raft/snapshot`; a newer one of the same peer replaces it. */
+  /** Takes ownership of a `/raft/snapshot` connection, which replaces the peer's previous one. */
   accepted(socket: FrameSocket, hello: Hello): FrameSocketEvents {
     const from = hello.from;
     const older = this.#incoming.get(from);
@@ -201,7 +201,7 @@ class OutgoingStream implements SnapshotStreamSender {
   #ended(reason: string): void {
     if (this.#closed) return;
     this.#closed = true;
-    // Later: this may be inside the dialer's own call.
+    // Deferred, because this may run inside a dialer callback.
     queueMicrotask(() => this.#dialer.close(reason));
     this.#events.closed(reason);
   }

@@ -1,4 +1,4 @@
-/** The two ends of a connection in this process; what one sends, the other has a turn later. */
+/** An in-memory socket pair that delivers messages in the next event-loop iteration. */
 import { DeadlineWheel } from '@conclave/base';
 import { type LinkFrame, decodeLinkFrames } from '@conclave/wire';
 import type { FrameSocketEvents, MessageSocket } from '../message-socket.js';
@@ -14,7 +14,7 @@ export const TEST_CALLS: CallsOptions = Object.freeze({
   linkBytesMax: 64 * 1024 * 1024,
 });
 
-/** Turns and time that go on only when told. */
+/** An event loop and clock that the test advances manually. */
 export class FakeEventLoop {
   nowMs = 0;
   readonly #tasks: (() => void)[] = [];
@@ -31,7 +31,7 @@ export class FakeEventLoop {
     ),
   };
 
-  /** Somebody waits for time to pass. */
+  /** A periodic timer is active. */
   get isTicking(): boolean {
     return this.#ticks.size > 0;
   }
@@ -40,7 +40,7 @@ export class FakeEventLoop {
     this.#tasks.push(task);
   }
 
-  /** Until nobody has anything to do. */
+  /** Runs tasks until none is left. */
   run(): void {
     for (let task = this.#tasks.shift(); task !== undefined; task = this.#tasks.shift()) task();
   }
@@ -58,7 +58,7 @@ export class TestSocket implements MessageSocket {
   bufferedBytes = 0;
   other: TestSocket | null = null;
   events: FrameSocketEvents | null = null;
-  /** Frames sent, by message. */
+  /** The frames sent, grouped by socket message. */
   readonly sent: LinkFrame[][] = [];
   reason = '';
   readonly #loop: FakeEventLoop;

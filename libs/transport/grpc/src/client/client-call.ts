@@ -1,8 +1,8 @@
 /**
- * One gRPC call asked from here, as a `ClientCall`.
+ * The client side of one gRPC call.
  *
- * Invariants: `ended` is told exactly once and last; no message is told while the input is paused, and an end
- * that the server tells waits behind the messages before it.
+ * `ended` is the final event and is called exactly once. No message is delivered while input is
+ * paused, and the server's status is delivered after the messages that precede it.
  */
 import {
   type ClientCall,
@@ -22,28 +22,28 @@ import { WRITE_QUANTUM_BYTES, type StreamWriter, WriteResult } from '../http2/wr
 import type { OutgoingHeaders } from './request-encoder.js';
 import type { ResponseStatus } from './response-status.js';
 
-/** What a call needs from the connection it belongs to. */
+/** The connection that owns a call. */
 export interface ClientCallHost {
   readonly deadlines: DeadlineWheel;
   readonly messageBytesMax: number;
-  /** Bytes that a server may have on the way on one stream. */
+  /** The receive window of each stream. */
   readonly windowBytes: number;
-  /** Credit for DATA of ours on the whole connection. */
+  /** The connection's send window. */
   outWindow: number;
-  /** Writes the HEADERS of a call; false: they cannot be written, and the call has ended. */
+  /** Writes the request headers. Returns false, and ends the call, if they are invalid. */
   writeHeaders(call: Http2ClientCall, out: OutBuffer): boolean;
-  /** Have `call.write` run at the end of this turn. */
+  /** Schedules `call.write` at the end of this event-loop iteration. */
   scheduleWrite(call: Http2ClientCall): void;
-  /** The server may send so much more on this stream. */
+  /** Queues a WINDOW_UPDATE for the call's stream. */
   sendWindowUpdate(call: Http2ClientCall, bytes: number): void;
-  /** Nobody here wants to know more of the call. */
+  /** Releases the call's stream, and resets it if it is still open. */
   callEnded(call: Http2ClientCall): void;
 }
 
-/** Queued messages above this make `send` answer false; at half of it comes `drained`. */
+/** `send` returns false above this many queued bytes, and `drained` follows at half of it. */
 const CREDIT_BYTES = 256 * 1024;
 
-/** So often a call begins again that no server has begun. */
+/** The limit on transparent retries of a call that no server has processed. */
 const RETRIES_MAX = 3;
 
 interface CallEnd extends ResponseStatus {
@@ -54,22 +54,22 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
   readonly method: string;
   readonly metadata: Metadata;
   readonly timeoutMs: number | null;
-  /** 0: it has no stream yet. */
+  /** 0 until the call has a stream. */
   id = 0;
   deadlineBucket = -1;
   isQueued = false;
-  /** Credit for DATA of ours; below zero after a server lowered its initial window. */
+  /** The send window. It is negative if the server has lowered its initial window size. */
   outWindow = 0;
-  /** The server may know of the call. */
+  /** The server may have received the call. */
   areHeadersSent = false;
-  /** All that we say was said: END_STREAM. */
+  /** END_STREAM has been sent. */
   isOutputEnded = false;
   #retries = 0;
   #host: ClientCallHost;
   readonly #events: ClientCallEvents;
   readonly #reader: MessageReader;
   readonly #output = new CallOutput();
-  /** Messages that were to be sent, and the first of them, for a call that must begin again. */
+  /** The number of messages sent. The first is retained for a transparent retry. */
   #messages = 0;
   #first: Uint8Array | null = null;
   #hasResponse = false;
@@ -78,9 +78,9 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
   #isPaused = false;
   #isReading = false;
   #isDrainWanted = false;
-  /** What the head of the answer says of its end. */
+  /** The status that the response headers imply, if any. */
   #headerStatus: ResponseStatus | null = null;
-  /** The stream is over; told once all messages before it are. */
+  /** The final status, which is delivered after all buffered messages. */
   #end: CallEnd | null = null;
   #inWindow: number;
   #inUsed = 0;
@@ -94,7 +94,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
   ) {
     this.method = method;
     this.metadata = metadata;
-    // Whole, so that the heads of many calls are alike.
+    // Rounded, so that calls can share a cached header block.
     this.timeoutMs = timeoutMs === null ? null : Math.max(1, Math.ceil(timeoutMs));
     this.#events = events;
     this.#host = host;
@@ -111,13 +111,13 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     return this.#output.bytes;
   }
 
-  /** Of a call that no server has begun: false if more was sent than is still known, or too often. */
+  /** False if the retry limit is reached or a sent message is no longer available. */
   get canRetry(): boolean {
     if (this.#isEnded || this.#hasResponse || this.#retries === RETRIES_MAX) return false;
     return !this.areHeadersSent || this.#messages <= 1;
   }
 
-  /** From now on the call is this connection's, as if nothing had been sent. */
+  /** Moves the call to `host`, as if nothing had been sent. */
   resetForRetry(host: ClientCallHost): void {
     if (this.areHeadersSent) {
       this.#output.clear();
@@ -130,7 +130,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     this.isOutputEnded = false;
   }
 
-  // ------------------------------------------------------------------ who asks
+  // Called by the application.
 
   send(message: Uint8Array): boolean {
     if (this.#isEnded || this.#isHalfClosed) return true;
@@ -168,7 +168,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     this.fail(Status.DEADLINE_EXCEEDED, 'context deadline exceeded', origin);
   }
 
-  /** Ends the call from this side; what was not told yet is dropped. */
+  /** Ends the call locally and discards undelivered messages. */
   fail(code: StatusCode, message: string, origin: EndOrigin): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
@@ -178,16 +178,16 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     this.#events.ended(code, message, origin);
   }
 
-  // ------------------------------------------------------------------ the server
+  // Called for frames from the server.
 
-  /** The head of an answer that goes on. */
+  /** Handles response headers that do not end the stream. */
   onHeaders(end: ResponseStatus | null): void {
     this.#hasResponse = true;
     this.#first = null;
     this.#headerStatus ??= end;
   }
 
-  /** Counts a DATA frame of `length` bytes; false if the server had no credit for it. */
+  /** Counts a DATA frame of `length` bytes. Returns false if it exceeds the window. */
   countInput(length: number): boolean {
     this.#inWindow -= length;
     this.#inUsed += length;
@@ -195,7 +195,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
   }
 
   input(bytes: Uint8Array, lo: number, hi: number): void {
-    // A page of a proxy's, say: its status has told enough.
+    // Ignore the body of an error response, such as a proxy's error page.
     if (this.#headerStatus === null || this.#headerStatus.code === Status.OK) {
       this.#reader.push(bytes, lo, hi);
       this.#deliver();
@@ -203,7 +203,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     this.#updateWindow();
   }
 
-  /** The server has ended the stream; `end` is what its trailers told. */
+  /** The server has ended the stream. `end` is the status in its trailers. */
   inputEnded(end: ResponseStatus | null): void {
     const status = this.#headerStatus ?? end;
     if (status === null) {
@@ -211,7 +211,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     } else this.lost(status.code, status.message, 'handler');
   }
 
-  /** Nothing more will come; what did come is told before. */
+  /** Ends the call after the messages that have already arrived. */
   lost(code: StatusCode, message: string, origin: EndOrigin): void {
     this.#end ??= { code, message, origin };
     this.#isHalfClosed = true;
@@ -253,7 +253,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     else this.fail(code, message, origin);
   }
 
-  /** Gives back what was used, half a window at a time, unless nobody wants more. */
+  /** Sends WINDOW_UPDATE once half the window is used, unless the call is paused or has ended. */
   #updateWindow(): void {
     if (this.#inUsed * 2 < this.#host.windowBytes || this.#isPaused) return;
     if (this.#isEnded || this.#end !== null) return;
@@ -262,7 +262,7 @@ export class Http2ClientCall implements ClientCall, Expiring, OutgoingHeaders, S
     this.#inUsed = 0;
   }
 
-  // ------------------------------------------------------------------ writing
+  // Writing.
 
   write(out: OutBuffer): WriteResult {
     if (this.#isEnded) return WriteResult.All;

@@ -32,13 +32,13 @@ beforeEach(() => {
 });
 afterEach(() => server.close());
 
-/** A whole answer of one message. */
+/** Builds a complete response with one message. */
 function response(id: number, text = 'ok'): Buffer {
   const trailers = headers(id, [['grpc-status', '0']], END);
   return Buffer.concat([headers(id, RESPONSE_HEADERS), data(id, message(text)), trailers]);
 }
 
-/** The connection is up once the server has spoken. */
+/** Completes the handshake with the given server settings. */
 async function greeted(...settings: Buffer[]): Promise<ModelSocket> {
   await nextIteration();
   const socket = server.socket;
@@ -59,8 +59,8 @@ function goAway(lastId: number, code: number, reason = ''): Buffer {
   return frame(Frame.GOAWAY, 0, 0, rest);
 }
 
-describe('what leaves', () => {
-  test('calls of one turn leave in one write, each block after the first a byte a field', async () => {
+describe('requests', () => {
+  test('sends the calls of one iteration in one write, with indexed headers', async () => {
     unary();
     const socket = await greeted();
     socket.receive(response(1));
@@ -74,7 +74,7 @@ describe('what leaves', () => {
     expect(streamData(sent, 201)).toEqual({ body: message('m99'), isOver: true });
   });
 
-  test('nothing of a call leaves before the server has spoken', async () => {
+  test("sends no request before the server's SETTINGS", async () => {
     const calls = unary();
     await nextIteration();
     const sent = await server.socket.readFrames();
@@ -86,7 +86,7 @@ describe('what leaves', () => {
     );
   });
 
-  test('a value that changes with each call is never entered in the table', async () => {
+  test('does not index a header value that changes with every call', async () => {
     server.request(METHOD);
     const socket = await greeted();
     const sizes: number[] = [];
@@ -110,7 +110,7 @@ describe('what leaves', () => {
     expect(new Set(sizes.slice(2)).size).toBe(1);
   });
 
-  test('a message waits for the windows of the stream and of the connection', async () => {
+  test('a message waits for the stream and connection windows', async () => {
     server.request(METHOD);
     const socket = await greeted(setting(4, 10));
     const calls = server.request(METHOD);
@@ -132,7 +132,7 @@ describe('what leaves', () => {
     expect([left, calls.drains]).toEqual([0, 1]);
   });
 
-  test('metadata too long for one frame goes on in CONTINUATION, and no server gets more than it takes', async () => {
+  test('splits large metadata into CONTINUATION frames and rejects oversized or invalid metadata', async () => {
     const long = new Map([['long', 'v'.repeat(20_000)]]);
     server.request(METHOD, long);
     const socket = await greeted();
@@ -169,7 +169,7 @@ describe('what leaves', () => {
 });
 
 describe('streams', () => {
-  test('calls above what the server takes at a time wait, in their order', async () => {
+  test("queues calls above the server's concurrency limit in order", async () => {
     const calls = ['a', 'b', 'c', 'd'].map((text) => unary(text));
     const socket = await greeted(setting(3, 0));
     socket.receive(frame(Frame.SETTINGS, 0, 0, setting(3, 2)));
@@ -189,7 +189,7 @@ describe('streams', () => {
     ]);
   });
 
-  test('when the numbers of streams are used up, the next call has a new connection', async () => {
+  test('opens a new connection when stream IDs are exhausted', async () => {
     server = new ModelServer({ firstStreamId: 0x7fff_ffff });
     const last = unary('last');
     const next = unary('next');
@@ -203,7 +203,7 @@ describe('streams', () => {
     expect([last.end, socket.destroyed]).toEqual(['0 handler: ', true]);
   });
 
-  test('a call given up is reset, and what still comes for it harms nobody', async () => {
+  test('resets a cancelled call and ignores its late frames', async () => {
     const given = unary();
     const socket = await greeted();
     given.call.cancel();
@@ -217,13 +217,13 @@ describe('streams', () => {
   });
 });
 
-describe('ends', () => {
+describe('call completion', () => {
   test.each([
     ['CANCEL', '14 lost'],
     ['ENHANCE_YOUR_CALM', '8 lost'],
     ['INADEQUATE_SECURITY', '7 lost'],
     ['PROTOCOL_ERROR', '14 lost'],
-  ] as const)('a stream reset with %s ends its call alone, as %s', async (name, end) => {
+  ] as const)('RST_STREAM with %s ends only its own call, as %s', async (name, end) => {
     const [broken, other] = [unary(), unary()];
     const socket = await greeted();
     socket.receive(frame(Frame.RST_STREAM, 0, 1, uint32(ErrorCode[name])), response(3));
@@ -231,12 +231,12 @@ describe('ends', () => {
     expect(other.end).toBe('0 handler: ');
   });
 
-  test('of a server that leaves: what it never saw is asked again, and the rest is answered', async () => {
+  test('after GOAWAY, retries unprocessed calls and completes the others', async () => {
     const [seen, unseen, stream] = [unary(), unary('again'), server.request(METHOD)];
     for (const text of ['1', '2']) stream.call.send(Buffer.from(text));
     const socket = await greeted();
     socket.receive(goAway(1, ErrorCode.NO_ERROR));
-    // Of two messages the first is gone.
+    // A call with two messages cannot be retried.
     expect(stream.end).toBe('14 unsent: the server at http://model is closing the connection');
     await nextIteration();
     const second = server.socket;
@@ -252,7 +252,7 @@ describe('ends', () => {
     expect(socket.destroyed).toBe(true);
   });
 
-  test('a call that is held up in the middle of its message is asked again, whole', async () => {
+  test('retries a partially sent message from its start', async () => {
     const calls = unary();
     const socket = await greeted();
     socket.receive(response(1));
@@ -273,7 +273,7 @@ describe('ends', () => {
     expect([calls.end, large.end]).toEqual(['0 handler: ', '0 handler: ']);
   });
 
-  test('a refused stream is asked again, but not for ever', async () => {
+  test('retries a refused stream a limited number of times', async () => {
     const calls = unary();
     const socket = await greeted();
     for (let id = 1; id < 9; id += 2) {
@@ -286,7 +286,7 @@ describe('ends', () => {
     );
   });
 
-  test('calls that wait for a stream go on to the next connection, but not for ever', async () => {
+  test('moves queued calls to a new connection a limited number of times', async () => {
     const waiting = unary();
     for (let i = 1; i <= 4; i++) {
       const socket = await greeted(setting(3, 0));
@@ -297,7 +297,7 @@ describe('ends', () => {
     expect(server.sockets).toHaveLength(4);
   });
 
-  test('why a server sent us away is told to the calls that end with the connection', async () => {
+  test('reports the GOAWAY reason to calls that end with the connection', async () => {
     const calls = unary();
     const socket = await greeted();
     socket.receive(goAway(1, ErrorCode.ENHANCE_YOUR_CALM, 'too_many_pings'));
@@ -308,7 +308,7 @@ describe('ends', () => {
     );
   });
 
-  test('a connection that breaks is not told as one that was never made', async () => {
+  test('reports a reset connection as lost, not as a dial error', async () => {
     const calls = unary();
     const socket = await greeted();
     socket.destroy(new Error('read ECONNRESET'));
@@ -316,7 +316,7 @@ describe('ends', () => {
     expect(calls.end).toBe('14 lost: the connection to http://model was lost: read ECONNRESET');
   });
 
-  test('an end waits behind the messages of a paused call, and comes once', async () => {
+  test('delivers the status once, after the messages of a paused call', async () => {
     const calls = unary();
     calls.call.pauseInput();
     const socket = await greeted();
@@ -328,7 +328,7 @@ describe('ends', () => {
     expect([calls.messages, calls.end, calls.ends]).toEqual([['ok'], '0 handler: ', 1]);
   });
 
-  test('an answer without a status, or cut inside a message, is no success', async () => {
+  test('fails a response that has no status or a truncated message', async () => {
     const [bare, cut] = [unary(), unary()];
     const socket = await greeted();
     socket.receive(headers(1, RESPONSE_HEADERS), data(1, message('ok'), Flag.END_STREAM));
@@ -338,7 +338,7 @@ describe('ends', () => {
     expect(cut.end).toBe('13 handler: the response ended in the middle of a message');
   });
 
-  test('a page of a proxy is told by its status, or by its type', async () => {
+  test("reports the HTTP status or content type of a proxy's error page", async () => {
     const [busy, page] = [unary(), unary()];
     const socket = await greeted();
     socket.receive(
@@ -373,7 +373,7 @@ const WRONG: readonly (readonly [string, Buffer])[] = [
 ];
 
 test.each(WRONG)(
-  '%s ends the connection with a reason, and the next call has a new one',
+  'closes the connection on %s, and reconnects for the next call',
   async (_name, bytes) => {
     const calls = unary();
     const socket = await greeted();
@@ -388,7 +388,7 @@ test.each(WRONG)(
   },
 );
 
-test('a server of HTTP/1.1 is told from one of HTTP/2', async () => {
+test('detects an HTTP/1.1 server', async () => {
   const calls = unary();
   await nextIteration();
   server.socket.receive(Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n'));
@@ -397,7 +397,7 @@ test('a server of HTTP/1.1 is told from one of HTTP/2', async () => {
   );
 });
 
-test('a server that sends more than it may loses the call, or the connection', async () => {
+test('fails only the call whose stream exceeds its window', async () => {
   server = new ModelServer({ windowBytes: 100_000 });
   const [greedy, other] = [unary(), unary()];
   greedy.call.pauseInput();
@@ -413,7 +413,7 @@ test('a server that sends more than it may loses the call, or the connection', a
   expect(other.end).toBe('0 handler: ');
 });
 
-/** Everything a server may say that few do. */
+/** Builds a valid response that uses rare protocol features. */
 function unusualResponse(): Buffer {
   const huffman = Buffer.from([0x48, 0x82, 0x64, 0x02]); // :status 302, as in RFC 7541 C.6.1
   const interim = frame(
@@ -453,17 +453,17 @@ function unusualResponse(): Buffer {
   ]);
 }
 
-test('odd but legal answers mean the same wherever they are cut', async () => {
+test('parses unusual but valid responses at every chunk boundary', async () => {
   const bytes = unusualResponse();
   for (let cut = 0; cut <= bytes.length; cut++) {
     const [odd, moved] = [unary(), unary()];
     const socket = await greeted();
-    // The first cut stands for all of them: byte by byte.
+    // Case 0 delivers one byte at a time.
     if (cut === 0) for (const byte of bytes) socket.receive(Buffer.from([byte]));
     else for (const part of [bytes.subarray(0, cut), bytes.subarray(cut)]) socket.receive(part);
     expect([odd.messages, odd.end]).toEqual([['a'.repeat(20)], '9 handler: nö']);
     expect(moved.end).toBe('2 handler: unexpected HTTP status code received from server: 302');
-    // The table is gone on both sides: the next request is spelled out.
+    // The server disabled the dynamic table, so the next request starts with a size update.
     unary();
     const sent = await socket.readFrames();
     const headerFrame = sent.find(({ type }) => type === Frame.HEADERS);
@@ -473,7 +473,7 @@ test('odd but legal answers mean the same wherever they are cut', async () => {
   }
 });
 
-test('calls end at their deadline, which the server is told', async () => {
+test('sends grpc-timeout and ends a call at its deadline', async () => {
   const late = server.request(METHOD, new Map(), 30);
   const socket = await greeted();
   server.request(METHOD, new Map(), 200_000_000);

@@ -34,22 +34,22 @@ export interface ClientConnectionOptions extends ClientStreamOptions {
   readonly pingIntervalMs: number;
 }
 
-/** Whose connection it is. */
+/** The pool that owns a connection. */
 export interface ConnectionOwner {
   readonly deadlines: DeadlineWheel;
-  /** Have `connection.flush` run at the end of this turn. */
+  /** Schedules `connection.flush` at the end of this event-loop iteration. */
   markDirty(connection: Http2ClientConnection): void;
-  /** It takes no more calls. */
+  /** The connection accepts no more calls. */
   left(connection: Http2ClientConnection): void;
-  /** The server has certainly not begun this call: it begins again, or ends `unsent`. */
+  /** Retries a call that the server has not processed, or ends it as `unsent`. */
   retryUnprocessed(call: Http2ClientCall, reason: string): void;
   closed(connection: Http2ClientConnection): void;
 }
 
-/** Frames that a server may make us write while it does not read. */
+/** The limit on control frames that are queued for a server that does not read. */
 const PENDING_CONTROL_FRAMES_MAX = 10_000;
 const PING = new Uint8Array(8);
-/** What OpenSSL makes of a server that answers a TLS greeting in plain HTTP. */
+/** OpenSSL's errors for a server that responds to a ClientHello in plaintext. */
 const PLAINTEXT_RESPONSE = /^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
 
 export class Http2ClientConnection implements ClientStreamOwner, ClientConnectionEvents, Pinger {
@@ -64,7 +64,7 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
   readonly #connectTimer: NodeJS.Timeout;
   #state: 'dialling' | 'greeting' | 'open' | 'leaving' | 'closed' = 'dialling';
   #isDirty = false;
-  /** Why the server will end the connection, if it said so. */
+  /** The error in the server's GOAWAY, if any. */
   #goAwayText = '';
 
   constructor(socket: Duplex, options: ClientConnectionOptions, owner: ConnectionOwner) {
@@ -87,7 +87,7 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
       this.#keepalive.onReceived();
       this.#parser.push(chunk);
     });
-    // In a later turn, so that one large request leaves the others theirs.
+    // Deferred, so that a large request does not block the event loop.
     socket.on('drain', () => setImmediate(() => this.markDirty()));
     socket.on('end', () => this.close(this.#lostText()));
     socket.on('error', (error) => this.close(this.#errorText(error)));
@@ -116,16 +116,16 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
     if (PLAINTEXT_RESPONSE.test(error.code ?? '')) {
       return `dial ${url}: the server does not use TLS; try http://`;
     }
-    // With TLS 1.3 a server refuses us once the handshake is over.
+    // With TLS 1.3, the server rejects a client certificate after the handshake.
     const alert = /alert (.+)$/.exec(error.reason ?? '')?.[1];
     if (alert !== undefined) return `the server at ${url} rejected the connection: tls: ${alert}`;
-    // Of a name with several addresses there is a fault for each.
+    // A host name with several addresses has one error for each.
     const texts = error.errors?.map(({ message }) => message) ?? [error.message];
     const isUp = this.#state !== 'dialling';
     return `${isUp ? this.#lostText() : `dial ${url}`}: ${texts.join(', ')}`;
   }
 
-  /** Nothing new from here on: it is time for another connection. */
+  /** Stops accepting calls and moves the queued ones to another connection. */
   leave(reason: string): void {
     if (this.#state === 'leaving' || this.#state === 'closed') return;
     this.#state = 'leaving';
@@ -135,7 +135,7 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
     this.markDirty();
   }
 
-  // ------------------------------------------------------------------ what the server meant
+  // Frames from the server.
 
   onSettings(settings: PeerSettings): void {
     this.streams.applySettings(settings);
@@ -166,7 +166,7 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
     this.#owner.retryUnprocessed(call, reason);
   }
 
-  // ------------------------------------------------------------------ writing
+  // Writing.
 
   #sendPreface(): void {
     if (this.#state !== 'dialling') return;
@@ -190,14 +190,14 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
     this.#owner.markDirty(this);
   }
 
-  /** A control frame waits that the server made us write. */
+  /** Schedules a queued control frame, and disconnects if the server does not read them. */
   controlFrameQueued(): void {
     this.markDirty();
     if (this.control.frames > PENDING_CONTROL_FRAMES_MAX)
       this.close(`the server at ${this.#options.url} is not reading from the connection`);
   }
 
-  /** Writes what this turn brought, in one go. */
+  /** Writes the frames of this event-loop iteration in one batch. */
   flush(out: OutBuffer): void {
     this.#isDirty = false;
     const socket = this.#socket;
@@ -211,7 +211,7 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
     if (this.#state === 'leaving' && this.streams.size === 0) this.close('');
   }
 
-  // ------------------------------------------------------------------ the end
+  // Keepalive and shutdown.
 
   ping(): void {
     this.control.ping(0, PING, 0);
@@ -222,7 +222,7 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
     this.close(`the server at ${this.#options.url} is not responding`);
   }
 
-  /** The server broke a rule that concerns all calls. */
+  /** Closes the connection with a connection error. */
   fail(code: ErrorCode, reason: string): void {
     const { url } = this.#options;
     if (this.#state === 'greeting') {
@@ -236,7 +236,7 @@ export class Http2ClientConnection implements ClientStreamOwner, ClientConnectio
     this.close(`HTTP/2 protocol error from the server at ${url}: ${reason}`);
   }
 
-  /** Ends every call with this text, and the connection. */
+  /** Closes the connection and ends every call with UNAVAILABLE and this message. */
   close(text: string): void {
     if (this.#state === 'closed') return;
     const calls = this.streams.takeAll();

@@ -168,13 +168,13 @@ export class ClientStreams implements ClientCallHost, ResponseStreamEvents {
       return;
     }
     if (!this.#calls.delete(call.id)) return;
-    // Of a call that never left its server knows nothing; its number stays unused.
+    // If no headers were sent, the stream ID is simply skipped.
     if (call.areHeadersSent) this.#control.reset(call.id, ErrorCode.CANCEL);
     this.#owner.markDirty();
     if (this.#waiting.size > 0) this.beginWaiting();
   }
 
-  /** The server is done with the stream. */
+  /** Releases a stream that the server has closed. */
   #forget(call: Http2ClientCall): void {
     this.#calls.delete(call.id);
     if (this.#waiting.size > 0) this.beginWaiting();
@@ -240,7 +240,7 @@ export class ClientStreams implements ClientCallHost, ResponseStreamEvents {
     for (const call of calls) this.#owner.retryUnprocessed(call, reason);
   }
 
-  /** The head or the trailers of an answer. */
+  /** Handles response headers or trailers. */
   onHeaders(id: number, isEnd: boolean, outcome: ResponseHeaderOutcome): void {
     const call = this.#calls.get(id);
     if (call === undefined) this.#isKnown(id, 'headers_on_idle_stream');
@@ -250,9 +250,9 @@ export class ClientStreams implements ClientCallHost, ResponseStreamEvents {
     else if (!outcome.isInterim) call.onHeaders(outcome.end);
   }
 
-  /** `end` is what the trailers told. */
+  /** `end` is the status in the trailers. */
   #finish(call: Http2ClientCall, end: ResponseStatus | null): void {
-    // Whatever we still had to say, nobody listens.
+    // The server has responded, so abandon the rest of the request.
     if (!call.isOutputEnded) {
       this.#control.reset(call.id, ErrorCode.NO_ERROR);
       this.#owner.markDirty();
@@ -283,12 +283,12 @@ export class ClientStreams implements ClientCallHost, ResponseStreamEvents {
     if (isEnd && this.#calls.has(id)) this.#finish(call, null);
   }
 
-  /** A stream without a call must have been one of ours. */
+  /** Fails the connection if the client never opened this stream. */
   #isKnown(id: number, reason: string): void {
     if ((id & 1) === 0 || id >= this.#nextId) this.#owner.fail(ErrorCode.PROTOCOL_ERROR, reason);
   }
 
-  /** A stream error: the server broke a rule that concerns this call alone. */
+  /** Handles a stream error, which fails only this call. */
   #resetStream(call: Http2ClientCall, code: ErrorCode, what = ERROR_NAMES.get(code)): void {
     this.#calls.delete(call.id);
     this.#control.reset(call.id, code);

@@ -21,10 +21,10 @@ const DEPTH = Number(process.env['DEPTH'] ?? 100);
 const BODY = message(Buffer.alloc(30, 0x61));
 const REQUEST = Buffer.alloc(270, 0x61);
 const HEADER_BLOCK = Buffer.from([0x88]);
-/** `grpc-status: 0`, spelled out. */
+/** `grpc-status: 0` as a literal. */
 const TRAILERS = Buffer.from('\0\x0bgrpc-status\x010', 'latin1');
 
-/** Takes everything; calls are numbered as HTTP/2 does it, so it knows what was asked. */
+/** Discards all input. Stream IDs are predictable, so responses are built in advance. */
 class FakeServer extends Duplex {
   #id = 1;
   override _read(): void {}

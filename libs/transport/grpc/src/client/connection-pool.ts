@@ -1,7 +1,6 @@
 /**
- * The connections of a channel: the one that new calls go to, and those that end with their last call.
- *
- * Connections write at the end of a turn, one after the other, into one `OutBuffer`.
+ * The connections of a channel: the current one, and those that are draining. They flush into one
+ * shared `OutBuffer` at the end of each event-loop iteration.
  */
 import type { Duplex } from 'node:stream';
 
@@ -81,7 +80,7 @@ export class ClientConnectionPool implements ConnectionOwner {
     for (const connection of connections) connection.flush(this.#out);
   }
 
-  /** Ends all calls with this text, and all connections. */
+  /** Closes all connections and ends their calls with this message. */
   close(text: string): void {
     for (const connection of this.#connections) connection.close(text);
   }

@@ -1,6 +1,6 @@
 /**
- * Random calls at the servers of two other implementations (node:http2 and @grpc/grpc-js) and at our own, and
- * answers gone wrong: a call may fail, but it ends, once, and no exception comes of it.
+ * Runs random calls against node:http2, @grpc/grpc-js and Conclave's server, and fuzzes responses.
+ * A call may fail, but must end exactly once and never throw.
  */
 import * as http2 from 'node:http2';
 import type { AddressInfo } from 'node:net';
@@ -27,7 +27,7 @@ import { GrpcChannel } from './grpc-channel.js';
 
 jest.setTimeout(60_000);
 
-/** Answers each message with itself. */
+/** Echoes every message. */
 interface EchoServer {
   readonly port: number;
   close(): unknown;
@@ -65,8 +65,8 @@ async function grpcJs(): Promise<EchoServer> {
 }
 
 /**
- * With settings as few servers have them, that change while calls are under way. The number of streams does
- * not: of those on the way when it falls, a server refuses some.
+ * Starts a server with unusual settings that change during calls. The stream limit is constant,
+ * because lowering it makes the server refuse streams in flight.
  */
 async function nodeHttp2(random: FuzzRandom): Promise<EchoServer> {
   const maxConcurrentStreams = 1 + random.below(20);
@@ -113,26 +113,23 @@ async function runRandomCall(channel: GrpcChannel, random: FuzzRandom): Promise<
   expect(read).toBe(sent.length);
 }
 
-test.each(['grpc-js', 'node:http2', 'our own server'])(
-  '%s answers random calls as they were asked',
-  async (kind) => {
-    const random = seeded();
-    const server =
-      kind === 'grpc-js'
-        ? await grpcJs()
-        : kind === 'node:http2'
-          ? await nodeHttp2(random)
-          : await startRig();
-    const channel = new GrpcChannel(`127.0.0.1:${server.port}`, {
-      windowBytes: [65_535, 1000, 1 << 20][random.below(3)] as number,
-    });
-    for (let round = 0; round < 5; round++) {
-      await Promise.all(Array.from({ length: 60 }, () => runRandomCall(channel, random)));
-    }
-    channel.close();
-    await server.close();
-  },
-);
+test.each(['grpc-js', 'node:http2', 'our own server'])('%s echoes random calls', async (kind) => {
+  const random = seeded();
+  const server =
+    kind === 'grpc-js'
+      ? await grpcJs()
+      : kind === 'node:http2'
+        ? await nodeHttp2(random)
+        : await startRig();
+  const channel = new GrpcChannel(`127.0.0.1:${server.port}`, {
+    windowBytes: [65_535, 1000, 1 << 20][random.below(3)] as number,
+  });
+  for (let round = 0; round < 5; round++) {
+    await Promise.all(Array.from({ length: 60 }, () => runRandomCall(channel, random)));
+  }
+  channel.close();
+  await server.close();
+});
 
 const RESPONSE_HEADERS: Fields = [
   [':status', '200'],
@@ -140,7 +137,7 @@ const RESPONSE_HEADERS: Fields = [
 ];
 const END = Flag.END_STREAM | Flag.END_HEADERS;
 
-/** What a server says to four calls. */
+/** A server's responses to four calls. */
 const CONVERSATION = Buffer.concat([
   SETTINGS,
   headers(1, RESPONSE_HEADERS),
@@ -164,7 +161,7 @@ const CONVERSATION = Buffer.concat([
   frame(Frame.GOAWAY, 0, 0, Buffer.alloc(8)),
 ]);
 
-test('broken answers end calls, each once, and hold nothing', async () => {
+test('ends every call exactly once when responses are corrupted', async () => {
   const random = seeded();
   const inputs = Number(process.env['FUZZ_INPUTS'] ?? 2000);
   let good = 0;

@@ -1,10 +1,10 @@
-/** The one error of gRPC calls made from here. */
+/** The error of a failed gRPC call. */
 import type { EndOrigin, StatusCode } from '@conclave/base';
 
 export class GrpcCallError extends Error {
   override readonly name = 'GrpcCallError';
 
-  /** `origin` tells whether the request can have been received: see `EndOrigin`. */
+  /** `origin` indicates whether the server may have received the request. */
   constructor(
     readonly code: StatusCode,
     message: string,

@@ -9,7 +9,7 @@ import { type Rig, startRig } from '../testing/echo.js';
 import { GrpcCallError } from './grpc-call-error.js';
 import { GrpcChannel } from './grpc-channel.js';
 
-/** What sockets need; intervals may be a test's own. */
+/** The timer functions that sockets need, which must not be faked. */
 const REAL = [
   ...(['setTimeout', 'clearTimeout', 'setImmediate', 'clearImmediate', 'nextTick'] as const),
   ...(['queueMicrotask', 'performance', 'hrtime', 'Date'] as const),
@@ -29,14 +29,14 @@ describe('GrpcChannel', () => {
     await rig.close();
   });
 
-  test('a unary call returns its answer, calls share one connection', async () => {
+  test('returns the responses of concurrent unary calls', async () => {
     const responses = await Promise.all(
       ['one', 'two', 'three'].map((text) => channel.unary('/test.Echo/Unary', encodeUtf8(text))),
     );
     expect(responses.map((bytes) => decodeUtf8(bytes))).toEqual(['one', 'two', 'three']);
   });
 
-  test('calls leave nothing on the connection', async () => {
+  test('does not add a socket listener for each call', async () => {
     await channel.unary('/test.Echo/Unary', encodeUtf8('first'));
     const once = jest.spyOn(EventEmitter.prototype, 'once');
     for (let i = 0; i < 3; i++) await channel.unary('/test.Echo/Unary', encodeUtf8('x'));
@@ -45,7 +45,7 @@ describe('GrpcChannel', () => {
     expect(waiting).toEqual([]);
   });
 
-  test("the server's code and text are kept, percent-encoding undone", async () => {
+  test('preserves the status code and decodes the message', async () => {
     const failure = channel.unary('/test.Echo/Fail', encodeUtf8('50% of Zürich'));
     await expect(failure).rejects.toMatchObject({
       code: Status.FAILED_PRECONDITION,
@@ -54,7 +54,7 @@ describe('GrpcChannel', () => {
     });
   });
 
-  test('metadata reaches the handler, binary values too', async () => {
+  test('sends text and binary metadata', async () => {
     const metadata = new Map([
       ['token', 'abc'],
       ['raw-bin', '\u0000\u00ff'],
@@ -65,12 +65,12 @@ describe('GrpcChannel', () => {
     expect(seen?.get('raw-bin')).toBe('\u0000\u00ff');
   });
 
-  test('a call that is not answered ends at its deadline, and the server hears of it', async () => {
+  test('ends a call at its deadline', async () => {
     const failure = channel.unary('/test.Echo/Hang', encodeUtf8('x'), { timeoutMs: 50 });
     await expect(failure).rejects.toMatchObject({ code: Status.DEADLINE_EXCEEDED });
   });
 
-  test('a stream goes both ways and ends in good order', async () => {
+  test('streams in both directions and ends with OK', async () => {
     const stream = channel.stream('/test.Echo/Bidi');
     await stream.send(encodeUtf8('a'));
     await stream.send(encodeUtf8('b'));
@@ -80,7 +80,7 @@ describe('GrpcChannel', () => {
     expect(read).toEqual(['a', 'b']);
   });
 
-  test('a slow reader of a stream stops the server and loses nothing', async () => {
+  test('a slow reader applies backpressure and loses no messages', async () => {
     const stream = channel.stream('/test.Echo/Pour');
     await stream.send(encodeUtf8('200'));
     stream.end();
@@ -93,7 +93,7 @@ describe('GrpcChannel', () => {
     expect(rig.calls[0]?.drains).toBeGreaterThan(0);
   });
 
-  test('nobody listens: the call was certainly not sent, and the text names the address', async () => {
+  test('reports a refused connection as unsent, with the address', async () => {
     const server = net.createServer().listen(0, '127.0.0.1');
     await new Promise((resolve) => server.once('listening', resolve));
     const port = (server.address() as net.AddressInfo).port;
@@ -108,7 +108,7 @@ describe('GrpcChannel', () => {
     );
   });
 
-  test('https:// at a port of plain HTTP is told what to try', async () => {
+  test('suggests http:// if an https:// port is plaintext', async () => {
     const server = http.createServer().listen(0, '127.0.0.1');
     await new Promise((resolve) => server.once('listening', resolve));
     const url = `https://127.0.0.1:${(server.address() as net.AddressInfo).port}`;
@@ -119,7 +119,7 @@ describe('GrpcChannel', () => {
     expect(failure.message).toBe(`dial ${url}: the server does not use TLS; try http://`);
   });
 
-  test('a connection that is lost ends its calls as lost, and the next call dials again', async () => {
+  test('ends calls as lost when the connection breaks, and reconnects for the next call', async () => {
     const sockets: net.Socket[] = [];
     const proxy = net.createServer((socket) => {
       const on = net.connect(rig.port, '127.0.0.1');
@@ -141,7 +141,7 @@ describe('GrpcChannel', () => {
     await new Promise((resolve) => proxy.close(resolve));
   });
 
-  test('a connection given up before it is up: its calls end, and nothing is left of it', async () => {
+  test('a connection timeout ends the calls and closes the socket', async () => {
     jest.useFakeTimers({ doNotFake: REAL.filter((name) => name !== 'setTimeout') });
     const late = channel.unary('/test.Echo/Unary', encodeUtf8('x')).catch((error) => error);
     jest.advanceTimersByTime(2000);
@@ -151,12 +151,12 @@ describe('GrpcChannel', () => {
       message: `dial http://127.0.0.1:${rig.port}: connection timed out`,
       origin: 'unsent',
     });
-    // By the time of a further answer it would have come up.
+    // The abandoned socket would have connected by the time this response arrives.
     expect(decodeUtf8(await channel.unary('/test.Echo/Unary', encodeUtf8('y')))).toBe('y');
     expect(rig.grpc.connectionCount).toBe(1);
   });
 
-  test('times beyond what a timer holds are no end at once', async () => {
+  test('accepts timeouts that exceed the range of a timer', async () => {
     const ages = 2 ** 40;
     const patient = new GrpcChannel(`127.0.0.1:${rig.port}`, { connectTimeoutMs: ages });
     const response = await patient.unary('/test.Echo/Unary', encodeUtf8('x'), { timeoutMs: ages });
@@ -164,7 +164,7 @@ describe('GrpcChannel', () => {
     patient.close();
   });
 
-  test('an answer that is no gRPC is told by its HTTP status', async () => {
+  test('maps the HTTP status of a response that is not gRPC', async () => {
     const server = http2.createServer((_request, response) => {
       response.writeHead(503);
       response.end('busy');
@@ -182,7 +182,7 @@ describe('GrpcChannel', () => {
   });
 });
 
-test('a server is pinged while a call is open, every 10 s at most, and never without one', async () => {
+test('pings at most every 10 s, and only while a call is open', async () => {
   jest.useFakeTimers({ doNotFake: REAL });
   let pings = 0;
   let pinged = (): void => {};
@@ -204,7 +204,7 @@ test('a server is pinged while a call is open, every 10 s at most, and never wit
     const once = (): Promise<void> => channel.unary('/a.B/C', encodeUtf8('x')).then(ignore, ignore);
     await once();
     jest.advanceTimersByTime(60_000);
-    // A ping that had left would arrive before this answer.
+    // A ping would have arrived before this response.
     await once();
     expect(pings).toBe(0);
     const hanging = channel.stream('/a.B/Hang');

@@ -1,9 +1,8 @@
 /**
- * The asking side of gRPC: one HTTP/2 connection to one server, dialled when first needed and again
- * after it was lost.
+ * A gRPC client for one server. It connects on first use, and again after the connection is lost.
  *
- * Invariants: a call ends exactly once; a call of which nothing has left ends `unsent`. All that one
- * turn asks leaves in one write.
+ * A call ends exactly once, with the origin `unsent` if no part of it was sent. The requests of one
+ * event-loop iteration are sent in one write.
  */
 import type { ConnectionOptions } from 'node:tls';
 
@@ -24,24 +23,21 @@ import { PING_INTERVAL_MS_MIN } from './keepalive.js';
 import { UnaryPromise } from './unary-promise.js';
 
 export interface GrpcChannelOptions {
-  /** For `https:`: trust, client certificate, server name, as of `node:tls`. */
+  /** The `node:tls` options for an `https:` URL. */
   readonly tls?: ConnectionOptions;
-  /** Milliseconds until a connection that does not come up is given up. Default 5,000. */
+  /** The connection timeout. Default: 5,000. */
   readonly connectTimeoutMs?: number;
-  /**
-   * Milliseconds between pings while calls are open; a connection without an answer is ended. At least
-   * and by default 10,000.
-   */
+  /** The keepalive interval while calls are open. Default and minimum: 10,000. */
   readonly pingIntervalMs?: number;
-  /** Bytes of the largest message taken. Default 2^31 - 1, as etcdctl's. */
+  /** The size limit of a response message. Default: 2^31 - 1, as in etcdctl. */
   readonly messageBytesMax?: number;
-  /** Bytes of one stream that may be on the way. Default 1 MiB. */
+  /** The receive window of each stream. Default: 1 MiB. */
   readonly windowBytes?: number;
 }
 
 export interface GrpcCallOptions {
   readonly metadata?: Metadata;
-  /** Milliseconds until the call ends with DEADLINE_EXCEEDED; none by default. */
+  /** The time until the call ends with DEADLINE_EXCEEDED. Default: no deadline. */
   readonly timeoutMs?: number;
 }
 
@@ -53,11 +49,11 @@ const CLOSED_TEXT = 'the channel is closed';
 export class GrpcChannel implements Channel {
   readonly url: string;
   readonly #options: GrpcChannelOptions;
-  /** From the first call on. */
+  /** Created by the first call. */
   #pool: ClientConnectionPool | null = null;
   #isClosed = false;
 
-  /** `url`: `http://host:port` or `https://host:port`; a bare `host:port` means `http`. */
+  /** `url` is `http://host:port`, `https://host:port`, or `host:port` for plaintext. */
   constructor(url: string, options: GrpcChannelOptions = {}) {
     this.url = url.includes('://') ? url : `http://${url}`;
     this.#options = options;
@@ -93,7 +89,7 @@ export class GrpcChannel implements Channel {
     return NO_CALL;
   }
 
-  /** One message there, one back. Rejects with a `GrpcCallError`. */
+  /** Makes a unary call. Rejects with a `GrpcCallError`. */
   unary(method: string, request: Uint8Array, options: GrpcCallOptions = {}): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const { metadata = EMPTY_METADATA, timeoutMs = null } = options;
@@ -103,14 +99,14 @@ export class GrpcChannel implements Channel {
     });
   }
 
-  /** A stream in both directions; `for await` of it reads, `send` writes. */
+  /** Opens a bidirectional stream. */
   stream(method: string, options: GrpcCallOptions = {}): GrpcStream {
     return new GrpcStream((events) =>
       this.open(method, options.metadata ?? EMPTY_METADATA, options.timeoutMs ?? null, events),
     );
   }
 
-  /** Ends all calls and the connection; nothing can be opened afterwards. */
+  /** Ends all calls and closes the connection. Later calls fail with UNAVAILABLE. */
   close(): void {
     this.#isClosed = true;
     this.#pool?.close(CLOSED_TEXT);

@@ -1,7 +1,6 @@
 /**
- * A streaming call for code that waits: messages are read by `for await`, one held back at a time.
- *
- * Invariant: at most `HELD_MAX` messages are held; beyond it the server is stopped by flow control.
+ * A streaming call with a promise interface, which is read with `for await`. At most `HELD_MAX`
+ * messages are buffered, and flow control then pauses the server.
  */
 import { type ClientCall, type ClientCallEvents, Status } from '@conclave/base';
 
@@ -19,7 +18,7 @@ export class GrpcStream implements AsyncIterable<Uint8Array> {
   readonly #held: Uint8Array[] = [];
   #waiter: Waiter | null = null;
   #drainWaiters: (() => void)[] = [];
-  /** Undefined while open; null after an end in good order. */
+  /** Undefined while the call is open, and null after it has ended with OK. */
   #error: GrpcCallError | null | undefined = undefined;
 
   constructor(open: (events: ClientCallEvents) => ClientCall) {
@@ -35,23 +34,23 @@ export class GrpcStream implements AsyncIterable<Uint8Array> {
     });
   }
 
-  /** Sends one message; resolves when the next one may be sent. */
+  /** Sends a message. Resolves when the next one may be sent. */
   async send(message: Uint8Array): Promise<void> {
     if (this.#error !== undefined || this.#call.send(message)) return;
     await new Promise<void>((resolve) => this.#drainWaiters.push(resolve));
   }
 
-  /** No more messages will be sent. */
+  /** Half-closes the stream. */
   end(): void {
     this.#call.halfClose();
   }
 
-  /** Ends the call: a read then rejects with CANCELLED. */
+  /** Cancels the call. Reads then reject with CANCELLED. */
   cancel(): void {
     this.#call.cancel();
   }
 
-  /** The next message; `done` after an end in good order, else rejects with a `GrpcCallError`. */
+  /** Returns the next message, or `done` after status OK. Rejects with a `GrpcCallError`. */
   next(): Promise<IteratorResult<Uint8Array, undefined>> {
     return new Promise((resolve, reject) => {
       this.#waiter = { resolve, reject };

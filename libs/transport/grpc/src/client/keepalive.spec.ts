@@ -23,15 +23,15 @@ afterEach(() => {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('a server that answers no ping before the next is due is given up', async () => {
+test('reports a timeout if a ping is not acknowledged within the interval', async () => {
   jest.advanceTimersByTime(PING_INTERVAL_MS_MIN);
   await turn();
   expect(events).toEqual(['ping', 'silent']);
 });
 
-test('an answer that this process was too busy to read counts', async () => {
+test('accepts an acknowledgment that was unread when the timer fired', async () => {
   jest.advanceTimersByTime(PING_INTERVAL_MS_MIN);
-  // Sockets are read behind the timers of a turn.
+  // Sockets are read after the timers of an iteration.
   keepalive.onReceived();
   await turn();
   jest.advanceTimersByTime(PING_INTERVAL_MS_MIN);

@@ -1,21 +1,20 @@
 /**
- * Whether the server at the other end of a connection is still there: only an unanswered ping tells that a
- * peer was cut off.
+ * Detects an unreachable server with keepalive pings (gRFC A8).
  *
- * A server of gRPC ends connections that ping it too often (GOAWAY `too_many_pings`): etcd takes one every
- * 5 s while a call is open, and one in 2 hours while none is. So there is a ping only while somebody waits
- * for an answer, and never more often than Go's client pings (grpc's A8, "client-side keepalive").
+ * gRPC servers disconnect clients that ping too often: etcd allows one ping every 5 s while a call
+ * is open, and otherwise one every 2 hours. The client therefore pings only while a call is open,
+ * and no more often than grpc-go.
  */
 import { timerMs } from '@conclave/base';
 
-/** What gRPC's clients raise a shorter interval to. */
+/** The minimum that gRPC clients enforce. */
 export const PING_INTERVAL_MS_MIN = 10_000;
 
-/** Whom the pings are for. */
+/** The monitored connection. */
 export interface Pinger {
   readonly hasOpenCalls: boolean;
   ping(): void;
-  /** A ping was not answered before the next was due. */
+  /** Nothing was received between a ping and the time of the next one. */
   onPingTimeout(): void;
 }
 
@@ -30,7 +29,7 @@ export class ClientKeepalive {
     this.#intervalMs = Math.max(PING_INTERVAL_MS_MIN, intervalMs);
   }
 
-  /** From the moment the connection is up. */
+  /** Starts the timer. Called once the connection is established. */
   start(): void {
     this.#timer = setInterval(() => this.#tick(), timerMs(this.#intervalMs));
     this.#timer.unref();
@@ -46,7 +45,7 @@ export class ClientKeepalive {
   }
 
   #tick(): void {
-    // After a pause of ours the answer may be there, and is read only after timers.
+    // Timers run before sockets are read, so after a stall the ack may still be unread.
     if (!this.#hasReceived) setImmediate(() => this.#checkTimeout());
     else if (this.#pinger.hasOpenCalls) {
       this.#hasReceived = false;

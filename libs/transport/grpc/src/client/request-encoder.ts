@@ -1,11 +1,9 @@
 /**
- * The header blocks of requests (RFC 7541). What calls have in common is entered in the server's table
- * once and is a byte each from then on; a value that changes with every call (a trace, a deadline) is
- * spelled out, so that it drives nothing out of the table. Blocks of such bytes are remembered by what
- * they say.
+ * Encodes request header blocks (RFC 7541). Fields that calls share are added to the dynamic table
+ * and then take one byte each. A value that changes with every call, such as a trace ID, is sent as
+ * a literal, so that it evicts nothing. Short blocks are cached by method.
  *
- * Invariants: blocks are sent in the order they were written here; of the server's table this side knows each
- * entry, since nobody else enters any.
+ * Blocks must be sent in the order in which they are encoded.
  */
 import { assertLe, type Metadata } from '@conclave/base';
 
@@ -20,7 +18,7 @@ const INCREMENTAL_INDEXING = 0x40;
 const METHOD_POST = 0x83;
 const SCHEME_HTTP = 0x86;
 const SCHEME_HTTPS = 0x87;
-/** Names of the fixed table that requests have. */
+/** The static table indexes of the names that requests use. */
 const NAME_INDEX: Readonly<Record<string, number>> = Object.freeze({
   ':authority': 1,
   ':path': 4,
@@ -29,18 +27,18 @@ const NAME_INDEX: Readonly<Record<string, number>> = Object.freeze({
   'user-agent': 58,
 });
 
-/** About what a request's own fields take of the header list that a server allows. */
+/** The approximate header list size of the fields that the transport adds. */
 const OWN_BYTES = 400;
-/** Two names or values of any length, and their lengths. */
+/** An upper bound for the encoded lengths of a field's name and value. */
 const FIELD_BYTES = 16;
-/** Longer values are not entered: they would drive out all others. */
+/** Larger fields are not indexed, because they would evict the others. */
 const INDEXED_BYTES_MAX = 512;
-/** Blocks of bytes that name entries are no longer. */
+/** Only short, mostly indexed blocks are cached. */
 const CACHED_BYTES_MAX = 24;
 const CACHED_BLOCKS_MAX = 100;
 const SEEN_MAX = 100;
 
-/** What the transport says itself; as metadata it is left out, as by gRPC's own clients. */
+/** The transport's own headers. As in other gRPC clients, metadata cannot override them. */
 const RESERVED_NAMES = new Set(
   (
     'te content-type grpc-timeout grpc-encoding grpc-status grpc-message host connection ' +
@@ -58,34 +56,34 @@ export interface OutgoingHeaders {
 
 interface Entry {
   readonly value: string;
-  /** Entries are numbered as they come. */
+  /** The insertion order. */
   readonly serial: number;
 }
 
 interface CachedBlock {
   readonly timeoutMs: number | null;
-  /** Name, value, name, value, ... */
+  /** Alternating names and values. */
   readonly metadata: readonly string[];
   readonly tableChanges: number;
   readonly bytes: Uint8Array;
 }
 
 export class RequestEncoder {
-  /** The block written last is `bytes[0, length)`. */
+  /** `bytes[0, length)` is the most recently encoded block. */
   bytes = new Uint8Array(256);
   length = 0;
   readonly #authority: string;
   readonly #scheme: number;
-  /** By name, or by value for paths, which alone begin with a slash. */
+  /** Keyed by name. Paths are keyed by value, which starts with a slash and so cannot collide. */
   readonly #entries = new Map<string, Entry>();
-  /** The server's table from its oldest entry on: keys of `#entries` and sizes. */
+  /** The dynamic table, oldest first. `key` refers to `#entries`. */
   readonly #table: { readonly key: string; readonly serial: number; readonly bytes: number }[] = [];
   #tableBytes = 0;
   #tableBytesMax = TABLE_BYTES_DEFAULT;
   #newest = 0;
   #tableChanges = 0;
   #isResized = false;
-  /** Values met once, by name: met again, they are worth an entry. */
+  /** The last value of each name. A value is indexed when it repeats. */
   readonly #seen = new Map<string, string>();
   readonly #cache = new Map<string, CachedBlock>();
   #listBytesMax = Number.POSITIVE_INFINITY;
@@ -95,7 +93,7 @@ export class RequestEncoder {
     this.#scheme = isSecure ? SCHEME_HTTPS : SCHEME_HTTP;
   }
 
-  /** The server's SETTINGS_HEADER_TABLE_SIZE. */
+  /** Applies the server's SETTINGS_HEADER_TABLE_SIZE. */
   limitTable(bytes: number): void {
     if (bytes >= this.#tableBytesMax) return;
     this.#tableBytesMax = bytes;
@@ -104,13 +102,13 @@ export class RequestEncoder {
     this.#shrinkTo(bytes);
   }
 
-  /** The server's SETTINGS_MAX_HEADER_LIST_SIZE. */
+  /** Applies the server's SETTINGS_MAX_HEADER_LIST_SIZE. */
   limitList(bytes: number): void {
     this.#listBytesMax = bytes;
     this.#cache.clear();
   }
 
-  /** Writes the block of a request; else answers what is wrong with its metadata, and nothing is written. */
+  /** Encodes a header block and returns null, or returns an error message for invalid metadata. */
   encode(headers: OutgoingHeaders): string | null {
     const cached = this.#cache.get(headers.method);
     if (cached !== undefined && this.#isSame(cached, headers)) {
@@ -211,7 +209,7 @@ export class RequestEncoder {
     return false;
   }
 
-  /** As the server does it (RFC 7541 section 4.4): the oldest make room. */
+  /** Evicts the oldest entries as the server does (RFC 7541 section 4.4). */
   #insert(key: string, value: string, bytes: number): void {
     this.#shrinkTo(this.#tableBytesMax - bytes);
     const serial = ++this.#newest;
@@ -227,12 +225,12 @@ export class RequestEncoder {
       const oldest = this.#table.shift();
       if (oldest === undefined) return;
       this.#tableBytes -= oldest.bytes;
-      // A newer value may have the key by now.
+      // The key may now belong to a newer entry.
       if (this.#entries.get(oldest.key)?.serial === oldest.serial) this.#entries.delete(oldest.key);
     }
   }
 
-  /** Room for so many further bytes. */
+  /** Grows the buffer to hold `bytes` more. */
   #reserve(bytes: number): void {
     if (this.length + bytes <= this.bytes.length) return;
     const grown = new Uint8Array((this.length + bytes) * 2);

@@ -1,8 +1,6 @@
 /**
- * The frames of a server, one by one: are they well-formed, may they come now? What they mean is told to the
- * connection (`ServerFrameEvents`).
- *
- * Header blocks are put together and read here, since nothing may come between their parts.
+ * Validates the format and order of a server's frames, and reports them as events. Header blocks
+ * are assembled here, because no other frame may interrupt one.
  */
 import {
   frameOrderError,
@@ -17,11 +15,11 @@ import type { FrameSink } from '../http2/frame-parser.js';
 import { noSettings, type PeerSettings, readSettings, SETTINGS_MAX } from '../http2/settings.js';
 import { ResponseHeaderReader, type ResponseHeaderOutcome } from './response-header-reader.js';
 
-/** What a server meant. */
+/** The frames that concern the whole connection. */
 export interface ClientConnectionEvents {
-  /** The connection ends with this error. */
+  /** Closes the connection with a connection error. */
   fail(code: ErrorCode, reason: string): void;
-  /** The settings are borrowed. */
+  /** `settings` is valid only during the call. */
   onSettings(settings: PeerSettings): void;
   /** The payload is `bytes[at, at + 8)`. */
   onPing(bytes: Buffer, at: number): void;
@@ -32,11 +30,11 @@ export interface ClientConnectionEvents {
 export interface ResponseStreamEvents {
   onWindowUpdate(id: number, increment: number): void;
   onReset(id: number, code: number): void;
-  /** A whole header block that was not broken. */
+  /** A complete header block that could be decoded. */
   onHeaders(id: number, isEnd: boolean, outcome: ResponseHeaderOutcome): void;
-  /** The first piece of a DATA frame; `length` counts for flow control. */
+  /** The start of a DATA frame. `length` counts against the flow-control windows. */
   onDataFrame(id: number, length: number): void;
-  /** A piece of a DATA frame: `bytes[lo, hi)`. */
+  /** `bytes[lo, hi)` is a chunk of a DATA frame. */
   onDataChunk(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void;
 }
 
@@ -46,7 +44,7 @@ export class ResponseFrameReader implements FrameSink {
   readonly #headerReader = new ResponseHeaderReader();
   readonly #settings: PeerSettings = noSettings();
   #hasSettings = false;
-  /** A header block goes on in CONTINUATION: its stream and flags; 0 if none does. */
+  /** The stream and flags of a header block that awaits CONTINUATION, or 0. */
   #blockId = 0;
   #blockFlags = 0;
 
@@ -94,11 +92,11 @@ export class ResponseFrameReader implements FrameSink {
         else this.#readGoAway(bytes, lo, hi);
         return;
       default:
-      // PRIORITY says nothing to a client, and what is unknown is left alone (RFC 9113 section 5.5).
+      // PRIORITY and unknown frames are ignored (RFC 9113 section 5.5).
     }
   }
 
-  /** The rules of order: SETTINGS first, and nothing between the parts of a header block. */
+  /** Returns false, and fails the connection, if the frame is out of order. */
   #checkOrder(type: number, flags: number, id: number): boolean {
     const error = frameOrderError(type, flags, id, this.#blockId, this.#hasSettings);
     if (error !== null) this.onError(ErrorCode.PROTOCOL_ERROR, error);
@@ -126,8 +124,6 @@ export class ResponseFrameReader implements FrameSink {
     this.#events.onGoAway(lastId, readUint32(bytes, lo + 4), reason);
   }
 
-  // ------------------------------------------------------------------ DATA
-
   data(
     id: number,
     flags: number,
@@ -144,8 +140,6 @@ export class ResponseFrameReader implements FrameSink {
     }
     this.#streams.onDataChunk(id, bytes, lo, hi, isLast && (flags & Flag.END_STREAM) !== 0);
   }
-
-  // ------------------------------------------------------------------ HEADERS
 
   #readHeaders(flags: number, id: number, bytes: Buffer, from: number, to: number): void {
     let lo = from;
@@ -177,7 +171,7 @@ export class ResponseFrameReader implements FrameSink {
     }
   }
 
-  /** The block cannot be read, so the tables are out of step from here on. */
+  /** A connection error, because skipping a block would desynchronize the dynamic table. */
   #tooLarge(): void {
     this.onError(ErrorCode.ENHANCE_YOUR_CALM, 'header_block_too_large');
   }

@@ -1,39 +1,36 @@
-/**
- * The header blocks of one server: put together from their frames, decoded, and read as the head or the
- * trailers of an answer.
- */
+/** Assembles and decodes a server's header blocks as response headers or trailers. */
 import { BlockCollector, HeaderBlockCache } from '../http2/header-blocks.js';
 import { type HeaderLimits, HpackDecoder, huffmanScratch } from '../hpack/hpack-decoder.js';
 import { type ResponseStatus, isInterim, readResponseStatus } from './response-status.js';
 
-/** What a header block turned out to be. */
+/** The result of decoding a header block. */
 export type ResponseHeaderOutcome =
   | {
       readonly type: 'fields';
-      /** Null: this is the head of an answer that goes on. */
+      /** Null if the block contains no status, so trailers must follow. */
       readonly end: ResponseStatus | null;
-      /** Another head will follow. */
+      /** An informational (1xx) response, which other headers will follow. */
       readonly isInterim: boolean;
     }
-  /** Against the rules for fields, or more of them than we said we take. */
+  /** A field is invalid. */
   | { readonly type: 'malformed' }
   | { readonly type: 'too-large' }
-  /** The connection's tables are out of step. */
+  /** HPACK decoding failed, which is a connection error. */
   | { readonly type: 'broken' };
 
 const MALFORMED: ResponseHeaderOutcome = Object.freeze({ type: 'malformed' });
 const TOO_LARGE: ResponseHeaderOutcome = Object.freeze({ type: 'too-large' });
 const BROKEN: ResponseHeaderOutcome = Object.freeze({ type: 'broken' });
 
-/** What we tell the server that we take. */
+/** Announced as SETTINGS_MAX_HEADER_LIST_SIZE. */
 export const HEADER_LIST_BYTES_MAX = 64 * 1024;
-/** Literals that are not compressed need more than the list counts for them, but never twice as much. */
+/** An encoded block may be larger than its header list, but never twice as large. */
 const LIMITS: HeaderLimits = Object.freeze({
   headerFieldsMax: 1000,
   headerBytesMax: HEADER_LIST_BYTES_MAX,
   headerBlockBytesMax: 2 * HEADER_LIST_BYTES_MAX,
 });
-/** A server may cut a block into frames as small as it likes. */
+/** A server may split a block into arbitrarily small frames. */
 const CONTINUATIONS_MAX = 2 * HEADER_LIST_BYTES_MAX;
 
 export class ResponseHeaderReader {
@@ -41,18 +38,18 @@ export class ResponseHeaderReader {
   readonly #blocks = new BlockCollector(LIMITS.headerBlockBytesMax, CONTINUATIONS_MAX);
   readonly #cache = new HeaderBlockCache<ResponseHeaderOutcome>();
 
-  /** Adds a fragment that is not the last; false if they are too many bytes. */
+  /** Adds a fragment. Returns false if the block is too large. */
   collect(bytes: Buffer, lo: number, hi: number): boolean {
     return this.#blocks.collect(bytes, lo, hi);
   }
 
-  /** Reads the block collected so far. */
+  /** Decodes the collected fragments. */
   readCollected(): ResponseHeaderOutcome {
     const block = this.#blocks.take();
     return this.read(block, 0, block.length);
   }
 
-  /** Reads the whole block `bytes[lo, hi)`. */
+  /** Decodes the complete block `bytes[lo, hi)`. */
   read(bytes: Buffer, lo: number, hi: number): ResponseHeaderOutcome {
     const generation = this.#decoder.generation;
     const cached = this.#cache.find(bytes, lo, hi, generation);

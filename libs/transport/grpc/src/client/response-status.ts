@@ -1,6 +1,6 @@
 /**
- * What a gRPC answer's header fields say of its end: `grpc-status` and `grpc-message` (percent-encoded
- * UTF-8), or the HTTP status when something that is no gRPC server answered.
+ * Derives a call's status from `grpc-status` and `grpc-message`, or from the HTTP status if the
+ * response is not gRPC.
  */
 import { Status, type StatusCode } from '@conclave/base';
 
@@ -14,7 +14,7 @@ export interface ResponseStatus {
 
 const STATUS_MAX = Status.UNAUTHENTICATED;
 
-/** HTTP statuses with a meaning of their own (gRPC's http-grpc-status-mapping). */
+/** From gRPC's http-grpc-status-mapping.md. */
 const BY_HTTP_STATUS: Readonly<Record<number, StatusCode>> = {
   400: Status.INTERNAL,
   401: Status.UNAUTHENTICATED,
@@ -27,8 +27,8 @@ const BY_HTTP_STATUS: Readonly<Record<number, StatusCode>> = {
 };
 
 /**
- * Codes of RST_STREAM with a meaning of their own. Others are what proxies say of a server that they
- * lost, each with a code of its taste.
+ * All other RST_STREAM codes map to UNAVAILABLE, because proxies use various codes to report a lost
+ * server.
  */
 const BY_RESET: Readonly<Record<number, StatusCode>> = {
   [ErrorCode.ENHANCE_YOUR_CALM]: Status.RESOURCE_EXHAUSTED,
@@ -39,7 +39,7 @@ export function statusOfReset(code: number): StatusCode {
   return BY_RESET[code] ?? Status.UNAVAILABLE;
 }
 
-/** The text of a `grpc-message`; what is not validly encoded is kept as it came. */
+/** Decodes `grpc-message`. Returns invalid input unchanged. */
 export function decodeStatusText(text: string): string {
   if (!text.includes('%')) return text;
   try {
@@ -54,12 +54,12 @@ function valueOf(fields: readonly string[], name: string): string | undefined {
   return undefined;
 }
 
-/** A head that only says that another one will follow (RFC 9110 section 15.2). */
+/** Reports whether the response is informational (RFC 9110 section 15.2). */
 export function isInterim(fields: readonly string[]): boolean {
   return /^1\d\d$/.test(valueOf(fields, ':status') ?? '');
 }
 
-/** The end that these fields (name, value, ...) tell, or null if they tell none: trailers must still come. */
+/** Returns the status in `fields` (alternating names and values), or null if there is none. */
 export function readResponseStatus(fields: readonly string[]): ResponseStatus | null {
   const status = valueOf(fields, 'grpc-status');
   if (status !== undefined) {

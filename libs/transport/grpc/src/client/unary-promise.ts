@@ -1,4 +1,4 @@
-/** The promise of a unary call: one answer, or a `GrpcCallError`. */
+/** Settles the promise of a unary call with its response or a `GrpcCallError`. */
 import { type ClientCallEvents, type EndOrigin, Status, type StatusCode } from '@conclave/base';
 
 import { GrpcCallError } from './grpc-call-error.js';

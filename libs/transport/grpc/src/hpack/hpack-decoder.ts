@@ -1,10 +1,9 @@
 /**
- * Header blocks to fields (RFC 7541).
+ * Decodes header blocks (RFC 7541).
  *
- * A block is decoded to its end even when it holds more than allowed, because the table must stay in
- * step with the client's: what is too much is dropped and told (`isTooLarge`). Only a broken block
- * (`decode` answers false) is the end of the connection. A field taken from the table shares its strings with
- * the table, so a block of one-byte references costs no memory beyond the field count.
+ * An oversized block is still decoded to its end, to keep the dynamic table synchronized. The
+ * excess fields are dropped and `isTooLarge` is set. Indexed fields share their strings with the
+ * table, so they allocate no memory.
  */
 import { Buffer } from 'node:buffer';
 
@@ -14,9 +13,9 @@ import { FIELD_OVERHEAD_BYTES, DynamicTable, STATIC_COUNT, STATIC_FIELDS } from 
 import { decodedBytesMax, decodeHuffman } from './huffman.js';
 
 const SIZE_UPDATES_MAX = 2;
-/** Four pseudo fields come on top of what the client may choose. */
+/** The pseudo-headers do not count against the field limit. */
 const PSEUDO_FIELDS = 4;
-/** Integers above are an attack; no length or index comes near it. */
+/** No valid length or index comes close to this limit. */
 const INTEGER_MAX = 0xfffffff;
 
 export interface HeaderLimits {
@@ -25,28 +24,28 @@ export interface HeaderLimits {
   readonly headerBlockBytesMax: number;
 }
 
-/** Room to decode Huffman strings in, for all decoders of a server: none keeps anything in it. */
+/** Allocates a buffer for Huffman decoding, which decoders can share. */
 export function huffmanScratch(headerBlockBytesMax: number): Buffer {
   return Buffer.allocUnsafeSlow(decodedBytesMax(headerBlockBytesMax));
 }
 
-/** The decoding side of one connection. */
+/** The decoder of one connection. */
 export class HpackDecoder {
   readonly #limits: HeaderLimits;
   readonly #scratch: Buffer;
   readonly #table = new DynamicTable();
-  /** Name, value, name, value, ... of the block decoded last; used again for the next. */
+  /** The last block's fields, as alternating names and values. The array is reused. */
   readonly fields: string[] = [];
-  /** The block decoded last had more fields or bytes than allowed; `fields` holds some of them. */
+  /** The last block exceeded a limit, so `fields` is incomplete. */
   isTooLarge = false;
-  /** ... or a field no request may have: a name with capitals, a value with control characters. */
+  /** The last block contained an invalid name or value. */
   isMalformed = false;
   #fieldCount = 0;
   #fieldBytes = 0;
   #bytes: Buffer;
   #at = 0;
   #end = 0;
-  /** The string read last, and whether it may be a name or a value, whichever was asked. */
+  /** The last string that was read, and whether it is a valid name or value. */
   #text = '';
   #isTextValid = true;
 
@@ -56,12 +55,12 @@ export class HpackDecoder {
     this.#bytes = scratch;
   }
 
-  /** Grows whenever the table changes: the same block means the same while it stays. */
+  /** Increases whenever the dynamic table changes. */
   get generation(): number {
     return this.#table.generation;
   }
 
-  /** Decodes the block `bytes[lo, hi)`; false if it is broken. */
+  /** Decodes `bytes[lo, hi)`. Returns false on a compression error, which is fatal. */
   decode(bytes: Buffer, lo: number, hi: number): boolean {
     this.fields.length = 0;
     this.isTooLarge = false;
@@ -131,7 +130,7 @@ export class HpackDecoder {
       const dynamicIndex = index - STATIC_COUNT - 1;
       if (dynamicIndex >= this.#table.count) return false;
       name = this.#table.name(dynamicIndex);
-      // A name that broke a rule breaks it again; its value alone does not make this field bad.
+      // The entry may be invalid only because of its value, so check the name separately.
       isValid = this.#table.isValid(dynamicIndex) || isNameText(name);
     }
     if (!this.#readString(false)) return false;
@@ -156,7 +155,7 @@ export class HpackDecoder {
     this.fields.push(name, value);
   }
 
-  /** An integer whose first byte has `bits` of it (section 5.1); -1 if it is cut or too large. */
+  /** Reads an integer with a prefix of `bits` (section 5.1). Returns -1 if it is invalid. */
   #readInteger(bits: number): number {
     const mask = (1 << bits) - 1;
     let value = (this.#bytes[this.#at++] as number) & mask;
@@ -170,7 +169,7 @@ export class HpackDecoder {
     return -1;
   }
 
-  /** A string (section 5.2) into `#text`. */
+  /** Reads a string literal (section 5.2) into `#text`. */
   #readString(isName: boolean): boolean {
     if (this.#at >= this.#end) return false;
     const isCoded = (this.#bytes[this.#at] as number) >= 0x80;

@@ -1,12 +1,10 @@
 /**
- * The header blocks of answers. A server says little: `:status`, `content-type`, `grpc-status` and
- * `grpc-message`; so the first answer of a connection enters its fields in the client's table, and those
- * after it are two bytes each.
+ * Encodes response header blocks (RFC 7541). The first response adds `content-type`, `grpc-status:
+ * 0` and an empty `grpc-message` to the dynamic table. The headers and trailers of later successful
+ * responses then take two bytes each.
  *
- * Of the client's table exactly three entries are used. A client that allows less than the default
- * gets every field spelled out instead, behind the size update that RFC 7541 section 4.2 asks for.
- *
- * Invariant: blocks are sent in the order they were written here.
+ * If the client lowers the table size, a size update is sent (section 4.2) and all fields become
+ * literals. Blocks must be sent in the order in which they are encoded.
  */
 import type { StatusCode } from '@conclave/base';
 
@@ -14,9 +12,9 @@ import { TABLE_BYTES_DEFAULT } from '../http2/frames.js';
 import { CONTENT_TYPE } from '../messages/metadata.js';
 import { encodeStatusText } from '../messages/status-text.js';
 
-/** Longer texts are cut: a block must fit one frame. */
+/** Longer status messages are truncated, so that a block fits in one frame. */
 const MESSAGE_BYTES_MAX = 8192;
-/** Everything in a block but the message and the content type. */
+/** An upper bound for a block, excluding the status message and the content type. */
 const FIXED_BYTES = 96;
 
 const STATUS_200 = 0x88;
@@ -24,18 +22,18 @@ const STATUS_NAME_INDEX = 8;
 const CONTENT_TYPE_INDEX = 31;
 const INDEXED = 0x80;
 const INCREMENTAL_INDEXING = 0x40;
-/** The newest entry of the client's table. */
+/** The index of the newest dynamic table entry. */
 const NEWEST_INDEX = 62;
 
 const GRPC_STATUS = 'grpc-status';
 const GRPC_MESSAGE = 'grpc-message';
 
-/** What is in the client's table. */
+/** The entries of the dynamic table. */
 const enum TableContents {
   Nothing,
-  /** `content-type` is the newest. */
+  /** Only `content-type`. */
   ContentType,
-  /** `grpc-message: ""`, `grpc-status: 0` and `content-type`, from the newest on. */
+  /** `grpc-message: ""`, `grpc-status: 0` and `content-type`, newest first. */
   All,
 }
 
@@ -75,7 +73,7 @@ function writeField(
   return writeText(out, writeText(out, at + 1, name), value);
 }
 
-/** The value of `grpc-message`, at most `MESSAGE_BYTES_MAX` long and cut between characters. */
+/** Encodes `grpc-message` within `MESSAGE_BYTES_MAX`, without splitting a percent escape. */
 export function messageField(message: string): string {
   const text = encodeStatusText(
     message.length > MESSAGE_BYTES_MAX ? message.slice(0, MESSAGE_BYTES_MAX) : message,
@@ -87,15 +85,15 @@ export function messageField(message: string): string {
   return text.slice(0, end);
 }
 
-/** The encoding side of one connection. */
+/** The encoder of one connection. */
 export class ResponseEncoder {
   #tableContents: TableContents = TableContents.Nothing;
-  /** The client's table is smaller than the default: nothing may be entered. */
+  /** The client's table is smaller than the default, so nothing is indexed. */
   #isSmall = false;
   #tableBytes = TABLE_BYTES_DEFAULT;
   #isResized = false;
 
-  /** The client's SETTINGS_HEADER_TABLE_SIZE. */
+  /** Applies the client's SETTINGS_HEADER_TABLE_SIZE. */
   limitTable(bytes: number): void {
     if (bytes >= this.#tableBytes) return;
     this.#isSmall = true;
@@ -104,12 +102,12 @@ export class ResponseEncoder {
     this.#tableContents = TableContents.Nothing;
   }
 
-  /** An upper bound of what the writers below put out for these texts. */
+  /** Returns an upper bound for the size of a block with these values. */
   blockBytesMax(contentType: string, message: string): number {
     return FIXED_BYTES + contentType.length + message.length;
   }
 
-  /** `:status: 200` and the content type. */
+  /** Writes `:status: 200` and the content type. */
   writeHeaders(out: Uint8Array, from: number, contentType: string): number {
     let at = this.#begin(out, from);
     out[at++] = STATUS_200;
@@ -126,7 +124,7 @@ export class ResponseEncoder {
     return this.#writeContentType(out, at, contentType);
   }
 
-  /** `message` is a `messageField`. */
+  /** `message` must be the result of `messageField`. */
   writeTrailers(out: Uint8Array, from: number, code: StatusCode, message: string): number {
     let at = this.#begin(out, from);
     if (code === 0 && message.length === 0) {
@@ -144,7 +142,7 @@ export class ResponseEncoder {
     return this.#writeStatus(out, at, code, message);
   }
 
-  /** A whole answer without a message. */
+  /** Writes a Trailers-Only response. */
   writeTrailersOnly(
     out: Uint8Array,
     from: number,
@@ -163,7 +161,7 @@ export class ResponseEncoder {
     return this.#writeStatus(out, at, code, message);
   }
 
-  /** The head of an answer that is no gRPC; names are in lower case. */
+  /** Writes the headers of a plain HTTP response. Names must be lowercase. */
   writeHttpHeaders(
     out: Uint8Array,
     from: number,

@@ -1,14 +1,13 @@
 /**
- * The tables of HPACK (RFC 7541 section 2.3): 61 fixed fields, and those the client entered.
+ * The static and dynamic tables of HPACK (RFC 7541 section 2.3).
  *
- * Invariant: the size of the entered fields (name + value + 32 each) is at most `limit`; hence there
- * are never more than `SLOTS` of them.
+ * A dynamic entry counts as its name and value plus 32 bytes, so there are at most `SLOTS` entries.
  */
 import { assertLe } from '@conclave/base';
 
 import { TABLE_BYTES_DEFAULT } from '../http2/frames.js';
 
-/** The fixed table as name, value, name, value, ...; index 1 is at 0. */
+/** Alternating names and values. HPACK index 1 is at offset 0. */
 export const STATIC_FIELDS: readonly string[] = Object.freeze(
   (
     ':authority||:method|GET|:method|POST|:path|/|:path|/index.html|:scheme|http|:scheme|https|' +
@@ -28,7 +27,7 @@ export const STATIC_COUNT = 61;
 export const FIELD_OVERHEAD_BYTES = 32;
 const SLOTS = TABLE_BYTES_DEFAULT / FIELD_OVERHEAD_BYTES;
 
-/** The fields a client entered, the newest at index 0. */
+/** The decoder's dynamic table. Index 0 is the newest entry. */
 export class DynamicTable {
   readonly #names: string[] = [];
   readonly #values: string[] = [];
@@ -44,7 +43,7 @@ export class DynamicTable {
     return this.#count;
   }
 
-  /** Grows with every change: equal generations mean equal tables. */
+  /** Increases with every change. */
   get generation(): number {
     return this.#generation;
   }
@@ -57,7 +56,7 @@ export class DynamicTable {
     return this.#values[this.#slot(index)] as string;
   }
 
-  /** False if the field breaks a rule for names or values. */
+  /** Returns false if the entry's name or value is invalid. */
   isValid(index: number): boolean {
     return this.#areValid[this.#slot(index)] as boolean;
   }
@@ -66,7 +65,7 @@ export class DynamicTable {
     return (this.#newest - index + SLOTS) % SLOTS;
   }
 
-  /** A field larger than the table empties it and is not entered (RFC 7541 section 4.4). */
+  /** A field that is larger than the table empties it (RFC 7541 section 4.4). */
   insert(name: string, value: string, isValid: boolean): void {
     const bytes = name.length + value.length + FIELD_OVERHEAD_BYTES;
     this.#generation++;

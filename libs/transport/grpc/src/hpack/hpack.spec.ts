@@ -1,4 +1,4 @@
-/** HPACK against the examples of RFC 7541 appendix C, and against node:http2's own idea of it. */
+/** Tests HPACK, including the examples of RFC 7541 appendix C. */
 import { decodeHuffman, decodedBytesMax } from './huffman.js';
 import { HpackDecoder, huffmanScratch } from './hpack-decoder.js';
 import { messageField, ResponseEncoder } from './hpack-encoder.js';
@@ -55,7 +55,7 @@ test.each([
       '8287 85bf 4088 25a8 49e9 5ba9 7d7f 8925 a849 e95b b8e8 b4bf',
     ],
   ],
-])('the requests of %s', (_name, blocks) => {
+])('decodes the requests of %s', (_name, blocks) => {
   const one = decoder();
   expect(blocks.map((block) => decode(one, hex(block)))).toEqual(REQUESTS);
 });
@@ -70,13 +70,13 @@ test.each([
   ['C.2.2', '040c 2f73 616d 706c 652f 7061 7468', ':path: /sample/path', 0],
   ['C.2.3', '1008 7061 7373 776f 7264 0673 6563 7265 74', 'password: secret', 0],
   ['C.2.4', '82', ':method: GET', 0],
-])('the field of %s', (_name, block, line, generations) => {
+])('decodes the field of %s', (_name, block, line, generations) => {
   const one = decoder();
   expect(decode(one, hex(block))).toEqual([line]);
   expect(one.generation).toBe(generations);
 });
 
-test('the answers of C.6: a table of 256 bytes evicts, Huffman throughout', () => {
+test('decodes the responses of C.6, with eviction and Huffman coding', () => {
   const one = decoder();
   expect(decode(one, hex('3fe101'))).toEqual([]);
   const blocks = [
@@ -101,7 +101,7 @@ test('the answers of C.6: a table of 256 bytes evicts, Huffman throughout', () =
   ]);
 });
 
-test('integers of any number of bytes up to 28 bits are read (C.1)', () => {
+test('decodes multi-byte integers and rejects oversized ones (C.1)', () => {
   const one = decoder();
   // 1337 with a prefix of five bits is 31, 154, 10.
   expect(decode(one, hex('3f 9a 0a'))).toEqual([]);
@@ -109,7 +109,7 @@ test('integers of any number of bytes up to 28 bits are read (C.1)', () => {
   expect(decode(one, hex('3f ff ff ff ff 0f'))).toBeNull();
 });
 
-test('too many fields or bytes are told, and the table stays in step', () => {
+test('reports an oversized block and keeps the table synchronized', () => {
   const one = decoder({ headerFieldsMax: 6 });
   const entered = hex('4001 6101 62');
   expect(decode(one, Buffer.concat([entered, Buffer.alloc(20, 0xbe)]))?.length).toBe(10);
@@ -122,7 +122,7 @@ test('too many fields or bytes are told, and the table stays in step', () => {
   expect(small.isTooLarge).toBe(true);
 });
 
-test('a bomb of references to one large entry takes no memory', () => {
+test('limits the output of many references to one large entry', () => {
   const one = decoder();
   const value = Buffer.alloc(3000, 0x78);
   const enter = Buffer.concat([hex('4001 61 7f b9 16'), value]);
@@ -145,7 +145,7 @@ test('a field larger than the table empties it', () => {
   expect(table.count).toBe(128);
 });
 
-test('Huffman: every byte there and back, and no ending but ones', () => {
+test('decodes Huffman codes and rejects invalid padding', () => {
   // "a" is 00011, "~" 13 bits, 0xff 26 bits: taken from the table of appendix B.
   const out = Buffer.alloc(64);
   expect(decodeHuffman(hex('1f'), 0, 1, out)).toBe(1);
@@ -159,14 +159,14 @@ test('Huffman: every byte there and back, and no ending but ones', () => {
   expect(decodedBytesMax(5)).toBe(8);
 });
 
-describe('the encoder', () => {
+describe('ResponseEncoder', () => {
   const out = Buffer.alloc(32 * 1024);
 
   function written(end: number): Buffer {
     return Buffer.from(out.subarray(0, end));
   }
 
-  test('is understood by a decoder from the first answer on, in any order', () => {
+  test('produces decodable blocks in any order', () => {
     const encoder = new ResponseEncoder();
     const one = decoder();
     const ok = ['grpc-status: 0', 'grpc-message: '];
@@ -195,7 +195,7 @@ describe('the encoder', () => {
     expect(encoder.writeTrailers(out, 0, 0, '')).toBe(2);
   });
 
-  test('follows a smaller table at once and spells everything out', () => {
+  test('uses literals after the client lowers the table size', () => {
     const encoder = new ResponseEncoder();
     encoder.writeHeaders(out, 0, 'application/grpc');
     encoder.limitTable(10);
@@ -206,7 +206,7 @@ describe('the encoder', () => {
     expect(encoder.writeHeaders(out, 0, 'application/grpc')).toBe(block.length - 1);
   });
 
-  test('cuts a text that fits no frame, between characters', () => {
+  test('truncates a long status message without splitting an escape', () => {
     const cut = messageField('é'.repeat(9000));
     expect(cut.length).toBeLessThanOrEqual(8192);
     expect(cut.endsWith('%A9') || cut.endsWith('%C3')).toBe(true);

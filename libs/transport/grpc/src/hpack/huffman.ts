@@ -1,9 +1,8 @@
 /**
- * The Huffman code of HPACK (RFC 7541 appendix B), decoding only: what we send is short and known.
+ * Decodes HPACK's Huffman code (RFC 7541 appendix B). The encoders do not use it.
  *
- * The code is canonical (codes ascend by length, then by symbol), so the lengths are the whole table.
- * Decoding walks the code's tree four bits at a time: no code is shorter than five bits, so a step
- * completes one symbol at most.
+ * The code is canonical, so the code lengths define it completely. The decoder consumes four bits
+ * per step. The shortest code has five bits, so a step emits at most one symbol.
  */
 import { assertEq } from '@conclave/base';
 
@@ -26,16 +25,16 @@ const LENGTH_MAX = 30;
 /** A tree of 257 leaves in which every inner node has two children. */
 const NODES = SYMBOLS - 1;
 
-/** A step: the next node in the low bits, above it the symbol that became complete, plus one. */
+/** A step holds the next node in its low bits, and the emitted symbol plus one above them. */
 const NODE_BITS = 9;
 const NODE_MASK = (1 << NODE_BITS) - 1;
-/** Bits that are no code: end-of-string inside a string. */
+/** The error state, reached by an EOS symbol inside a string. */
 const DEAD = NODE_MASK;
 
 interface Tree {
-  /** By node and bit: an inner node, or `~symbol`. */
+  /** Indexed by node and bit. Holds an inner node or `~symbol`. */
   readonly children: Int16Array;
-  /** Nodes at which a string may end: at most seven bits, all ones, were read since the last symbol. */
+  /** The nodes at which a string may end: up to seven one-bits after the last symbol. */
   readonly mayEnd: Uint8Array;
 }
 
@@ -66,7 +65,7 @@ function buildTree(): Tree {
   return { children, mayEnd };
 }
 
-/** Where four bits lead from each node. */
+/** Builds the transition for every node and nibble. */
 function buildSteps(children: Tree['children']): Int32Array {
   const steps = new Int32Array(NODES * 16);
   for (let from = 0; from < NODES; from++) {
@@ -93,7 +92,7 @@ interface Tables {
   readonly mayEnd: Tree['mayEnd'];
 }
 
-/** Made for the first string that needs them, of which a start sees none. */
+/** Built on first use, to keep startup fast. */
 let tables: Tables | null = null;
 
 function makeTables(): Tables {
@@ -101,14 +100,14 @@ function makeTables(): Tables {
   return { steps: buildSteps(children), mayEnd };
 }
 
-/** Room that the text of `length` coded bytes may need. */
+/** Returns the maximum decoded size of `length` encoded bytes. */
 export function decodedBytesMax(length: number): number {
   return Math.floor((length * 8) / 5);
 }
 
 /**
- * Decodes `bytes[lo, hi)` into `out` from its start; answers the number of bytes written, or -1 if
- * the code is broken: an end-of-string inside, or an ending that is not up to seven bits of ones.
+ * Decodes `bytes[lo, hi)` into `out`. Returns the decoded length, or -1 if the input contains EOS
+ * or has invalid padding.
  */
 export function decodeHuffman(bytes: Uint8Array, lo: number, hi: number, out: Uint8Array): number {
   const { steps, mayEnd } = (tables ??= makeTables());

@@ -1,8 +1,8 @@
 /**
- * Frames about the connection itself that wait for the end of the turn: acknowledgements, resets,
- * window updates, GOAWAY. They are written before the answers of the turn and contain no header block.
+ * Queues control frames (SETTINGS, PING, RST_STREAM, WINDOW_UPDATE, GOAWAY) until the end of the
+ * event-loop iteration. They are written before any HEADERS or DATA.
  *
- * `frames` counts what waits, so that a client that makes us answer and does not read can be told.
+ * `frames` counts them, to detect a peer that provokes responses and never reads them.
  */
 import {
   Flag,
@@ -15,12 +15,12 @@ import {
 } from './frames.js';
 import type { OutBuffer } from './out-buffer.js';
 
-/** Payloads of our pings: the first byte tells which answer it is. */
+/** The payloads of the server's pings. The first byte identifies the acknowledgment. */
 export const KEEPALIVE_PING = new Uint8Array([1, 0, 0, 0, 0, 0, 0, 0]);
 export const DRAIN_PING = new Uint8Array([2, 0, 0, 0, 0, 0, 0, 0]);
 
 const INITIAL_BYTES = 64;
-/** A larger buffer is not kept. */
+/** A larger buffer is released by `clear`. */
 const RETAINED_BYTES_MAX = 1024;
 
 export class ControlQueue {
@@ -86,7 +86,7 @@ export class ControlQueue {
     this.length = writeUint32(this.bytes, end, increment);
   }
 
-  /** `reason` is ASCII. */
+  /** `reason` must be ASCII. */
   goAway(lastId: number, code: number, reason: string): void {
     const length = 8 + reason.length;
     this.#reserve(FRAME_HEADER_BYTES + length);

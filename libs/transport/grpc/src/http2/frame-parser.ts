@@ -1,11 +1,10 @@
 /**
- * From a byte stream, cut anywhere, to frames.
+ * Parses a byte stream into HTTP/2 frames. The parser handles lengths and padding, and the sink
+ * interprets the frames.
  *
- * A frame that lies whole in a chunk is handed on in place. Of one that does not, DATA is handed on in
- * pieces as they come, anything else is collected (16 KiB at most), and what we do not know is
- * skipped. The parser knows sizes and padding; what a frame means is its sink's business.
- *
- * Invariant: after `stop` or a fault the sink hears nothing more, whatever is pushed.
+ * A frame within one chunk is passed on without copying. If a frame spans chunks, DATA is passed on
+ * incrementally, other known types are buffered (at most 16 KiB), and unknown types are skipped.
+ * The sink receives nothing after `stop` or an error.
  */
 import {
   ErrorCode,
@@ -18,11 +17,11 @@ import {
 } from './frames.js';
 
 export interface FrameSink {
-  /** A frame that is not DATA; its payload is `bytes[lo, hi)`, empty for an unknown type. */
+  /** A frame other than DATA. The payload is `bytes[lo, hi)`, or empty for an unknown type. */
   frame(type: number, flags: number, id: number, bytes: Buffer, lo: number, hi: number): void;
   /**
-   * A piece of a DATA frame, without padding; empty pieces occur. `length` is the payload's with its
-   * padding, which is what flow control counts, once, at the first piece.
+   * A possibly empty chunk of a DATA frame, without padding. `length` includes the padding, and
+   * counts against flow control once, at the first chunk.
    */
   data(
     id: number,
@@ -34,7 +33,7 @@ export interface FrameSink {
     isFirst: boolean,
     isLast: boolean,
   ): void;
-  /** The bytes cannot be read on: a connection error. */
+  /** Reports a connection error. */
   onError(code: ErrorCode, reason: string): void;
 }
 
@@ -46,33 +45,32 @@ const enum Mode {
   Skip,
 }
 
-/** Cuts what a peer sends into frames. */
 export class FrameParser {
   readonly #sink: FrameSink;
   #mode: Mode;
   #isStopped = false;
   readonly #header = Buffer.allocUnsafe(FRAME_HEADER_BYTES);
-  /** Bytes of the preface or of a head seen so far. */
+  /** The bytes of the preface or frame header that have been read. */
   #seen = 0;
   #length = 0;
   #type = 0;
   #flags = 0;
   #id = 0;
-  /** A frame collected over several chunks. */
+  /** The payload of a frame that spans chunks. */
   #body: Buffer | null = null;
   #bodyBytes = 0;
-  /** DATA: bytes of body and padding to come; the padding is -1 until its length was read. */
+  /** The remaining payload and padding bytes. `#padding` is -1 until its length is read. */
   #left = 0;
   #padding = 0;
   #isFirst = false;
 
-  /** A client has something to say before its first frame, a server has not. */
+  /** `hasPreface` is true when parsing a client's bytes. */
   constructor(sink: FrameSink, hasPreface = true) {
     this.#sink = sink;
     this.#mode = hasPreface ? Mode.Preface : Mode.Header;
   }
 
-  /** True inside a frame other than DATA, or inside a frame head: somebody may be dawdling. */
+  /** True inside a frame header or a frame other than DATA. Used to detect slow senders. */
   get isInside(): boolean {
     return this.#mode === Mode.Body || this.#mode === Mode.Skip || this.#seen > 0;
   }
@@ -82,7 +80,7 @@ export class FrameParser {
     this.#body = null;
   }
 
-  /** Takes a chunk; frames in it are views of it, valid as long as the sink keeps them. */
+  /** Parses a chunk. The sink may retain views of it. */
   push(chunk: Buffer): void {
     let at = 0;
     while (at < chunk.length && !this.#isStopped) {
@@ -142,7 +140,7 @@ export class FrameParser {
     return this.#begin(this.#header, 0, chunk, at);
   }
 
-  /** A head is complete at `head[headAt]`; its payload starts at `chunk[at]`. */
+  /** Starts the frame whose header is at `header[headerAt]` and whose payload is at `chunk[at]`. */
   #begin(header: Buffer, headerAt: number, chunk: Buffer, at: number): number {
     const length =
       ((header[headerAt] as number) << 16) |
@@ -195,8 +193,6 @@ export class FrameParser {
     if (this.#left === 0) this.#expectHeader();
     return at + take;
   }
-
-  // ------------------------------------------------------------------ DATA
 
   #beginData(chunk: Buffer, at: number): number {
     const length = this.#length;

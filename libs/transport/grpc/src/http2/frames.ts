@@ -1,12 +1,11 @@
 /**
- * HTTP/2 frames (RFC 9113 section 4 and 6): numbers, and how the frames we send are written.
+ * HTTP/2 frame constants and writers (RFC 9113 sections 4 and 6). Writers return the end offset.
  *
- * Writers put a whole frame into a given buffer and return the end offset. A frame head is nine
- * bytes: length (24 bits), type, flags, stream id (31 bits).
+ * A frame header has nine bytes: length (24 bits), type, flags and stream ID (31 bits).
  */
 
 export const FRAME_HEADER_BYTES = 9;
-/** The frame size of a peer that says nothing else; we announce no other and send no larger. */
+/** The default SETTINGS_MAX_FRAME_SIZE, which applies here in both directions. */
 export const FRAME_BYTES_MAX = 16_384;
 export const WINDOW_DEFAULT = 65_535;
 export const WINDOW_MAX = 0x7fffffff;
@@ -66,7 +65,7 @@ export const Setting = {
 } as const;
 export const SETTING_BYTES = 6;
 
-/** What a client says first. */
+/** The client connection preface. */
 export const PREFACE = Object.freeze(
   Array.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', (c) => c.charCodeAt(0)),
 );
@@ -89,7 +88,7 @@ export function writeUint32(out: Uint8Array, at: number, value: number): number 
   return at + 4;
 }
 
-/** Writes a frame head at `out[at]`; the payload of `length` bytes is the caller's. */
+/** Writes a frame header at `out[at]`. The caller writes the payload. */
 export function writeFrameHeader(
   out: Uint8Array,
   at: number,

@@ -1,11 +1,11 @@
 /**
- * Header blocks of one connection before they are decoded: put together from their frames, and recognized.
+ * Assembles and caches the encoded header blocks of one connection.
  *
- * Peers send nearly the same block again and again. Blocks that did not change the decoder's table are
- * remembered with what they meant, and found by their bytes as long as the table stays.
+ * Peers repeat nearly identical blocks. If a block does not modify the dynamic table, its decoded
+ * result can be reused until the table changes.
  */
 
-/** Puts together what comes in HEADERS and CONTINUATION. */
+/** Joins the fragments of HEADERS and CONTINUATION frames. */
 export class BlockCollector {
   readonly #bytesMax: number;
   readonly #continuationsMax: number;
@@ -18,7 +18,7 @@ export class BlockCollector {
     this.#continuationsMax = continuationsMax;
   }
 
-  /** Adds a fragment; false if the block has too many or too large ones. */
+  /** Adds a fragment. Returns false if the block has too many fragments or bytes. */
   collect(bytes: Buffer, lo: number, hi: number): boolean {
     if (this.#block === null) {
       this.#block = Buffer.allocUnsafeSlow(Math.max(256, (hi - lo) * 2));
@@ -37,7 +37,7 @@ export class BlockCollector {
     return true;
   }
 
-  /** The block collected so far; the next fragment begins another. */
+  /** Returns the collected block and resets the collector. */
   take(): Buffer {
     const block = this.#block as Buffer;
     this.#block = null;
@@ -45,7 +45,7 @@ export class BlockCollector {
   }
 }
 
-/** Blocks remembered of each connection, and how long one may be. */
+/** The number of cached blocks per connection, and the size limit of each. */
 const CACHED_BLOCKS = 8;
 const CACHED_BYTES_MAX = 256;
 
@@ -55,7 +55,7 @@ interface CachedBlock<T> {
   readonly value: T;
 }
 
-/** What blocks meant, by their bytes and the generation of the decoder's table. */
+/** Decoded results, keyed by the block's bytes and the generation of the dynamic table. */
 export class HeaderBlockCache<T> {
   readonly #cache: CachedBlock<T>[] = [];
   #next = 0;
@@ -73,7 +73,7 @@ export class HeaderBlockCache<T> {
     return null;
   }
 
-  /** Too long ones are not kept. The block must have left the table as it was. */
+  /** Ignores a block that is too long. The block must not have modified the dynamic table. */
   store(bytes: Buffer, lo: number, hi: number, generation: number, value: T): void {
     if (hi - lo > CACHED_BYTES_MAX) return;
     const copy = new Uint8Array(bytes.subarray(lo, hi));

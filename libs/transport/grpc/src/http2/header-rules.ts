@@ -1,11 +1,10 @@
 /**
- * Which header fields a request may have (RFC 9113 section 8.2 and 8.3), as far as grpc-go minds them.
- *
- * Broken rules make a request malformed: its stream is reset. Not minded, because grpc-go does not: an
- * `:authority` of any form, a missing `:scheme`, a content-length that lies.
+ * Validates request header fields (RFC 9113 sections 8.2 and 8.3). The stream of a malformed
+ * request is reset. Like grpc-go, this accepts any `:authority`, a missing `:scheme` and an
+ * incorrect `content-length`.
  */
 
-/** 1 for bytes a field name may have: token characters without capitals. */
+/** 1 for the bytes that are valid in a field name: lowercase token characters. */
 const NAME_BYTES = ((): Uint8Array => {
   const table = new Uint8Array(256);
   for (const c of "!#$%&'*+-.^_`|~0123456789abcdefghijklmnopqrstuvwxyz") table[c.charCodeAt(0)] = 1;
@@ -13,7 +12,7 @@ const NAME_BYTES = ((): Uint8Array => {
 })();
 const COLON = 58;
 
-/** A name in lower case; one colon in front is a pseudo field's. */
+/** A name must be lowercase. A pseudo-header starts with one colon. */
 export function isFieldName(bytes: Uint8Array, lo: number, hi: number): boolean {
   let at = lo < hi && bytes[lo] === COLON ? lo + 1 : lo;
   if (at >= hi) return false;
@@ -21,7 +20,7 @@ export function isFieldName(bytes: Uint8Array, lo: number, hi: number): boolean 
   return true;
 }
 
-/** No control characters except the tab. */
+/** A value must not contain control characters other than tab. */
 export function isFieldValue(bytes: Uint8Array, lo: number, hi: number): boolean {
   for (let at = lo; at < hi; at++) {
     const b = bytes[at] as number;
@@ -38,9 +37,8 @@ const PSEUDO_BIT: Readonly<Record<string, number>> = Object.freeze({
 });
 
 /**
- * Checks a request's fields (name, value, name, value, ...) for what can only be seen in their
- * order: unknown, repeated or late pseudo fields, fields of HTTP/1.1 connections, a `te` that is not
- * `trailers`.
+ * Returns false for an unknown, repeated or misplaced pseudo-header, a connection-specific field,
+ * or a `te` other than `trailers`. `fields` alternates names and values.
  */
 export function areFieldsInOrder(fields: readonly string[]): boolean {
   let pseudo = 0;

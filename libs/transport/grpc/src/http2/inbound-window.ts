@@ -1,6 +1,6 @@
 /**
- * What a client may still send us on the whole connection. Credit is given back as bytes arrive,
- * half a window at a time: a call that is paused holds up its own stream, not the connection.
+ * The receive window of a connection. It is refilled as bytes arrive, half a window at a time, so a
+ * paused call blocks only its own stream.
  */
 export class InboundWindow {
   readonly #size: number;
@@ -12,14 +12,14 @@ export class InboundWindow {
     this.#left = size;
   }
 
-  /** Counts bytes that came; false if the client had no credit for them. */
+  /** Counts received bytes. Returns false if they exceed the window. */
   take(bytes: number): boolean {
     this.#left -= bytes;
     this.#used += bytes;
     return this.#left >= 0;
   }
 
-  /** The credit to give back now; 0 if it is not worth a frame yet. */
+  /** Returns the WINDOW_UPDATE increment, or 0 if less than half the window is used. */
   refill(): number {
     if (this.#used * 2 < this.#size) return 0;
     const used = this.#used;

@@ -1,9 +1,9 @@
 /**
- * Where the frames of a turn are put together, shared by all connections of a server.
+ * The buffer in which outgoing frames are assembled. Connections share it, one at a time, between
+ * `begin` and `end`.
  *
- * A connection flushes between `begin` and `end`, alone; what it wrote leaves in one write, or in
- * one `writev` if it needed more than one buffer: under TLS that is one record. If the kernel took all of
- * it at once, or TLS has encrypted it, its room is used again.
+ * A flush results in one `write`, or one `writev` if it needs several buffers. The space is reused
+ * if the kernel accepted all of it or TLS has encrypted it.
  */
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -12,19 +12,19 @@ import { TLSSocket } from 'node:tls';
 import { assert, assertLe } from '@conclave/base';
 
 /**
- * Below `AT_SOCKET_MAX`: a connection that stops there waits for 'drain', which Node leaves out where the
- * kernel takes a lone write whole. So it must have taken more than one.
+ * Must be below `SOCKET_BUFFER_BYTES_MAX`. A connection that pauses at that limit waits for
+ * 'drain', which Node omits if the kernel accepts a single write completely.
  */
 const BUFFER_BYTES = 64 * 1024;
 
 export class OutBuffer {
-  /** Frames are written at `bytes[at]`, after `reserve`, by moving `at` on. */
+  /** To write, call `reserve`, fill `bytes` from `at`, and advance `at`. */
   bytes = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   at = 0;
   #from = 0;
   #socket: Duplex | null = null;
   #isCorked = false;
-  /** Nothing waited at the socket before. */
+  /** The socket had no buffered data at `begin`. */
   #wasIdle = false;
   #handedOver = 0;
 
@@ -36,12 +36,12 @@ export class OutBuffer {
     this.#wasIdle = socket.writableLength === 0;
   }
 
-  /** Bytes written since `begin` that the kernel does not have yet, and those of earlier turns. */
+  /** The connection's bytes that the kernel has not yet accepted, including earlier flushes. */
   get waiting(): number {
     return (this.#socket as Duplex).writableLength + this.at - this.#from;
   }
 
-  /** Makes room for `bytes` at `at`. */
+  /** Ensures that `bytes` can be written at `at`. */
   reserve(bytes: number): void {
     if (this.at + bytes <= this.bytes.length) return;
     assertLe(bytes, BUFFER_BYTES, 'a piece fits the buffer');
@@ -51,7 +51,7 @@ export class OutBuffer {
     this.#from = 0;
   }
 
-  /** Copies `bytes[0, length)`, however long. */
+  /** Copies `bytes[0, length)`, which may be larger than the buffer. */
   append(bytes: Uint8Array, length: number): void {
     for (let from = 0; from < length; from += BUFFER_BYTES) {
       const take = Math.min(length - from, BUFFER_BYTES);
@@ -72,7 +72,7 @@ export class OutBuffer {
     socket.write(this.bytes.subarray(this.#from, this.at));
   }
 
-  /** Hands everything to the socket; answers how many bytes that was since `begin`. */
+  /** Writes the rest to the socket. Returns the number of bytes written since `begin`. */
   end(): number {
     const socket = this.#socket as Duplex;
     this.#socket = null;
@@ -80,8 +80,8 @@ export class OutBuffer {
       this.#handedOver += this.at - this.#from;
       socket.write(this.bytes.subarray(this.#from, this.at));
     }
-    // Other streams may keep the bytes; a socket that has nothing left has copied them, and TLS encrypts
-    // what it is given at once, though it always says later that it did.
+    // Other streams may retain the bytes. A socket with an empty buffer has copied them, and an
+    // idle TLS socket encrypts them synchronously, although it reports completion later.
     const isEncrypted = this.#wasIdle && !this.#isCorked && socket instanceof TLSSocket;
     if (this.#isCorked) {
       this.#isCorked = false;

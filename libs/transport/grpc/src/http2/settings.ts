@@ -1,7 +1,4 @@
-/**
- * SETTINGS frames (RFC 9113 section 6.5.2): what a peer's says, as far as we mind it, and what a server of
- * ours says first.
- */
+/** Parses SETTINGS frames and builds the server's initial settings (RFC 9113 section 6.5.2). */
 import type { ControlQueue } from './control-queue.js';
 import {
   ErrorCode,
@@ -14,28 +11,27 @@ import {
 } from './frames.js';
 import type { GrpcLimits } from '../limits.js';
 
-/** -1: not said. Of a setting given twice the last counts. */
+/** A value is -1 if the frame omits it. If a setting is repeated, the last value is used. */
 export interface PeerSettings {
   initialWindow: number;
-  /** Streams that we may have open at a time. */
+  /** SETTINGS_MAX_CONCURRENT_STREAMS. */
   streamsMax: number;
-  /** Bytes of a header list that it takes, as HTTP/2 counts them. */
+  /** SETTINGS_MAX_HEADER_LIST_SIZE. */
   headerListBytes: number;
-  /** The smallest of them: the encoder must go through it. */
+  /** The smallest SETTINGS_HEADER_TABLE_SIZE in the frame (RFC 7541 section 4.2). */
   tableBytes: number;
 }
 
-/** Nobody has so many. */
+/** The limit on entries in one SETTINGS frame. */
 export const SETTINGS_MAX = 64;
 
-/** Nothing was said yet. */
 export function noSettings(): PeerSettings {
   return { initialWindow: -1, streamsMax: -1, headerListBytes: -1, tableBytes: -1 };
 }
 
 const FRAME_SIZE_MAX = 0xffffff;
 
-/** Reads the entries in `bytes[lo, hi)` into `found`; answers the error of the first bad one, or null. */
+/** Parses `bytes[lo, hi)` into `found`. Returns the error of the first invalid entry, or null. */
 export function readSettings(
   bytes: Uint8Array,
   lo: number,
@@ -74,9 +70,9 @@ export function readSettings(
   return null;
 }
 
-/** Our settings, and the connection's window. */
+/** Queues the server's SETTINGS and the initial WINDOW_UPDATE of the connection. */
 export function queueServerSettings(control: ControlQueue, limits: GrpcLimits): void {
-  // A list within the announced size always fits a block, whatever the client compresses.
+  // A list within the announced size then always fits in a block, even without compression.
   const headerBytesMax = Math.min(limits.headerBytesMax, limits.headerBlockBytesMax);
   control.settings([
     [Setting.MAX_CONCURRENT_STREAMS, limits.concurrentStreamsMax],

@@ -1,38 +1,38 @@
 /**
- * The calls of one connection, answered or asked, that have something to write: those whose turn comes, and
- * those that wait for the connection's window. A call that waits for its own stream's window is in neither.
+ * Schedules a connection's streams for writing, round-robin. A stream is either ready or blocked on
+ * the connection window. A stream that is blocked on its own window is in neither list.
  *
- * Invariant: a call is in one of the two lists at most once (`isInLine`).
+ * Invariant: a stream is queued at most once (`isQueued`).
  */
 import { FRAME_BYTES_MAX } from './frames.js';
 import type { OutBuffer } from './out-buffer.js';
 
-/** How a call's turn to write ended. */
+/** The result of one `StreamWriter.write`. */
 export const enum WriteResult {
-  /** Nothing is left, or the call waits for whoever fills it. */
+  /** All queued data was written. */
   All,
-  /** The windows of the stream or the connection are used up. */
+  /** The send window of the stream or of the connection is exhausted. */
   StreamBlocked,
   ConnectionBlocked,
-  /** Others are to have a turn first. */
+  /** The quantum is exhausted, and data remains. */
   More,
 }
 
-/** A call that stands in line. */
+/** A stream that can be queued. */
 export interface StreamWriter {
-  /** Waits for its turn to write, or for the connection's window. Belongs to the line. */
+  /** Maintained by `WriteQueue`. */
   isQueued: boolean;
   readonly queuedBytes: number;
-  /** Puts into `out` what there is, as far as the windows go. */
+  /** Writes as much as the flow-control windows and the quantum allow. */
   write(out: OutBuffer): WriteResult;
 }
 
-/** What one call may write in its turn. */
+/** The bytes that one stream may write before the next stream is served. */
 export const WRITE_QUANTUM_BYTES = 4 * FRAME_BYTES_MAX;
 
-/** Bytes a connection may have at its socket: above it, calls wait until the socket has taken all. */
+/** Writing pauses until the socket drains once it has this much buffered. */
 export const SOCKET_BUFFER_BYTES_MAX = 128 * 1024;
-/** Closed calls stay in the list of the blocked until it is this much longer than the open ones. */
+/** Closed streams are pruned once the blocked list exceeds the open calls by this many. */
 const CLOSED_RETAINED_MAX = 1000;
 
 export class WriteQueue {
@@ -49,7 +49,7 @@ export class WriteQueue {
     return this.#ready.length > 0;
   }
 
-  /** The connection's window has grown. */
+  /** Requeues the blocked streams after the connection window has grown. */
   unblock(): void {
     if (this.#blocked.length === 0) return;
     const blocked = this.#blocked;
@@ -57,7 +57,7 @@ export class WriteQueue {
     for (const call of blocked) this.#ready.push(call);
   }
 
-  /** Lets each call write in its turn, until all did or the socket has enough. */
+  /** Serves ready streams until none is left or the socket's buffer is full. */
   write(out: OutBuffer): void {
     const ready = this.#ready;
     let next = 0;
@@ -75,7 +75,7 @@ export class WriteQueue {
     else ready.splice(0, next);
   }
 
-  /** These calls write nothing here any more; another line may have them. */
+  /** Removes streams, so that they can move to another connection. */
   remove(removed: ReadonlySet<StreamWriter>): void {
     const stays = (call: StreamWriter): boolean => !removed.has(call);
     this.#ready = this.#ready.filter(stays);
@@ -83,7 +83,7 @@ export class WriteQueue {
     for (const call of removed) call.isQueued = false;
   }
 
-  /** Forgets closed calls once they are many. */
+  /** Removes closed streams from the blocked list if there are many. */
   prune(openCalls: number): void {
     if (this.#blocked.length <= openCalls + CLOSED_RETAINED_MAX) return;
     this.#blocked = this.#blocked.filter((call) => call.queuedBytes > 0);

@@ -16,7 +16,7 @@ function framed(messages: readonly Uint8Array[]): Uint8Array {
 }
 
 test.each([1, 4, 7, 1_000])(
-  'messages that come in one piece leave as others do, %d bytes at a time',
+  'writes prefixed buffers like single messages, %d bytes at a time',
   (step) => {
     const messages = [message(3, 1), message(10, 2), message(0, 0), message(300, 3), message(9, 4)];
     const [first, second, third, fourth, fifth] = messages as [

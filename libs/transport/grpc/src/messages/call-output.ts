@@ -1,8 +1,8 @@
 /**
- * The messages of one call on their way out: from what was sent to DATA frames.
+ * The outgoing messages of one call, until they are written to DATA frames.
  *
- * Invariant: `bytes` counts the messages not yet put in a frame, each with its head: five bytes, or
- * none where the answer is no gRPC.
+ * `bytes` counts the unwritten bytes, including each message's prefix. The prefix has five bytes
+ * for gRPC and none for plain HTTP.
  */
 import { LongMessage, assertEq, assertLe } from '@conclave/base';
 
@@ -10,23 +10,23 @@ import { Frame, FRAME_HEADER_BYTES, writeFrameHeader } from '../http2/frames.js'
 import { MESSAGE_PREFIX_BYTES, writeMessagePrefix } from './framing.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 
-/** A line of messages; the usual answer has one, which costs no array. */
+/** A message queue that allocates no array for a single message. */
 export class CallOutput {
   bytes = 0;
   readonly prefixBytes: number;
   #first: Uint8Array | LongMessage | null = null;
-  /** Bytes of the first that left already, its head included. */
+  /** The bytes of the first message that have been written, including its prefix. */
   #sentBytes = 0;
   #more: (Uint8Array | LongMessage)[] | null = null;
   #nextMore = 0;
-  /** Of those in line, pieces of many messages that have their heads. */
+  /** The queued buffers that already contain prefixed messages. */
   readonly #framed = new Set<Uint8Array | LongMessage>();
 
   constructor(prefixBytes = MESSAGE_PREFIX_BYTES) {
     this.prefixBytes = prefixBytes;
   }
 
-  /** Without heads no message may be empty. */
+  /** If there are no prefixes, the message must not be empty. */
   push(message: Uint8Array | LongMessage): void {
     this.bytes += this.prefixBytes + message.length;
     if (this.#first === null) this.#first = message;
@@ -34,7 +34,7 @@ export class CallOutput {
     else this.#more.push(message);
   }
 
-  /** Many messages in one piece, each behind its head. */
+  /** Queues a buffer of messages that already have their prefixes. */
   pushFramed(messages: Uint8Array): void {
     assertEq(this.prefixBytes, MESSAGE_PREFIX_BYTES, 'only messages of gRPC come with heads');
     const isFirst = this.#first === null;
@@ -53,14 +53,14 @@ export class CallOutput {
     this.#framed.clear();
   }
 
-  /** What has to wait does not hold the larger buffer that it may be a piece of. */
+  /** Copies the first message if it would otherwise pin a much larger buffer. */
   own(): void {
     const first = this.#first;
     if (first === null || first instanceof LongMessage) return;
     if (first.buffer.byteLength > 2 * first.length) this.#first = first.slice();
   }
 
-  /** Puts a DATA frame with the next `length` bytes into `out`. */
+  /** Writes a DATA frame with the next `length` bytes. */
   writeFrame(out: OutBuffer, id: number, length: number, flags: number): void {
     out.reserve(FRAME_HEADER_BYTES + length);
     const at = writeFrameHeader(out.bytes, out.at, length, Frame.DATA, flags, id);

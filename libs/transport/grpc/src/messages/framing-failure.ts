@@ -1,7 +1,7 @@
-/** Why a stream of frames cannot be read on. */
+/** The reason why a stream's messages cannot be read. */
 export type FramingFailure =
   | { readonly type: 'too-large'; readonly length: number; readonly max: number }
-  /** Flagged as compressed, where the head of the call names no compression. */
+  /** The compressed flag is set, but the request has no `grpc-encoding`. */
   | { readonly type: 'compressed' }
   | { readonly type: 'inflated-too-large'; readonly max: number }
   | { readonly type: 'not-inflated'; readonly text: string }

@@ -20,7 +20,7 @@ function readAll(reader: MessageReader, chunk: Uint8Array): Uint8Array[] {
   return all;
 }
 
-test('messages come out whole however the bytes were cut', () => {
+test('reassembles messages for any chunk boundaries', () => {
   const seed = seedOf(process.env);
   console.info(`SEED=${seed}`);
   const random = new Random(seed);
@@ -44,7 +44,7 @@ test('messages come out whole however the bytes were cut', () => {
   }
 });
 
-test('bytes pushed before the reader was emptied are kept in order', () => {
+test('preserves the order of bytes that are pushed before the reader is empty', () => {
   const bytes = framed([new Uint8Array([1]), new Uint8Array([2]), new Uint8Array([3])]);
   const reader = new MessageReader(10);
   reader.push(bytes.slice(0, 8));
@@ -52,14 +52,14 @@ test('bytes pushed before the reader was emptied are kept in order', () => {
   expect(readAll(reader, bytes.slice(8)).map((each) => each[0])).toEqual([2, 3]);
 });
 
-test('the limit holds for the announced length, before any byte of the message', () => {
+test('applies the size limit to the declared length', () => {
   const reader = new MessageReader(10);
   expect(readAll(reader, new Uint8Array([0, 0, 0, 0, 11]))).toEqual([]);
   expect(reader.failure).toEqual({ type: 'too-large', length: 11, max: 10 });
   expect(readAll(reader, framed([new Uint8Array([1])]))).toEqual([]);
 });
 
-test('an end inside a head or a message is noticed', () => {
+test('detects input that ends inside a prefix or a message', () => {
   const reader = new MessageReader(10);
   readAll(reader, new Uint8Array([0, 0]));
   expect(reader.isInside).toBe(true);
@@ -69,7 +69,7 @@ test('an end inside a head or a message is noticed', () => {
   expect(reader.isInside).toBe(false);
 });
 
-test('a whole message in one chunk is a view of it, not a copy', () => {
+test('does not copy a message that is within one chunk', () => {
   const bytes = framed([new Uint8Array([7, 8])]);
   const [message] = readAll(new MessageReader(10), bytes);
   expect(message?.buffer).toBe(bytes.buffer);

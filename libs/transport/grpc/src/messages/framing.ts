@@ -1,12 +1,9 @@
 /**
- * gRPC message framing: one flag byte, four length bytes (big endian), the message.
+ * gRPC message framing: a flag byte, a four-byte big-endian length, and the message.
  *
- * HTTP/2 cuts the byte stream wherever it likes, so one chunk may hold many messages and one message
- * may arrive a byte at a time. `MessageReader` is pulled: the call takes the next message when its
- * handler can have it, which is what makes pausing exact.
- *
- * Invariant: memory held is at most twice the bytes of the message received so far, never the
- * length a client merely announced.
+ * A chunk may contain many messages or part of one. The call pulls messages from `MessageReader`,
+ * so it can pause between any two. Memory use is proportional to the bytes received, never to the
+ * declared length.
  */
 import { assert } from '@conclave/base';
 
@@ -15,29 +12,29 @@ import { inflate } from './inflate.js';
 
 export const MESSAGE_PREFIX_BYTES = 5;
 
-/** Cuts the request bytes of one call into messages. */
+/** Splits the bytes of one stream into messages. */
 export class MessageReader {
   readonly #max: number;
   readonly #isGzip: boolean;
-  /** There are no frames: what came is a message. */
+  /** Plain HTTP has no framing, so every chunk is a message. */
   readonly #isBare: boolean;
-  /** Bytes received and not yet looked at: `#chunk[#at, #end)`. */
+  /** `#chunk[#at, #end)` holds the unread bytes. */
   #chunk: Uint8Array | null = null;
   #at = 0;
   #end = 0;
-  /** `#chunk` is a buffer of our own: there may be room behind `#end`. */
+  /** This reader allocated `#chunk`, so it may append after `#end`. */
   #isOwn = false;
-  /** Bytes of a message's head seen so far, and what they said. */
+  /** The bytes of the prefix that have been read. */
   #prefixBytes = 0;
   #flag = 0;
   #announced = 0;
-  /** Length of the message being collected; -1 while its head is incomplete. */
+  /** The length of the current message, or -1 while its prefix is incomplete. */
   #length = -1;
   #body: Uint8Array | null = null;
   #bodyBytes = 0;
   #failure: FramingFailure | null = null;
 
-  /** `isGzip`: messages may be compressed; `messageBytesMax` then holds for both of their lengths. */
+  /** With `isGzip`, `messageBytesMax` limits both the compressed and the decompressed size. */
   constructor(messageBytesMax: number, isGzip = false, isBare = false) {
     assert(messageBytesMax >= 0, 'messageBytesMax is not negative');
     this.#isBare = isBare;
@@ -49,12 +46,12 @@ export class MessageReader {
     return this.#failure;
   }
 
-  /** True if the bytes so far end inside a message: an end of the stream now cuts it. */
+  /** True if the input so far ends inside a message. */
   get isInside(): boolean {
     return this.#prefixBytes > 0 || this.#length >= 0;
   }
 
-  /** Takes `chunk[lo, hi)` over; messages are views of it where possible. */
+  /** Takes ownership of `chunk[lo, hi)`. Messages are views of it where possible. */
   push(chunk: Uint8Array, lo = 0, hi = chunk.length): void {
     if (lo === hi || this.#failure !== null) return;
     if (this.#chunk !== null) {
@@ -67,7 +64,9 @@ export class MessageReader {
     this.#isOwn = false;
   }
 
-  /** Behind what is still unread; room doubles, so that many small chunks cost no more than one. */
+  /**
+   * Appends to the unread bytes. The buffer doubles, so small chunks take amortized linear time.
+   */
   #append(rest: Uint8Array, chunk: Uint8Array, lo: number, hi: number): void {
     const more = hi - lo;
     let into = rest;
@@ -84,7 +83,7 @@ export class MessageReader {
     this.#end += more;
   }
 
-  /** The next whole message, or null if more bytes are needed or the framing failed. */
+  /** Returns the next message, or null if more bytes are needed or the framing is invalid. */
   next(): Uint8Array | null {
     const chunk = this.#chunk;
     if (this.#failure !== null || chunk === null) return null;
@@ -155,7 +154,7 @@ export class MessageReader {
     this.#bodyBytes = 0;
   }
 
-  /** The buffer being filled, grown to hold `more` further bytes by doubling. */
+  /** Returns the message buffer, grown to hold `more` additional bytes. */
   #reserve(more: number): Uint8Array {
     const needed = this.#bodyBytes + more;
     const body = this.#body;
@@ -174,7 +173,7 @@ export class MessageReader {
   }
 }
 
-/** Writes the five bytes before a message of `length` bytes at `out[at]`. */
+/** Writes the five-byte prefix of a message at `out[at]`. */
 export function writeMessagePrefix(out: Uint8Array, at: number, length: number): void {
   out[at] = 0;
   out[at + 1] = length >>> 24;

@@ -1,12 +1,11 @@
-/** Messages that a client compressed (`grpc-encoding: gzip`), with a bound on what they may become. */
 import { gunzipSync } from 'node:zlib';
 
 import type { FramingFailure } from './framing-failure.js';
 
-/** The message, or why there is none. At most `max` bytes are ever held of it. */
+/** Decompresses a gzip message, with the output limited to `max` bytes. */
 export function inflate(message: Uint8Array, max: number): Uint8Array | FramingFailure {
   try {
-    // Zero is no bound that zlib takes.
+    // zlib rejects a limit of 0.
     return gunzipSync(message, { maxOutputLength: Math.max(1, max) });
   } catch (error) {
     const { code, message: text } = error as NodeJS.ErrnoException;

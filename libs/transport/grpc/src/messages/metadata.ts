@@ -1,8 +1,8 @@
 /**
- * The head of a call: from HTTP/2 header fields to a `CallHead`, or to the answer that refuses it.
+ * Parses HTTP/2 header fields into `RequestHeaders`, or into the status that rejects the call.
  *
- * The transport's own fields (pseudo headers, `te`, `content-type`, `user-agent`, `grpc-*`, ...)
- * are no metadata. Of a field given several times the first counts, as in etcd.
+ * The transport's own fields (pseudo-headers, `te`, `content-type`, `user-agent`, `grpc-*` and
+ * others) are not metadata. If a field is repeated, the first value is used, as in etcd.
  */
 import {
   type RequestHeaders,
@@ -15,7 +15,7 @@ import {
 
 import { parseTimeout } from './timeout.js';
 
-/** The head of a call that was refused before it had one. */
+/** Placeholder headers for a rejected call. */
 export const EMPTY_HEADERS: RequestHeaders = Object.freeze({
   method: '',
   metadata: EMPTY_METADATA,
@@ -23,7 +23,7 @@ export const EMPTY_HEADERS: RequestHeaders = Object.freeze({
   peer: peerAt(''),
 });
 
-/** An answer given before any handler saw the call. */
+/** The response to a call that is rejected before it reaches a handler. */
 export interface HeaderRejection {
   readonly ok: false;
   readonly httpStatus: number;
@@ -31,11 +31,11 @@ export interface HeaderRejection {
   readonly message: string;
 }
 
-/** How the messages of a call are put. */
+/** How the messages of a call are encoded. */
 export interface CallEncoding {
-  /** Of the answer; empty: it is no gRPC. */
+  /** The response's content type, or empty if the request is not gRPC. */
   readonly contentType: string;
-  /** The client may compress its messages; answers never are. */
+  /** Request messages may be compressed. Responses never are. */
   readonly isGzip: boolean;
 }
 
@@ -43,23 +43,22 @@ export type ParsedHeaders =
   | (CallEncoding & {
       readonly ok: true;
       readonly headers: RequestHeaders;
-      /** Service and method of the path `/service/method`. */
+      /** The service in the path `/service/method`. */
       readonly service: string;
     })
   | HeaderRejection;
 
-/** What gRPC calls its content. */
 export const CONTENT_TYPE = 'application/grpc';
-/** The service of requests that are no gRPC, for whoever serves HTTP here. */
+/** The service name under which a handler receives requests that are not gRPC. */
 export const HTTP_SERVICE = '';
 export const PLAIN_ENCODING: CallEncoding = Object.freeze({
   contentType: CONTENT_TYPE,
   isGzip: false,
 });
-/** A longer one is answered with the plain one. */
+/** A longer content type gets `CONTENT_TYPE` in the response. */
 const CONTENT_TYPE_BYTES_MAX = 64;
 
-/** The answer's content type for a request's, or null if the request is no gRPC. */
+/** Returns the response's content type, or null if the request is not gRPC. */
 export function responseContentType(requested: string): string | null {
   if (requested === CONTENT_TYPE) return CONTENT_TYPE;
   const lower = requested.toLowerCase();
@@ -74,7 +73,7 @@ function refuse(httpStatus: number, code: StatusCode, message: string): HeaderRe
   return { ok: false, httpStatus, code, message };
 }
 
-/** The byte string of a `-bin` value (base64, padding optional); null if it is not base64. */
+/** Decodes a `-bin` value (base64, padding optional) to a byte string. Returns null if invalid. */
 export function decodeBinary(value: string): string | null {
   const comma = value.indexOf(',');
   const first = comma < 0 ? value : value.slice(0, comma);
@@ -144,7 +143,7 @@ function addMetadata(raw: RawHeaders, name: string, value: string): void {
   if (!raw.metadata.has(name)) raw.metadata.set(name, text);
 }
 
-/** All its fields become metadata, also those of the transport. */
+/** For plain HTTP, every field becomes metadata, including the pseudo-headers. */
 function parseHttpHeaders(fields: readonly string[], peer: PeerIdentity): ParsedHeaders {
   const metadata = new Map<string, string>();
   for (let i = 0; i + 1 < fields.length; i += 2) {
@@ -159,8 +158,8 @@ function parseHttpHeaders(fields: readonly string[], peer: PeerIdentity): Parsed
 }
 
 /**
- * Reads the header fields, given as name, value, name, value, ... in their order on the wire.
- * `takesHttp`: what is no gRPC is a request all the same.
+ * `fields` alternates names and values, in wire order. If `acceptsHttp` is true, a request that is
+ * not gRPC is routed to `HTTP_SERVICE` instead of being rejected.
  */
 export function parseRequestHeaders(
   fields: readonly string[],

@@ -1,7 +1,6 @@
 /**
- * The `grpc-message` trailer: UTF-8, with every byte outside printable ASCII, and `%`, as `%XX`.
- *
- * Blanks at either end are encoded as well: RFC 9113 section 8.2.1 forbids them in a field value.
+ * Percent-encodes `grpc-message`: `%` and every UTF-8 byte outside printable ASCII. Leading and
+ * trailing spaces are also encoded, because RFC 9113 section 8.2.1 forbids them.
  */
 import { encodeUtf8 } from '@conclave/base';
 
@@ -15,7 +14,7 @@ function isPlain(text: string): boolean {
   return !text.startsWith(' ') && !text.endsWith(' ');
 }
 
-/** The header value that carries `text`; `text` itself in the usual case, without an allocation. */
+/** Returns `text` itself if it needs no encoding. */
 export function encodeStatusText(text: string): string {
   if (isPlain(text)) return text;
   const bytes = encodeUtf8(text);

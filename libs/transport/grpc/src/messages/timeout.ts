@@ -1,6 +1,4 @@
-/**
- * The `grpc-timeout` header: one to eight digits and a unit (H, M, S, m, u, n), and nothing else.
- */
+/** The `grpc-timeout` header: one to eight digits, followed by a unit (H, M, S, m, u or n). */
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   H: 3_600_000,
@@ -11,7 +9,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   n: 0.000_001,
 };
 
-/** Milliseconds, a fraction for the units below one; null if the text is not a timeout. */
+/** Returns milliseconds, possibly fractional, or null if the text is invalid. */
 export function parseTimeout(text: string): number | null {
   const digits = text.length - 1;
   if (digits < 1 || digits > 8) return null;
@@ -30,7 +28,7 @@ export function parseTimeout(text: string): number | null {
 
 const DIGITS_MAX = 99_999_999;
 
-/** The header for a deadline so far away, never earlier; what eight digits do not hold is cut. */
+/** Formats a timeout, rounded up and capped at eight digits of seconds. */
 export function timeoutText(ms: number): string {
   const roundedMs = Math.max(1, Math.ceil(ms));
   if (roundedMs <= DIGITS_MAX) return `${roundedMs}m`;

@@ -1,4 +1,4 @@
-/** Hostile and odd clients, with raw sockets: what they get, and that everybody else goes on. */
+/** Tests malformed and abusive clients over raw sockets, and that other clients are unaffected. */
 import { ListenError, PortListener } from '@conclave/sockets';
 import { connect as connectHttp2, constants, type ClientHttp2Session } from 'node:http2';
 import { request as httpRequest } from 'node:http';
@@ -13,7 +13,7 @@ import { type Rig, type RigOptions, startRig } from '../testing/echo.js';
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1');
 const EMPTY_SETTINGS = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
-/** Rules about time are looked at every 10 ms. */
+/** Checks timeouts every 10 ms. */
 const FAST_SWEEP = { sweepMs: 10 };
 const SETTINGS = 4;
 const GOAWAY = 7;
@@ -51,7 +51,7 @@ function session(settings = {}): ClientHttp2Session {
   return made;
 }
 
-/** Everything a socket says until it is closed, or until `enough`. */
+/** Collects received bytes until the socket closes or `enough` returns true. */
 function received(socket: Socket, enough: (all: Buffer) => boolean = () => false): Promise<Buffer> {
   return new Promise((resolve) => {
     let all = Buffer.alloc(0);
@@ -63,7 +63,7 @@ function received(socket: Socket, enough: (all: Buffer) => boolean = () => false
   });
 }
 
-/** Type and payload of each HTTP/2 frame. */
+/** Splits `bytes` into HTTP/2 frames. */
 function frames(bytes: Buffer): { type: number; payload: Buffer }[] {
   const all: { type: number; payload: Buffer }[] = [];
   for (let at = 0; at + 9 <= bytes.length;) {
@@ -132,10 +132,10 @@ async function stillServes(): Promise<void> {
   expect(reply.body).toBe(message(Buffer.from('ok')).toString('hex'));
 }
 
-/** Below jest's limit, so that nothing is left running. It ends a hang, however slow the machine is. */
+/** Below Jest's timeout, so that a hanging poll does not outlive its test. */
 const HANG_MS = 50_000;
 
-/** Looks in every turn. */
+/** Polls in every event-loop iteration. */
 async function until(test: () => boolean): Promise<void> {
   const end = performance.now() + HANG_MS;
   while (!test()) {
@@ -144,7 +144,7 @@ async function until(test: () => boolean): Promise<void> {
   }
 }
 
-test('the preface is understood when it comes in single bytes', async () => {
+test('accepts a preface that arrives one byte at a time', async () => {
   await start();
   const socket = await socketTo(rig.port);
   const response = received(socket, (all) => all.length >= 9);
@@ -154,7 +154,7 @@ test('the preface is understood when it comes in single bytes', async () => {
   expect(frames(await response)[0]?.type).toBe(SETTINGS);
 });
 
-test('an HTTP/1.1 request in single bytes reaches the HTTP/1.1 side', async () => {
+test('routes an HTTP/1.1 request that arrives one byte at a time to the HTTP/1.1 server', async () => {
   await start();
   const socket = await socketTo(rig.port);
   const response = received(socket);
@@ -167,7 +167,7 @@ test('an HTTP/1.1 request in single bytes reaches the HTTP/1.1 side', async () =
   expect((await received(good)).toString()).toContain('GET /x');
 });
 
-test('a TLS hello at a plain port is answered, with one log line', async () => {
+test('responds to a TLS ClientHello on a plaintext port and logs it once', async () => {
   await start();
   const socket = await socketTo(rig.port);
   socket.write(Buffer.from([0x16, 3, 1, 2, 0, 1]));
@@ -175,7 +175,7 @@ test('a TLS hello at a plain port is answered, with one log line', async () => {
   expect(lines.map((line) => line.fields['reason'])).toEqual([expect.stringContaining('not TLS')]);
 });
 
-test('a silent connection is closed after its time', async () => {
+test('closes a silent connection after the timeout', async () => {
   await start({ firstByteMs: 30 });
   expect((await received(await socketTo(rig.port))).length).toBe(0);
   const half = await socketTo(rig.port);
@@ -183,7 +183,7 @@ test('a silent connection is closed after its time', async () => {
   expect((await received(half)).length).toBe(0);
 });
 
-test('an HTTP/1.1 head that never ends is cut off', async () => {
+test('closes a connection whose HTTP/1.1 headers never end', async () => {
   await start();
   const socket = await socketTo(rig.port);
   socket.write('GET / HTTP/1.1\r\nX: ');
@@ -192,14 +192,14 @@ test('an HTTP/1.1 head that never ends is cut off', async () => {
   clearInterval(trickle);
 });
 
-test('a huge HTTP/1.1 head is answered 431', async () => {
+test('responds to oversized HTTP/1.1 headers with 431', async () => {
   await start();
   const socket = await socketTo(rig.port);
   socket.write(`GET / HTTP/1.1\r\nX: ${'y'.repeat(40_000)}\r\n\r\n`);
   expect((await received(socket)).toString()).toContain('431');
 });
 
-test('garbage of any kind ends its own connection and nothing else', async () => {
+test('random bytes affect only their own connection', async () => {
   await start({ limits: { ...FAST_SWEEP, silenceMs: 100, keepaliveTimeoutMs: 100 } });
   let seed = Number(process.env['SEED'] ?? 20261122);
   console.info(`SEED=${seed}`);
@@ -216,7 +216,7 @@ test('garbage of any kind ends its own connection and nothing else', async () =>
     if (round % 4 === 0) socket.destroy();
   }
   await stillServes();
-  // Whoever broke the protocol and stays is found out by silence.
+  // The keepalive closes the connections that remain open.
   for (const each of open) if (!(each instanceof Socket)) each.destroy();
   await until(() => rig.grpc.connectionCount === 0);
 });
@@ -247,7 +247,7 @@ test.each([
     '12',
     'grpc: Decompressor is not installed for grpc-encoding "snappy"',
   ],
-] as const)('%s gets its status and text', async (_name, headers, http, code, text) => {
+] as const)('returns the status and message for %s', async (_name, headers, http, code, text) => {
   await start();
   const reply = await ask(headers, message(Buffer.from('x')));
   expect(reply).toMatchObject({ http, code, text });
@@ -276,7 +276,7 @@ test.each([
   ['a head cut short', Buffer.from([0, 0]), '13', 'unexpected EOF'],
   ['a message cut short', Buffer.from([0, 0, 0, 0, 9, 1]), '13', 'unexpected EOF'],
 ] as const)(
-  '%s gets its status and text, and the handler is cancelled',
+  'returns the status and message for %s, and cancels the handler',
   async (_name, body, code, text) => {
     await start();
     expect(await ask({}, body)).toMatchObject({ http: 200, code, text });
@@ -285,7 +285,7 @@ test.each([
   },
 );
 
-test('a message in single-byte DATA frames is put together', async () => {
+test('reassembles a message from single-byte DATA frames', async () => {
   await start();
   const stream = session().request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Bidi' });
   const got = new Promise<Buffer>((resolve) => stream.on('data', resolve));
@@ -295,7 +295,7 @@ test('a message in single-byte DATA frames is put together', async () => {
   stream.end();
 });
 
-test('more header fields than allowed cost the stream, not the server', async () => {
+test('resets only the stream if its headers are too large', async () => {
   await start();
   const many = Object.fromEntries(Array.from({ length: 1000 }, (_, i) => [`x-${i}`, 'v']));
   expect((await ask(many, message(Buffer.from('x')))).rst).not.toBe(0);
@@ -304,7 +304,7 @@ test('more header fields than allowed cost the stream, not the server', async ()
   await stillServes();
 });
 
-test('10,000 streams opened and reset at once end in GOAWAY, and their handlers were told', async () => {
+test('responds to 10,000 rapid resets with GOAWAY and cancels their handlers', async () => {
   await start({ limits: { resetBurst: 1000, resetsPerSecond: 1 } });
   const attacker = session();
   const gone = new Promise<number>((resolve) => {
@@ -332,7 +332,7 @@ test('10,000 streams opened and reset at once end in GOAWAY, and their handlers 
   await stillServes();
 });
 
-test('pings faster than allowed end in GOAWAY too_many_pings', async () => {
+test('responds to excessive pings with GOAWAY too_many_pings', async () => {
   await start();
   const socket = await socketTo(rig.port);
   const response = received(socket);
@@ -344,7 +344,7 @@ test('pings faster than allowed end in GOAWAY too_many_pings', async () => {
   expect(goaway?.payload.subarray(8).toString()).toBe('too_many_pings');
 });
 
-test('SETTINGS without end are sent away', async () => {
+test('responds to a SETTINGS flood with GOAWAY', async () => {
   await start({ limits: { settingsPer10s: 20 } });
   const socket = await socketTo(rig.port);
   const response = received(socket);
@@ -353,7 +353,7 @@ test('SETTINGS without end are sent away', async () => {
   expect(goaway?.payload.subarray(8).toString()).toBe('too_many_settings');
 });
 
-test('more streams than allowed are refused, the others are served', async () => {
+test('serves a queued call once it is within the concurrent stream limit', async () => {
   await start({ limits: { concurrentStreamsMax: 2 } });
   const via = session();
   await new Promise((known) => via.once('remoteSettings', known));
@@ -365,7 +365,7 @@ test('more streams than allowed are refused, the others are served', async () =>
   hanging[1]?.on('error', () => undefined);
 });
 
-test('a reader that stops holds the handler up at its credit and nobody else', async () => {
+test('a stalled reader applies backpressure only to its own handler', async () => {
   await start();
   const slow = session({ initialWindowSize: 0 });
   const stream = slow.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Pour' });
@@ -378,7 +378,7 @@ test('a reader that stops holds the handler up at its credit and nobody else', a
   await until(() => rig.calls[0]?.cancelled === true);
 });
 
-test('a handler that ignores the credit loses the call at the bound', async () => {
+test('ends a call whose handler ignores backpressure', async () => {
   await start({ limits: { callQueueBytesMax: 4 * 1024 * 1024 } });
   const slow = session({ initialWindowSize: 0 });
   const stream = slow.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Flood' });
@@ -388,7 +388,7 @@ test('a handler that ignores the credit loses the call at the bound', async () =
   await stillServes();
 });
 
-test('a stalled reader that holds memory is cut off', async () => {
+test('resets the stream of a stalled reader that holds memory', async () => {
   await start({ limits: { ...FAST_SWEEP, stalledMs: 50 } });
   const slow = session({ initialWindowSize: 0 });
   const stream = slow.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Pour' });
@@ -398,7 +398,7 @@ test('a stalled reader that holds memory is cut off', async () => {
   expect(lines.at(-1)?.fields['reason']).toBe('stalled_reader');
 });
 
-test('a slow reader of one large answer is no stalled one', async () => {
+test('does not treat a slow reader of a large response as stalled', async () => {
   await start({ limits: { ...FAST_SWEEP, stalledMs: 1500, callQueueBytesMax: 1 << 30 } });
   const slow = session({ initialWindowSize: 64 * 1024 });
   const stream = slow.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Huge' });
@@ -407,7 +407,7 @@ test('a slow reader of one large answer is no stalled one', async () => {
   stream.on('data', (chunk: Buffer) => {
     got += chunk.length;
     stream.pause();
-    // 512 pieces: all of it takes longer than a reader may stand still, no piece does.
+    // The 512 chunks together take longer than `stalledMs`, but no single chunk does.
     setTimeout(() => stream.resume(), 4);
   });
   await new Promise((done) => stream.on('close', done));
@@ -415,7 +415,7 @@ test('a slow reader of one large answer is no stalled one', async () => {
   expect(rig.calls[0]?.cancelled).toBe(false);
 });
 
-test('a quick reader gets its large answer a piece a turn, and others theirs between', async () => {
+test('spreads a large response to a fast reader over event-loop iterations', async () => {
   await start({ limits: { ...FAST_SWEEP, callQueueBytesMax: 1 << 30 } });
   const quick = session({ initialWindowSize: 2 ** 30 });
   await new Promise((connected) => quick.once('connect', connected));
@@ -441,7 +441,7 @@ test('a quick reader gets its large answer a piece a turn, and others theirs bet
   expect(bytesMost).toBeLessThan(512 * 1024);
 });
 
-test('a connection that never sends SETTINGS is closed', async () => {
+test('closes a connection that never sends SETTINGS', async () => {
   await start({ limits: { ...FAST_SWEEP, settingsMs: 100 } });
   const socket = await socketTo(rig.port);
   socket.write(PREFACE);
@@ -449,7 +449,7 @@ test('a connection that never sends SETTINGS is closed', async () => {
   expect(rig.grpc.connectionCount).toBe(0);
 });
 
-test('a client that goes silent is pinged and then dropped', async () => {
+test('pings a silent client and then disconnects it', async () => {
   await start({ limits: { ...FAST_SWEEP, keepaliveIntervalMs: 100, keepaliveTimeoutMs: 100 } });
   const socket = await socketTo(rig.port);
   socket.write(Buffer.concat([PREFACE, EMPTY_SETTINGS]));
@@ -457,7 +457,7 @@ test('a client that goes silent is pinged and then dropped', async () => {
   expect(frames(all).some((each) => each.type === 6)).toBe(true);
 });
 
-test('an upgrade goes to the hook, and is a plain request where that does not take it', async () => {
+test('passes an upgrade to the hook, and serves it as a plain request if the hook declines', async () => {
   await start({
     upgrade: (request, socket) => {
       if (request.url !== '/link') return false;
@@ -486,7 +486,7 @@ test('an upgrade goes to the hook, and is a plain request where that does not ta
   ]);
 });
 
-test('a unix socket serves, and a stale one is taken over', async () => {
+test('serves on a Unix socket and replaces a stale socket file', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-grpc-'));
   const path = join(folder, 'client.sock');
   await start({ url: `unix://${path}` });
@@ -504,7 +504,7 @@ test('a unix socket serves, and a stale one is taken over', async () => {
   await expect(second.listen(`unix://${path}`)).rejects.toBeInstanceOf(ListenError);
 });
 
-test('a port in use is a named error with the system text', async () => {
+test("reports a port in use with an error code and the system's message", async () => {
   await start();
   const second = new PortListener({ protocols: { http1: null, http2: null } });
   const error = await second

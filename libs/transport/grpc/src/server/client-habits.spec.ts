@@ -1,6 +1,6 @@
 /**
- * Each family of clients, and each proxy with many clients behind it, does what it is known to do, often and fast:
- * every call is answered and nobody is sent away. The bounds on floods must be above all of them.
+ * Replays the recorded traffic of common clients and proxies at a high rate. None of it may trigger
+ * the flood limits.
  */
 import { Flag, Frame } from '../http2/frames.js';
 import { CLIENT_HABITS, type ClientHabits } from '../testing/client-habits.js';
@@ -20,7 +20,7 @@ import {
 
 const TEXT = 'x'.repeat(28);
 
-/** The frames that `words` name, on the stream `id`. */
+/** Builds the frames that `words` names, on stream `id`. */
 function parsed(words: string, id: number, method = 'Unary'): Buffer {
   const frames: Buffer[] = [];
   for (const word of words.split(' ')) {
@@ -59,7 +59,7 @@ function parsed(words: string, id: number, method = 'Unary'): Buffer {
   return Buffer.concat(frames);
 }
 
-/** Far stricter than the defaults: what passes here was paid for, and passes in any number. */
+/** Much stricter than the defaults, so traffic passes only if it earns its own allowance. */
 const STRICT = { floodPer10s: 20, resetBurst: 20, resetsPerSecond: 1 };
 
 function greeted(habits: ClientHabits): Wire {
@@ -71,7 +71,7 @@ function greeted(habits: ClientHabits): Wire {
   );
 }
 
-/** Sends on each of `ids` what `before` says, then what the answers bring about; tells what was answered. */
+/** Sends `before` and then `after` on each stream. Returns the responses to `before`. */
 function exchange(
   wire: Wire,
   ids: readonly number[],
@@ -104,7 +104,7 @@ describe.each(CLIENT_HABITS.map((habits) => [habits.client, habits] as const))(
       read,
     } = habits;
 
-    test('unary calls, 64 at a time', () => {
+    test('accepts unary calls, 64 at a time', () => {
       const wire = greeted(habits);
       let count = 0;
       for (let i = 0; i < 10; i++) {
@@ -114,20 +114,20 @@ describe.each(CLIENT_HABITS.map((habits) => [habits.client, habits] as const))(
       expect(count).toBe(640);
     });
 
-    test('1,000 calls before the first answer', () => {
+    test('accepts 1,000 calls before the first response', () => {
       const wire = greeted(habits);
       expect(ended(exchange(wire, idsFrom(1, 1000), call, answered, read))).toBe(1000);
       expect(wire.rejections).toEqual([]);
     });
 
-    test('messages on one stream, each answered', () => {
+    test('accepts many messages on one stream', () => {
       const wire = greeted(habits).feed(parsed('HEADERS', 1, 'Bidi'));
       for (let i = 0; i < 500; i++) exchange(wire, [1], calls, heard, read);
       expect(wire.rejections).toEqual([]);
       expect(wire.calls[0]?.messages.length).toBe(500);
     });
 
-    test('streams given up after their first answer leave the others alone', () => {
+    test('accepts streams that are cancelled after their first response', () => {
       const wire = greeted(habits).feed(parsed(`HEADERS ${calls}`, 1, 'Bidi'));
       for (let i = 0; i < 10; i++) {
         exchange(
@@ -145,7 +145,7 @@ describe.each(CLIENT_HABITS.map((habits) => [habits.client, habits] as const))(
   },
 );
 
-test('a deadline that a client has indexed holds for each of its calls', () => {
+test('applies an indexed grpc-timeout header to every call', () => {
   const fields = Buffer.concat(
     requestTo('Hang', [['grpc-timeout', '5S']]).map(([name, value]) => field(name, value, 0x40)),
   );

@@ -1,15 +1,15 @@
 import type { DeadlineWheel } from '../deadlines.js';
 import type { GrpcLimits } from '../limits.js';
 
-/** What a connection needs from its server. */
+/** The server that owns a connection. */
 export interface ConnectionHost<Connection> {
   readonly limits: GrpcLimits;
   readonly deadlines: DeadlineWheel;
-  /** Room for decoding that nobody keeps anything in. */
+  /** A shared buffer for Huffman decoding. Its contents are not retained. */
   readonly scratch: Buffer;
-  /** Have `connection.flush` run at the end of this turn. */
+  /** Schedules `connection.flush` at the end of this event-loop iteration. */
   markDirty(connection: Connection): void;
   connectionClosed(connection: Connection): void;
-  /** A client was sent away for breaking a rule. */
+  /** Reports a client that violated the protocol or a limit. */
   rejected(address: string, reason: string): void;
 }

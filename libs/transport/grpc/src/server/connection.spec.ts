@@ -1,4 +1,4 @@
-/** HTTP/2 as a server must speak it: every wrong input gets its error, every right one its answer. */
+/** Tests the server's conformance to RFC 9113, for both valid and invalid input. */
 import { Flag, Frame, Setting } from '../http2/frames.js';
 import {
   block,
@@ -30,7 +30,7 @@ const without = (name: string): typeof REQUEST => REQUEST.filter(([n]) => n !== 
 const raw = (bytes: number[] | Buffer): Buffer =>
   frame(Frame.HEADERS, END, 1, Buffer.concat([block(REQUEST), Buffer.from(bytes)]));
 
-/** Bytes behind preface and SETTINGS, and the last thing the client hears. */
+/** Each case has the bytes that follow the handshake, and the last frame that is expected. */
 const WRONG: readonly (readonly [string, Buffer, string])[] = [
   // Frame size, RFC 9113 section 4.2.
   ['a frame longer than 16 KiB', frame(0, 0, 1, [], 16_385), 'GOAWAY FRAME_SIZE_ERROR'],
@@ -89,7 +89,7 @@ const WRONG: readonly (readonly [string, Buffer, string])[] = [
     frame(1, 4 | 8 | 32, 1, [3, 0, 0, 0, 0, 0, 0, 0]),
     'GOAWAY PROTOCOL_ERROR',
   ],
-  // Stream ids.
+  // Stream IDs.
   ['DATA on stream 0', data(0, [1]), 'GOAWAY PROTOCOL_ERROR'],
   ['HEADERS on stream 0', headers(0), 'GOAWAY PROTOCOL_ERROR'],
   ['HEADERS on an even stream', headers(2), 'GOAWAY PROTOCOL_ERROR'],
@@ -129,7 +129,7 @@ const WRONG: readonly (readonly [string, Buffer, string])[] = [
     Buffer.concat([HANG, headers(1, [['x', 'y']])]),
     'RST 1 PROTOCOL_ERROR',
   ],
-  // Header blocks in parts.
+  // Fragmented header blocks.
   ['CONTINUATION of nothing', frame(9, 4, 1), 'GOAWAY PROTOCOL_ERROR'],
   [
     'CONTINUATION behind a whole block',
@@ -282,7 +282,7 @@ const WRONG: readonly (readonly [string, Buffer, string])[] = [
   ],
   ['te: gzip', headers(1, requestTo('Hang', [['te', 'gzip']])), 'RST 1 PROTOCOL_ERROR'],
   ['a list of 40 KB in 8 KB', headers(1, requestTo('Hang', bomb())), 'RST 1 ENHANCE_YOUR_CALM'],
-  // Requests that are no gRPC.
+  // Requests that are not gRPC.
   ['a GET', headers(1, [[':method', 'GET'], ...without(':method')], END), 'END 1 13'],
   ['no :method', headers(1, without(':method'), END), 'END 1 13'],
   ['no :path', headers(1, without(':path'), END), 'END 1 12'],
@@ -290,12 +290,12 @@ const WRONG: readonly (readonly [string, Buffer, string])[] = [
   ['no message', headers(1, requestTo('Fail'), END), ''],
 ];
 
-/** More fields than a call may have. */
+/** Returns more header fields than a call may have. */
 function bomb(): [string, string][] {
   return Array.from({ length: 200 }, (_, i): [string, string] => [`x-${i}`, 'y'.repeat(30)]);
 }
 
-test.each(WRONG)('%s gets its error', (_name, bytes, expected) => {
+test.each(WRONG)('rejects %s', (_name, bytes, expected) => {
   for (const cut of [bytes.length, 1, 7]) {
     const wire = new Wire().feed(HELLO);
     wire.transcript();
@@ -310,7 +310,7 @@ test.each(WRONG)('%s gets its error', (_name, bytes, expected) => {
       expected,
     ]);
     if (expected.startsWith('GOAWAY')) {
-      // Nothing is read behind it, and the handler knows.
+      // Later input is ignored, and the handlers are cancelled.
       expect(wire.feed(headers(99, REQUEST, END)).transcript()).toEqual([]);
       expect(
         wire.calls.every((seen) => seen.cancelled || !seen.call.headers.method.endsWith('Hang')),
@@ -343,7 +343,7 @@ test.each([
     Buffer.concat([PREFACE, frame(4, 1)]),
     'GOAWAY PROTOCOL_ERROR no_settings_first',
   ],
-])('%s ends the connection', (_name, bytes, expected) => {
+])('closes the connection on %s', (_name, bytes, expected) => {
   expect(new Wire().feed(bytes).transcript()).toEqual([expected]);
 });
 
@@ -372,7 +372,7 @@ test.each([
     'trailers still on their way when we reset',
     Buffer.concat([headers(1, requestTo('X', [['te', 'no']])), headers(1, [['a', 'b']], END)]),
   ],
-])('%s is borne', (_name, bytes) => {
+])('tolerates %s', (_name, bytes) => {
   const wire = new Wire().feed(HELLO, bytes);
   expect(wire.feed(call(99, 'ok')).transcript().slice(-2)).toEqual(['DATA 99 7', 'END 99 0']);
   wire.connection.destroy();
@@ -381,7 +381,7 @@ test.each([
 test.each([
   ['spelled out', 0],
   ['never to be entered', 0x10],
-])('a call is answered however its :authority looks (%s)', (_name, first) => {
+])('accepts any :authority (%s)', (_name, first) => {
   for (const authority of [
     'http://10.0.0.1:2379',
     '',
@@ -396,7 +396,7 @@ test.each([
   }
 });
 
-test('an answer is head, message and trailers in one write, two bytes of header block each', () => {
+test('sends headers, message and trailers in one write, with two-byte header blocks', () => {
   const wire = new Wire().feed(HELLO, call(1, 'first'));
   wire.bytes();
   wire.feed(call(3, 'again'));
@@ -409,7 +409,7 @@ test('an answer is head, message and trailers in one write, two bytes of header 
   ]);
 });
 
-test('all calls of a turn leave in one write', () => {
+test('sends all responses of one iteration in one write', () => {
   const wire = new Wire().feed(HELLO);
   wire.bytes();
   wire.feed(...Array.from({ length: 50 }, (_, i) => call(2 * i + 1, 'x')));
@@ -417,21 +417,21 @@ test('all calls of a turn leave in one write', () => {
   expect(wire.transcript().filter((line) => line.startsWith('END')).length).toBe(50);
 });
 
-test('the same header block is understood again, and not once the table has changed', () => {
+test('reuses a cached header block only while the dynamic table is unchanged', () => {
   const wire = new Wire().feed(HELLO);
   const entered = Buffer.concat(REQUEST.map(([n, v]) => field(n, v, 0x40)));
   wire.feed(frame(1, 4, 1, entered), data(1, message('a'), 1));
   const indexed = Buffer.from([0xc3, 0xc2, 0xc1, 0xc0, 0xbf, 0xbe]);
   for (let id = 3; id < 20; id += 2) wire.feed(frame(1, 4, id, indexed), data(id, message('b'), 1));
   expect(wire.transcript().filter((line) => line.startsWith('END')).length).toBe(9 + 1);
-  // Another entry moves every index by one: the old block now begins with :scheme, and lacks te.
+  // A new entry shifts every index by one, so the old block now decodes to different fields.
   const moved = Buffer.concat([block(REQUEST), field('x', 'y', 0x40)]);
   wire.feed(frame(1, 4, 21, moved), data(21, message('c'), 1));
   wire.feed(frame(1, 4, 23, indexed), data(23, message('d'), 1));
   expect(wire.transcript()).toEqual(['DATA 21 6', 'END 21 0', 'END 23 13']);
 });
 
-test('a client with a table of its own size gets fields it can read', () => {
+test("respects the client's header table size", () => {
   for (const size of [0, 60, 4095]) {
     const wire = new Wire().feed(PREFACE, frame(4, 0, 0, setting(Setting.HEADER_TABLE_SIZE, size)));
     wire.feed(call(1, 'a'), call(3, 'b'));
@@ -442,7 +442,7 @@ test('a client with a table of its own size gets fields it can read', () => {
   }
 });
 
-test('DATA waits for both windows and goes on with either update', () => {
+test('DATA waits for both flow-control windows and resumes on either update', () => {
   const wire = new Wire();
   wire.feed(PREFACE, frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, 10)));
   wire.feed(call(1, 'x'.repeat(100_000)));
@@ -461,14 +461,14 @@ test('DATA waits for both windows and goes on with either update', () => {
   ).toBe('END 1 0');
 });
 
-test('a call that waits for the window holds up no other that needs none', () => {
+test('a call that is blocked by flow control does not delay a trailers-only response', () => {
   const wire = new Wire();
   wire.feed(PREFACE, frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, 0)));
   wire.feed(call(1, 'held'), call(3, 'no', requestTo('Fail')));
   expect(wire.transcript().filter((line) => line.startsWith('END'))).toEqual(['END 3 9']);
 });
 
-test('a client that overruns its credit loses the stream, and the connection at that of all', () => {
+test('resets a stream that exceeds its flow-control window', () => {
   const wire = new Wire().feed(HELLO, HANG);
   wire.calls[0]?.call.pauseInput();
   wire.transcript();
@@ -479,7 +479,7 @@ test('a client that overruns its credit loses the stream, and the connection at 
   expect(wire.calls[0]?.cancelled).toBe(true);
 });
 
-test('credit comes back as a handler reads, and not while it is paused', () => {
+test('sends window updates while the handler reads, but not while it is paused', () => {
   const updates = (wire: Wire): number =>
     wire.frames().filter(({ type, id }) => type === Frame.WINDOW_UPDATE && id === 1).length;
   const reading = new Wire().feed(HELLO, HANG);
@@ -494,7 +494,7 @@ test('credit comes back as a handler reads, and not while it is paused', () => {
   expect(reading.calls[0]?.messages.length).toBe(76);
 });
 
-test('draining takes what was on its way, then tells the last stream and closes', () => {
+test('draining accepts calls in flight, reports the last stream and closes', () => {
   const wire = new Wire().feed(HELLO, HANG);
   wire.transcript();
   wire.connection.goAway();
@@ -510,13 +510,13 @@ test('draining takes what was on its way, then tells the last stream and closes'
   expect(wire.socket.writableEnded).toBe(true);
 });
 
-test('a ping is answered with its payload', () => {
+test('acknowledges a ping with its payload', () => {
   const wire = new Wire().feed(HELLO, frame(Frame.PING, 0, 0, [1, 2, 3, 4, 5, 6, 7, 8]));
   const pong = wire.frames().find(({ type }) => type === Frame.PING);
   expect([pong?.flags, [...(pong?.payload ?? [])]]).toEqual([Flag.ACK, [1, 2, 3, 4, 5, 6, 7, 8]]);
 });
 
-test('padding is no part of a message, and counts for credit', () => {
+test('strips padding from DATA and HEADERS frames', () => {
   const text = message('padded');
   const padded = Buffer.concat([Buffer.from([200]), text, Buffer.alloc(200)]);
   const wire = new Wire().feed(HELLO, headers(1), data(1, padded, Flag.PADDED | Flag.END_STREAM));
@@ -532,7 +532,7 @@ test('padding is no part of a message, and counts for credit', () => {
   ).toBe('END 3 0');
 });
 
-test('SETTINGS are acknowledged before frames that keep to them', () => {
+test('acknowledges SETTINGS before it sends frames that depend on them', () => {
   const wire = new Wire().feed(HELLO, call(1, 'x'), SETTINGS);
   expect(wire.transcript()).toEqual(['ACK', 'ACK', 'DATA 1 6', 'END 1 0']);
 });

@@ -29,9 +29,9 @@ import { StreamDispatcher, type StreamOwner } from './stream-dispatcher.js';
 import { type ConnectionState, Watchdog } from './watchdog.js';
 import { SOCKET_BUFFER_BYTES_MAX } from '../http2/write-queue.js';
 
-/** So long calls on their way are waited for if the client does not answer the ping. */
+/** How long draining waits if the client does not acknowledge the ping. */
 const DRAIN_MS = 5000;
-/** So long a client has to take the last bytes. */
+/** How long a client has to read the final bytes. */
 const LINGER_MS = 1000;
 
 const nowMs = (): number => performance.now();
@@ -93,7 +93,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
       this.#parser.push(chunk);
       this.#streams.readEnded();
     });
-    // A later turn: nobody waits for all of a large answer that its client takes as fast as it comes.
+    // Deferred, so that a large response to a fast reader does not block the event loop.
     socket.on('drain', () => setImmediate(() => this.markDirty()));
     socket.on('end', () => this.#close());
     socket.on('error', () => this.destroy());
@@ -133,7 +133,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     return this.#writtenBytes - this.#socket.writableLength;
   }
 
-  // ------------------------------------------------------------------ what the client meant
+  // Frames from the client.
 
   onSettings(settings: PeerSettings): void {
     if (settings.tableBytes >= 0) this.#streams.encoder.limitTable(settings.tableBytes);
@@ -160,7 +160,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     if (this.#state === 'leaving' && this.#streams.size === 0) this.markDirty();
   }
 
-  // ------------------------------------------------------------------ writing
+  // Writing.
 
   markDirty(): void {
     if (this.#isDirty || this.#isEnded) return;
@@ -168,7 +168,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.#host.markDirty(this);
   }
 
-  /** A control frame waits that the client made us write. */
+  /** Schedules a queued control frame, and disconnects a client that does not read them. */
   controlFrameQueued(): void {
     this.markDirty();
     if (this.control.frames <= this.limits.pendingAcksMax || this.#state === 'closing') return;
@@ -176,7 +176,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.destroy();
   }
 
-  /** Writes what this turn brought, in one go. */
+  /** Writes the frames of this event-loop iteration in one batch. */
   flush(out: OutBuffer): void {
     this.#isDirty = false;
     const socket = this.#socket;
@@ -192,9 +192,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     socket.end();
   }
 
-  // ------------------------------------------------------------------ time
-
-  /** Checks every rule about time. Called about once a second. */
+  /** Checks all timeouts. Called about once a second. */
   sweep(now: number): void {
     if (this.#state === 'closing') {
       if (now - this.#stateMs > LINGER_MS) this.destroy();
@@ -229,11 +227,11 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     }
   }
 
-  // ------------------------------------------------------------------ leaving
+  // Shutdown.
 
   /**
-   * Sends the client to another connection (GOAWAY, NO_ERROR). Calls it has already sent are taken
-   * until it answers a ping behind that GOAWAY; then the last GOAWAY tells which ones were.
+   * Starts a graceful shutdown with GOAWAY and a ping. Calls are accepted until the ping is
+   * acknowledged. The final GOAWAY then reports the last accepted stream.
    */
   goAway(): void {
     if (this.#state !== 'open') return;
@@ -250,7 +248,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.markDirty();
   }
 
-  /** Ends every call that is still open with this status, and takes no more. */
+  /** Ends every open call with UNAVAILABLE and accepts no more. */
   endCalls(message: string): void {
     this.#streams.endCalls(message);
     this.#leave();
@@ -260,7 +258,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.fail(ErrorCode.ENHANCE_YOUR_CALM, reason);
   }
 
-  /** A connection error: GOAWAY with its reason, then the end. */
+  /** Sends GOAWAY with a connection error and closes the connection. */
   fail(code: ErrorCode, reason: string): void {
     if (this.#state === 'closing' || this.#state === 'closed') return;
     this.#host.rejected(this.peer.address, reason);
@@ -268,7 +266,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.#close();
   }
 
-  /** Nothing is read any more and no call goes on; what is written leaves at the end of the turn. */
+  /** Stops reading and cancels all calls. Queued control frames are still written. */
   #close(): void {
     if (this.#state === 'closing' || this.#state === 'closed') return;
     this.#enter('closing');
@@ -282,7 +280,7 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
     this.#stateMs = nowMs();
   }
 
-  /** Ends at once; what has not left is lost. */
+  /** Closes the socket immediately and discards unsent data. */
   destroy(): void {
     if (this.#state === 'closed') return;
     this.#close();

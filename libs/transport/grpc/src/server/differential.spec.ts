@@ -1,6 +1,6 @@
 /**
- * Random legal clients, and bytes of legal clients gone wrong. Clients of two other implementations
- * (node:http2 and @grpc/grpc-js) must get every message back; broken bytes may end a connection, never more.
+ * Runs random calls from node:http2 and @grpc/grpc-js, which must all be echoed, and fuzzes
+ * requests, which may at worst close their connection.
  */
 import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2';
 import { connect } from 'node:net';
@@ -73,7 +73,7 @@ function request(
 
 jest.setTimeout(30_000);
 
-test('node:http2 gets back what it sent, however it cuts, indexes and limits', async () => {
+test('echoes node:http2 calls with random chunking, headers and settings', async () => {
   const random = seeded();
   for (let round = 0; round < 6; round++) {
     const via = session({
@@ -96,7 +96,7 @@ test('node:http2 gets back what it sent, however it cuts, indexes and limits', a
   }
 });
 
-test('grpc-js gets back what it sent, many calls at a time, some of them cancelled', async () => {
+test('echoes concurrent grpc-js calls while others are cancelled', async () => {
   const random = seeded();
   const client = new Client(`127.0.0.1:${rig.port}`, credentials.createInsecure());
   const same = (value: Buffer): Buffer => value;
@@ -128,7 +128,7 @@ test('grpc-js gets back what it sent, many calls at a time, some of them cancell
   client.close();
 });
 
-test('chunks of one byte and chunks of many calls are the same calls', async () => {
+test('responds identically for every input chunk size', async () => {
   const calls = Array.from({ length: 40 }, (_, i) => call(2 * i + 1, `text ${i}`));
   const bytes = Buffer.concat([HELLO, ...calls]);
   const transcripts = [bytes.length, 1, 13, 1000].map((cut) => {
@@ -154,7 +154,7 @@ test('chunks of one byte and chunks of many calls are the same calls', async () 
   expect((await response).includes('text 0')).toBe(true);
 });
 
-/** Conversations of legal clients, to be broken. */
+/** Returns valid client byte streams to mutate. */
 function conversations(): Buffer[] {
   const entered = Buffer.concat(REQUEST.map(([name, value]) => field(name, value, 0x40)));
   const indexed = Buffer.from([0xc3, 0xc2, 0xc1, 0xc0, 0xbf, 0xbe]);
@@ -211,7 +211,7 @@ function conversations(): Buffer[] {
   ];
 }
 
-test('broken conversations end in frames, never in an exception, and hold nothing', () => {
+test('corrupted input never throws or leaks a call', () => {
   const random = seeded();
   const bases = conversations();
   const buffers = createSharedBuffers();
@@ -236,7 +236,7 @@ test('broken conversations end in frames, never in an exception, and hold nothin
   expect(ended).toBeLessThan(done);
 }, 1_000_000);
 
-test('broken header blocks are refused or read, never an exception, and keep to the limits', () => {
+test('corrupted header blocks never throw or exceed the limits', () => {
   const random = seeded();
   const limits = grpcLimits({ headerFieldsMax: 10, headerBytesMax: 500 });
   const scratch = createSharedBuffers().scratch;

@@ -1,6 +1,6 @@
 /**
- * Clients that do too much of something legal: each ends in GOAWAY ENHANCE_YOUR_CALM with its reason, after a
- * bounded number of frames and with a bounded number of bytes kept.
+ * Tests floods of valid frames. Each must end in GOAWAY ENHANCE_YOUR_CALM, after a bounded number
+ * of frames and with bounded memory.
  */
 import { Flag, Frame, Setting } from '../http2/frames.js';
 import {
@@ -25,7 +25,7 @@ const END = Flag.END_HEADERS | Flag.END_STREAM;
 const HANG = requestTo('Hang');
 const calm = (reason: string): string => `GOAWAY ENHANCE_YOUR_CALM ${reason}`;
 
-/** Feeds what `make` makes until the client is sent away; answers after how many, and the last word. */
+/** Sends frames until GOAWAY. Returns their number and the GOAWAY. */
 function flood(wire: Wire, make: (i: number) => Buffer, max = 20_000): [number, string] {
   for (let i = 0; i < max; i++) {
     const end = wire
@@ -37,7 +37,7 @@ function flood(wire: Wire, make: (i: number) => Buffer, max = 20_000): [number, 
   return [max, 'nothing'];
 }
 
-/** A bucket of resets that a small flood empties. */
+/** A reset limit that a small flood exceeds. */
 const FEW_RESETS = { resetBurst: 500, resetsPerSecond: 1 };
 const ready = (limits = {}): Wire => new Wire(limits).feed(HELLO, headers(1, HANG));
 
@@ -64,7 +64,7 @@ test.each([
   ['unknown frames', () => frame(200, 1, 7, Buffer.alloc(50)), 'too_many_unknown_frames', 109],
   ['GOAWAY', () => frame(7, 0, 0, Buffer.alloc(8)), 'too_many_unknown_frames', 109],
   ['resets of streams that are over', () => frame(3, 0, 1, uint32(8)), 'too_many_resets', 520],
-])('a flood of %s', (_name, make, reason, max) => {
+])('rejects a flood of %s', (_name, make, reason, max) => {
   const wire = ready(FEW_RESETS);
   const [count, end] = flood(wire, make);
   expect(end).toBe(calm(reason));
@@ -100,7 +100,7 @@ test.each([
       ),
     ],
   ],
-])('a client %s', (_name, make) => {
+])('disconnects a client %s', (_name, make) => {
   const wire = new Wire(FEW_RESETS).feed(HELLO);
   const [count, end] = flood(wire, (i) => Buffer.concat(make(2 * i + 1)));
   expect(['too_many_resets', 'too_many_window_updates'].map(calm)).toContain(end);
@@ -109,7 +109,7 @@ test.each([
   expect(wire.calls.every((seen) => seen.cancelled)).toBe(true);
 });
 
-test('streams over the limit are refused, and a client that goes on is sent away', () => {
+test('refuses streams above the limit and disconnects a client that persists', () => {
   const wire = new Wire({ ...FEW_RESETS, concurrentStreamsMax: 10 }).feed(HELLO);
   for (let i = 0; i < 10; i++) wire.feed(headers(2 * i + 1, HANG, END));
   expect(
@@ -121,14 +121,14 @@ test('streams over the limit are refused, and a client that goes on is sent away
   expect(flood(wire, (i) => headers(2 * i + 23, HANG, END))[1]).toBe(calm('too_many_resets'));
 });
 
-test('calls faster than the rate an operator set', () => {
+test('enforces callsPerSecond', () => {
   const wire = new Wire({ callsPerSecond: 50 }).feed(HELLO);
   const [count, end] = flood(wire, (i) => call(2 * i + 1, 'x'));
   expect(end).toBe(calm('too_many_calls'));
   expect(count).toBeLessThan(200);
 });
 
-test('a header block that never ends: CONTINUATION frames and bytes are bounded', () => {
+test('limits the CONTINUATION frames and the size of a header block', () => {
   const wire = new Wire().feed(HELLO, headers(1, REQUEST, 0));
   expect(flood(wire, () => frame(9, 0, 1))).toEqual([8, calm('header_block_too_large')]);
   const large = new Wire().feed(HELLO, headers(1, REQUEST, 0));
@@ -136,7 +136,7 @@ test('a header block that never ends: CONTINUATION frames and bytes are bounded'
   expect([count, end]).toEqual([2, calm('header_block_too_large')]);
 });
 
-test('a header block in nine parts is taken, in ten not', () => {
+test('accepts a header block in nine frames but not in ten', () => {
   const bytes = block(REQUEST);
   for (const [parts, last] of [
     [9, 'END 1 0'],
@@ -153,7 +153,7 @@ test('a header block in nine parts is taken, in ten not', () => {
   }
 });
 
-test('acknowledgements that nobody reads are bounded', () => {
+test('limits unread acknowledgments', () => {
   const wire = new Wire({ floodPer10s: 1e6, settingsPer10s: 1e6, pendingAcksMax: 50 });
   wire.feed(PREFACE, frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, 1_000_000)));
   wire.feed(frame(8, 0, 0, uint32(1_000_000)));
@@ -164,7 +164,7 @@ test('acknowledgements that nobody reads are bounded', () => {
   expect(wire.rejections).toEqual(['too_many_pending_acks']);
 });
 
-test('a client that reads nothing gets no more than what its socket and its queues may hold', () => {
+test('limits the memory used by a client that does not read', () => {
   const wire = new Wire({ connectionQueueBytesMax: 1024 * 1024, stalledQueueBytes: 1024 * 1024 });
   wire.feed(PREFACE, frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, 0)));
   let refused = 0;
@@ -179,14 +179,14 @@ test('a client that reads nothing gets no more than what its socket and its queu
   expect(new Set(wire.rejections)).toEqual(new Set(['stalled_reader']));
 });
 
-/** Sweeps once a second, as a server does. */
+/** Simulates one sweep per second. */
 function sweepFor(wire: Wire, passedMs: number): void {
-  // Whole, so that no rounding decides what is due first.
+  // An integer, so that rounding cannot change which timeout fires first.
   const now = Math.ceil(performance.now());
   for (let ms = 0; ms <= passedMs; ms += 1000) wire.connection.sweep(now + ms);
 }
 
-test('a connection whose socket takes nothing is cut off', () => {
+test('closes a connection whose socket is stalled', () => {
   const wire = new Wire({ stalledQueueBytes: 100_000 });
   wire.feed(PREFACE, frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, 1_000_000)));
   wire.feed(frame(8, 0, 0, uint32(1_000_000)));
@@ -197,7 +197,7 @@ test('a connection whose socket takes nothing is cut off', () => {
   expect(wire.rejections.at(-1)).toBe('stalled_connection');
 });
 
-test('a reader that stands still behind a proxy loses its own call, not those of others', () => {
+test('a stalled reader behind a proxy loses only its own call', () => {
   const wire = new Wire().feed(HELLO, headers(1, HANG));
   wire.feed(frame(8, 0, 0, uint32(100_000_000)));
   for (let i = 0; i < 30; i++) wire.feed(call(3 + 2 * i, '100', requestTo('Pour')));
@@ -210,7 +210,7 @@ test('a reader that stands still behind a proxy loses its own call, not those of
   ]);
 });
 
-test('calls that hold much metadata for a byte a field are refused (HPACK bomb)', () => {
+test('refuses calls whose indexed metadata uses too much memory (HPACK bomb)', () => {
   const wire = new Wire({ heldMetadataBytesMax: 1024 * 1024 }).feed(HELLO);
   const names = Array.from({ length: 94 }, (_, i) => `${i}`);
   const entered = Buffer.concat([block(HANG), ...names.map((name) => field(name, '', 0x40))]);
@@ -226,13 +226,13 @@ test('calls that hold much metadata for a byte a field are refused (HPACK bomb)'
   expect(flood(wire, bomb, 900)[1]).toBe('nothing');
   expect(wire.calls.length).toBeGreaterThan(100);
   expect(wire.calls.length).toBeLessThan(200);
-  // What is over makes room again.
+  // Finished calls release their memory.
   wire.calls[0]?.call.end(0, '');
   for (const seen of wire.calls) seen.call.end(0, '');
   expect(wire.flush().feed(call(9001, 'x')).transcript().at(-1)).toBe('END 9001 0');
 });
 
-test('a frame or a header block that does not go on is given up', () => {
+test('times out an incomplete frame or header block', () => {
   const partialFrames: readonly Buffer[] = [
     headers(1, REQUEST, 0),
     frame(4, 0, 0, [], 6),
@@ -250,14 +250,14 @@ test('a frame or a header block that does not go on is given up', () => {
   }
 });
 
-test('a client that does not close after GOAWAY is cut off', () => {
+test('destroys a connection that stays open after GOAWAY', () => {
   const wire = new Wire().feed(HELLO, data(0, [1]));
   expect(wire.isClosed).toBe(false);
   wire.connection.sweep(performance.now() + 1100);
   expect(wire.isClosed).toBe(true);
 });
 
-test('an idle connection is sent away only if the operator wants it', () => {
+test('closes an idle connection only if idleMs is set', () => {
   const transcript = (idleMs: number): string[] => {
     const wire = new Wire({ idleMs }).feed(HELLO, call(1, 'x'));
     wire.transcript();
@@ -270,23 +270,23 @@ test('an idle connection is sent away only if the operator wants it', () => {
   expect(transcript(40_000)).toEqual(['GOAWAY NO_ERROR', 'PING']);
 });
 
-test('a client that has an answer cut into crumbs by tiny windows', () => {
+test('disconnects a client that sends tiny window updates', () => {
   const wire = new Wire().feed(PREFACE, frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, 0)));
   wire.feed(call(1, 'x'.repeat(50_000)));
   const [count, end] = flood(wire, () => frame(Frame.WINDOW_UPDATE, 0, 1, uint32(1)));
   expect(end).toBe(calm('too_many_window_updates'));
-  // 100 in 10 s, and what the call, its message and the answer paid for; the crumbs pay for nothing.
+  // 100 per 10 s, plus the call's allowance. Tiny DATA frames earn none.
   expect(count).toBeLessThan(130);
 });
 
-test('a stream of small messages brings housekeeping for each, however few frames answer them', () => {
+test('allows window updates for every message of a stream', () => {
   const wire = new Wire().feed(HELLO, headers(1, requestTo('Bidi')));
   const chunk = [data(1, message('x')), frame(Frame.WINDOW_UPDATE, 0, 0, uint32(6))];
   wire.feed(...Array.from({ length: 2_000 }, () => [...chunk, ...chunk.slice(1)]).flat());
   expect(wire.rejections).toEqual([]);
 });
 
-test('calls given up after a while, unanswered, are no flood', () => {
+test('does not count the cancellation of long-running calls as a flood', () => {
   const wire = new Wire({ resetBurst: 10, resetsPerSecond: 1 }).feed(HELLO);
   const ids = Array.from({ length: 300 }, (_none, i) => 2 * i + 1);
   wire.feed(...ids.map((id) => headers(id, HANG)));
@@ -296,7 +296,7 @@ test('calls given up after a while, unanswered, are no flood', () => {
   expect(wire.calls.every((seen) => seen.cancelled)).toBe(true);
 });
 
-test('a client that answers our early ends with resets is welcome', () => {
+test('allows a client to reset streams that the server ended early', () => {
   const wire = new Wire({ resetBurst: 10, resetsPerSecond: 1 }).feed(HELLO);
   for (let i = 0; i < 300; i++) {
     const id = 2 * i + 1;
@@ -306,14 +306,14 @@ test('a client that answers our early ends with resets is welcome', () => {
   expect(wire.rejections).toEqual([]);
 });
 
-test('a paused call holds no more than its credit, however small the pieces', () => {
+test('buffers at most one window for a paused call, even with tiny frames', () => {
   const wire = new Wire().feed(HELLO, headers(1, HANG));
   wire.calls[0]?.call.pauseInput();
   const chunk = data(1, [0]);
   const many = Buffer.concat(Array.from({ length: 2048 }, () => chunk));
   const begin = process.cpuUsage();
   for (let i = 0; i < 128; i++) wire.feed(many);
-  // Work that grew with what is held would take minutes; CPU time is the same on a busy machine.
+  // Quadratic work would take minutes. CPU time does not depend on machine load.
   expect(process.cpuUsage(begin).user).toBeLessThan(5_000_000);
   expect(wire.transcript().some((line) => line.startsWith('RST'))).toBe(false);
   expect(wire.feed(chunk).transcript()).toEqual(['RST 1 FLOW_CONTROL_ERROR']);

@@ -1,17 +1,15 @@
 /**
- * What a client may send beside its calls: window updates, priorities, empty frames, settings, resets.
+ * Rate limits for frames that carry no request: window updates, priorities, empty frames, settings
+ * and resets.
  *
- * They are judged by what they cost, not by their number alone. One such frame costs a small part of a
- * call or of a piece of an answer, so each of those pays for a few (`PAID_BY_USE`); only what nothing has
- * paid for is counted against a rate. A proxy that brings the calls of thousands of clients on one
- * connection brings their housekeeping too, and pays for it just as a single client does.
- *
- * Pings are counted by `PingPolicy`, which is stricter.
+ * Such a frame is much cheaper than a call or a DATA frame, so useful traffic earns an allowance
+ * for them (`ALLOWANCE_PER_USE`). Only the excess counts against a rate. A proxy that multiplexes
+ * thousands of clients therefore stays within the limits. `PingPolicy` limits pings.
  */
 import { TokenBucket } from '@conclave/sockets';
 import type { GrpcLimits } from '../limits.js';
 
-/** Each with the reason a client is given when it is sent away. */
+/** Each name is also the debug data of the resulting GOAWAY. */
 export const FLOODS = [
   'too_many_settings',
   'too_many_window_updates',
@@ -23,15 +21,15 @@ export type Flood = (typeof FLOODS)[number];
 
 const WINDOW_S = 10;
 /**
- * Clients built on gRPC's C core send two window updates for a call before its answer, HAProxy up to
- * four for a DATA frame. Eight cost less than the frame that pays for them.
+ * Clients based on gRPC's C core send two window updates per call, and HAProxy up to four per DATA
+ * frame. Eight still cost less than the frame that earns them.
  */
 const ALLOWANCE_PER_USE = 8;
 const ALLOWANCE_MAX = 100_000;
-/** Resets that ended calls may have paid for in advance. */
+/** The largest allowance of resets that completed calls can earn. */
 const RESET_ALLOWANCE_MAX = 10_000;
 
-/** The counters of one connection. Buckets are made when first needed. */
+/** The counters of one connection. Buckets are created on demand. */
 export class FloodCounters {
   readonly #limits: GrpcLimits;
   readonly #startMs: number;
@@ -46,19 +44,19 @@ export class FloodCounters {
     this.#resets = new TokenBucket(limits.resetBurst, limits.resetsPerSecond, nowMs);
   }
 
-  /** A call began, a message came or is to leave, or a DATA frame worth its head left. */
+  /** Records useful traffic: a new call, a message, or a DATA frame that is not tiny. */
   used(): void {
     if (this.#allowance < ALLOWANCE_MAX) this.#allowance += ALLOWANCE_PER_USE;
   }
 
-  /** A call was answered to its end. */
+  /** Records a completed call, which earns one reset. */
   onCallCompleted(): void {
     if (this.#resetAllowance < RESET_ALLOWANCE_MAX) this.#resetAllowance++;
   }
 
-  /** False once there are too many of this kind; `nowMs` is asked for only if nothing has paid. */
+  /** Returns false if the limit is exceeded. Reads the clock only if there is no allowance. */
   allows(kind: Flood, nowMs: () => number): boolean {
-    // Settings can touch every open call: nothing pays for those.
+    // SETTINGS can affect every open stream, so the allowance does not cover it.
     const isSettings = kind === 'too_many_settings';
     if (this.#allowance > 0 && !isSettings) {
       this.#allowance--;
@@ -73,7 +71,7 @@ export class FloodCounters {
     return bucket.take(nowMs());
   }
 
-  /** A call was opened for nothing: either side reset it before it had an answer, or it was over. */
+  /** Counts the reset of a new or closed stream. Returns false if the limit is exceeded. */
   allowsReset(nowMs: () => number): boolean {
     if (this.#resetAllowance > 0) {
       this.#resetAllowance--;

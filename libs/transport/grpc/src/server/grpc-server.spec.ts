@@ -1,4 +1,4 @@
-/** The server against a stock client, @grpc/grpc-js, over real sockets on loopback. */
+/** Tests the server with @grpc/grpc-js over loopback sockets. */
 import {
   Client,
   type ClientDuplexStream,
@@ -52,7 +52,7 @@ function bidi(method: string): ClientDuplexStream<Buffer, Buffer> {
   return client.makeBidiStreamRequest(path(method), same, same, new Metadata(), {});
 }
 
-/** All messages and the status a stream ends with. */
+/** Collects the messages and the final status of a stream. */
 function drain(
   stream: ClientReadableStream<Buffer>,
 ): Promise<{ all: Buffer[]; code: number; text: string }> {
@@ -64,7 +64,7 @@ function drain(
   });
 }
 
-/** Resolves once `test` holds; looked at whenever the handler's side heard something. */
+/** Resolves once `test` holds. It is evaluated after every handler event. */
 function until(test: () => boolean): Promise<void> {
   return new Promise((resolve) => {
     const look = (): void => {
@@ -77,37 +77,37 @@ function until(test: () => boolean): Promise<void> {
   });
 }
 
-test('a unary call is answered', async () => {
+test('responds to a unary call', async () => {
   const { value } = await unary('Unary', Buffer.from('hello'));
   expect(value?.toString()).toBe('hello');
 });
 
-test('an empty message is a message', async () => {
+test('echoes an empty message', async () => {
   const { value, error } = await unary('Unary', Buffer.alloc(0));
   expect(error).toBeUndefined();
   expect(value?.length).toBe(0);
 });
 
-test('a message of nearly 2 MiB goes there and back unchanged', async () => {
+test('echoes a message of the maximum size', async () => {
   const big = Buffer.alloc(2 * 1024 * 1024, 'conclave');
   const { value } = await unary('Unary', big);
   expect(value?.equals(big)).toBe(true);
 });
 
-test('a message one byte too large is RESOURCE_EXHAUSTED with both sizes in the text', async () => {
+test('rejects an oversized message with RESOURCE_EXHAUSTED and both sizes', async () => {
   const { error } = await unary('Unary', Buffer.alloc(2 * 1024 * 1024 + 1));
   expect(error?.code).toBe(status.RESOURCE_EXHAUSTED);
   expect(error?.details).toBe('grpc: received message larger than max (2097153 vs. 2097152)');
 });
 
-test('the status and text of a handler reach the client, whatever the text holds', async () => {
+test('preserves a status message that contains special characters', async () => {
   const text = ' 100% of “naïve” texts\nsurvive ';
   const { error } = await unary('Fail', Buffer.from(text));
   expect(error?.code).toBe(status.FAILED_PRECONDITION);
   expect(error?.details).toBe(text);
 });
 
-test('an unknown service and an unknown method have their own texts', async () => {
+test('distinguishes an unknown service from an unknown method', async () => {
   const method = await unary('Nope', Buffer.alloc(0));
   expect(method.error?.code).toBe(status.UNIMPLEMENTED);
   expect(method.error?.details).toBe('unknown method Nope for service test.Echo');
@@ -118,7 +118,7 @@ test('an unknown service and an unknown method have their own texts', async () =
   expect(service?.details).toBe('unknown service no.Such');
 });
 
-test('a bidirectional stream echoes in order and ends with the client', async () => {
+test('echoes a bidirectional stream in order', async () => {
   const stream = bidi('Bidi');
   const result = drain(stream);
   for (let i = 0; i < 500; i++) stream.write(Buffer.from(String(i)));
@@ -128,14 +128,14 @@ test('a bidirectional stream echoes in order and ends with the client', async ()
   expect(all.map(String)).toEqual(Array.from({ length: 500 }, (_, i) => String(i)));
 });
 
-test('the server enforces a deadline and tells the handler to stop', async () => {
+test('enforces a deadline and cancels the handler', async () => {
   const { error } = await unary('Hang', Buffer.from('x'), { deadline: Date.now() + 1_000 });
   expect(error?.code).toBe(status.DEADLINE_EXCEEDED);
   await until(() => rig.calls[0]?.cancelled === true);
   expect(rig.calls[0]?.call.headers.timeoutMs).toBeGreaterThan(0);
 });
 
-test('a cancelled call tells the handler once, and what it sends after that is lost', async () => {
+test('notifies the handler of a cancellation and discards its later output', async () => {
   const stream = bidi('Hang');
   stream.on('error', () => undefined);
   stream.write(Buffer.from('x'));
@@ -148,7 +148,7 @@ test('a cancelled call tells the handler once, and what it sends after that is l
   expect(value?.toString()).toBe('still here');
 });
 
-test('metadata arrives, binary values as byte strings, transport fields not', async () => {
+test("delivers text and binary metadata without the transport's headers", async () => {
   const metadata = new Metadata();
   metadata.add('token', 'secret.1');
   metadata.add('raw-bin', Buffer.from([0, 255, 128]));
@@ -161,7 +161,7 @@ test('metadata arrives, binary values as byte strings, transport fields not', as
   );
 });
 
-test('a large answer flows within the credit: the handler waits for drained', async () => {
+test('applies backpressure to a large response', async () => {
   const stream = client.makeServerStreamRequest(path('Pour'), same, same, Buffer.from('200'));
   const { all, code } = await drain(stream);
   expect(code).toBe(status.OK);
@@ -169,7 +169,7 @@ test('a large answer flows within the credit: the handler waits for drained', as
   expect(rig.calls[0]?.drains).toBeGreaterThan(0);
 });
 
-test('an answer before the end of the request reaches the client', async () => {
+test('delivers a response before the request has ended', async () => {
   const stream = bidi('EndEarly');
   const result = drain(stream);
   stream.write(Buffer.from('x'));
@@ -178,7 +178,7 @@ test('an answer before the end of the request reaches the client', async () => {
   expect(all.length).toBe(1);
 });
 
-test('paused input holds messages back, and resuming delivers them in order', async () => {
+test('buffers messages while input is paused and delivers them in order', async () => {
   const stream = bidi('Hang');
   stream.on('error', () => undefined);
   await until(() => rig.calls.length === 1);
@@ -201,7 +201,7 @@ test('paused input holds messages back, and resuming delivers them in order', as
   seen?.call.end(0, '');
 });
 
-test('shutdown lets an open call end, refuses new ones, and is over then', async () => {
+test('shutdown waits for an open call', async () => {
   const stream = bidi('Bidi');
   const result = drain(stream);
   stream.write(Buffer.from('a'));
@@ -215,7 +215,7 @@ test('shutdown lets an open call end, refuses new ones, and is over then', async
   expect(rig.grpc.connectionCount).toBe(0);
 });
 
-test('shutdown breaks off with UNAVAILABLE what is open at its deadline', async () => {
+test('shutdown ends open calls with UNAVAILABLE after the grace period', async () => {
   const result = drain(bidi('Hang'));
   await until(() => rig.calls.length === 1);
   await new Promise<void>((done) => rig.grpc.shutdown(0, done));

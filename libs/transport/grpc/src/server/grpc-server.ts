@@ -1,10 +1,8 @@
 /**
- * A gRPC server that is given sockets and a handler for each service. It knows no service by name.
+ * A gRPC server that routes calls to one handler per service. It does not listen: `PortListener`
+ * passes it sockets that are positioned at the HTTP/2 preface.
  *
- * `GrpcServer` is all that other rooms see of HTTP/2. Listening is not its business either
- * (`port-listener.ts`): it takes a socket whose next byte is the first of the HTTP/2 preface.
- *
- * All connections write at the end of a turn, one after the other, into one `OutBuffer`.
+ * All connections flush into one shared `OutBuffer` at the end of each event-loop iteration.
  */
 import type { Duplex } from 'node:stream';
 
@@ -22,32 +20,33 @@ import { type HandlerOf, RequestHeaderReader } from './request-header-reader.js'
 
 export interface GrpcServerOptions {
   /**
-   * Handlers by full service name, `package.Service`. Each answers its own unknown methods. What is no gRPC
-   * goes to that of `HTTP_SERVICE`, as an `HttpCall`; without one it is refused.
+   * The handlers by full service name (`package.Service`). Each rejects its own unknown methods.
+   * Requests that are not gRPC go to the `HTTP_SERVICE` handler as an `HttpCall`, or are rejected
+   * if there is none.
    */
   readonly services: ReadonlyMap<string, CallHandler>;
   readonly limits?: Partial<GrpcLimits>;
-  /** The text of the UNAVAILABLE that ends calls when a shutdown runs out of time. */
+  /** The status message for calls that are still open when the grace period ends. */
   readonly shutdownMessage?: string;
   readonly probe?: Probe;
 }
 
 export interface GrpcServer {
   /**
-   * Takes the socket over. `peer` names the client in call heads and logs. `isGrpcAlone`: the handler of
-   * `HTTP_SERVICE`, if there is one, is not for this client.
+   * Takes ownership of the socket. `peer` identifies the client in request headers and logs.
+   * `isGrpcAlone` disables the `HTTP_SERVICE` handler for this connection.
    */
   accept(socket: Duplex, peer: PeerIdentity, isGrpcAlone?: boolean): void;
   readonly connectionCount: number;
   readonly callCount: number;
   /**
-   * Takes no new connection, sends clients away (GOAWAY), lets open calls end, and breaks off with
-   * UNAVAILABLE what is open after `graceMs`. `done` is called once, when no connection is left.
+   * Rejects new connections, sends GOAWAY, and ends calls that are still open after `graceMs` with
+   * UNAVAILABLE. Calls `done` once all connections are closed.
    */
   shutdown(graceMs: number, done: () => void): void;
 }
 
-/** What calls broken off at the end of a shutdown get to send their status. */
+/** The time that aborted calls have to send their status. */
 const FINAL_FLUSH_MS = 200;
 
 class Http2Server implements GrpcServer, ConnectionHost<Http2ServerConnection> {
@@ -158,7 +157,7 @@ class Http2Server implements GrpcServer, ConnectionHost<Http2ServerConnection> {
   }
 }
 
-/** A server without connections; hand it sockets with `accept`. */
+/** Creates a server. Pass it sockets with `accept`. */
 export function createGrpcServer(options: GrpcServerOptions): GrpcServer {
   return new Http2Server(options);
 }

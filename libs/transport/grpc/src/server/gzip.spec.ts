@@ -1,4 +1,4 @@
-/** Requests that a client compresses, as etcd takes them. */
+/** Tests gzip-compressed requests, which etcd accepts. */
 import { gzipSync } from 'node:zlib';
 
 import { Flag, Frame } from '../http2/frames.js';
@@ -15,7 +15,7 @@ function compressed(body: Buffer): Buffer {
 
 const squeezed = (text: string): Buffer => compressed(gzipSync(text));
 
-/** What the handler of `method` got, and how the call ended: code and text. */
+/** Returns the messages that the handler received, and the call's status and message. */
 function request(method: string, more: Fields, ...messages: Buffer[]): [string[], string] {
   const wire = new Wire({ messageBytesMax: BYTES_MAX }).feed(HELLO);
   wire.feed(headers(1, requestTo(method, more)));
@@ -31,7 +31,7 @@ function request(method: string, more: Fields, ...messages: Buffer[]): [string[]
   return [got, end];
 }
 
-test('each message of a stream is compressed or not, as its flag says', () => {
+test('decompresses each message according to its flag', () => {
   const [got, end] = request(
     'Bidi',
     GZIP,
@@ -44,14 +44,14 @@ test('each message of a stream is compressed or not, as its flag says', () => {
   expect(end).toBe('0');
 });
 
-test('a message may be as large as one that is not compressed, and no larger', () => {
+test('applies the size limit to the decompressed message', () => {
   expect(request('Unary', GZIP, squeezed('x'.repeat(BYTES_MAX)))[0][0]?.length).toBe(BYTES_MAX);
   const [got, end] = request('Unary', GZIP, squeezed('x'.repeat(BYTES_MAX + 1)));
   expect(got).toEqual([]);
   expect(end).toBe('8 grpc: received message after decompression larger than max 100000');
 });
 
-test('what is no gzip, or cut, or not said to be gzip, ends the call', () => {
+test('rejects invalid, truncated and undeclared gzip data', () => {
   const failed = '13 grpc: failed to decompress the message: gzip: ';
   expect(request('Unary', GZIP, compressed(Buffer.from('plain')))[1]).toBe(
     `${failed}incorrect header check`,

@@ -1,15 +1,13 @@
-/**
- * How often a peer may ping. Time is handed in, so the rule can be tested without a clock.
- */
+/** Limits how often a client may ping. */
 
-/** With no call open, a keepalive ping is welcome only this often. */
+/** The minimum ping interval while no call is open. */
 const IDLE_PING_MS = 2 * 3600 * 1000;
 const STRIKES_MAX = 2;
 
 /**
- * gRPC's keepalive enforcement: a ping sooner than `minTimeMs` after the one before is a strike, and
- * the third strike ends the connection. What the server sends in between wipes the strikes out,
- * because a client may answer data with a ping that measures the path.
+ * gRPC's keepalive enforcement. A ping within `minTimeMs` of the previous one is a strike, and the
+ * third strike closes the connection. Sending a frame resets the strikes, because clients respond
+ * to data with pings that estimate bandwidth.
  */
 export class PingPolicy {
   readonly #minTimeMs: number;
@@ -21,12 +19,12 @@ export class PingPolicy {
     this.#minTimeMs = minTimeMs;
   }
 
-  /** The server sent header or data frames. */
+  /** Records that the server sent HEADERS or DATA. */
   onFrameSent(): void {
     this.#sent = true;
   }
 
-  /** Takes note of a ping; false if the client must go. */
+  /** Records a ping. Returns false if the connection must be closed. */
   allows(nowMs: number, openCalls: number): boolean {
     const sinceMs = nowMs - this.#lastMs;
     this.#lastMs = nowMs;

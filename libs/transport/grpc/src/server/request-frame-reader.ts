@@ -1,8 +1,6 @@
 /**
- * The frames of a client, one by one: are they well-formed, may they come now, are there too many? What they
- * mean is told to the connection (`ClientFrameEvents`).
- *
- * Header blocks are put together and read here, since nothing may come between their parts.
+ * Validates the format, order and rate of a client's frames, and reports them as events. Header
+ * blocks are assembled here, because no other frame may interrupt one.
  */
 import {
   frameOrderError,
@@ -19,13 +17,13 @@ import type { GrpcLimits } from '../limits.js';
 import type { RequestHeaderOutcome, RequestHeaderReader } from './request-header-reader.js';
 import { noSettings, type PeerSettings, readSettings, SETTINGS_MAX } from '../http2/settings.js';
 
-/** What a client meant. */
+/** The frames that concern the whole connection. */
 export interface ServerConnectionEvents {
-  /** The connection ends with this error. */
+  /** Closes the connection with a connection error. */
   fail(code: ErrorCode, reason: string): void;
-  /** ... because the client does too much of something. */
+  /** Closes the connection with ENHANCE_YOUR_CALM. */
   rejectAbuse(reason: string): void;
-  /** The settings are borrowed. */
+  /** `settings` is valid only during the call. */
   onSettings(settings: PeerSettings): void;
   /** The payload is `bytes[at, at + 8)`. */
   onPing(bytes: Buffer, at: number): void;
@@ -36,18 +34,18 @@ export interface ServerConnectionEvents {
 export interface RequestStreamEvents {
   onWindowUpdate(id: number, increment: number): void;
   onReset(id: number): void;
-  /** A whole header block. */
+  /** A complete header block. */
   onHeaders(id: number, isEnd: boolean, outcome: RequestHeaderOutcome): void;
-  /** The first piece of a DATA frame; `length` counts for flow control. */
+  /** The start of a DATA frame. `length` counts against the flow-control windows. */
   onDataFrame(id: number, length: number): void;
-  /** A piece of a DATA frame: `bytes[lo, hi)`. */
+  /** `bytes[lo, hi)` is a chunk of a DATA frame. */
   onDataChunk(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void;
 }
 
 export class RequestFrameReader implements FrameSink {
-  /** The client's first SETTINGS have come. */
+  /** The client's first SETTINGS frame has arrived. */
   hasSettings = false;
-  /** Frames that came so far. */
+  /** The number of frames received. */
   completed = 0;
   readonly #limits: GrpcLimits;
   readonly #events: ServerConnectionEvents;
@@ -56,7 +54,7 @@ export class RequestFrameReader implements FrameSink {
   readonly #floods: FloodCounters;
   readonly #nowMs: () => number;
   readonly #settings: PeerSettings = noSettings();
-  /** A header block goes on in CONTINUATION: its stream and flags; 0 if none does. */
+  /** The stream and flags of a header block that awaits CONTINUATION, or 0. */
   #blockId = 0;
   #blockFlags = 0;
 
@@ -130,7 +128,7 @@ export class RequestFrameReader implements FrameSink {
     }
   }
 
-  /** The rules of order: SETTINGS first, and nothing between the parts of a header block. */
+  /** Returns false, and fails the connection, if the frame is out of order. */
   #checkOrder(type: number, flags: number, id: number): boolean {
     const error = frameOrderError(type, flags, id, this.#blockId, this.hasSettings);
     if (error !== null) this.onError(ErrorCode.PROTOCOL_ERROR, error);
@@ -184,8 +182,6 @@ export class RequestFrameReader implements FrameSink {
     return false;
   }
 
-  // ------------------------------------------------------------------ DATA
-
   data(
     id: number,
     flags: number,
@@ -210,8 +206,6 @@ export class RequestFrameReader implements FrameSink {
     }
     this.#streams.onDataChunk(id, bytes, lo, hi, isEnd);
   }
-
-  // ------------------------------------------------------------------ HEADERS
 
   #readHeaders(flags: number, id: number, bytes: Buffer, from: number, to: number): void {
     if ((id & 1) === 0) {

@@ -1,7 +1,4 @@
-/**
- * The header blocks of one client: put together from their frames, decoded, checked, and read as the head of
- * a call.
- */
+/** Assembles, decodes and validates a client's header blocks. */
 import type { CallHandler, Metadata, PeerIdentity, UnaryHandler } from '@conclave/base';
 
 import { UnaryHandlerCache } from './unary-handler-cache.js';
@@ -16,33 +13,33 @@ import {
   parseRequestHeaders,
 } from '../messages/metadata.js';
 
-/** By full service name; null: nobody knows it. */
+/** Returns the handler for a full service name, or null. */
 export type HandlerOf = (service: string) => CallHandler | null;
 
-/** What a header block turned out to be. */
+/** The result of decoding a header block. */
 export type RequestHeaderOutcome =
   | {
       readonly type: 'request';
       readonly result: ParsedHeaders;
       readonly handler: CallHandler | null;
-      /** Where calls under this head may go that come whole; null: nowhere. */
+      /** The handler for a request that arrives in one DATA frame, or null if there is none. */
       readonly unaryHandler: UnaryHandler | null;
-      /** What the call's metadata holds beyond what other calls share with it. */
+      /** The memory used by metadata that is not shared with other calls. */
       readonly heldBytes: number;
     }
-  /** Against the rules for fields: PROTOCOL_ERROR for its stream. */
+  /** A field is invalid, which is a stream error (PROTOCOL_ERROR). */
   | { readonly type: 'malformed' }
   | { readonly type: 'too-large' }
-  /** The connection's tables are out of step: COMPRESSION_ERROR for the connection. */
+  /** HPACK decoding failed, which is a connection error (COMPRESSION_ERROR). */
   | { readonly type: 'broken' };
 
 const MALFORMED: RequestHeaderOutcome = Object.freeze({ type: 'malformed' });
 const TOO_LARGE: RequestHeaderOutcome = Object.freeze({ type: 'too-large' });
 const BROKEN: RequestHeaderOutcome = Object.freeze({ type: 'broken' });
 
-/** Of more metadata than this nothing is kept for the next call. */
+/** No unary handler is cached for larger metadata. */
 const CACHED_METADATA_BYTES_MAX = 4_096;
-/** What a field costs in memory beyond its bytes. */
+/** The approximate memory overhead of a metadata field. */
 const FIELD_OVERHEAD_BYTES = 96;
 
 function metadataBytes(metadata: Metadata): number {
@@ -53,8 +50,8 @@ function metadataBytes(metadata: Metadata): number {
 }
 
 /**
- * A block with a deadline that is no longer names entries alone, as clients do who give each call the same
- * time: it will come again. Others have another deadline each time.
+ * A block with a timeout is cached only up to this size. Such a short block is fully indexed, so
+ * the client uses the same timeout for every call and will repeat the block.
  */
 const INDEXED_BYTES_MAX = 16;
 
@@ -73,18 +70,18 @@ export class RequestHeaderReader {
     this.#blocks = new BlockCollector(limits.headerBlockBytesMax, limits.continuationsMax);
   }
 
-  /** Adds a fragment that is not the last; false if the block has too many or too large ones. */
+  /** Adds a fragment. Returns false if the block has too many fragments or bytes. */
   collect(bytes: Buffer, lo: number, hi: number): boolean {
     return this.#blocks.collect(bytes, lo, hi);
   }
 
-  /** Reads the block collected so far. */
+  /** Decodes the collected fragments. */
   readCollected(): RequestHeaderOutcome {
     const block = this.#blocks.take();
     return this.read(block, 0, block.length);
   }
 
-  /** Reads the whole block `bytes[lo, hi)`; it must not be longer than allowed. */
+  /** Decodes the complete block `bytes[lo, hi)`. The caller must have checked its size. */
   read(bytes: Buffer, lo: number, hi: number): RequestHeaderOutcome {
     const generation = this.#decoder.generation;
     const cached = this.#cache.find(bytes, lo, hi, generation);
@@ -114,7 +111,7 @@ export class RequestHeaderReader {
     return { type: 'request', result, handler, unaryHandler, heldBytes };
   }
 
-  /** Who compresses or wants another content type is served as calls are that are opened. */
+  /** Calls with compression or a different content type are always opened. */
   #unaryHandlerFor(result: ParsedHeaders, handler: CallHandler | null): UnaryHandler | null {
     if (!result.ok || handler === null) return null;
     if (metadataBytes(result.headers.metadata) > CACHED_METADATA_BYTES_MAX) return null;

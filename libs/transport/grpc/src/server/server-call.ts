@@ -38,9 +38,9 @@ function framingStatus(failure: FramingFailure): readonly [StatusCode, string] {
   }
 }
 
-/** A request that is no gRPC: messages are pieces of the bodies, and the answer has a head. */
+/** A plain HTTP request. Its messages are chunks of the request and response bodies. */
 export interface HttpCall extends ServerCall {
-  /** Comes before the first `send`; names are in lower case. */
+  /** Sets the response headers. Must precede the first `send`. Names must be lowercase. */
   respond(status: number, fields: readonly (readonly [name: string, value: string])[]): void;
 }
 
@@ -80,13 +80,13 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     this.work = this;
   }
 
-  /** Answers a head no handler may see. */
+  /** Rejects the call without passing it to a handler. */
   refuse(httpStatus: number, code: StatusCode, message: string): void {
     this.httpStatus = httpStatus;
     this.end(code, message);
   }
 
-  // ------------------------------------------------------------------ the handler's side
+  // Called by the handler.
 
   respond(status: number, fields: readonly (readonly [name: string, value: string])[]): void {
     if (!this.isOpen) return;
@@ -151,9 +151,9 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     this.#updateWindow();
   }
 
-  // ------------------------------------------------------------------ the client's side
+  // Called for frames from the client.
 
-  /** Counts a DATA frame of `length` bytes; false if the client had no credit for it. */
+  /** Counts a DATA frame of `length` bytes. Returns false if it exceeds the window. */
   countInput(length: number): boolean {
     this.#inWindow -= length;
     this.#inUsed += length;
@@ -173,7 +173,7 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     this.#deliver();
   }
 
-  /** Gives back what was used, half a window at a time, unless the handler wants no more. */
+  /** Sends WINDOW_UPDATE once half the window is used, unless the handler has paused. */
   #updateWindow(): void {
     if (this.#inUsed < this.host.limits.callCreditBytes / 2 || this.isInputEnded) return;
     if (this.isClosed || (this.#isPaused && this.isOpen)) return;
@@ -182,7 +182,7 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     this.#inUsed = 0;
   }
 
-  /** Messages to the handler, one after the other, until it pauses or there are none. */
+  /** Delivers buffered messages until the handler pauses. */
   #deliver(): void {
     if (this.#isReading) return;
     this.#isReading = true;

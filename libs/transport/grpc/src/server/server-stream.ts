@@ -1,12 +1,11 @@
 /**
- * The server side of one HTTP/2 stream: its deadline, outbound flow control and response frames.
- *
- * A unary request that arrives in one DATA frame needs nothing else, and uses this class directly.
- * `Http2Call` extends it for requests that must be read incrementally.
+ * The server side of one HTTP/2 stream: its deadline, outbound flow control and response frames. A
+ * unary request that arrives in one DATA frame needs nothing else, and uses this class directly.
+ * `Http2ServerCall` extends it for requests that must be read incrementally.
  *
  * States: `open` (the handler is working), `ending` (the status is decided, but bytes remain to be
  * written) and `closed`. Output is written once per event-loop iteration: the stream calls
- * `wantsToWrite`, and the connection later calls `write`.
+ * `scheduleWrite`, and the connection later calls `write`.
  */
 import {
   LongMessage,
@@ -35,28 +34,28 @@ import { CONTENT_TYPE } from '../messages/metadata.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 import { WRITE_QUANTUM_BYTES, type StreamWriter, WriteResult } from '../http2/write-queue.js';
 
-/** What a call needs from the connection it belongs to. */
+/** The connection that owns a stream. */
 export interface ServerCallHost {
   readonly limits: GrpcLimits;
   readonly deadlines: DeadlineWheel;
   readonly encoder: ResponseEncoder;
-  /** Credit for DATA of ours on the whole connection. */
+  /** The connection's send window. */
   outWindow: number;
-  /** Have `call.write` run at the end of this turn. */
+  /** Schedules `call.write` at the end of this event-loop iteration. */
   scheduleWrite(call: ServerStream): void;
-  /** Bytes came to (or left) the queues of this connection. */
+  /** Adjusts the connection's count of queued bytes. `bytes` may be negative. */
   countQueued(bytes: number): void;
-  /** A message came, or is to leave: the client does some housekeeping for each. */
+  /** Records a received or queued message, which earns flood allowance. */
   countMessage(): void;
-  /** A HEADERS or DATA frame was written; `isUse`: DATA worth its head. */
+  /** Records a HEADERS or DATA frame. If `isUse` is true, it earns flood allowance. */
   onFrameSent(isUse: boolean): void;
-  /** The client may send so much more on this stream. */
+  /** Queues a WINDOW_UPDATE for the stream. */
   sendWindowUpdate(id: number, bytes: number): void;
-  /** The answer has left completely; the stream is no more. */
+  /** Releases a stream whose response is completely written. */
   callEnded(call: ServerStream): void;
 }
 
-/** A client that opens its window by less makes us cut an answer into crumbs. */
+/** A DATA frame that the window truncates below this size earns no flood allowance. */
 const USEFUL_FRAME_BYTES_MIN = 1024;
 
 const DEADLINE_TEXT = 'context deadline exceeded';
@@ -194,9 +193,7 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
     work?.cancel();
   }
 
-  // ------------------------------------------------------------------ writing
-
-  /** Puts into `out` what this turn brought, as far as the windows go. */
+  /** Writes as much as the flow-control windows allow. */
   write(out: OutBuffer): WriteResult {
     if (this.#state === 'closed') return WriteResult.All;
     const response = this.#response;
@@ -333,7 +330,7 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
     this.host.onFrameSent(false);
   }
 
-  /** The answer is complete: a client that still sends is told to stop (RFC 9113 section 8.1). */
+  /** Closes the stream, and resets it if the client is still sending (RFC 9113 section 8.1). */
   #closeStream(out: OutBuffer): void {
     if (!this.isInputEnded) out.at = writeReset(out.bytes, out.at, this.id, 0);
     this.#state = 'closed';

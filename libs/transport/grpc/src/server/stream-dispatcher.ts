@@ -162,14 +162,14 @@ export class StreamDispatcher implements UnaryDispatcherHost, RequestStreamEvent
       if (this.#isKnown(id, 'reset_of_idle_stream')) this.#countReset();
       return;
     }
-    // Whoever waited for an answer, or for long, is held up by us like any caller: that is no flood.
+    // A reset is not rapid if the response has started or the call has been open for a while.
     const isRapid = !call.areHeadersSent && !this.#streams.isOld(id);
     this.#forget(call);
     call.discard();
     if (isRapid) this.#countReset();
   }
 
-  /** A stream without a call must have been one. */
+  /** Returns false, and fails the connection, if the stream is idle. */
   #isKnown(id: number, reason: string): boolean {
     if (this.#streams.isKnown(id)) return true;
     this.#owner.fail(ErrorCode.PROTOCOL_ERROR, reason);
@@ -207,7 +207,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, RequestStreamEvent
     if (isEnd) call.inputEnded();
   }
 
-  /** A new call, or the trailers of one. */
+  /** Handles the headers of a new call, or request trailers. */
   onHeaders(id: number, isEnd: boolean, outcome: RequestHeaderOutcome): void {
     this.#unary.openPending();
     if (id > this.#streams.seenId) {
@@ -225,12 +225,10 @@ export class StreamDispatcher implements UnaryDispatcherHost, RequestStreamEvent
     else call.inputEnded();
   }
 
-  // ------------------------------------------------------------------ calls
-
   #open(id: number, isEnd: boolean, outcome: RequestHeaderOutcome): void {
     const { limits } = this;
     if (this.#owner.isLeaving) {
-      // The client knows from the last GOAWAY that nobody saw this call.
+      // The final GOAWAY has informed the client that this stream is not processed.
       this.#streams.abandon(id);
       return;
     }
@@ -272,7 +270,7 @@ export class StreamDispatcher implements UnaryDispatcherHost, RequestStreamEvent
     this.#countReset();
   }
 
-  /** A stream error: the stream is reset, its handler told. */
+  /** Handles a stream error: resets the stream and cancels its handler. */
   #resetStream(id: number, code: ErrorCode): void {
     const call = this.#streams.calls.get(id);
     if (call === undefined || !call.isInputEnded) this.#streams.abandon(id);

@@ -1,8 +1,9 @@
 /**
- * The streams of one connection: those with a call, and what is known of the others.
+ * The streams of one server connection. A stream is idle (above `seenId`), has a call, or is
+ * closed.
  *
- * A stream id is idle (above `seenId`), has a call, or is closed. Of closed ones those are remembered that we
- * broke off before the client had finished: for their frames on the way the client is not to blame.
+ * Streams that the server closed before the client finished are recorded as abandoned, so that
+ * frames still in flight on them are not errors.
  */
 import { NumberMap, assertLt } from '@conclave/base';
 
@@ -13,17 +14,17 @@ const ABANDONED_MAX = 1000;
 
 export class StreamTable {
   readonly calls = new NumberMap<ServerStream>();
-  /** The highest stream id seen, and the highest of a call that was taken. */
+  /** The highest stream ID received, and the highest that may have been processed. */
   seenId = 0;
   takenId = 0;
-  /** Metadata of the calls, in bytes. */
+  /** The memory used by the metadata of all calls. */
   heldBytes = 0;
   readonly #abandoned = new Set<number>();
-  /** `seenId` at the last sweep, and at the one before. */
+  /** `seenId` at the last two sweeps. */
   #sweptId = 0;
   #oldId = 0;
 
-  /** True for ids of the client's that are no longer idle. */
+  /** Reports whether `id` is a client stream that is no longer idle. */
   isKnown(id: number): boolean {
     return (id & 1) === 1 && id <= this.seenId;
   }
@@ -38,7 +39,7 @@ export class StreamTable {
     if (this.calls.delete(call.id)) this.heldBytes -= call.heldBytes;
   }
 
-  /** We broke the stream off while the client may still send on it. */
+  /** Records that the server closed a stream on which the client may still send. */
   abandon(id: number): void {
     this.#abandoned.add(id);
     if (this.#abandoned.size <= ABANDONED_MAX) return;
@@ -58,9 +59,9 @@ export class StreamTable {
   }
 
   /**
-   * Called at each sweep: answers the calls whose reader holds memory and has taken nothing for too long.
-   * Where much waits on the whole connection, a call that holds little counts too, if it is its own reader
-   * that takes nothing: behind a proxy each has another.
+   * Returns the calls that hold memory and have been stalled for `stalledMs`. If the connection has
+   * much data queued, small calls count too, provided that their own window is closed: behind a
+   * proxy, each call has a different reader.
    */
   sweep(nowMs: number, queuedBytes: number, limits: GrpcLimits): ServerStream[] {
     this.#oldId = this.#sweptId;
@@ -80,7 +81,7 @@ export class StreamTable {
     return stalled;
   }
 
-  /** Empties the table of calls; answers those that were in it. */
+  /** Removes and returns all calls. */
   clear(): ServerStream[] {
     const calls = this.calls.values();
     this.calls.clear();

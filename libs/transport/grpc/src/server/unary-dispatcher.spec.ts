@@ -1,4 +1,4 @@
-/** Calls that come whole may go another way to their handler; their client must not see which. */
+/** Tests that the unary path is indistinguishable from an opened call for the client. */
 import {
   type UnaryServerCall,
   type UnaryResponder,
@@ -29,7 +29,7 @@ interface RecordedUnaryCall extends UnaryServerCall {
   respond(text: string): void;
 }
 
-/** Does what the methods of `test.Echo` do that are opened. */
+/** Implements the methods of `test.Echo` as unary handlers. */
 class UnaryHandlerCache {
   readonly calls: RecordedUnaryCall[] = [];
   flushes = 0;
@@ -69,13 +69,13 @@ class UnaryHandlerCache {
   }
 }
 
-/** Most clients tell what is left of their time, which is never the same twice. */
+/** Most clients send their remaining time, which differs for every call. */
 function deadlineOf(random: FuzzRandom): Fields {
   const us = [0, 1 + random.below(30_000), 1_000_000 + random.below(1_000)][random.below(4)];
   return us === undefined ? [] : [['grpc-timeout', `${us}u`]];
 }
 
-/** What clients send in any order, right and wrong; the same heads come again and again. */
+/** Builds a random sequence of valid and invalid frames, with repeated headers. */
 function conversation(random: FuzzRandom): Buffer {
   const parts: Buffer[] = [HELLO];
   if (random.below(2) === 0) {
@@ -112,7 +112,7 @@ function conversation(random: FuzzRandom): Buffer {
   return Buffer.concat(parts);
 }
 
-test('a client gets the same bytes whichever way its calls go', () => {
+test('writes the same bytes for the unary path as for opened calls', () => {
   const random = seeded();
   const buffers = createSharedBuffers();
   let calls = 0;
@@ -144,7 +144,7 @@ test('a client gets the same bytes whichever way its calls go', () => {
   expect(calls).toBeGreaterThan(500);
 });
 
-describe('an entrance', () => {
+describe('a unary handler', () => {
   const HANG = requestTo('Hang');
   let unaryHandler = new UnaryHandlerCache();
   let wire = new Wire();
@@ -154,13 +154,13 @@ describe('an entrance', () => {
     wire.feed(HELLO).bytes();
   });
 
-  test('is told when a chunk is over, once for all that it brought', () => {
+  test('is flushed once per socket read', () => {
     wire.feed(call(3, 'a', HANG), call(5, 'b', HANG), call(7, 'c', HANG).subarray(0, 30));
     expect(unaryHandler.calls.map(({ text }) => text)).toEqual(['a', 'b']);
     expect(unaryHandler.flushes).toBe(1);
   });
 
-  test('hears of a client that goes away, and what it answers then reaches nobody', () => {
+  test('is cancelled by a reset or disconnect, and its late response is discarded', () => {
     wire.feed(call(3, 'a', HANG), call(5, 'b', HANG), call(7, 'c', HANG));
     const [a, b, c] = unaryHandler.calls as [
       RecordedUnaryCall,
@@ -175,7 +175,7 @@ describe('an entrance', () => {
     expect([a, b, c].map(({ isCancelled }) => isCancelled)).toEqual([true, false, true]);
   });
 
-  test('is told how long a call may take, and left when that is over', () => {
+  test('receives the timeout and is cancelled when it expires', () => {
     const [first, soon, late] = ['999999u', '20m', '30m'].map((left) =>
       requestTo('Hang', [['grpc-timeout', left]]),
     ) as [Fields, Fields, Fields];
@@ -200,7 +200,7 @@ describe('an entrance', () => {
     expect(unaryHandler.calls).toHaveLength(3);
   });
 
-  test('has its answer sent when the window of its stream opens, and no byte sooner', () => {
+  test('has its response sent only as the stream window allows', () => {
     const none = frame(4, 0, 0, setting(Setting.INITIAL_WINDOW_SIZE, 0));
     wire.feed(none, call(3, 'a', HANG)).bytes();
     unaryHandler.calls[0]?.respond('12345');

@@ -1,10 +1,9 @@
 /**
- * Calls of one connection that come whole, where their handler has an entrance for such.
+ * Dispatches unary requests that arrive in one DATA frame directly to their `UnaryHandler`.
  *
- * A head waits for the next frame. If that brings all there is of the call, it is asked at the entrance, as
- * a `WholeStream`; else it is opened as any other, and goes on as if it had been from the beginning.
- *
- * Invariant: at most one head waits, and none beyond the chunk that it came in.
+ * The headers are held until the next frame. If it contains the complete request, the call runs on
+ * a plain `ServerStream`. Otherwise it is opened like any other call. At most one header block is
+ * held, and only until the end of the socket read.
  */
 import type { UnaryHandler } from '@conclave/base';
 
@@ -17,23 +16,23 @@ import { type ServerCallHost, ServerStream } from './server-stream.js';
 export type DecodedRequest = RequestHeaderOutcome & { readonly type: 'request' };
 
 export interface UnaryDispatcherHost extends ServerCallHost {
-  /** Credit for DATA of ours that a new stream has. */
+  /** The send window of a new stream. */
   readonly initialWindow: number;
-  /** Opens a call; more of it may come. */
+  /** Opens an ordinary call. */
   start(id: number, isEnd: boolean, request: DecodedRequest): void;
-  /** A piece of a DATA frame that counts for `length` bytes came first. */
+  /** Counts a DATA frame of `length` bytes against the stream's window. */
   countData(id: number, length: number): void;
 }
 
 export class UnaryDispatcher {
   readonly #host: UnaryDispatcherHost;
   readonly #streams: StreamTable;
-  /** The stream whose head waits; 0: none. */
+  /** The stream whose headers are held, or 0. */
   #id = 0;
   #request: DecodedRequest | null = null;
-  /** Of the DATA frame that came for it, as flow control counts. */
+  /** The flow-control length of the current DATA frame. */
   #length = 0;
-  /** Where calls were asked since the last `go`. */
+  /** The handler that has received calls since the last flush. */
   #unflushedHandler: UnaryHandler | null = null;
 
   constructor(host: UnaryDispatcherHost, streams: StreamTable) {
@@ -41,19 +40,19 @@ export class UnaryDispatcher {
     this.#streams = streams;
   }
 
-  /** Takes a head that is followed by something. */
+  /** Holds the headers of a request until its next frame. */
   wait(id: number, request: DecodedRequest): void {
     this.#id = id;
     this.#request = request;
   }
 
-  /** A DATA frame begins. False: it is of another stream. */
+  /** Starts a DATA frame. Returns false if it belongs to another stream. */
   onDataFrame(id: number, length: number): boolean {
     this.#length = length;
     return id === this.#id;
   }
 
-  /** The first piece of that frame. False: the call is open now, and takes it. */
+  /** Handles the frame's first chunk. Returns false if an opened call must receive it. */
   onDataChunk(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): boolean {
     if (id !== this.#id) return false;
     this.#id = 0;
@@ -81,7 +80,7 @@ export class UnaryDispatcher {
     return true;
   }
 
-  /** Opens the call whose head waits: what comes next is not its message. */
+  /** Opens the held call, because the next frame is not its message. */
   openPending(): void {
     const id = this.#id;
     if (id === 0) return;
@@ -89,13 +88,13 @@ export class UnaryDispatcher {
     this.#host.start(id, false, this.#request as DecodedRequest);
   }
 
-  /** The chunk is over. */
+  /** Runs at the end of a socket read. */
   onReadEnded(): void {
     this.openPending();
     if (this.#unflushedHandler !== null) this.#flush();
   }
 
-  /** Nobody waits for it any more. */
+  /** Discards the held headers. */
   forget(): void {
     this.#id = 0;
   }
@@ -107,7 +106,7 @@ export class UnaryDispatcher {
   }
 }
 
-/** The one message in `bytes[lo, hi)`; null: it is not all there, or compressed, or too long. */
+/** Returns null unless `bytes[lo, hi)` is exactly one uncompressed message within the limit. */
 function completeMessage(
   bytes: Buffer,
   lo: number,

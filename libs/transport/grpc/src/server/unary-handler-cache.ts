@@ -1,12 +1,12 @@
 /**
- * The entrances for whole calls of one connection, by what its calls have in common: method and metadata. The
- * deadline is each call's own, and clients tell another one each time.
+ * Caches one connection's unary handlers by method and metadata. The timeout is not part of the
+ * key, because it differs for every call.
  */
 import type { CallHandler, RequestHeaders, Metadata, UnaryHandler } from '@conclave/base';
 
-/** Of more heads than these the oldest is forgotten. */
+/** The oldest entry is evicted above this size. */
 const ENTRIES_MAX = 8;
-/** More names than these are not compared. */
+/** A call with more metadata fields is opened instead. */
 const NAMES_MAX = 8;
 
 interface CacheEntry {
@@ -18,7 +18,7 @@ export class UnaryHandlerCache {
   readonly #entries: CacheEntry[] = [];
   #next = 0;
 
-  /** Returns null if the call must be opened. `handler` serves the service in `head`. */
+  /** Returns null if the call must be opened. `handler` serves the service in `headers`. */
   get(headers: RequestHeaders, handler: CallHandler): UnaryHandler | null {
     if (handler.unary === undefined || headers.metadata.size > NAMES_MAX) return null;
     for (const entry of this.#entries) {

@@ -24,7 +24,7 @@ const OPS = Number(process.env['OPS'] ?? 200_000);
 const ROUNDS = Number(process.env['ROUNDS'] ?? 5);
 const IN_CHUNK = 50;
 const BODY = message(Buffer.alloc(270, 0x61));
-/** The six fields of a request, entered by the first call and indexed by the others. */
+/** The first call adds the six request fields to the dynamic table, and the others index them. */
 const ENTERED = Buffer.concat(requestTo('Unary').map(([name, value]) => field(name, value, 0x40)));
 const INDEXED = Buffer.from([0xc3, 0xc2, 0xc1, 0xc0, 0xbf, 0xbe]);
 
@@ -56,7 +56,7 @@ for (const deadline of ['no', 'another', 'the same'] as const) {
   for (let round = 0; round < ROUNDS; round++) {
     const wire = new Wire({}, createSharedBuffers());
     wire.feed(HELLO, frame(1, 4, 1, Buffer.concat(first)), data(1, BODY, 1));
-    // The client takes everything, at once.
+    // Open the connection window, so that responses are never blocked.
     wire.feed(frame(8, 0, 0, [0x7f, 0, 0, 0]));
     const start = process.cpuUsage();
     for (const chunk of input) {

@@ -1,10 +1,10 @@
 /**
- * What a connection may not do for long: stay without SETTINGS, dawdle over a frame, be silent, take nothing,
- * have nothing to do. Time is handed in; `check` answers what is due.
+ * The timeouts of a server connection: missing SETTINGS, an incomplete frame, a stalled reader,
+ * idleness and keepalive.
  */
 import type { GrpcLimits } from '../limits.js';
 
-/** What the connection is to do now. */
+/** The action that the connection must take. */
 export type WatchdogAction =
   | 'nothing'
   | 'ping'
@@ -14,17 +14,17 @@ export type WatchdogAction =
   | 'slow_frame'
   | 'stalled_connection';
 
-/** What a connection tells at each check. */
+/** The connection state that `check` inspects. */
 export interface ConnectionState {
   readonly hasSettings: boolean;
-  /** A header block or a frame other than DATA has begun and not ended. */
+  /** A header block or a frame other than DATA is incomplete. */
   readonly isInsideFrame: boolean;
-  /** Frames completed so far: another one may have begun. */
+  /** Distinguishes one slow frame from a series of frames. */
   readonly framesCompleted: number;
   readonly callCount: number;
-  /** What waits does so for the client as a whole, not for the reader of one call. */
+  /** The whole connection is blocked, not just one stream. */
   readonly isBlocked: boolean;
-  /** Bytes queued in calls, and bytes that left the socket so far. */
+  /** The bytes queued in calls, and the total that the socket has sent. */
   readonly queuedBytes: number;
   readonly sentBytes: number;
 }
@@ -50,12 +50,12 @@ export class Watchdog {
     this.#sentMs = nowMs;
   }
 
-  /** Bytes came. */
+  /** Records that bytes were received. */
   onReceived(): void {
     this.#hasReceived = true;
   }
 
-  /** A call ended since the last check, so the connection was in use. */
+  /** Records that a call ended, so the connection was not idle. */
   used(): void {
     this.#wasBusy = true;
   }

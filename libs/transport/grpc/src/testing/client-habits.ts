@@ -1,25 +1,25 @@
 /**
- * What gRPC clients and proxies really send, recorded between each of them and etcd 3.8: the frames of a
- * connection, of a unary call, of a stream's message and of a stream given up, in their order.
+ * The frame sequences of gRPC clients and proxies, recorded against etcd 3.8.
  *
- * Words: `HEADERS`, `DATA` (with a message), `LAST` (the same, with END_STREAM), `END` (empty, with END_STREAM), `RESET`,
- * `PING`, `STREAM+n` and `ALL+n` (window updates of n bytes: of the stream, of the connection).
+ * Notation: `HEADERS`, `DATA` (a message), `LAST` (a message with END_STREAM), `END` (empty DATA
+ * with END_STREAM), `RESET`, `PING`, and `STREAM+n` and `ALL+n` (stream and connection window
+ * updates).
  */
 export interface ClientHabits {
   readonly client: string;
-  /** Setting and value, as in the first SETTINGS. */
+  /** The ID and value of each entry in the first SETTINGS frame. */
   readonly settings: readonly (readonly [number, number])[];
-  /** Behind the SETTINGS. */
+  /** Sent after SETTINGS. */
   readonly hello: string;
-  /** A unary call until its answer, and what the answer makes the client send. */
+  /** Sent for a unary call, before and after its response. */
   readonly call: string;
   readonly afterResponse: string;
-  /** A message on a stream, and what its answer makes the client send. */
+  /** Sent for a message on a stream, before and after its response. */
   readonly message: string;
   readonly afterMessage: string;
-  /** How a stream is given up. */
+  /** Sent to cancel a stream. */
   readonly cancel: string;
-  /** Sent once for all answers that were read together. */
+  /** Sent once per batch of responses. */
   readonly read: string;
 }
 

@@ -1,9 +1,4 @@
-/**
- * What the tests of this room talk to: a service of a few methods on a real socket of port 0.
- *
- * Each call the service sees is kept in `calls` with everything its handler was told, so that a test
- * can look at the handler's side as well as at the client's.
- */
+/** An echo service for tests. It records each call and its handler events in `calls`. */
 import { Http1Server, PortListener, type UpgradeHook } from '@conclave/sockets';
 import {
   type CallHandler,
@@ -17,7 +12,7 @@ import {
 import { createGrpcServer, type GrpcServer } from '../server/grpc-server.js';
 import type { GrpcLimits } from '../limits.js';
 
-/** One call as its handler lived it. */
+/** The events that a call's handler received. */
 export interface SeenCall {
   readonly call: ServerCall;
   readonly messages: Uint8Array[];
@@ -30,7 +25,7 @@ export interface Rig {
   readonly port: number;
   readonly grpc: GrpcServer;
   readonly calls: SeenCall[];
-  /** Told once for every call opened and every event of one. */
+  /** Called for every new call and every handler event. */
   onEvent: () => void;
   close(): Promise<void>;
 }
@@ -39,7 +34,7 @@ type Behaviour = (seen: SeenCall) => Partial<ServerCallEvents>;
 
 /** The methods of `test.Echo`, by name. */
 const METHODS: Readonly<Record<string, Behaviour>> = {
-  /** Answers the first message with itself. */
+  /** Echoes the first message. */
   Unary: ({ call, messages }) => ({
     halfClosed() {
       const first = messages[0];
@@ -47,18 +42,18 @@ const METHODS: Readonly<Record<string, Behaviour>> = {
       call.end(Status.OK, '');
     },
   }),
-  /** Answers every message at once, ends when the client does. */
+  /** Echoes every message, and ends when the client does. */
   Bidi: ({ call }) => ({
     message: (bytes) => void call.send(bytes),
     halfClosed: () => call.end(Status.OK, ''),
   }),
-  /** Fails at once, with the text of the message. */
+  /** Fails with the request as the status message. */
   Fail: ({ call }) => ({
     message: (bytes) => call.end(Status.FAILED_PRECONDITION, new TextDecoder().decode(bytes)),
   }),
-  /** Never answers. */
+  /** Never responds. */
   Hang: () => ({}),
-  /** Sends as many messages as the request's bytes say, 64 KiB each, within the credit. */
+  /** Sends the requested number of 64 KiB messages, and respects backpressure. */
   Pour: ({ call, messages }) => {
     let left = 0;
     const chunk = new Uint8Array(64 * 1024);
@@ -77,21 +72,21 @@ const METHODS: Readonly<Record<string, Behaviour>> = {
       drained: pour,
     };
   },
-  /** Sends without looking at the credit until the transport ends the call. */
+  /** Sends 200 MiB and ignores backpressure. */
   Flood: ({ call }) => ({
     halfClosed() {
       const chunk = new Uint8Array(1024 * 1024);
       for (let i = 0; i < 200; i++) call.send(chunk);
     },
   }),
-  /** Answers with one message of 8 MiB. */
+  /** Responds with one message of 8 MiB. */
   Huge: ({ call }) => ({
     halfClosed() {
       call.send(new Uint8Array(8 * 1024 * 1024));
       call.end(Status.OK, '');
     },
   }),
-  /** Answers with the metadata it was sent. */
+  /** Responds with the request's metadata. */
   Metadata: ({ call }) => ({
     halfClosed() {
       call.send(encodeUtf8(JSON.stringify([...call.headers.metadata])));
@@ -107,7 +102,7 @@ const METHODS: Readonly<Record<string, Behaviour>> = {
   }),
 };
 
-/** Answers the methods of `test.Echo` and notes every call in `calls`. */
+/** Implements `test.Echo` and records every call in `calls`. */
 export function echoHandler(calls: SeenCall[], event: () => void): CallHandler {
   return {
     open(call) {
@@ -155,7 +150,7 @@ export interface RigOptions {
   readonly firstByteMs?: number;
 }
 
-/** A whole port: listener, gRPC and HTTP/1.1, on a free port of 127.0.0.1. */
+/** Starts gRPC and HTTP/1.1 servers on a free loopback port. */
 export async function startRig(options: RigOptions = {}): Promise<Rig> {
   const calls: SeenCall[] = [];
   const rig = { onEvent: (): void => undefined };

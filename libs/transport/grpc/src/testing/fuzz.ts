@@ -1,7 +1,7 @@
-/** Random traffic, the same for the same seed, and bytes gone wrong. */
+/** Seeded random data and mutations for fuzz tests. */
 import { seedOf } from '@conclave/testkit';
 
-/** A generator that is the same for the same seed. */
+/** A deterministic random number generator. */
 export class FuzzRandom {
   #state: number;
 
@@ -14,7 +14,7 @@ export class FuzzRandom {
     return Math.floor((this.#state / 2 ** 32) * n);
   }
 
-  /** Random bytes; of many, the first thousand again and again. */
+  /** Returns random bytes, which repeat after 1,009. */
   bytes(n: number): Buffer {
     const some = Buffer.alloc(Math.min(n, 1009));
     for (let i = 0; i < some.length; i++) some[i] = this.below(256);
@@ -22,14 +22,14 @@ export class FuzzRandom {
   }
 }
 
-/** Its seed is printed; `SEED=` gives another. */
+/** Returns a generator and prints its seed. Set `SEED` to override it. */
 export function seeded(): FuzzRandom {
   const seed = seedOf(process.env);
   console.info(`SEED=${seed}`);
   return new FuzzRandom(seed);
 }
 
-/** `bytes` with up to four faults, all behind the first `kept` bytes. */
+/** Applies up to four mutations after the first `preservedBytes`. */
 export function mutate(random: FuzzRandom, bytes: Buffer, preservedBytes = 24): Buffer {
   let out = Buffer.from(bytes);
   for (let n = 1 + random.below(4); n > 0; n--) {

@@ -1,6 +1,6 @@
 /**
- * A server without a socket, for the asking side: a test writes its frames byte by byte, with no check, and
- * reads those that came.
+ * A fake server for testing the client. Tests inject unvalidated bytes and read the client's
+ * frames.
  */
 import { Duplex } from 'node:stream';
 
@@ -12,13 +12,12 @@ import { Flag, Frame } from '../http2/frames.js';
 import { HpackDecoder, huffmanScratch } from '../hpack/hpack-decoder.js';
 import { framesOf, PREFACE, type SentFrame } from './wire.js';
 
-/** Nobody keeps anything in it. */
 const SCRATCH = huffmanScratch(65_536);
 
-/** The end of a connection that is the server's. */
+/** The client's socket, which the test controls. */
 export class ModelSocket extends Duplex {
   #sent: Buffer[] = [];
-  /** Takes nothing more. */
+  /** Writes never complete. */
   isStuck = false;
   readonly #decoder = new HpackDecoder(
     { headerFieldsMax: 1000, headerBytesMax: 1e6, headerBlockBytesMax: 65_536 },
@@ -44,12 +43,12 @@ export class ModelSocket extends Duplex {
     if (!this.isStuck) done();
   }
 
-  /** One chunk for the client. */
+  /** Delivers one chunk to the client. */
   receive(...parts: Buffer[]): void {
     this.emit('data', Buffer.concat(parts));
   }
 
-  /** What came since the last look; writes are seen once the turn is over. */
+  /** Waits one event-loop iteration and returns the frames written since the last read. */
   async readFrames(): Promise<SentFrame[]> {
     await nextIteration();
     const bytes = Buffer.concat(this.#sent.splice(0));
@@ -59,17 +58,17 @@ export class ModelSocket extends Duplex {
     return frames;
   }
 
-  /** Writes so far, without looking at them. */
+  /** The number of unread writes. */
   get writes(): number {
     return this.#sent.length;
   }
 
-  /** Of a HEADERS frame that was heard. */
+  /** Returns the decoded fields of a HEADERS frame from `readFrames`. */
   fields(sent: SentFrame | undefined): ReadonlyMap<string, string> {
     return this.#fields.get(sent as SentFrame) ?? new Map();
   }
 
-  /** In the order in which they came, so that the table stays in step. */
+  /** Blocks must be decoded in order, to keep the dynamic table synchronized. */
   #read(sent: SentFrame): void {
     if (sent.type === Frame.HEADERS) this.#headersFrame = sent;
     else if (sent.type !== Frame.CONTINUATION) return;
@@ -86,12 +85,12 @@ export class ModelSocket extends Duplex {
   }
 }
 
-/** All that was begun in this turn has run. */
+/** Resolves in the next event-loop iteration. */
 export function nextIteration(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** A call and all that its asker was told. */
+/** A call and the events that it received. */
 export interface RecordedCall {
   readonly call: ClientCall;
   readonly messages: string[];
@@ -125,7 +124,7 @@ export class ModelServer {
     });
   }
 
-  /** The connection dialled last. */
+  /** The most recent connection. */
   get socket(): ModelSocket {
     return this.sockets.at(-1) as ModelSocket;
   }
@@ -152,7 +151,7 @@ export class ModelServer {
   }
 }
 
-/** Of the frames of one stream: the payload of its DATA, and whether it was ended. */
+/** Returns a stream's DATA payload and whether it included END_STREAM. */
 export function streamData(
   frames: readonly SentFrame[],
   id: number,

@@ -1,7 +1,6 @@
 /**
- * A connection without a socket: bytes are fed to it and the frames it answers are read, all in the same turn.
- *
- * Clients here are hostile or odd, so frames and header blocks are built byte by byte, with no check.
+ * A server connection without a socket. Tests feed it bytes and read its frames synchronously. The
+ * frame builders do no validation, so they can produce invalid input.
  */
 import { Duplex } from 'node:stream';
 
@@ -50,7 +49,7 @@ export function uint32(value: number): Buffer {
   return bytes;
 }
 
-/** A field spelled out; `first` is 0 (not entered), 0x10 (never) or 0x40 (entered). */
+/** Encodes a literal field. `first` is 0 (not indexed), 0x10 (never indexed) or 0x40 (indexed). */
 export function field(name: string, value: string, first = 0): Buffer {
   const text = (s: string): Buffer => {
     const bytes = Buffer.from(s, 'latin1');
@@ -109,7 +108,7 @@ export function message(body: string | Buffer): Buffer {
   return Buffer.concat([header, bytes]);
 }
 
-/** A whole unary call. */
+/** Builds a complete unary request. */
 export function call(id: number, text: string, fields: Fields = REQUEST): Buffer {
   const bytes = message(text);
   const parts = [headers(id, fields)];
@@ -142,7 +141,7 @@ export function framesOf(bytes: Buffer): SentFrame[] {
   return all;
 }
 
-/** A peer of the connection that takes everything, or nothing (`isStuck`). */
+/** A socket that records writes, which never complete if `isStuck` is set. */
 class WireSocket extends Duplex {
   sent: Buffer[] = [];
   isStuck = false;
@@ -175,7 +174,7 @@ export function createSharedBuffers(): SharedBuffers {
 
 export class Wire implements ConnectionHost<Http2ServerConnection> {
   readonly limits: GrpcLimits;
-  /** Of its deadlines, which pass when `deadlines.expire` is called. */
+  /** The clock of the deadline wheel. Call `deadlines.expire` after advancing it. */
   nowMs = 0;
   readonly deadlines = new DeadlineWheel(() => this.nowMs);
   readonly scratch: Buffer;
@@ -189,7 +188,7 @@ export class Wire implements ConnectionHost<Http2ServerConnection> {
   readonly #decoder: HpackDecoder;
   #isDirty = false;
 
-  /** `room` is what a server's connections share; a test with many wires makes one. */
+  /** A test that creates many connections should share `buffers` between them. */
   constructor(
     limits: Partial<GrpcLimits> = {},
     buffers: SharedBuffers = createSharedBuffers(),
@@ -223,7 +222,7 @@ export class Wire implements ConnectionHost<Http2ServerConnection> {
     this.rejections.push(reason);
   }
 
-  /** One chunk from the client, and the end of the turn. */
+  /** Delivers one chunk from the client and flushes the connection. */
   feed(...parts: Buffer[]): this {
     this.socket.emit('data', parts.length === 1 ? parts[0] : Buffer.concat(parts));
     return this.flush();
@@ -237,7 +236,7 @@ export class Wire implements ConnectionHost<Http2ServerConnection> {
     return this;
   }
 
-  /** The bytes sent since the last look. */
+  /** Returns the bytes written since the last read. */
   bytes(): Buffer {
     return Buffer.concat(this.socket.sent.splice(0));
   }
@@ -256,8 +255,8 @@ export class Wire implements ConnectionHost<Http2ServerConnection> {
   }
 
   /**
-   * What the client got, in words: `GOAWAY code reason`, `RST id code`, `END id grpc-status`,
-   * `DATA id bytes`, `ACK`, `PONG`. The greeting and credit are left out.
+   * Describes the frames written since the last read: `GOAWAY code reason`, `RST id code`, `END id
+   * grpc-status`, `DATA id bytes`, `ACK`, `PING` and `PONG`. Other frames are omitted.
    */
   transcript(): string[] {
     const transcript: string[] = [];

@@ -1,6 +1,4 @@
-/**
- * Link ends on real sockets of the loopback device, for tests: any free port, nothing left behind.
- */
+/** Test helpers for links over loopback sockets. */
 import { type Server, createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { NO_PROBE, Random } from '@conclave/base';
@@ -9,7 +7,7 @@ import type { LinkPorts } from '../dialer.js';
 import type { LinkServer } from '../link-server.js';
 import { DEFAULT_LINK_OPTIONS, type LinkOptions } from '../options.js';
 
-/** Fast enough for a test, slow enough for a busy machine. */
+/** Short timeouts that still tolerate a busy machine. */
 export const TEST_OPTIONS: LinkOptions = Object.freeze({
   ...DEFAULT_LINK_OPTIONS,
   handshakeMs: 500,
@@ -34,7 +32,7 @@ export function identity(memberId: bigint, clusterId = 7n): LinkIdentity {
   return { clusterId, memberId, incarnation: memberId * 100n, feature: 1, name: `m${memberId}` };
 }
 
-/** A listening HTTP server that offers upgrades to `server`, and answers other requests with 404. */
+/** An HTTP server that passes upgrades to `server` and responds to other requests with 404. */
 export class Loopback {
   readonly #http: Server;
   readonly #sockets = new Set<Socket>();
@@ -60,7 +58,7 @@ export class Loopback {
     });
   }
 
-  /** At a socket file. */
+  /** Listens on a Unix socket. */
   listenAt(file: string): Promise<string> {
     return new Promise((resolve, reject) => {
       this.#http.once('error', reject);
@@ -76,10 +74,10 @@ export class Loopback {
     return `http://127.0.0.1:${this.port}`;
   }
 
-  /** Breaks every connection, as a process that dies does, and stops listening. */
+  /** Resets every connection, like a crashed process, and stops listening. */
   close(): Promise<void> {
     for (const socket of this.#sockets) {
-      // Only TCP knows a reset.
+      // Only TCP sockets can be reset.
       if (socket.localPort === undefined) socket.destroy();
       else socket.resetAndDestroy();
     }
@@ -90,9 +88,8 @@ export class Loopback {
 const POLL_MS = 2;
 
 /**
- * Resolves when `condition` holds; looks again after each turn, and fails after as many looks as there
- * are in `limitMs` of a process that has nothing else to do. Looks are counted and not time: on a busy
- * machine what is waited for is as slow as the looking.
+ * Polls until `condition` holds. The limit counts polls instead of elapsed time, so that it
+ * stretches on a busy machine.
  */
 export function until(condition: () => boolean, limitMs = 20_000): Promise<void> {
   let polls = 0;
