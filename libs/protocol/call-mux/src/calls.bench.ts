@@ -86,6 +86,6 @@ function measure(frames: number, size: number): string {
 }
 
 for (const size of [1, 100, 1_000, 100, 1_000]) {
-  console.log(`${size} a turn, plain frames: ${measure(CallFrames.PLAIN, size)}`);
-  console.log(`${size} a turn, one frame each way: ${measure(CallFrames.UNARY, size)}`);
+  console.log(`${size} per iteration, plain frames: ${measure(CallFrames.PLAIN, size)}`);
+  console.log(`${size} per iteration, one frame each way: ${measure(CallFrames.UNARY, size)}`);
 }

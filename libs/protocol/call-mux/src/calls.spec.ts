@@ -140,7 +140,7 @@ test('shares headers between the writes of a session and preserves their sequenc
   for (const metadata of writes) ends.request(Uint8Array.of(1), PUT, metadata);
   ends.loop.run();
   expect(ends.types(ends.clientSocket)).toEqual([['head', 'unary', 'unary', 'unary']]);
-  expect(ends.calls.map(({ headers: head }) => head.metadata)).toEqual(writes);
+  expect(ends.calls.map(({ headers }) => headers.metadata)).toEqual(writes);
 });
 
 test('preserves the session of a write that follows a read from the same client', () => {
@@ -154,14 +154,14 @@ test('preserves the session of a write that follows a read from the same client'
   ]);
   for (const metadata of [reads, writes]) ends.request(Uint8Array.of(1), PUT, metadata);
   ends.loop.run();
-  expect(ends.calls.map(({ headers: head }) => head.metadata)).toEqual([reads, writes]);
+  expect(ends.calls.map(({ headers }) => headers.metadata)).toEqual([reads, writes]);
 });
 
 test("preserves each call's headers when the header table overflows", () => {
   const ends = new MuxPair();
   for (let n = 0; n < 40; n++) ends.request(Uint8Array.of(n), `/a.B/M${n % 20}`);
   ends.loop.run();
-  expect(ends.calls.map(({ headers: head }) => head.method)).toEqual(
+  expect(ends.calls.map(({ headers }) => headers.method)).toEqual(
     Array.from({ length: 40 }, (_, n) => `/a.B/M${n % 20}`),
   );
 });

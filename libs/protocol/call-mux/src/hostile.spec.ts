@@ -16,7 +16,7 @@ import { TEST_CALLS, TestSocket, FakeEventLoop } from './testing/pair.js';
 
 const seed = seedOf(process.env);
 const METHOD = '/a.B/C';
-const HEAD = { type: 'head', method: METHOD, metadata: EMPTY_METADATA } as const;
+const HEADERS_FRAME = { type: 'head', method: METHOD, metadata: EMPTY_METADATA } as const;
 
 function randomFrame(random: Random): LinkFrame {
   const callId = 1 + random.below(4);
@@ -35,7 +35,7 @@ function randomFrame(random: Random): LinkFrame {
     case 5:
       return { type: 'credit', callId, bytes: 100 };
     case 6:
-      return { ...HEAD, headersIndex: random.below(2) };
+      return { ...HEADERS_FRAME, headersIndex: random.below(2) };
     case 7:
       return { type: 'answer', callId, message };
     case 8:
@@ -117,7 +117,9 @@ test(`the server tolerates random frames (SEED=${seed})`, () => {
     socket.events = server;
     // Only some rounds include frames that close the connection immediately.
     const isWild = random.chance(0.1);
-    server.message(encodeLinkFrames([0, 1].map((head) => ({ ...HEAD, head }))));
+    server.message(
+      encodeLinkFrames([0, 1].map((headersIndex) => ({ ...HEADERS_FRAME, headersIndex }))),
+    );
     for (let n = 0; n < 6 && !socket.isClosed; n++) {
       const frames = Array.from({ length: 1 + random.below(5) }, () => randomFrame(random));
       const sane = frames.filter(({ type }) => type !== 'answer' && type !== 'end');

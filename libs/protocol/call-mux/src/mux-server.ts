@@ -167,8 +167,8 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
     }
   }
 
-  #unary({ callId, headersIndex: head, timeoutMs, writeSequence, message }: UnaryFrame): void {
-    const entry = this.#headerTable.get(head);
+  #unary({ callId, headersIndex, timeoutMs, writeSequence, message }: UnaryFrame): void {
+    const entry = this.#headerTable.get(headersIndex);
     if (entry === undefined) return this.#socket.destroy(UNKNOWN_HEADERS_TEXT, 'violation');
     const isExpired = timeoutMs !== null && timeoutMs <= 0;
     const handler = isExpired ? null : this.#unaryHandlerFor(entry);

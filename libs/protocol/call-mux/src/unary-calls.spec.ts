@@ -128,13 +128,13 @@ class FakeUnaryHandler implements UnaryHandler {
   ): UnaryServerCall {
     const call = new FakeServerCall(responder, callId, message, writeSequence);
     this.taken.push(call);
-    this.events.push('ask');
+    this.events.push('handle');
     if (this.echo !== null) call.respond(this.echo);
     return call;
   }
 
   flush(): void {
-    this.events.push('go');
+    this.events.push('flush');
   }
 }
 
@@ -147,7 +147,7 @@ class MuxPair {
   readonly server: CallAnswerer;
 
   /** `deadlineOwner` is the side that enforces deadlines. */
-  constructor(options = TEST_CALLS, deadlineOwner: 'opener' | 'answerer' | 'nobody' = 'nobody') {
+  constructor(options = TEST_CALLS, deadlineOwner: 'client' | 'server' | 'none' = 'none') {
     const { scheduler, deadlines } = this.loop.ports;
     const portsOf = (side: string) => ({
       scheduler,
@@ -158,7 +158,7 @@ class MuxPair {
       this.clientSocket,
       TEST_CALLS,
       { members() {}, closed() {} },
-      portsOf('opener'),
+      portsOf('client'),
     );
     const peer = peerAt('gateway g');
     const { serverSocket, handler } = this;
@@ -168,7 +168,7 @@ class MuxPair {
       handler,
       peer,
       () => {},
-      portsOf('answerer'),
+      portsOf('server'),
     );
     this.clientSocket.events = this.client;
     this.serverSocket.events = this.server;
@@ -193,7 +193,7 @@ test('handles the calls of one iteration, flushes once and reuses the handler', 
   const calls = [1, 2, 3].map((n) => ends.request(Uint8Array.of(n), WRITE_SEQUENCE, session));
   ends.loop.run();
   const { handler } = ends;
-  expect(handler.events).toEqual(['ask', 'ask', 'ask', 'go']);
+  expect(handler.events).toEqual(['handle', 'handle', 'handle', 'flush']);
   const peer = peerAt('gateway g');
   expect(handler.headers).toEqual([{ method: PUT, metadata: session, timeoutMs: null, peer }]);
   expect(handler.taken.map(({ writeSequence }) => writeSequence)).toEqual([
@@ -322,12 +322,12 @@ test('aborting ends unary calls with the reason', () => {
   expect(ends.handler.taken[0]?.isCancelled).toBe(true);
 });
 
-describe.each(['opener', 'answerer'] as const)('with deadlines enforced by the %s', (keeper) => {
+describe.each(['client', 'server'] as const)('with deadlines enforced by the %s', (owner) => {
   const late = [Status.DEADLINE_EXCEEDED, 'context deadline exceeded'];
-  const origin = keeper === 'opener' ? 'lost' : 'handler';
+  const origin = owner === 'client' ? 'lost' : 'handler';
 
   test('cancels an expired call but not a completed one', () => {
-    const ends = new MuxPair(TEST_CALLS, keeper);
+    const ends = new MuxPair(TEST_CALLS, owner);
     const calls = [1, 2].map((n) => ends.request(Uint8Array.of(n)));
     ends.loop.run();
     const [completed, hanging] = ends.handler.taken;
@@ -341,7 +341,7 @@ describe.each(['opener', 'answerer'] as const)('with deadlines enforced by the %
   });
 
   test('removes the deadlines of cancelled and lost calls', () => {
-    const ends = new MuxPair(TEST_CALLS, keeper);
+    const ends = new MuxPair(TEST_CALLS, owner);
     const [first, second] = [1, 2].map((n) => ends.request(Uint8Array.of(n)));
     ends.loop.run();
     ends.client.cancelUnary(first as FakeClientCall);
@@ -356,7 +356,7 @@ describe.each(['opener', 'answerer'] as const)('with deadlines enforced by the %
 });
 
 test('enforces the deadline during a fragmented response', () => {
-  const ends = new MuxPair({ ...TEST_CALLS, callCreditBytes: 1_000 }, 'opener');
+  const ends = new MuxPair({ ...TEST_CALLS, callCreditBytes: 1_000 }, 'client');
   const call = ends.request(Uint8Array.of(1));
   ends.loop.run();
   ends.client.message(

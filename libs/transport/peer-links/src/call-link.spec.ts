@@ -27,7 +27,7 @@ class Member {
   readonly host: LinkHost;
   readonly server: LinkServer;
   readonly loopback: Loopback;
-  readonly seen: { head: ServerCall['headers']; cancelled: boolean; halfClosed: boolean }[] = [];
+  readonly seen: { headers: ServerCall['headers']; cancelled: boolean; halfClosed: boolean }[] = [];
   readonly calls: ServerCall[] = [];
   leaderId = 1n;
   urls: string[] = [];
@@ -67,7 +67,7 @@ class Member {
   }
 
   #open(call: ServerCall): ServerCallEvents {
-    const record = { head: call.headers, cancelled: false, halfClosed: false };
+    const record = { headers: call.headers, cancelled: false, halfClosed: false };
     this.seen.push(record);
     this.calls.push(call);
     let size = 0;
@@ -185,8 +185,12 @@ test('transmits the method, metadata, timeout, messages and status', async () =>
   await until(() => response.end !== null);
   expect(response.messages.map((m) => [...m])).toEqual([[1, 2], [], [3]]);
   expect(response.end).toEqual({ code: Status.OK, text: 'well', origin: 'handler' });
-  const { head } = member.seen[0] as (typeof member.seen)[0];
-  expect([head.method, head.metadata.get('token'), head.timeoutMs]).toEqual(['/echo', 'x', 1_500]);
+  const { headers } = member.seen[0] as (typeof member.seen)[0];
+  expect([headers.method, headers.metadata.get('token'), headers.timeoutMs]).toEqual([
+    '/echo',
+    'x',
+    1_500,
+  ]);
   expect(channel.openCalls).toBe(0);
 });
 
@@ -206,7 +210,11 @@ test('counts bytes sent to gateways but not to members', async () => {
   await until(() => response.end !== null);
   const counted = member.toGateways;
   expect(counted).toBeGreaterThan(3_000_000);
-  const other = { identity: () => identity(2n), slotOf: () => 0, judgeAnswer: () => null };
+  const other = {
+    identity: () => identity(2n),
+    slotOf: () => 0,
+    validateHelloResponse: () => null,
+  };
   const links = new MemberLinks(TEST_OPTIONS, { ...testPorts(), ...other });
   cleanups.push(() => links.close('test is over'));
   links.setMember(1n, member.urls);

@@ -18,7 +18,7 @@ async function dialError(status: number, body: string): Promise<string> {
   const target = {
     ...{ label: 'x', path: '/raft', payloadBytesMax: 1_000 },
     hello: () => {
-      throw new Error('nobody is greeted');
+      throw new Error('unexpected handshake');
     },
   };
   const text = await new Promise<string>((failed) => {

@@ -28,7 +28,7 @@ class TestServer {
       probe: { ...NO_PROBE, log: (...line: unknown[]) => void this.lines.push(line) },
       identity: () => SELF,
       slotOf: (id: bigint) => Number(id),
-      judgeAnswer: () => null,
+      validateHelloResponse: () => null,
     };
     this.host = new LinkHost(this.options, {
       ...ports,
@@ -104,12 +104,12 @@ function raw(path: string, frames: readonly Uint8Array[], extra = ''): Promise<s
 
 /** Builds a masked client frame with an arbitrary first byte and declared length. */
 function frame(first: number, payload: Uint8Array, announced = payload.length): Uint8Array {
-  const head =
+  const header =
     announced < 126
       ? [first, MASKED | announced]
       : [first, MASKED | 127, 0, 0, 0, ...[24, 16, 8, 0].map((s) => (announced >> s) & 255)];
-  if (announced >= 126) head.splice(2, 0, 0);
-  return Uint8Array.from([...head, 0, 0, 0, 0, ...payload]);
+  if (announced >= 126) header.splice(2, 0, 0);
+  return Uint8Array.from([...header, 0, 0, 0, 0, ...payload]);
 }
 
 async function dial(path: string): Promise<{ ws: WebSocket; closed: Promise<string> }> {
@@ -148,7 +148,7 @@ test.each([
   ['a compressed frame', frame(0xc2, Uint8Array.of(1))],
   ['a text message', frame(0x81, Uint8Array.of(97))],
   ['an unknown opcode', frame(0x83, Uint8Array.of(1))],
-  ['a continuation of nothing', frame(0x80, Uint8Array.of(1))],
+  ['a stray continuation', frame(0x80, Uint8Array.of(1))],
   ['a huge length without data', frame(0x82, new Uint8Array(0), 0x7fffffff)],
   ['a bad close code', frame(0x88, Uint8Array.of(0, 1))],
   ['garbage for a hello', frame(0x82, Uint8Array.of(LINK_FORMAT, 99, 1, 2, 3))],
@@ -210,7 +210,7 @@ test('rejects connections above the limit', async () => {
 
 const BAD_CALLS: [string, LinkFrame[]][] = [
   [
-    'a second hello',
+    'a members frame from the client',
     [{ type: 'members', term: 1, leaderId: 1n, appliedTerm: 1, appliedIndex: 1, members: [] }],
   ],
   [
@@ -236,7 +236,7 @@ const BAD_CALLS: [string, LinkFrame[]][] = [
       { type: 'half-close', callId: 1 },
     ],
   ],
-  ['an end from the asking side', [{ type: 'end', callId: 1, status: 0, message: '' }]],
+  ['an end frame from the client', [{ type: 'end', callId: 1, status: 0, message: '' }]],
 ];
 
 test.each(BAD_CALLS)('closes the link on %s', async (_what, frames) => {

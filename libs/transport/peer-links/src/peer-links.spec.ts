@@ -43,7 +43,7 @@ class Member {
       probe,
       identity: () => self,
       slotOf: (id: bigint) => Number(id),
-      judgeAnswer: (response: HelloAnswer, id: bigint) =>
+      validateHelloResponse: (response: HelloAnswer, id: bigint) =>
         judgeAnswer(response, id, self, lookup(id)),
     };
     this.peers = new PeerLinks(options, ports, {

@@ -76,7 +76,7 @@ export class PeerLinks {
 
   /** Adds a peer or updates its peer URLs, which are tried in rotation. */
   setPeer(id: bigint, name: string, urls: readonly string[]): void {
-    assert(id !== this.#ports.identity().memberId, 'PeerLinks: nobody is his own peer');
+    assert(id !== this.#ports.identity().memberId, 'PeerLinks: a member cannot be its own peer');
     const known = this.#peers.get(id);
     if (known !== undefined) return known.dialer.setUrls(urls);
     if (this.#closed) return;
@@ -171,13 +171,13 @@ export class PeerLinks {
   }
 
   #up(peer: Peer, socket: FrameSocket, response: HelloAnswer): FrameSocketEvents | string {
-    const fault = this.#ports.validateHelloResponse(response, peer.id);
-    if (fault !== null) {
+    const mismatch = this.#ports.validateHelloResponse(response, peer.id);
+    if (mismatch !== null) {
       this.#ports.probe.log('warn', 'found an unexpected member at the peer URL', {
         to: hexId(peer.id),
-        error: fault,
+        error: mismatch,
       });
-      return fault;
+      return mismatch;
     }
     const { probe } = this.#ports;
     peer.socket = socket;
@@ -240,9 +240,9 @@ export class PeerLinks {
     if (slot === 0) return;
     let messages: readonly RaftMessage[];
     try {
-      const head = decodeRaftFrameHead(bytes);
-      const mine = head.clusterId === self.clusterId && head.to === self.memberId;
-      if (!mine || head.from !== from)
+      const header = decodeRaftFrameHead(bytes);
+      const mine = header.clusterId === self.clusterId && header.to === self.memberId;
+      if (!mine || header.from !== from)
         throw new DecodeError('the frame has the wrong cluster, sender or recipient');
       messages = decodeRaftFrame(bytes, slot, this.#ports.slotOf(self.memberId));
     } catch (error) {

@@ -360,16 +360,13 @@ describe('call completion', () => {
 const WRONG: readonly (readonly [string, Buffer])[] = [
   ['a frame that is too large', frame(Frame.DATA, 0, 1, Buffer.alloc(16_385))],
   ['a push', frame(Frame.PUSH_PROMISE, 4, 1, uint32(2))],
-  ['a header block that is none', frame(Frame.HEADERS, END, 1, [0xff, 0xff, 0xff, 0xff, 0xff])],
-  ['an answer nobody asked for', response(77)],
-  ['a continuation of nothing', frame(Frame.CONTINUATION, 4, 1)],
-  [
-    'a frame between the parts of a block',
-    Buffer.concat([headers(1, RESPONSE_HEADERS, 0), SETTINGS]),
-  ],
-  ['a window beyond all bounds', frame(Frame.WINDOW_UPDATE, 0, 0, uint32(0x7fff_ffff))],
+  ['an invalid header block', frame(Frame.HEADERS, END, 1, [0xff, 0xff, 0xff, 0xff, 0xff])],
+  ['a response on an idle stream', response(77)],
+  ['a stray CONTINUATION', frame(Frame.CONTINUATION, 4, 1)],
+  ['a frame inside a header block', Buffer.concat([headers(1, RESPONSE_HEADERS, 0), SETTINGS])],
+  ['a window overflow', frame(Frame.WINDOW_UPDATE, 0, 0, uint32(0x7fff_ffff))],
   ['a bad ping', frame(Frame.PING, 0, 0, [1])],
-  ['a setting that no frame size is', frame(Frame.SETTINGS, 0, 0, setting(5, 1))],
+  ['an invalid MAX_FRAME_SIZE', frame(Frame.SETTINGS, 0, 0, setting(5, 1))],
 ];
 
 test.each(WRONG)(

@@ -1,6 +1,6 @@
 /**
  * The lifecycle of one HTTP/2 client connection (RFC 9113): dialling, the handshake, pings and
- * shutdown. `DialledStreams` handles its calls.
+ * shutdown. `ClientStreams` handles its calls.
  *
  * States: `dialling` (the socket is connecting); `greeting` (waiting for the server's SETTINGS);
  * `open`; `leaving` (no new calls, and the connection closes after its last one); `closed`. A call

@@ -1,11 +1,11 @@
 /**
- * CPU per unary call of the asking side: a promise to request bytes, the answer's bytes to its value.
+ * Measures the client's CPU time per unary call, without a socket.
  *
- *     npx esbuild libs/transport/grpc/src/client/client.bench.ts --bundle --platform=node --target=node20 \
- *       --conditions=@conclave/source --outfile=node_modules/.dial.cjs && node node_modules/.dial.cjs
+ *     npx esbuild libs/transport/grpc/src/client/client.bench.ts --bundle --platform=node \
+ *       --conditions=@conclave/source --outfile=node_modules/.client.cjs
+ *     node node_modules/.client.cjs
  *
- * No socket is involved; answers are those of a server whose header blocks are indexed. `DEPTH` (100) calls
- * are under way at a time. Best of `ROUNDS` (5) rounds of `OPS` (200,000): nanoseconds per call.
+ * `DEPTH` (100) calls are in flight. Prints the best of `ROUNDS` (5) rounds of `OPS` (200,000).
  */
 import { Duplex } from 'node:stream';
 

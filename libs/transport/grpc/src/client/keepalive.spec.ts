@@ -21,11 +21,11 @@ afterEach(() => {
   jest.useRealTimers();
 });
 
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 test('reports a timeout if a ping is not acknowledged within the interval', async () => {
   jest.advanceTimersByTime(PING_INTERVAL_MS_MIN);
-  await turn();
+  await nextIteration();
   expect(events).toEqual(['ping', 'silent']);
 });
 
@@ -33,7 +33,7 @@ test('accepts an acknowledgment that was unread when the timer fired', async () 
   jest.advanceTimersByTime(PING_INTERVAL_MS_MIN);
   // Sockets are read after the timers of an iteration.
   keepalive.onReceived();
-  await turn();
+  await nextIteration();
   jest.advanceTimersByTime(PING_INTERVAL_MS_MIN);
   expect(events).toEqual(['ping', 'ping']);
 });

@@ -81,7 +81,7 @@ export class DynamicTable {
   }
 
   resize(limit: number): void {
-    assertLe(limit, TABLE_BYTES_DEFAULT, 'we never allow a larger table');
+    assertLe(limit, TABLE_BYTES_DEFAULT, 'the table size is within the announced limit');
     this.#generation++;
     this.#limit = limit;
     this.#shrinkTo(limit);

@@ -170,13 +170,15 @@ describe('ResponseEncoder', () => {
     const encoder = new ResponseEncoder();
     const one = decoder();
     const ok = ['grpc-status: 0', 'grpc-message: '];
-    const head = [':status: 200', 'content-type: application/grpc'];
+    const headers = [':status: 200', 'content-type: application/grpc'];
     for (let round = 0; round < 3; round++) {
       expect(decode(one, written(encoder.writeTrailers(out, 0, 5, 'gone')))).toEqual([
         'grpc-status: 5',
         'grpc-message: gone',
       ]);
-      expect(decode(one, written(encoder.writeHeaders(out, 0, 'application/grpc')))).toEqual(head);
+      expect(decode(one, written(encoder.writeHeaders(out, 0, 'application/grpc')))).toEqual(
+        headers,
+      );
       expect(decode(one, written(encoder.writeHeaders(out, 0, 'application/grpc+x')))).toEqual([
         ':status: 200',
         'content-type: application/grpc+x',

@@ -29,7 +29,7 @@ export class OutBuffer {
   #handedOver = 0;
 
   begin(socket: Duplex): void {
-    assert(this.#socket === null, 'connections flush one after the other');
+    assert(this.#socket === null, 'only one connection flushes at a time');
     this.#socket = socket;
     this.#from = this.at;
     this.#handedOver = 0;
@@ -44,7 +44,7 @@ export class OutBuffer {
   /** Ensures that `bytes` can be written at `at`. */
   reserve(bytes: number): void {
     if (this.at + bytes <= this.bytes.length) return;
-    assertLe(bytes, BUFFER_BYTES, 'a piece fits the buffer');
+    assertLe(bytes, BUFFER_BYTES, 'the reservation fits the buffer');
     this.#handOver();
     this.bytes = Buffer.allocUnsafeSlow(BUFFER_BYTES);
     this.at = 0;

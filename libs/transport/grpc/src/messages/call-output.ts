@@ -36,7 +36,7 @@ export class CallOutput {
 
   /** Queues a buffer of messages that already have their prefixes. */
   pushFramed(messages: Uint8Array): void {
-    assertEq(this.prefixBytes, MESSAGE_PREFIX_BYTES, 'only messages of gRPC come with heads');
+    assertEq(this.prefixBytes, MESSAGE_PREFIX_BYTES, 'only gRPC messages have prefixes');
     const isFirst = this.#first === null;
     this.push(messages);
     this.bytes -= this.prefixBytes;
@@ -70,7 +70,7 @@ export class CallOutput {
 
   /** Moves the next `length` bytes to `out[from]`. */
   take(out: Uint8Array, from: number, length: number): void {
-    assertLe(length, this.bytes, 'no more is taken than there is');
+    assertLe(length, this.bytes, 'length is within the queued bytes');
     this.bytes -= length;
     let at = from;
     const end = from + length;

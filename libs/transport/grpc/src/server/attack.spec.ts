@@ -105,7 +105,11 @@ interface Reply {
   readonly rst: number;
 }
 
-function ask(headers: Record<string, string>, body: Buffer, via = session()): Promise<Reply> {
+function sendRequest(
+  headers: Record<string, string>,
+  body: Buffer,
+  via = session(),
+): Promise<Reply> {
   return new Promise((resolve) => {
     const stream = via.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Unary', ...headers });
     const all: Buffer[] = [];
@@ -128,7 +132,7 @@ function ask(headers: Record<string, string>, body: Buffer, via = session()): Pr
 }
 
 async function stillServes(): Promise<void> {
-  const reply = await ask({}, message(Buffer.from('ok')));
+  const reply = await sendRequest({}, message(Buffer.from('ok')));
   expect(reply.body).toBe(message(Buffer.from('ok')).toString('hex'));
 }
 
@@ -139,7 +143,7 @@ const HANG_MS = 50_000;
 async function until(test: () => boolean): Promise<void> {
   const end = performance.now() + HANG_MS;
   while (!test()) {
-    if (performance.now() > end) throw new Error('it never came true');
+    if (performance.now() > end) throw new Error('timed out waiting for the condition');
     await new Promise((next) => setImmediate(next));
   }
 }
@@ -223,7 +227,7 @@ test('random bytes affect only their own connection', async () => {
 
 test.each([
   ['a method without a name', { ':path': '/xY' }, 200, '12', 'malformed method name: "/xY"'],
-  ['a service nobody knows', { ':path': '/a/b/c' }, 200, '12', 'unknown service a/b'],
+  ['an unknown service', { ':path': '/a/b/c' }, 200, '12', 'unknown service a/b'],
   [
     'another content type',
     { 'content-type': 'text/plain' },
@@ -231,7 +235,7 @@ test.each([
     '3',
     'invalid gRPC request content-type "text/plain"',
   ],
-  ['a timeout that is none', { 'grpc-timeout': '5x' }, 400, '13', 'malformed grpc-timeout: "5x"'],
+  ['an invalid timeout', { 'grpc-timeout': '5x' }, 400, '13', 'malformed grpc-timeout: "5x"'],
   [
     'a timeout of nine digits',
     { 'grpc-timeout': '123456789S' },
@@ -239,9 +243,9 @@ test.each([
     '13',
     'malformed grpc-timeout: "123456789S"',
   ],
-  ['a timeout already over', { 'grpc-timeout': '0S' }, 200, '4', 'context deadline exceeded'],
+  ['an expired timeout', { 'grpc-timeout': '0S' }, 200, '4', 'context deadline exceeded'],
   [
-    'a compression nobody knows here',
+    'an unsupported compression',
     { 'grpc-encoding': 'snappy' },
     200,
     '12',
@@ -249,7 +253,7 @@ test.each([
   ],
 ] as const)('returns the status and message for %s', async (_name, headers, http, code, text) => {
   await start();
-  const reply = await ask(headers, message(Buffer.from('x')));
+  const reply = await sendRequest(headers, message(Buffer.from('x')));
   expect(reply).toMatchObject({ http, code, text });
   await stillServes();
 });
@@ -273,13 +277,13 @@ test.each([
     '8',
     'grpc: received message larger than max (4294967295 vs. 2097152)',
   ],
-  ['a head cut short', Buffer.from([0, 0]), '13', 'unexpected EOF'],
-  ['a message cut short', Buffer.from([0, 0, 0, 0, 9, 1]), '13', 'unexpected EOF'],
+  ['a truncated prefix', Buffer.from([0, 0]), '13', 'unexpected EOF'],
+  ['a truncated message', Buffer.from([0, 0, 0, 0, 9, 1]), '13', 'unexpected EOF'],
 ] as const)(
   'returns the status and message for %s, and cancels the handler',
   async (_name, body, code, text) => {
     await start();
-    expect(await ask({}, body)).toMatchObject({ http: 200, code, text });
+    expect(await sendRequest({}, body)).toMatchObject({ http: 200, code, text });
     expect(rig.calls[0]?.cancelled).toBe(true);
     await stillServes();
   },
@@ -298,8 +302,8 @@ test('reassembles a message from single-byte DATA frames', async () => {
 test('resets only the stream if its headers are too large', async () => {
   await start();
   const many = Object.fromEntries(Array.from({ length: 1000 }, (_, i) => [`x-${i}`, 'v']));
-  expect((await ask(many, message(Buffer.from('x')))).rst).not.toBe(0);
-  expect((await ask({ x: 'v'.repeat(60_000) }, message(Buffer.from('x')))).rst).not.toBe(0);
+  expect((await sendRequest(many, message(Buffer.from('x')))).rst).not.toBe(0);
+  expect((await sendRequest({ x: 'v'.repeat(60_000) }, message(Buffer.from('x')))).rst).not.toBe(0);
   expect(rig.calls.length).toBe(0);
   await stillServes();
 });
@@ -359,7 +363,7 @@ test('serves a queued call once it is within the concurrent stream limit', async
   await new Promise((known) => via.once('remoteSettings', known));
   const hanging = [1, 2].map(() => via.request({ ...REQUEST_HEADERS, ':path': '/test.Echo/Hang' }));
   await until(() => rig.calls.length === 2);
-  const third = ask({}, message(Buffer.from('x')), via);
+  const third = sendRequest({}, message(Buffer.from('x')), via);
   hanging[0]?.close(constants.NGHTTP2_CANCEL);
   expect((await third).code).toBe('0');
   hanging[1]?.on('error', () => undefined);
@@ -500,7 +504,7 @@ test('serves on a Unix socket and replaces a stale socket file', async () => {
   const second = new PortListener({ protocols: { http1: null, http2: null } });
   await second.listen(`unix://${path}`);
   second.close();
-  writeFileSync(path, 'a file of somebody');
+  writeFileSync(path, 'a regular file');
   await expect(second.listen(`unix://${path}`)).rejects.toBeInstanceOf(ListenError);
 });
 

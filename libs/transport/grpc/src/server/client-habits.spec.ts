@@ -21,7 +21,7 @@ import {
 const TEXT = 'x'.repeat(28);
 
 /** Builds the frames that `words` names, on stream `id`. */
-function parsed(words: string, id: number, method = 'Unary'): Buffer {
+function framesFor(words: string, id: number, method = 'Unary'): Buffer {
   const frames: Buffer[] = [];
   for (const word of words.split(' ')) {
     const [name, bytes = '0'] = word.split('+');
@@ -67,7 +67,7 @@ function greeted(habits: ClientHabits): Wire {
   return new Wire(STRICT).feed(
     PREFACE,
     frame(Frame.SETTINGS, 0, 0, settings),
-    parsed(habits.hello, 0),
+    framesFor(habits.hello, 0),
   );
 }
 
@@ -80,9 +80,9 @@ function exchange(
   read: string,
 ): string[] {
   const transcript = wire
-    .feed(...ids.map((id) => parsed(before, id, before.endsWith('LAST') ? 'Unary' : 'Bidi')))
+    .feed(...ids.map((id) => framesFor(before, id, before.endsWith('LAST') ? 'Unary' : 'Bidi')))
     .transcript();
-  wire.feed(...ids.map((id) => parsed(after, id)), parsed(read, 0));
+  wire.feed(...ids.map((id) => framesFor(after, id)), framesFor(read, 0));
   return transcript;
 }
 
@@ -95,20 +95,13 @@ const ended = (transcript: readonly string[]): number =>
 describe.each(CLIENT_HABITS.map((habits) => [habits.client, habits] as const))(
   '%s',
   (_, habits) => {
-    const {
-      call,
-      afterResponse: answered,
-      message: calls,
-      afterMessage: heard,
-      cancel,
-      read,
-    } = habits;
+    const { call, afterResponse, message: streamMessage, afterMessage, cancel, read } = habits;
 
     test('accepts unary calls, 64 at a time', () => {
       const wire = greeted(habits);
       let count = 0;
       for (let i = 0; i < 10; i++) {
-        count += ended(exchange(wire, idsFrom(1 + 128 * i, 64), call, answered, read));
+        count += ended(exchange(wire, idsFrom(1 + 128 * i, 64), call, afterResponse, read));
       }
       expect(wire.rejections).toEqual([]);
       expect(count).toBe(640);
@@ -116,25 +109,25 @@ describe.each(CLIENT_HABITS.map((habits) => [habits.client, habits] as const))(
 
     test('accepts 1,000 calls before the first response', () => {
       const wire = greeted(habits);
-      expect(ended(exchange(wire, idsFrom(1, 1000), call, answered, read))).toBe(1000);
+      expect(ended(exchange(wire, idsFrom(1, 1000), call, afterResponse, read))).toBe(1000);
       expect(wire.rejections).toEqual([]);
     });
 
     test('accepts many messages on one stream', () => {
-      const wire = greeted(habits).feed(parsed('HEADERS', 1, 'Bidi'));
-      for (let i = 0; i < 500; i++) exchange(wire, [1], calls, heard, read);
+      const wire = greeted(habits).feed(framesFor('HEADERS', 1, 'Bidi'));
+      for (let i = 0; i < 500; i++) exchange(wire, [1], streamMessage, afterMessage, read);
       expect(wire.rejections).toEqual([]);
       expect(wire.calls[0]?.messages.length).toBe(500);
     });
 
     test('accepts streams that are cancelled after their first response', () => {
-      const wire = greeted(habits).feed(parsed(`HEADERS ${calls}`, 1, 'Bidi'));
+      const wire = greeted(habits).feed(framesFor(`HEADERS ${streamMessage}`, 1, 'Bidi'));
       for (let i = 0; i < 10; i++) {
         exchange(
           wire,
           idsFrom(3 + 128 * i, 64),
-          `HEADERS ${calls}`,
-          `${heard} ${cancel}`.trim(),
+          `HEADERS ${streamMessage}`,
+          `${afterMessage} ${cancel}`.trim(),
           read,
         );
       }

@@ -116,23 +116,23 @@ const WRONG: readonly (readonly [string, Buffer, string])[] = [
     'GOAWAY PROTOCOL_ERROR',
   ],
   // Half-closed and closed streams.
-  ['DATA behind END_STREAM', Buffer.concat([HALF_CLOSED, data(1, [1])]), 'RST 1 STREAM_CLOSED'],
+  ['DATA after END_STREAM', Buffer.concat([HALF_CLOSED, data(1, [1])]), 'RST 1 STREAM_CLOSED'],
   [
-    'HEADERS behind END_STREAM',
+    'HEADERS after END_STREAM',
     Buffer.concat([HALF_CLOSED, headers(1, [['x', 'y']], END)]),
     'RST 1 STREAM_CLOSED',
   ],
-  ['DATA behind a reset', Buffer.concat([GONE, data(1, [1])]), 'RST 1 STREAM_CLOSED'],
-  ['HEADERS behind a reset', Buffer.concat([GONE, headers(1)]), 'GOAWAY PROTOCOL_ERROR'],
+  ['DATA after a reset', Buffer.concat([GONE, data(1, [1])]), 'RST 1 STREAM_CLOSED'],
+  ['HEADERS after a reset', Buffer.concat([GONE, headers(1)]), 'GOAWAY PROTOCOL_ERROR'],
   [
-    'a second head without END_STREAM',
+    'a second HEADERS without END_STREAM',
     Buffer.concat([HANG, headers(1, [['x', 'y']])]),
     'RST 1 PROTOCOL_ERROR',
   ],
   // Fragmented header blocks.
-  ['CONTINUATION of nothing', frame(9, 4, 1), 'GOAWAY PROTOCOL_ERROR'],
+  ['a stray CONTINUATION', frame(9, 4, 1), 'GOAWAY PROTOCOL_ERROR'],
   [
-    'CONTINUATION behind a whole block',
+    'CONTINUATION after a complete block',
     Buffer.concat([OPEN, frame(9, 4, 1)]),
     'GOAWAY PROTOCOL_ERROR',
   ],
@@ -202,14 +202,14 @@ const WRONG: readonly (readonly [string, Buffer, string])[] = [
   ],
   // HPACK.
   ['index 0', raw([0x80]), 'GOAWAY COMPRESSION_ERROR'],
-  ['an index nobody entered', raw([0x80 | 62]), 'GOAWAY COMPRESSION_ERROR'],
+  ['an unknown index', raw([0x80 | 62]), 'GOAWAY COMPRESSION_ERROR'],
   [
     'an index without end',
     raw([0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f]),
     'GOAWAY COMPRESSION_ERROR',
   ],
-  ['an index cut short', raw([0xff]), 'GOAWAY COMPRESSION_ERROR'],
-  ['a literal with a name nobody entered', raw([0x7f, 0x20, 0]), 'GOAWAY COMPRESSION_ERROR'],
+  ['an index that is truncated', raw([0xff]), 'GOAWAY COMPRESSION_ERROR'],
+  ['a literal with an unknown name index', raw([0x7f, 0x20, 0]), 'GOAWAY COMPRESSION_ERROR'],
   ['a literal without a name', raw([0x40]), 'GOAWAY COMPRESSION_ERROR'],
   ['a literal without a value', raw([0x40, 1, 0x61]), 'GOAWAY COMPRESSION_ERROR'],
   ['a string longer than the block', raw([0, 1, 0x61, 50, 0x61]), 'GOAWAY COMPRESSION_ERROR'],
@@ -230,7 +230,7 @@ const WRONG: readonly (readonly [string, Buffer, string])[] = [
     frame(1, END, 1, Buffer.concat([Buffer.from([0x3f, 0xe2, 0x1f]), block(REQUEST)])),
     'GOAWAY COMPRESSION_ERROR',
   ],
-  ['a table size behind a field', raw([0x20]), 'GOAWAY COMPRESSION_ERROR'],
+  ['a table size after a field', raw([0x20]), 'GOAWAY COMPRESSION_ERROR'],
   [
     'three table sizes',
     frame(1, END, 1, Buffer.concat([Buffer.from([0x20, 0x20, 0x20]), block(REQUEST)])),
@@ -247,19 +247,19 @@ const WRONG: readonly (readonly [string, Buffer, string])[] = [
     'RST 1 PROTOCOL_ERROR',
   ],
   ['a value with a NUL', headers(1, requestTo('Hang', [['a', '\0']])), 'RST 1 PROTOCOL_ERROR'],
-  ['an unknown pseudo field', headers(1, [[':x', 'y'], ...REQUEST]), 'RST 1 PROTOCOL_ERROR'],
+  ['an unknown pseudo-header', headers(1, [[':x', 'y'], ...REQUEST]), 'RST 1 PROTOCOL_ERROR'],
   [
-    'a pseudo field of answers',
+    'a response pseudo-header',
     headers(1, [[':status', '200'], ...REQUEST]),
     'RST 1 PROTOCOL_ERROR',
   ],
   [
-    'a pseudo field called like a prototype',
+    'a pseudo-header called like a prototype',
     headers(1, [[':__proto__', 'y'], ...REQUEST]),
     'RST 1 PROTOCOL_ERROR',
   ],
   [
-    'a pseudo field behind others',
+    'a pseudo-header after others',
     headers(1, [...without(':path'), [':path', '/test.Echo/Hang']]),
     'RST 1 PROTOCOL_ERROR',
   ],
@@ -324,7 +324,7 @@ test.each(WRONG)('rejects %s', (_name, bytes, expected) => {
 
 test.each([
   [
-    'a preface that is none',
+    'an invalid preface',
     Buffer.from('PRI * HTTP/2.0\r\n\r\nXM\r\n\r\n'),
     'GOAWAY PROTOCOL_ERROR bad_preface',
   ],
@@ -365,11 +365,11 @@ test.each([
   ],
   ['an empty CONTINUATION', Buffer.concat([headers(1, REQUEST, Flag.END_STREAM), frame(9, 4, 1)])],
   [
-    'DATA still on its way when we reset',
+    'DATA in flight during a reset',
     Buffer.concat([headers(1, requestTo('X', [['te', 'no']])), data(1, message('x'), 1)]),
   ],
   [
-    'trailers still on their way when we reset',
+    'trailers in flight during a reset',
     Buffer.concat([headers(1, requestTo('X', [['te', 'no']])), headers(1, [['a', 'b']], END)]),
   ],
 ])('tolerates %s', (_name, bytes) => {
@@ -379,8 +379,8 @@ test.each([
 });
 
 test.each([
-  ['spelled out', 0],
-  ['never to be entered', 0x10],
+  ['not indexed', 0],
+  ['never indexed', 0x10],
 ])('accepts any :authority (%s)', (_name, first) => {
   for (const authority of [
     'http://10.0.0.1:2379',
@@ -483,11 +483,11 @@ test('sends window updates while the handler reads, but not while it is paused',
   const updates = (wire: Wire): number =>
     wire.frames().filter(({ type, id }) => type === Frame.WINDOW_UPDATE && id === 1).length;
   const reading = new Wire().feed(HELLO, HANG);
-  const whole = message(Buffer.alloc(16_384 - 5));
-  for (let i = 0; i < 64; i++) reading.feed(data(1, whole));
+  const fullFrame = message(Buffer.alloc(16_384 - 5));
+  for (let i = 0; i < 64; i++) reading.feed(data(1, fullFrame));
   expect(updates(reading)).toBe(8);
   reading.calls[0]?.call.pauseInput();
-  for (let i = 0; i < 12; i++) reading.feed(data(1, whole));
+  for (let i = 0; i < 12; i++) reading.feed(data(1, fullFrame));
   expect(updates(reading)).toBe(0);
   reading.calls[0]?.call.resumeInput();
   expect(updates(reading.flush())).toBe(1);
@@ -521,12 +521,16 @@ test('strips padding from DATA and HEADERS frames', () => {
   const padded = Buffer.concat([Buffer.from([200]), text, Buffer.alloc(200)]);
   const wire = new Wire().feed(HELLO, headers(1), data(1, padded, Flag.PADDED | Flag.END_STREAM));
   expect(wire.transcript().slice(-2)).toEqual([`DATA 1 ${text.length}`, 'END 1 0']);
-  const head = block(REQUEST);
-  const paddedHead = Buffer.concat([Buffer.from([3, 0, 0, 0, 0, 16]), head, Buffer.alloc(3)]);
+  const headerBlock = block(REQUEST);
+  const paddedBlock = Buffer.concat([
+    Buffer.from([3, 0, 0, 0, 0, 16]),
+    headerBlock,
+    Buffer.alloc(3),
+  ]);
   const flags = Flag.PADDED | Flag.PRIORITY | Flag.END_HEADERS;
   expect(
     wire
-      .feed(frame(1, flags, 3, paddedHead), data(3, text, 1))
+      .feed(frame(1, flags, 3, paddedBlock), data(3, text, 1))
       .transcript()
       .at(-1),
   ).toBe('END 3 0');

@@ -46,7 +46,7 @@ test.each([
   ['SETTINGS acknowledgements', () => frame(4, Flag.ACK), 'too_many_settings', 100],
   ['pings', () => frame(6, 0, 0, Buffer.alloc(8)), 'too_many_pings', 5],
   [
-    'ping answers nobody asked for',
+    'unsolicited ping acknowledgments',
     () => frame(6, Flag.ACK, 0, Buffer.alloc(8)),
     'too_many_unknown_frames',
     109,
@@ -63,7 +63,7 @@ test.each([
   ],
   ['unknown frames', () => frame(200, 1, 7, Buffer.alloc(50)), 'too_many_unknown_frames', 109],
   ['GOAWAY', () => frame(7, 0, 0, Buffer.alloc(8)), 'too_many_unknown_frames', 109],
-  ['resets of streams that are over', () => frame(3, 0, 1, uint32(8)), 'too_many_resets', 520],
+  ['resets of closed streams', () => frame(3, 0, 1, uint32(8)), 'too_many_resets', 520],
 ])('rejects a flood of %s', (_name, make, reason, max) => {
   const wire = ready(FEW_RESETS);
   const [count, end] = flood(wire, make);
@@ -79,17 +79,17 @@ test.each([
     (id: number) => [headers(id, HANG), frame(3, 0, id, uint32(8))],
   ],
   ['that resets with NO_ERROR', (id: number) => [headers(id, HANG), frame(3, 0, id, uint32(0))]],
-  ['that makes us reset: malformed heads', (id: number) => [headers(id, [['X', 'y']])]],
+  ['that provokes resets: malformed headers', (id: number) => [headers(id, [['X', 'y']])]],
   [
-    'that makes us reset: DATA behind the end',
+    'that provokes resets: DATA after END_STREAM',
     (id: number) => [headers(id, HANG, END), data(id, [1])],
   ],
   [
-    'that makes us reset: window updates of 0',
+    'that provokes resets: window updates of 0',
     (id: number) => [headers(id, HANG), frame(8, 0, id, uint32(0))],
   ],
   [
-    'that makes us reset: too many fields',
+    'that provokes resets: too many fields',
     (id: number) => [
       headers(
         id,

@@ -1,13 +1,13 @@
 /**
- * CPU per unary call of the HTTP/2 engine: request bytes to a handler, its answer back to bytes.
+ * Measures the server's CPU time per unary call, without a socket.
  *
- *     npx esbuild libs/transport/grpc/src/server/unary.bench.ts --bundle --platform=node --target=node20 \
- *       --conditions=@conclave/source --outfile=node_modules/.unary.cjs && node node_modules/.unary.cjs
+ *     npx esbuild libs/transport/grpc/src/server/unary.bench.ts --bundle --platform=node \
+ *       --conditions=@conclave/source --outfile=node_modules/.unary.cjs
+ *     node node_modules/.unary.cjs
  *
- * No socket is involved. Calls come 50 to a chunk; their header blocks are indexed, as all but the first of a
- * client are. `another deadline` is another `grpc-timeout` each time, as Go has it: no block is like
- * another; `the same deadline` is indexed, as `GrpcChannel` has it.
- * Told for each load, best of `ROUNDS` (5) rounds of `OPS` (200,000): nanoseconds per call.
+ * Each chunk has 50 calls with indexed headers. `another deadline` varies `grpc-timeout` per call,
+ * like grpc-go, and `the same deadline` indexes it, like `GrpcChannel`. Prints the best of `ROUNDS`
+ * (5) rounds of `OPS` (200,000).
  */
 import {
   frame,

@@ -113,7 +113,7 @@ export const CLIENT_HABITS: readonly ClientHabits[] = [
     read: '',
   },
   {
-    client: 'our own (GrpcChannel)',
+    client: 'GrpcChannel',
     settings: [
       [2, 0],
       [4, 1_048_576],
