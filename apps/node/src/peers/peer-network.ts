@@ -43,7 +43,7 @@ export class LinkNetwork implements PeerNetwork {
       ...ports,
       identity: () => side.identity(),
       slotOf: (id: bigint) => side.slotOf(id),
-      judgeAnswer: side.judgeAnswer.bind(side),
+      validateHelloResponse: side.judgeAnswer.bind(side),
     };
     const options = DEFAULT_LINK_OPTIONS;
     this.#links = new PeerLinks(options, shared, side);
