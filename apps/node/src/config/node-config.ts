@@ -1,5 +1,5 @@
 import { type FeedOptions, feedOptions } from '@conclave/feed';
-import { canReusePort } from '@conclave/grpc';
+import { canReusePort } from '@conclave/sockets';
 import { type MemberSettings, SETTINGS_DEFAULT } from '@conclave/member';
 import { NO_TRACING_FLAGS, type TracingFlags } from '@conclave/otlp';
 import {

@@ -12,23 +12,3 @@ export { HTTP_SERVICE } from './messages/metadata.js';
 export type { HttpCall } from './server/server-call.js';
 export { encodeStatusText } from './messages/status-text.js';
 export { parseTimeout } from './messages/timeout.js';
-// Re-exported from @conclave/sockets.
-export {
-  type BoundPort,
-  canReusePort,
-  DEFAULT_HTTP1_LIMITS,
-  type Http1Handler,
-  type Http1Limits,
-  Http1Server,
-  type Http1ServerOptions,
-  type ListenAddress,
-  ListenError,
-  type ListenErrorCode,
-  type OpenFiles,
-  parseListenUrl,
-  PortListener,
-  type PortListenerOptions,
-  type PortProtocols,
-  type SocketTaker,
-  type UpgradeHook,
-} from '@conclave/sockets';

@@ -1,5 +1,5 @@
 /** Parsing and validation of the URLs and credentials in flags. */
-import { parseListenUrl } from '@conclave/grpc';
+import { parseListenUrl } from '@conclave/sockets';
 
 export function isHttpUrl(text: string): boolean {
   return URL.canParse(text) && ['http:', 'https:'].includes(new URL(text).protocol);
