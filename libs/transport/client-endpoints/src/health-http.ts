@@ -6,7 +6,7 @@
  */
 import type { ServerResponse } from 'node:http';
 
-import type { LogLevel, Probe } from '@conclave/base';
+import type { Probe } from '@conclave/base';
 
 import { PLAIN_TEXT, sendBody, sendError } from './http-answer.js';
 import type { NodeView } from './node-view.js';
@@ -50,14 +50,14 @@ export class HealthHttp {
     const excluded = new Set(query.getAll('exclude'));
     const alarm = this.#view.alarms().find((name) => !excluded.has(name));
     if (alarm !== undefined) {
-      this.#log('warn', 'serving /health false due to an alarm', { alarm });
+      this.#probe.log('warn', 'serving /health false due to an alarm', { alarm });
       this.#healthAnswer(response, `ALARM ${alarm}`);
     } else if (!serializable && !this.#view.hasLeader()) {
-      this.#log('warn', 'serving /health false; no leader', {});
+      this.#probe.log('warn', 'serving /health false; no leader', {});
       this.#healthAnswer(response, 'RAFT NO LEADER');
     } else {
       this.#store(serializable, (why) => {
-        if (why !== null) this.#log('warn', 'serving /health false; Range fails', { error: why });
+        if (why !== null) this.#probe.log('warn', 'serving /health false; Range fails', { error: why });
         this.#healthAnswer(response, why === null ? '' : `RANGE ERROR:${why}`);
       });
     }
@@ -68,10 +68,10 @@ export class HealthHttp {
     const body = JSON.stringify({ health: String(isHealthy), reason });
     this.#probe.count(isHealthy ? 'etcd_server_health_success' : 'etcd_server_health_failures');
     if (isHealthy) {
-      this.#log('debug', '/health OK', { 'status-code': OK });
+      this.#probe.log('debug', '/health OK', { 'status-code': OK });
       sendBody(response, OK, PLAIN_TEXT, body);
     } else {
-      this.#log('warn', '/health error', { output: body, 'status-code': UNAVAILABLE });
+      this.#probe.log('warn', '/health error', { output: body, 'status-code': UNAVAILABLE });
       sendError(response, UNAVAILABLE, body);
     }
   }
@@ -133,15 +133,11 @@ export class HealthHttp {
       lines += why === null ? `[+]${name} ok\n` : `[-]${name} failed: ${why}\n`;
     });
     if (reasons.some((why) => why !== null)) {
-      this.#log('warn', 'Health check error', { path, reason: lines, 'status-code': UNAVAILABLE });
+      this.#probe.log('warn', 'Health check error', { path, reason: lines, 'status-code': UNAVAILABLE });
       sendError(response, UNAVAILABLE, lines);
       return;
     }
     response.setHeader('X-Content-Type-Options', 'nosniff');
     sendBody(response, OK, PLAIN_TEXT, isVerbose ? `${lines}ok\n` : 'ok\n');
-  }
-
-  #log(level: LogLevel, message: string, fields: Record<string, string | number>): void {
-    this.#probe.log(level, message, fields);
   }
 }

@@ -19,9 +19,6 @@ export interface Http1Limits {
   /** The time allowed for the first request's headers. `idleMs` applies between requests. */
   readonly headersMs: number;
   readonly idleMs: number;
-  /** The time allowed for a request and its response. 0 means no limit, for streaming handlers. */
-  readonly requestMs: number;
-  readonly requestsPerConnectionMax: number;
 }
 
 export const DEFAULT_HTTP1_LIMITS: Http1Limits = Object.freeze({
@@ -29,8 +26,6 @@ export const DEFAULT_HTTP1_LIMITS: Http1Limits = Object.freeze({
   headerFieldsMax: 100,
   headersMs: 10_000,
   idleMs: 120_000,
-  requestMs: 0,
-  requestsPerConnectionMax: 0,
 });
 
 export type Http1Handler = (request: IncomingMessage, response: ServerResponse) => void;
@@ -77,7 +72,6 @@ export class Http1Server {
     this.#upgrade = options.upgrade ?? null;
     const server = createServer({ maxHeaderSize: this.#limits.headerBytesMax, noDelay: true });
     server.maxHeadersCount = this.#limits.headerFieldsMax;
-    server.maxRequestsPerSocket = this.#limits.requestsPerConnectionMax;
     // `#setTimeout` replaces Node's timeouts.
     server.keepAliveTimeout = 0;
     server.timeout = 0;
@@ -146,7 +140,7 @@ export class Http1Server {
   }
 
   #handle(socket: Duplex, { request, response }: Exchange): void {
-    this.#watch(socket, this.#limits.requestMs);
+    this.#watch(socket, 0);
     if (this.#isLeaving) response.setHeader('connection', 'close');
     this.#handler(request, response);
   }

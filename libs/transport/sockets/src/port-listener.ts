@@ -39,8 +39,6 @@ export interface PortListenerOptions {
   readonly protocols: PortProtocols;
   /** A connection whose protocol is still unknown after this long is closed. */
   readonly firstByteMs?: number;
-  /** The connection limit across all URLs of this listener. */
-  readonly socketsMax?: number;
   /** If set, connections are refused before the process runs out of file descriptors. */
   readonly files?: OpenFiles;
   /** Set for peer ports, which may use part of the reserved file descriptors. */
@@ -67,6 +65,7 @@ export interface BoundPort {
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1');
 const TLS_HANDSHAKE = 0x16;
 const FIRST_BYTE_MS = 10_000;
+/** Across all URLs of one listener. */
 const SOCKETS_MAX = 40_000;
 const HANDSHAKE_MS = 10_000;
 const HANDSHAKES_MAX = 4_000;
@@ -98,7 +97,6 @@ export function sniff(bytes: Uint8Array): Protocol | 'more' {
 export class PortListener {
   readonly #protocols: PortProtocols;
   readonly #firstByteMs: number;
-  readonly #socketsMax: number;
   readonly #reusePort: boolean;
   readonly #probe: Probe;
   readonly #logRate = new TokenBucket(LOG_BURST, LOGS_PER_SECOND, performance.now());
@@ -114,7 +112,6 @@ export class PortListener {
   constructor(options: PortListenerOptions) {
     this.#protocols = options.protocols;
     this.#firstByteMs = options.firstByteMs ?? FIRST_BYTE_MS;
-    this.#socketsMax = options.socketsMax ?? SOCKETS_MAX;
     const { files, isForPeers = false } = options;
     this.#descriptors = files === undefined ? null : new Descriptors(files, isForPeers);
     this.#reusePort = options.reusePort ?? false;
@@ -185,7 +182,7 @@ export class PortListener {
 
   #accept(socket: Socket, modes: Binding['modes']): void {
     socket.on('error', () => socket.destroy());
-    if (this.#sockets >= this.#socketsMax) {
+    if (this.#sockets >= SOCKETS_MAX) {
       socket.destroy();
       return;
     }

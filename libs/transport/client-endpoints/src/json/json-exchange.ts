@@ -360,15 +360,12 @@ export class JsonExchange implements ServerCall {
   }
 
   #sendAnswer(): void {
-    const response = this.#response;
     if (this.#answer === null) {
       this.#sendError(Status.INTERNAL, 'the call ended without a response');
       return;
     }
     const body = this.#json(this.#answer);
-    response.statusCode = 200;
-    response.setHeader('Content-Type', JSON_TYPE);
-    response.setHeader('Grpc-Metadata-Content-Type', 'application/grpc');
+    this.#sendHead(200);
     this.#sendBody(body);
   }
 

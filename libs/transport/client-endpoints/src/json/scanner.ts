@@ -18,6 +18,7 @@ import {
   OPEN_BRACKET,
   QUOTE,
 } from './characters.js';
+import { isDigit } from './integer.js';
 
 /** The same limit as in Go's encoding/json. */
 const DEPTH_MAX = 10_000;
@@ -62,10 +63,6 @@ const LITERALS = ['true', 'false', 'null'] as const;
 
 export function isSpace(byte: number): boolean {
   return byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09;
-}
-
-function isDigit(byte: number): boolean {
-  return byte >= 0x30 && byte <= 0x39;
 }
 
 function isHex(byte: number): boolean {
