@@ -17,45 +17,45 @@ const [OK, FAILS, HANGS] = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)
 
 /** Responds, fails or hangs, depending on the request. */
 class FakeHandler implements CallHandler {
-  head: RequestHeaders | null = null;
+  headers: RequestHeaders | null = null;
   cancelled = 0;
 
   open(): never {
     throw new Error('a unary call must not be opened');
   }
 
-  unary(head: RequestHeaders) {
-    this.head = head;
+  unary(headers: RequestHeaders) {
+    this.headers = headers;
     return {
-      handle: (asker: UnaryResponder, callId: number, bytes: Uint8Array): UnaryServerCall => {
+      handle: (responder: UnaryResponder, callId: number, bytes: Uint8Array): UnaryServerCall => {
         const cancel = (): void => void this.cancelled++;
-        const asked = { callId, requestBytes: bytes.length, isFinished: false, cancel };
-        if (bytes === OK) asker.onResponse(asked, bytes);
-        if (bytes === FAILS) asker.onError(asked, Status.NOT_FOUND, 'no');
-        return asked;
+        const call = { callId, requestBytes: bytes.length, isFinished: false, cancel };
+        if (bytes === OK) responder.onResponse(call, bytes);
+        if (bytes === FAILS) responder.onError(call, Status.NOT_FOUND, 'no');
+        return call;
       },
       flush: () => undefined,
     };
   }
 }
 
-function headWith(...metadata: [string, string][]): RequestHeaders {
+function headersWith(...metadata: [string, string][]): RequestHeaders {
   const { path: method } = KvService.put;
   return { method, metadata: new Map(metadata), timeoutMs: null, peer: peerAt('10.0.0.1:5') };
 }
 
-function doorTo(handler: CallHandler, lines: string[] = [], tracer: Tracer | null = null) {
+function serviceFor(handler: CallHandler, lines: string[] = [], tracer: Tracer | null = null) {
   let nowMs = 0;
-  const say = (...words: unknown[]): void => void lines.push(JSON.stringify(words));
+  const record = (...words: unknown[]): void => void lines.push(JSON.stringify(words));
   const meter = {
-    probe: { ...NO_PROBE, count: say, observe: say, log: say },
+    probe: { ...NO_PROBE, count: record, observe: record, log: record },
     extensive: true,
     slowMs: 5,
     nowMs: () => (nowMs += 10),
   };
-  const door = etcdServices(handler, handler, meter, tracer).get(KvService.put.service);
+  const service = etcdServices(handler, handler, meter, tracer).get(KvService.put.service);
   lines.length = 0;
-  return door as CallHandler;
+  return service as CallHandler;
 }
 
 const IDLE = { send: () => true, pauseInput: () => undefined, resumeInput: () => undefined };
@@ -73,8 +73,8 @@ test.each([
 ])('counts an opened unary call that ends with %s once', (code, bytes) => {
   const lines: string[] = [];
   const handler = new FakeHandler();
-  const events = doorTo(handler, lines).open({
-    headers: headWith(),
+  const events = serviceFor(handler, lines).open({
+    headers: headersWith(),
     ...IDLE,
     end: () => undefined,
   });
@@ -91,16 +91,18 @@ test.each([
   ['cancelled', 'Canceled'],
 ] as const)('counts a unary call that is %s before its request arrives', (event, code) => {
   const lines: string[] = [];
-  const call = { headers: headWith(), ...IDLE, end: () => undefined };
-  doorTo(new FakeHandler(), lines).open(call)[event]();
+  const call = { headers: headersWith(), ...IDLE, end: () => undefined };
+  serviceFor(new FakeHandler(), lines).open(call)[event]();
   expect(lines.filter((line) => line.includes('grpc_server_started_total'))).toHaveLength(1);
   expect(handled(lines)).toEqual([code]);
 });
 
 test('removes the session metadata that a client sends', () => {
   const handler = new FakeHandler();
-  doorTo(handler).unary?.(headWith([SessionMetadata.SESSION, '0123456789abcdef'], ['a', 'b']));
-  expect([...(handler.head?.metadata ?? [])]).toEqual([['a', 'b']]);
+  serviceFor(handler).unary?.(
+    headersWith([SessionMetadata.SESSION, '0123456789abcdef'], ['a', 'b']),
+  );
+  expect([...(handler.headers?.metadata ?? [])]).toEqual([['a', 'b']]);
 });
 
 test('serves sampled and unsampled calls through the unary interface', () => {
@@ -116,11 +118,11 @@ test('serves sampled and unsampled calls through the unary interface', () => {
   const samples = [null, span];
   const tracer = { call: () => samples.shift() ?? null, resume: () => null };
   const handler = new FakeHandler();
-  const unary = doorTo(handler, [], tracer).unary?.(headWith());
+  const unary = serviceFor(handler, [], tracer).unary?.(headersWith());
   expect(unary?.handle(IGNORE, 1, OK, null, null).isFinished).toBe(true);
-  expect([handler.head?.trace, events]).toEqual([undefined, []]);
+  expect([handler.headers?.trace, events]).toEqual([undefined, []]);
   unary?.handle(IGNORE, 2, OK, null, null);
-  expect(handler.head?.trace).toBe(span);
-  expect(handler.head?.metadata.get('traceparent')).toBe('ours');
+  expect(handler.headers?.trace).toBe(span);
+  expect(handler.headers?.metadata.get('traceparent')).toBe('ours');
   expect(events).toEqual(['reply', 'rpc.grpc.status_code=0', 'end ']);
 });

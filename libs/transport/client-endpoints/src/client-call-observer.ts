@@ -63,6 +63,6 @@ export class ClientCallObserver implements CallObserver {
   }
 
   ended(code: StatusCode, startMs: number, requestBytes: number, responseBytes: number): void {
-    this.#meter.over(code, startMs, this.headers.peer.address, requestBytes, responseBytes);
+    this.#meter.recordEnd(code, startMs, this.headers.peer.address, requestBytes, responseBytes);
   }
 }

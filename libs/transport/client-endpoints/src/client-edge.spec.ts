@@ -13,11 +13,11 @@ import {
 } from '@conclave/wire';
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 
-import { ClientEdge, type ClientEdgeOptions } from './client-edge.js';
-import { Member } from './testing/member.js';
+import { ClientEdge, type ClientEndpointsOptions } from './client-edge.js';
+import { StubMember } from './testing/member.js';
 
-let member: Member;
-let edge: ClientEdge;
+let member: StubMember;
+let endpoints: ClientEdge;
 let port: number;
 let counts: Map<string, number>;
 let client: Client;
@@ -30,18 +30,18 @@ const probe: Probe = {
   },
 };
 
-async function start(options: ClientEdgeOptions = {}): Promise<void> {
-  member = new Member();
+async function start(options: ClientEndpointsOptions = {}): Promise<void> {
+  member = new StubMember();
   counts = new Map();
   const exposition = (): string => '# HELP a b\na 1\n';
-  edge = new ClientEdge(options, { handler: member, view: member, probe, exposition });
-  port = (await edge.listen('http://127.0.0.1:0')).port;
+  endpoints = new ClientEdge(options, { handler: member, view: member, probe, exposition });
+  port = (await endpoints.listen('http://127.0.0.1:0')).port;
   client = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
 }
 
 afterEach(async () => {
   client.close();
-  await new Promise<void>((done) => edge.shutdown(0, done));
+  await new Promise<void>((done) => endpoints.shutdown(0, done));
 });
 
 interface Reply {
@@ -88,7 +88,7 @@ const HANG_MS = 50_000;
 async function until(test: () => boolean): Promise<void> {
   const end = performance.now() + HANG_MS;
   while (!test()) {
-    if (performance.now() > end) throw new Error('it never came true');
+    if (performance.now() > end) throw new Error('timed out waiting for the condition');
     await new Promise((next) => setImmediate(next));
   }
 }
@@ -103,8 +103,8 @@ const RANGE = RangeRequest.encode(RangeRequest.create({ key: new Uint8Array([97]
 describe('gRPC', () => {
   test('forwards a call to the handler and counts it', async () => {
     await start({ extensiveMetrics: true });
-    const answer = RangeResponse.decode(await unary(KvService.range.path, RANGE));
-    expect(answer.count).toBe(7);
+    const response = RangeResponse.decode(await unary(KvService.range.path, RANGE));
+    expect(response.count).toBe(7);
     const labels = 'Range etcdserverpb.KV unary';
     expect(counts.get(`grpc_server_started_total ${labels}`)).toBe(1);
     expect(counts.get(`grpc_server_handled_total ${labels} OK`)).toBe(1);
@@ -136,7 +136,7 @@ describe('gRPC', () => {
       status.UNIMPLEMENTED,
       'unknown service conclave.Session',
     ]);
-    expect(member.heads.length).toBe(0);
+    expect(member.requestHeaders.length).toBe(0);
   });
 
   test('removes internal metadata that a client sends', async () => {
@@ -145,7 +145,7 @@ describe('gRPC', () => {
     metadata.set('conclave-session', '0123456789abcdef');
     metadata.set('token', 't');
     await unary(KvService.range.path, RANGE, metadata);
-    expect([...(member.heads[0]?.metadata ?? [])]).toEqual([['token', 't']]);
+    expect([...(member.requestHeaders[0]?.metadata ?? [])]).toEqual([['token', 't']]);
   });
 
   test('fails a unary call without a message with UNKNOWN EOF and cancels the handler', async () => {
@@ -162,10 +162,10 @@ describe('gRPC', () => {
   test('counts a cancelled stream as Canceled and an expired one as DeadlineExceeded', async () => {
     await start();
     const method = WatchService.watch.path;
-    const gone = client.makeBidiStreamRequest(method, raw, raw, new Metadata(), {});
-    gone.on('error', () => undefined);
-    gone.write(Buffer.alloc(0));
-    await until(() => member.heads.length === 1);
+    const cancelled = client.makeBidiStreamRequest(method, raw, raw, new Metadata(), {});
+    cancelled.on('error', () => undefined);
+    cancelled.write(Buffer.alloc(0));
+    await until(() => member.requestHeaders.length === 1);
     const labels = 'grpc_server_handled_total Watch etcdserverpb.Watch bidi_stream';
     const counted = (code: string): number => counts.get(`${labels} ${code}`) ?? 0;
     // The client's timer starts first, so its cancellation may arrive just before the server's
@@ -175,21 +175,24 @@ describe('gRPC', () => {
       const late = client.makeBidiStreamRequest(method, raw, raw, new Metadata(), { deadline });
       late.on('error', () => undefined);
       await new Promise((end) => late.on('status', end));
-      await until(() => member.cancelled === member.heads.length - 1);
+      await until(() => member.cancelled === member.requestHeaders.length - 1);
     }
     const before = counted('Canceled');
-    gone.cancel();
-    await until(() => member.cancelled === member.heads.length);
+    cancelled.cancel();
+    await until(() => member.cancelled === member.requestHeaders.length);
     expect(counted('Canceled')).toBe(before + 1);
   });
 
   test('the health service serves only the empty name and notifies watchers of changes', async () => {
     await start();
     const check = '/grpc.health.v1.Health/Check';
-    const ask = (service: string): Uint8Array =>
+    const encodeRequest = (service: string): Uint8Array =>
       HealthCheckRequest.encode(HealthCheckRequest.create({ service }));
-    expect(HealthCheckResponse.decode(await unary(check, ask(''))).status).toBe(1);
-    expect(await failureOf(unary(check, ask('x')))).toEqual([status.NOT_FOUND, 'unknown service']);
+    expect(HealthCheckResponse.decode(await unary(check, encodeRequest(''))).status).toBe(1);
+    expect(await failureOf(unary(check, encodeRequest('x')))).toEqual([
+      status.NOT_FOUND,
+      'unknown service',
+    ]);
     const list = async (): Promise<unknown> =>
       HealthListResponse.decode(await unary('/grpc.health.v1.Health/List', new Uint8Array()));
     expect(await list()).toEqual({ statuses: [{ key: '', value: { status: 1 } }] });
@@ -198,13 +201,13 @@ describe('gRPC', () => {
       '/grpc.health.v1.Health/Watch',
       raw,
       raw,
-      Buffer.from(ask('')),
+      Buffer.from(encodeRequest('')),
     );
     watch.on('error', () => undefined);
     await new Promise<void>((done) => {
       watch.on('data', (bytes: Buffer) => {
         statuses.push(HealthCheckResponse.decode(bytes).status);
-        if (statuses.length === 1) edge.setServing(false);
+        if (statuses.length === 1) endpoints.setServing(false);
         else done();
       });
     });
@@ -455,7 +458,7 @@ describe('other HTTP paths', () => {
 
   test('a metrics port serves only metrics and health checks', async () => {
     await start({ hostWhitelist: ['good.example'] });
-    const metrics = (await edge.listen('http://127.0.0.1:0', 'metrics')).port;
+    const metrics = (await endpoints.listen('http://127.0.0.1:0', 'metrics')).port;
     for (const path of ['/metrics', '/health', '/livez', '/readyz']) {
       const reply = await http(path, 'GET', {}, metrics);
       expect(reply.code).toBe(200);
@@ -474,7 +477,7 @@ describe('other HTTP paths', () => {
 
   test('a gRPC-only port closes HTTP/1.1 connections', async () => {
     await start();
-    const only = (await edge.listen('http://127.0.0.1:0', 'grpc')).port;
+    const only = (await endpoints.listen('http://127.0.0.1:0', 'grpc')).port;
     await expect(http('/health', 'GET', {}, only)).rejects.toMatchObject({ code: 'ECONNRESET' });
   });
 });
@@ -485,12 +488,12 @@ test('shutdown ends open streams with "server stopped"', async () => {
   watch.on('error', () => undefined);
   watch.resume();
   watch.write(Buffer.alloc(0));
-  await until(() => member.heads.length === 1);
+  await until(() => member.requestHeaders.length === 1);
   const ended = new Promise<{ code: number; details: string }>((end) => watch.on('status', end));
-  await new Promise<void>((done) => edge.shutdown(20, done));
+  await new Promise<void>((done) => endpoints.shutdown(20, done));
   expect(await ended).toMatchObject({
     code: status.UNAVAILABLE,
     details: 'etcdserver: server stopped',
   });
-  expect(edge.connectionCount).toBe(0);
+  expect(endpoints.connectionCount).toBe(0);
 });

@@ -40,7 +40,7 @@ import { socketLimits } from './socket/socket-limits.js';
 import { V2Http } from './v2/v2-http.js';
 import { v2Limits } from './v2/v2-limits.js';
 
-export interface ClientEdgeOptions {
+export interface ClientEndpointsOptions {
   readonly limits?: Partial<GrpcLimits>;
   readonly cors?: readonly string[];
   readonly hostWhitelist?: readonly string[];
@@ -62,7 +62,7 @@ export interface ClientEdgeOptions {
   readonly reusePort?: boolean;
 }
 
-export interface ClientEdgePorts {
+export interface ClientEndpointsPorts {
   readonly handler: CallHandler;
   readonly view: NodeView;
   readonly probe: Probe;
@@ -81,12 +81,12 @@ export interface ClientEdgePorts {
 }
 
 /** The protocols that a URL serves. */
-export type EdgeProtocols = 'all' | 'grpc' | 'http' | 'metrics';
+export type EndpointProtocols = 'all' | 'grpc' | 'http' | 'metrics';
 
 const ANY = ['*'] as const;
 const REQUEST_TIMEOUT_MS = 7000;
 /** Extra time for JSON streams that are aborted at shutdown to send their error line. */
-const LAST_WORDS_MS = 200;
+const ABORT_FLUSH_MS = 200;
 
 export class ClientEdge {
   readonly #grpc: GrpcServer;
@@ -101,10 +101,10 @@ export class ClientEdge {
   readonly #files: OpenFiles | undefined;
   readonly #tls: Tls | null;
   /** One listener per protocol set, so that an `http` and an `https` URL can share a port. */
-  readonly #listeners = new Map<EdgeProtocols, PortListener>();
+  readonly #listeners = new Map<EndpointProtocols, PortListener>();
   #servesClients = false;
 
-  constructor(options: ClientEdgeOptions, ports: ClientEdgePorts) {
+  constructor(options: ClientEndpointsOptions, ports: ClientEndpointsPorts) {
     const { handler, view, probe, exposition } = ports;
     this.#probe = probe;
     this.#reusePort = options.reusePort ?? false;
@@ -145,7 +145,7 @@ export class ClientEdge {
     const { consoleFolder = null } = options;
     const pages = consoleFolder === null ? null : consoleHttp(new PageFiles(consoleFolder));
     const extension: HttpExtension = (request, response, path) => {
-      if (path === CLIENT_SOCKET_PATH) return onlyUpgrades(response);
+      if (path === CLIENT_SOCKET_PATH) return requireUpgrade(response);
       if (pages?.(request, response, path) === true) return true;
       if (json?.handle(request, response, path) === true) return true;
       if (v2?.handle(request, response, path) === true) return true;
@@ -153,9 +153,9 @@ export class ClientEdge {
     };
     this.#http = new Http1Server({
       handler: httpRouter({ guard, metricsOnly: false, extension }, routes),
-      upgrade: (request, socket, head) =>
-        sockets.handleUpgrade(request, socket, head) ||
-        (ports.upgrade?.(request, socket, head) ?? false),
+      upgrade: (request, socket, upgradeHead) =>
+        sockets.handleUpgrade(request, socket, upgradeHead) ||
+        (ports.upgrade?.(request, socket, upgradeHead) ?? false),
     });
     this.#grpc = createGrpcServer({
       services: new Map([...services, [HTTP_SERVICE, new Http2Bridge(this.#http)]]),
@@ -169,7 +169,7 @@ export class ClientEdge {
   }
 
   /** Resolves once connections are accepted. Rejects with a `ListenError`. */
-  async listen(url: string, protocols: EdgeProtocols = 'all'): Promise<BoundPort> {
+  async listen(url: string, protocols: EndpointProtocols = 'all'): Promise<BoundPort> {
     const listener = this.#listeners.get(protocols) ?? this.#createListener(protocols);
     this.#listeners.set(protocols, listener);
     const bound = await listener.listen(url);
@@ -177,12 +177,12 @@ export class ClientEdge {
     return bound;
   }
 
-  #createListener(protocols: EdgeProtocols): PortListener {
+  #createListener(protocols: EndpointProtocols): PortListener {
     const http = protocols === 'metrics' ? this.#metricsHttp : this.#http;
-    const speaksGrpc = protocols === 'all' || protocols === 'grpc';
+    const servesGrpc = protocols === 'all' || protocols === 'grpc';
     return new PortListener({
       protocols: {
-        http2: speaksGrpc
+        http2: servesGrpc
           ? (socket, peer) => this.#grpc.accept(socket, peer, protocols === 'grpc')
           : null,
         http1: protocols === 'grpc' ? null : (socket) => http.accept(socket),
@@ -220,11 +220,11 @@ export class ClientEdge {
     };
     // A v2 wait never ends by itself.
     this.#v2?.endWaits();
-    const lastWords = setTimeout(() => this.#json?.endCalls(EtcdError.STOPPED), graceMs);
+    const abortTimer = setTimeout(() => this.#json?.endCalls(EtcdError.STOPPED), graceMs);
     this.#grpc.shutdown(graceMs, closed);
     this.#sockets.shutdown(graceMs, EtcdError.STOPPED, closed);
-    this.#http.shutdown(graceMs + LAST_WORDS_MS, () => {
-      clearTimeout(lastWords);
+    this.#http.shutdown(graceMs + ABORT_FLUSH_MS, () => {
+      clearTimeout(abortTimer);
       closed();
     });
     this.#metricsHttp.shutdown(graceMs, closed);
@@ -232,7 +232,7 @@ export class ClientEdge {
 }
 
 /** Responds to a request for the WebSocket path that is not an upgrade. */
-function onlyUpgrades(response: ServerResponse): true {
+function requireUpgrade(response: ServerResponse): true {
   response.setHeader('Upgrade', 'websocket');
   sendError(response, 426, '426 Upgrade Required: this path accepts only WebSocket connections');
   return true;

@@ -21,7 +21,7 @@ interface VersionSeries {
   stream: ProbeSeries | null;
 }
 
-function notUsedYet(version: string): VersionSeries {
+function emptySeries(version: string): VersionSeries {
   return { version, unary: null, stream: null };
 }
 
@@ -41,7 +41,7 @@ function isVersion(value: string): boolean {
 
 export class ClientVersions {
   readonly #probe: Probe;
-  readonly #unknown = notUsedYet(UNKNOWN);
+  readonly #unknown = emptySeries(UNKNOWN);
   readonly #known = new Map<string, VersionSeries>();
 
   constructor(probe: Probe) {
@@ -53,13 +53,13 @@ export class ClientVersions {
    */
   seriesOf(metadata: Metadata, isUnary: boolean): ProbeSeries | null {
     const version = metadata.get('client-api-version');
-    let one = version === undefined ? this.#unknown : this.#known.get(version);
-    if (one === undefined) {
+    let entry = version === undefined ? this.#unknown : this.#known.get(version);
+    if (entry === undefined) {
       if (!isUtf8(version as string)) return null;
-      one = this.#meet(version as string);
+      entry = this.#register(version as string);
     }
-    if (isUnary) return (one.unary ??= this.#series(one, 'unary'));
-    return (one.stream ??= this.#series(one, 'stream'));
+    if (isUnary) return (entry.unary ??= this.#series(entry, 'unary'));
+    return (entry.stream ??= this.#series(entry, 'stream'));
   }
 
   #series({ version }: VersionSeries, type: string): ProbeSeries {
@@ -67,10 +67,10 @@ export class ClientVersions {
     return seriesOf(this.#probe, 'etcd_server_client_requests_total', labels);
   }
 
-  #meet(version: string): VersionSeries {
+  #register(version: string): VersionSeries {
     if (!isVersion(version) || this.#known.size >= VERSIONS_MAX) return this.#unknown;
-    const one = notUsedYet(version);
-    this.#known.set(version, one);
-    return one;
+    const entry = emptySeries(version);
+    this.#known.set(version, entry);
+    return entry;
   }
 }

@@ -20,10 +20,10 @@ export function debugVars(view: Pick<NodeView, 'debugVars'>): string {
 }
 
 function withoutSecrets(argv: readonly string[]): string[] {
-  return argv.map((word, i) => {
+  return argv.map((arg, i) => {
     const before = argv[i - 1] ?? '';
     if (SECRET_FLAG.test(before) && !before.includes('=')) return '...';
-    if (SECRET_FLAG.test(word)) return word.replace(/=.*/s, '=...');
-    return word.replace(CREDENTIALS, '//...@');
+    if (SECRET_FLAG.test(arg)) return arg.replace(/=.*/s, '=...');
+    return arg.replace(CREDENTIALS, '//...@');
   });
 }

@@ -24,8 +24,8 @@ const SPAN: TraceSpan = {
 };
 /** Samples every call and records its arguments. */
 const SAMPLES: Tracer = {
-  call: (head, mayBegin) => {
-    lines.push(`${head.method} ${mayBegin}`);
+  call: (headers, mayBegin) => {
+    lines.push(`${headers.method} ${mayBegin}`);
     return SPAN;
   },
   resume: () => null,
@@ -53,9 +53,9 @@ function open(method: string, echo: Echo, tracer: Tracer | null = SAMPLES): Serv
   lines.length = 0;
   const meter = { probe: NO_PROBE, extensive: false, nowMs: () => 0 };
   const service = method.slice(1, method.lastIndexOf('/'));
-  const door = etcdServices(echo, echo, meter, tracer).get(service) as CallHandler;
+  const handler = etcdServices(echo, echo, meter, tracer).get(service) as CallHandler;
   const metadata = new Map([[TraceMetadata.PARENT, 'theirs']]);
-  return door.open({
+  return handler.open({
     headers: { method, metadata, timeoutMs: null, peer: peerAt('p') },
     send: () => true,
     end: () => undefined,
@@ -73,9 +73,9 @@ test('a sampled call propagates its span, marks the first response and records t
     'rpc.grpc.status_code=0',
     'end ',
   ]);
-  const head = echo.calls[0]?.headers;
-  expect(head?.trace).toBe(SPAN);
-  expect(head?.metadata.get(TraceMetadata.PARENT)).toBe('ours');
+  const headers = echo.calls[0]?.headers;
+  expect(headers?.trace).toBe(SPAN);
+  expect(headers?.metadata.get(TraceMetadata.PARENT)).toBe('ours');
 });
 
 test('a failed or cancelled call ends its span with the reason', () => {

@@ -25,34 +25,34 @@ import { EtcdError, HealthService, METHOD_ROWS } from '@conclave/wire';
 
 import { ClientCallObserver } from './client-call-observer.js';
 import { ClientVersions } from './client-version.js';
-import { type CallMeter, MethodMeter } from './method-meter.js';
+import { type CallMeterOptions, MethodMeter } from './method-meter.js';
 
-const OWN_PREFIX = 'conclave-';
+const INTERNAL_PREFIX = 'conclave-';
 
 const INVALID_VERSION: CallHandler = {
   open: (call) => rejectCall(call, Status.INVALID_ARGUMENT, EtcdError.INVALID_CLIENT_API_VERSION),
 };
 
 /** Returns the same object if there is nothing to remove. */
-function withoutOwnNames(metadata: Metadata): Metadata {
+function withoutInternalMetadata(metadata: Metadata): Metadata {
   if (metadata.size === 0) return metadata;
   let found = false;
-  for (const name of metadata.keys()) if (name.startsWith(OWN_PREFIX)) found = true;
+  for (const name of metadata.keys()) if (name.startsWith(INTERNAL_PREFIX)) found = true;
   if (!found) return metadata;
-  return new Map([...metadata].filter(([name]) => !name.startsWith(OWN_PREFIX)));
+  return new Map([...metadata].filter(([name]) => !name.startsWith(INTERNAL_PREFIX)));
 }
 
-function clientHead(head: RequestHeaders, certificateIsUser: boolean): RequestHeaders {
-  const { certificate } = head.peer;
-  const given = withoutOwnNames(head.metadata);
+function clientHeaders(received: RequestHeaders, certificateIsUser: boolean): RequestHeaders {
+  const { certificate } = received.peer;
+  const external = withoutInternalMetadata(received.metadata);
   const metadata =
     certificateIsUser && certificate !== null
-      ? new Map(given).set(CallerMetadata.COMMON_NAME, certificate.commonName)
-      : given;
-  return metadata === head.metadata ? head : { ...head, metadata };
+      ? new Map(external).set(CallerMetadata.COMMON_NAME, certificate.commonName)
+      : external;
+  return metadata === received.metadata ? received : { ...received, metadata };
 }
 
-class ServiceDoor implements CallHandler {
+class ServiceHandler implements CallHandler {
   readonly #service: string;
   readonly #methods: ReadonlyMap<string, MethodMeter>;
   readonly #handler: CallHandler;
@@ -88,17 +88,21 @@ class ServiceDoor implements CallHandler {
     return observeCall(handler, this.#observer(call.headers, meter, version), call);
   }
 
-  unary(head: RequestHeaders): UnaryHandler | null {
-    const meter = this.#methods.get(head.method);
+  unary(received: RequestHeaders): UnaryHandler | null {
+    const meter = this.#methods.get(received.method);
     if (meter === undefined || !meter.isUnary) return null;
-    const version = this.#versions.seriesOf(head.metadata, true);
+    const version = this.#versions.seriesOf(received.metadata, true);
     // `open` rejects a call with an invalid version.
     if (version === null) return null;
-    return observeUnary(this.#handler, this.#observer(head, meter, version));
+    return observeUnary(this.#handler, this.#observer(received, meter, version));
   }
 
-  #observer(head: RequestHeaders, meter: MethodMeter, version: ProbeSeries | null): CallObserver {
-    const headers = clientHead(head, this.#certificateIsUser);
+  #observer(
+    received: RequestHeaders,
+    meter: MethodMeter,
+    version: ProbeSeries | null,
+  ): CallObserver {
+    const headers = clientHeaders(received, this.#certificateIsUser);
     return new ClientCallObserver(headers, meter, version, this.#tracer);
   }
 }
@@ -110,7 +114,7 @@ class ServiceDoor implements CallHandler {
 export function etcdServices(
   handler: CallHandler,
   health: CallHandler,
-  meter: CallMeter,
+  meter: CallMeterOptions,
   tracer: Tracer | null = null,
   certificateIsUser = false,
 ): ReadonlyMap<string, CallHandler> {
@@ -127,7 +131,7 @@ export function etcdServices(
     const target = service === HealthService.check.service ? health : handler;
     services.set(
       service,
-      new ServiceDoor(service, methods, target, versions, tracer, certificateIsUser),
+      new ServiceHandler(service, methods, target, versions, tracer, certificateIsUser),
     );
   }
   return services;

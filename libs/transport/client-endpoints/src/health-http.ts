@@ -13,7 +13,7 @@ import type { NodeView } from './node-view.js';
 import type { StoreCheck } from './store-check.js';
 
 /** Calls `done` with the reason for the failure, or with null. */
-type Check = (done: (why: string | null) => void) => void;
+type Check = (done: (failure: string | null) => void) => void;
 type Group = 'livez' | 'readyz';
 
 const OK = 200;
@@ -51,19 +51,20 @@ export class HealthHttp {
     const alarm = this.#view.alarms().find((name) => !excluded.has(name));
     if (alarm !== undefined) {
       this.#probe.log('warn', 'serving /health false due to an alarm', { alarm });
-      this.#healthAnswer(response, `ALARM ${alarm}`);
+      this.#sendHealth(response, `ALARM ${alarm}`);
     } else if (!serializable && !this.#view.hasLeader()) {
       this.#probe.log('warn', 'serving /health false; no leader', {});
-      this.#healthAnswer(response, 'RAFT NO LEADER');
+      this.#sendHealth(response, 'RAFT NO LEADER');
     } else {
-      this.#store(serializable, (why) => {
-        if (why !== null) this.#probe.log('warn', 'serving /health false; Range fails', { error: why });
-        this.#healthAnswer(response, why === null ? '' : `RANGE ERROR:${why}`);
+      this.#store(serializable, (failure) => {
+        if (failure !== null)
+          this.#probe.log('warn', 'serving /health false; Range fails', { error: failure });
+        this.#sendHealth(response, failure === null ? '' : `RANGE ERROR:${failure}`);
       });
     }
   }
 
-  #healthAnswer(response: ServerResponse, reason: string): void {
+  #sendHealth(response: ServerResponse, reason: string): void {
     const isHealthy = reason === '';
     const body = JSON.stringify({ health: String(isHealthy), reason });
     this.#probe.count(isHealthy ? 'etcd_server_health_success' : 'etcd_server_health_failures');
@@ -77,7 +78,7 @@ export class HealthHttp {
   }
 
   /** Whether `path` is `/livez`, `/readyz` or one of their checks. */
-  answers(path: string): boolean {
+  isCheckPath(path: string): boolean {
     const [, group = '', check, more] = path.split('/');
     if (!this.#isGroup(group) || more !== undefined) return false;
     return check === undefined || this.#groups[group].has(check);
@@ -96,7 +97,7 @@ export class HealthHttp {
       only === undefined ? !excluded.has(name) : name === only,
     );
     this.#run(group, names, (reasons) => {
-      this.#answer(`/${group}`, names, reasons, query.has('verbose'), response);
+      this.#sendResults(`/${group}`, names, reasons, query.has('verbose'), response);
     });
   }
 
@@ -106,21 +107,21 @@ export class HealthHttp {
     let waiting = names.length;
     if (waiting === 0) done(reasons);
     names.forEach((name, i) => {
-      this.#groups[group].get(name)?.((why) => {
-        reasons[i] = why;
-        this.#record(group, name, why === null);
+      this.#groups[group].get(name)?.((failure) => {
+        reasons[i] = failure;
+        this.#record(group, name, failure === null);
         if (--waiting === 0) done(reasons);
       });
     });
   }
 
-  #record(type: Group, name: string, isGood: boolean): void {
-    const status = isGood ? 'success' : 'error';
-    this.#probe.gauge('etcd_server_healthcheck', isGood ? 1 : 0, { type, name });
+  #record(type: Group, name: string, isOk: boolean): void {
+    const status = isOk ? 'success' : 'error';
+    this.#probe.gauge('etcd_server_healthcheck', isOk ? 1 : 0, { type, name });
     this.#probe.count('etcd_server_healthchecks_total', 1, { type, name, status });
   }
 
-  #answer(
+  #sendResults(
     path: string,
     names: readonly string[],
     reasons: readonly (string | null)[],
@@ -129,11 +130,15 @@ export class HealthHttp {
   ): void {
     let lines = '';
     names.forEach((name, i) => {
-      const why = reasons[i] ?? null;
-      lines += why === null ? `[+]${name} ok\n` : `[-]${name} failed: ${why}\n`;
+      const failure = reasons[i] ?? null;
+      lines += failure === null ? `[+]${name} ok\n` : `[-]${name} failed: ${failure}\n`;
     });
-    if (reasons.some((why) => why !== null)) {
-      this.#probe.log('warn', 'Health check error', { path, reason: lines, 'status-code': UNAVAILABLE });
+    if (reasons.some((failure) => failure !== null)) {
+      this.#probe.log('warn', 'Health check error', {
+        path,
+        reason: lines,
+        'status-code': UNAVAILABLE,
+      });
       sendError(response, UNAVAILABLE, lines);
       return;
     }

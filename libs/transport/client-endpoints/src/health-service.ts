@@ -12,7 +12,7 @@ import {
   ServingStatus,
 } from '@conclave/wire';
 
-function answer(status: ServingStatus): Uint8Array {
+function encodeStatus(status: ServingStatus): Uint8Array {
   return HealthCheckResponse.encode(HealthCheckResponse.create({ status }));
 }
 
@@ -21,8 +21,8 @@ function serviceName(call: ServerCall, bytes: Uint8Array): string | null {
   try {
     return HealthCheckRequest.decode(bytes).service;
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    call.end(Status.INTERNAL, `grpc: error unmarshalling request: ${why}`);
+    const reason = error instanceof Error ? error.message : String(error);
+    call.end(Status.INTERNAL, `grpc: error unmarshalling request: ${reason}`);
     return null;
   }
 }
@@ -57,7 +57,7 @@ export class HealthHandler implements CallHandler {
       call.end(Status.NOT_FOUND, 'unknown service');
       return;
     }
-    call.send(answer(this.#status()));
+    call.send(encodeStatus(this.#status()));
     call.end(Status.OK, '');
   }
 
@@ -69,18 +69,18 @@ export class HealthHandler implements CallHandler {
 
   #watch(call: ServerCall, service: string): void {
     if (service !== '') {
-      call.send(answer(ServingStatus.SERVICE_UNKNOWN));
+      call.send(encodeStatus(ServingStatus.SERVICE_UNKNOWN));
       return;
     }
     this.#watching.add(call);
-    call.send(answer(this.#status()));
+    call.send(encodeStatus(this.#status()));
   }
 
   /** Notifies watchers if the status changes. */
   setServing(isServing: boolean): void {
     if (isServing === this.#isServing) return;
     this.#isServing = isServing;
-    const message = answer(this.#status());
+    const message = encodeStatus(this.#status());
     for (const call of this.#watching) call.send(message);
   }
 }

@@ -53,7 +53,10 @@ export function redirect(
     response.end();
     return;
   }
-  const shown = location.replaceAll('&', '&amp;').replaceAll('"', '&#34;').replaceAll('<', '&lt;');
-  const body = `<a href="${shown}">Moved Permanently</a>.\n\n`;
+  const escaped = location
+    .replaceAll('&', '&amp;')
+    .replaceAll('"', '&#34;')
+    .replaceAll('<', '&lt;');
+  const body = `<a href="${escaped}">Moved Permanently</a>.\n\n`;
   sendBody(response, 301, 'text/html; charset=utf-8', body);
 }

@@ -50,9 +50,9 @@ export class HttpGuard {
    * same-origin policy to WebSockets and send client certificates automatically, so the server must
    * check `Origin`. etcd's default of `*` allows no other origin here: each must be listed.
    */
-  refusalOf(request: IncomingMessage): readonly [status: string, text: string] | null {
+  checkUpgrade(request: IncomingMessage): readonly [status: string, text: string] | null {
     const { host = '', origin } = request.headers;
-    if (!this.#isExpected(hostName(host))) {
+    if (!this.#isAllowedHost(hostName(host))) {
       return [
         '421 Misdirected Request',
         misdirected(hostName(host).slice(0, NAME_CHARS_MAX)).trim(),
@@ -60,21 +60,21 @@ export class HttpGuard {
     }
     if (origin === undefined || this.#origins.has(origin)) return null;
     if (URL.canParse(origin) && new URL(origin).host === host) return null;
-    const shown = JSON.stringify(origin.slice(0, NAME_CHARS_MAX));
+    const quoted = JSON.stringify(origin.slice(0, NAME_CHARS_MAX));
     return [
       '403 Forbidden',
-      `Origin ${shown} is not allowed to connect; list it explicitly in --cors (* is not sufficient).`,
+      `Origin ${quoted} is not allowed to connect; list it explicitly in --cors (* is not sufficient).`,
     ];
   }
 
-  #isExpected(name: string): boolean {
+  #isAllowedHost(name: string): boolean {
     return this.#hosts.size === 0 || this.#hosts.has(ANY) || this.#hosts.has(name);
   }
 
   /** Returns true if the request may proceed. Otherwise the response has been sent. */
   admits(request: IncomingMessage, response: ServerResponse): boolean {
     const name = hostName(request.headers.host ?? '');
-    if (!this.#isExpected(name)) {
+    if (!this.#isAllowedHost(name)) {
       response.setHeader('X-Content-Type-Options', 'nosniff');
       sendBody(response, 421, PLAIN_TEXT, misdirected(name.slice(0, NAME_CHARS_MAX)));
       return false;

@@ -6,33 +6,33 @@
  */
 import type { ServerResponse } from 'node:http';
 
-const PIECE_BYTES = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 /** One is being written, and the next is ready. */
-const PIECES_AT_ONCE = 2;
+const WRITES_IN_FLIGHT_MAX = 2;
 
 export class HttpOutput {
   bytes = 0;
   readonly #response: ServerResponse;
   readonly #stalledMs: number;
-  readonly #taken: () => void;
-  #line: Buffer[] = [];
+  readonly #onFlushed: () => void;
+  #queue: Buffer[] = [];
   #writing = 0;
   #isEnding = false;
-  #stalled: NodeJS.Timeout | null = null;
+  #stallTimer: NodeJS.Timeout | null = null;
 
   /** `onFlushed` is called whenever `bytes` decreases. */
-  constructor(response: ServerResponse, stalledMs: number, taken: () => void) {
+  constructor(response: ServerResponse, stalledMs: number, onFlushed: () => void) {
     this.#response = response;
     this.#stalledMs = stalledMs;
-    this.#taken = taken;
+    this.#onFlushed = onFlushed;
   }
 
   /** Takes ownership of the buffer. */
-  push(piece: string | Buffer): void {
-    const bytes = typeof piece === 'string' ? Buffer.from(piece) : piece;
+  push(chunk: string | Buffer): void {
+    const bytes = typeof chunk === 'string' ? Buffer.from(chunk) : chunk;
     this.bytes += bytes.length;
-    for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
-      this.#line.push(bytes.subarray(at, at + PIECE_BYTES));
+    for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+      this.#queue.push(bytes.subarray(at, at + CHUNK_BYTES));
     }
     this.#write();
   }
@@ -45,18 +45,18 @@ export class HttpOutput {
 
   /** Discards the queued chunks. */
   clear(): void {
-    this.#line = [];
-    this.#rest();
+    this.#queue = [];
+    this.#clearStallTimer();
   }
 
   #write(): void {
-    while (this.#writing < PIECES_AT_ONCE && this.#line.length > 0) {
-      const piece = this.#nextPiece();
+    while (this.#writing < WRITES_IN_FLIGHT_MAX && this.#queue.length > 0) {
+      const chunk = this.#nextChunk();
       this.#writing++;
-      this.#response.write(piece, () => this.#wrote(piece.length));
+      this.#response.write(chunk, () => this.#onWritten(chunk.length));
     }
     if (this.#writing > 0) {
-      this.#stalled ??= setTimeout(() => this.#response.destroy(), this.#stalledMs).unref();
+      this.#stallTimer ??= setTimeout(() => this.#response.destroy(), this.#stalledMs).unref();
     } else if (this.#isEnding) {
       this.#isEnding = false;
       this.#response.end();
@@ -64,26 +64,26 @@ export class HttpOutput {
   }
 
   /** Coalesces small chunks. */
-  #nextPiece(): Buffer {
+  #nextChunk(): Buffer {
     let count = 0;
     let bytes = 0;
-    while (count < this.#line.length && bytes < PIECE_BYTES) {
-      bytes += (this.#line[count++] as Buffer).length;
+    while (count < this.#queue.length && bytes < CHUNK_BYTES) {
+      bytes += (this.#queue[count++] as Buffer).length;
     }
-    const pieces = this.#line.splice(0, count);
-    return count === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces, bytes);
+    const chunks = this.#queue.splice(0, count);
+    return count === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks, bytes);
   }
 
-  #wrote(length: number): void {
+  #onWritten(length: number): void {
     this.#writing--;
     this.bytes -= length;
-    this.#rest();
+    this.#clearStallTimer();
     this.#write();
-    this.#taken();
+    this.#onFlushed();
   }
 
-  #rest(): void {
-    if (this.#stalled !== null) clearTimeout(this.#stalled);
-    this.#stalled = null;
+  #clearStallTimer(): void {
+    if (this.#stallTimer !== null) clearTimeout(this.#stallTimer);
+    this.#stallTimer = null;
   }
 }

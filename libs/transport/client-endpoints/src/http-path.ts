@@ -8,11 +8,11 @@ export interface HttpTarget {
   readonly rawQuery: string;
 }
 
-const HOST_AHEAD = /^https?:\/\/[^/?#]*/i;
+const ORIGIN_PREFIX = /^https?:\/\/[^/?#]*/i;
 
 /** Returns null if the target is not a path or cannot be decoded. */
 export function parseTarget(target: string): HttpTarget | null {
-  const local = target.replace(HOST_AHEAD, '');
+  const local = target.replace(ORIGIN_PREFIX, '');
   const mark = local.indexOf('?');
   const rawPath = mark < 0 ? local : local.slice(0, mark);
   const rawQuery = mark < 0 ? '' : local.slice(mark);

@@ -63,7 +63,7 @@ export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): 
     } else if (path === '/health') {
       if (onlyGet(request, response)) health.health(query, response);
       else probe.log('warn', '/health error', { 'status-code': 405 });
-    } else if (health.answers(path)) {
+    } else if (health.isCheckPath(path)) {
       if (onlyGet(request, response)) health.checks(path, query, response);
     } else if (path === '/version' && !metricsOnly) {
       if (onlyGet(request, response)) sendBody(response, 200, JSON_TYPE, versionsJson(view));

@@ -6,9 +6,9 @@ import { NO_PROBE, Random } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 
 import { ClientEdge } from './client-edge.js';
-import { Member } from './testing/member.js';
+import { StubMember } from './testing/member.js';
 
-interface Asked {
+interface TestRequest {
   readonly path: string;
   readonly method?: string;
   readonly headers?: Record<string, string>;
@@ -21,22 +21,22 @@ interface Reply {
   readonly body: string;
 }
 
-let member: Member;
-let edge: ClientEdge;
+let member: StubMember;
+let endpoints: ClientEdge;
 let port: number;
 let session: ClientHttp2Session;
 let metrics = '# HELP a b\na 1\n';
 
 beforeEach(async () => {
-  member = new Member();
+  member = new StubMember();
   const exposition = (): string => metrics;
-  edge = new ClientEdge({}, { handler: member, view: member, probe: NO_PROBE, exposition });
-  port = (await edge.listen('http://127.0.0.1:0')).port;
+  endpoints = new ClientEdge({}, { handler: member, view: member, probe: NO_PROBE, exposition });
+  port = (await endpoints.listen('http://127.0.0.1:0')).port;
   session = connect(`http://127.0.0.1:${port}`);
 });
 afterEach(async () => {
   session.destroy();
-  await new Promise<void>((done) => edge.shutdown(0, done));
+  await new Promise<void>((done) => endpoints.shutdown(0, done));
 });
 
 /** Removes the hop-by-hop headers and the date. */
@@ -46,26 +46,28 @@ function comparable(status: number, all: IncomingHttpHeaders, body: string): Rep
   return { status, headers, body };
 }
 
-function overHttp2({ path, method = 'GET', headers = {}, body = '' }: Asked): Promise<Reply> {
+function overHttp2({ path, method = 'GET', headers = {}, body = '' }: TestRequest): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const fields = { ...headers, ':path': path, ':method': method };
     const stream = session.request(fields, { endStream: body === '' });
-    let head: IncomingHttpHeaders = {};
+    let responseHeaders: IncomingHttpHeaders = {};
     let text = '';
-    stream.on('response', (fields) => (head = fields as IncomingHttpHeaders));
-    stream.setEncoding('utf8').on('data', (piece: string) => (text += piece));
+    stream.on('response', (fields) => (responseHeaders = fields as IncomingHttpHeaders));
+    stream.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
     stream.on('error', reject);
-    stream.on('end', () => resolve(comparable(Number(head[':status']), head, text)));
+    stream.on('end', () =>
+      resolve(comparable(Number(responseHeaders[':status']), responseHeaders, text)),
+    );
     if (body !== '') stream.end(body);
   });
 }
 
-function overHttp1({ path, method = 'GET', headers = {}, body = '' }: Asked): Promise<Reply> {
+function overHttp1({ path, method = 'GET', headers = {}, body = '' }: TestRequest): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const options = { host: '127.0.0.1', port, path, method, headers, agent: false };
     const request = httpRequest(options, (response) => {
       let text = '';
-      response.setEncoding('utf8').on('data', (piece: string) => (text += piece));
+      response.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
       response.on('end', () => {
         resolve(comparable(response.statusCode ?? 0, response.headers, text));
       });
@@ -75,37 +77,37 @@ function overHttp1({ path, method = 'GET', headers = {}, body = '' }: Asked): Pr
   });
 }
 
-test.each<[string, Asked]>([
+test.each<[string, TestRequest]>([
   ['health', { path: '/health' }],
   ['metrics', { path: '/metrics' }],
-  ['a head alone', { path: '/metrics', method: 'HEAD' }],
-  ['a path that is not clean', { path: '//health?serializable=true' }],
-  ['a path that nobody knows', { path: '/nothing' }],
+  ['a HEAD request', { path: '/metrics', method: 'HEAD' }],
+  ['a non-canonical path', { path: '//health?serializable=true' }],
+  ['an unknown path', { path: '/nothing' }],
   ['a method that is not allowed', { path: '/health', method: 'POST', body: 'x' }],
-  ['a question of another origin', { path: '/version', method: 'OPTIONS' }],
+  ['a CORS preflight request', { path: '/version', method: 'OPTIONS' }],
   ['JSON', { path: '/v3/kv/range', method: 'POST', body: '{"key":"YQ=="}' }],
-  ['JSON that is none', { path: '/v3/kv/range', method: 'POST', body: '{"key":' }],
-])('%s', async (_what, asked) => {
-  const reply = await overHttp2(asked);
-  expect(reply).toEqual(await overHttp1(asked));
+  ['invalid JSON', { path: '/v3/kv/range', method: 'POST', body: '{"key":' }],
+])('%s', async (_what, sent) => {
+  const reply = await overHttp2(sent);
+  expect(reply).toEqual(await overHttp1(sent));
   expect(reply.status).toBeGreaterThan(0);
 });
 
-test.each<[string, Asked]>([
+test.each<[string, TestRequest]>([
   ['a path with a space', { path: '/a b' }],
-  ['a path that is none', { path: '' }],
-  ['a path with other letters', { path: '/\u00e9' }],
-  ['a method of small letters', { path: '/health', method: 'get' }],
-])('rejects %s and serves the next request', async (_what, asked) => {
-  expect(await overHttp2(asked)).toMatchObject({ status: 400, body: '' });
+  ['an empty path', { path: '' }],
+  ['a non-ASCII path', { path: '/\u00e9' }],
+  ['a lower-case method', { path: '/health', method: 'get' }],
+])('rejects %s and serves the next request', async (_what, sent) => {
+  expect(await overHttp2(sent)).toMatchObject({ status: 400, body: '' });
   expect((await overHttp2({ path: '/health' })).status).toBe(200);
 });
 
 test('keeps serving after requests whose headers contradict their body', async () => {
   const path = '/v3/kv/range';
   for (const headers of [{ 'content-length': '3' }, { expect: '100-continue' }, { trailer: 'x' }]) {
-    const asked = { path, method: 'POST', body: '{"key":"YQ=="}', headers };
-    await overHttp2(asked as Asked).catch(() => null);
+    const sent = { path, method: 'POST', body: '{"key":"YQ=="}', headers };
+    await overHttp2(sent as TestRequest).catch(() => null);
   }
   expect((await overHttp2({ path: '/health' })).status).toBe(200);
 });
@@ -129,11 +131,11 @@ test('keeps serving after requests with random headers', async () => {
     const headers: Record<string, string> = {};
     for (let n = random.below(4); n > 0; n--) headers[random.pick(names)] = random.pick(values);
     const body = random.chance(0.5) ? '{"key":"YQ=="}' : '';
-    const asked = { path: random.pick(paths), method: random.pick(methods), headers, body };
+    const sent = { path: random.pick(paths), method: random.pick(methods), headers, body };
     // Node's client rejects some of these itself.
-    const reply = await overHttp2(asked).catch(() => null);
+    const reply = await overHttp2(sent).catch(() => null);
     if (reply !== null)
-      expect({ seed, asked, status: reply.status }).not.toMatchObject({ status: 0 });
+      expect({ seed, sent, status: reply.status }).not.toMatchObject({ status: 0 });
   }
   expect((await overHttp2({ path: '/health' })).status).toBe(200);
 });
@@ -147,13 +149,13 @@ test('cancels the call when the client closes the stream', async () => {
   const body = '{"create_request":{"key":"YQ=="}}';
   const stream = session.request({ ':path': '/v3/watch', ':method': 'POST' });
   stream.on('error', () => undefined).end(body);
-  await until(() => member.heads.length === 1);
+  await until(() => member.requestHeaders.length === 1);
   stream.close();
   await until(() => member.cancelled === 1);
 });
 
 test('a gRPC-only port rejects plain HTTP/2 requests', async () => {
-  const only = (await edge.listen('http://127.0.0.1:0', 'grpc')).port;
+  const only = (await endpoints.listen('http://127.0.0.1:0', 'grpc')).port;
   session.destroy();
   session = connect(`http://127.0.0.1:${only}`);
   expect(await overHttp2({ path: '/health' })).toMatchObject({ status: 405, body: '' });
@@ -162,7 +164,7 @@ test('a gRPC-only port rejects plain HTTP/2 requests', async () => {
 async function until(test: () => boolean): Promise<void> {
   const end = performance.now() + 50_000;
   while (!test()) {
-    if (performance.now() > end) throw new Error('it never came true');
+    if (performance.now() > end) throw new Error('timed out waiting for the condition');
     await new Promise((next) => setImmediate(next));
   }
 }

@@ -12,7 +12,7 @@ import type { HttpCall } from '@conclave/grpc';
 import { type Http1Server, identify } from '@conclave/sockets';
 
 /** Hop-by-hop headers, which HTTP/2 forbids. */
-const OF_CONNECTION = new Set([
+const HOP_BY_HOP_HEADERS = new Set([
   'connection',
   'keep-alive',
   'proxy-connection',
@@ -29,35 +29,36 @@ export class Http2Bridge implements CallHandler {
 
   open(call: ServerCall): ServerCallEvents {
     const { metadata } = call.headers;
-    if (!isAskable(metadata.get(':method'), metadata.get(':path'))) return refuse(call);
-    const [ours, theirs] = duplexPair();
+    if (!isValidRequestLine(metadata.get(':method'), metadata.get(':path')))
+      return sendBadRequest(call);
+    const [clientEnd, serverEnd] = duplexPair();
     // Close both ends together, like a real socket.
-    ours.once('close', () => theirs.destroy());
-    theirs.once('close', () => ours.destroy());
-    identify(theirs as Socket, call.headers.peer);
-    this.#server.accept(theirs as Socket);
+    clientEnd.once('close', () => serverEnd.destroy());
+    serverEnd.once('close', () => clientEnd.destroy());
+    identify(serverEnd as Socket, call.headers.peer);
+    this.#server.accept(serverEnd as Socket);
     try {
-      return new Exchange(call as HttpCall, ours);
+      return new BridgedRequest(call as HttpCall, clientEnd);
     } catch (error) {
-      ours.destroy();
-      assertRefusal(error);
-      return refuse(call);
+      clientEnd.destroy();
+      assertInvalidRequest(error);
+      return sendBadRequest(call);
     }
   }
 }
 
 /** Rethrows anything but an error with which Node's HTTP client rejects an invalid request. */
-function assertRefusal(error: unknown): void {
+function assertInvalidRequest(error: unknown): void {
   if (!String((error as NodeJS.ErrnoException).code).startsWith('ERR_')) throw error;
 }
 
-function refuse(call: ServerCall): ServerCallEvents {
+function sendBadRequest(call: ServerCall): ServerCallEvents {
   (call as HttpCall).respond(400, []);
   call.end(0, '');
-  return NOTHING;
+  return IGNORE_EVENTS;
 }
 
-const NOTHING: ServerCallEvents = Object.freeze({
+const IGNORE_EVENTS: ServerCallEvents = Object.freeze({
   message() {},
   halfClosed() {},
   cancelled() {},
@@ -65,11 +66,11 @@ const NOTHING: ServerCallEvents = Object.freeze({
 });
 
 /** Rejects CONNECT, and values that are not valid in an HTTP/1.1 request line. */
-function isAskable(method = '', path = ''): boolean {
+function isValidRequestLine(method = '', path = ''): boolean {
   return /^[A-Z]+$/.test(method) && method !== 'CONNECT' && /^[\x21-\x7e]+$/.test(path);
 }
 
-class Exchange implements ServerCallEvents {
+class BridgedRequest implements ServerCallEvents {
   readonly #call: HttpCall;
   readonly #request: ClientRequest;
   readonly #connection: Duplex;
@@ -83,32 +84,32 @@ class Exchange implements ServerCallEvents {
       createConnection: () => connection,
       method: metadata.get(':method') ?? 'GET',
       path: metadata.get(':path') ?? '/',
-      headers: fieldsOf(metadata),
+      headers: toHttp1Headers(metadata),
       setHost: false,
     });
-    this.#request.on('response', (response) => this.#answer(response));
+    this.#request.on('response', (response) => this.#onResponse(response));
     this.#request.on('drain', () => call.resumeInput());
     this.#request.on('error', () => this.#fail());
   }
 
   message(bytes: Uint8Array): void {
     // Copy the bytes, because the connection reuses its buffer.
-    this.#ask(() => {
+    this.#tryWrite(() => {
       if (!this.#request.write(Buffer.from(bytes))) this.#call.pauseInput();
     });
   }
 
   halfClosed(): void {
-    this.#ask(() => this.#request.end());
+    this.#tryWrite(() => this.#request.end());
   }
 
   /** Node detects some invalid headers only when it sends the request. */
-  #ask(step: () => void): void {
+  #tryWrite(step: () => void): void {
     try {
       step();
     } catch (error) {
-      assertRefusal(error);
-      refuse(this.#call);
+      assertInvalidRequest(error);
+      sendBadRequest(this.#call);
       this.#connection.destroy();
     }
   }
@@ -121,12 +122,12 @@ class Exchange implements ServerCallEvents {
     this.#response?.resume();
   }
 
-  #answer(response: IncomingMessage): void {
+  #onResponse(response: IncomingMessage): void {
     this.#response = response;
     const fields: [string, string][] = [];
     for (let i = 0; i + 1 < response.rawHeaders.length; i += 2) {
       const name = (response.rawHeaders[i] as string).toLowerCase();
-      if (!OF_CONNECTION.has(name)) fields.push([name, response.rawHeaders[i + 1] as string]);
+      if (!HOP_BY_HOP_HEADERS.has(name)) fields.push([name, response.rawHeaders[i + 1] as string]);
     }
     this.#call.respond(response.statusCode ?? 500, fields);
     response.on('data', (bytes: Buffer) => {
@@ -138,12 +139,12 @@ class Exchange implements ServerCallEvents {
 
   /** The server closes the connection if it cannot parse the request. */
   #fail(): void {
-    if (this.#response === null) refuse(this.#call);
+    if (this.#response === null) sendBadRequest(this.#call);
     else this.#call.end(0, '');
   }
 }
 
-function fieldsOf(metadata: Metadata): Record<string, string> {
+function toHttp1Headers(metadata: Metadata): Record<string, string> {
   const fields: Record<string, string> = { host: metadata.get(':authority') ?? '' };
   for (const [name, value] of metadata) if (!name.startsWith(':')) fields[name] = value;
   return { ...fields, connection: 'close' };

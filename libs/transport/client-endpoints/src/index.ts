@@ -1,8 +1,8 @@
 export {
   ClientEdge,
-  type ClientEdgeOptions,
-  type ClientEdgePorts,
-  type EdgeProtocols,
+  type ClientEndpointsOptions,
+  type ClientEndpointsPorts,
+  type EndpointProtocols,
 } from './client-edge.js';
 export { debugVars } from './debug-vars.js';
 export { onlyMethods } from './http-answer.js';

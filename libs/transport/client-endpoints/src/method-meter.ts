@@ -36,7 +36,7 @@ export class MethodMeter {
   /** Indexed by status code. Each is created on first use, or when metrics are scraped. */
   readonly #handled: ProbeSeries[] = [];
 
-  constructor(probe: Probe, method: MethodRow, options: Omit<CallMeter, 'probe'>) {
+  constructor(probe: Probe, method: MethodRow, options: Omit<CallMeterOptions, 'probe'>) {
     const { labels, rule } = method;
     const { extensive, nowMs, slowMs } = options;
     this.#probe = probe;
@@ -46,17 +46,17 @@ export class MethodMeter {
     this.slowMs = this.isUnary ? (slowMs ?? 0) : 0;
     this.method = method;
     this.nowMs = nowMs;
-    this.started = made(probe, 'grpc_server_started_total', labels);
-    this.received = made(probe, 'grpc_server_msg_received_total', labels);
-    this.sent = made(probe, 'grpc_server_msg_sent_total', labels);
-    probe.beforeReading?.(() => STATUS_NAMES.forEach((_name, code) => this.#endedWith(code)));
+    this.started = zeroCounter(probe, 'grpc_server_started_total', labels);
+    this.received = zeroCounter(probe, 'grpc_server_msg_received_total', labels);
+    this.sent = zeroCounter(probe, 'grpc_server_msg_sent_total', labels);
+    probe.beforeReading?.(() => STATUS_NAMES.forEach((_name, code) => this.#handledSeries(code)));
     this.receivedBytes = seriesOf(probe, 'etcd_network_client_grpc_received_bytes_total');
     this.sentBytes = seriesOf(probe, 'etcd_network_client_grpc_sent_bytes_total');
     this.seconds = extensive ? seriesOf(probe, 'grpc_server_handling_seconds', labels) : null;
   }
 
   /** Logs etcd's warning without the request content, which may be secret. */
-  #wasSlow(tookMs: number, address: string, requestBytes: number, responseBytes: number): void {
+  #logSlowCall(tookMs: number, address: string, requestBytes: number, responseBytes: number): void {
     this.#probe.log('warn', 'request stats', {
       'time spent': `${tookMs.toFixed(3)}ms`,
       remote: address,
@@ -71,30 +71,30 @@ export class MethodMeter {
     return this.seconds !== null || this.slowMs > 0;
   }
 
-  over(
+  recordEnd(
     code: StatusCode,
     startMs: number,
     address: string,
     requestBytes: number,
     responseBytes: number,
   ): void {
-    (this.#handled[code] ?? this.#endedWith(code)).add(1);
+    (this.#handled[code] ?? this.#handledSeries(code)).add(1);
     if (!this.isTimed) return;
     const tookMs = this.nowMs() - startMs;
     this.seconds?.observe(tookMs / MS_PER_S);
     if (this.slowMs > 0 && tookMs > this.slowMs) {
-      this.#wasSlow(tookMs, address, requestBytes, responseBytes);
+      this.#logSlowCall(tookMs, address, requestBytes, responseBytes);
     }
   }
 
-  #endedWith(code: number): ProbeSeries {
+  #handledSeries(code: number): ProbeSeries {
     const grpc_code = assertDefined(STATUS_NAMES[code], 'every status code has a name');
     const labels = Object.freeze({ ...this.method.labels, grpc_code });
-    return (this.#handled[code] ??= made(this.#probe, 'grpc_server_handled_total', labels));
+    return (this.#handled[code] ??= zeroCounter(this.#probe, 'grpc_server_handled_total', labels));
   }
 }
 
-export interface CallMeter {
+export interface CallMeterOptions {
   readonly probe: Probe;
   readonly nowMs: () => number;
   /** Also records call latency (`--metrics=extensive`). */
@@ -104,7 +104,7 @@ export interface CallMeter {
 }
 
 /** Creates a counter series with the value 0. */
-function made(
+function zeroCounter(
   probe: Probe,
   name: MetricName<'counter'>,
   labels: Readonly<Record<string, string>>,

@@ -20,7 +20,7 @@ function request(serializable: boolean): Uint8Array {
 }
 
 /** Calls `done` with the reason for the failure, or with null. */
-export type StoreCheck = (serializable: boolean, done: (why: string | null) => void) => void;
+export type StoreCheck = (serializable: boolean, done: (failure: string | null) => void) => void;
 
 export function storeCheck(handler: CallHandler, timeoutMs: number): StoreCheck {
   const linearizable = request(false);
@@ -28,8 +28,8 @@ export function storeCheck(handler: CallHandler, timeoutMs: number): StoreCheck 
   return (serializable, done) => {
     const bytes = serializable ? local : linearizable;
     callOnce(handler, KvService.range.path, bytes, timeoutMs, (code, message) => {
-      const isWell = AUTH_TEXTS.has(message) || (serializable && message === STORE_FILLING);
-      done(code === Status.OK || isWell ? null : message);
+      const isReadable = AUTH_TEXTS.has(message) || (serializable && message === STORE_FILLING);
+      done(code === Status.OK || isReadable ? null : message);
     });
   };
 }

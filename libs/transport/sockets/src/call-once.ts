@@ -16,10 +16,10 @@ import {
 export type CallDone = (code: StatusCode, message: string, response: Uint8Array | null) => void;
 
 /** The identity of the caller. The default is the process itself, with root permissions. */
-export type Asker = Pick<RequestHeaders, 'metadata' | 'peer'> &
+export type LocalCaller = Pick<RequestHeaders, 'metadata' | 'peer'> &
   Partial<Pick<RequestHeaders, 'http'>>;
 
-const OURSELVES: Asker = Object.freeze({ metadata: AS_ROOT, peer: peerAt('edge') });
+const THIS_PROCESS: LocalCaller = Object.freeze({ metadata: AS_ROOT, peer: peerAt('edge') });
 
 /**
  * Sends `request` and calls `done` exactly once, within `timeoutMs`. Only the first response
@@ -31,24 +31,24 @@ export function callOnce(
   request: Uint8Array,
   timeoutMs: number,
   done: CallDone,
-  asker = OURSELVES,
+  caller = THIS_PROCESS,
 ): void {
   let response: Uint8Array | null = null;
   let events: ServerCallEvents | null = null;
-  let isOver = false;
+  let isEnded = false;
   const end = (code: StatusCode, message: string): void => {
-    if (isOver) return;
-    isOver = true;
+    if (isEnded) return;
+    isEnded = true;
     clearTimeout(timer);
     done(code, message, code === Status.OK ? response : null);
   };
   const timer = setTimeout(() => {
-    const open = isOver ? null : events;
+    const open = isEnded ? null : events;
     end(Status.DEADLINE_EXCEEDED, 'context deadline exceeded');
     open?.cancelled();
   }, timerMs(timeoutMs));
   const call: ServerCall = {
-    headers: { method, timeoutMs, ...asker },
+    headers: { method, timeoutMs, ...caller },
     send(message) {
       response ??= message;
       return true;
@@ -59,6 +59,6 @@ export function callOnce(
   };
   events = handler.open(call);
   // The call may end inside `open` or `message`.
-  if (!isOver) events.message(request);
-  if (!isOver) events.halfClosed();
+  if (!isEnded) events.message(request);
+  if (!isEnded) events.halfClosed();
 }

@@ -1,9 +1,9 @@
-import { Descriptors } from './descriptors.js';
+import { DescriptorBudget } from './descriptors.js';
 
 /** Accepts connections until one is refused, and returns the number of open files. */
 function fill(max: number, isForPeers: boolean, own = 40): number {
   let sockets = 0;
-  const descriptors = new Descriptors({ max, open: () => own + sockets }, isForPeers);
+  const descriptors = new DescriptorBudget({ max, open: () => own + sockets }, isForPeers);
   while (sockets < 10_000 && descriptors.allows(sockets, 0)) sockets++;
   return own + sockets;
 }
@@ -19,9 +19,9 @@ test('reserves 150 descriptors from clients and 75 from peers', () => {
 
 test('recounts after connections close or files are opened', () => {
   let open = 500;
-  const descriptors = new Descriptors({ max: 512, open: () => open }, false);
+  const descriptors = new DescriptorBudget({ max: 512, open: () => open }, false);
   expect(descriptors.allows(300, 0)).toBe(false);
-  expect(descriptors.text()).toContain('500 of 512 file descriptors');
+  expect(descriptors.warning()).toContain('500 of 512 file descriptors');
   open = 300;
   expect(descriptors.allows(200, 1000)).toBe(true);
   open = 400;
@@ -30,7 +30,7 @@ test('recounts after connections close or files are opened', () => {
 
 test('does not count files if there are few connections or the limit is unknown', () => {
   const open = jest.fn(() => 1_000_000);
-  expect(new Descriptors({ max: 1024, open }, false).allows(255, 0)).toBe(true);
-  expect(new Descriptors({ max: 0, open }, false).allows(100_000, 0)).toBe(true);
+  expect(new DescriptorBudget({ max: 1024, open }, false).allows(255, 0)).toBe(true);
+  expect(new DescriptorBudget({ max: 0, open }, false).allows(100_000, 0)).toBe(true);
   expect(open).not.toHaveBeenCalled();
 });

@@ -15,14 +15,14 @@ export interface OpenFiles {
 }
 
 /** Descriptors that clients may not use. etcd reserves the same number. */
-const KEPT = 150;
+const RESERVED = 150;
 /** Members and gateways may use half of the reserve, so they can connect when clients cannot. */
-const KEPT_BY_PEERS = 75;
+const RESERVED_FROM_PEERS = 75;
 /** The maximum number of connections between two counts. */
 const UNCOUNTED_MAX = 16;
 const COUNT_MS = 1000;
 
-export class Descriptors {
+export class DescriptorBudget {
   readonly #files: OpenFiles;
   readonly #max: number;
   readonly #limit: number;
@@ -33,7 +33,7 @@ export class Descriptors {
   constructor(files: OpenFiles, isForPeers: boolean) {
     this.#files = files;
     this.#max = files.max;
-    this.#limit = this.#max - (isForPeers ? KEPT_BY_PEERS : KEPT);
+    this.#limit = this.#max - (isForPeers ? RESERVED_FROM_PEERS : RESERVED);
   }
 
   /** Whether a listener with `sockets` connections may accept another. */
@@ -48,7 +48,7 @@ export class Descriptors {
   }
 
   /** The warning to log when a connection is refused. */
-  text(): string {
+  warning(): string {
     return (
       `refusing new connections: ${this.#counted} of ${this.#max} file descriptors are in use, and the rest ` +
       'are reserved; raise the open file limit (ulimit -n, LimitNOFILE=)'

@@ -13,7 +13,7 @@ import { TLSSocket } from 'node:tls';
 import { type PeerIdentity, type Probe, timerMs } from '@conclave/base';
 
 import { type AddressRule } from './address-rule.js';
-import { lastWords } from './last-words.js';
+import { closeWithHttpError } from './last-words.js';
 import { addressOf, identify } from './peer-identity.js';
 import type { Tls, TlsContext } from './tls.js';
 import { AccessError } from './verify-chain.js';
@@ -28,19 +28,19 @@ export interface HandshakeOptions {
 }
 
 export interface HandshakePorts {
-  taken(socket: TLSSocket, peer: PeerIdentity): void;
+  accepted(socket: TLSSocket, peer: PeerIdentity): void;
   /** Must be rate-limited. */
   log: Probe['log'];
 }
 
 /** A handshake takes 1 to 5 ms if both sides use RSA keys. */
-const PER_TURN = 2;
+const STARTS_PER_ITERATION = 2;
 /** A handshake younger than this is never evicted. */
-const PATIENCE_MS = 1_000;
-const LEFT = 'the client disconnected during the TLS handshake';
+const EVICTION_AGE_MS = 1_000;
+const DISCONNECTED = 'the client disconnected during the TLS handshake';
 const NO_CERTIFICATE = "tls: client didn't provide a certificate";
 
-interface Waiting {
+interface PendingHandshake {
   readonly socket: Socket;
   readonly sinceMs: number;
 }
@@ -50,7 +50,7 @@ export class Handshakes {
   readonly #options: HandshakeOptions;
   readonly #ports: HandshakePorts;
   /** Keyed by address, oldest first. */
-  readonly #open = new Map<string, Waiting>();
+  readonly #open = new Map<string, PendingHandshake>();
   #queue: Socket[] = [];
 
   constructor(tls: Tls, options: HandshakeOptions, ports: HandshakePorts) {
@@ -63,14 +63,14 @@ export class Handshakes {
   accept(socket: Socket): void {
     const address = addressOf(socket);
     const nowMs = performance.now();
-    if (this.#open.size >= this.#options.handshakesMax && !this.#makeRoom(nowMs)) {
-      this.#refused(address, 'too many concurrent TLS handshakes');
+    if (this.#open.size >= this.#options.handshakesMax && !this.#evictOldest(nowMs)) {
+      this.#logRejection(address, 'too many concurrent TLS handshakes');
       socket.destroy();
       return;
     }
     this.#open.set(address, { socket, sinceMs: nowMs });
     // Deferred, so that the TLS socket can report a more specific error first.
-    socket.once('close', () => setImmediate(() => this.#failed(socket, address, LEFT)));
+    socket.once('close', () => setImmediate(() => this.#failed(socket, address, DISCONNECTED)));
     this.#queue.push(socket);
     if (this.#queue.length === 1) setImmediate(() => this.#begin());
   }
@@ -81,11 +81,14 @@ export class Handshakes {
     this.#queue = [];
   }
 
-  #makeRoom(nowMs: number): boolean {
+  #evictOldest(nowMs: number): boolean {
     for (const [address, { socket, sinceMs }] of this.#open) {
-      if (nowMs - sinceMs < PATIENCE_MS) return false;
+      if (nowMs - sinceMs < EVICTION_AGE_MS) return false;
       this.#open.delete(address);
-      this.#refused(address, 'slow TLS handshake aborted because other connections are waiting');
+      this.#logRejection(
+        address,
+        'slow TLS handshake aborted because other connections are waiting',
+      );
       socket.destroy();
       return true;
     }
@@ -94,7 +97,7 @@ export class Handshakes {
 
   #begin(): void {
     const context = this.#tls.serverContext();
-    for (const socket of this.#queue.splice(0, PER_TURN)) {
+    for (const socket of this.#queue.splice(0, STARTS_PER_ITERATION)) {
       if (socket.destroyed) continue;
       // A file is unusable, which has been logged.
       if (context === null) {
@@ -107,7 +110,7 @@ export class Handshakes {
 
   #handshake(plain: Socket, context: TlsContext): void {
     const address = addressOf(plain);
-    const { demandsCertificate } = this.#tls;
+    const { requiresClientCertificate: demandsCertificate } = this.#tls;
     const socket = new TLSSocket(plain, {
       isServer: true,
       secureContext: context.secureContext,
@@ -120,19 +123,20 @@ export class Handshakes {
       this.#failed(plain, address, reason, socket);
       socket.destroy();
     };
-    const left = (): void => fail(LEFT);
+    const onEnd = (): void => fail(DISCONNECTED);
     const deadlineMs = timerMs(this.#options.deadlineMs);
     const deadline = setTimeout(() => fail('the TLS handshake timed out'), deadlineMs);
     // Without a `tls.Server`, protocol errors after the handshake are only emitted as '_tlsError'.
-    for (const event of ['error', '_tlsError']) socket.on(event, (error) => fail(textOf(error)));
-    socket.once('end', left);
+    for (const event of ['error', '_tlsError'])
+      socket.on(event, (error) => fail(describeTlsError(error)));
+    socket.once('end', onEnd);
     socket.once('close', () => clearTimeout(deadline));
     socket.once('secure', () => {
       clearTimeout(deadline);
-      socket.off('end', left);
+      socket.off('end', onEnd);
       this.#open.delete(address);
       if (demandsCertificate) this.#verify(socket, address, context);
-      else this.#ports.taken(socket, { address, certificate: null });
+      else this.#ports.accepted(socket, { address, certificate: null });
     });
   }
 
@@ -140,7 +144,7 @@ export class Handshakes {
   #failed(plain: Socket, address: string, reason: string, socket?: TLSSocket): void {
     if (this.#open.get(address)?.socket !== plain) return;
     this.#open.delete(address);
-    this.#refused(address, reason, socket);
+    this.#logRejection(address, reason, socket);
   }
 
   #verify(socket: TLSSocket, address: string, context: TlsContext): void {
@@ -148,9 +152,9 @@ export class Handshakes {
     try {
       certificate = this.#tls.verify(socket, 'client', context);
     } catch (error) {
-      if (error instanceof AccessError) return this.#turnAway(socket, address, error.message);
+      if (error instanceof AccessError) return this.#sendForbidden(socket, address, error.message);
       // An untrusted client receives nothing, not even the reason.
-      this.#refused(address, (error as Error).message, socket);
+      this.#logRejection(address, (error as Error).message, socket);
       return void socket.destroy();
     }
     const { commonName, altNames } = certificate;
@@ -159,7 +163,7 @@ export class Handshakes {
     const accept = (): void => {
       socket.authorized = true;
       identify(socket, peer);
-      this.#ports.taken(socket, peer);
+      this.#ports.accepted(socket, peer);
     };
     if (addressRule === null) return accept();
     // A TCP socket that was reset has no address either, and must not pass as a Unix socket.
@@ -168,19 +172,19 @@ export class Handshakes {
     addressRule.check(certificate, remoteAddress, (reason) => {
       if (socket.destroyed) return;
       if (reason === null) accept();
-      else this.#turnAway(socket, address, reason);
+      else this.#sendForbidden(socket, address, reason);
     });
   }
 
-  #turnAway(socket: TLSSocket, address: string, why: string): void {
-    this.#refused(address, why, socket);
-    lastWords(socket, '403 Forbidden', why);
+  #sendForbidden(socket: TLSSocket, address: string, reason: string): void {
+    this.#logRejection(address, reason, socket);
+    closeWithHttpError(socket, '403 Forbidden', reason);
   }
 
   /** Logs the same message as etcd. */
-  #refused(address: string, error: string, socket?: TLSSocket): void {
-    const asked = (socket as { servername?: unknown } | undefined)?.servername;
-    const name = typeof asked === 'string' ? asked : '';
+  #logRejection(address: string, error: string, socket?: TLSSocket): void {
+    const servername = (socket as { servername?: unknown } | undefined)?.servername;
+    const name = typeof servername === 'string' ? servername : '';
     this.#ports.log('warn', 'rejected connection', {
       'remote-addr': address,
       'server-name': name,
@@ -190,11 +194,11 @@ export class Handshakes {
 }
 
 /** A client reports its errors as TLS alerts, which Go and etcd call remote errors. */
-function textOf(error: NodeJS.ErrnoException & { reason?: string }): string {
+function describeTlsError(error: NodeJS.ErrnoException & { reason?: string }): string {
   const { code, reason = '' } = error;
   const alert = /alert (.+)$/.exec(reason);
   if (alert !== null) return `remote error: tls: ${alert[1]}`;
   if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return NO_CERTIFICATE;
-  if (code === 'ECONNRESET') return LEFT;
+  if (code === 'ECONNRESET') return DISCONNECTED;
   return `tls: ${reason || error.message}`;
 }

@@ -62,8 +62,8 @@ export class Http1Server {
   /**
    * Open sockets and their requests. The first request is in progress, and the others are queued.
    */
-  readonly #busy = new Map<Duplex, Exchange[]>();
-  #isLeaving = false;
+  readonly #connections = new Map<Duplex, Exchange[]>();
+  #isShuttingDown = false;
   #whenEmpty: (() => void) | null = null;
 
   constructor(options: Http1ServerOptions) {
@@ -75,8 +75,8 @@ export class Http1Server {
     // `#setTimeout` replaces Node's timeouts.
     server.keepAliveTimeout = 0;
     server.timeout = 0;
-    server.on('request', (request, response) => this.#requested(request, response));
-    server.on('upgrade', (request, socket, head) => this.#upgraded(request, socket, head));
+    server.on('request', (request, response) => this.#onRequest(request, response));
+    server.on('upgrade', (request, socket, head) => this.#onUpgrade(request, socket, head));
     server.on('connect', (_request, socket) => socket.end(BAD_REQUEST));
     server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
       if (!socket.writable) socket.destroy();
@@ -87,30 +87,30 @@ export class Http1Server {
 
   /** Takes ownership of a socket whose next byte starts a request. */
   accept(socket: Socket): void {
-    if (this.#isLeaving) {
+    if (this.#isShuttingDown) {
       socket.destroy();
       return;
     }
-    this.#busy.set(socket, []);
+    this.#connections.set(socket, []);
     socket.on('error', () => socket.destroy());
-    socket.once('close', () => this.#closed(socket));
+    socket.once('close', () => this.#onClose(socket));
     // A client may half-close after its request and still expect the response.
     socket.allowHalfOpen = true;
     this.#server.emit('connection', socket);
     socket.resume();
-    this.#watch(socket, this.#limits.headersMs);
+    this.#setTimeout(socket, this.#limits.headersMs);
   }
 
   /** Closes idle connections now, and busy ones after their response or after `graceMs`. */
   shutdown(graceMs: number, done: () => void): void {
-    this.#isLeaving = true;
-    for (const [socket, requests] of this.#busy) if (requests.length === 0) socket.destroy();
-    if (this.#busy.size === 0) {
+    this.#isShuttingDown = true;
+    for (const [socket, requests] of this.#connections) if (requests.length === 0) socket.destroy();
+    if (this.#connections.size === 0) {
       setImmediate(done);
       return;
     }
     const grace = setTimeout(() => {
-      for (const socket of this.#busy.keys()) socket.destroy();
+      for (const socket of this.#connections.keys()) socket.destroy();
     }, timerMs(graceMs));
     this.#whenEmpty = () => {
       clearTimeout(grace);
@@ -119,68 +119,68 @@ export class Http1Server {
   }
 
   /** Restarts the timer that destroys the socket. 0 disables it. */
-  #watch(socket: Duplex, ms: number): void {
-    const timed = socket as Duplex & { silence?: NodeJS.Timeout };
-    clearTimeout(timed.silence);
-    if (ms > 0) timed.silence = setTimeout(() => socket.destroy(), timerMs(ms)).unref();
+  #setTimeout(socket: Duplex, ms: number): void {
+    const timed = socket as Duplex & { timeoutTimer?: NodeJS.Timeout };
+    clearTimeout(timed.timeoutTimer);
+    if (ms > 0) timed.timeoutTimer = setTimeout(() => socket.destroy(), timerMs(ms)).unref();
   }
 
-  #requested(request: IncomingMessage, response: ServerResponse): void {
+  #onRequest(request: IncomingMessage, response: ServerResponse): void {
     const socket = request.socket;
-    const requests = this.#busy.get(socket);
+    const requests = this.#connections.get(socket);
     if (requests === undefined || requests.length > PIPELINED_MAX) {
       socket.destroy();
       return;
     }
     request.on('error', () => undefined);
     response.on('error', () => undefined);
-    response.once('close', () => this.#answered(socket));
+    response.once('close', () => this.#onResponseClosed(socket));
     requests.push({ request, response });
     if (requests.length === 1) this.#handle(socket, { request, response });
   }
 
   #handle(socket: Duplex, { request, response }: Exchange): void {
-    this.#watch(socket, 0);
-    if (this.#isLeaving) response.setHeader('connection', 'close');
+    this.#setTimeout(socket, 0);
+    if (this.#isShuttingDown) response.setHeader('connection', 'close');
     this.#handler(request, response);
   }
 
-  #answered(socket: Duplex): void {
-    const requests = this.#busy.get(socket);
+  #onResponseClosed(socket: Duplex): void {
+    const requests = this.#connections.get(socket);
     if (requests === undefined) return;
     requests.shift();
     const next = requests[0];
     if (socket.destroyed) requests.length = 0;
     else if (next !== undefined) this.#handle(socket, next);
-    else if (this.#isLeaving) socket.end();
-    else this.#watch(socket, this.#limits.idleMs);
+    else if (this.#isShuttingDown) socket.end();
+    else this.#setTimeout(socket, this.#limits.idleMs);
   }
 
-  #upgraded(request: IncomingMessage, socket: Duplex, head: Buffer): void {
-    this.#watch(socket, 0);
+  #onUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+    this.#setTimeout(socket, 0);
     if (this.#upgrade !== null && this.#upgrade(request, socket, head)) {
       // The hook owns the socket now, so `shutdown` must not close it.
       this.#forget(socket);
       return;
     }
-    if (this.#busy.get(socket)?.length !== 0) {
+    if (this.#connections.get(socket)?.length !== 0) {
       // An upgrade must not be pipelined.
       socket.destroy();
       return;
     }
-    socket.unshift(Buffer.concat([headWithoutUpgrade(request), head]));
+    socket.unshift(Buffer.concat([headersWithoutUpgrade(request), head]));
     this.#server.emit('connection', socket);
     socket.resume();
-    this.#watch(socket, this.#limits.headersMs);
+    this.#setTimeout(socket, this.#limits.headersMs);
   }
 
-  #closed(socket: Duplex): void {
-    this.#watch(socket, 0);
+  #onClose(socket: Duplex): void {
+    this.#setTimeout(socket, 0);
     this.#forget(socket);
   }
 
   #forget(socket: Duplex): void {
-    if (!this.#busy.delete(socket) || this.#busy.size > 0) return;
+    if (!this.#connections.delete(socket) || this.#connections.size > 0) return;
     const whenEmpty = this.#whenEmpty;
     this.#whenEmpty = null;
     whenEmpty?.();
@@ -188,7 +188,7 @@ export class Http1Server {
 }
 
 /** Serializes the request line and headers again, without the upgrade headers. */
-function headWithoutUpgrade({ method, url, httpVersion, rawHeaders }: IncomingMessage): Buffer {
+function headersWithoutUpgrade({ method, url, httpVersion, rawHeaders }: IncomingMessage): Buffer {
   const lines = [`${method} ${url} HTTP/${httpVersion}`];
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
     const name = rawHeaders[i] as string;
@@ -201,8 +201,8 @@ function headWithoutUpgrade({ method, url, httpVersion, rawHeaders }: IncomingMe
 }
 
 function withoutUpgrade(connection = ''): string {
-  const kept = connection.split(',').filter((option) => {
+  const remaining = connection.split(',').filter((option) => {
     return !/^\s*(upgrade|http2-settings)\s*$/i.test(option);
   });
-  return kept.join(',').trim();
+  return remaining.join(',').trim();
 }

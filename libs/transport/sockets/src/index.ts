@@ -1,5 +1,5 @@
 export { AddressRule, type LookUp } from './address-rule.js';
-export { type Asker, type CallDone, callOnce } from './call-once.js';
+export { type LocalCaller, type CallDone, callOnce } from './call-once.js';
 export { cipherFault, cipherWarnings } from './cipher-suites.js';
 export type { OpenFiles } from './descriptors.js';
 export { dialSocket, dialTls, httpDialOptions } from './dial-socket.js';
@@ -12,7 +12,7 @@ export {
   type Http1ServerOptions,
   type UpgradeHook,
 } from './http1-server.js';
-export { lastWords } from './last-words.js';
+export { closeWithHttpError } from './last-words.js';
 export {
   type ListenAddress,
   ListenError,

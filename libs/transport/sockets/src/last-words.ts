@@ -10,8 +10,8 @@ import type { Socket } from 'node:net';
 /** The time that the client has to read the response. */
 const READ_MS = 1_000;
 
-export function lastWords(socket: Socket, status: string, text: string): void {
-  socket.end(httpAnswer(status, text));
+export function closeWithHttpError(socket: Socket, status: string, text: string): void {
+  socket.end(httpResponse(status, text));
   const timer = setTimeout(() => socket.destroy(), READ_MS);
   timer.unref();
   socket.once('close', () => clearTimeout(timer));
@@ -20,12 +20,12 @@ export function lastWords(socket: Socket, status: string, text: string): void {
   socket.resume();
 }
 
-function httpAnswer(status: string, text: string): string {
-  const head = [
+function httpResponse(status: string, text: string): string {
+  const headers = [
     `HTTP/1.1 ${status}`,
     'Content-Type: text/plain; charset=utf-8',
     `Content-Length: ${Buffer.byteLength(text) + 1}`,
     'Connection: close',
   ];
-  return `${head.join('\r\n')}\r\n\r\n${text}\n`;
+  return `${headers.join('\r\n')}\r\n\r\n${text}\n`;
 }

@@ -18,8 +18,8 @@ export type ListenAddress =
 
 const PORT_MAX = 65_535;
 
-function badUrl(url: string, why: string): ListenError {
-  return new ListenError('bad-url', `cannot listen on ${JSON.stringify(url)}: ${why}`, { url });
+function badUrl(url: string, reason: string): ListenError {
+  return new ListenError('bad-url', `cannot listen on ${JSON.stringify(url)}: ${reason}`, { url });
 }
 
 /** Throws a `ListenError` if `url` is invalid. Port 0 means any free port. */

@@ -11,9 +11,9 @@ test.each([
   expect(canReusePort(version)).toBe(can);
 });
 
-const whereItCan = canReusePort() ? test : test.skip;
+const testIfSupported = canReusePort() ? test : test.skip;
 
-whereItCan('a port is shared by listeners that all ask for it, and by no other', async () => {
+testIfSupported('shares a port only among listeners that set reusePort', async () => {
   const protocols = { http1: null, http2: null };
   const listeners = [true, true, false].map((reusePort) => {
     return new PortListener({ protocols, reusePort });

@@ -17,9 +17,9 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { NO_PROBE, type PeerIdentity, type Probe, timerMs } from '@conclave/base';
 
 import type { AddressRule } from './address-rule.js';
-import { Descriptors, type OpenFiles } from './descriptors.js';
+import { DescriptorBudget, type OpenFiles } from './descriptors.js';
 import { Handshakes } from './handshakes.js';
-import { lastWords } from './last-words.js';
+import { closeWithHttpError } from './last-words.js';
 import { ListenError, type ListenAddress, listenAdvice, parseListenUrl } from './listen-url.js';
 import { identityOf } from './peer-identity.js';
 import type { Tls } from './tls.js';
@@ -101,7 +101,7 @@ export class PortListener {
   readonly #probe: Probe;
   readonly #logRate = new TokenBucket(LOG_BURST, LOGS_PER_SECOND, performance.now());
   readonly #fullRate = new TokenBucket(1, FULL_LINES_PER_SECOND, performance.now());
-  readonly #descriptors: Descriptors | null;
+  readonly #descriptors: DescriptorBudget | null;
   readonly #handshakes: Handshakes | null;
   /** Keyed by the bound address. */
   readonly #bindings = new Map<string, Binding>();
@@ -113,13 +113,13 @@ export class PortListener {
     this.#protocols = options.protocols;
     this.#firstByteMs = options.firstByteMs ?? FIRST_BYTE_MS;
     const { files, isForPeers = false } = options;
-    this.#descriptors = files === undefined ? null : new Descriptors(files, isForPeers);
+    this.#descriptors = files === undefined ? null : new DescriptorBudget(files, isForPeers);
     this.#reusePort = options.reusePort ?? false;
     this.#probe = options.probe ?? NO_PROBE;
-    this.#handshakes = options.tls ? this.#handshakesOf(options.tls, options) : null;
+    this.#handshakes = options.tls ? this.#createHandshakes(options.tls, options) : null;
   }
 
-  #handshakesOf(tls: Tls, options: PortListenerOptions): Handshakes {
+  #createHandshakes(tls: Tls, options: PortListenerOptions): Handshakes {
     const { http2, http1 } = options.protocols;
     const alpn = [...(http2 === null ? [] : ['h2']), ...(http1 === null ? [] : ['http/1.1'])];
     const { handshakeMs = HANDSHAKE_MS, handshakesMax = HANDSHAKES_MAX } = options;
@@ -128,9 +128,9 @@ export class PortListener {
       tls,
       { alpn, deadlineMs: handshakeMs, handshakesMax, addressRule },
       {
-        taken: (socket) =>
-          this.#look(socket, (protocol, seen) => {
-            this.#handOn(socket, protocol === 'tls' ? 'http1' : protocol, seen);
+        accepted: (socket) =>
+          this.#detectProtocol(socket, (protocol, seen) => {
+            this.#dispatch(socket, protocol === 'tls' ? 'http1' : protocol, seen);
           }),
         log: (level, message, fields) => this.#log(level, message, fields),
       },
@@ -189,33 +189,33 @@ export class PortListener {
     const nowMs = performance.now();
     if (this.#descriptors?.allows(this.#sockets, nowMs) === false) {
       socket.destroy();
-      if (this.#fullRate.take(nowMs)) this.#probe.log('warn', this.#descriptors.text());
+      if (this.#fullRate.take(nowMs)) this.#probe.log('warn', this.#descriptors.warning());
       return;
     }
     this.#sockets++;
     socket.once('close', () => {
       this.#sockets--;
     });
-    this.#look(socket, (protocol, seen) => {
+    this.#detectProtocol(socket, (protocol, seen) => {
       const mode = protocol === 'tls' ? 'tls' : 'plaintext';
-      if (!modes.has(mode)) return this.#misled(socket, protocol, seen);
-      if (protocol !== 'tls') return this.#handOn(socket, protocol, seen);
+      if (!modes.has(mode)) return this.#rejectWrongMode(socket, protocol, seen);
+      if (protocol !== 'tls') return this.#dispatch(socket, protocol, seen);
       socket.unshift(seen);
       this.#handshakes?.accept(socket);
     });
   }
 
   /** Calls `done` at most once, with the socket paused. */
-  #look(socket: Socket, done: (protocol: Protocol, seen: Buffer) => void): void {
+  #detectProtocol(socket: Socket, done: (protocol: Protocol, seen: Buffer) => void): void {
     let seen: Buffer = Buffer.alloc(0);
-    const silent = setTimeout(() => socket.destroy(), timerMs(this.#firstByteMs));
+    const timer = setTimeout(() => socket.destroy(), timerMs(this.#firstByteMs));
     const settle = (): void => {
-      clearTimeout(silent);
-      socket.off('data', look);
+      clearTimeout(timer);
+      socket.off('data', onData);
       socket.off('close', settle);
       this.#unknown.delete(socket);
     };
-    const look = (chunk: Buffer): void => {
+    const onData = (chunk: Buffer): void => {
       seen = seen.length === 0 ? chunk : Buffer.concat([seen, chunk]);
       const protocol = sniff(seen);
       if (protocol === 'more') return;
@@ -224,15 +224,15 @@ export class PortListener {
       done(protocol, seen);
     };
     this.#unknown.add(socket);
-    socket.on('data', look);
+    socket.on('data', onData);
     socket.on('close', settle);
   }
 
-  #handOn(socket: Socket, protocol: 'http2' | 'http1', seen: Buffer): void {
-    const taker = this.#protocols[protocol];
+  #dispatch(socket: Socket, protocol: 'http2' | 'http1', seen: Buffer): void {
+    const handler = this.#protocols[protocol];
     const peer = identityOf(socket);
-    if (taker === null) {
-      this.#reject(
+    if (handler === null) {
+      this.#logRejection(
         peer,
         `this port does not serve ${protocol}; check that the client uses the correct port`,
       );
@@ -240,20 +240,20 @@ export class PortListener {
       return;
     }
     socket.unshift(seen);
-    taker(socket, peer);
+    handler(socket, peer);
   }
 
   /** Rejects plaintext on a TLS port, or TLS on a plaintext port. */
-  #misled(socket: Socket, protocol: Protocol, seen: Buffer): void {
+  #rejectWrongMode(socket: Socket, protocol: Protocol, seen: Buffer): void {
     const text = protocol === 'tls' ? TLS_TO_PLAIN : PLAIN_TO_TLS;
-    this.#reject(identityOf(socket), text);
+    this.#logRejection(identityOf(socket), text);
     // A client that uses neither TLS nor HTTP could not read the response.
     const isText = protocol !== 'http1' || /^[A-Z]+ /.test(seen.toString('latin1', 0, 16));
-    if (isText) lastWords(socket, '400 Bad Request', text);
+    if (isText) closeWithHttpError(socket, '400 Bad Request', text);
     else socket.destroy();
   }
 
-  #reject(peer: PeerIdentity, reason: string): void {
+  #logRejection(peer: PeerIdentity, reason: string): void {
     this.#log('warn', 'rejected connection', { 'remote-addr': peer.address, reason });
   }
 

@@ -24,7 +24,7 @@ const MUTUAL: TlsFiles = {
   keyFile: server.key,
   trustedCaFile: authority.cert,
 };
-const ONE_SIDED: TlsFiles = { ...MUTUAL, trustedCaFile: '' };
+const SERVER_ONLY: TlsFiles = { ...MUTUAL, trustedCaFile: '' };
 
 let port: TestPort;
 const sockets: Socket[] = [];
@@ -38,16 +38,16 @@ afterEach(async () => {
 
 const REQUEST = 'GET /x HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n';
 
-interface Answer {
+interface Reply {
   readonly status: number;
   readonly body: string;
 }
 
-function shown({ cert, key }: Signed): ConnectionOptions {
+function presenting({ cert, key }: Signed): ConnectionOptions {
   return { cert: readFileSync(cert), key: readFileSync(key) };
 }
 
-function ask(at: number, options: ConnectionOptions = {}): Promise<Answer> {
+function httpsGet(at: number, options: ConnectionOptions = {}): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const ca = readFileSync(authority.cert);
     const request = get({ host: '127.0.0.1', port: at, path: '/x', agent: false, ca, ...options });
@@ -60,7 +60,7 @@ function ask(at: number, options: ConnectionOptions = {}): Promise<Answer> {
   });
 }
 
-function heard(socket: Socket): Promise<string> {
+function readAll(socket: Socket): Promise<string> {
   sockets.push(socket);
   return new Promise((resolve) => {
     let all = '';
@@ -79,14 +79,14 @@ async function until(test: () => boolean): Promise<void> {
   // Below Jest's timeout, so that a hung test stops polling.
   const endMs = performance.now() + 50_000;
   while (!test()) {
-    if (performance.now() > endMs) throw new Error('it never came true');
+    if (performance.now() > endMs) throw new Error('timed out waiting for the condition');
     await new Promise((next) => setImmediate(next));
   }
 }
 
 test('serves a client with a certificate and reports its names', async () => {
   const at = await port.open(MUTUAL);
-  expect(await ask(at, shown(client))).toEqual({ status: 200, body: 'GET /x' });
+  expect(await httpsGet(at, presenting(client))).toEqual({ status: 200, body: 'GET /x' });
   expect(port.peers).toMatchObject([
     { certificate: { commonName: 'client', hostnames: ['client.example'] } },
   ]);
@@ -94,24 +94,24 @@ test('serves a client with a certificate and reports its names', async () => {
 });
 
 test('ignores client certificates if no CA is configured', async () => {
-  const at = await port.open(ONE_SIDED);
-  expect((await ask(at, shown(client))).status).toBe(200);
+  const at = await port.open(SERVER_ONLY);
+  expect((await httpsGet(at, presenting(client))).status).toBe(200);
   expect(port.peers).toMatchObject([{ certificate: null }]);
 });
 
 describe('rejects a client certificate and logs the reason', () => {
   const revoked = authority.sign('revoked');
   const refused: readonly (readonly [string, TlsFiles, Signed | null, string])[] = [
-    ['none', MUTUAL, null, "client didn't provide a certificate"],
-    ['one of another authority', MUTUAL, other.sign('client'), 'signed by unknown authority'],
-    ['an expired one', MUTUAL, authority.sign('old', { days: -1 }), 'certificate has expired'],
+    ['missing', MUTUAL, null, "client didn't provide a certificate"],
+    ['untrusted CA', MUTUAL, other.sign('client'), 'signed by unknown authority'],
+    ['expired', MUTUAL, authority.sign('old', { days: -1 }), 'certificate has expired'],
     [
-      'one for servers only',
+      'valid for servers only',
       MUTUAL,
       authority.sign('server', { usage: 'serverAuth' }),
       'incompatible key usage',
     ],
-    ['a revoked one', { ...MUTUAL, crlFile: authority.revoke([revoked]) }, revoked, 'revoked'],
+    ['revoked', { ...MUTUAL, crlFile: authority.revoke([revoked]) }, revoked, 'revoked'],
     [
       'another common name',
       { ...MUTUAL, allowedCommonNames: ['member'] },
@@ -133,10 +133,12 @@ describe('rejects a client certificate and logs the reason', () => {
   ];
   test.each(refused)('%s', async (_name, files, certificate, reason) => {
     const at = await port.open(files);
-    const answer = await ask(at, certificate === null ? {} : shown(certificate)).catch(ending);
+    const reply = await httpsGet(at, certificate === null ? {} : presenting(certificate)).catch(
+      ending,
+    );
     // An untrusted client is disconnected. A client without a certificate receives an alert.
-    const told = { status: 403, body: expect.stringContaining(reason) };
-    expect([told, 'certificate required', 'closed']).toContainEqual(answer);
+    const forbidden = { status: 403, body: expect.stringContaining(reason) };
+    expect([forbidden, 'certificate required', 'closed']).toContainEqual(reply);
     await until(() => port.reasons.length > 0);
     expect(port.reasons).toEqual([expect.stringContaining(reason)]);
     expect(port.lines[0]?.fields['remote-addr']).toMatch(/^127\.0\.0\.1:\d+$/);
@@ -146,9 +148,9 @@ describe('rejects a client certificate and logs the reason', () => {
 
 test('reports a missing certificate after earlier connections', async () => {
   const at = await port.open(MUTUAL);
-  expect((await ask(at, shown(client))).status).toBe(200);
+  expect((await httpsGet(at, presenting(client))).status).toBe(200);
   for (const count of [1, 2]) {
-    expect(await ask(at, {}).catch(ending)).toBe('certificate required');
+    expect(await httpsGet(at, {}).catch(ending)).toBe('certificate required');
     await until(() => port.reasons.length === count);
   }
   expect(new Set(port.reasons)).toEqual(new Set(["tls: client didn't provide a certificate"]));
@@ -157,9 +159,9 @@ test('reports a missing certificate after earlier connections', async () => {
 test('accepts allowed names', async () => {
   const allowedHostnames = ['x.example', 'client.example'];
   const named = await port.open({ ...MUTUAL, allowedHostnames });
-  expect((await ask(named, shown(client))).status).toBe(200);
+  expect((await httpsGet(named, presenting(client))).status).toBe(200);
   const common = await port.open({ ...MUTUAL, allowedCommonNames: ['x', 'client'] });
-  expect((await ask(common, shown(client))).status).toBe(200);
+  expect((await httpsGet(common, presenting(client))).status).toBe(200);
 });
 
 test.each(['PEM', 'DER'] as const)(
@@ -171,8 +173,8 @@ test.each(['PEM', 'DER'] as const)(
       { probe: port.probe },
     );
     for (const at of [await port.open(tls), await port.open(tls)]) {
-      expect((await ask(at, shown(gone))).status).toBe(403);
-      expect((await ask(at, shown(client))).status).toBe(200);
+      expect((await httpsGet(at, presenting(gone))).status).toBe(403);
+      expect((await httpsGet(at, presenting(client))).status).toBe(200);
     }
   },
 );
@@ -181,20 +183,20 @@ test('a rejected client cannot connect by resuming its session', async () => {
   const at = await port.open(MUTUAL);
   const ca = readFileSync(authority.cert);
   const sessions: Buffer[] = [];
-  const say = (session?: Buffer): Promise<string> => {
+  const exchange = (session?: Buffer): Promise<string> => {
     const options = { host: '127.0.0.1', port: at, ca, ...(session ? { session } : {}) };
     const socket = connectTls(options, () => socket.write(REQUEST));
     socket.on('session', (each) => sessions.push(each));
-    return heard(socket);
+    return readAll(socket);
   };
-  expect(await say()).toBe('');
-  for (const session of sessions.splice(0)) expect(await say(session)).toBe('');
+  expect(await exchange()).toBe('');
+  for (const session of sessions.splice(0)) expect(await exchange(session)).toBe('');
   expect(port.peers).toEqual([]);
 });
 
 describe('TLS files', () => {
   const files = {
-    ...ONE_SIDED,
+    ...SERVER_ONLY,
     certFile: authority.file('live.crt'),
     keyFile: authority.file('live.key'),
   };
@@ -213,7 +215,7 @@ describe('TLS files', () => {
     });
 
   // A client that disconnects right after the handshake may be logged as rejected.
-  const said = (): string[] =>
+  const logged = (): string[] =>
     port.lines.map(({ message }) => message).filter((each) => each !== 'rejected connection');
 
   test('are reloaded once both the certificate and the key have been replaced', async () => {
@@ -225,7 +227,7 @@ describe('TLS files', () => {
     expect(await serial(at)).toBe(first);
     copyFileSync(next.key, files.keyFile);
     expect(await serial(at)).not.toBe(first);
-    expect(said()).toEqual([]);
+    expect(logged()).toEqual([]);
   });
 
   test('fail handshakes while they are invalid, which is logged once', async () => {
@@ -235,7 +237,7 @@ describe('TLS files', () => {
     for (let i = 0; i < 3; i++) await expect(serial(at)).rejects.toThrow('disconnected');
     install(server);
     await serial(at);
-    expect(said()).toEqual([
+    expect(logged()).toEqual([
       'cannot load TLS files; handshakes will fail until the files are fixed',
       'TLS files loaded successfully after an earlier failure',
     ]);
@@ -243,26 +245,26 @@ describe('TLS files', () => {
 
   test.each<[string, Partial<TlsFiles>, string]>([
     [
-      'an authority',
+      'a CA file',
       { trustedCaFile: server.key },
       `${server.key} does not contain a PEM certificate`,
     ],
     ['a certificate', { certFile: server.key }, `${server.key} does not contain a PEM certificate`],
     ['a key', { keyFile: server.cert }, `${server.cert} does not contain a PEM key`],
     [
-      'a pair',
+      'a mismatched pair',
       { keyFile: client.key },
       `the private key ${client.key} does not match the certificate ${server.cert}`,
     ],
-    ['a file', { keyFile: '/nowhere' }, "open '/nowhere'"],
+    ['a missing file', { keyFile: '/nowhere' }, "open '/nowhere'"],
   ])('are named in the error if they are invalid at startup: %s', (_what, files, text) => {
     expect(() => new Tls({ ...MUTUAL, ...files })).toThrow(text);
   });
 
   test('cause a warning if the local certificate has expired', () => {
     const old = authority.sign('old', { days: -1 });
-    void new Tls({ ...ONE_SIDED, certFile: old.cert, keyFile: old.key }, { probe: port.probe });
-    expect(said()).toEqual([
+    void new Tls({ ...SERVER_ONLY, certFile: old.cert, keyFile: old.key }, { probe: port.probe });
+    expect(logged()).toEqual([
       'the local certificate has expired or is not yet valid; clients will reject it',
     ]);
   });
@@ -270,14 +272,14 @@ describe('TLS files', () => {
 
 describe('reports a protocol mismatch', () => {
   test('plain HTTP to a TLS port', async () => {
-    const at = await port.open(ONE_SIDED);
+    const at = await port.open(SERVER_ONLY);
     const socket = connect(at, '127.0.0.1');
     socket.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n');
-    expect(await heard(socket)).toMatch(/^HTTP\/1.1 400 [^]*this port requires TLS; use https/);
+    expect(await readAll(socket)).toMatch(/^HTTP\/1.1 400 [^]*this port requires TLS; use https/);
   });
 
   test('plaintext HTTP/2 to a TLS port fails with a protocol error', async () => {
-    const at = await port.open(ONE_SIDED);
+    const at = await port.open(SERVER_ONLY);
     const session = connectHttp2(`http://127.0.0.1:${at}`);
     const error = await new Promise<Error>((resolve) => session.on('error', resolve));
     expect(error.message).toContain('Protocol error');
@@ -288,32 +290,32 @@ describe('reports a protocol mismatch', () => {
     const at = await port.open(null);
     const socket = connect(at, '127.0.0.1');
     socket.write(Buffer.from([0x16, 3, 1, 2, 0, 1]));
-    expect(await heard(socket)).toContain('this port serves plain HTTP');
-    await expect(ask(at)).rejects.toThrow('wrong version');
+    expect(await readAll(socket)).toContain('this port serves plain HTTP');
+    await expect(httpsGet(at)).rejects.toThrow('wrong version');
     expect(port.reasons).toHaveLength(2);
   });
 });
 
 test('closes a stalled TLS handshake (GHSA-6vch)', async () => {
-  const at = await port.open(ONE_SIDED, { handshakeMs: 50 });
+  const at = await port.open(SERVER_ONLY, { handshakeMs: 50 });
   const socket = connect(at, '127.0.0.1');
   socket.write(Buffer.from([0x16, 3, 1, 2, 0, 1]));
-  expect(await heard(socket)).toBe('');
+  expect(await readAll(socket)).toBe('');
   expect(port.reasons).toEqual(['the TLS handshake timed out']);
 });
 
 test('evicts stalled handshakes at the limit', async () => {
-  const at = await port.open(ONE_SIDED, { handshakesMax: 2, handshakeMs: 1_000_000 });
+  const at = await port.open(SERVER_ONLY, { handshakesMax: 2, handshakeMs: 1_000_000 });
   const stalled = [1, 2].map(() => {
     const socket = connect(at, '127.0.0.1');
     socket.write(Buffer.from([0x16, 3, 1, 2, 0, 1]));
-    return heard(socket);
+    return readAll(socket);
   });
   let served = 0;
   // New connections are rejected until a stalled handshake is one second old.
   while (served === 0)
-    served = await ask(at).then(
-      (answer) => answer.status,
+    served = await httpsGet(at).then(
+      (reply) => reply.status,
       () => 0,
     );
   expect(served).toBe(200);
@@ -333,7 +335,7 @@ test.each([[['h2']], [['http/1.1', 'h2']], [[]]])(
       socket.once('data', (bytes: Buffer) => begun.push(bytes.toString('latin1', 0, 14)));
       socket.resume();
     };
-    const at = await port.open(ONE_SIDED, { protocols: { http2, http1: null } });
+    const at = await port.open(SERVER_ONLY, { protocols: { http2, http1: null } });
     const ca = readFileSync(authority.cert);
     const socket = connectTls({ host: '127.0.0.1', port: at, ca, ALPNProtocols });
     sockets.push(socket);
@@ -346,22 +348,22 @@ test.each([[['h2']], [['http/1.1', 'h2']], [[]]])(
 
 test('applies the configured cipher suites and TLS versions', async () => {
   const suite = 'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384';
-  const old = await port.open({ ...ONE_SIDED, cipherSuites: [suite], maxVersion: 'TLS1.2' });
+  const old = await port.open({ ...SERVER_ONLY, cipherSuites: [suite], maxVersion: 'TLS1.2' });
   const ca = readFileSync(authority.cert);
-  const spoken = await new Promise((resolve) => {
+  const negotiated = await new Promise((resolve) => {
     const socket = connectTls({ host: '127.0.0.1', port: old, ca }, () => {
       resolve([socket.getProtocol(), socket.getCipher().standardName]);
       socket.destroy();
     });
   });
-  expect(spoken).toEqual(['TLSv1.2', suite]);
-  const current = await port.open({ ...ONE_SIDED, minVersion: 'TLS1.3' });
-  await expect(ask(current, { maxVersion: 'TLSv1.2' })).rejects.toThrow('alert');
+  expect(negotiated).toEqual(['TLSv1.2', suite]);
+  const current = await port.open({ ...SERVER_ONLY, minVersion: 'TLS1.3' });
+  await expect(httpsGet(current, { maxVersion: 'TLSv1.2' })).rejects.toThrow('alert');
   await until(() => port.reasons.some((reason) => reason.includes('protocol')));
 });
 
 describe('peer address check', () => {
-  const judge = (names: string, known: readonly string[] = []): Promise<string | null> => {
+  const checkAddress = (names: string, known: readonly string[] = []): Promise<string | null> => {
     const lookUp = async (host: string): Promise<string[]> => {
       if (host === 'member.a.example') return ['10.0.0.1', '127.0.0.1'];
       if (host === 'nowhere.example') throw new Error('ENOTFOUND');
@@ -373,30 +375,30 @@ describe('peer address check', () => {
     ]);
     return port
       .open(MUTUAL, { addressRule: rule })
-      .then((at) => ask(at, shown(authority.sign('peer', { names }))))
+      .then((at) => httpsGet(at, presenting(authority.sign('peer', { names }))))
       .then(({ status, body }) => (status === 200 ? null : body));
   };
   test.each([
     ['its own address', 'IP:127.0.0.1', []],
-    ['a name that leads there', 'IP:10.1.1.1,DNS:nowhere.example,DNS:member.a.example', []],
+    ['a name that resolves to the address', 'IP:10.1.1.1,DNS:nowhere.example,DNS:member.a.example', []],
     ['no name at all', '', []],
     ['its reverse DNS name', 'DNS:pod.ns.pods.example', []],
     ['a wildcard that covers its reverse DNS name', 'DNS:*.pods.example', []],
     [
-      'a pattern for a known member that is there',
+      'a wildcard that covers a member at that address',
       'DNS:*.a.example',
       ['a.test', 'member.a.example'],
     ],
   ])('accepts %s', async (_name, names, known) => {
-    expect(await judge(names, known)).toBeNull();
+    expect(await checkAddress(names, known)).toBeNull();
   });
   test.each([
     ['another address', 'IP:10.0.0.1', []],
     ['a suffix of its reverse DNS name', 'DNS:pods.example,DNS:*.ods.example,DNS:*example', []],
-    ['a name that leads elsewhere', 'DNS:else.example,DNS:nowhere.example', []],
-    ['a pattern for nobody we know', 'DNS:*.a.example', ['member.test']],
+    ['a name that resolves to another address', 'DNS:else.example,DNS:nowhere.example', []],
+    ['a wildcard that covers no known member', 'DNS:*.a.example', ['member.test']],
   ])('rejects %s', async (_name, names, known) => {
-    expect(await judge(names, known)).toContain('"127.0.0.1" does not match');
+    expect(await checkAddress(names, known)).toContain('"127.0.0.1" does not match');
   });
 });
 
@@ -424,7 +426,7 @@ describe('dialing', () => {
 
   test.each([
     ['for another host', 'IP:10.0.0.1', 2, 'certificate is valid for IP Address:10.0.0.1'],
-    ['with a common name alone', '', 2, 'valid for no host'],
+    ['with only a common name', '', 2, 'valid for no host'],
     ['that has expired', 'IP:127.0.0.1', -1, 'expired'],
   ])('rejects a certificate %s (CVE-2020-15136)', async (_name, names, days, reason) => {
     const at = await port.open(served(names, days));
@@ -433,15 +435,15 @@ describe('dialing', () => {
 
   test('rejects an untrusted or revoked server', async () => {
     const at = await port.open(MUTUAL);
-    const strange = { ...MUTUAL, trustedCaFile: other.cert };
-    await expect(dial(strange, at)).rejects.toThrow('self-signed');
+    const untrusting = { ...MUTUAL, trustedCaFile: other.cert };
+    await expect(dial(untrusting, at)).rejects.toThrow('self-signed');
     const crlFile = authority.revoke([server]);
     await expect(dial({ ...MUTUAL, crlFile }, at)).rejects.toThrow('revoked');
   });
 
   test('accepts any server if anyServer is set', async () => {
     const at = await port.open(served('IP:10.0.0.1'));
-    const options = new Tls(ONE_SIDED, { anyServer: true }).dialOptions('127.0.0.1');
+    const options = new Tls(SERVER_ONLY, { anyServer: true }).dialOptions('127.0.0.1');
     const socket = dialTls({ ...options, host: '127.0.0.1', port: at });
     sockets.push(socket);
     await new Promise((done) => socket.once('secureConnect', done));

@@ -22,7 +22,7 @@ import { openSslCiphers } from './cipher-suites.js';
 import { namePlaceholders, withIssuers } from './context-certificates.js';
 import { pemBlocks } from './der.js';
 import type { DialTlsOptions } from './dial-socket.js';
-import { FreshFiles } from './fresh-files.js';
+import { FileBackedValue } from './fresh-files.js';
 import { revokedSerials } from './revoked-serials.js';
 import { parseAnchors, type Purpose } from './verify-chain.js';
 import { type Trust, verifyPeer } from './verify-peer.js';
@@ -46,35 +46,35 @@ export interface TlsContext {
 }
 
 /** How long a mismatched certificate and key are treated as a rotation in progress. */
-const PAIR_MS = 10_000;
+const ROTATION_GRACE_MS = 10_000;
 const MISMATCH = 'ERR_OSSL_X509_KEY_VALUES_MISMATCH';
 const NONE: ReadonlySet<bigint> = new Set();
 
 export class Tls {
   readonly files: TlsFiles;
   /** Whether clients must present a certificate. A trusted CA file implies this. */
-  readonly demandsCertificate: boolean;
+  readonly requiresClientCertificate: boolean;
   readonly #probe: Probe;
   readonly #anyServer: boolean;
-  readonly #listening: Kept<TlsContext>;
-  readonly #dialling: Kept<TlsContext>;
-  readonly #revoked: Kept<ReadonlySet<bigint>> | null;
+  readonly #listening: TlsFileLoader<TlsContext>;
+  readonly #dialing: TlsFileLoader<TlsContext>;
+  readonly #revoked: TlsFileLoader<ReadonlySet<bigint>> | null;
 
   /** Throws a `TlsError` that names the file if one is unusable. */
   constructor(files: TlsFiles, settings: TlsSettings = {}) {
     this.files = files;
-    this.demandsCertificate = files.clientCertAuth || files.trustedCaFile !== '';
+    this.requiresClientCertificate = files.clientCertAuth || files.trustedCaFile !== '';
     this.#probe = settings.probe ?? NO_PROBE;
     this.#anyServer = settings.anyServer ?? false;
     const { certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, crlFile } = files;
-    const shown: readonly [string, string] =
+    const clientPair: readonly [string, string] =
       clientCertFile === '' ? [certFile, keyFile] : [clientCertFile, clientKeyFile];
-    this.#listening = this.#kept([certFile, keyFile, trustedCaFile], (read) => {
-      const secrets = this.#noted(
-        secretsOf(files, [certFile, keyFile], read),
+    this.#listening = this.#loader([certFile, keyFile, trustedCaFile], (read) => {
+      const secrets = this.#reportExpiry(
+        contextOptions(files, [certFile, keyFile], read),
         settings.label ?? '',
       );
-      const anchors = anchorsOf(trustedCaFile, read[2]);
+      const anchors = loadAnchors(trustedCaFile, read[2]);
       const secureContext = createSecureContext({
         ...secrets,
         ...(anchors &&
@@ -86,9 +86,9 @@ export class Tls {
       });
       return { anchors, secureContext };
     });
-    this.#dialling = this.#kept([...shown, trustedCaFile], (read) => {
-      const secrets = secretsOf(files, shown, read);
-      const anchors = anchorsOf(trustedCaFile, read[2]);
+    this.#dialing = this.#loader([...clientPair, trustedCaFile], (read) => {
+      const secrets = contextOptions(files, clientPair, read);
+      const anchors = loadAnchors(trustedCaFile, read[2]);
       // Like etcd, a dialer sends only its certificate file, because the server checks every
       // certificate that it receives against its revocation list.
       const secureContext = createSecureContext({
@@ -101,14 +101,14 @@ export class Tls {
     this.#revoked =
       crlFile === ''
         ? null
-        : this.#kept([crlFile], ([list]) => revokedSerials(list ?? Buffer.alloc(0)));
-    this.#revoked?.first();
-    if (certFile !== '') this.#listening.first();
-    this.#dialling.first();
+        : this.#loader([crlFile], ([list]) => revokedSerials(list ?? Buffer.alloc(0)));
+    this.#revoked?.loadOrThrow();
+    if (certFile !== '') this.#listening.loadOrThrow();
+    this.#dialing.loadOrThrow();
   }
 
   /** Exports the local certificate's expiry time, and warns if it is not currently valid. */
-  #noted(secrets: SecureContextOptions, label: string): SecureContextOptions {
+  #reportExpiry(secrets: SecureContextOptions, label: string): SecureContextOptions {
     const { cert } = secrets;
     if (cert === undefined) return secrets;
     const { validFrom, validTo } = new X509Certificate(cert as Buffer);
@@ -145,7 +145,7 @@ export class Tls {
 
   /** Returns options for `dialSocket` or `dialTls`. Throws a `TlsError` while a file is unusable. */
   dialOptions(host: string): DialTlsOptions {
-    const context = this.#dialling.get();
+    const context = this.#dialing.get();
     if (context === null)
       throw new TlsError('bad-file', 'cannot load the TLS files; see the earlier error');
     return {
@@ -156,24 +156,27 @@ export class Tls {
     };
   }
 
-  #kept<T>(paths: readonly string[], make: (contents: readonly (Buffer | null)[]) => T): Kept<T> {
-    return new Kept(paths, make, this.#probe);
+  #loader<T>(
+    paths: readonly string[],
+    make: (contents: readonly (Buffer | null)[]) => T,
+  ): TlsFileLoader<T> {
+    return new TlsFileLoader(paths, make, this.#probe);
   }
 }
 
-interface Fault {
+interface LoadFailure {
   readonly error: unknown;
   readonly sinceMs: number;
   isLogged: boolean;
 }
 
 /** Reloads TLS files, logs each failure once, and tolerates a partly rotated key pair. */
-class Kept<T> {
-  readonly #fresh: FreshFiles<T>;
+class TlsFileLoader<T> {
+  readonly #value: FileBackedValue<T>;
   readonly #paths: readonly string[];
   readonly #probe: Probe;
   #last: T | null = null;
-  #fault: Fault | null = null;
+  #failure: LoadFailure | null = null;
 
   constructor(
     paths: readonly string[],
@@ -183,15 +186,15 @@ class Kept<T> {
     const given = paths.filter((path) => path !== '');
     this.#paths = given;
     this.#probe = probe;
-    this.#fresh = new FreshFiles(given, (contents) => {
+    this.#value = new FileBackedValue(given, (contents) => {
       const rest = [...contents];
       return make(paths.map((path) => (path === '' ? null : (rest.shift() ?? null))));
     });
   }
 
-  first(): void {
+  loadOrThrow(): void {
     try {
-      this.#last = this.#fresh.get();
+      this.#last = this.#value.get();
     } catch (error) {
       const { message } = error as Error;
       const isNamed = this.#paths.some((path) => message.includes(path));
@@ -202,13 +205,13 @@ class Kept<T> {
 
   get(): T | null {
     try {
-      this.#last = this.#fresh.get();
-      if (this.#fault?.isLogged === true) {
+      this.#last = this.#value.get();
+      if (this.#failure?.isLogged === true) {
         this.#probe.log('info', 'TLS files loaded successfully after an earlier failure', {
           files: this.#paths.join(', '),
         });
       }
-      this.#fault = null;
+      this.#failure = null;
       return this.#last;
     } catch (error) {
       return this.#failed(error);
@@ -217,16 +220,16 @@ class Kept<T> {
 
   #failed(error: unknown): T | null {
     const nowMs = performance.now();
-    const before = this.#fault;
-    const fault: Fault =
+    const before = this.#failure;
+    const failure: LoadFailure =
       before !== null && before.error === error
         ? before
         : { error, sinceMs: before?.sinceMs ?? nowMs, isLogged: false };
-    this.#fault = fault;
-    const isHalf = (error as NodeJS.ErrnoException).code === MISMATCH;
-    if (isHalf && nowMs - fault.sinceMs < PAIR_MS) return this.#last;
-    if (!fault.isLogged) {
-      fault.isLogged = true;
+    this.#failure = failure;
+    const isMismatch = (error as NodeJS.ErrnoException).code === MISMATCH;
+    if (isMismatch && nowMs - failure.sinceMs < ROTATION_GRACE_MS) return this.#last;
+    if (!failure.isLogged) {
+      failure.isLogged = true;
       const text = 'cannot load TLS files; handshakes will fail until the files are fixed';
       this.#probe.log('error', text, {
         files: this.#paths.join(', '),
@@ -238,7 +241,7 @@ class Kept<T> {
 }
 
 /** Returns null if no CA file is configured. Throws if the file has no usable certificate. */
-function anchorsOf(file: string, pem: Buffer | null | undefined): Trust['anchors'] {
+function loadAnchors(file: string, pem: Buffer | null | undefined): Trust['anchors'] {
   if (!pem) return null;
   const anchors = parseAnchors([pem]);
   if (anchors.length > 0) return anchors;
@@ -249,13 +252,13 @@ function anchorsOf(file: string, pem: Buffer | null | undefined): Trust['anchors
 }
 
 /** Returns the protocol options, with the certificate and key after checking that they match. */
-function secretsOf(
+function contextOptions(
   files: TlsFiles,
   [certFile, keyFile]: readonly [certFile: string, keyFile: string],
   [cert, key]: readonly (Buffer | null)[],
 ): SecureContextOptions {
   const { cipherSuites, minVersion, maxVersion } = files;
-  const made: SecureContextOptions = {
+  const options: SecureContextOptions = {
     ciphers: openSslCiphers(cipherSuites),
     minVersion: nodeVersion(minVersion),
     ...(maxVersion === '' ? {} : { maxVersion: nodeVersion(maxVersion) }),
@@ -269,9 +272,9 @@ function secretsOf(
       );
       throw Object.assign(error, { code: MISMATCH });
     }
-    Object.assign(made, { cert, key });
+    Object.assign(options, { cert, key });
   }
-  return made;
+  return options;
 }
 
 function readAs<T>(file: string, what: string, read: () => T): T {

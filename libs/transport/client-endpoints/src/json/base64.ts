@@ -3,7 +3,7 @@
  * Padding may be omitted but not truncated, and line breaks are skipped.
  */
 import { EMPTY_BYTES, encodeUtf8 } from '@conclave/base';
-import { JsonFault } from './json-fault.js';
+import { JsonError } from './json-fault.js';
 import { nextEscape, unescapeText } from './text.js';
 
 const PAD = 0x3d;
@@ -29,18 +29,18 @@ export function readBase64(bytes: Uint8Array, lo: number, hi: number): Uint8Arra
   if (lo === hi) return EMPTY_BYTES;
   const isPlain = nextEscape(bytes, lo, hi) === hi;
   const text = isPlain ? bytes.subarray(lo, hi) : encodeUtf8(unescapeText(bytes, lo, hi));
-  return new Decoder(text).decode();
+  return new Base64Decoder(text).decode();
 }
 
 function illegal(at: number): never {
-  throw new JsonFault(`illegal base64 data at input byte ${at}`);
+  throw new JsonError(`illegal base64 data at input byte ${at}`);
 }
 
 function isLineEnd(byte: number): boolean {
   return byte === 0x0a || byte === 0x0d;
 }
 
-class Decoder {
+class Base64Decoder {
   readonly #text: Uint8Array;
   #digits = STANDARD;
   readonly #out: Uint8Array;
@@ -52,12 +52,12 @@ class Decoder {
   }
 
   decode(): Uint8Array {
-    this.#rest(this.#wholeGroups());
+    this.#decodeTail(this.#decodeGroups());
     return this.#out.subarray(0, this.#size);
   }
 
   /** The fast path: decodes complete groups of four digits, and returns the offset after them. */
-  #wholeGroups(): number {
+  #decodeGroups(): number {
     const text = this.#text;
     const digits = this.#digits;
     const out = this.#out;
@@ -78,7 +78,7 @@ class Decoder {
   }
 
   /** Decodes from the first padding, line break or incomplete group. */
-  #rest(from: number): void {
+  #decodeTail(from: number): void {
     const text = this.#text;
     const group = [0, 0, 0, 0];
     let digits = 0;
@@ -94,7 +94,7 @@ class Decoder {
         const isOther = this.#digits === STANDARD && (byte === MINUS || byte === UNDERSCORE);
         if (!isOther) illegal(at);
         this.#digits = URL_SAFE;
-        return this.#rest(this.#wholeGroups());
+        return this.#decodeTail(this.#decodeGroups());
       }
       group[digits++] = digit;
       if (digits < 4) continue;

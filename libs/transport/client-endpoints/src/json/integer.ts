@@ -29,7 +29,8 @@ export function readInteger(raw: Uint8Array, kind: IntegerKind, goType: string):
   const first = raw[0] as number;
   if (first !== 0x2d && !isDigit(first)) mismatch(kindOf(first), goType);
   const given = String.fromCharCode(...raw.subarray(0, TEXT_BYTES_MAX));
-  const text = raw.length > TEXT_BYTES_MAX ? null : PLAIN.test(given) ? given : wholeText(given);
+  const text =
+    raw.length > TEXT_BYTES_MAX ? null : PLAIN.test(given) ? given : expandToInteger(given);
   if (text === null) return mismatch(`number ${given}`, goType);
   if (text.length <= SAFE_DIGITS_MAX && kind === 'int64') return Number(text) + 0;
   const value = BigInt(text);
@@ -52,7 +53,7 @@ export function isDigit(byte: number): boolean {
  * Expands the fraction and exponent. Returns null if the result is not an integer or exceeds 20
  * digits.
  */
-function wholeText(text: string): string | null {
+function expandToInteger(text: string): string | null {
   const [, sign = '', whole = '', fraction = '', exponent = '0'] = NUMBER.exec(text) ?? [];
   const digits = (whole + fraction).replace(/^0+/, '');
   if (digits === '') return '0';

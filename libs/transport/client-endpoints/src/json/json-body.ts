@@ -4,7 +4,7 @@
  *
  * Invariant: `heldBytes` is the size of the unread chunks, at most `bytesMax` plus one chunk.
  */
-import { JsonFault } from './json-fault.js';
+import { JsonError } from './json-fault.js';
 import type { MessagePlan } from './message-plan.js';
 import { MessageReader } from './message-reader.js';
 import { JsonScanner } from './scanner.js';
@@ -15,7 +15,7 @@ export type BodyResult =
   | { readonly type: 'more' }
   /** The body has ended, and all messages have been read. */
   | { readonly type: 'end' }
-  | { readonly type: 'fault'; readonly text: string }
+  | { readonly type: 'invalid'; readonly text: string }
   | { readonly type: 'too-large' };
 
 const MORE: BodyResult = Object.freeze({ type: 'more' });
@@ -30,7 +30,7 @@ export class JsonBody {
   #chunk = 0;
   /** The total size of the scanned chunks. */
   #scanned = 0;
-  #isOver = false;
+  #isEnded = false;
 
   /** `bytesMax` limits one message, including the whitespace before it. */
   constructor(bytesMax: number) {
@@ -38,7 +38,7 @@ export class JsonBody {
   }
 
   /** Whether a message has been partly received. */
-  get isInside(): boolean {
+  get hasPartialMessage(): boolean {
     return this.#scanner.lo >= 0;
   }
 
@@ -48,7 +48,7 @@ export class JsonBody {
   }
 
   end(): void {
-    this.#isOver = true;
+    this.#isEnded = true;
   }
 
   /** Releases the buffered chunks. The body must not be read afterwards. */
@@ -61,20 +61,20 @@ export class JsonBody {
     const scanner = this.#scanner;
     let result = this.#scan();
     if (result === 'more' && this.heldBytes > this.#bytesMax) return { type: 'too-large' };
-    if (result === 'more' && this.#isOver) {
+    if (result === 'more' && this.#isEnded) {
       if (scanner.lo < 0) return END;
       result = scanner.end(this.#scanned);
     }
     if (result === 'more') return MORE;
-    if (result === 'bad') return { type: 'fault', text: scanner.fault };
+    if (result === 'bad') return { type: 'invalid', text: scanner.error };
     const bytes = this.#joined();
     try {
       const message = new MessageReader(bytes, scanner.lo, scanner.ends).read(plan);
-      this.#keep(bytes.subarray(scanner.hi));
+      this.#restartWith(bytes.subarray(scanner.hi));
       return { type: 'message', message };
     } catch (error) {
-      if (!(error instanceof JsonFault)) throw error;
-      return { type: 'fault', text: error.message };
+      if (!(error instanceof JsonError)) throw error;
+      return { type: 'invalid', text: error.message };
     }
   }
 
@@ -96,7 +96,7 @@ export class JsonBody {
   }
 
   /** Restarts with the bytes that follow a message. */
-  #keep(rest: Uint8Array): void {
+  #restartWith(rest: Uint8Array): void {
     this.#scanner.reset();
     this.#chunks = rest.length === 0 ? [] : [rest];
     this.#chunk = 0;

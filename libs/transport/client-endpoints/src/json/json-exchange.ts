@@ -45,7 +45,7 @@ export interface JsonExchangeHost {
 const DEADLINE_MS_MIN = 0.001;
 const JSON_TYPE = 'application/json';
 /** A larger body is sent in chunks, so that a stalled client is detected. */
-const ONE_PIECE_BYTES_MAX = 64 * 1024;
+const SINGLE_WRITE_BYTES_MAX = 64 * 1024;
 
 export class JsonExchange implements ServerCall {
   readonly headers: RequestHeaders;
@@ -61,30 +61,30 @@ export class JsonExchange implements ServerCall {
   #isPaused = false;
   #isHalfClosed = false;
   #isDrainWanted = false;
-  #answer: Uint8Array | null = null;
+  #unaryResponse: Uint8Array | null = null;
   #deadline: NodeJS.Timeout | null = null;
   /** Fires if a request message is not complete within `bodyMs`. */
-  #slow: NodeJS.Timeout | null = null;
+  #bodyTimer: NodeJS.Timeout | null = null;
 
   constructor(
-    head: RequestHeaders,
+    headers: RequestHeaders,
     method: JsonMethod,
     request: IncomingMessage,
     response: ServerResponse,
     host: JsonExchangeHost,
   ) {
-    this.headers = head;
+    this.headers = headers;
     this.#method = method;
     this.#request = request;
     this.#response = response;
     this.#host = host;
     this.#body = new JsonBody(host.limits.bodyBytesMax);
-    this.#output = new HttpOutput(response, host.limits.stalledMs, () => this.#taken());
+    this.#output = new HttpOutput(response, host.limits.stalledMs, () => this.#onFlushed());
   }
 
   start(): void {
     const { timeoutMs } = this.headers;
-    this.#response.once('close', () => this.#gone());
+    this.#response.once('close', () => this.#onClose());
     if (timeoutMs !== null && timeoutMs < DEADLINE_MS_MIN) {
       this.#deadlineExceeded();
       return;
@@ -92,20 +92,20 @@ export class JsonExchange implements ServerCall {
     if (timeoutMs !== null) {
       this.#deadline = setTimeout(() => this.#deadlineExceeded(), timerMs(timeoutMs));
     }
-    this.#mindTheClock();
-    this.#request.on('data', this.#dataCame);
-    this.#request.on('end', this.#bodyEnded);
+    this.#startBodyTimer();
+    this.#request.on('data', this.#onData);
+    this.#request.on('end', this.#onEnd);
   }
 
   // Client side
 
-  readonly #dataCame = (chunk: Buffer): void => {
+  readonly #onData = (chunk: Buffer): void => {
     if (this.#state === 'over') return;
     this.#body.push(chunk);
     this.#read();
   };
 
-  readonly #bodyEnded = (): void => {
+  readonly #onEnd = (): void => {
     if (this.#state === 'over') return;
     this.#body.end();
     this.#read();
@@ -118,18 +118,18 @@ export class JsonExchange implements ServerCall {
       const result = this.#body.next(request);
       switch (result.type) {
         case 'more':
-          this.#wait();
+          this.#awaitInput();
           return;
         case 'message':
-          this.#messageCame(result.message);
+          this.#onMessage(result.message);
           if (!descriptor.clientStreaming) this.#halfClose();
           break;
         case 'end':
-          if (this.#state === 'reading') this.#ended();
+          if (this.#state === 'reading') this.#onEmptyBody();
           else this.#halfClose();
           return;
-        case 'fault':
-          this.#faultCame(result.text);
+        case 'invalid':
+          this.#onInvalidJson(result.text);
           return;
         case 'too-large':
           this.#tooLarge();
@@ -138,32 +138,32 @@ export class JsonExchange implements ServerCall {
     }
   }
 
-  #wait(): void {
+  #awaitInput(): void {
     if (!this.#hold(this.#body.heldBytes)) {
-      this.#refuse(
+      this.#reject(
         Status.RESOURCE_EXHAUSTED,
         'too much request data is in flight; try again later',
       );
-    } else this.#mindTheClock();
+    } else this.#startBodyTimer();
   }
 
   /** An empty body is an empty message, or no message for a client stream. */
-  #ended(): void {
+  #onEmptyBody(): void {
     const { descriptor, request } = this.#method;
     if (descriptor.clientStreaming) this.#open();
-    else this.#messageCame(request.create());
+    else this.#onMessage(request.create());
     this.#halfClose();
   }
 
-  #messageCame(message: object): void {
-    this.#stopClock();
+  #onMessage(message: object): void {
+    this.#stopBodyTimer();
     this.#hold(0);
     const bytes = this.#method.descriptor.request.encode(message);
     const { messageBytesMax } = this.#host.limits;
     if (bytes.length > messageBytesMax) {
       const sizes = `${bytes.length} vs. ${messageBytesMax}`;
       const text = `grpc: received message larger than max (${sizes})`;
-      this.breakOff(Status.RESOURCE_EXHAUSTED, text);
+      this.abort(Status.RESOURCE_EXHAUSTED, text);
       return;
     }
     if (this.#state === 'reading') this.#open();
@@ -184,42 +184,43 @@ export class JsonExchange implements ServerCall {
   #halfClose(): void {
     if (this.#isHalfClosed) return;
     this.#isHalfClosed = true;
-    this.#stopClock();
-    this.#letBodyGo();
+    this.#stopBodyTimer();
+    this.#discardBody();
     if (this.#isOpen()) this.#events?.halfClosed();
   }
 
   /** On an open stream, a malformed message only half-closes the call. */
-  #faultCame(text: string): void {
+  #onInvalidJson(text: string): void {
     if (this.#state === 'open') this.#halfClose();
     else {
       const { clientStreaming } = this.#method.descriptor;
-      this.#refuse(clientStreaming ? Status.UNKNOWN : Status.INVALID_ARGUMENT, text);
+      this.#reject(clientStreaming ? Status.UNKNOWN : Status.INVALID_ARGUMENT, text);
     }
   }
 
   #tooLarge(): void {
     const text = `the JSON message exceeds the limit of ${this.#host.limits.bodyBytesMax} bytes`;
-    this.breakOff(Status.RESOURCE_EXHAUSTED, text);
+    this.abort(Status.RESOURCE_EXHAUSTED, text);
   }
 
   /** The timeout runs from the start of the body, or from the first byte of a later message. */
-  #mindTheClock(): void {
-    if (this.#slow !== null || (this.#state === 'open' && !this.#body.isInside)) return;
+  #startBodyTimer(): void {
+    if (this.#bodyTimer !== null || (this.#state === 'open' && !this.#body.hasPartialMessage))
+      return;
     const { bodyMs } = this.#host.limits;
-    this.#slow = setTimeout(() => {
+    this.#bodyTimer = setTimeout(() => {
       if (this.#state === 'open') this.#halfClose();
       else
-        this.#refuse(
+        this.#reject(
           Status.CANCELLED,
           `timed out after ${bodyMs} ms while reading the request body`,
         );
     }, timerMs(bodyMs));
   }
 
-  #stopClock(): void {
-    if (this.#slow !== null) clearTimeout(this.#slow);
-    this.#slow = null;
+  #stopBodyTimer(): void {
+    if (this.#bodyTimer !== null) clearTimeout(this.#bodyTimer);
+    this.#bodyTimer = null;
   }
 
   #hold(bytes: number): boolean {
@@ -229,54 +230,54 @@ export class JsonExchange implements ServerCall {
   }
 
   /** Releases the buffered body and discards the rest. */
-  #letBodyGo(): void {
+  #discardBody(): void {
     this.#body.clear();
     this.#hold(0);
-    this.#request.off('data', this.#dataCame);
-    this.#request.off('end', this.#bodyEnded);
+    this.#request.off('data', this.#onData);
+    this.#request.off('end', this.#onEnd);
     this.#request.resume();
   }
 
   #deadlineExceeded(): void {
     const text = 'context deadline exceeded';
-    this.breakOff(Status.DEADLINE_EXCEEDED, text);
+    this.abort(Status.DEADLINE_EXCEEDED, text);
   }
 
   /** The connection was closed, or the response is complete. */
-  #gone(): void {
+  #onClose(): void {
     const events = this.#events;
     const wasOpen = this.#isOpen();
-    this.#over();
+    this.#finish();
     this.#output.clear();
     this.#host.closed(this);
     if (wasOpen) events?.cancelled();
   }
 
   /** Ends the call with an error and cancels the handler. */
-  breakOff(code: StatusCode, message: string): void {
-    if (this.#state === 'reading') this.#refuse(code, message);
-    else this.#breakOff(code, message);
+  abort(code: StatusCode, message: string): void {
+    if (this.#state === 'reading') this.#reject(code, message);
+    else this.#abortOpenCall(code, message);
   }
 
-  #breakOff(code: StatusCode, message: string): void {
+  #abortOpenCall(code: StatusCode, message: string): void {
     const events = this.#events;
     this.#end(code, message, code === Status.DEADLINE_EXCEEDED);
     events?.cancelled();
   }
 
   /** Rejects a request for which no call was opened. */
-  #refuse(code: StatusCode, message: string): void {
-    this.#over();
+  #reject(code: StatusCode, message: string): void {
+    this.#finish();
     this.#sendError(code, message);
   }
 
-  #over(): void {
+  #finish(): void {
     if (this.#state === 'over') return;
     this.#state = 'over';
     this.#events = null;
-    this.#stopClock();
+    this.#stopBodyTimer();
     if (this.#deadline !== null) clearTimeout(this.#deadline);
-    this.#letBodyGo();
+    this.#discardBody();
   }
 
   // Handler side
@@ -284,15 +285,15 @@ export class JsonExchange implements ServerCall {
   send(message: Uint8Array): boolean {
     if (!this.#isOpen()) return true;
     if (!this.#method.descriptor.serverStreaming) {
-      this.#answer ??= message;
+      this.#unaryResponse ??= message;
       return true;
     }
     const { callCreditBytes, callQueueBytesMax } = this.#host.limits;
     if (this.#output.bytes >= callQueueBytesMax) {
-      this.#breakOff(Status.RESOURCE_EXHAUSTED, 'grpc: the client reads too slowly');
+      this.#abortOpenCall(Status.RESOURCE_EXHAUSTED, 'grpc: the client reads too slowly');
       return true;
     }
-    this.#sendHead(200);
+    this.#setHeaders(200);
     this.#output.push(`{"result":${this.#json(message)}}\n`);
     if (this.#output.bytes < callCreditBytes) return true;
     this.#isDrainWanted = true;
@@ -316,7 +317,7 @@ export class JsonExchange implements ServerCall {
     this.#read();
   }
 
-  #taken(): void {
+  #onFlushed(): void {
     if (!this.#isDrainWanted || !this.#isOpen()) return;
     if (this.#output.bytes > this.#host.limits.callCreditBytes / 2) return;
     this.#isDrainWanted = false;
@@ -336,22 +337,22 @@ export class JsonExchange implements ServerCall {
    */
   #end(code: StatusCode, message: string, isOwn: boolean): void {
     if (!this.#isOpen()) return;
-    this.#over();
+    this.#finish();
     if (!this.#method.descriptor.serverStreaming) {
       if (code !== Status.OK) this.#sendError(code, message);
-      else this.#sendAnswer();
+      else this.#sendUnaryResponse();
       return;
     }
     if (!this.#response.headersSent && code !== Status.OK && isOwn) {
       this.#sendError(code, message);
       return;
     }
-    this.#sendHead(httpStatusOf(code));
+    this.#setHeaders(httpStatusOf(code));
     if (code !== Status.OK) this.#output.push(errorLine(code, message));
     this.#output.end();
   }
 
-  #sendHead(status: number): void {
+  #setHeaders(status: number): void {
     const response = this.#response;
     if (response.headersSent) return;
     response.statusCode = status;
@@ -359,13 +360,13 @@ export class JsonExchange implements ServerCall {
     if (status === 200) response.setHeader('Grpc-Metadata-Content-Type', 'application/grpc');
   }
 
-  #sendAnswer(): void {
-    if (this.#answer === null) {
+  #sendUnaryResponse(): void {
+    if (this.#unaryResponse === null) {
       this.#sendError(Status.INTERNAL, 'the call ended without a response');
       return;
     }
-    const body = this.#json(this.#answer);
-    this.#sendHead(200);
+    const body = this.#json(this.#unaryResponse);
+    this.#setHeaders(200);
     this.#sendBody(body);
   }
 
@@ -379,7 +380,7 @@ export class JsonExchange implements ServerCall {
   #sendBody(body: string): void {
     const response = this.#response;
     response.setHeader('Content-Length', Buffer.byteLength(body));
-    if (body.length <= ONE_PIECE_BYTES_MAX) response.end(body);
+    if (body.length <= SINGLE_WRITE_BYTES_MAX) response.end(body);
     else {
       this.#output.push(body);
       this.#output.end();

@@ -2,7 +2,7 @@ import { ConclaveError } from '@conclave/base';
 import { OPEN_BRACE, OPEN_BRACKET, QUOTE } from './characters.js';
 
 /** Invalid JSON from a client. Uses the error texts of Go's encoding/json where it has one. */
-export class JsonFault extends ConclaveError<'json'> {
+export class JsonError extends ConclaveError<'json'> {
   constructor(message: string) {
     super('json', message);
   }
@@ -10,7 +10,7 @@ export class JsonFault extends ConclaveError<'json'> {
 
 /** Rejects a value whose type does not match its field. */
 export function mismatch(what: string, goType: string): never {
-  throw new JsonFault(`json: cannot unmarshal ${what} into Go value of type ${goType}`);
+  throw new JsonError(`json: cannot unmarshal ${what} into Go value of type ${goType}`);
 }
 
 /** Returns the JSON type of the value that starts with this byte. */

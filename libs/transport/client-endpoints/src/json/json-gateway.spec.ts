@@ -11,24 +11,24 @@ import {
 import { METHODS, PutRequest, PutResponse, WatchResponse } from '@conclave/wire';
 import { JsonGateway } from './json-gateway.js';
 import { type JsonGatewayLimits, jsonGatewayLimits } from './json-limits.js';
-import { readJsonHead } from './json-head.js';
+import { readJsonHeaders } from './json-head.js';
 
 /** Records its events. The test decides when it responds. */
 class Handler implements CallHandler {
   readonly calls: ServerCall[] = [];
-  readonly told: string[] = [];
+  readonly events: string[] = [];
   onMessage: (call: ServerCall, bytes: Uint8Array) => void = () => undefined;
 
   open(call: ServerCall): ServerCallEvents {
     this.calls.push(call);
     return {
       message: (bytes) => {
-        this.told.push('message');
+        this.events.push('message');
         this.onMessage(call, bytes);
       },
-      halfClosed: () => void this.told.push('half closed'),
-      cancelled: () => void this.told.push('cancelled'),
-      drained: () => void this.told.push('drained'),
+      halfClosed: () => void this.events.push('half closed'),
+      cancelled: () => void this.events.push('cancelled'),
+      drained: () => void this.events.push('drained'),
     };
   }
 }
@@ -41,12 +41,12 @@ async function start(limits: Partial<JsonGatewayLimits> = {}): Promise<void> {
   handler = new Handler();
   const services = new Map(METHODS.map((method) => [method.service, handler]));
   gateway = new JsonGateway({ ...jsonGatewayLimits(1 << 20), ...limits }, services);
-  const made = createServer((q, a) => {
+  const created = createServer((q, a) => {
     a.on('error', () => undefined);
-    if (!gateway.handle(q, a, q.url ?? '')) a.end('not ours');
+    if (!gateway.handle(q, a, q.url ?? '')) a.end('unhandled');
   });
-  server = made;
-  await new Promise<void>((done) => made.listen(0, '127.0.0.1', done));
+  server = created;
+  await new Promise<void>((done) => created.listen(0, '127.0.0.1', done));
 }
 
 afterEach(async () => {
@@ -58,13 +58,13 @@ afterEach(async () => {
 
 const port = (): number => ((server as Server).address() as AddressInfo).port;
 
-interface Answer {
+interface Reply {
   readonly status: number;
   readonly body: string;
 }
 
 /** Without `body` the request stays open. */
-function post(path: string, body?: string, headers = {}): Promise<Answer> {
+function post(path: string, body?: string, headers = {}): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const options = {
       host: '127.0.0.1',
@@ -74,14 +74,14 @@ function post(path: string, body?: string, headers = {}): Promise<Answer> {
       headers,
       agent: false,
     };
-    const asked = request(options, (response: IncomingMessage) => {
+    const outgoing = request(options, (response: IncomingMessage) => {
       let text = '';
       response.on('data', (part) => (text += String(part)));
       response.on('close', () => resolve({ status: response.statusCode ?? 0, body: text }));
     });
-    asked.on('error', reject);
-    if (body === undefined) asked.write('{"key":');
-    else asked.end(body);
+    outgoing.on('error', reject);
+    if (body === undefined) outgoing.write('{"key":');
+    else outgoing.end(body);
   });
 }
 
@@ -97,32 +97,32 @@ const failed = (text: string, code: number): string =>
 
 test('rejects an unknown method or path with a JSON error and the status of etcd 3.6', async () => {
   await start();
-  const ask = async (path: string, method: string): Promise<unknown[]> => {
-    const answer = await fetch(`http://127.0.0.1:${port()}${path}`, { method, redirect: 'manual' });
-    return [answer.status, answer.headers.get('content-type'), await answer.text()];
+  const send = async (path: string, method: string): Promise<unknown[]> => {
+    const reply = await fetch(`http://127.0.0.1:${port()}${path}`, { method, redirect: 'manual' });
+    return [reply.status, reply.headers.get('content-type'), await reply.text()];
   };
   const json = 'application/json';
   for (const method of ['GET', 'PUT', 'DELETE']) {
     const wanted = [501, json, failed('Method Not Allowed', 12)];
-    expect(await ask('/v3/kv/range', method)).toEqual(wanted);
+    expect(await send('/v3/kv/range', method)).toEqual(wanted);
   }
-  expect(await ask('/v3/kv/range', 'HEAD')).toEqual([501, json, '']);
+  expect(await send('/v3/kv/range', 'HEAD')).toEqual([501, json, '']);
   for (const path of ['/v3/', '/v3/kv', '/v3/kv/range/']) {
-    expect(await ask(path, 'POST')).toEqual([404, json, failed('Not Found', 5)]);
+    expect(await send(path, 'POST')).toEqual([404, json, failed('Not Found', 5)]);
   }
-  expect(await ask('/v3', 'POST')).toEqual([307, null, '']);
+  expect(await send('/v3', 'POST')).toEqual([307, null, '']);
   expect(handler.calls).toEqual([]);
 });
 
 test('converts headers to metadata, and prefers the unprefixed trace context', () => {
-  const head = readJsonHead([
+  const headers = readJsonHeaders([
     ...['Authorization', 'token', 'authorization', 'second', 'X-Other', 'x'],
     ...['Grpc-Metadata-hasleader', 'true', 'Grpc-Metadata-Hasleader', 'false'],
     ...['Grpc-Metadata-Traceparent', 'theirs', 'traceparent', 'ours'],
     ...['tracestate', 'a=1', 'TraceState', 'b=2', 'Grpc-Metadata-x-bin', '/wA='],
     ...['Grpc-Metadata-grpc-timeout', '1S', 'Grpc-Timeout', '1500m'],
   ]);
-  expect(head).toEqual({
+  expect(headers).toEqual({
     ok: true,
     timeoutMs: 1500,
     metadata: new Map([
@@ -143,35 +143,35 @@ test('converts a request to a call that carries its route and timeout', async ()
     call.end(Status.OK, '');
     call.end(Status.INTERNAL, 'twice');
   };
-  const answer = await post('/v3beta/kv/put', '{"key":"YQ=="}', { 'Grpc-Timeout': '5S' });
-  expect(answer).toEqual({ status: 200, body: '{}' });
+  const reply = await post('/v3beta/kv/put', '{"key":"YQ=="}', { 'Grpc-Timeout': '5S' });
+  expect(reply).toEqual({ status: 200, body: '{}' });
   expect(handler.calls[0]?.headers).toMatchObject({
     method: '/etcdserverpb.KV/Put',
     timeoutMs: 5000,
     http: { method: 'POST', route: '/v3/kv/put' },
   });
-  await until('it is over', () => gateway.callCount === 0);
-  expect(handler.told).toEqual(['message']);
+  await until('the call ends', () => gateway.callCount === 0);
+  expect(handler.events).toEqual(['message']);
 });
 
 test('returns 408 without opening a call if the body times out', async () => {
   await start({ bodyMs: 30 });
-  const answer = await post('/v3/kv/put');
+  const reply = await post('/v3/kv/put');
   const text = 'timed out after 30 ms while reading the request body';
-  expect(answer).toEqual({ status: 408, body: failed(text, 1) });
+  expect(reply).toEqual({ status: 408, body: failed(text, 1) });
   expect(handler.calls).toHaveLength(0);
 });
 
 test('limits the total size of buffered bodies', async () => {
   await start({ heldBytesMax: 10 });
   const first = post('/v3/kv/put');
-  await until('it is held', () => gateway.callCount === 1);
+  await until('the body is buffered', () => gateway.callCount === 1);
   const second = await post('/v3/kv/put');
   expect(second.status).toBe(429);
   expect(second.body).toContain('too much request data is in flight; try again later');
   gateway.endCalls('stop');
   expect(await first).toEqual({ status: 503, body: failed('stop', 14) });
-  await until('nothing is held', () => gateway.callCount === 0);
+  await until('the body is released', () => gateway.callCount === 0);
   expect(gateway.hold(10)).toBe(true);
   gateway.hold(-10);
 });
@@ -179,7 +179,7 @@ test('limits the total size of buffered bodies', async () => {
 test('limits concurrent requests', async () => {
   await start({ callsMax: 1 });
   const first = post('/v3/kv/put', '{}');
-  await until('it is open', () => handler.calls.length === 1);
+  await until('the call opens', () => handler.calls.length === 1);
   const second = await post('/v3/kv/put', '{}');
   expect(second).toEqual({ status: 429, body: failed('too many concurrent requests', 8) });
   handler.calls[0]?.end(Status.NOT_FOUND, 'gone "1"');
@@ -188,17 +188,17 @@ test('limits concurrent requests', async () => {
 
 test('rejects an oversized message before it reaches the handler', async () => {
   await start({ messageBytesMax: 10 });
-  const answer = await post('/v3/kv/put', `{"key":"${'AAAA'.repeat(5)}"}`);
+  const reply = await post('/v3/kv/put', `{"key":"${'AAAA'.repeat(5)}"}`);
   const text = 'grpc: received message larger than max (17 vs. 10)';
-  expect(answer).toEqual({ status: 429, body: failed(text, 8) });
+  expect(reply).toEqual({ status: 429, body: failed(text, 8) });
   expect(handler.calls).toHaveLength(0);
 });
 
 test('cancels the handler when the deadline expires', async () => {
   await start();
-  const answer = await post('/v3/kv/put', '{}', { 'Grpc-Timeout': '20m' });
-  expect(answer).toEqual({ status: 504, body: failed('context deadline exceeded', 4) });
-  expect(handler.told).toEqual(['message', 'half closed', 'cancelled']);
+  const reply = await post('/v3/kv/put', '{}', { 'Grpc-Timeout': '20m' });
+  expect(reply).toEqual({ status: 504, body: failed('context deadline exceeded', 4) });
+  expect(handler.events).toEqual(['message', 'half closed', 'cancelled']);
 });
 
 test('streams one line per message, followed by the error', async () => {
@@ -207,9 +207,9 @@ test('streams one line per message, followed by the error', async () => {
     call.send(WatchResponse.encode(WatchResponse.create({ created: true })));
     call.end(Status.UNAVAILABLE, 'etcdserver: no leader');
   };
-  const answer = await post('/v3/watch', '{}');
-  expect(answer.status).toBe(200);
-  expect(answer.body).toBe(
+  const reply = await post('/v3/watch', '{}');
+  expect(reply.status).toBe(200);
+  expect(reply.body).toBe(
     '{"result":{"created":true}}\n{"error":{"grpc_code":14,"http_code":503,' +
       '"message":"etcdserver: no leader","http_status":"Service Unavailable"}}\n',
   );
@@ -218,34 +218,34 @@ test('streams one line per message, followed by the error', async () => {
 test('delivers no messages while input is paused', async () => {
   await start();
   handler.onMessage = (call) => call.pauseInput();
-  const answer = post('/v3/lease/keepalive', '{"ID":1}{"ID":2}');
-  await until('the first came', () => handler.told.length === 1);
+  const reply = post('/v3/lease/keepalive', '{"ID":1}{"ID":2}');
+  await until('the first message arrives', () => handler.events.length === 1);
   await new Promise(setImmediate);
-  expect(handler.told).toEqual(['message']);
+  expect(handler.events).toEqual(['message']);
   const [call] = handler.calls;
   call?.resumeInput();
   call?.resumeInput();
-  await until('all came', () => handler.told.length === 3);
-  expect(handler.told).toEqual(['message', 'message', 'half closed']);
+  await until('all events arrive', () => handler.events.length === 3);
+  expect(handler.events).toEqual(['message', 'message', 'half closed']);
   call?.end(Status.OK, '');
-  expect(await answer).toEqual({ status: 200, body: '' });
+  expect(await reply).toEqual({ status: 200, body: '' });
 });
 
 const LINE = WatchResponse.encode(WatchResponse.create({ cancelReason: 'x'.repeat(100_000) }));
 
 /** Opens a watch from a client that never reads, and returns its call. */
-async function deafWatch(): Promise<ServerCall> {
+async function stalledWatch(): Promise<ServerCall> {
   const socket = connect(port(), '127.0.0.1');
   socket.on('error', () => undefined);
   socket.pause();
   socket.write('POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n{}');
-  await until('it came', () => handler.calls.length === 1);
+  await until('the call opens', () => handler.calls.length === 1);
   return handler.calls[0] as ServerCall;
 }
 
 test('applies backpressure for a stalled client, then disconnects it', async () => {
   await start({ callCreditBytes: 300_000, stalledMs: 50 });
-  const call = await deafWatch();
+  const call = await stalledWatch();
   let sent = 0;
   while (call.send(LINE)) {
     sent++;
@@ -254,15 +254,15 @@ test('applies backpressure for a stalled client, then disconnects it', async () 
     if (sent > 1_000) break;
   }
   expect(sent).toBeLessThan(1_000);
-  await until('it was cut off', () => handler.told.includes('cancelled'));
-  await until('nothing is left', () => gateway.callCount === 0);
+  await until('the call is cancelled', () => handler.events.includes('cancelled'));
+  await until('the call is released', () => gateway.callCount === 0);
 });
 
 test('cancels a handler that ignores backpressure at the queue limit', async () => {
   await start({ callCreditBytes: 100_000, callQueueBytesMax: 1_000_000 });
-  const call = await deafWatch();
+  const call = await stalledWatch();
   for (let i = 0; i < 30; i++) call.send(LINE);
-  expect(handler.told.at(-1)).toBe('cancelled');
+  expect(handler.events.at(-1)).toBe('cancelled');
 });
 
 test('notifies a blocked handler once half of its credit has drained', async () => {
@@ -272,10 +272,10 @@ test('notifies a blocked handler once half of its credit has drained', async () 
     while (all < 100 && call.send(LINE)) all++;
     all++;
   };
-  const answer = post('/v3/watch', '{}');
-  await until('it drained', () => handler.told.includes('drained'));
+  const reply = post('/v3/watch', '{}');
+  await until('the output drains', () => handler.events.includes('drained'));
   handler.calls[0]?.end(Status.OK, '');
-  expect((await answer).body).toHaveLength(
+  expect((await reply).body).toHaveLength(
     all * ('{"result":{"cancel_reason":""}}\n'.length + 100_000),
   );
 });
@@ -284,8 +284,8 @@ test('cancels the handler when the client disconnects', async () => {
   await start();
   const socket = connect(port(), '127.0.0.1');
   socket.write('POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n{}');
-  await until('it came', () => handler.calls.length === 1);
+  await until('the call opens', () => handler.calls.length === 1);
   socket.destroy();
-  await until('it is told', () => handler.told.includes('cancelled'));
+  await until('the call is cancelled', () => handler.events.includes('cancelled'));
   expect(gateway.callCount).toBe(0);
 });

@@ -10,7 +10,7 @@ import { identityOf } from '@conclave/sockets';
 import { assertDefined, type CallHandler, Status, type StatusCode } from '@conclave/base';
 import { METHODS_BY_HTTP_PATH, type MethodDescriptor } from '@conclave/wire';
 import { redirect } from '../http-answer.js';
-import { readJsonHead } from './json-head.js';
+import { readJsonHeaders } from './json-head.js';
 import { JsonExchange, type JsonExchangeHost, type JsonMethod } from './json-exchange.js';
 import type { JsonGatewayLimits } from './json-limits.js';
 import { errorBody, httpStatusOf } from './json-status.js';
@@ -55,9 +55,9 @@ export class JsonGateway implements JsonExchangeHost {
     const stable = path.startsWith(BETA) ? STABLE + path.slice(BETA.length) : path;
     if (!stable.startsWith(STABLE)) return false;
     const method = this.#methods.get(stable);
-    if (method === undefined) refuse(response, Status.NOT_FOUND, 'Not Found');
+    if (method === undefined) reject(response, Status.NOT_FOUND, 'Not Found');
     else if (request.method !== 'POST') {
-      refuse(response, Status.UNIMPLEMENTED, 'Method Not Allowed');
+      reject(response, Status.UNIMPLEMENTED, 'Method Not Allowed');
     } else this.#begin(method, stable, request, response);
     return true;
   }
@@ -68,16 +68,16 @@ export class JsonGateway implements JsonExchangeHost {
     request: IncomingMessage,
     response: ServerResponse,
   ): void {
-    const head = readJsonHead(request.rawHeaders);
-    if (!head.ok) {
-      refuse(response, Status.INVALID_ARGUMENT, head.message);
+    const headers = readJsonHeaders(request.rawHeaders);
+    if (!headers.ok) {
+      reject(response, Status.INVALID_ARGUMENT, headers.message);
       return;
     }
     if (this.#open.size >= this.limits.callsMax) {
-      refuse(response, Status.RESOURCE_EXHAUSTED, 'too many concurrent requests');
+      reject(response, Status.RESOURCE_EXHAUSTED, 'too many concurrent requests');
       return;
     }
-    const { metadata, timeoutMs } = head;
+    const { metadata, timeoutMs } = headers;
     const { path } = method.descriptor;
     const identity = identityOf(request.socket);
     // As in etcd, a JSON client whose certificate has no common name is anonymous.
@@ -106,11 +106,11 @@ export class JsonGateway implements JsonExchangeHost {
 
   /** Ends every call that is still open with UNAVAILABLE. */
   endCalls(message: string): void {
-    for (const exchange of this.#open) exchange.breakOff(Status.UNAVAILABLE, message);
+    for (const exchange of this.#open) exchange.abort(Status.UNAVAILABLE, message);
   }
 }
 
-function refuse(response: ServerResponse, code: StatusCode, message: string): void {
+function reject(response: ServerResponse, code: StatusCode, message: string): void {
   const body = errorBody(code, message);
   response.statusCode = httpStatusOf(code);
   response.setHeader('Content-Type', 'application/json');

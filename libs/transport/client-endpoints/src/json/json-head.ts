@@ -8,37 +8,37 @@
 import { EMPTY_METADATA, type Metadata, TraceMetadata, encodeUtf8 } from '@conclave/base';
 import { parseTimeout } from '@conclave/grpc';
 import { readBase64 } from './base64.js';
-import { JsonFault } from './json-fault.js';
+import { JsonError } from './json-fault.js';
 
-export type JsonHead =
+export type JsonHeaders =
   | { readonly ok: true; readonly metadata: Metadata; readonly timeoutMs: number | null }
   | { readonly ok: false; readonly message: string };
 
 const PREFIX = 'grpc-metadata-';
-const OWN_NAMES: ReadonlySet<string> = new Set([
+const FORWARDED_HEADERS: ReadonlySet<string> = new Set([
   'authorization',
   TraceMetadata.PARENT,
   TraceMetadata.STATE,
 ]);
 
 /** `fields` alternates names and values, like Node's `rawHeaders`. */
-export function readJsonHead(fields: readonly string[]): JsonHead {
+export function readJsonHeaders(fields: readonly string[]): JsonHeaders {
   const metadata = new Map<string, string>();
-  const given = new Map<string, string>();
+  const prefixed = new Map<string, string>();
   let timeoutMs: number | null = null;
   for (let i = 0; i + 1 < fields.length; i += 2) {
     const name = (fields[i] as string).toLowerCase();
     const value = fields[i + 1] as string;
-    if (OWN_NAMES.has(name)) addField(metadata, name, value);
+    if (FORWARDED_HEADERS.has(name)) addField(metadata, name, value);
     else if (name === 'grpc-timeout' && timeoutMs === null) {
       timeoutMs = parseTimeout(value);
       if (timeoutMs === null) return { ok: false, message: `invalid grpc-timeout: ${value}` };
     } else if (name.startsWith(PREFIX) && name.length > PREFIX.length) {
-      const fault = addGiven(given, name, value);
-      if (fault !== null) return { ok: false, message: fault };
+      const problem = addPrefixed(prefixed, name, value);
+      if (problem !== null) return { ok: false, message: problem };
     }
   }
-  for (const [name, value] of given) if (!metadata.has(name)) metadata.set(name, value);
+  for (const [name, value] of prefixed) if (!metadata.has(name)) metadata.set(name, value);
   return { ok: true, metadata: metadata.size === 0 ? EMPTY_METADATA : metadata, timeoutMs };
 }
 
@@ -50,20 +50,20 @@ function addField(metadata: Map<string, string>, name: string, value: string): v
 }
 
 /** Returns an error message, or null. */
-function addGiven(given: Map<string, string>, header: string, value: string): string | null {
+function addPrefixed(prefixed: Map<string, string>, header: string, value: string): string | null {
   const name = header.slice(PREFIX.length);
   // As in gRPC, reserved names are not metadata.
-  if (name.startsWith('grpc-') || given.has(name)) return null;
+  if (name.startsWith('grpc-') || prefixed.has(name)) return null;
   if (!name.endsWith('-bin')) {
-    given.set(name, value);
+    prefixed.set(name, value);
     return null;
   }
   try {
     const bytes = encodeUtf8(value);
-    given.set(name, Buffer.from(readBase64(bytes, 0, bytes.length)).toString('latin1'));
+    prefixed.set(name, Buffer.from(readBase64(bytes, 0, bytes.length)).toString('latin1'));
     return null;
   } catch (error) {
-    if (!(error instanceof JsonFault)) throw error;
+    if (!(error instanceof JsonError)) throw error;
     return `invalid binary header ${canonical(header)}: ${error.message}`;
   }
 }

@@ -20,7 +20,7 @@ function read(path: string, json: string): string {
   body.end();
   const result = body.next(plan);
   if (result.type === 'message') return writeMessage(plan, result.message);
-  return result.type === 'fault' ? result.text : result.type;
+  return result.type === 'invalid' ? result.text : result.type;
 }
 
 // The error texts are those of etcd 3.5 and earlier.
@@ -148,8 +148,8 @@ test.each([
     '{"create_request":{"filters":["NODELETE","NOPUT"]}}',
   ],
   ['watch', '{"create_request":null}', '{}'],
-])('%s %s is %s', (path, json, answer) => {
-  expect(read(path, json)).toBe(answer);
+])('%s %s is %s', (path, json, expected) => {
+  expect(read(path, json)).toBe(expected);
 });
 
 test('rejects null in a list of messages, on which etcd closes the connection', () => {

@@ -23,7 +23,7 @@ import {
   QUOTE,
 } from './characters.js';
 import { type IntegerKind, isDigit, isPlainInteger, readInteger } from './integer.js';
-import { JsonFault, kindOf, mismatch } from './json-fault.js';
+import { JsonError, kindOf, mismatch } from './json-fault.js';
 import type { EnumPlan, FieldPlan, MessagePlan } from './message-plan.js';
 import { isSpace, JsonScanner, quoteByte } from './scanner.js';
 import { unescapeText } from './text.js';
@@ -35,7 +35,7 @@ export const JSON_VALUES_MAX = 1 << 19;
 /** Elements in an array that represents bytes. No valid request is larger. */
 const BYTES_MAX = 1 << 22;
 /** A slot holds a field's value offset, its container index, and whether the JSON name set it. */
-const PLACE = 3;
+const SLOT_SIZE = 3;
 
 /** An unknown enum name, which is treated as an absent value. */
 const UNKNOWN = Symbol('unknown');
@@ -49,14 +49,14 @@ function scanInner(bytes: Uint8Array): Uint8Array {
   const scanner = new JsonScanner();
   let result = scanner.scan(bytes, 0, bytes.length, 0);
   if (result === 'more') result = scanner.end(bytes.length);
-  if (result === 'more' || scanner.fault === 'unexpected EOF') {
-    throw new JsonFault('unexpected end of JSON input');
+  if (result === 'more' || scanner.error === 'unexpected EOF') {
+    throw new JsonError('unexpected end of JSON input');
   }
-  if (result === 'bad') throw new JsonFault(scanner.fault);
+  if (result === 'bad') throw new JsonError(scanner.error);
   for (let at = scanner.hi; at < bytes.length; at++) {
     const byte = bytes[at] as number;
     if (isSpace(byte)) continue;
-    throw new JsonFault(`invalid character ${quoteByte(byte)} after top-level value`);
+    throw new JsonError(`invalid character ${quoteByte(byte)} after top-level value`);
   }
   return bytes.subarray(scanner.lo, scanner.hi);
 }
@@ -70,8 +70,8 @@ export class MessageReader {
   #depth = 0;
   #values = 0;
   /** A stack with the field slots of all open objects, which avoids an allocation per object. */
-  #places = new Int32Array(256);
-  #placesEnd = 0;
+  #slots = new Int32Array(256);
+  #slotsEnd = 0;
 
   /** `ends` is the scanner's table, borrowed until `read` returns. */
   constructor(bytes: Uint8Array, lo: number, ends: Int32Array) {
@@ -93,19 +93,19 @@ export class MessageReader {
       return null;
     }
     if (first !== OPEN_BRACE) mismatch(this.#kind(), 'map[string]json.RawMessage');
-    if (++this.#depth > JSON_DEPTH_MAX) throw new JsonFault('messages nested too deeply');
-    const own = this.#next++;
-    const base = this.#findPlaces(plan);
+    if (++this.#depth > JSON_DEPTH_MAX) throw new JsonError('messages nested too deeply');
+    const container = this.#next++;
+    const base = this.#locateFields(plan);
     const message = plan.create();
     for (let i = 0; i < plan.fields.length; i++) {
-      const at = this.#places[base + PLACE * i] as number;
+      const at = this.#slots[base + SLOT_SIZE * i] as number;
       if (at < 0) continue;
       this.#at = at;
-      this.#next = this.#places[base + PLACE * i + 1] as number;
+      this.#next = this.#slots[base + SLOT_SIZE * i + 1] as number;
       this.#field(plan.fields[i] as FieldPlan, message);
     }
-    this.#placesEnd = base;
-    this.#leave(own);
+    this.#slotsEnd = base;
+    this.#skipContainer(container);
     this.#depth--;
     return message;
   }
@@ -113,44 +113,44 @@ export class MessageReader {
   /**
    * Pushes a slot for each field, with its value offset or -1. Returns the index of the first slot.
    */
-  #findPlaces(plan: MessagePlan): number {
-    const base = this.#placesEnd;
-    const end = base + PLACE * plan.fields.length;
-    if (end > this.#places.length) {
+  #locateFields(plan: MessagePlan): number {
+    const base = this.#slotsEnd;
+    const end = base + SLOT_SIZE * plan.fields.length;
+    if (end > this.#slots.length) {
       const more = new Int32Array(2 * end);
-      more.set(this.#places);
-      this.#places = more;
+      more.set(this.#slots);
+      this.#slots = more;
     }
-    this.#placesEnd = end;
-    const places = this.#places.fill(-1, base, end);
+    this.#slotsEnd = end;
+    const slots = this.#slots.fill(-1, base, end);
     this.#at++;
-    while (this.#space() !== CLOSE_BRACE) {
+    while (this.#skipSpace() !== CLOSE_BRACE) {
       this.#countValue();
       const named = plan.byName.get(this.#string());
-      this.#space();
+      this.#skipSpace();
       this.#at++;
-      this.#space();
+      this.#skipSpace();
       if (named !== undefined) {
-        const place = base + PLACE * named.field;
-        if (named.isJsonName || places[place + 2] === -1) {
-          places[place] = this.#at;
-          places[place + 1] = this.#next;
-          if (named.isJsonName) places[place + 2] = 1;
+        const slot = base + SLOT_SIZE * named.field;
+        if (named.isJsonName || slots[slot + 2] === -1) {
+          slots[slot] = this.#at;
+          slots[slot + 1] = this.#next;
+          if (named.isJsonName) slots[slot + 2] = 1;
         }
       }
       this.#skip();
-      if (this.#space() === COMMA) this.#at++;
+      if (this.#skipSpace() === COMMA) this.#at++;
     }
     return base;
   }
 
   #countValue(): void {
     if (++this.#values <= JSON_VALUES_MAX) return;
-    throw new JsonFault(`more than ${JSON_VALUES_MAX} values in one message`);
+    throw new JsonError(`more than ${JSON_VALUES_MAX} values in one message`);
   }
 
   /** Moves past the end of this container. */
-  #leave(container: number): void {
+  #skipContainer(container: number): void {
     this.#at = this.#ends[2 * container] as number;
     this.#next = this.#ends[2 * container + 1] as number;
   }
@@ -171,18 +171,18 @@ export class MessageReader {
     const first = this.#peek();
     if (first === N) return;
     if (first !== OPEN_BRACKET) mismatch(this.#kind(), '[]json.RawMessage');
-    const own = this.#next++;
+    const container = this.#next++;
     this.#at++;
-    while (this.#space() !== CLOSE_BRACKET) {
+    while (this.#skipSpace() !== CLOSE_BRACKET) {
       this.#countValue();
       const value = field.message === null ? this.#scalar(field) : this.#message(field.message);
       if (value === null && field.message !== null) {
-        throw new JsonFault(`null is not a valid element of ${field.shape.name}`);
+        throw new JsonError(`null is not a valid element of ${field.shape.name}`);
       }
       if (value !== UNKNOWN) list.push(value ?? zeroOf(field));
-      if (this.#space() === COMMA) this.#at++;
+      if (this.#skipSpace() === COMMA) this.#at++;
     }
-    this.#leave(own);
+    this.#skipContainer(container);
   }
 
   /** Null for a JSON `null`. */
@@ -246,15 +246,15 @@ export class MessageReader {
   }
 
   #byteArray(): Uint8Array {
-    const own = this.#next++;
+    const container = this.#next++;
     const list: number[] = [];
     this.#at++;
-    while (this.#space() !== CLOSE_BRACKET) {
-      if (list.length >= BYTES_MAX) throw new JsonFault(`more than ${BYTES_MAX} bytes in an array`);
+    while (this.#skipSpace() !== CLOSE_BRACKET) {
+      if (list.length >= BYTES_MAX) throw new JsonError(`more than ${BYTES_MAX} bytes in an array`);
       list.push(this.#byte());
-      if (this.#space() === COMMA) this.#at++;
+      if (this.#skipSpace() === COMMA) this.#at++;
     }
-    this.#leave(own);
+    this.#skipContainer(container);
     return Uint8Array.from(list);
   }
 
@@ -281,7 +281,7 @@ export class MessageReader {
   }
 
   /** Skips whitespace and returns the next byte. */
-  #space(): number {
+  #skipSpace(): number {
     while (isSpace(this.#bytes[this.#at] as number)) this.#at++;
     return this.#bytes[this.#at] as number;
   }
@@ -305,7 +305,7 @@ export class MessageReader {
 
   #skip(): void {
     const first = this.#peek();
-    if (first === OPEN_BRACE || first === OPEN_BRACKET) this.#leave(this.#next);
+    if (first === OPEN_BRACE || first === OPEN_BRACKET) this.#skipContainer(this.#next);
     else if (first === QUOTE) this.#skipString();
     else {
       while (!isEnd(this.#bytes[this.#at])) this.#at++;
@@ -316,7 +316,7 @@ export class MessageReader {
     const bytes = this.#bytes;
     let at = this.#at + 1;
     while (bytes[at] !== QUOTE) at += bytes[at] === BACKSLASH ? 2 : 1;
-    assert(at < bytes.length, 'a scanned string ends');
+    assert(at < bytes.length, 'a scanned string is terminated');
     this.#at = at + 1;
   }
 }

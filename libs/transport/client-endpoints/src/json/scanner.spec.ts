@@ -10,12 +10,12 @@ function scan(text: string | Uint8Array, size = 1 << 20): string {
   const scanner = new JsonScanner();
   for (let at = 0; at < bytes.length; at += size) {
     const result = scanner.scan(bytes, at, Math.min(bytes.length, at + size), at);
-    if (result === 'bad') return scanner.fault;
+    if (result === 'bad') return scanner.error;
     if (result === 'value') return Buffer.from(bytes.subarray(scanner.lo, scanner.hi)).toString();
   }
   const result = scanner.end(bytes.length);
   if (result === 'more') return 'nothing';
-  return result === 'bad' ? scanner.fault : Buffer.from(bytes.subarray(scanner.lo)).toString();
+  return result === 'bad' ? scanner.error : Buffer.from(bytes.subarray(scanner.lo)).toString();
 }
 
 test.each([
@@ -41,9 +41,9 @@ test.each([
   ['[', 'unexpected EOF'],
   ['  \n', 'nothing'],
   ['', 'nothing'],
-])('scans %j as %j', (text, answer) => {
-  expect(scan(text)).toBe(answer);
-  expect(scan(text, 1)).toBe(answer);
+])('scans %j as %j', (text, expected) => {
+  expect(scan(text)).toBe(expected);
+  expect(scan(text, 1)).toBe(expected);
 });
 
 test('ignores the bytes after a value', () => {
@@ -121,7 +121,7 @@ test(`accepts the same inputs as JSON.parse (SEED=${SEED})`, () => {
     const scanned = scan(bytes, size);
     // The scanner does not check what follows a value.
     const bare = withoutSpace(text);
-    const isTaken = bare !== '' && bare === scanned;
-    expect({ text, isTaken }).toEqual({ text, isTaken: isJson });
+    const isAccepted = bare !== '' && bare === scanned;
+    expect({ text, isTaken: isAccepted }).toEqual({ text, isTaken: isJson });
   }
 });

@@ -33,7 +33,7 @@ export type ScanResult =
   /** `error` describes the syntax error. */
   | 'bad';
 
-const enum At {
+const enum ScanState {
   Begin,
   /** After `[`: a value or `]`. */
   FirstElement,
@@ -96,11 +96,11 @@ export class JsonScanner {
    */
   lo = -1;
   hi = -1;
-  fault = '';
+  error = '';
   /** Two entries per container: its end offset, and the index of the first container after it. */
   ends = new Int32Array(32);
   #containers = 0;
-  #state: At = At.Begin;
+  #state: ScanState = ScanState.Begin;
   /** The stack of open containers: `n` for an object, `-n - 1` for an array. */
   #open = new Int32Array(16);
   #depth = 0;
@@ -113,16 +113,16 @@ export class JsonScanner {
     this.lo = -1;
     this.hi = -1;
     this.#containers = 0;
-    this.#state = At.Begin;
+    this.#state = ScanState.Begin;
     this.#depth = 0;
   }
 
   /** Scans `bytes[from, to)`. `offset` is the position of `bytes[from]` in the whole input. */
   scan(bytes: Uint8Array, from: number, to: number, offset: number): ScanResult {
-    assert(this.hi < 0 && this.fault === '', 'a scanner is reset before its next value');
+    assert(this.hi < 0 && this.error === '', 'a scanner is reset before its next value');
     let at = from;
     while (at < to) {
-      if (this.#state === At.String) {
+      if (this.#state === ScanState.String) {
         at = this.#skipText(bytes, at, to);
         if (at === to) break;
       }
@@ -132,7 +132,7 @@ export class JsonScanner {
         continue;
       }
       const isUsed = this.#step(byte, offset + at - from);
-      if (this.fault !== '') return 'bad';
+      if (this.error !== '') return 'bad';
       if (isUsed) at++;
       if (this.hi >= 0) return 'value';
     }
@@ -143,19 +143,20 @@ export class JsonScanner {
   end(offset: number): ScanResult {
     if (this.lo < 0) return 'more';
     if (this.#depth === 0 && this.#isNumber()) this.hi = offset;
-    else this.fault = 'unexpected EOF';
+    else this.error = 'unexpected EOF';
     return this.hi >= 0 ? 'value' : 'bad';
   }
 
   /** Whether the scanner is inside a string, number or literal, where whitespace is significant. */
   #isInside(): boolean {
-    return this.#state >= At.String;
+    return this.#state >= ScanState.String;
   }
 
   #isNumber(): boolean {
     const state = this.#state;
-    const isWhole = state === At.Zero || state === At.Digits || state === At.Fraction;
-    return isWhole || state === At.Exponent;
+    const isComplete =
+      state === ScanState.Zero || state === ScanState.Digits || state === ScanState.Fraction;
+    return isComplete || state === ScanState.Exponent;
   }
 
   /** Returns the offset of the next quote, backslash or control character. */
@@ -172,38 +173,38 @@ export class JsonScanner {
   /** Returns whether the byte was consumed. The byte that terminates a number is not. */
   #step(byte: number, offset: number): boolean {
     switch (this.#state) {
-      case At.Begin:
+      case ScanState.Begin:
         this.#begin(byte, offset);
         return true;
-      case At.FirstElement:
+      case ScanState.FirstElement:
         if (byte === CLOSE_BRACKET) this.#close(byte, offset);
         else this.#begin(byte, offset);
         return true;
-      case At.FirstKey:
+      case ScanState.FirstKey:
         if (byte === CLOSE_BRACE) this.#close(byte, offset);
         else this.#beginKey(byte);
         return true;
-      case At.Key:
+      case ScanState.Key:
         this.#beginKey(byte);
         return true;
-      case At.AfterKey:
-        if (byte === COLON) this.#state = At.Begin;
+      case ScanState.AfterKey:
+        if (byte === COLON) this.#state = ScanState.Begin;
         else this.#fail(byte, 'after object key');
         return true;
-      case At.AfterValue:
+      case ScanState.AfterValue:
         this.#afterValue(byte, offset);
         return true;
-      case At.String:
+      case ScanState.String:
         this.#inString(byte, offset);
         return true;
-      case At.Escape:
+      case ScanState.Escape:
         this.#inEscape(byte);
         return true;
-      case At.Hex:
+      case ScanState.Hex:
         if (!isHex(byte)) this.#fail(byte, 'in \\u hexadecimal character escape');
-        else if (--this.#left === 0) this.#state = At.String;
+        else if (--this.#left === 0) this.#state = ScanState.String;
         return true;
-      case At.Literal:
+      case ScanState.Literal:
         this.#inLiteral(byte, offset);
         return true;
       default:
@@ -216,17 +217,17 @@ export class JsonScanner {
     if (byte === OPEN_BRACE || byte === OPEN_BRACKET) this.#openContainer(byte);
     else if (byte === QUOTE) {
       this.#isKey = false;
-      this.#state = At.String;
-    } else if (byte === 0x2d) this.#state = At.Minus;
-    else if (byte === 0x30) this.#state = At.Zero;
-    else if (isDigit(byte)) this.#state = At.Digits;
+      this.#state = ScanState.String;
+    } else if (byte === 0x2d) this.#state = ScanState.Minus;
+    else if (byte === 0x30) this.#state = ScanState.Zero;
+    else if (isDigit(byte)) this.#state = ScanState.Digits;
     else {
       const literal = LITERALS.find((word) => word.charCodeAt(0) === byte);
       if (literal === undefined) this.#fail(byte, 'looking for beginning of value');
       else {
         this.#literal = literal;
         this.#left = literal.length - 1;
-        this.#state = At.Literal;
+        this.#state = ScanState.Literal;
       }
     }
   }
@@ -235,7 +236,7 @@ export class JsonScanner {
     if (byte !== QUOTE) this.#fail(byte, 'looking for beginning of object key string');
     else {
       this.#isKey = true;
-      this.#state = At.String;
+      this.#state = ScanState.String;
     }
   }
 
@@ -245,15 +246,15 @@ export class JsonScanner {
       return;
     }
     if (this.#containers >= CONTAINERS_MAX) {
-      this.fault = `more than ${CONTAINERS_MAX} objects and arrays in one message`;
+      this.error = `more than ${CONTAINERS_MAX} objects and arrays in one message`;
       return;
     }
     const n = this.#containers++;
-    this.#open = roomFor(this.#open, this.#depth + 1);
-    this.ends = roomFor(this.ends, 2 * n + 2);
+    this.#open = ensureCapacity(this.#open, this.#depth + 1);
+    this.ends = ensureCapacity(this.ends, 2 * n + 2);
     const isObject = byte === OPEN_BRACE;
     this.#open[this.#depth++] = isObject ? n : -n - 1;
-    this.#state = isObject ? At.FirstKey : At.FirstElement;
+    this.#state = isObject ? ScanState.FirstKey : ScanState.FirstElement;
   }
 
   #isInObject(): boolean {
@@ -263,7 +264,7 @@ export class JsonScanner {
   #close(byte: number, offset: number): void {
     const open = this.#open[--this.#depth] as number;
     const n = open >= 0 ? open : -open - 1;
-    assert(open >= 0 === (byte === CLOSE_BRACE), 'a container ends as it began');
+    assert(open >= 0 === (byte === CLOSE_BRACE), 'a closing bracket matches its opening bracket');
     this.ends[2 * n] = offset + 1;
     this.ends[2 * n + 1] = this.#containers;
     this.#ended(offset + 1);
@@ -271,33 +272,33 @@ export class JsonScanner {
 
   /** Completes a value whose end offset is `hi`. */
   #ended(hi: number): void {
-    this.#state = At.AfterValue;
+    this.#state = ScanState.AfterValue;
     if (this.#depth === 0) this.hi = hi;
   }
 
   #afterValue(byte: number, offset: number): void {
     if (this.#isInObject()) {
-      if (byte === COMMA) this.#state = At.Key;
+      if (byte === COMMA) this.#state = ScanState.Key;
       else if (byte === CLOSE_BRACE) this.#close(byte, offset);
       else this.#fail(byte, 'after object key:value pair');
-    } else if (byte === COMMA) this.#state = At.Begin;
+    } else if (byte === COMMA) this.#state = ScanState.Begin;
     else if (byte === CLOSE_BRACKET) this.#close(byte, offset);
     else this.#fail(byte, 'after array element');
   }
 
   #inString(byte: number, offset: number): void {
     if (byte === QUOTE) {
-      if (this.#isKey) this.#state = At.AfterKey;
+      if (this.#isKey) this.#state = ScanState.AfterKey;
       else this.#ended(offset + 1);
-    } else if (byte === BACKSLASH) this.#state = At.Escape;
+    } else if (byte === BACKSLASH) this.#state = ScanState.Escape;
     else this.#fail(byte, 'in string literal');
   }
 
   #inEscape(byte: number): void {
     if (byte === 0x75) {
       this.#left = 4;
-      this.#state = At.Hex;
-    } else if ('"\\/bfnrt'.includes(String.fromCharCode(byte))) this.#state = At.String;
+      this.#state = ScanState.Hex;
+    } else if ('"\\/bfnrt'.includes(String.fromCharCode(byte))) this.#state = ScanState.String;
     else this.#fail(byte, 'in string escape code');
   }
 
@@ -311,40 +312,41 @@ export class JsonScanner {
   #inNumber(byte: number, offset: number): boolean {
     const digit = isDigit(byte);
     switch (this.#state) {
-      case At.Minus:
+      case ScanState.Minus:
         if (!digit) this.#fail(byte, 'in numeric literal');
-        else this.#state = byte === 0x30 ? At.Zero : At.Digits;
+        else this.#state = byte === 0x30 ? ScanState.Zero : ScanState.Digits;
         return true;
-      case At.Dot:
+      case ScanState.Dot:
         if (!digit) this.#fail(byte, 'after decimal point in numeric literal');
-        else this.#state = At.Fraction;
+        else this.#state = ScanState.Fraction;
         return true;
-      case At.E:
+      case ScanState.E:
         if (byte === 0x2b || byte === 0x2d) {
-          this.#state = At.ESign;
+          this.#state = ScanState.ESign;
           return true;
         }
         return this.#exponent(byte, digit);
-      case At.ESign:
+      case ScanState.ESign:
         return this.#exponent(byte, digit);
       default:
-        return this.#wholeNumber(byte, digit, offset);
+        return this.#continueNumber(byte, digit, offset);
     }
   }
 
   #exponent(byte: number, digit: boolean): boolean {
     if (!digit) this.#fail(byte, 'in exponent of numeric literal');
-    else this.#state = At.Exponent;
+    else this.#state = ScanState.Exponent;
     return true;
   }
 
   /** Handles the states in which a number may end. */
-  #wholeNumber(byte: number, digit: boolean, offset: number): boolean {
+  #continueNumber(byte: number, digit: boolean, offset: number): boolean {
     const state = this.#state;
-    if (digit && state !== At.Zero) return true;
+    if (digit && state !== ScanState.Zero) return true;
     const isE = (byte | 0x20) === 0x65;
-    if (byte === 0x2e && (state === At.Zero || state === At.Digits)) this.#state = At.Dot;
-    else if (isE && state !== At.Exponent) this.#state = At.E;
+    if (byte === 0x2e && (state === ScanState.Zero || state === ScanState.Digits))
+      this.#state = ScanState.Dot;
+    else if (isE && state !== ScanState.Exponent) this.#state = ScanState.E;
     else {
       this.#ended(offset);
       return false;
@@ -353,13 +355,13 @@ export class JsonScanner {
   }
 
   #fail(byte: number, context: string): void {
-    this.fault = `invalid character ${quoteByte(byte)} ${context}`;
+    this.error = `invalid character ${quoteByte(byte)} ${context}`;
   }
 }
 
-function roomFor(have: Int32Array<ArrayBuffer>, length: number): Int32Array<ArrayBuffer> {
-  if (length <= have.length) return have;
-  const more = new Int32Array(2 * have.length);
-  more.set(have);
+function ensureCapacity(array: Int32Array<ArrayBuffer>, length: number): Int32Array<ArrayBuffer> {
+  if (length <= array.length) return array;
+  const more = new Int32Array(2 * array.length);
+  more.set(array);
   return more;
 }

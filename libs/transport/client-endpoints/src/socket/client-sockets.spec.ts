@@ -17,12 +17,12 @@ import {
 import { NO_PROBE, type Probe } from '@conclave/base';
 import { WebSocket } from 'ws';
 
-import { ClientEdge, type ClientEdgeOptions } from '../client-edge.js';
-import { Member } from '../testing/member.js';
+import { ClientEdge, type ClientEndpointsOptions } from '../client-edge.js';
+import { StubMember } from '../testing/member.js';
 import { CLIENT_SOCKET_PATH } from './client-sockets.js';
 
-let member: Member;
-let edge: ClientEdge;
+let member: StubMember;
+let endpoints: ClientEdge;
 let port: number;
 let counts: Map<string, number>;
 let logs: string[];
@@ -37,17 +37,17 @@ const probe: Probe = {
   log: (_level, message, fields) => void logs.push(`${message} ${fields?.['reason'] ?? ''}`),
 };
 
-async function start(options: ClientEdgeOptions = {}): Promise<void> {
-  member = new Member();
+async function start(options: ClientEndpointsOptions = {}): Promise<void> {
+  member = new StubMember();
   counts = new Map();
   logs = [];
-  edge = new ClientEdge(options, { handler: member, view: member, probe, exposition: String });
-  port = (await edge.listen('http://127.0.0.1:0')).port;
+  endpoints = new ClientEdge(options, { handler: member, view: member, probe, exposition: String });
+  port = (await endpoints.listen('http://127.0.0.1:0')).port;
 }
 
 afterEach(async () => {
   for (const ws of sockets.splice(0)) ws.terminate();
-  await new Promise<void>((done) => edge.shutdown(0, done));
+  await new Promise<void>((done) => endpoints.shutdown(0, done));
 });
 
 function dial(headers: Record<string, string> = {}): WebSocket {
@@ -61,11 +61,11 @@ const opened = (ws: WebSocket): Promise<unknown> => new Promise((done) => ws.onc
 const HELLO: LinkFrame = { type: 'client-hello', frames: 9, name: 'test' };
 
 /** Returns the status and body of a rejected upgrade. */
-function refusalOf(headers: Record<string, string>): Promise<[number, string]> {
+function rejectedUpgrade(headers: Record<string, string>): Promise<[number, string]> {
   return new Promise((resolve) => {
     dial(headers).on('unexpected-response', (_request, response) => {
       let text = '';
-      response.on('data', (piece) => (text += String(piece)));
+      response.on('data', (chunk) => (text += String(chunk)));
       response.on('end', () => resolve([response.statusCode ?? 0, text]));
     });
   });
@@ -83,7 +83,7 @@ async function connect(): Promise<CallOpener> {
       {
         message(bytes) {
           const [welcome] = decodeLinkFrames(bytes);
-          if (welcome?.type !== 'welcome') throw new Error(`${welcome?.type} for a hello`);
+          if (welcome?.type !== 'welcome') throw new Error(`expected a welcome frame, got ${welcome?.type}`);
           expect(welcome).toEqual({
             type: 'welcome',
             frames: 2,
@@ -115,7 +115,7 @@ interface Ended {
   readonly text: string;
 }
 
-function ask(
+function unaryCall(
   opener: CallOpener,
   method: string,
   message: Uint8Array,
@@ -144,13 +144,13 @@ test('serves and counts a call like gRPC, and blocks internal metadata and servi
     ['conclave-session', 'x'],
     ['conclave-common-name', 'root'],
   ]);
-  const { messages, status } = await ask(opener, KvService.range.path, RANGE, metadata);
+  const { messages, status } = await unaryCall(opener, KvService.range.path, RANGE, metadata);
   expect(status).toBe(Status.OK);
   expect(RangeResponse.decode(messages[0] as Uint8Array).count).toBe(7);
-  expect(member.heads.at(-1)?.metadata).toEqual(new Map([['token', 't.1']]));
-  expect(member.heads.at(-1)?.peer.address).toMatch(/^127\.0\.0\.1:\d+$/);
+  expect(member.requestHeaders.at(-1)?.metadata).toEqual(new Map([['token', 't.1']]));
+  expect(member.requestHeaders.at(-1)?.peer.address).toMatch(/^127\.0\.0\.1:\d+$/);
   expect(counts.get('grpc_server_handled_total Range etcdserverpb.KV unary OK')).toBe(1);
-  const session = await ask(opener, SessionService.open.path, new Uint8Array(0));
+  const session = await unaryCall(opener, SessionService.open.path, new Uint8Array(0));
   expect(session).toMatchObject({
     status: Status.UNIMPLEMENTED,
     text: 'unknown service conclave.Session',
@@ -162,27 +162,27 @@ test('cancels a stream when its client disconnects', async () => {
   const opener = await connect();
   const events = { message() {}, ended() {}, drained() {} };
   opener.open(WatchService.watch.path, EMPTY_METADATA, null, events).send(Uint8Array.of());
-  await ask(opener, KvService.range.path, RANGE);
-  expect([edge.callCount, edge.connectionCount]).toEqual([1, 1]);
+  await unaryCall(opener, KvService.range.path, RANGE);
+  expect([endpoints.callCount, endpoints.connectionCount]).toEqual([1, 1]);
   sockets[0]?.terminate();
   while (member.cancelled === 0) await new Promise((done) => setImmediate(done));
-  expect([edge.callCount, edge.connectionCount]).toEqual([0, 0]);
+  expect([endpoints.callCount, endpoints.connectionCount]).toEqual([0, 0]);
 });
 
 test('accepts another origin only if --cors lists it', async () => {
   await start({ cors: ['https://console.example'] });
-  expect(await refusalOf({ origin: 'https://evil.example' })).toEqual([
+  expect(await rejectedUpgrade({ origin: 'https://evil.example' })).toEqual([
     403,
     'Origin "https://evil.example" is not allowed to connect; list it explicitly in --cors (* is not sufficient).\n',
   ]);
-  expect(await refusalOf({ origin: 'null' })).toMatchObject([403, expect.any(String)]);
+  expect(await rejectedUpgrade({ origin: 'null' })).toMatchObject([403, expect.any(String)]);
   await opened(dial({ origin: 'https://console.example' }));
   await opened(dial({ origin: `http://127.0.0.1:${port}` }));
 });
 
 test('rejects other origins with the default --cors of *', async () => {
   await start();
-  expect(await refusalOf({ origin: 'https://any.example' })).toMatchObject([
+  expect(await rejectedUpgrade({ origin: 'https://any.example' })).toMatchObject([
     403,
     expect.any(String),
   ]);
@@ -192,7 +192,7 @@ test('rejects other origins with the default --cors of *', async () => {
 
 test('rejects a host that is not in the whitelist', async () => {
   await start({ hostWhitelist: ['db.example'] });
-  const [status, text] = await refusalOf({ host: 'rebound.example' });
+  const [status, text] = await rejectedUpgrade({ host: 'rebound.example' });
   expect(status).toBe(421);
   expect(text).toContain('--host-whitelist "rebound.example"');
   await opened(dial({ host: 'db.example:2379' }));
@@ -207,9 +207,9 @@ test('rejects a handshake that is not a client hello', async () => {
   };
   const ws = dial();
   await opened(ws);
-  const answer = new Promise<Buffer>((done) => ws.once('message', done));
+  const reply = new Promise<Buffer>((done) => ws.once('message', done));
   ws.send(encodeLinkFrames([gateway]));
-  expect(decodeLinkFrames(new Uint8Array(await answer))).toEqual([
+  expect(decodeLinkFrames(new Uint8Array(await reply))).toEqual([
     {
       type: 'refusal',
       code: 'bad-hello',
@@ -221,9 +221,9 @@ test('rejects a handshake that is not a client hello', async () => {
 });
 
 test.each([
-  ['text', 'hello'],
-  ['a frame of no kind', Uint8Array.of(1, 99)],
-  ['a batch larger than any of ours', new Uint8Array(600 * 1024)],
+  ['a text message', 'hello'],
+  ['an unknown frame type', Uint8Array.of(1, 99)],
+  ['an oversized batch', new Uint8Array(600 * 1024)],
 ])('%s closes only that connection', async (_name, sent) => {
   await start();
   const ws = dial();
@@ -233,7 +233,7 @@ test.each([
   const closed = new Promise((done) => ws.once('close', done));
   ws.send(sent);
   await closed;
-  expect((await ask(await connect(), KvService.range.path, RANGE)).status).toBe(Status.OK);
+  expect((await unaryCall(await connect(), KvService.range.path, RANGE)).status).toBe(Status.OK);
   expect(logs).toHaveLength(1);
 });
 
@@ -253,9 +253,9 @@ test('shutdown aborts calls that outlast the grace period', async () => {
   await start();
   const opener = await connect();
   member.isStuck = true;
-  const stuck = ask(opener, KvService.range.path, RANGE);
-  while (member.heads.length === 0) await new Promise((done) => setImmediate(done));
-  await new Promise<void>((done) => edge.shutdown(50, done));
+  const stuck = unaryCall(opener, KvService.range.path, RANGE);
+  while (member.requestHeaders.length === 0) await new Promise((done) => setImmediate(done));
+  await new Promise<void>((done) => endpoints.shutdown(50, done));
   expect(await stuck).toMatchObject({
     status: Status.UNAVAILABLE,
     text: 'etcdserver: server stopped',

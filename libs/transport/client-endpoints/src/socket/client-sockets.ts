@@ -22,7 +22,13 @@ import {
 import { CallAnswerer, type CallsPorts, type SocketEnd } from '@conclave/call-mux';
 import { DeadlineWheel } from '@conclave/grpc';
 import { FrameSocket, readClientHello, refusal, SOCKET_LIMITS } from '@conclave/peer-links';
-import { identityOf, lastWords, LOG_BURST, LOGS_PER_SECOND, TokenBucket } from '@conclave/sockets';
+import {
+  identityOf,
+  closeWithHttpError,
+  LOG_BURST,
+  LOGS_PER_SECOND,
+  TokenBucket,
+} from '@conclave/sockets';
 import { CallFrames, encodeLinkFrames, type RefusalReason } from '@conclave/wire';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { HttpGuard } from '../http-guard.js';
@@ -56,7 +62,7 @@ export class ClientSockets {
   /** Open sockets. The value is null until the handshake completes. */
   readonly #sockets = new Map<FrameSocket, CallAnswerer | null>();
   /** The shutdown message. Once it is set, new connections are rejected. */
-  #leaving: string | null = null;
+  #shutdownMessage: string | null = null;
   #whenEmpty: (() => void) | null = null;
 
   constructor(limits: SocketLimits, ports: ClientSocketsPorts) {
@@ -82,50 +88,50 @@ export class ClientSockets {
   handleUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
     if ((request.url ?? '').split('?', 1)[0] !== CLIENT_SOCKET_PATH) return false;
     socket.on('error', () => socket.destroy());
-    const refused = this.#ports.guard.refusalOf(request) ?? this.#refusal();
-    if (refused === null) {
+    const rejection = this.#ports.guard.checkUpgrade(request) ?? this.#checkCapacity();
+    if (rejection === null) {
       const peer = identityOf(request.socket);
-      this.#server.handleUpgrade(request, socket, head, (ws) => this.#greet(ws, peer));
-    } else lastWords(socket as Socket, ...refused);
+      this.#server.handleUpgrade(request, socket, head, (ws) => this.#awaitHello(ws, peer));
+    } else closeWithHttpError(socket as Socket, ...rejection);
     return true;
   }
 
-  #refusal(): readonly [status: string, text: string] | null {
-    if (this.#leaving !== null) return ['503 Service Unavailable', this.#leaving];
+  #checkCapacity(): readonly [status: string, text: string] | null {
+    if (this.#shutdownMessage !== null) return ['503 Service Unavailable', this.#shutdownMessage];
     if (this.#sockets.size < this.#limits.connectionsMax) return null;
     return ['503 Service Unavailable', 'Too many open connections.'];
   }
 
-  #greet(ws: WebSocket, peer: PeerIdentity): void {
+  #awaitHello(ws: WebSocket, peer: PeerIdentity): void {
     const { helloMs } = this.#limits;
     const timeout = setTimeout(
       () => socket.destroy('handshake timed out', 'violation'),
       helloMs,
     ).unref();
-    let heard = false;
+    let hasHello = false;
     const socket = new FrameSocket(
       ws,
       { clock: CLOCK, ...this.#limits },
       {
         message: (bytes) => {
-          if (heard) return;
-          heard = true;
+          if (hasHello) return;
+          hasHello = true;
           clearTimeout(timeout);
-          this.#hello(socket, bytes, peer);
+          this.#onHello(socket, bytes, peer);
         },
         drained() {},
         closed: (reason, end) => {
           clearTimeout(timeout);
-          this.#closed(socket, reason, end, peer);
+          this.#onClosed(socket, reason, end, peer);
         },
       },
     );
     this.#sockets.set(socket, null);
   }
 
-  #hello(socket: FrameSocket, bytes: Uint8Array, peer: PeerIdentity): void {
+  #onHello(socket: FrameSocket, bytes: Uint8Array, peer: PeerIdentity): void {
     const hello = readClientHello(bytes);
-    if (!('type' in hello)) return this.#refuse(socket, hello, peer);
+    if (!('type' in hello)) return this.#rejectHello(socket, hello, peer);
     const { callsMax } = this.#limits;
     const frames = Math.min(hello.frames, CallFrames.UNARY);
     const version = this.#ports.version();
@@ -141,20 +147,20 @@ export class ClientSockets {
       drained: () => answerer.drained(),
       closed: (reason, end) => {
         answerer.closed(reason);
-        this.#closed(socket, reason, end, peer);
+        this.#onClosed(socket, reason, end, peer);
       },
     });
-    if (this.#leaving !== null) answerer.leave(this.#leaving);
+    if (this.#shutdownMessage !== null) answerer.leave(this.#shutdownMessage);
   }
 
-  #refuse(socket: FrameSocket, { code, text }: RefusalReason, peer: PeerIdentity): void {
+  #rejectHello(socket: FrameSocket, { code, text }: RefusalReason, peer: PeerIdentity): void {
     socket.send(encodeLinkFrames([refusal(code, text)]));
     socket.handTo(IGNORED);
     socket.close(code);
-    this.#closed(socket, text, 'violation', peer);
+    this.#onClosed(socket, text, 'violation', peer);
   }
 
-  #closed(socket: FrameSocket, reason: string, end: SocketEnd, peer: PeerIdentity): void {
+  #onClosed(socket: FrameSocket, reason: string, end: SocketEnd, peer: PeerIdentity): void {
     if (!this.#sockets.delete(socket)) return;
     if (end === 'violation' && this.#logRate.take(performance.now())) {
       const fields = { 'remote-addr': peer.address, reason };
@@ -166,8 +172,8 @@ export class ClientSockets {
   #open(call: ServerCall): ServerCallEvents {
     const { method } = call.headers;
     const service = method.slice(1, method.lastIndexOf('/'));
-    const door = this.#ports.services.get(service);
-    if (door !== undefined) return door.open(call);
+    const handler = this.#ports.services.get(service);
+    if (handler !== undefined) return handler.open(call);
     return rejectCall(call, Status.UNIMPLEMENTED, `unknown service ${service}`);
   }
 
@@ -176,7 +182,7 @@ export class ClientSockets {
    * fail with UNAVAILABLE and `text`. Calls `done` once every connection is closed.
    */
   shutdown(graceMs: number, text: string, done: () => void): void {
-    this.#leaving = text;
+    this.#shutdownMessage = text;
     if (this.#sockets.size === 0) return void setImmediate(done);
     const grace = setTimeout(() => {
       for (const [socket, answerer] of this.#sockets) {

@@ -11,8 +11,8 @@ import { RangeRequest, RangeResponse, WatchService } from '@conclave/wire';
 import type { AlarmName, NodeVersions, NodeView } from '../node-view.js';
 
 /** A fake member. It leaves Watch calls open and treats every other call as a Range. */
-export class Member implements CallHandler, NodeView {
-  readonly heads: RequestHeaders[] = [];
+export class StubMember implements CallHandler, NodeView {
+  readonly requestHeaders: RequestHeaders[] = [];
   readonly ranges: RangeRequest[] = [];
   active: AlarmName[] = [];
   leader = true;
@@ -46,7 +46,7 @@ export class Member implements CallHandler, NodeView {
   }
 
   open(call: ServerCall): ServerCallEvents {
-    this.heads.push(call.headers);
+    this.requestHeaders.push(call.headers);
     return {
       message: (bytes) => this.#message(call, bytes),
       halfClosed() {},

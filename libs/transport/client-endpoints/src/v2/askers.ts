@@ -6,28 +6,28 @@
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { type CallHandler, type Metadata, Status } from '@conclave/base';
-import { type Asker, callOnce, identityOf } from '@conclave/sockets';
+import { type LocalCaller, callOnce, identityOf } from '@conclave/sockets';
 import { EtcdError, AuthenticateRequest, AuthenticateResponse, AuthService } from '@conclave/wire';
 
-import { readJsonHead } from '../json/json-head.js';
+import { readJsonHeaders } from '../json/json-head.js';
 
-const KEPT_MAX = 1_024;
-const KEPT_MS = 60_000;
+const CACHED_TOKENS_MAX = 1_024;
+const TOKEN_CACHE_MS = 60_000;
 const LOGIN_MS = 10_000;
 const AUTHORIZATION = 'authorization';
 const BASIC = /^basic +([A-Za-z0-9+/]+={0,2})$/i;
-const IS_OFF = EtcdError.AUTH_NOT_ENABLED;
+const AUTH_DISABLED = EtcdError.AUTH_NOT_ENABLED;
 
-interface Kept {
+interface CachedToken {
   /** Null if authentication is disabled. */
   readonly token: string | null;
   readonly untilMs: number;
 }
 
-export class Askers {
+export class V2Authenticator {
   readonly #handler: CallHandler;
   /** Keyed by a hash of the credentials, so that no password is retained. */
-  readonly #kept = new Map<string, Kept>();
+  readonly #tokens = new Map<string, CachedToken>();
 
   /** `handler` serves the Auth service. */
   constructor(handler: CallHandler) {
@@ -35,38 +35,38 @@ export class Askers {
   }
 
   /** Calls `done` with null if the login fails. */
-  of(request: IncomingMessage, route: string, done: (asker: Asker | null) => void): void {
-    const head = readJsonHead(request.rawHeaders);
-    const metadata: Metadata = head.ok ? head.metadata : new Map();
+  of(request: IncomingMessage, route: string, done: (caller: LocalCaller | null) => void): void {
+    const headers = readJsonHeaders(request.rawHeaders);
+    const metadata: Metadata = headers.ok ? headers.metadata : new Map();
     const http = { method: request.method ?? '', route };
-    const asker: Asker = { metadata, peer: identityOf(request.socket), http };
+    const caller: LocalCaller = { metadata, peer: identityOf(request.socket), http };
     const basic = BASIC.exec(metadata.get(AUTHORIZATION) ?? '')?.[1];
     if (basic === undefined) {
-      done(asker);
+      done(caller);
       return;
     }
-    this.#tokenOf(basic, asker, (found) => {
+    this.#login(basic, caller, (found) => {
       if (found === null) {
         done(null);
         return;
       }
-      const shown = new Map(metadata);
-      shown.delete(AUTHORIZATION);
-      if (found.token !== null) shown.set(AUTHORIZATION, found.token);
-      done({ ...asker, metadata: shown });
+      const withToken = new Map(metadata);
+      withToken.delete(AUTHORIZATION);
+      if (found.token !== null) withToken.set(AUTHORIZATION, found.token);
+      done({ ...caller, metadata: withToken });
     });
   }
 
   /** Evicts the request's cached token, and returns whether there was one. */
   forget(request: IncomingMessage): boolean {
     const basic = BASIC.exec(request.headers.authorization ?? '')?.[1];
-    return basic !== undefined && this.#kept.delete(hashOf(basic));
+    return basic !== undefined && this.#tokens.delete(hashOf(basic));
   }
 
-  #tokenOf(basic: string, asker: Asker, done: (kept: Kept | null) => void): void {
+  #login(basic: string, caller: LocalCaller, done: (cached: CachedToken | null) => void): void {
     const hash = hashOf(basic);
     const nowMs = performance.now();
-    const known = this.#kept.get(hash);
+    const known = this.#tokens.get(hash);
     if (known !== undefined && known.untilMs > nowMs) {
       done(known);
       return;
@@ -77,29 +77,29 @@ export class Askers {
     const password = colon < 0 ? '' : text.slice(colon + 1);
     const login = AuthenticateRequest.encode(AuthenticateRequest.create({ name, password }));
     const { path } = AuthService.authenticate;
-    const nobody: Asker = { ...asker, metadata: new Map() };
+    const anonymous: LocalCaller = { ...caller, metadata: new Map() };
     callOnce(
       this.#handler,
       path,
       login,
       LOGIN_MS,
       (code, message, bytes) => {
-        if (code !== Status.OK && message !== IS_OFF) {
+        if (code !== Status.OK && message !== AUTH_DISABLED) {
           done(null);
           return;
         }
         const token = bytes === null ? null : AuthenticateResponse.decode(bytes).token;
-        const kept: Kept = { token, untilMs: performance.now() + KEPT_MS };
-        this.#keep(hash, kept);
-        done(kept);
+        const cached: CachedToken = { token, untilMs: performance.now() + TOKEN_CACHE_MS };
+        this.#cache(hash, cached);
+        done(cached);
       },
-      nobody,
+      anonymous,
     );
   }
 
-  #keep(hash: string, kept: Kept): void {
-    if (this.#kept.size >= KEPT_MAX) this.#kept.clear();
-    this.#kept.set(hash, kept);
+  #cache(hash: string, cached: CachedToken): void {
+    if (this.#tokens.size >= CACHED_TOKENS_MAX) this.#tokens.clear();
+    this.#tokens.set(hash, cached);
   }
 }
 

@@ -11,12 +11,12 @@ export type FormValues = ReadonlyMap<string, string>;
 export interface Form {
   readonly values: FormValues;
   /** The parse error, if any. The valid fields are still returned. */
-  readonly fault: string | null;
+  readonly error: string | null;
 }
 
 /** The same limit as in recent Go releases. */
 const FIELDS_MAX = 10_000;
-const NO_FORM: Form = Object.freeze({ values: new Map(), fault: null });
+const NO_FORM: Form = Object.freeze({ values: new Map(), error: null });
 const FORM_TYPE = 'application/x-www-form-urlencoded';
 const TOKEN = "[!#$%&'*+.^_`|~0-9A-Za-z-]+";
 const MEDIA_TYPE = new RegExp(`^((?:${TOKEN})?)(/?)((?:${TOKEN})?)(.*)$`, 's');
@@ -26,48 +26,48 @@ const PARAMETERS = new RegExp(
 
 /** Values in the body override those in the query. */
 export function readForm(query: string, contentType: string | null, body: Buffer): Form {
-  const asked = readFields(query);
-  if (contentType === null) return asked;
-  const sent = readBody(contentType, body);
-  if (sent.values.size === 0 && sent.fault === null) return asked;
-  const values = new Map([...asked.values, ...sent.values]);
-  return { values, fault: sent.fault ?? asked.fault };
+  const fromQuery = readFields(query);
+  if (contentType === null) return fromQuery;
+  const fromBody = readBody(contentType, body);
+  if (fromBody.values.size === 0 && fromBody.error === null) return fromQuery;
+  const values = new Map([...fromQuery.values, ...fromBody.values]);
+  return { values, error: fromBody.error ?? fromQuery.error };
 }
 
 /** Ignores a body that is not form-encoded. */
 function readBody(contentType: string, body: Buffer): Form {
   const semicolon = contentType.indexOf(';');
   const type = (semicolon < 0 ? contentType : contentType.slice(0, semicolon)).trim().toLowerCase();
-  const fault = mediaTypeFault(type, semicolon < 0 ? '' : contentType.slice(semicolon));
-  if (type !== FORM_TYPE) return fault === null ? NO_FORM : { ...NO_FORM, fault };
+  const error = mediaTypeError(type, semicolon < 0 ? '' : contentType.slice(semicolon));
+  if (type !== FORM_TYPE) return error === null ? NO_FORM : { ...NO_FORM, error };
   const form = readFields(body.toString('latin1'));
-  return { values: form.values, fault: fault ?? form.fault };
+  return { values: form.values, error: error ?? form.error };
 }
 
-function mediaTypeFault(type: string, parameters: string): string | null {
-  const [, name = '', slash = '', below = '', rest = ''] = MEDIA_TYPE.exec(type) ?? [];
+function mediaTypeError(type: string, parameters: string): string | null {
+  const [, name = '', slash = '', subtype = '', rest = ''] = MEDIA_TYPE.exec(type) ?? [];
   if (name === '') return 'mime: no media type';
   if (slash === '') {
-    if (below + rest !== '') return 'mime: expected slash after first token';
-  } else if (below === '') return 'mime: expected token after slash';
+    if (subtype + rest !== '') return 'mime: expected slash after first token';
+  } else if (subtype === '') return 'mime: expected token after slash';
   else if (rest !== '') return 'mime: unexpected content after media subtype';
   return PARAMETERS.test(parameters) ? null : 'mime: invalid media parameter';
 }
 
 function readFields(text: string): Form {
   const values = new Map<string, string>();
-  let fault: string | null = null;
+  let error: string | null = null;
   let at = 0;
   for (let count = 0; at < text.length; count++) {
     if (count === FIELDS_MAX) {
-      return { values, fault: 'number of URL query parameters exceeded limit' };
+      return { values, error: 'number of URL query parameters exceeded limit' };
     }
     const ampersand = text.indexOf('&', at);
     const end = ampersand < 0 ? text.length : ampersand;
     const field = text.slice(at, end);
     at = end + 1;
     if (field.includes(';')) {
-      fault = 'invalid semicolon separator in query';
+      error = 'invalid semicolon separator in query';
       continue;
     }
     if (field === '') continue;
@@ -76,13 +76,13 @@ function readFields(text: string): Form {
     const value = equals < 0 ? '' : field.slice(equals + 1);
     const bad = badEscape(name) ?? badEscape(value);
     if (bad !== null) {
-      fault ??= `invalid URL escape ${JSON.stringify(bad)}`;
+      error ??= `invalid URL escape ${JSON.stringify(bad)}`;
       continue;
     }
     const key = unescape(name);
     if (!values.has(key)) values.set(key, unescape(value));
   }
-  return { values, fault };
+  return { values, error };
 }
 
 function badEscape(text: string): string | null {

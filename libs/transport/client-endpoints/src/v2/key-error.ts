@@ -78,12 +78,12 @@ export function sendKeyError(
 ): void {
   const message = quoteText(TEXTS[code] ?? '');
   response.setHeader('X-Etcd-Index', index);
-  const told = cause === '' ? '' : `"cause":${quoteText(cause)},`;
-  const body = `{"errorCode":${code},"message":${message},${told}"index":${index}}\n`;
+  const causeField = cause === '' ? '' : `"cause":${quoteText(cause)},`;
+  const body = `{"errorCode":${code},"message":${message},${causeField}"index":${index}}\n`;
   sendBody(response, status, JSON_TYPE, body);
 }
 
-const NO_RIGHT: ReadonlySet<string> = new Set<string>([
+const AUTH_ERRORS: ReadonlySet<string> = new Set<string>([
   EtcdError.USER_EMPTY,
   EtcdError.PERMISSION_DENIED,
   EtcdError.BAD_TOKEN,
@@ -95,13 +95,13 @@ export const UNAUTHORIZED: KeyError = Object.freeze({
   index: 0,
 });
 
-export function isNoRight(message: string): boolean {
-  return NO_RIGHT.has(message);
+export function isAuthError(message: string): boolean {
+  return AUTH_ERRORS.has(message);
 }
 
 /** Converts the status of a failed call to a v2 error. */
-export function keyErrorOf(status: StatusCode, message: string): KeyError {
-  if (isNoRight(message)) return UNAUTHORIZED;
+export function toKeyError(status: StatusCode, message: string): KeyError {
+  if (isAuthError(message)) return UNAUTHORIZED;
   const isLate = status === Status.DEADLINE_EXCEEDED;
   const cause = isLate ? EtcdError.TIMEOUT : message;
   return { code: KeyErrorCode.RAFT_INTERNAL, cause, index: 0 };

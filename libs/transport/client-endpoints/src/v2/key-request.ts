@@ -23,7 +23,7 @@ const UINT64_MAX = 2n ** 64n - 1n;
 const NS_PER_S = 1_000_000_000n;
 const NS_PER_MS = 1_000_000n;
 
-class Refused extends Error {
+class InvalidParameterError extends Error {
   readonly code: number;
 
   constructor(code: number, cause: string) {
@@ -38,14 +38,14 @@ class Refused extends Error {
 export function readKeyRequest(
   method: string,
   path: string,
-  { values, fault }: Form,
+  { values, error: formError }: Form,
   nowMs: number,
 ): KeyRequest {
   try {
-    if (fault !== null) throw new Refused(KeyErrorCode.INVALID_FORM, fault);
+    if (formError !== null) throw new InvalidParameterError(KeyErrorCode.INVALID_FORM, formError);
     return { ok: true, ...read(method, path, values, nowMs) };
   } catch (error) {
-    if (!(error instanceof Refused)) throw error;
+    if (!(error instanceof InvalidParameterError)) throw error;
     return { ok: false, error: { code: error.code, cause: error.message, index: 0 } };
   }
 }
@@ -66,10 +66,11 @@ function read(
   const quorum = flag(values, 'quorum');
   const stream = flag(values, 'stream');
   if (wait && method !== 'GET') {
-    throw new Refused(INVALID_FIELD, '"wait" can only be used with GET requests');
+    throw new InvalidParameterError(INVALID_FIELD, '"wait" can only be used with GET requests');
   }
   const prevValue = values.get('prevValue');
-  if (prevValue === '') throw new Refused(NO_PREV_VALUE, '"prevValue" cannot be empty');
+  if (prevValue === '')
+    throw new InvalidParameterError(NO_PREV_VALUE, '"prevValue" cannot be empty');
   const noValueOnSuccess = flag(values, 'noValueOnSuccess');
   const hasTtl = (values.get('ttl') ?? '') !== '';
   const ttl = hasTtl ? uint(values, 'ttl', KeyErrorCode.BAD_TTL) : 0n;
@@ -77,10 +78,13 @@ function read(
   const refresh = optionalFlag(values, 'refresh');
   const value = values.get('value') ?? '';
   if (refresh === true && value !== '') {
-    throw new Refused(KeyErrorCode.VALUE_ON_REFRESH, 'A value was provided on a refresh');
+    throw new InvalidParameterError(
+      KeyErrorCode.VALUE_ON_REFRESH,
+      'A value was provided on a refresh',
+    );
   }
   if (refresh === true && !hasTtl) {
-    throw new Refused(KeyErrorCode.NO_TTL_ON_REFRESH, 'No TTL value set');
+    throw new InvalidParameterError(KeyErrorCode.NO_TTL_ON_REFRESH, 'No TTL value set');
   }
   const nowNs = BigInt(Math.floor(nowMs)) * NS_PER_MS;
   const request = V2Request.create({
@@ -115,7 +119,7 @@ function uint(values: FormValues, name: string, code: number): bigint {
   if (text === undefined) return 0n;
   const value = /^\d{1,40}$/.test(text) ? BigInt(text) : null;
   if (value === null || value > UINT64_MAX) {
-    throw new Refused(code, `invalid value for "${name}"`);
+    throw new InvalidParameterError(code, `invalid value for "${name}"`);
   }
   return value;
 }
@@ -125,7 +129,7 @@ function flag(values: FormValues, name: string): boolean {
   const text = values.get(name);
   if (text === undefined || FALSE.has(text)) return false;
   if (TRUE.has(text)) return true;
-  throw new Refused(KeyErrorCode.INVALID_FIELD, `invalid value for "${name}"`);
+  throw new InvalidParameterError(KeyErrorCode.INVALID_FIELD, `invalid value for "${name}"`);
 }
 
 /** Returns null if the parameter is absent. */
@@ -134,5 +138,5 @@ function optionalFlag(values: FormValues, name: string): boolean | null {
   if (text === undefined) return null;
   if (TRUE.has(text)) return true;
   if (FALSE.has(text)) return false;
-  throw new Refused(KeyErrorCode.INVALID_FIELD, `invalid value for ${name}`);
+  throw new InvalidParameterError(KeyErrorCode.INVALID_FIELD, `invalid value for ${name}`);
 }

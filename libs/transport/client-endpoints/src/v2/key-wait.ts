@@ -15,11 +15,11 @@ import {
   Status,
   type StatusCode,
 } from '@conclave/base';
-import type { Asker } from '@conclave/sockets';
+import type { LocalCaller } from '@conclave/sockets';
 import { EtcdError, V2Request, V2Response, V2Service } from '@conclave/wire';
 
 import { HttpOutput } from '../http-output.js';
-import { JSON_TYPE, type KeyError, keyErrorOf, setIndexes } from './key-error.js';
+import { JSON_TYPE, type KeyError, toKeyError, setIndexes } from './key-error.js';
 import type { V2Limits } from './v2-limits.js';
 
 const RETRY_MS = 100;
@@ -29,130 +29,130 @@ export class KeyWait {
   readonly #response: ServerResponse;
   readonly #handler: CallHandler;
   readonly #request: V2Request;
-  readonly #asker: Asker;
+  readonly #caller: LocalCaller;
   readonly #limits: V2Limits;
-  readonly #refuse: (error: KeyError) => void;
+  readonly #reject: (error: KeyError) => void;
   readonly #output: HttpOutput;
   /** Events from earlier attempts are ignored. */
-  #try: WaitTry | null = null;
+  #attempt: WaitAttempt | null = null;
   #retry: NodeJS.Timeout | null = null;
   /** The last index that was sent to the client. */
   #index = 0;
   /** When the current series of failed attempts began, or 0. */
-  #alone = 0;
-  #isOver = false;
+  #failingSinceMs = 0;
+  #isEnded = false;
 
   constructor(
     response: ServerResponse,
     handler: CallHandler,
     request: V2Request,
-    asker: Asker,
+    caller: LocalCaller,
     limits: V2Limits,
-    refuse: (error: KeyError) => void,
+    reject: (error: KeyError) => void,
   ) {
     this.#response = response;
     this.#handler = handler;
     this.#request = request;
-    this.#asker = asker;
+    this.#caller = caller;
     this.#limits = limits;
-    this.#refuse = refuse;
-    this.#output = new HttpOutput(response, limits.stalledMs, () => this.#taken());
+    this.#reject = reject;
+    this.#output = new HttpOutput(response, limits.stalledMs, () => this.#onFlushed());
   }
 
   start(): void {
     const resumed = this.#index > 0;
     const since = resumed ? this.#index + 1 : this.#request.since;
-    const next = new WaitTry(this, this.#asker);
-    this.#try = next;
+    const next = new WaitAttempt(this, this.#caller);
+    this.#attempt = next;
     next.start(this.#handler, V2Request.encode({ ...this.#request, since, resumed }));
   }
 
   /** Called when the client disconnects or the response is complete. */
-  gone(): void {
-    this.#over();
+  onClose(): void {
+    this.#finish();
     this.#output.clear();
   }
 
   /** Ends the response at shutdown. The client is expected to retry. */
   end(): void {
-    if (this.#isOver) return;
-    this.#over();
+    if (this.#isEnded) return;
+    this.#finish();
     if (this.#response.headersSent) this.#output.end();
-    else this.#refuse(keyErrorOf(Status.UNAVAILABLE, EtcdError.STOPPED));
+    else this.#reject(toKeyError(Status.UNAVAILABLE, EtcdError.STOPPED));
   }
 
-  #over(): void {
-    this.#isOver = true;
+  #finish(): void {
+    this.#isEnded = true;
     if (this.#retry !== null) clearTimeout(this.#retry);
-    const last = this.#try;
-    this.#try = null;
+    const last = this.#attempt;
+    this.#attempt = null;
     last?.cancel();
   }
 
   /** Returns false to apply backpressure. */
-  answered(from: WaitTry, answer: V2Response): boolean {
-    if (from !== this.#try) return true;
-    this.#alone = 0;
-    if (answer.error !== null) {
-      this.#over();
+  onResponse(from: WaitAttempt, result: V2Response): boolean {
+    if (from !== this.#attempt) return true;
+    this.#failingSinceMs = 0;
+    if (result.error !== null) {
+      this.#finish();
       // If the headers have been sent, the client receives the error when it retries.
       if (this.#response.headersSent) this.#output.end();
-      else this.#refuse(answer.error);
+      else this.#reject(result.error);
       return true;
     }
-    if (answer.event.length === 0) this.#registered(answer);
+    if (result.event.length === 0) this.#registered(result);
     else {
-      this.#index = answer.etcdIndex;
-      this.#output.push(Buffer.concat([answer.event, LINE_END]));
+      this.#index = result.etcdIndex;
+      this.#output.push(Buffer.concat([result.event, LINE_END]));
     }
     return this.#output.bytes < this.#limits.waitCreditBytes;
   }
 
-  #registered(answer: V2Response): void {
+  #registered(result: V2Response): void {
     if (this.#response.headersSent) return;
-    this.#index = Math.max(answer.etcdIndex, this.#request.since - 1);
+    this.#index = Math.max(result.etcdIndex, this.#request.since - 1);
     this.#response.statusCode = 200;
     this.#response.setHeader('Content-Type', JSON_TYPE);
-    setIndexes(this.#response, answer);
+    setIndexes(this.#response, result);
     this.#response.flushHeaders();
   }
 
-  ended(from: WaitTry, code: StatusCode, message: string): void {
-    if (from !== this.#try) return;
-    this.#try = null;
+  ended(from: WaitAttempt, code: StatusCode, message: string): void {
+    if (from !== this.#attempt) return;
+    this.#attempt = null;
     const now = performance.now();
-    if (this.#alone === 0) this.#alone = now;
-    const isPatient = now - this.#alone < this.#limits.waitPatienceMs;
-    if (code === Status.UNAVAILABLE && this.#response.headersSent && isPatient) {
+    if (this.#failingSinceMs === 0) this.#failingSinceMs = now;
+    const mayRetry = now - this.#failingSinceMs < this.#limits.waitRetryMs;
+    if (code === Status.UNAVAILABLE && this.#response.headersSent && mayRetry) {
       this.#retry = setTimeout(() => this.start(), RETRY_MS);
       return;
     }
-    this.#over();
+    this.#finish();
     if (this.#response.headersSent) this.#output.end();
-    else this.#refuse(keyErrorOf(code, message));
+    else this.#reject(toKeyError(code, message));
   }
 
-  #taken(): void {
-    if (this.#output.bytes <= this.#limits.waitCreditBytes / 2) this.#try?.drained();
+  #onFlushed(): void {
+    if (this.#output.bytes <= this.#limits.waitCreditBytes / 2) this.#attempt?.drained();
   }
 }
 
 /** One attempt to wait on one member. */
-class WaitTry implements ServerCall {
+class WaitAttempt implements ServerCall {
   readonly headers: RequestHeaders;
   readonly #wait: KeyWait;
   #events: ServerCallEvents | null = null;
   #isDrainWanted = false;
-  #isOver = false;
+  #isEnded = false;
 
-  constructor(wait: KeyWait, asker: Asker) {
+  constructor(wait: KeyWait, caller: LocalCaller) {
     this.#wait = wait;
-    this.headers = { method: V2Service.wait.path, timeoutMs: null, ...asker };
+    this.headers = { method: V2Service.wait.path, timeoutMs: null, ...caller };
   }
 
   start(handler: CallHandler, request: Uint8Array): void {
     const events = handler.open(this);
-    if (this.#isOver) return;
+    if (this.#isEnded) return;
     this.#events = events;
     events.message(request);
     // The call may have ended inside `message`.
@@ -160,14 +160,14 @@ class WaitTry implements ServerCall {
   }
 
   send(message: Uint8Array): boolean {
-    if (this.#isOver) return true;
-    const isTaken = this.#wait.answered(this, V2Response.decode(message));
-    this.#isDrainWanted = !isTaken;
-    return isTaken;
+    if (this.#isEnded) return true;
+    const hasCredit = this.#wait.onResponse(this, V2Response.decode(message));
+    this.#isDrainWanted = !hasCredit;
+    return hasCredit;
   }
 
   end(code: StatusCode, message: string): void {
-    if (this.#isOver) return;
+    if (this.#isEnded) return;
     this.#close();
     this.#wait.ended(this, code, message);
   }
@@ -185,7 +185,7 @@ class WaitTry implements ServerCall {
   }
 
   #close(): void {
-    this.#isOver = true;
+    this.#isEnded = true;
     this.#events = null;
   }
 

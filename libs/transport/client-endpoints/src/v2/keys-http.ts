@@ -4,30 +4,30 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type CallHandler, Status } from '@conclave/base';
-import { type Asker, callOnce } from '@conclave/sockets';
+import { type LocalCaller, callOnce } from '@conclave/sockets';
 import { EtcdError, V2Request, V2Response, V2Service } from '@conclave/wire';
 
 import { HttpOutput } from '../http-output.js';
-import type { Askers } from './askers.js';
+import type { V2Authenticator } from './askers.js';
 import { readForm } from './go-form.js';
 import {
   JSON_TYPE,
   type KeyError,
   KeyErrorCode,
   UNAUTHORIZED,
-  keyErrorOf,
+  toKeyError,
   sendKeyError,
   setIndexes,
 } from './key-error.js';
 import { readKeyRequest } from './key-request.js';
 import { KeyWait } from './key-wait.js';
-import { Bodies, type Body } from './request-body.js';
+import { BodyReader, type Body } from './request-body.js';
 import type { V2Limits } from './v2-limits.js';
 
 export interface KeysPorts {
   /** Serves `conclave.V2`. */
   readonly handler: CallHandler;
-  readonly askers: Pick<Askers, 'of' | 'forget'>;
+  readonly askers: Pick<V2Authenticator, 'of' | 'forget'>;
   /** Sends an error. Defaults to `sendKeyError`. */
   readonly refuse?: (response: ServerResponse, error: KeyError) => void;
 }
@@ -39,7 +39,7 @@ const LINE_END = Buffer.from('\n');
 const SHORT_ACTION = /^\{"action":"(set|compareAndSwap|create|update)"/;
 const ACTION_BYTES_MAX = 40;
 /** A larger body is sent in chunks, so that a stalled client is detected. */
-const ONE_PIECE_BYTES_MAX = 64 * 1024;
+const SINGLE_WRITE_BYTES_MAX = 64 * 1024;
 
 const { INVALID_FORM, RAFT_INTERNAL } = KeyErrorCode;
 const TOO_MANY: KeyError = {
@@ -47,7 +47,7 @@ const TOO_MANY: KeyError = {
   cause: EtcdError.TOO_MANY_REQUESTS,
   index: 0,
 };
-const BODY_FAULTS: Readonly<Record<Exclude<Body, Buffer>, KeyError>> = {
+const BODY_ERRORS: Readonly<Record<Exclude<Body, Buffer>, KeyError>> = {
   'too-large': { code: INVALID_FORM, cause: 'http: POST too large', index: 0 },
   'too-slow': { code: INVALID_FORM, cause: 'timed out reading the request body', index: 0 },
   'too-many': TOO_MANY,
@@ -56,18 +56,18 @@ const BODY_FAULTS: Readonly<Record<Exclude<Body, Buffer>, KeyError>> = {
 export class KeysHttp {
   readonly #limits: V2Limits;
   readonly #ports: KeysPorts;
-  readonly #refuse: (response: ServerResponse, error: KeyError) => void;
+  readonly #sendError: (response: ServerResponse, error: KeyError) => void;
   /** Shared by the whole v2 API, so that one limit covers all request bodies. */
-  readonly bodies: Bodies;
+  readonly bodies: BodyReader;
   readonly #waits = new Set<KeyWait>();
   /** The number of waits by remote address and port. */
-  readonly #waitsOf = new Map<string, number>();
+  readonly #waitsByAddress = new Map<string, number>();
 
   constructor(limits: V2Limits, ports: KeysPorts) {
     this.#limits = limits;
     this.#ports = ports;
-    this.#refuse = ports.refuse ?? sendKeyError;
-    this.bodies = new Bodies(limits);
+    this.#sendError = ports.refuse ?? sendKeyError;
+    this.bodies = new BodyReader(limits);
   }
 
   /** `path` is relative to `/v2/keys`. The caller has validated the method. */
@@ -77,7 +77,7 @@ export class KeysHttp {
       return;
     }
     this.bodies.read(request, (body) => {
-      if (typeof body === 'string') this.#refuse(response, BODY_FAULTS[body]);
+      if (typeof body === 'string') this.#sendError(response, BODY_ERRORS[body]);
       else this.answer(request, response, path, body);
     });
   }
@@ -91,77 +91,85 @@ export class KeysHttp {
     const form = readForm(query, hasForm(request) ? type : null, body);
     const read = readKeyRequest(request.method ?? '', path, form, Date.now());
     if (!read.ok) {
-      this.#refuse(response, read.error);
+      this.#sendError(response, read.error);
       return;
     }
-    const asked = read.request;
-    const ask = (mayRepeat: boolean): void => {
-      this.#ports.askers.of(request, ROUTE, (asker) => {
+    const v2Request = read.request;
+    const attempt = (mayRetry: boolean): void => {
+      this.#ports.askers.of(request, ROUTE, (caller) => {
         if (response.destroyed) return;
         const failed = (error: KeyError): void => {
           // The cached token may have expired.
           const isStale = error === UNAUTHORIZED && this.#ports.askers.forget(request);
-          if (isStale && mayRepeat) ask(false);
-          else this.#refuse(response, error);
+          if (isStale && mayRetry) attempt(false);
+          else this.#sendError(response, error);
         };
-        if (asker === null) this.#refuse(response, UNAUTHORIZED);
-        else if (asked.wait && !asked.quorum) this.#wait(response, asked, asker, failed);
-        else this.#do(response, asked, read.noValueOnSuccess, asker, failed);
+        if (caller === null) this.#sendError(response, UNAUTHORIZED);
+        else if (v2Request.wait && !v2Request.quorum)
+          this.#wait(response, v2Request, caller, failed);
+        else this.#do(response, v2Request, read.noValueOnSuccess, caller, failed);
       });
     };
-    ask(true);
+    attempt(true);
   }
 
   #do(
     response: ServerResponse,
-    asked: V2Request,
+    v2Request: V2Request,
     isShort: boolean,
-    asker: Asker,
+    caller: LocalCaller,
     failed: (error: KeyError) => void,
   ): void {
     const { requestTimeoutMs, readTimeoutMs, stalledMs } = this.#limits;
-    const isRead = asked.method === 'GET' || asked.method === 'HEAD';
+    const isRead = v2Request.method === 'GET' || v2Request.method === 'HEAD';
     callOnce(
       this.#ports.handler,
       V2Service.do.path,
-      V2Request.encode(asked),
+      V2Request.encode(v2Request),
       isRead ? readTimeoutMs : requestTimeoutMs,
       (code, message, bytes) => {
         if (response.destroyed) return;
-        if (code !== Status.OK || bytes === null) failed(keyErrorOf(code, message));
+        if (code !== Status.OK || bytes === null) failed(toKeyError(code, message));
         else {
-          const answer = V2Response.decode(bytes);
-          if (answer.error !== null) this.#refuse(response, answer.error);
-          else sendAnswer(response, answer, isShort, stalledMs);
+          const result = V2Response.decode(bytes);
+          if (result.error !== null) this.#sendError(response, result.error);
+          else sendResult(response, result, isShort, stalledMs);
         }
       },
-      asker,
+      caller,
     );
   }
 
   #wait(
     response: ServerResponse,
-    asked: V2Request,
-    asker: Asker,
+    v2Request: V2Request,
+    caller: LocalCaller,
     failed: (error: KeyError) => void,
   ): void {
     const { waitsMax, waitsPerConnectionMax } = this.#limits;
-    const { address } = asker.peer;
+    const { address } = caller.peer;
     // All clients of a Unix socket have the same address.
-    const before = address === 'unix' ? 0 : (this.#waitsOf.get(address) ?? 0);
+    const before = address === 'unix' ? 0 : (this.#waitsByAddress.get(address) ?? 0);
     if (this.#waits.size >= waitsMax || before >= waitsPerConnectionMax) {
-      this.#refuse(response, TOO_MANY);
+      this.#sendError(response, TOO_MANY);
       return;
     }
-    const wait = new KeyWait(response, this.#ports.handler, asked, asker, this.#limits, failed);
+    const wait = new KeyWait(
+      response,
+      this.#ports.handler,
+      v2Request,
+      caller,
+      this.#limits,
+      failed,
+    );
     this.#waits.add(wait);
-    this.#waitsOf.set(address, before + 1);
+    this.#waitsByAddress.set(address, before + 1);
     response.once('close', () => {
-      wait.gone();
+      wait.onClose();
       this.#waits.delete(wait);
-      const left = (this.#waitsOf.get(address) ?? 1) - 1;
-      if (left > 0) this.#waitsOf.set(address, left);
-      else this.#waitsOf.delete(address);
+      const left = (this.#waitsByAddress.get(address) ?? 1) - 1;
+      if (left > 0) this.#waitsByAddress.set(address, left);
+      else this.#waitsByAddress.delete(address);
     });
     wait.start();
   }
@@ -176,18 +184,18 @@ function hasForm({ method }: IncomingMessage): boolean {
   return method === 'PUT' || method === 'POST';
 }
 
-function sendAnswer(
+function sendResult(
   response: ServerResponse,
-  answer: V2Response,
+  result: V2Response,
   isShort: boolean,
   stalledMs: number,
 ): void {
-  setIndexes(response, answer);
-  response.statusCode = answer.created ? 201 : 200;
-  const event = isShort ? shortened(answer.event) : answer.event;
+  setIndexes(response, result);
+  response.statusCode = result.created ? 201 : 200;
+  const event = isShort ? shortened(result.event) : result.event;
   response.setHeader('Content-Type', JSON_TYPE);
   response.setHeader('Content-Length', event.length + LINE_END.length);
-  if (event.length <= ONE_PIECE_BYTES_MAX) {
+  if (event.length <= SINGLE_WRITE_BYTES_MAX) {
     response.end(Buffer.concat([event, LINE_END]));
     return;
   }
@@ -200,7 +208,7 @@ function sendAnswer(
 }
 
 function shortened(event: Uint8Array): Uint8Array {
-  const head = Buffer.from(event.subarray(0, ACTION_BYTES_MAX)).toString('latin1');
-  const action = SHORT_ACTION.exec(head)?.[1];
+  const prefix = Buffer.from(event.subarray(0, ACTION_BYTES_MAX)).toString('latin1');
+  const action = SHORT_ACTION.exec(prefix)?.[1];
   return action === undefined ? event : Buffer.from(`{"action":"${action}"}`);
 }

@@ -1,7 +1,7 @@
 /** Serves `/v2/members` and `/v2/machines` through the Cluster service, and `/v2/stats`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type CallHandler, Status, type StatusCode, hexId, quoteText } from '@conclave/base';
-import { type Asker, callOnce, urlFault } from '@conclave/sockets';
+import { type LocalCaller, callOnce, urlFault } from '@conclave/sockets';
 import {
   EtcdError,
   ClusterService,
@@ -22,15 +22,15 @@ import {
 
 import { PLAIN_TEXT, onlyMethods, sendBody, sendError } from '../http-answer.js';
 
-import type { Askers } from './askers.js';
-import { JSON_TYPE, isNoRight } from './key-error.js';
-import type { Bodies } from './request-body.js';
+import type { V2Authenticator } from './askers.js';
+import { JSON_TYPE, isAuthError } from './key-error.js';
+import type { BodyReader } from './request-body.js';
 
 export interface MembersPorts {
   /** Serves the Cluster, Maintenance and V2 services. */
   readonly handler: CallHandler;
-  readonly bodies: Bodies;
-  readonly askers: Askers;
+  readonly bodies: BodyReader;
+  readonly authenticator: V2Authenticator;
   readonly requestTimeoutMs: number;
 }
 
@@ -47,7 +47,7 @@ export function sendMessage(response: ServerResponse, status: number, message: s
   sendBody(response, status, JSON_TYPE, `{"message":${quoteText(message)}}`);
 }
 
-type Answered = (bytes: Uint8Array) => void;
+type OnResponse = (bytes: Uint8Array) => void;
 
 export class MembersHttp {
   readonly #ports: MembersPorts;
@@ -58,8 +58,8 @@ export class MembersHttp {
 
   machines(request: IncomingMessage, response: ServerResponse): void {
     if (!onlyMethods(request, response, ['GET', 'HEAD'])) return;
-    this.#asked(request, response, MACHINES, (asker) => {
-      this.#list(response, asker, (members) => {
+    this.#authenticate(request, response, MACHINES, (caller) => {
+      this.#list(response, caller, (members) => {
         const urls = members.flatMap((member) => member.clientURLs).sort();
         sendBody(response, 200, PLAIN_TEXT, urls.join(', '));
       });
@@ -68,9 +68,9 @@ export class MembersHttp {
 
   /** `name`: `self`, `leader` or `store`. */
   stats(request: IncomingMessage, response: ServerResponse, name: string): void {
-    this.#asked(request, response, `/v2/stats/${name}`, (asker) => {
+    this.#authenticate(request, response, `/v2/stats/${name}`, (caller) => {
       const stats = V2StatsRequest.encode({ name });
-      this.#call(response, V2Service.stats.path, stats, asker, (bytes) => {
+      this.#call(response, V2Service.stats.path, stats, caller, (bytes) => {
         const { json } = V2StatsResponse.decode(bytes);
         if (json === '') sendMessage(response, 403, 'not current leader');
         else sendBody(response, 200, JSON_TYPE, json);
@@ -80,43 +80,43 @@ export class MembersHttp {
 
   /** `rest` is the path after `/v2/members/`. The caller has validated the method. */
   members(request: IncomingMessage, response: ServerResponse, rest: string): void {
-    this.#asked(request, response, MEMBERS, (asker) => {
-      if (request.method === 'GET') this.#get(response, rest, asker);
-      else if (request.method === 'POST') this.#add(request, response, asker);
+    this.#authenticate(request, response, MEMBERS, (caller) => {
+      if (request.method === 'GET') this.#get(response, rest, caller);
+      else if (request.method === 'POST') this.#add(request, response, caller);
       else if (rest === '') sendError(response, 405, 'Method Not Allowed');
-      else this.#change(request, response, rest, asker);
+      else this.#change(request, response, rest, caller);
     });
   }
 
-  #asked(
+  #authenticate(
     request: IncomingMessage,
     response: ServerResponse,
     route: string,
-    go: (asker: Asker) => void,
+    next: (caller: LocalCaller) => void,
   ): void {
-    this.#ports.askers.of(request, route, (asker) => {
+    this.#ports.authenticator.of(request, route, (caller) => {
       if (response.destroyed) return;
-      if (asker === null) sendMessage(response, 401, 'Insufficient credentials');
-      else go(asker);
+      if (caller === null) sendMessage(response, 401, 'Insufficient credentials');
+      else next(caller);
     });
   }
 
-  #get(response: ServerResponse, rest: string, asker: Asker): void {
+  #get(response: ServerResponse, rest: string, caller: LocalCaller): void {
     if (rest !== '' && rest !== 'leader') {
       sendMessage(response, 404, 'Not found');
       return;
     }
-    this.#list(response, asker, (members) => {
+    this.#list(response, caller, (members) => {
       if (rest === '') {
         const list = members.map(memberJson).join(',');
         sendBody(response, 200, JSON_TYPE, `{"members":[${list}]}\n`);
-      } else this.#leader(response, members, asker);
+      } else this.#leader(response, members, caller);
     });
   }
 
-  #leader(response: ServerResponse, members: readonly Member[], asker: Asker): void {
+  #leader(response: ServerResponse, members: readonly Member[], caller: LocalCaller): void {
     const status = StatusRequest.encode(StatusRequest.create());
-    this.#call(response, MaintenanceService.status.path, status, asker, (bytes) => {
+    this.#call(response, MaintenanceService.status.path, status, caller, (bytes) => {
       const { leader } = StatusResponse.decode(bytes);
       const member = members.find(({ ID }) => ID === leader);
       if (member === undefined) sendMessage(response, 503, 'During election');
@@ -124,10 +124,10 @@ export class MembersHttp {
     });
   }
 
-  #add(request: IncomingMessage, response: ServerResponse, asker: Asker): void {
+  #add(request: IncomingMessage, response: ServerResponse, caller: LocalCaller): void {
     this.#peerUrls(request, response, (peerURLs) => {
       const add = MemberAddRequest.encode(MemberAddRequest.create({ peerURLs }));
-      this.#call(response, ClusterService.memberAdd.path, add, asker, (bytes) => {
+      this.#call(response, ClusterService.memberAdd.path, add, caller, (bytes) => {
         const { member } = MemberAddResponse.decode(bytes);
         if (member === null) sendMessage(response, 500, 'Internal Server Error');
         else sendBody(response, 201, JSON_TYPE, `${memberJson(member)}\n`);
@@ -135,7 +135,12 @@ export class MembersHttp {
     });
   }
 
-  #change(request: IncomingMessage, response: ServerResponse, rest: string, asker: Asker): void {
+  #change(
+    request: IncomingMessage,
+    response: ServerResponse,
+    rest: string,
+    caller: LocalCaller,
+  ): void {
     const isId = /^[0-9a-fA-F]{1,16}$/.test(rest);
     if (!isId) {
       sendMessage(response, 404, `No such member: ${rest}`);
@@ -146,26 +151,26 @@ export class MembersHttp {
       response.statusCode = 204;
       response.end();
     };
-    const gone = `No such member: ${hexId(ID)}`;
+    const notFound = `No such member: ${hexId(ID)}`;
     if (request.method === 'DELETE') {
       const remove = MemberRemoveRequest.encode(MemberRemoveRequest.create({ ID }));
-      this.#call(response, ClusterService.memberRemove.path, remove, asker, done, gone);
+      this.#call(response, ClusterService.memberRemove.path, remove, caller, done, notFound);
       return;
     }
     this.#peerUrls(request, response, (peerURLs) => {
       const update = MemberUpdateRequest.encode(MemberUpdateRequest.create({ ID, peerURLs }));
-      this.#call(response, ClusterService.memberUpdate.path, update, asker, done, gone);
+      this.#call(response, ClusterService.memberUpdate.path, update, caller, done, notFound);
     });
   }
 
   #list(
     response: ServerResponse,
-    asker: Asker,
-    answered: (members: readonly Member[]) => void,
+    caller: LocalCaller,
+    onResponse: (members: readonly Member[]) => void,
   ): void {
     const list = MemberListRequest.encode(MemberListRequest.create());
-    this.#call(response, ClusterService.memberList.path, list, asker, (bytes) => {
-      answered(MemberListResponse.decode(bytes).members);
+    this.#call(response, ClusterService.memberList.path, list, caller, (bytes) => {
+      onResponse(MemberListResponse.decode(bytes).members);
     });
   }
 
@@ -173,8 +178,8 @@ export class MembersHttp {
     response: ServerResponse,
     path: string,
     request: Uint8Array,
-    asker: Asker,
-    answered: Answered,
+    caller: LocalCaller,
+    onResponse: OnResponse,
     notFound = EtcdError.MEMBER_NOT_FOUND,
   ): void {
     const { handler, requestTimeoutMs } = this.#ports;
@@ -186,14 +191,14 @@ export class MembersHttp {
       (code, message, bytes) => {
         if (response.destroyed) return;
         if (code === Status.OK && bytes !== null) {
-          answered(bytes);
+          onResponse(bytes);
           return;
         }
         // The cached token may have expired, so the next request logs in again.
-        if (isNoRight(message)) this.#ports.askers.forget(response.req);
-        refuse(response, code, message, notFound);
+        if (isAuthError(message)) this.#ports.authenticator.forget(response.req);
+        sendCallError(response, code, message, notFound);
       },
-      asker,
+      caller,
     );
   }
 
@@ -213,20 +218,20 @@ export class MembersHttp {
         sendMessage(response, 400, `cannot read the request body: ${BODY_ERRORS[body]}`);
         return;
       }
-      const { urls, fault } = peerUrlsOf(body);
-      if (fault !== null) sendMessage(response, 400, fault);
+      const { urls, error } = parsePeerUrls(body);
+      if (error !== null) sendMessage(response, 400, error);
       else read(urls);
     });
   }
 }
 
-function refuse(
+function sendCallError(
   response: ServerResponse,
   code: StatusCode,
   message: string,
   notFound: string,
 ): void {
-  if (isNoRight(message)) sendMessage(response, 401, 'Insufficient credentials');
+  if (isAuthError(message)) sendMessage(response, 401, 'Insufficient credentials');
   else if (message === EtcdError.PEER_URLS_EXIST)
     sendMessage(response, 409, 'membership: peerURL exists');
   else if (code === Status.NOT_FOUND) sendMessage(response, 404, notFound);
@@ -239,18 +244,18 @@ function memberJson({ ID, name, peerURLs, clientURLs }: Member): string {
   return `{"id":"${hexId(ID)}","name":${quoteText(name)},${urls}}`;
 }
 
-function peerUrlsOf(body: Buffer): { readonly urls: string[]; readonly fault: string | null } {
+function parsePeerUrls(body: Buffer): { readonly urls: string[]; readonly error: string | null } {
   let parsed: unknown;
   try {
     parsed = JSON.parse(body.toString('utf8'));
   } catch (error) {
-    return { urls: [], fault: (error as Error).message };
+    return { urls: [], error: (error as Error).message };
   }
   const given = (parsed as { peerURLs?: unknown } | null)?.peerURLs ?? [];
   if (!Array.isArray(given) || !given.every((url) => typeof url === 'string')) {
-    return { urls: [], fault: 'peerURLs must be an array of strings' };
+    return { urls: [], error: 'peerURLs must be an array of strings' };
   }
   const urls = given.map((url: string) => url.trim());
-  if (urls.length === 0) return { urls, fault: 'no valid URLs given' };
-  return { urls, fault: urls.map(urlFault).find((fault) => fault !== null) ?? null };
+  if (urls.length === 0) return { urls, error: 'no valid URLs given' };
+  return { urls, error: urls.map(urlFault).find((error) => error !== null) ?? null };
 }

@@ -11,7 +11,7 @@ export interface BodyLimits {
 
 export type Body = Buffer | 'too-large' | 'too-many' | 'too-slow';
 
-export class Bodies {
+export class BodyReader {
   readonly #limits: BodyLimits;
   #heldBytes = 0;
 
@@ -24,27 +24,27 @@ export class Bodies {
     const { bodyBytesMax, heldBytesMax, bodyMs } = this.#limits;
     const chunks: Buffer[] = [];
     let bytes = 0;
-    const letGo = (): void => {
-      clearTimeout(slow);
+    const release = (): void => {
+      clearTimeout(timer);
       this.#heldBytes -= bytes;
       bytes = 0;
-      request.off('data', came).off('end', ended).off('close', letGo);
+      request.off('data', onData).off('end', onEnd).off('close', release);
       request.resume();
     };
     const end = (body: Body): void => {
-      letGo();
+      release();
       done(body);
     };
-    const came = (chunk: Buffer): void => {
+    const onData = (chunk: Buffer): void => {
       bytes += chunk.length;
       this.#heldBytes += chunk.length;
       if (bytes > bodyBytesMax) end('too-large');
       else if (this.#heldBytes > heldBytesMax) end('too-many');
       else chunks.push(chunk);
     };
-    const ended = (): void =>
+    const onEnd = (): void =>
       end(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks));
-    const slow = setTimeout(() => end('too-slow'), bodyMs).unref();
-    request.on('data', came).once('end', ended).once('close', letGo);
+    const timer = setTimeout(() => end('too-slow'), bodyMs).unref();
+    request.on('data', onData).once('end', onEnd).once('close', release);
   }
 }

@@ -27,22 +27,22 @@ import {
 import { V2Http } from './v2-http.js';
 import { type V2Limits, v2Limits } from './v2-limits.js';
 
-type Answer = (call: ServerCall, bytes: Uint8Array) => void;
+type Responder = (call: ServerCall, bytes: Uint8Array) => void;
 
 /** Records its calls and requests. */
-class Store implements CallHandler {
-  readonly asked: V2Request[] = [];
+class FakeV2Store implements CallHandler {
+  readonly requests: V2Request[] = [];
   readonly calls: ServerCall[] = [];
   cancelled = 0;
-  answer: Answer = (call) => reply(call, { event: GOT });
+  respond: Responder = (call) => reply(call, { event: GOT });
 
   open(call: ServerCall): ServerCallEvents {
     this.calls.push(call);
     return {
       message: (bytes) => {
         if (call.headers.method.startsWith('/conclave.V2/'))
-          this.asked.push(V2Request.decode(bytes));
-        this.answer(call, bytes);
+          this.requests.push(V2Request.decode(bytes));
+        this.respond(call, bytes);
       },
       halfClosed() {},
       cancelled: () => void this.cancelled++,
@@ -53,29 +53,29 @@ class Store implements CallHandler {
 
 const GOT = '{"action":"get","node":{"dir":true}}';
 
-function message(answer: Partial<Omit<V2Response, 'event'>> & { event?: string }): Uint8Array {
-  const event = encodeUtf8(answer.event ?? '');
+function message(fields: Partial<Omit<V2Response, 'event'>> & { event?: string }): Uint8Array {
+  const event = encodeUtf8(fields.event ?? '');
   return V2Response.encode(
-    V2Response.create({ etcdIndex: 7, raftIndex: 8, raftTerm: 2, ...answer, event }),
+    V2Response.create({ etcdIndex: 7, raftIndex: 8, raftTerm: 2, ...fields, event }),
   );
 }
 
-function reply(call: ServerCall, answer: Parameters<typeof message>[0]): void {
-  call.send(message(answer));
+function reply(call: ServerCall, fields: Parameters<typeof message>[0]): void {
+  call.send(message(fields));
   call.end(Status.OK, '');
 }
 
-let store: Store;
+let store: FakeV2Store;
 let v2: V2Http;
 let server: Server;
 
 async function start(limits: Partial<V2Limits> = {}): Promise<void> {
-  store = new Store();
+  store = new FakeV2Store();
   const services = new Map(METHODS.map((method) => [method.service, store]));
   v2 = new V2Http({ ...v2Limits(1_000), ...limits }, { services, clusterId: () => 'c1a5' });
   server = createServer((request, response) => {
     const path = decodeURIComponent((request.url ?? '').split('?', 1)[0] ?? '');
-    if (!v2.handle(request, response, path)) response.end('not ours');
+    if (!v2.handle(request, response, path)) response.end('unhandled');
   });
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
 }
@@ -103,28 +103,28 @@ function send(
   return new Promise((resolve, reject) => {
     const { port } = server.address() as AddressInfo;
     const options = { host: '127.0.0.1', port, method, path, headers, agent: false };
-    const asked = httpRequest(options, resolve);
-    asked.on('error', reject);
-    asked.end(body ?? undefined);
+    const outgoing = httpRequest(options, resolve);
+    outgoing.on('error', reject);
+    outgoing.end(body ?? undefined);
   });
 }
 
-async function ask(...question: Parameters<typeof send>): Promise<Reply> {
-  const response = await send(...question);
+async function fetchReply(...args: Parameters<typeof send>): Promise<Reply> {
+  const response = await send(...args);
   let body = '';
-  for await (const piece of response) body += String(piece);
+  for await (const chunk of response) body += String(chunk);
   return { status: response.statusCode ?? 0, headers: response.headers, body };
 }
 
 describe('keys', () => {
   test('converts a request to a V2Request, and prefers body values to query values', async () => {
     const before = BigInt(Date.now()) * 1_000_000n;
-    await ask(
+    await fetchReply(
       'PUT',
       '/v2/keys/a/%C3%A9/?value=q&dir=0',
       'value=a+b%26%C3%A9&ttl=5&prevIndex=9&prevExist=t',
     );
-    const [request] = store.asked;
+    const [request] = store.requests;
     expect(request).toMatchObject({
       method: 'PUT',
       path: '/a/é',
@@ -156,16 +156,16 @@ describe('keys', () => {
     ['PUT', '', 'value=%zz&ttl=x', 210, 'invalid URL escape "%zz"'],
     ['PUT', '?value=1;2', null, 210, 'invalid semicolon separator in query'],
   ])('rejects %s %s %j with %i', async (method, query, body, code, cause) => {
-    const { status, headers, body: text } = await ask(method, `/v2/keys/a${query}`, body);
+    const { status, headers, body: text } = await fetchReply(method, `/v2/keys/a${query}`, body);
     expect(status).toBe(400);
     expect(headers).toMatchObject({ 'x-etcd-index': '0', 'x-etcd-cluster-id': 'c1a5' });
     expect(JSON.parse(text)).toMatchObject({ errorCode: code, cause, index: 0 });
-    expect(store.asked).toEqual([]);
+    expect(store.requests).toEqual([]);
   });
 
   test('ignores a body that is not a form, and rejects a malformed content type', async () => {
-    await ask('PUT', '/v2/keys/a', 'value=1', { 'content-type': 'text/plain' });
-    expect(store.asked[0]?.val).toBe('');
+    await fetchReply('PUT', '/v2/keys/a', 'value=1', { 'content-type': 'text/plain' });
+    expect(store.requests[0]?.val).toBe('');
     for (const [type, cause] of [
       ['application/x-www-form-urlencoded; q', 'mime: invalid media parameter'],
       ['/', 'mime: no media type'],
@@ -173,14 +173,14 @@ describe('keys', () => {
       ['a/', 'mime: expected token after slash'],
       ['a/b/c', 'mime: unexpected content after media subtype'],
     ] as const) {
-      const { body } = await ask('PUT', '/v2/keys/a', 'value=1', { 'content-type': type });
+      const { body } = await fetchReply('PUT', '/v2/keys/a', 'value=1', { 'content-type': type });
       expect(JSON.parse(body)).toMatchObject({ errorCode: 210, cause });
     }
   });
 
   test('returns the indexes as headers, 201 for a new key and no body for HEAD', async () => {
-    store.answer = (call) => reply(call, { event: GOT, created: true });
-    const got = await ask('POST', '/v2/keys/a', 'value=1');
+    store.respond = (call) => reply(call, { event: GOT, created: true });
+    const got = await fetchReply('POST', '/v2/keys/a', 'value=1');
     expect(got).toMatchObject({ status: 201, body: `${GOT}\n` });
     expect(got.headers).toMatchObject({
       'content-type': 'application/json',
@@ -189,7 +189,7 @@ describe('keys', () => {
       'x-raft-term': '2',
       'x-etcd-cluster-id': 'c1a5',
     });
-    const head = await ask('HEAD', '/v2/keys/a');
+    const head = await fetchReply('HEAD', '/v2/keys/a');
     expect([head.body, head.headers['content-length']]).toEqual(['', String(GOT.length + 1)]);
   });
 
@@ -203,16 +203,16 @@ describe('keys', () => {
       ['delete', false],
       ['compareAndDelete', false],
     ] as const) {
-      store.answer = (call) => reply(call, { event: `{"action":"${action}",${node}}` });
-      const { body } = await ask('PUT', '/v2/keys/a?noValueOnSuccess=true', 'value=1');
+      store.respond = (call) => reply(call, { event: `{"action":"${action}",${node}}` });
+      const { body } = await fetchReply('PUT', '/v2/keys/a?noValueOnSuccess=true', 'value=1');
       expect(body).toBe(short ? `{"action":"${action}"}\n` : `{"action":"${action}",${node}}\n`);
     }
   });
 
   test('maps store errors to their text and HTTP status', async () => {
     const error = { code: 101, cause: '[1 != 2]', index: 9 };
-    store.answer = (call) => reply(call, { error });
-    const failed = await ask('PUT', '/v2/keys/a?prevIndex=1', 'value=1');
+    store.respond = (call) => reply(call, { error });
+    const failed = await fetchReply('PUT', '/v2/keys/a?prevIndex=1', 'value=1');
     expect([failed.status, failed.headers['x-etcd-index']]).toEqual([412, '9']);
     const { code, ...rest } = error;
     expect(JSON.parse(failed.body)).toEqual({
@@ -220,14 +220,14 @@ describe('keys', () => {
       message: 'Compare failed',
       ...rest,
     });
-    store.answer = (call) => call.end(Status.UNAVAILABLE, 'etcdserver: no leader');
-    const lost = await ask('GET', '/v2/keys/a');
+    store.respond = (call) => call.end(Status.UNAVAILABLE, 'etcdserver: no leader');
+    const lost = await fetchReply('GET', '/v2/keys/a');
     expect(lost.status).toBe(500);
     expect(JSON.parse(lost.body)).toMatchObject({ errorCode: 300, cause: 'etcdserver: no leader' });
   });
 
   test('returns 405 with the allowed methods', async () => {
-    const { status, headers } = await ask('PATCH', '/v2/keys/a');
+    const { status, headers } = await fetchReply('PATCH', '/v2/keys/a');
     expect([status, headers.allow]).toEqual([405, 'HEAD,GET,PUT,POST,DELETE']);
   });
 
@@ -235,10 +235,10 @@ describe('keys', () => {
     await new Promise((done) => server.close(done));
     await start({ bodyBytesMax: 100, heldBytesMax: 150 });
     for (let i = 0; i < 3; i++) {
-      const { body } = await ask('PUT', '/v2/keys/a', `value=${'x'.repeat(100)}`);
+      const { body } = await fetchReply('PUT', '/v2/keys/a', `value=${'x'.repeat(100)}`);
       expect(JSON.parse(body)).toMatchObject({ errorCode: 210, cause: 'http: POST too large' });
     }
-    expect((await ask('PUT', '/v2/keys/a', `value=${'x'.repeat(90)}`)).status).toBe(200);
+    expect((await fetchReply('PUT', '/v2/keys/a', `value=${'x'.repeat(90)}`)).status).toBe(200);
   });
 });
 
@@ -246,24 +246,24 @@ describe('waits', () => {
   const EVENT = '{"action":"set","node":{"key":"/a","value":"1","modifiedIndex":12}}';
 
   test('sends the headers on registration, then one event', async () => {
-    store.answer = (call) => void call.send(message({}));
+    store.respond = (call) => void call.send(message({}));
     const response = await send('GET', '/v2/keys/a?wait=true');
     expect(response.headers).toMatchObject({ 'x-etcd-index': '7', 'transfer-encoding': 'chunked' });
     const [call] = store.calls as [ServerCall];
     call.send(message({ event: EVENT }));
     call.end(Status.OK, '');
     let body = '';
-    for await (const piece of response) body += String(piece);
+    for await (const chunk of response) body += String(chunk);
     expect(body).toBe(`${EVENT}\n`);
   });
 
   test('ignores wait if quorum is set, like etcd', async () => {
-    expect((await ask('GET', '/v2/keys/a?wait=true&quorum=true')).body).toBe(`${GOT}\n`);
+    expect((await fetchReply('GET', '/v2/keys/a?wait=true&quorum=true')).body).toBe(`${GOT}\n`);
     expect(store.calls[0]?.headers.method).toBe(V2Service.do.path);
   });
 
   test('resumes after the last index sent if the member becomes unavailable', async () => {
-    store.answer = (call) => {
+    store.respond = (call) => {
       call.send(message({}));
       if (store.calls.length === 1) call.end(Status.UNAVAILABLE, 'lost');
       if (store.calls.length !== 2) return;
@@ -271,8 +271,8 @@ describe('waits', () => {
       call.end(Status.UNAVAILABLE, 'lost');
     };
     const response = await send('GET', '/v2/keys/a?wait=true&stream=true&waitIndex=5');
-    while (store.asked.length < 3) await new Promise((next) => setImmediate(next));
-    expect(store.asked.map(({ since, resumed }) => [since, resumed])).toEqual([
+    while (store.requests.length < 3) await new Promise((next) => setImmediate(next));
+    expect(store.requests.map(({ since, resumed }) => [since, resumed])).toEqual([
       [5, false],
       [8, true],
       [13, true],
@@ -282,17 +282,17 @@ describe('waits', () => {
   });
 
   test('returns an error for an index that has been cleared', async () => {
-    store.answer = (call) => reply(call, { error: { code: 401, cause: '[5/1]', index: 1_004 } });
-    const { status, body } = await ask('GET', '/v2/keys/a?wait=true&waitIndex=1');
+    store.respond = (call) => reply(call, { error: { code: 401, cause: '[5/1]', index: 1_004 } });
+    const { status, body } = await fetchReply('GET', '/v2/keys/a?wait=true&waitIndex=1');
     expect([status, (JSON.parse(body) as { errorCode: number }).errorCode]).toEqual([400, 401]);
   });
 
   test('rejects waits above the limit until one ends', async () => {
     await new Promise((done) => server.close(done));
     await start({ waitsMax: 1 });
-    store.answer = (call) => void call.send(message({}));
+    store.respond = (call) => void call.send(message({}));
     const first = await send('GET', '/v2/keys/a?wait=true');
-    const { status, body } = await ask('GET', '/v2/keys/a?wait=true');
+    const { status, body } = await fetchReply('GET', '/v2/keys/a?wait=true');
     expect([status, JSON.parse(body)]).toMatchObject([
       500,
       { cause: 'etcdserver: too many requests' },
@@ -304,11 +304,11 @@ describe('waits', () => {
   });
 
   test('ends open waits at shutdown', async () => {
-    store.answer = (call) => void call.send(message({}));
+    store.respond = (call) => void call.send(message({}));
     const response = await send('GET', '/v2/keys/a?wait=true');
     v2.endWaits();
     let body = '';
-    for await (const piece of response) body += String(piece);
+    for await (const chunk of response) body += String(chunk);
     expect(body).toBe('');
   });
 });
@@ -321,7 +321,7 @@ describe('authentication', () => {
   test('caches the token, and logs in again when it expires', async () => {
     let logins = 0;
     let isStale = false;
-    store.answer = (call) => {
+    store.respond = (call) => {
       const { method, metadata } = call.headers;
       if (method === AuthService.authenticate.path) {
         call.send(
@@ -330,18 +330,24 @@ describe('authentication', () => {
         call.end(Status.OK, '');
       } else if (isStale && metadata.get('authorization') === 't1') {
         call.end(Status.UNAUTHENTICATED, 'etcdserver: invalid auth token');
-      } else reply(call, { event: `{"who":"${metadata.get('authorization')}"}` });
+      } else reply(call, { event: `{"token":"${metadata.get('authorization')}"}` });
     };
-    expect((await ask('GET', '/v2/keys', null, basic('root:a:b'))).body).toBe('{"who":"t1"}\n');
-    expect((await ask('GET', '/v2/keys', null, basic('root:a:b'))).body).toBe('{"who":"t1"}\n');
+    expect((await fetchReply('GET', '/v2/keys', null, basic('root:a:b'))).body).toBe(
+      '{"token":"t1"}\n',
+    );
+    expect((await fetchReply('GET', '/v2/keys', null, basic('root:a:b'))).body).toBe(
+      '{"token":"t1"}\n',
+    );
     isStale = true;
-    expect((await ask('GET', '/v2/keys', null, basic('root:a:b'))).body).toBe('{"who":"t2"}\n');
+    expect((await fetchReply('GET', '/v2/keys', null, basic('root:a:b'))).body).toBe(
+      '{"token":"t2"}\n',
+    );
     expect(logins).toBe(2);
   });
 
   test('retries a wait whose token has expired', async () => {
     let logins = 0;
-    store.answer = (call) => {
+    store.respond = (call) => {
       const { method, metadata } = call.headers;
       if (method === AuthService.authenticate.path) {
         const token = `t${++logins}`;
@@ -354,14 +360,14 @@ describe('authentication', () => {
         reply(call, { event: GOT });
       }
     };
-    const { status, body } = await ask('GET', '/v2/keys?wait=true', null, basic('root:a'));
+    const { status, body } = await fetchReply('GET', '/v2/keys?wait=true', null, basic('root:a'));
     expect([status, body]).toEqual([200, `${GOT}\n`]);
   });
 
   test('evicts a token that /v2/members rejected', async () => {
     let logins = 0;
-    const shown: (string | undefined)[] = [];
-    store.answer = (call) => {
+    const tokens: (string | undefined)[] = [];
+    store.respond = (call) => {
       const { method, metadata } = call.headers;
       if (method === AuthService.authenticate.path) {
         const token = `t${++logins}`;
@@ -369,17 +375,17 @@ describe('authentication', () => {
         call.end(Status.OK, '');
         return;
       }
-      shown.push(metadata.get('authorization'));
+      tokens.push(metadata.get('authorization'));
       call.end(Status.UNAUTHENTICATED, 'etcdserver: invalid auth token');
     };
     for (let i = 0; i < 2; i++) {
-      expect((await ask('GET', '/v2/members', null, basic('root:a'))).status).toBe(401);
+      expect((await fetchReply('GET', '/v2/members', null, basic('root:a'))).status).toBe(401);
     }
-    expect(shown).toEqual(['t1', 't2']);
+    expect(tokens).toEqual(['t1', 't2']);
   });
 
   test('returns code 110 for a wrong password or missing credentials', async () => {
-    store.answer = (call) => {
+    store.respond = (call) => {
       const isLogin = call.headers.method === AuthService.authenticate.path;
       const text = isLogin
         ? 'authentication failed, invalid user ID or password'
@@ -387,18 +393,18 @@ describe('authentication', () => {
       call.end(Status.INVALID_ARGUMENT, `etcdserver: ${text}`);
     };
     for (const headers of [basic('root:no'), {}]) {
-      const { status, body } = await ask('GET', '/v2/keys', null, headers);
+      const { status, body } = await fetchReply('GET', '/v2/keys', null, headers);
       expect(status).toBe(401);
       expect(JSON.parse(body)).toMatchObject({ errorCode: 110, cause: 'Insufficient credentials' });
     }
   });
 
   test('ignores credentials while authentication is disabled', async () => {
-    store.answer = (call) => {
+    store.respond = (call) => {
       if (call.headers.method !== AuthService.authenticate.path) reply(call, { event: GOT });
       else call.end(Status.FAILED_PRECONDITION, 'etcdserver: authentication is not enabled');
     };
-    expect((await ask('GET', '/v2/keys', null, basic('a:b'))).status).toBe(200);
+    expect((await fetchReply('GET', '/v2/keys', null, basic('a:b'))).status).toBe(200);
     expect(store.calls.at(-1)?.headers.metadata.has('authorization')).toBe(false);
   });
 });
@@ -412,7 +418,7 @@ describe('members', () => {
   };
 
   beforeEach(() => {
-    store.answer = (call) => {
+    store.respond = (call) => {
       const members = [{ ...MEMBER, isLearner: false }];
       call.send(MemberListResponse.encode(MemberListResponse.create({ members })));
       call.end(Status.OK, '');
@@ -420,10 +426,10 @@ describe('members', () => {
   });
 
   test('lists members and client URLs', async () => {
-    expect((await ask('GET', '/v2/members')).body).toBe(
+    expect((await fetchReply('GET', '/v2/members')).body).toBe(
       '{"members":[{"id":"abc","name":"m","peerURLs":["http://a:1"],"clientURLs":["http://b:2","http://a:2"]}]}\n',
     );
-    expect((await ask('GET', '/v2/machines')).body).toBe('http://a:2, http://b:2');
+    expect((await fetchReply('GET', '/v2/machines')).body).toBe('http://a:2, http://b:2');
   });
 
   test.each<[string, string, string, string, number, string]>([
@@ -440,7 +446,7 @@ describe('members', () => {
     ],
     ['DELETE', '/xyz', '', '', 404, 'No such member: xyz'],
   ])('%s /v2/members%s (%s) %s: %i %s', async (method, path, type, body, status, text) => {
-    const reply = await ask(method, `/v2/members${path}`, body, { 'content-type': type });
+    const reply = await fetchReply(method, `/v2/members${path}`, body, { 'content-type': type });
     expect([reply.status, JSON.parse(reply.body)]).toEqual([status, { message: text }]);
   });
 
@@ -448,13 +454,13 @@ describe('members', () => {
     const json = { 'content-type': 'application/json' };
     const urls = '{"peerURLs":["http://a:1"]}';
     const failing = (code: 5 | 9, text: string) => (call: ServerCall) => call.end(code, text);
-    store.answer = failing(5, 'etcdserver: member not found');
-    const gone = await ask('PUT', '/v2/members/12', urls, json);
+    store.respond = failing(5, 'etcdserver: member not found');
+    const gone = await fetchReply('PUT', '/v2/members/12', urls, json);
     expect([gone.status, gone.body]).toEqual([404, '{"message":"No such member: 12"}']);
-    store.answer = failing(9, 'etcdserver: Peer URLs already exists');
-    const there = await ask('POST', '/v2/members', urls, json);
+    store.respond = failing(9, 'etcdserver: Peer URLs already exists');
+    const there = await fetchReply('POST', '/v2/members', urls, json);
     expect([there.status, there.body]).toEqual([409, '{"message":"membership: peerURL exists"}']);
-    store.answer = failing(9, 'etcdserver: unhealthy cluster');
-    expect((await ask('POST', '/v2/members', urls, json)).status).toBe(500);
+    store.respond = failing(9, 'etcdserver: unhealthy cluster');
+    expect((await fetchReply('POST', '/v2/members', urls, json)).status).toBe(500);
   });
 });

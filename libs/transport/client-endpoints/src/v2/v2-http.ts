@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { CallHandler } from '@conclave/base';
 
 import { onlyMethods } from '../http-answer.js';
-import { Askers } from './askers.js';
+import { V2Authenticator } from './askers.js';
 import { KeysHttp } from './keys-http.js';
 import { MembersHttp } from './members-http.js';
 import type { V2Limits } from './v2-limits.js';
@@ -36,27 +36,27 @@ export class V2Http {
         return (services.get(service) as CallHandler).open(call);
       },
     };
-    const askers = new Askers(handler);
+    const authenticator = new V2Authenticator(handler);
     const { requestTimeoutMs } = limits;
     this.#clusterId = clusterId;
-    this.#keys = new KeysHttp(limits, { handler, askers });
+    this.#keys = new KeysHttp(limits, { handler, askers: authenticator });
     this.#members = new MembersHttp({
       handler,
       bodies: this.#keys.bodies,
-      askers,
+      authenticator,
       requestTimeoutMs,
     });
   }
 
   /** Returns true if the path belongs to the v2 API, in which case it handles the request. */
   handle(request: IncomingMessage, response: ServerResponse, path: string): boolean {
-    if (isBelow(path, KEYS)) {
+    if (isUnder(path, KEYS)) {
       if (!onlyMethods(request, response, KEY_METHODS)) return true;
-      this.#tellCluster(response);
+      this.#setClusterId(response);
       this.#keys.handle(request, response, path.slice(KEYS.length));
-    } else if (isBelow(path, MEMBERS)) {
+    } else if (isUnder(path, MEMBERS)) {
       if (!onlyMethods(request, response, MEMBER_METHODS)) return true;
-      this.#tellCluster(response);
+      this.#setClusterId(response);
       this.#members.members(request, response, path.slice(MEMBERS.length + 1));
     } else if (path === '/v2/machines') this.#members.machines(request, response);
     else if (STATS.test(path)) {
@@ -66,7 +66,7 @@ export class V2Http {
     return true;
   }
 
-  #tellCluster(response: ServerResponse): void {
+  #setClusterId(response: ServerResponse): void {
     const id = this.#clusterId();
     if (id !== null) response.setHeader('X-Etcd-Cluster-Id', id);
   }
@@ -76,6 +76,6 @@ export class V2Http {
   }
 }
 
-function isBelow(path: string, prefix: string): boolean {
+function isUnder(path: string, prefix: string): boolean {
   return path === prefix || path.startsWith(`${prefix}/`);
 }

@@ -15,7 +15,7 @@ export interface V2Limits extends BodyLimits {
    */
   readonly waitCreditBytes: number;
   /** How long a wait is retried while no member is available. */
-  readonly waitPatienceMs: number;
+  readonly waitRetryMs: number;
 }
 
 const MIB = 1024 * 1024;
@@ -31,6 +31,6 @@ export function v2Limits(requestTimeoutMs: number): V2Limits {
     waitsPerConnectionMax: 1_024,
     stalledMs: 30_000,
     waitCreditBytes: 256 * 1024,
-    waitPatienceMs: 30_000,
+    waitRetryMs: 30_000,
   });
 }
