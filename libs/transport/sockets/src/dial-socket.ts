@@ -3,11 +3,11 @@ import { constants, X509Certificate } from 'node:crypto';
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
 
-import { checkHost } from './certificate-rules.js';
-import { withIssuers } from './context-certificates.js';
-import { parseAnchors } from './verify-chain.js';
-import { verifyPeer } from './verify-peer.js';
-import type { Certificate } from './x509.js';
+import { checkHost } from './x509/certificate-rules.js';
+import { withIssuers } from './tls/context-certificates.js';
+import { parseAnchors } from './x509/verify-chain.js';
+import { verifyPeer } from './tls/verify-peer.js';
+import type { Certificate } from './x509/certificate.js';
 
 /** The options of `tls.connect`. They must be passed to `dialTls` or `dialSocket`. */
 export interface DialTlsOptions extends ConnectionOptions {

@@ -5,7 +5,7 @@
 import { connect, isIP, type Socket } from 'node:net';
 
 import { dialTls } from './dial-socket.js';
-import type { Tls } from './tls.js';
+import type { Tls } from './tls/tls.js';
 
 export interface DialUrl {
   readonly ok: true;

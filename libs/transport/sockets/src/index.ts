@@ -1,7 +1,7 @@
-export { AddressRule, type LookUp } from './address-rule.js';
+export { AddressRule, type LookUp } from './tls/address-rule.js';
 export { type LocalCaller, type CallDone, callOnce } from './call-once.js';
-export { cipherFault, cipherWarnings } from './cipher-suites.js';
-export type { OpenFiles } from './descriptors.js';
+export { cipherFault, cipherWarnings } from './tls/cipher-suites.js';
+export type { OpenFiles } from './descriptor-budget.js';
 export { dialSocket, dialTls, httpDialOptions } from './dial-socket.js';
 export { dial, type DialUrl, type ParsedDialUrl, parseDialUrl } from './dial-url.js';
 export {
@@ -12,7 +12,7 @@ export {
   type Http1ServerOptions,
   type UpgradeHook,
 } from './http1-server.js';
-export { closeWithHttpError } from './last-words.js';
+export { closeWithHttpError } from './close-with-http-error.js';
 export {
   type ListenAddress,
   ListenError,
@@ -28,7 +28,7 @@ export {
   type PortProtocols,
   type SocketTaker,
 } from './port-listener.js';
-export { Tls, TlsError, type TlsErrorCode, type TlsSettings } from './tls.js';
+export { Tls, TlsError, type TlsErrorCode, type TlsSettings } from './tls/tls.js';
 export { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from './token-bucket.js';
-export { urlFault } from './url-fault.js';
-export { peerCertificate } from './verify-peer.js';
+export { urlFault } from './member-url.js';
+export { peerCertificate } from './tls/verify-peer.js';

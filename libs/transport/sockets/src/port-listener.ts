@@ -16,13 +16,13 @@ import { createServer, type Server, type Socket } from 'node:net';
 
 import { NO_PROBE, type PeerIdentity, type Probe, timerMs } from '@conclave/base';
 
-import type { AddressRule } from './address-rule.js';
-import { DescriptorBudget, type OpenFiles } from './descriptors.js';
-import { Handshakes } from './handshakes.js';
-import { closeWithHttpError } from './last-words.js';
+import type { AddressRule } from './tls/address-rule.js';
+import { DescriptorBudget, type OpenFiles } from './descriptor-budget.js';
+import { Handshakes } from './tls/handshakes.js';
+import { closeWithHttpError } from './close-with-http-error.js';
 import { ListenError, type ListenAddress, listenAdvice, parseListenUrl } from './listen-url.js';
 import { identityOf } from './peer-identity.js';
-import type { Tls } from './tls.js';
+import type { Tls } from './tls/tls.js';
 import { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from './token-bucket.js';
 
 /** Takes ownership of a socket whose first bytes are unread. */

@@ -3,7 +3,7 @@
  * Padding may be omitted but not truncated, and line breaks are skipped.
  */
 import { EMPTY_BYTES, encodeUtf8 } from '@conclave/base';
-import { JsonError } from './json-fault.js';
+import { JsonError } from './json-error.js';
 import { nextEscape, unescapeText } from './text.js';
 
 const PAD = 0x3d;

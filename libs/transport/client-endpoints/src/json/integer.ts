@@ -2,7 +2,7 @@
  * Parses JSON integers, including `7.0`, `70e-1` and `0.7e1`, which some encoders write. Fractions
  * and out-of-range values are rejected with Go's error texts.
  */
-import { kindOf, mismatch } from './json-fault.js';
+import { kindOf, mismatch } from './json-error.js';
 
 export type IntegerKind = 'int32' | 'uint32' | 'int64' | 'uint64' | 'uint8';
 

@@ -19,7 +19,7 @@ import {
   timerMs,
 } from '@conclave/base';
 import type { MethodDescriptor } from '@conclave/wire';
-import { HttpOutput } from '../http-output.js';
+import { HttpOutput } from '../http/http-output.js';
 import { JsonBody } from './json-body.js';
 import type { JsonGatewayLimits } from './json-limits.js';
 import { errorBody, errorLine, httpStatusOf } from './json-status.js';

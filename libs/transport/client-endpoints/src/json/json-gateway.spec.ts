@@ -11,7 +11,7 @@ import {
 import { METHODS, PutRequest, PutResponse, WatchResponse } from '@conclave/wire';
 import { JsonGateway } from './json-gateway.js';
 import { type JsonGatewayLimits, jsonGatewayLimits } from './json-limits.js';
-import { readJsonHeaders } from './json-head.js';
+import { readJsonHeaders } from './json-headers.js';
 
 /** Records its events. The test decides when it responds. */
 class Handler implements CallHandler {

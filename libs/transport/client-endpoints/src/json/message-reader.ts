@@ -23,7 +23,7 @@ import {
   QUOTE,
 } from './characters.js';
 import { type IntegerKind, isDigit, isPlainInteger, readInteger } from './integer.js';
-import { JsonError, kindOf, mismatch } from './json-fault.js';
+import { JsonError, kindOf, mismatch } from './json-error.js';
 import type { EnumPlan, FieldPlan, MessagePlan } from './message-plan.js';
 import { isSpace, JsonScanner, quoteByte } from './scanner.js';
 import { unescapeText } from './text.js';

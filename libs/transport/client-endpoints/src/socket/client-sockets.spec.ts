@@ -17,8 +17,8 @@ import {
 import { NO_PROBE, type Probe } from '@conclave/base';
 import { WebSocket } from 'ws';
 
-import { ClientEdge, type ClientEndpointsOptions } from '../client-edge.js';
-import { StubMember } from '../testing/member.js';
+import { ClientEdge, type ClientEndpointsOptions } from '../client-endpoints.js';
+import { StubMember } from '../testing/stub-member.js';
 import { CLIENT_SOCKET_PATH } from './client-sockets.js';
 
 let member: StubMember;
@@ -83,7 +83,8 @@ async function connect(): Promise<CallOpener> {
       {
         message(bytes) {
           const [welcome] = decodeLinkFrames(bytes);
-          if (welcome?.type !== 'welcome') throw new Error(`expected a welcome frame, got ${welcome?.type}`);
+          if (welcome?.type !== 'welcome')
+            throw new Error(`expected a welcome frame, got ${welcome?.type}`);
           expect(welcome).toEqual({
             type: 'welcome',
             frames: 2,

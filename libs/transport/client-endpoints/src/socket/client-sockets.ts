@@ -31,7 +31,7 @@ import {
 } from '@conclave/sockets';
 import { CallFrames, encodeLinkFrames, type RefusalReason } from '@conclave/wire';
 import { type WebSocket, WebSocketServer } from 'ws';
-import type { HttpGuard } from '../http-guard.js';
+import type { HttpGuard } from '../http/http-guard.js';
 import type { SocketLimits } from './socket-limits.js';
 
 /** Under `/conclave/`, so that it cannot collide with a future etcd path. */

@@ -4,7 +4,7 @@ import { Status, type StatusCode, quoteText } from '@conclave/base';
 import type { V2Response } from '@conclave/wire';
 
 import { EtcdError } from '@conclave/wire';
-import { sendBody } from '../http-answer.js';
+import { sendBody } from '../http/http-response.js';
 
 export interface KeyError {
   readonly code: number;

@@ -7,8 +7,8 @@ import { type CallHandler, Status } from '@conclave/base';
 import { type LocalCaller, callOnce } from '@conclave/sockets';
 import { EtcdError, V2Request, V2Response, V2Service } from '@conclave/wire';
 
-import { HttpOutput } from '../http-output.js';
-import type { V2Authenticator } from './askers.js';
+import { HttpOutput } from '../http/http-output.js';
+import type { V2Authenticator } from './v2-authenticator.js';
 import { readForm } from './go-form.js';
 import {
   JSON_TYPE,

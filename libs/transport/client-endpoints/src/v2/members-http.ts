@@ -20,9 +20,9 @@ import {
   V2StatsResponse,
 } from '@conclave/wire';
 
-import { PLAIN_TEXT, onlyMethods, sendBody, sendError } from '../http-answer.js';
+import { PLAIN_TEXT, onlyMethods, sendBody, sendError } from '../http/http-response.js';
 
-import type { V2Authenticator } from './askers.js';
+import type { V2Authenticator } from './v2-authenticator.js';
 import { JSON_TYPE, isAuthError } from './key-error.js';
 import type { BodyReader } from './request-body.js';
 

@@ -5,8 +5,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { CallHandler } from '@conclave/base';
 
-import { onlyMethods } from '../http-answer.js';
-import { V2Authenticator } from './askers.js';
+import { onlyMethods } from '../http/http-response.js';
+import { V2Authenticator } from './v2-authenticator.js';
 import { KeysHttp } from './keys-http.js';
 import { MembersHttp } from './members-http.js';
 import type { V2Limits } from './v2-limits.js';

@@ -1,7 +1,7 @@
 /** Encodes certificates for tests directly, so that they are fast to make and can be invalid. */
 import { constants, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 
-import { encodeDer as der, encodePem, Tag } from '../der.js';
+import { encodeDer as der, encodePem, Tag } from '../x509/der.js';
 
 export interface KeyPair {
   readonly publicKey: KeyObject;

@@ -4,8 +4,8 @@
  */
 import { generateKeyPairSync } from 'node:crypto';
 
-import { encodeDer as der, Tag } from '../der.js';
-import type { Purpose } from '../verify-chain.js';
+import { encodeDer as der, Tag } from '../x509/der.js';
+import type { Purpose } from '../x509/verify-chain.js';
 import {
   distinguishedName,
   ecKey,

@@ -10,7 +10,7 @@ import {
 import { Http1Server } from '../http1-server.js';
 import { identityOf } from '../peer-identity.js';
 import { PortListener, type PortListenerOptions } from '../port-listener.js';
-import { Tls } from '../tls.js';
+import { Tls } from '../tls/tls.js';
 
 export interface LogLine {
   readonly message: string;

@@ -8,9 +8,9 @@
 import { lookup, lookupService, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
 
-import { matchesHost } from './certificate-rules.js';
-import { formatIp } from './name-constraints.js';
-import type { Certificate } from './x509.js';
+import { matchesHost } from '../x509/certificate-rules.js';
+import { formatIp } from '../x509/name-constraints.js';
+import type { Certificate } from '../x509/certificate.js';
 
 /** The limit on forward lookups for one certificate. */
 const NAMES_MAX = 32;

@@ -17,16 +17,16 @@ import {
 
 import { ConclaveError, NO_PROBE, type Probe, type TlsFiles } from '@conclave/base';
 
-import { checkAllowedNames, checkHost } from './certificate-rules.js';
+import { checkAllowedNames, checkHost } from '../x509/certificate-rules.js';
 import { openSslCiphers } from './cipher-suites.js';
 import { namePlaceholders, withIssuers } from './context-certificates.js';
-import { pemBlocks } from './der.js';
-import type { DialTlsOptions } from './dial-socket.js';
-import { FileBackedValue } from './fresh-files.js';
-import { revokedSerials } from './revoked-serials.js';
-import { parseAnchors, type Purpose } from './verify-chain.js';
+import { pemBlocks } from '../x509/der.js';
+import type { DialTlsOptions } from '../dial-socket.js';
+import { FileBackedValue } from './file-backed-value.js';
+import { revokedSerials } from '../x509/revoked-serials.js';
+import { parseAnchors, type Purpose } from '../x509/verify-chain.js';
 import { type Trust, verifyPeer } from './verify-peer.js';
-import { type Certificate, parseCertificate } from './x509.js';
+import { type Certificate, parseCertificate } from '../x509/certificate.js';
 
 export type TlsErrorCode = 'no-certificate' | 'bad-file';
 export class TlsError extends ConclaveError<TlsErrorCode> {}

@@ -2,7 +2,7 @@
  * `/debug/vars`: the command line and memory usage under the names of Go's expvar, plus variables
  * that the process adds. The path needs no authentication, so secrets are redacted.
  */
-import type { NodeView } from './node-view.js';
+import type { NodeView } from '../node-view.js';
 
 /** The value follows `=` or is the next argument. */
 const SECRET_FLAG = /^--?[a-z-]*(?:user|password|token|discovery)(?:=|$)/;

@@ -5,7 +5,7 @@ import type { TlsFiles } from '@conclave/base';
 
 import { formatIp } from './name-constraints.js';
 import { AccessError, CertificateError } from './verify-chain.js';
-import type { Certificate } from './x509.js';
+import type { Certificate } from './certificate.js';
 
 export type NameRules = Pick<TlsFiles, 'allowedCommonNames' | 'allowedHostnames'>;
 

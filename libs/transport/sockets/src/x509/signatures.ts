@@ -2,7 +2,7 @@
 import { createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
 
 import { DerReader, Tag, unsigned } from './der.js';
-import type { Certificate } from './x509.js';
+import type { Certificate } from './certificate.js';
 
 const RSA_KEY = '06092a864886f70d0101010500';
 const RSA_BITS = { min: 1_024, max: 8_192 };

@@ -8,8 +8,8 @@ import type { ServerResponse } from 'node:http';
 
 import type { Probe } from '@conclave/base';
 
-import { PLAIN_TEXT, sendBody, sendError } from './http-answer.js';
-import type { NodeView } from './node-view.js';
+import { PLAIN_TEXT, sendBody, sendError } from '../http/http-response.js';
+import type { NodeView } from '../node-view.js';
 import type { StoreCheck } from './store-check.js';
 
 /** Calls `done` with the reason for the failure, or with null. */

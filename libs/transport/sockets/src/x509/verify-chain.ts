@@ -11,7 +11,7 @@ import { hasValidPolicies } from './certificate-policies.js';
 import { pemBlocks } from './der.js';
 import { forbiddenName } from './name-constraints.js';
 import { hasSecureSignature, hasSupportedKey, isSignedBy } from './signatures.js';
-import { type Certificate, parseCertificate } from './x509.js';
+import { type Certificate, parseCertificate } from './certificate.js';
 
 /** The codes that `node:tls` uses for the same failures. */
 export type CertificateErrorCode =

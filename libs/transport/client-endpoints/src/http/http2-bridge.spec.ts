@@ -5,8 +5,8 @@ import { type ClientHttp2Session, type IncomingHttpHeaders, connect } from 'node
 import { NO_PROBE, Random } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 
-import { ClientEdge } from './client-edge.js';
-import { StubMember } from './testing/member.js';
+import { ClientEdge } from '../client-endpoints.js';
+import { StubMember } from '../testing/stub-member.js';
 
 interface TestRequest {
   readonly path: string;

@@ -13,11 +13,11 @@ import { TLSSocket } from 'node:tls';
 import { type PeerIdentity, type Probe, timerMs } from '@conclave/base';
 
 import { type AddressRule } from './address-rule.js';
-import { closeWithHttpError } from './last-words.js';
-import { addressOf, identify } from './peer-identity.js';
+import { closeWithHttpError } from '../close-with-http-error.js';
+import { addressOf, identify } from '../peer-identity.js';
 import type { Tls, TlsContext } from './tls.js';
-import { AccessError } from './verify-chain.js';
-import type { Certificate } from './x509.js';
+import { AccessError } from '../x509/verify-chain.js';
+import type { Certificate } from '../x509/certificate.js';
 
 export interface HandshakeOptions {
   readonly alpn: readonly string[];

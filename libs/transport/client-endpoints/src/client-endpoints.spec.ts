@@ -13,8 +13,8 @@ import {
 } from '@conclave/wire';
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 
-import { ClientEdge, type ClientEndpointsOptions } from './client-edge.js';
-import { StubMember } from './testing/member.js';
+import { ClientEdge, type ClientEndpointsOptions } from './client-endpoints.js';
+import { StubMember } from './testing/stub-member.js';
 
 let member: StubMember;
 let endpoints: ClientEdge;

@@ -7,9 +7,9 @@ import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'n
 import { NO_TLS_FILES, type TlsFiles } from '@conclave/base';
 
 import { AddressRule } from './address-rule.js';
-import { dialTls } from './dial-socket.js';
-import { type Signed, TestAuthority } from './testing/authority.js';
-import { TestPort } from './testing/port.js';
+import { dialTls } from '../dial-socket.js';
+import { type Signed, TestAuthority } from '../testing/authority.js';
+import { TestPort } from '../testing/port.js';
 import { Tls } from './tls.js';
 
 const authority = new TestAuthority();
@@ -380,7 +380,11 @@ describe('peer address check', () => {
   };
   test.each([
     ['its own address', 'IP:127.0.0.1', []],
-    ['a name that resolves to the address', 'IP:10.1.1.1,DNS:nowhere.example,DNS:member.a.example', []],
+    [
+      'a name that resolves to the address',
+      'IP:10.1.1.1,DNS:nowhere.example,DNS:member.a.example',
+      [],
+    ],
     ['no name at all', '', []],
     ['its reverse DNS name', 'DNS:pod.ns.pods.example', []],
     ['a wildcard that covers its reverse DNS name', 'DNS:*.pods.example', []],

@@ -1,4 +1,4 @@
-import { DescriptorBudget } from './descriptors.js';
+import { DescriptorBudget } from './descriptor-budget.js';
 
 /** Accepts connections until one is refused, and returns the number of open files. */
 function fill(max: number, isForPeers: boolean, own = 40): number {

@@ -6,10 +6,10 @@
  * queue, and Node aborts the handshake. OpenSSL's trust store must therefore hold no real CA, and
  * the functions here replace the two other uses of that store.
  */
-import { encodeDer, encodePem, pemBlocks, Tag } from './der.js';
-import { isSignedBy } from './signatures.js';
-import { parseAnchors } from './verify-chain.js';
-import type { Certificate } from './x509.js';
+import { encodeDer, encodePem, pemBlocks, Tag } from '../x509/der.js';
+import { isSignedBy } from '../x509/signatures.js';
+import { parseAnchors } from '../x509/verify-chain.js';
+import type { Certificate } from '../x509/certificate.js';
 
 const ED25519 = Buffer.from('300506032b6570', 'hex');
 const X25519 = Buffer.from('300506032b656e', 'hex');

@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
-import { PLAIN_TEXT, sendBody } from './http-answer.js';
+import { PLAIN_TEXT, sendBody } from './http-response.js';
 
 export interface HttpGuardOptions {
   /** `--cors`. `*` allows every origin. */

@@ -3,7 +3,7 @@
  * The result then depends only on whether the deepest level of the policy tree is empty, so the
  * other levels are not stored.
  */
-import type { Certificate } from './x509.js';
+import type { Certificate } from './certificate.js';
 
 const ANY_POLICY = '551d2000';
 

@@ -1,7 +1,7 @@
 /** Name constraints (RFC 5280 section 4.2.1.10). As in Go, they apply to alternative names only. */
 import { isIP } from 'node:net';
 
-import { type Certificate, type GeneralNames, isDomain } from './x509.js';
+import { type Certificate, type GeneralNames, isDomain } from './certificate.js';
 
 /** Limits the work for one pair of certificates. */
 const COMPARISONS_MAX = 250_000;

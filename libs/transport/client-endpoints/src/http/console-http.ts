@@ -2,7 +2,7 @@
  * Serves the console under `/console/`. The page calls the client WebSocket with its user's
  * permissions.
  */
-import { redirect } from './http-answer.js';
+import { redirect } from './http-response.js';
 import type { HttpExtension } from './http-router.js';
 import type { PageFiles } from './page-files.js';
 

@@ -8,7 +8,7 @@
 import { EMPTY_METADATA, type Metadata, TraceMetadata, encodeUtf8 } from '@conclave/base';
 import { parseTimeout } from '@conclave/grpc';
 import { readBase64 } from './base64.js';
-import { JsonError } from './json-fault.js';
+import { JsonError } from './json-error.js';
 
 export type JsonHeaders =
   | { readonly ok: true; readonly metadata: Metadata; readonly timeoutMs: number | null }

@@ -9,7 +9,7 @@ import { type CallHandler, type Metadata, Status } from '@conclave/base';
 import { type LocalCaller, callOnce, identityOf } from '@conclave/sockets';
 import { EtcdError, AuthenticateRequest, AuthenticateResponse, AuthService } from '@conclave/wire';
 
-import { readJsonHeaders } from '../json/json-head.js';
+import { readJsonHeaders } from '../json/json-headers.js';
 
 const CACHED_TOKENS_MAX = 1_024;
 const TOKEN_CACHE_MS = 60_000;

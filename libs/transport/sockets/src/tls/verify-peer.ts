@@ -10,8 +10,8 @@ import {
   type Purpose,
   verifyIssuers,
   verifyLeaf,
-} from './verify-chain.js';
-import { type Certificate, parseCertificate } from './x509.js';
+} from '../x509/verify-chain.js';
+import { type Certificate, parseCertificate } from '../x509/certificate.js';
 
 export interface Trust {
   /** Null selects the trust store of the socket's context, which by default is Node's. */

@@ -14,10 +14,10 @@ import {
 import { NO_TLS_FILES, type TlsFiles } from '@conclave/base';
 
 import { namePlaceholders, withIssuers } from './context-certificates.js';
-import { encodePem } from './der.js';
-import { dialTls } from './dial-socket.js';
+import { encodePem } from '../x509/der.js';
+import { dialTls } from '../dial-socket.js';
 import { PresentedChains } from './peer-chain.js';
-import { ecKey, revocationList } from './testing/certificate-builder.js';
+import { ecKey, revocationList } from '../testing/certificate-builder.js';
 import {
   buildChain,
   type Chain,
@@ -25,13 +25,13 @@ import {
   type Mutation,
   MUTATIONS,
   REVOKED_SERIAL,
-} from './testing/chain-cases.js';
-import { dialChain, isServed, presenting } from './testing/chain-probes.js';
-import { TestPort } from './testing/port.js';
+} from '../testing/chain-cases.js';
+import { dialChain, isServed, presenting } from '../testing/chain-probes.js';
+import { TestPort } from '../testing/port.js';
 import { Tls } from './tls.js';
-import { parseAnchors, type Purpose, verifyIssuers } from './verify-chain.js';
+import { parseAnchors, type Purpose, verifyIssuers } from '../x509/verify-chain.js';
 import { peerCertificate, verifyPeer } from './verify-peer.js';
-import type { Certificate } from './x509.js';
+import type { Certificate } from '../x509/certificate.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'verify-peer-'));
 let port: TestPort;

@@ -11,8 +11,8 @@
 import { createHash } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 
-import { DerReader, Tag } from './der.js';
-import { CertificateError, type Purpose } from './verify-chain.js';
+import { DerReader, Tag } from '../x509/der.js';
+import { CertificateError, type Purpose } from '../x509/verify-chain.js';
 
 const LEAK_BYTES_MAX = 32 * 1024 * 1024;
 /** A parsed certificate occupies about this much in OpenSSL, plus three times its encoding. */

@@ -5,11 +5,11 @@ import type { Probe } from '@conclave/base';
 import type { Http1Handler } from '@conclave/sockets';
 
 import { debugVars } from './debug-vars.js';
-import type { HealthHttp } from './health-http.js';
-import { onlyGet, redirect, sendBody, sendError } from './http-answer.js';
+import type { HealthHttp } from '../health/health-http.js';
+import { onlyGet, redirect, sendBody, sendError } from './http-response.js';
 import type { HttpGuard } from './http-guard.js';
 import { cleanPath, type HttpTarget, parseTarget } from './http-path.js';
-import { type NodeView, versionsJson } from './node-view.js';
+import { type NodeView, versionsJson } from '../node-view.js';
 
 const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 const JSON_TYPE = 'application/json';
