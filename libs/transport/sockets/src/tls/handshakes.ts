@@ -110,14 +110,14 @@ export class Handshakes {
 
   #handshake(plain: Socket, context: TlsContext): void {
     const address = addressOf(plain);
-    const { requiresClientCertificate: demandsCertificate } = this.#tls;
+    const { requiresClientCertificate } = this.#tls;
     const socket = new TLSSocket(plain, {
       isServer: true,
       secureContext: context.secureContext,
       ALPNProtocols: [...this.#options.alpn],
-      requestCert: demandsCertificate,
+      requestCert: requiresClientCertificate,
       // Without a `tls.Server`, this only makes OpenSSL reject a client that has no certificate.
-      rejectUnauthorized: demandsCertificate,
+      rejectUnauthorized: requiresClientCertificate,
     });
     const fail = (reason: string): void => {
       this.#failed(plain, address, reason, socket);
@@ -135,7 +135,7 @@ export class Handshakes {
       clearTimeout(deadline);
       socket.off('end', onEnd);
       this.#open.delete(address);
-      if (demandsCertificate) this.#verify(socket, address, context);
+      if (requiresClientCertificate) this.#verify(socket, address, context);
       else this.#ports.accepted(socket, { address, certificate: null });
     });
   }
