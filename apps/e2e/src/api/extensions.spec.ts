@@ -10,8 +10,8 @@ import {
   type WatchResponse,
 } from '@conclave/wire';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
-import { inOneVersion } from '../testing/etcd/ctl-pair.js';
-import { type Ran, TestProcess, runApp, startApp, until } from '../testing/process.js';
+import { normalizeVersion } from '../testing/etcd/ctl-pair.js';
+import { type CommandResult, TestProcess, runApp, startApp, until } from '../testing/process.js';
 import { RawClient, type RawWatch } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(180_000);
@@ -43,7 +43,7 @@ const gateway = (): string => cluster.gateways[0]?.clientUrl ?? '';
 const members = (): string => cluster.members.map((member) => member.clientUrl).join(',');
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
-function conclavectl(args: readonly string[]): Promise<Ran> {
+function conclavectl(args: readonly string[]): Promise<CommandResult> {
   return runApp('cli', ['--endpoints', gateway(), ...args]);
 }
 
@@ -58,13 +58,13 @@ async function withoutLeader(during: () => Promise<void>): Promise<void> {
 }
 
 test('a watch with a pattern delivers only matching changes, once and in order', async () => {
-  const told: string[] = [];
+  const reported: string[] = [];
   const watch = clientOf(gateway()).watch(
     {
       response: ({ events }: WatchResponse) => {
-        for (const { kv } of events) told.push(`${text(kv?.key)}=${text(kv?.value)}`);
+        for (const { kv } of events) reported.push(`${text(kv?.key)}=${text(kv?.value)}`);
       },
-      end: (error) => told.push(`ended: ${error}`),
+      end: (error) => reported.push(`ended: ${error}`),
     },
     PATTERN,
   );
@@ -86,8 +86,8 @@ test('a watch with a pattern delivers only matching changes, once and in order',
   await write(0);
   await withoutLeader(() => write(20));
   await withoutLeader(() => write(40));
-  await until('all events', () => told.length >= expected.length);
-  expect(told).toEqual(expected);
+  await until('all events', () => reported.length >= expected.length);
+  expect(reported).toEqual(expected);
   const lines = expected.map((event) => `PUT\n${event.replace('=', '\n')}\n`).join('');
   await until('all is printed', () => printed.every(({ output }) => output.length >= lines.length));
   for (const process of printed) {
@@ -136,10 +136,10 @@ test('get and watch print what etcdctl prints', async () => {
     );
     await Promise.all([etcd.stop(), own.stop()]);
     // The gateway may route the two watches to different members.
-    const told = [own, etcd].map(({ output }) =>
-      inOneVersion(output).replace(/"member_id":\d+/, '"member_id":N'),
+    const reported = [own, etcd].map(({ output }) =>
+      normalizeVersion(output).replace(/"member_id":\d+/, '"member_id":N'),
     );
-    expect(told[0]).toBe(told[1]);
+    expect(reported[0]).toBe(reported[1]);
   }
 });
 

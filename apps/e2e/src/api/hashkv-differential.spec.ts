@@ -36,15 +36,15 @@ class RandomHistory {
   async #put(): Promise<number> {
     const lease = await this.#lease();
     const value = Uint8Array.from({ length: this.#random.below(300) }, (_, i) => i & 0xff);
-    const answer = await this.#client.put({ key: this.#key(), value, lease });
-    return answer.header?.revision ?? 0;
+    const response = await this.#client.put({ key: this.#key(), value, lease });
+    return response.header?.revision ?? 0;
   }
 
   async #delete(): Promise<number> {
     const from = this.#key();
     const to = this.#random.chance(0.5) ? this.#key() : new Uint8Array(0);
-    const answer = await this.#client.deleteRange({ key: from, rangeEnd: to });
-    return answer.header?.revision ?? 0;
+    const response = await this.#client.deleteRange({ key: from, rangeEnd: to });
+    return response.header?.revision ?? 0;
   }
 
   async #txn(): Promise<number> {
@@ -73,16 +73,16 @@ class RandomHistory {
             },
       );
     }
-    const answer = await this.#client.txn({ success });
-    return answer.header?.revision ?? 0;
+    const response = await this.#client.txn({ success });
+    return response.header?.revision ?? 0;
   }
 
   async #revoke(): Promise<number> {
     const id = this.#random.pick([...this.#granted, 0n]);
     if (id === 0n) return this.#put();
     this.#granted.delete(id);
-    const answer = await this.#client.leaseRevoke(id);
-    return answer.header?.revision ?? 0;
+    const response = await this.#client.leaseRevoke(id);
+    return response.header?.revision ?? 0;
   }
 
   /** Usually returns no lease. A revoked ID can be granted again. */
@@ -115,10 +115,10 @@ describe(`reference etcd (SEED=${SEED})`, () => {
 
   it('has the same HashKV as its source at every revision compared, compacted or not', async () => {
     const history = new RandomHistory(new Random(SEED), source.client);
-    const feeder = reference.feedFromWatch(source.endpoint);
+    const replicator = reference.replicateFrom(source.endpoint);
     let last = 1;
     for (let i = 0; i < STEPS; i++) last = await history.step();
-    await feeder.reached(last);
+    await replicator.reached(last);
     const compare = async (revision: number): Promise<void> => {
       const [a, b] = await Promise.all([
         source.client.hashKv(revision),
@@ -133,23 +133,23 @@ describe(`reference etcd (SEED=${SEED})`, () => {
       await etcd.client.compact({ revision: compacted, physical: true });
     }
     for (const revision of [compacted + 1, last]) await compare(revision);
-    expect(feeder.opened).toBe(1);
+    expect(replicator.opened).toBe(1);
   }, 60_000);
 
   it('fails and names the revision if another client writes to it', async () => {
     await reference.client.put({ key: bytes('intruder'), value: bytes('x') });
-    const feeder = reference.feedFromWatch(source.endpoint);
+    const replicator = reference.replicateFrom(source.endpoint);
     await source.client.put({ key: bytes('a'), value: bytes('1') });
-    await expect(feeder.reached(2)).rejects.toThrow('revision 2 landed on revision 3');
+    await expect(replicator.reached(2)).rejects.toThrow('revision 2 landed on revision 3');
   }, 30_000);
 
   it('resumes from the next endpoint if one is unavailable', async () => {
     await source.client.put({ key: bytes('a'), value: bytes('1') });
-    const feeder = reference.feedFromWatch(['127.0.0.1:1', source.endpoint]);
-    await feeder.reached(2);
-    expect(feeder.opened).toBe(2);
-    const answer = await reference.client.range({ key: bytes('a') });
-    expect(Buffer.from(answer.kvs[0]?.value ?? []).toString()).toBe('1');
+    const replicator = reference.replicateFrom(['127.0.0.1:1', source.endpoint]);
+    await replicator.reached(2);
+    expect(replicator.opened).toBe(2);
+    const response = await reference.client.range({ key: bytes('a') });
+    expect(Buffer.from(response.kvs[0]?.value ?? []).toString()).toBe('1');
   }, 30_000);
 
   it('fails if the source was compacted before replication', async () => {
@@ -157,8 +157,8 @@ describe(`reference etcd (SEED=${SEED})`, () => {
       await source.client.put({ key: bytes('a'), value: bytes(value) });
     }
     await source.client.compact({ revision: 3, physical: true });
-    const feeder = reference.feedFromWatch(source.endpoint);
-    await expect(feeder.reached(4)).rejects.toThrow('the source compacted 3');
+    const replicator = reference.replicateFrom(source.endpoint);
+    await expect(replicator.reached(4)).rejects.toThrow('the source compacted 3');
   }, 30_000);
 
   it("raw client rejects with etcd's code and text", async () => {

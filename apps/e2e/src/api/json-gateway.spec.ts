@@ -3,29 +3,29 @@
  * response, etcd's is the expected one.
  */
 import { encodeUtf8 } from '@conclave/base';
-import { askHttp2 } from '../testing/clients/http2-request.js';
+import { postHttp2 } from '../testing/clients/http2-request.js';
 import {
-  type JsonAnswer,
-  type JsonQuestion,
-  ask,
+  type HttpResult,
+  type HttpRequestSpec,
+  sendHttp,
   comparable,
-  talk,
+  sendRawBytes,
 } from '../testing/clients/json-client.js';
 import { until } from '../testing/process.js';
-import { type World, Worlds } from '../testing/etcd/differential-targets.js';
+import { type Target, DifferentialTargets } from '../testing/etcd/differential-targets.js';
 
 jest.setTimeout(60_000);
 
 /** Allowed memory growth after large requests. */
 const EXTRA_BYTES = 256 << 20;
 
-let worlds: Worlds;
+let targets: DifferentialTargets;
 
 beforeAll(async () => {
-  worlds = await Worlds.start();
+  targets = await DifferentialTargets.start();
 });
 
-afterAll(() => worlds.stop());
+afterAll(() => targets.stop());
 
 interface Short {
   readonly status: number;
@@ -34,7 +34,7 @@ interface Short {
 }
 
 /** Returns the compared parts of a response. Only Debian's etcd maps FAILED_PRECONDITION to 412. */
-function short({ status, headers, body }: JsonAnswer): Short {
+function short({ status, headers, body }: HttpResult): Short {
   const type = headers['content-type'] ?? '';
   return { status: status === 412 ? 400 : status, type, body: comparable(body) };
 }
@@ -55,11 +55,11 @@ const WRONG = (text: string, code = 3): string => {
   return `{"error":${quoted},"message":${quoted},"code":${code}}`;
 };
 
-async function compare(question: JsonQuestion, ours?: Partial<Short>): Promise<void> {
-  const wanted = ours ?? short(await ask(worlds.etcd.client.endpoint, question));
-  for (const world of worlds.ours) {
-    const got = short(await ask(world.client.endpoint, question));
-    expect({ world: world.name, ...got }).toMatchObject({ world: world.name, ...wanted });
+async function compare(request: HttpRequestSpec, ours?: Partial<Short>): Promise<void> {
+  const wanted = ours ?? short(await sendHttp(targets.etcd.client.endpoint, request));
+  for (const target of targets.ours) {
+    const got = short(await sendHttp(target.client.endpoint, request));
+    expect({ world: target.name, ...got }).toMatchObject({ world: target.name, ...wanted });
   }
 }
 
@@ -246,15 +246,15 @@ test.each(named(BAD))('$path $what is rejected as by etcd', ({ path, body, ours 
 });
 
 test('data written through JSON is the same in all three stores', async () => {
-  const [member, gateway, etcd] = await worlds.hashes();
+  const [member, gateway, etcd] = await targets.hashes();
   expect([member, gateway]).toEqual([etcd, etcd]);
 });
 
 test.each(SINCE_3_6)('%s %s is read as %s', async (path, body, same) => {
-  const answer = async (world: World, text: string): Promise<Short> =>
-    short(await ask(world.client.endpoint, { path: `/v3/${path}`, body: text }));
-  for (const world of worlds.ours) {
-    expect(await answer(world, body)).toEqual(await answer(world, same));
+  const response = async (target: Target, text: string): Promise<Short> =>
+    short(await sendHttp(target.client.endpoint, { path: `/v3/${path}`, body: text }));
+  for (const target of targets.ours) {
+    expect(await response(target, body)).toEqual(await response(target, same));
   }
 });
 
@@ -265,7 +265,7 @@ const K = '{"key":"YQ=="}';
 const NO_METHOD = { status: 501, type: 'application/json', body: WRONG('Method Not Allowed', 12) };
 const NO_PATH = { status: 404, type: 'application/json', body: WRONG('Not Found', 5) };
 
-test.each<[string, JsonQuestion, Partial<Short>?]>([
+test.each<[string, HttpRequestSpec, Partial<Short>?]>([
   ['GET', { path: P, method: 'GET' }, NO_METHOD],
   ['PUT', { path: P, method: 'PUT', body: K }, NO_METHOD],
   ['HEAD', { path: P, method: 'HEAD' }, { ...NO_METHOD, body: '' }],
@@ -320,16 +320,16 @@ test('response headers match those of etcd', async () => {
     'access-control-allow-methods',
     'access-control-allow-headers',
   ];
-  const headersOf = async (world: World, path: string): Promise<unknown[]> => {
-    const question = { path, body: '{"physical":true', headers: { Origin: 'http://x' } };
-    const { headers } = await ask(world.client.endpoint, question);
+  const headersOf = async (target: Target, path: string): Promise<unknown[]> => {
+    const request = { path, body: '{"physical":true', headers: { Origin: 'http://x' } };
+    const { headers } = await sendHttp(target.client.endpoint, request);
     return names.map((name) => headers[name]);
   };
   for (const path of ['/v3/kv/compaction', '/v3/watch']) {
-    const wanted = await headersOf(worlds.etcd, path);
-    for (const world of worlds.ours) expect(await headersOf(world, path)).toEqual(wanted);
+    const wanted = await headersOf(targets.etcd, path);
+    for (const target of targets.ours) expect(await headersOf(target, path)).toEqual(wanted);
   }
-  const good = await ask(worlds.ours[0]?.client.endpoint as string, { path: P, body: K });
+  const good = await sendHttp(targets.ours[0]?.client.endpoint as string, { path: P, body: K });
   expect(good.headers).toMatchObject({
     'content-type': 'application/json',
     'grpc-metadata-content-type': 'application/grpc',
@@ -338,20 +338,23 @@ test('response headers match those of etcd', async () => {
 });
 
 test('the status has the same fields as in etcd, and members are listed', async () => {
-  const fields = async (world: World, path: string): Promise<string[]> => {
-    const { status, body } = await ask(world.client.endpoint, { path: `/v3/${path}`, body: '{}' });
+  const fields = async (target: Target, path: string): Promise<string[]> => {
+    const { status, body } = await sendHttp(target.client.endpoint, {
+      path: `/v3/${path}`,
+      body: '{}',
+    });
     expect(status).toBe(200);
     return [...body.matchAll(/"(\w+)":("\d+"|\d+|"[^"]*"|\[|\{)/g)].map(([, name, value = '']) => {
       return `${name} ${value.replace(/\d/, '0')[0]}`;
     });
   };
   for (const path of ['maintenance/hash', 'cluster/member/list']) {
-    const wanted = await fields(worlds.etcd, path);
-    for (const world of worlds.ours) expect(await fields(world, path)).toEqual(wanted);
+    const wanted = await fields(targets.etcd, path);
+    for (const target of targets.ours) expect(await fields(target, path)).toEqual(wanted);
   }
-  const etcd = await fields(worlds.etcd, 'maintenance/status');
-  for (const world of worlds.ours) {
-    expect(await fields(world, 'maintenance/status')).toEqual(expect.arrayContaining(etcd));
+  const etcd = await fields(targets.etcd, 'maintenance/status');
+  for (const target of targets.ours) {
+    expect(await fields(target, 'maintenance/status')).toEqual(expect.arrayContaining(etcd));
   }
 });
 
@@ -364,20 +367,20 @@ test('a large value is accepted, and one above the limits is rejected, as by etc
   await compare({ path: '/v3/kv/range', body: '{"key":"YmlnL2tleQ=="}' });
   const many = Array.from({ length: 20_000 }, () => '{"request_range":{}}').join(',');
   await compare({ path: '/v3/kv/txn', body: `{"success":[${many}]}` });
-  await worlds.stillWell('after-large');
+  await targets.expectHealthy('after-large');
 });
 
 test('a 20 MB body is rejected without retaining memory', async () => {
   const body = Buffer.alloc(20_000_000, 0x20);
-  for (const world of worlds.ours) {
-    const answer = await ask(world.client.endpoint, { path: '/v3/kv/put', body });
-    expect(short(answer)).toEqual({
+  for (const target of targets.ours) {
+    const response = await sendHttp(target.client.endpoint, { path: '/v3/kv/put', body });
+    expect(short(response)).toEqual({
       status: 429,
       type: 'application/json',
       body: WRONG('the JSON message exceeds the limit of 16777216 bytes', 8),
     });
   }
-  await worlds.memoryBack(EXTRA_BYTES);
+  await targets.waitForMemoryRelease(EXTRA_BYTES);
 });
 
 const post = (path: string, body: string, more = '', version = '1.1'): string =>
@@ -407,10 +410,10 @@ test.each([
   ['no body at all', [`POST ${P} HTTP/1.1\r\nHost: a\r\n\r\n`], false],
   ['a length that is none', [`POST ${P} HTTP/1.1\r\nHost: a\r\nContent-Length: x\r\n\r\n{}`], true],
 ])('%s is handled as by etcd', async (_, parts, isClosed) => {
-  const wanted = await talk(worlds.etcd.client.endpoint, parts);
+  const wanted = await sendRawBytes(targets.etcd.client.endpoint, parts);
   expect(wanted.isClosed).toBe(isClosed);
-  for (const world of worlds.ours) {
-    const got = await talk(world.client.endpoint, parts);
+  for (const target of targets.ours) {
+    const got = await sendRawBytes(target.client.endpoint, parts);
     expect(shown(got.text)).toEqual(shown(wanted.text));
     expect(got.isClosed).toBe(isClosed);
   }
@@ -418,45 +421,48 @@ test.each([
 
 test('an incomplete body is awaited, and released when its connection closes', async () => {
   const half = `POST ${P} HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{"key":"YQ=`;
-  for (const world of worlds.ours) {
-    expect(await talk(world.client.endpoint, [half])).toEqual({ text: '', isClosed: false });
-    const cut = await talk(world.client.endpoint, [half], { halfClose: true });
+  for (const target of targets.ours) {
+    expect(await sendRawBytes(target.client.endpoint, [half])).toEqual({
+      text: '',
+      isClosed: false,
+    });
+    const cut = await sendRawBytes(target.client.endpoint, [half], { halfClose: true });
     expect(cut.isClosed).toBe(true);
     expect(cut.text).toMatch(/^HTTP\/1.1 400/);
   }
-  await worlds.stillWell('after-half');
+  await targets.expectHealthy('after-half');
 });
 
 test('JSON is served over plaintext HTTP/2, where etcd accepts only gRPC', async () => {
-  await expect(askHttp2(worlds.etcd.client.endpoint, P, K)).rejects.toThrow(/PROTOCOL_ERROR/);
-  for (const world of worlds.ours) {
-    const answer = await askHttp2(world.client.endpoint, P, K);
-    expect(answer).toMatchObject({ status: 200 });
+  await expect(postHttp2(targets.etcd.client.endpoint, P, K)).rejects.toThrow(/PROTOCOL_ERROR/);
+  for (const target of targets.ours) {
+    const response = await postHttp2(target.client.endpoint, P, K);
+    expect(response).toMatchObject({ status: 200 });
   }
 });
 
 test('a JSON call is counted in the gRPC metrics', async () => {
-  const started = async (world: World): Promise<number> => {
-    const question = { path: '/metrics', method: 'GET' };
-    const { body } = await ask(world.client.endpoint, question);
+  const started = async (target: Target): Promise<number> => {
+    const request = { path: '/metrics', method: 'GET' };
+    const { body } = await sendHttp(target.client.endpoint, request);
     const line = /grpc_server_started_total\{grpc_method="Hash",.*\} (\d+)/.exec(body);
     return Number(line?.[1]);
   };
-  for (const world of worlds.all) {
-    const before = await started(world);
-    await ask(world.client.endpoint, { path: '/v3/maintenance/hash', body: '{}' });
-    expect(await started(world)).toBe(before + 1);
+  for (const target of targets.all) {
+    const before = await started(target);
+    await sendHttp(target.client.endpoint, { path: '/v3/maintenance/hash', body: '{}' });
+    expect(await started(target)).toBe(before + 1);
   }
 });
 
 test('all processes are healthy afterwards, and memory is released', async () => {
-  await worlds.stillWell('at-the-end');
-  await worlds.memoryBack(EXTRA_BYTES);
-  for (const world of worlds.ours) {
-    const value = await world.client.range({ key: encodeUtf8('at-the-end') });
+  await targets.expectHealthy('at-the-end');
+  await targets.waitForMemoryRelease(EXTRA_BYTES);
+  for (const target of targets.ours) {
+    const value = await target.client.range({ key: encodeUtf8('at-the-end') });
     expect(value.count).toBe(1);
   }
   await until('no fault was logged', () => {
-    return worlds.ours.every((world) => !world.output().includes('internal error: '));
+    return targets.ours.every((target) => !target.output().includes('internal error: '));
   });
 });

@@ -2,38 +2,38 @@
  * Compares the streams of the JSON gateway (watch, keepalive, observe, snapshot) with etcd's, line
  * by line. Also covers clients that stop reading, disconnect or exceed their deadline.
  */
-import { JsonStream, ask, comparable, talk } from '../testing/clients/json-client.js';
+import { JsonStream, sendHttp, comparable, sendRawBytes } from '../testing/clients/json-client.js';
 import { until } from '../testing/process.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { type World, Worlds } from '../testing/etcd/differential-targets.js';
+import { type Target, DifferentialTargets } from '../testing/etcd/differential-targets.js';
 
 jest.setTimeout(60_000);
 
-let worlds: Worlds;
+let targets: DifferentialTargets;
 const open: JsonStream[] = [];
 
 beforeAll(async () => {
-  worlds = await Worlds.start();
+  targets = await DifferentialTargets.start();
 });
 
 afterEach(() => {
   for (const stream of open.splice(0)) stream.close();
 });
 
-afterAll(() => worlds.stop());
+afterAll(() => targets.stop());
 
-function stream(world: World, path: string, body?: string, headers = {}): JsonStream {
-  const question = { path: `/v3/${path}`, headers, ...(body === undefined ? {} : { body }) };
-  const made = new JsonStream(world.client.endpoint, question);
+function stream(target: Target, path: string, body?: string, headers = {}): JsonStream {
+  const request = { path: `/v3/${path}`, headers, ...(body === undefined ? {} : { body }) };
+  const made = new JsonStream(target.client.endpoint, request);
   open.push(made);
   return made;
 }
 
 async function put(key: string, value = 'MQ=='): Promise<void> {
-  for (const world of worlds.all) {
+  for (const target of targets.all) {
     const body = `{"key":"${key}","value":"${value}"}`;
-    const answer = await ask(world.client.endpoint, { path: '/v3/kv/put', body });
-    expect(answer.status).toBe(200);
+    const response = await sendHttp(target.client.endpoint, { path: '/v3/kv/put', body });
+    expect(response.status).toBe(200);
   }
 }
 
@@ -71,9 +71,9 @@ test.each<[string, string, string, number]>([
   ['no keepalive', 'lease/keepalive', '', 0],
   ['a wrong second keepalive', 'lease/keepalive', '{"ID":"5"}{"ID":"x"}', 1],
 ])('%s returns the same response as etcd', async (_, path, body, count) => {
-  const wanted = await shown(stream(worlds.etcd, path, body), count);
-  for (const world of worlds.ours) {
-    expect(await shown(stream(world, path, body), count)).toEqual(wanted);
+  const wanted = await shown(stream(targets.etcd, path, body), count);
+  for (const target of targets.ours) {
+    expect(await shown(stream(target, path, body), count)).toEqual(wanted);
   }
 });
 
@@ -85,8 +85,8 @@ test('a deadline ends a stream as in etcd: with a final line, or with an error s
     ['election/observe', '{"name":"bm9ib2R5"}'],
   ] as const;
   for (const [path, body] of asked) {
-    const of = async (world: World): Promise<unknown> => {
-      const made = stream(world, path, body, headers);
+    const of = async (target: Target): Promise<unknown> => {
+      const made = stream(target, path, body, headers);
       await until('the stream is over', () => made.isOver);
       // Two contexts expire together in etcd, and it sometimes reports the one without a status
       // code.
@@ -100,18 +100,18 @@ test('a deadline ends a stream as in etcd: with a final line, or with an error s
     };
     // etcd also reports the deadline either before or after the stream has started.
     const seen = new Set<string>();
-    for (const world of worlds.ours) {
-      const ours = JSON.stringify(await of(world));
+    for (const target of targets.ours) {
+      const ours = JSON.stringify(await of(target));
       for (let i = 0; i < 10 && !seen.has(ours); i++)
-        seen.add(JSON.stringify(await of(worlds.etcd)));
+        seen.add(JSON.stringify(await of(targets.etcd)));
       expect([...seen]).toContain(ours);
     }
   }
 });
 
 test('a stream accepts requests while it responds, and delivers events immediately', async () => {
-  const streams = worlds.all.map((world) => {
-    return stream(world, 'watch', undefined, { 'Transfer-Encoding': 'chunked' });
+  const streams = targets.all.map((target) => {
+    return stream(target, 'watch', undefined, { 'Transfer-Encoding': 'chunked' });
   });
   for (const made of streams) made.request.write('{"create_request":{"key":"bGl2ZQ=="}}');
   for (const made of streams) await shown(made, 1);
@@ -127,12 +127,12 @@ test('a stream accepts requests while it responds, and delivers events immediate
 
 test('observe shows each leader', async () => {
   const streams = [];
-  for (const world of worlds.all) {
-    const at = world.client.endpoint;
-    await ask(at, { path: '/v3/lease/grant', body: '{"TTL":100,"ID":61}' });
+  for (const target of targets.all) {
+    const at = target.client.endpoint;
+    await sendHttp(at, { path: '/v3/lease/grant', body: '{"TTL":100,"ID":61}' });
     const body = '{"name":"b2Jz","lease":61,"value":"MQ=="}';
-    await ask(at, { path: '/v3/election/campaign', body });
-    streams.push(stream(world, 'election/observe', '{"name":"b2Jz"}'));
+    await sendHttp(at, { path: '/v3/election/campaign', body });
+    streams.push(stream(target, 'election/observe', '{"name":"b2Jz"}'));
   }
   const [member, gateway, etcd] = await Promise.all(streams.map((made) => shown(made, 1)));
   expect(etcd).toMatchObject({ status: 200 });
@@ -141,9 +141,9 @@ test('observe shows each leader', async () => {
 
 test('a snapshot arrives as base64 lines, complete and with its digest', async () => {
   const { createHash } = await import('node:crypto');
-  for (const world of worlds.all) {
-    const question = { path: '/v3/maintenance/snapshot', body: '{}' };
-    const { status, body } = await ask(world.client.endpoint, question);
+  for (const target of targets.all) {
+    const request = { path: '/v3/maintenance/snapshot', body: '{}' };
+    const { status, body } = await sendHttp(target.client.endpoint, request);
     expect(status).toBe(200);
     const blobs = body
       .trim()
@@ -157,15 +157,15 @@ test('a snapshot arrives as base64 lines, complete and with its digest', async (
 
 test('a client that stops reading blocks no other client, and loses nothing when it resumes', async () => {
   const value = Buffer.alloc(100_000, 1).toString('base64');
-  for (const world of worlds.ours) {
-    const slow = stream(world, 'watch', '{"create_request":{"key":"c2xvdw=="}}');
-    const quick = stream(world, 'watch', '{"create_request":{"key":"c2xvdw=="}}');
+  for (const target of targets.ours) {
+    const slow = stream(target, 'watch', '{"create_request":{"key":"c2xvdw=="}}');
+    const quick = stream(target, 'watch', '{"create_request":{"key":"c2xvdw=="}}');
     await shown(slow, 1);
     await shown(quick, 1);
     slow.pause();
     for (let i = 0; i < 150; i++) {
       const body = `{"key":"c2xvdw==","value":"${value}"}`;
-      await ask(world.client.endpoint, { path: '/v3/kv/put', body });
+      await sendHttp(target.client.endpoint, { path: '/v3/kv/put', body });
     }
     await until('the quick one saw all', () => events(quick) === 150);
     expect(events(slow)).toBeLessThan(150);
@@ -178,49 +178,49 @@ function events(made: JsonStream): number {
   return made.lines.reduce((sum, line) => sum + (line.match(/"mod_revision"/g)?.length ?? 0), 0);
 }
 
-async function watchers(world: World): Promise<number> {
-  const { body } = await ask(world.store.endpoint, { path: '/metrics', method: 'GET' });
+async function watchers(target: Target): Promise<number> {
+  const { body } = await sendHttp(target.store.endpoint, { path: '/metrics', method: 'GET' });
   return Number(/etcd_debugging_mvcc_watcher_total (\d+)/.exec(body)?.[1]);
 }
 
 test('watches are removed however their clients disconnect', async () => {
-  for (const world of worlds.ours) {
-    await until('nobody watches', async () => (await watchers(world)) === 0);
-    const left = Array.from({ length: 20 }, () => stream(world, 'watch', A));
+  for (const target of targets.ours) {
+    await until('nobody watches', async () => (await watchers(target)) === 0);
+    const left = Array.from({ length: 20 }, () => stream(target, 'watch', A));
     for (const made of left) await shown(made, 1);
     // A gateway merges watches on the same range.
-    await until('they are counted', async () => (await watchers(world)) > 0);
+    await until('they are counted', async () => (await watchers(target)) > 0);
     for (const made of left) made.close();
-    await until('they are gone', async () => (await watchers(world)) === 0);
+    await until('they are gone', async () => (await watchers(target)) === 0);
     const head = `POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: ${A.length}\r\n\r\n`;
-    const cut = await talk(world.client.endpoint, [head + A], { halfClose: true });
+    const cut = await sendRawBytes(target.client.endpoint, [head + A], { halfClose: true });
     expect(cut).toMatchObject({ isClosed: true });
-    await until('this one too', async () => (await watchers(world)) === 0);
+    await until('this one too', async () => (await watchers(target)) === 0);
   }
-  await worlds.memoryBack(256 << 20);
+  await targets.waitForMemoryRelease(256 << 20);
 });
 
 test('a lock request is released when its client disconnects', async () => {
-  for (const world of worlds.ours) {
-    const at = world.client.endpoint;
+  for (const target of targets.ours) {
+    const at = target.client.endpoint;
     for (const id of [71, 72, 73]) {
-      await ask(at, { path: '/v3/lease/grant', body: `{"TTL":100,"ID":${id}}` });
+      await sendHttp(at, { path: '/v3/lease/grant', body: `{"TTL":100,"ID":${id}}` });
     }
     const lock = (id: number): string => `{"name":"bGs=","lease":${id}}`;
-    expect((await ask(at, { path: '/v3/lock/lock', body: lock(71) })).status).toBe(200);
-    const waiting = stream(world, 'lock/lock', lock(72));
+    expect((await sendHttp(at, { path: '/v3/lock/lock', body: lock(71) })).status).toBe(200);
+    const waiting = stream(target, 'lock/lock', lock(72));
     const range = {
       path: '/v3/kv/range',
       body: '{"key":"bGsv","range_end":"bGsw","count_only":true}',
     };
     const waiters = async (): Promise<string | undefined> => {
-      return /"count":"(\d+)"/.exec((await ask(at, range)).body)?.[1];
+      return /"count":"(\d+)"/.exec((await sendHttp(at, range)).body)?.[1];
     };
     await until('it waits', async () => (await waiters()) === '2');
     waiting.close();
     await until('it is gone', async () => (await waiters()) === '1');
-    await ask(at, { path: '/v3/lock/unlock', body: '{"key":"bGsvNDc="}' });
-    expect((await ask(at, { path: '/v3/lock/lock', body: lock(73) })).status).toBe(200);
+    await sendHttp(at, { path: '/v3/lock/unlock', body: '{"key":"bGsvNDc="}' });
+    expect((await sendHttp(at, { path: '/v3/lock/lock', body: lock(73) })).status).toBe(200);
   }
 });
 
@@ -251,8 +251,8 @@ test('/v3/ is not served if the JSON gateway is disabled', async () => {
   const cluster = await TestCluster.start({ members: 1, flags: ['--enable-grpc-gateway=false'] });
   try {
     const endpoint = cluster.endpoints;
-    const answer = await ask(endpoint, { path: '/v3/kv/range', body: '{"key":"YQ=="}' });
-    expect(answer).toMatchObject({ status: 404, body: '404 page not found\n' });
+    const response = await sendHttp(endpoint, { path: '/v3/kv/range', body: '{"key":"YQ=="}' });
+    expect(response).toMatchObject({ status: 404, body: '404 page not found\n' });
   } finally {
     await cluster.stop();
   }

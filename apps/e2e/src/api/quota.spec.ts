@@ -35,9 +35,9 @@ test('deletes and a compaction free space on every member, with or without a res
   const [first, second] = cluster.members as [MemberSlot, MemberSlot];
   const client = new RawClient(first.clientUrl);
   const ctl = async (...args: string[]): Promise<string> => {
-    const ran = await etcdctl(first.clientUrl, ['--command-timeout', '30s', ...args]);
-    expect(ran).toMatchObject({ code: 0 });
-    return ran.stdout;
+    const result = await etcdctl(first.clientUrl, ['--command-timeout', '30s', ...args]);
+    expect(result).toMatchObject({ code: 0 });
+    return result.stdout;
   };
   try {
     const taken = await fill(client, 'big/', 40);

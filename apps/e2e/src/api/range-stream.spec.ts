@@ -29,7 +29,7 @@ const ALL = { key: b('k'), rangeEnd: b('l') };
 const LEASE = 77n;
 
 const isNewest = etcdMinor() >= 7;
-const doors = ['member', 'gateway', ...(isNewest ? ['etcd'] : [])];
+const fronts = ['member', 'gateway', ...(isNewest ? ['etcd'] : [])];
 const clients = new Map<string, RawClient>();
 let cluster: TestCluster;
 let reference: ReferenceEtcd | null = null;
@@ -41,8 +41,8 @@ beforeAll(async () => {
   clients.set('member', new RawClient(member.clientUrl));
   clients.set('gateway', new RawClient(gateway.clientUrl));
   if (reference !== null) clients.set('etcd', new RawClient(reference.endpoint));
-  for (const [door, client] of clients) {
-    if (door === 'gateway') continue;
+  for (const [front, client] of clients) {
+    if (front === 'gateway') continue;
     await client.leaseGrant(LEASE, 600);
     // Write revisions 2 to 101, then 102 to 106, and compact at 103.
     for (let i = 0; i < KEYS; i++) {
@@ -64,7 +64,7 @@ afterAll(async () => {
   await Promise.all([cluster?.stop(), reference?.stop()]);
 });
 
-const door = (name: string): RawClient => clients.get(name) as RawClient;
+const front = (name: string): RawClient => clients.get(name) as RawClient;
 
 /** Returns the key count of each message and the other fields of the last one, or the error. */
 async function streamed(client: RawClient, fields: Partial<RangeRequest>): Promise<string> {
@@ -85,7 +85,7 @@ async function streamed(client: RawClient, fields: Partial<RangeRequest>): Promi
   });
 }
 
-describe.each(doors)('a %s', (name) => {
+describe.each(fronts)('a %s', (name) => {
   test.each<[Partial<RangeRequest>, string]>([
     [{}, '10; 20; 40; 30 at 106, 100 in all'],
     [{ serializable: true, keysOnly: true }, '10; 20; 40; 30 at 106, 100 in all'],
@@ -116,28 +116,28 @@ describe.each(doors)('a %s', (name) => {
       '11 etcdserver: mvcc: required revision is a future revision',
     ],
   ])('streams %j', async (fields, expected) => {
-    expect(await streamed(door(name), fields)).toBe(expected);
+    expect(await streamed(front(name), fields)).toBe(expected);
   });
 
   test('a keys-only read omits values and leases, unless it sorts by value', async () => {
     const request = { key: b('k07'), keysOnly: true };
     const kv = { key: 'k07', createRevision: 9, modRevision: 9, version: 1 };
-    const told = (asked: Partial<RangeRequest>): Promise<unknown> =>
-      outcomeOf(door(name).range(asked));
-    expect(await told(request)).toEqual({ ok: { header: 106, kvs: [kv], count: 1 } });
+    const reported = (asked: Partial<RangeRequest>): Promise<unknown> =>
+      outcomeOf(front(name).range(asked));
+    expect(await reported(request)).toEqual({ ok: { header: 106, kvs: [kv], count: 1 } });
     const byValue = { ...request, sortTarget: SortTarget.VALUE };
     const leased = { ...kv, lease: String(LEASE) };
-    expect(await told(byValue)).toEqual({ ok: { header: 106, kvs: [leased], count: 1 } });
+    expect(await reported(byValue)).toEqual({ ok: { header: 106, kvs: [leased], count: 1 } });
     const requestRange = RangeRequest.create(request);
     const success = [{ request: { $case: 'requestRange' as const, requestRange } }];
-    const txn = plain((await door(name).txn({ success })).responses) as object[];
+    const txn = plain((await front(name).txn({ success })).responses) as object[];
     expect(txn).toMatchObject([{ response: { responseRange: { kvs: [kv] } } }]);
     expect(JSON.stringify(txn)).not.toContain('lease');
   });
 
   test('lists its health statuses', async () => {
     const statuses = [{ value: { status: 1 } }];
-    expect(plain(await door(name).call(HealthService.list, {}))).toEqual({ statuses });
+    expect(plain(await front(name).call(HealthService.list, {}))).toEqual({ statuses });
   });
 });
 

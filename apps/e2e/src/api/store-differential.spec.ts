@@ -29,7 +29,7 @@ import {
   withoutIgnore,
 } from '../../../../libs/core/mvcc/src/testing/random-requests.js';
 import { StoreHarness } from '../../../../libs/core/mvcc/src/testing/store-harness.js';
-import type { RawAnswer, RawClient } from '../testing/clients/raw-client.js';
+import type { RawResult, RawClient } from '../testing/clients/raw-client.js';
 import {
   ReferenceEtcd,
   STOCK_LIMITS,
@@ -65,11 +65,11 @@ function hasOtherOrder(request: unknown): boolean {
 }
 
 /** Splits a response into its header's revision and the rest. */
-function split(answer: Uint8Array): { revision: number; body: Uint8Array } {
-  if (answer[0] !== 0x0a) throw new Error('an answer begins with its header');
-  const length = answer[1] as number;
-  const header = ResponseHeader.decode(answer.subarray(2, 2 + length));
-  return { revision: header.revision, body: answer.subarray(2 + length) };
+function split(response: Uint8Array): { revision: number; body: Uint8Array } {
+  if (response[0] !== 0x0a) throw new Error('an answer begins with its header');
+  const length = response[1] as number;
+  const header = ResponseHeader.decode(response.subarray(2, 2 + length));
+  return { revision: header.revision, body: response.subarray(2 + length) };
 }
 
 type Ours = { ok: true; revision: number; body: Uint8Array } | { ok: false; code: MvccErrorCode };
@@ -134,19 +134,19 @@ class Differential {
 
   async #put(): Promise<void> {
     const request = this.requests.put();
-    const theirs = await this.etcd.ask('/etcdserverpb.KV/Put', PutRequest.encode(request));
+    const theirs = await this.etcd.tryCallBytes('/etcdserverpb.KV/Put', PutRequest.encode(request));
     this.#write('put', { type: 'put', request }, theirs);
   }
 
   async #deleteRange(): Promise<void> {
     const request = this.requests.deleteRange();
     const bytes = DeleteRangeRequest.encode(request);
-    const theirs = await this.etcd.ask('/etcdserverpb.KV/DeleteRange', bytes);
+    const theirs = await this.etcd.tryCallBytes('/etcdserverpb.KV/DeleteRange', bytes);
     this.#write('delete', { type: 'delete-range', request }, theirs);
   }
 
   async #txn(request: TxnRequest): Promise<void> {
-    const theirs = await this.etcd.ask('/etcdserverpb.KV/Txn', TxnRequest.encode(request));
+    const theirs = await this.etcd.tryCallBytes('/etcdserverpb.KV/Txn', TxnRequest.encode(request));
     if (!theirs.ok && REFUSED.includes(theirs.text)) {
       this.#count('refused');
       return;
@@ -155,7 +155,7 @@ class Differential {
     else this.#write('txn', { type: 'txn', request }, theirs);
   }
 
-  #write(what: string, request: WriteRequest, theirs: RawAnswer): void {
+  #write(what: string, request: WriteRequest, theirs: RawResult): void {
     const before = this.ours.store.revision;
     const ours = this.ours.write(request);
     this.#same(what, request, ours, theirs);
@@ -169,7 +169,10 @@ class Differential {
   }
 
   async #range(request: RangeRequest): Promise<void> {
-    const theirs = await this.etcd.ask('/etcdserverpb.KV/Range', RangeRequest.encode(request));
+    const theirs = await this.etcd.tryCallBytes(
+      '/etcdserverpb.KV/Range',
+      RangeRequest.encode(request),
+    );
     const ours = this.ours.range(request);
     const ties = request.sortTarget !== SortTarget.KEY && ours.ok && ours.count > STABLE_MAX;
     if (ties && theirs.ok) this.#sameButTies(request, ours.body, theirs.body);
@@ -192,7 +195,7 @@ class Differential {
     expect(`${text(request)} ${seen(ours)}`).toBe(`${text(request)} ${seen(theirs)}`);
   }
 
-  #same(what: string, request: unknown, ours: Ours, theirs: RawAnswer): void {
+  #same(what: string, request: unknown, ours: Ours, theirs: RawResult): void {
     const mine = ours.ok
       ? `revision ${ours.revision} ${toHex(ours.body)}`
       : `error ${TEXTS[ours.code]}`;
@@ -210,7 +213,7 @@ class Differential {
     if (this.ours.leases.size >= 6) return this.#revoke();
     const id = this.random.chance(0.2) ? -this.#nextLease++ : this.#nextLease++;
     const request = LeaseGrantRequest.encode(LeaseGrantRequest.create({ TTL: 100_000, ID: id }));
-    const theirs = await this.etcd.ask('/etcdserverpb.Lease/LeaseGrant', request);
+    const theirs = await this.etcd.tryCallBytes('/etcdserverpb.Lease/LeaseGrant', request);
     expect(theirs.ok).toBe(true);
     this.ours.leases.add(id);
   }
@@ -219,7 +222,7 @@ class Differential {
     if (this.ours.leases.size === 0) return;
     const id = this.random.pick([...this.ours.leases]);
     const request = LeaseRevokeRequest.encode(LeaseRevokeRequest.create({ ID: id }));
-    const theirs = await this.etcd.ask('/etcdserverpb.Lease/LeaseRevoke', request);
+    const theirs = await this.etcd.tryCallBytes('/etcdserverpb.Lease/LeaseRevoke', request);
     const ours = this.ours.revoke(id);
     this.#same('revoke', id, ours, theirs);
   }
@@ -236,7 +239,7 @@ class Differential {
     this.#physical = this.random.chance(0.8);
     const request = CompactionRequest.create({ revision, physical: this.#physical });
     const bytes = CompactionRequest.encode(request);
-    const theirs = await this.etcd.ask('/etcdserverpb.KV/Compact', bytes);
+    const theirs = await this.etcd.tryCallBytes('/etcdserverpb.KV/Compact', bytes);
     const result = store.compact(revision);
     const body = new Uint8Array(0);
     const ours: Ours = result.ok ? { ok: true, revision: store.revision, body } : result;
@@ -253,7 +256,7 @@ class Differential {
     const revision = lo + this.random.below(store.revision + 3 - lo);
     if (revision === store.compactRevision || (revision === 0 && lo === -2)) return;
     const request = HashKVRequest.encode(HashKVRequest.create({ revision }));
-    const theirs = await this.etcd.ask('/etcdserverpb.Maintenance/HashKV', request);
+    const theirs = await this.etcd.tryCallBytes('/etcdserverpb.Maintenance/HashKV', request);
     const ours = this.ours.hashKv(revision);
     if (!ours.ok || !theirs.ok) {
       const mine: Ours = ours.ok ? { ok: true, revision: 0, body: new Uint8Array(0) } : ours;

@@ -29,11 +29,11 @@ type Fields = Record<string, unknown>;
 /** Removes the fields that may differ: IDs, the term and remaining TTLs. */
 function comparable(method: string, code: number, text: string, body: Uint8Array | null): unknown {
   if (body === null) return { code, text };
-  const answer = METHODS_BY_PATH.get(method)?.response.decode(body) as Fields;
-  const header = answer['header'] as { revision: number } | null;
-  const own: Fields = { ...answer, header: header === null ? null : header.revision };
-  if (method.endsWith('LeaseTimeToLive')) own['TTL'] = (answer['TTL'] as number) < 0;
-  return { code, answer: own };
+  const response = METHODS_BY_PATH.get(method)?.response.decode(body) as Fields;
+  const header = response['header'] as { revision: number } | null;
+  const own: Fields = { ...response, header: header === null ? null : header.revision };
+  if (method.endsWith('LeaseTimeToLive')) own['TTL'] = (response['TTL'] as number) < 0;
+  return { code, response: own };
 }
 
 class RandomCalls {
@@ -239,7 +239,7 @@ describe(`against etcd ${etcdVersion()}`, () => {
     note: string,
   ): Promise<void> {
     const bytes = requestBytes(method, fields);
-    const theirs = await etcd.client.ask(method, bytes);
+    const theirs = await etcd.client.tryCallBytes(method, bytes);
     const call = bench.raw(method, bytes);
     const { code, message } = call.ended ?? { code: -1, message: 'no answer' };
     if (code !== 0 && !theirs.ok && hasOtherOrder(method, message)) return;

@@ -32,13 +32,13 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-function doors(): string[] {
+function fronts(): string[] {
   return [...cluster.members.map(({ clientUrl }) => clientUrl), cluster.gatewayUrl];
 }
 
 async function done(command: readonly string[], name: string): Promise<void> {
-  const ran = await cluster.etcdctl(cluster.gatewayUrl, command, name);
-  expect({ command, code: ran.code, err: ran.stderr }).toEqual({ command, code: 0, err: '' });
+  const result = await cluster.etcdctl(cluster.gatewayUrl, command, name);
+  expect({ command, code: result.code, err: result.stderr }).toEqual({ command, code: 0, err: '' });
 }
 
 async function refusal(url: string, command: readonly string[], name: string): Promise<string> {
@@ -47,7 +47,7 @@ async function refusal(url: string, command: readonly string[], name: string): P
 }
 
 test('the certificate identifies the user on every member and on a gateway', async () => {
-  for (const url of doors()) {
+  for (const url of fronts()) {
     expect(await refusal(url, ['put', 'a1', 'x'], 'ann')).toBe('allowed');
     expect(await refusal(url, ['put', 'b1', 'x'], 'ann')).toBe('etcdserver: permission denied');
     expect(await refusal(url, ['put', 'a1', 'x'], 'eve')).toBe('etcdserver: permission denied');
@@ -58,7 +58,7 @@ test('the certificate identifies the user on every member and on a gateway', asy
 });
 
 test('a password takes precedence over the certificate', async () => {
-  for (const url of doors()) {
+  for (const url of fronts()) {
     const command = ['--user', 'eve:secret', 'get', 'a1'];
     expect(await refusal(url, command, 'root')).toBe('etcdserver: permission denied');
   }
@@ -66,7 +66,7 @@ test('a password takes precedence over the certificate', async () => {
 
 test('the certificate identifies the user of a JSON request', async () => {
   const body = JSON.stringify({ key: Buffer.from('a1').toString('base64') });
-  for (const url of doors()) {
+  for (const url of fronts()) {
     expect(await json(`${url}/v3/kv/range`, body, 'ann')).toMatchObject({ count: '1' });
     const denied = { code: 7, message: 'etcdserver: permission denied' };
     expect(await json(`${url}/v3/kv/range`, body, 'eve')).toMatchObject(denied);
@@ -75,7 +75,7 @@ test('the certificate identifies the user of a JSON request', async () => {
 
 test('a WebSocket requires a certificate, and a token takes precedence over it', async () => {
   const ca = readFileSync(cluster.caFile);
-  for (const url of doors()) {
+  for (const url of fronts()) {
     const endpoints = url.replace('https:', 'wss:');
     const ask = async (
       name: string,
@@ -108,7 +108,7 @@ function json(url: string, body: string, name: string): Promise<unknown> {
     const asked = request(url, { method: 'POST', ca, cert, key, agent: false }, (response) => {
       let text = '';
       response.setEncoding('utf8');
-      response.on('data', (piece: string) => (text += piece));
+      response.on('data', (chunk: string) => (text += chunk));
       response.on('end', () => resolve(JSON.parse(text)));
     });
     asked.on('error', reject);

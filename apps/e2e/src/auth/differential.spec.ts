@@ -46,23 +46,23 @@ class Pair {
     const { code, message } = call.ended ?? { code: -1, message: 'no answer' };
     // The password changed or the user was deleted. The next login shows which.
     if (code === Status.UNAUTHENTICATED) this.#tokens.delete(user);
-    const answer = await this.#etcd.client.ask(
+    const response = await this.#etcd.client.tryCallBytes(
       method,
       bytes,
       tokens === null ? {} : { token: tokens.theirs },
     );
     return {
       ours: comparable(method, code, message, call.messages[0] ?? null),
-      theirs: answer.ok
-        ? comparable(method, 0, '', answer.body)
-        : comparable(method, answer.code, answer.text, null),
+      theirs: response.ok
+        ? comparable(method, 0, '', response.body)
+        : comparable(method, response.code, response.text, null),
     };
   }
 
   /** Logs in to both servers, which must return the same result. */
   async login(name: string): Promise<void> {
     const request = requestBytes(AUTHENTICATE, { name, password: name });
-    const theirs = await this.#etcd.client.ask(AUTHENTICATE, request);
+    const theirs = await this.#etcd.client.tryCallBytes(AUTHENTICATE, request);
     const call = this.bench.raw(AUTHENTICATE, request);
     const code = theirs.ok ? 0 : theirs.code;
     expect({ name, ...call.ended }).toEqual({ name, code, message: theirs.ok ? '' : theirs.text });
@@ -82,9 +82,9 @@ class Pair {
 /** Removes the IDs and the term, which may differ. */
 function comparable(method: string, code: number, text: string, body: Uint8Array | null): unknown {
   if (body === null) return { code, text };
-  const answer = METHODS_BY_PATH.get(method)?.response.decode(body) as Fields;
-  const header = answer['header'] as { revision: number } | null;
-  return { code, answer: { ...answer, header: header?.revision ?? null } };
+  const response = METHODS_BY_PATH.get(method)?.response.decode(body) as Fields;
+  const header = response['header'] as { revision: number } | null;
+  return { code, response: { ...response, header: header?.revision ?? null } };
 }
 
 describe(`against etcd ${etcdVersion()}`, () => {

@@ -22,7 +22,7 @@ import {
   type RequestOp,
   TxnRequest,
 } from '@conclave/wire';
-import { placeFlags } from '../testing/cluster/cluster.js';
+import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, until } from '../testing/process.js';
 import { type RawCallError, RawClient } from '../testing/clients/raw-client.js';
@@ -233,7 +233,7 @@ test('a member and a gateway return the expected results', async () => {
     const peerUrl = `https://127.0.0.1:${peerPort}`;
     const dataDir = join(cluster.directory, `etcd-${i}`);
     const etcd = new TestProcess(file, [
-      ...placeFlags({ name: 'etcd', dataDir, clientUrl, peerUrl }),
+      ...memberAddressFlags({ name: 'etcd', dataDir, clientUrl, peerUrl }),
       ...['--initial-cluster', `etcd=${peerUrl}`, ...cluster.flagsOf('m1')],
     ]);
     cluster.started.push(etcd);

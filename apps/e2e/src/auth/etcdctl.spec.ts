@@ -11,7 +11,7 @@ import { AuthService, KvService, PermissionType, type WatchResponse } from '@con
 import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
-import { Worlds } from '../testing/etcd/differential-targets.js';
+import { DifferentialTargets } from '../testing/etcd/differential-targets.js';
 
 jest.setTimeout(120_000);
 
@@ -74,21 +74,21 @@ const COMMANDS: readonly (readonly string[])[] = [
 ];
 
 test('etcdctl manages users, roles and permissions as it does on etcd', async () => {
-  const worlds = await Worlds.start();
+  const worlds = await DifferentialTargets.start();
   try {
     for (const args of COMMANDS) {
-      const ran = await Promise.all(
+      const result = await Promise.all(
         worlds.all.map(async ({ name, client }) => {
           const { code, stdout, stderr } = await etcdctl(client.endpoint, args);
           const out = stdout.replace(/"(ClusterID|MemberID|RaftTerm)" : \d+/g, '"$1" : N');
           return { name, code, out, err: mask(stderr) };
         }),
       );
-      const theirs = ran.find(({ name }) => name === 'etcd');
-      for (const ours of ran)
+      const theirs = result.find(({ name }) => name === 'etcd');
+      for (const ours of result)
         expect({ args, ...ours }).toEqual({ args, ...theirs, name: ours.name });
     }
-    await worlds.stillWell('after');
+    await worlds.expectHealthy('after');
     expect(new Set(await worlds.hashes()).size).toBe(1);
   } finally {
     await worlds.stop();
@@ -97,8 +97,8 @@ test('etcdctl manages users, roles and permissions as it does on etcd', async ()
 
 test('a login, a grant and a revocation apply on every member and gateway', async () => {
   const cluster = await TestCluster.start({ members: 3, gateways: 2 });
-  const doors = [...cluster.members, ...cluster.gateways];
-  const clients = doors.map(({ clientUrl }) => new RawClient(clientUrl));
+  const fronts = [...cluster.members, ...cluster.gateways];
+  const clients = fronts.map(({ clientUrl }) => new RawClient(clientUrl));
   try {
     const [first] = clients as [RawClient];
     await first.call(AuthService.userAdd, { name: 'root', password: 'top' });
@@ -133,11 +133,11 @@ test('a login, a grant and a revocation apply on every member and gateway', asyn
     await first.call(AuthService.userRevokeRole, { name: 'ann', role: 'a' }, root);
     await first.call(KvService.put, { key: b('a'), value: b('secret') }, root);
     await until('all are cut', () => [...seen.values()].every((all) => all.at(-1)?.canceled));
-    const told = [...seen.values()].map((responses) =>
+    const reported = [...seen.values()].map((responses) =>
       responses.map((r) => r.cancelReason || r.events.map(({ kv }) => String(kv?.value)).join()),
     );
     const denied = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied';
-    expect(told).toEqual(clients.map(() => ['', String(b('for ann')), denied]));
+    expect(reported).toEqual(clients.map(() => ['', String(b('for ann')), denied]));
   } finally {
     for (const client of clients) client.close();
     await cluster.stop();

@@ -3,8 +3,8 @@ import { generateKeyPairSync } from 'node:crypto';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { etcdctl, placeFlags } from '../testing/cluster/cluster.js';
-import { ask } from '../testing/clients/json-client.js';
+import { etcdctl, memberAddressFlags } from '../testing/cluster/cluster.js';
+import { sendHttp } from '../testing/clients/json-client.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, bundle, healthy, run, startApp } from '../testing/process.js';
 
@@ -23,7 +23,7 @@ test('a signed token is valid after a restart, and a simple token is not', async
   const endpoint = `127.0.0.1:${clientPort}`;
   const clientUrl = `http://${endpoint}`;
   const place = { name: 'm', dataDir: join(directory, 'm'), clientUrl };
-  const flags = placeFlags({ ...place, peerUrl: `http://127.0.0.1:${peerPort}` });
+  const flags = memberAddressFlags({ ...place, peerUrl: `http://127.0.0.1:${peerPort}` });
   const restart = async (...more: string[]): Promise<void> => {
     await member?.stop('SIGTERM');
     const cluster = `--initial-cluster=m=http://127.0.0.1:${peerPort}`;
@@ -32,12 +32,13 @@ test('a signed token is valid after a restart, and a simple token is not', async
   };
   const login = async (): Promise<string> => {
     const body = JSON.stringify({ name: 'root', password: 'pw' });
-    const { body: answer } = await ask(endpoint, { path: '/v3/auth/authenticate', body });
-    return (JSON.parse(answer) as { token: string }).token;
+    const { body: response } = await sendHttp(endpoint, { path: '/v3/auth/authenticate', body });
+    return (JSON.parse(response) as { token: string }).token;
   };
   const statusWith = async (token: string): Promise<number> => {
     const headers = { Authorization: token };
-    return (await ask(endpoint, { path: '/v3/kv/range', body: '{"key":"YQ=="}', headers })).status;
+    return (await sendHttp(endpoint, { path: '/v3/kv/range', body: '{"key":"YQ=="}', headers }))
+      .status;
   };
 
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
@@ -66,8 +67,8 @@ test('a key for another algorithm fails start-up before a member is created', as
   writeFileSync(key, privateKey.export({ type: 'pkcs8', format: 'pem' }));
   const dataDir = join(directory, 'unborn');
   const flags = ['--data-dir', dataDir, `--auth-token=jwt,sign-method=ES256,priv-key=${key}`];
-  const ran = await run(process.execPath, [bundle('node'), ...flags]);
-  expect(ran.code).toBe(1);
-  expect(ran.stderr).toContain(`the key in ${key} cannot be used with ES256`);
+  const result = await run(process.execPath, [bundle('node'), ...flags]);
+  expect(result.code).toBe(1);
+  expect(result.stderr).toContain(`the key in ${key} cannot be used with ES256`);
   expect(existsSync(dataDir)).toBe(false);
 });

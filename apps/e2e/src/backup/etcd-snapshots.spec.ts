@@ -9,10 +9,16 @@ import { assertDefined, encodeUtf8 } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { REPO_ROOT } from '../testing/paths.js';
-import { type Ran, runApp } from '../testing/process.js';
+import { type CommandResult, runApp } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type EtcdRelease, StockEtcd, etcdReleases } from '../testing/etcd/stock-etcd.js';
-import { ANN, ROOT, addUsers, seen, write } from '../testing/etcd/sample-state.js';
+import {
+  ANN,
+  ROOT,
+  addUsers,
+  observeState,
+  writeSampleState,
+} from '../testing/etcd/sample-state.js';
 
 jest.setTimeout(180_000);
 
@@ -27,8 +33,8 @@ afterEach(async () => {
   await Promise.all(cleanups.splice(0).map((cleanup) => cleanup()));
 });
 
-async function ok(ran: Promise<Ran>): Promise<string> {
-  const { code, stdout, stderr } = await ran;
+async function ok(result: Promise<CommandResult>): Promise<string> {
+  const { code, stdout, stderr } = await result;
   expect([code, code === 0 ? '' : stderr]).toEqual([0, '']);
   return stdout;
 }
@@ -66,12 +72,14 @@ async function save({ directory, endpoints }: TestCluster | StockEtcd): Promise<
 describe.each(etcdReleases())(`etcd from $name (SEED=${seed})`, (release) => {
   test('restores a backup and writes to it, and Conclave restores the result', async () => {
     const [conclave, etcd] = [await startConclave(), await startEtcd(release)];
-    await write(conclave.endpoints, 400, seed);
+    await writeSampleState(conclave.endpoints, 400, seed);
     await addUsers(conclave.endpoints);
     const file = await save(conclave);
     await etcd.snapshotCommand('status', file);
     await etcd.restore(file);
-    expect(await seen(etcd.endpoints, ROOT)).toEqual(await seen(conclave.endpoints, ROOT));
+    expect(await observeState(etcd.endpoints, ROOT)).toEqual(
+      await observeState(conclave.endpoints, ROOT),
+    );
     expect((await etcd.etcdctl(...ANN, 'put', 'other', 'no')).stderr).toContain(
       'permission denied',
     );
@@ -85,15 +93,19 @@ describe.each(etcdReleases())(`etcd from $name (SEED=${seed})`, (release) => {
     await etcd.start();
     await ok(etcd.etcdctl(...ROOT, 'put', 'key-2', 'of etcd'));
     const back = await startConclave(await save(etcd));
-    expect(await seen(back.endpoints, ROOT)).toEqual(await seen(etcd.endpoints, ROOT));
+    expect(await observeState(back.endpoints, ROOT)).toEqual(
+      await observeState(etcd.endpoints, ROOT),
+    );
   });
 
   test('saves a snapshot that Conclave restores', async () => {
     const etcd = await startEtcd(release);
-    await write(etcd.endpoints, 400, seed);
+    await writeSampleState(etcd.endpoints, 400, seed);
     await addUsers(etcd.endpoints);
     const conclave = await startConclave(await save(etcd));
-    expect(await seen(conclave.endpoints, ROOT)).toEqual(await seen(etcd.endpoints, ROOT));
+    expect(await observeState(conclave.endpoints, ROOT)).toEqual(
+      await observeState(etcd.endpoints, ROOT),
+    );
   });
 
   test('restores a backup of an earlier release once it has been saved again', async () => {
@@ -102,11 +114,14 @@ describe.each(etcdReleases())(`etcd from $name (SEED=${seed})`, (release) => {
     fs.writeFileSync(old, gunzipSync(fs.readFileSync(OLD_BACKUP)));
     const conclave = await startConclave(old);
     await etcd.restore(await save(conclave));
-    const restored = await seen(etcd.endpoints, ROOT);
+    const restored = await observeState(etcd.endpoints, ROOT);
     expect(restored).toMatchObject({ hashes: [[1_336_826_177, 5, 12]] });
     // Only etcd 3.6 and later list the implicit permission of the root role.
     const roles = [expect.stringContaining('prefix app/'), expect.stringContaining('Role root')];
-    expect(restored).toEqual({ ...((await seen(conclave.endpoints, ROOT)) as object), roles });
+    expect(restored).toEqual({
+      ...((await observeState(conclave.endpoints, ROOT)) as object),
+      roles,
+    });
   });
 });
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { seedOf } from '@conclave/testkit';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { StockEtcd, etcdReleases } from '../testing/etcd/stock-etcd.js';
-import { ROOT, addUsers, seen, write } from '../testing/etcd/sample-state.js';
+import { ROOT, addUsers, observeState, writeSampleState } from '../testing/etcd/sample-state.js';
 
 jest.setTimeout(180_000);
 
@@ -21,11 +21,11 @@ describe.each(etcdReleases())(`a restore by etcd $name (SEED=${seed})`, (release
 
   beforeAll(async () => {
     etcd = await StockEtcd.start(1, [], release);
-    await write(etcd.endpoints, 40, seed);
+    await writeSampleState(etcd.endpoints, 40, seed);
     await addUsers(etcd.endpoints);
     file = join(etcd.directory, 'snapshot');
     expect(await etcd.etcdctl(...ROOT, 'snapshot', 'save', file)).toMatchObject({ code: 0 });
-    expected = (await seen(etcd.endpoints, ROOT)) as typeof expected;
+    expected = (await observeState(etcd.endpoints, ROOT)) as typeof expected;
     await etcd.stop();
   });
   afterEach(() => conclave?.stop());
@@ -57,7 +57,7 @@ describe.each(etcdReleases())(`a restore by etcd $name (SEED=${seed})`, (release
     cluster.startMember(last);
     await cluster.ready();
     const hashes = Array(3).fill(expected.hashes[0]) as unknown;
-    expect(await seen(cluster.endpoints, ROOT)).toEqual({ ...expected, hashes });
+    expect(await observeState(cluster.endpoints, ROOT)).toEqual({ ...expected, hashes });
     expect(await cluster.etcdctl([...ROOT, 'put', 'new', 'key'])).toMatchObject({ code: 0 });
     expect(fs.existsSync(join(last.dataDir, 'member.etcd', 'snap', 'db'))).toBe(true);
     expect(fs.readdirSync(`${last.dataDir}-wal`)).toContain(

@@ -55,11 +55,11 @@ test('a backup is taken, verified and downloaded in chunks, and conclavectl acce
   const file = join(cluster.directory, 'downloaded.backup');
   let offset = 0;
   for (;;) {
-    const piece = await client.call(InsightService.readBackup, { memberID, name, offset });
-    if (piece.bytes.length === 0) break;
-    expect(piece.bytes.length).toBeLessThanOrEqual(1024 * 1024);
-    fs.appendFileSync(file, piece.bytes);
-    offset += piece.bytes.length;
+    const chunk = await client.call(InsightService.readBackup, { memberID, name, offset });
+    if (chunk.bytes.length === 0) break;
+    expect(chunk.bytes.length).toBeLessThanOrEqual(1024 * 1024);
+    fs.appendFileSync(file, chunk.bytes);
+    offset += chunk.bytes.length;
   }
   const status = await runApp('cli', ['snapshot', 'status', file, '-w', 'json']);
   expect(JSON.parse(status.stdout)).toMatchObject({ revision: 4, totalKey: 3, totalSize: offset });

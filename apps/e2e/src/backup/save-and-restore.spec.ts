@@ -9,12 +9,12 @@ import { encodeUtf8 } from '@conclave/base';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { Writer } from '../testing/cluster/load.js';
 import { freePorts } from '../testing/ports.js';
-import { type Ran, bundle, run, runApp, startApp, until } from '../testing/process.js';
+import { type CommandResult, bundle, run, runApp, startApp, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(120_000);
 
-const conclavectl = (...args: string[]): Promise<Ran> => runApp('cli', args);
+const conclavectl = (...args: string[]): Promise<CommandResult> => runApp('cli', args);
 
 interface Status {
   readonly hash: number;
@@ -46,7 +46,7 @@ async function hashes(endpoint: string, revision: number): Promise<number[]> {
   const args = ['endpoint', 'hashkv', '--rev', String(revision), '-w', 'json'];
   const { stdout } = await etcdctl(endpoint, args);
   const answers = JSON.parse(stdout) as { HashKV: { hash: number } }[];
-  return answers.map((answer) => answer.HashKV.hash);
+  return answers.map((response) => response.HashKV.hash);
 }
 
 /** Returns all keys with their values and revisions. */
@@ -200,8 +200,8 @@ test('the restored cluster rejects a member of the old cluster', async () => {
     source.startMember(old);
     restored.startMember(second);
     await until('the stranger is noticed', () => {
-      const told = second.process.output + (restored.members[0]?.process.output ?? '');
-      return second.process.exit !== null || told.includes('cluster ID mismatch');
+      const reported = second.process.output + (restored.members[0]?.process.output ?? '');
+      return second.process.exit !== null || reported.includes('cluster ID mismatch');
     });
     const put = await etcdctl((restored.members[0] as { clientUrl: string }).clientUrl, [
       ...['put', 'a', 'b', '--command-timeout', '2s'],
@@ -315,7 +315,7 @@ test('restore rejects a non-empty directory and invalid cluster flags', async ()
   const full = await conclavectl('snapshot', 'restore', file, '--data-dir', at('full'));
   expect(full.stderr).toContain(`data-dir "${at('full')}" is not empty`);
   expect(fs.readdirSync(at('full'))).toEqual(['mine']);
-  const wrong = async (...more: string[]): Promise<Ran> =>
+  const wrong = async (...more: string[]): Promise<CommandResult> =>
     conclavectl('snapshot', 'restore', file, '--data-dir', at('unmade'), ...more);
   expect(await wrong('--name', 'x', '--initial-cluster', 'y=http://h:1')).toMatchObject({
     code: 2,

@@ -19,7 +19,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32c, encodeUtf8 } from '@conclave/base';
-import { placeFlags } from '../testing/cluster/cluster.js';
+import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, healthy, startApp } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
@@ -63,16 +63,16 @@ afterAll(stopAll);
 const clientUrl = (which = 0): string => `http://127.0.0.1:${ports[2 * which]}`;
 const peerUrl = (which = 0): string => `http://127.0.0.1:${ports[2 * which + 1]}`;
 
-interface How {
+interface StartOptions {
   readonly flags?: readonly string[];
   /** The user ID of the process. */
   readonly uid?: number | undefined;
 }
 
 /** `at` selects the ports, which are part of a member's identity. */
-function start(dataDir: string, at = 0, how: How = {}): TestProcess {
+function start(dataDir: string, at = 0, how: StartOptions = {}): TestProcess {
   const args = [
-    ...placeFlags({ name: 'm', dataDir, clientUrl: clientUrl(at), peerUrl: peerUrl(at) }),
+    ...memberAddressFlags({ name: 'm', dataDir, clientUrl: clientUrl(at), peerUrl: peerUrl(at) }),
     ...['--initial-cluster', `m=${peerUrl(at)}`, ...(how.flags ?? [])],
   ];
   const member = startApp('node', args, {}, how.uid);
@@ -95,7 +95,7 @@ function copy(name: string): string {
 async function refusal(
   dataDir: string,
   at = 0,
-  how: How = {},
+  how: StartOptions = {},
 ): Promise<{ code: number | null; msg: string }> {
   const member = start(dataDir, at, how);
   await Promise.race([member.ended, new Promise((done) => setTimeout(done, 15_000))]);
@@ -110,7 +110,7 @@ async function refusal(
 }
 
 /** Expects the member to start with every acknowledged key. */
-async function startsWhole(dataDir: string): Promise<TestProcess> {
+async function expectStartsIntact(dataDir: string): Promise<TestProcess> {
   const member = start(dataDir);
   await serves(member);
   const client = new RawClient(clientUrl());
@@ -148,7 +148,7 @@ function writtenEnd(file: string): number {
 }
 
 /** Returns the offset of a written byte near the middle, avoiding the padding between groups. */
-function somethingWritten(file: string): number {
+function writtenOffset(file: string): number {
   const bytes = readFileSync(file);
   let at = Math.floor(writtenEnd(file) / 2);
   while (bytes[at] === 0) at++;
@@ -167,14 +167,14 @@ function reseal(file: string, change: (fields: Record<string, unknown>) => void)
 }
 
 test('a member starts on the intact directory with all of its data', async () => {
-  await startsWhole(copy('good'));
+  await expectStartsIntact(copy('good'));
 });
 
 describe('the data directory', () => {
   test('mode 0777 only causes a warning', async () => {
     const dir = copy('open');
     chmodSync(dir, 0o777);
-    const member = await startsWhole(dir);
+    const member = await expectStartsIntact(dir);
     expect(member.output).toContain(
       `directory ${dir} is accessible by other users (mode 0777); to restrict access, run: ` +
         `chmod 0700 ${dir}`,
@@ -184,7 +184,7 @@ describe('the data directory', () => {
   test('a member starts with its data behind a symbolic link', async () => {
     const link = join(root, 'link');
     symlinkSync(copy('real'), link);
-    await startsWhole(link);
+    await expectStartsIntact(link);
   });
 
   test('a regular file is rejected', async () => {
@@ -219,7 +219,7 @@ describe('the data directory', () => {
 
   test('a second process on the directory fails and names the owner', async () => {
     const dir = copy('shared');
-    const first = await startsWhole(dir);
+    const first = await expectStartsIntact(dir);
     const { code, msg } = await refusal(dir, 1);
     expect(code).toBe(1);
     expect(msg).toBe(
@@ -308,9 +308,9 @@ describe('side files', () => {
       /member\/state-9 is missing$/,
     ],
   ];
-  test.each(rows)('%s is rejected', async (what, spoil, text) => {
+  test.each(rows)('%s is rejected', async (what, damage, text) => {
     const dir = copy(what.replaceAll(' ', '-'));
-    spoil(dir);
+    damage(dir);
     const { code, msg } = await refusal(dir);
     expect(code).toBe(1);
     expect(msg).toMatch(/^cannot start: /);
@@ -329,7 +329,7 @@ describe('the log', () => {
     ],
     [
       'a flipped bit in the middle',
-      (d) => flip(segments(d)[0] as string, somethingWritten(segments(d)[0] as string)),
+      (d) => flip(segments(d)[0] as string, writtenOffset(segments(d)[0] as string)),
       /cannot open the WAL of .*: .*/,
     ],
     [
@@ -353,9 +353,9 @@ describe('the log', () => {
       /cannot open the WAL of .*: .*/,
     ],
   ];
-  test.each(rows)('%s is rejected', async (what, spoil, text) => {
+  test.each(rows)('%s is rejected', async (what, damage, text) => {
     const dir = copy(`log-${what.replaceAll(' ', '-')}`);
-    spoil(dir);
+    damage(dir);
     const { code, msg } = await refusal(dir);
     expect(code).toBe(1);
     expect(msg).toMatch(/^cannot start: /);
@@ -369,7 +369,7 @@ describe('the log', () => {
     const end = writtenEnd(file);
     for (let i = 0; i < 300 && end + 64 + i < bytes.length; i++) bytes[end + 64 + i] = (i * 37) | 1;
     writeFileSync(file, bytes);
-    await startsWhole(dir);
+    await expectStartsIntact(dir);
   });
 
   test('a missing mark is rejected, because it could hide a truncated log', async () => {
@@ -384,7 +384,7 @@ describe('the log', () => {
     const dir = copy('bad-mark');
     const file = inMember(dir, 'log', 'mark');
     flip(file, 12);
-    await startsWhole(dir);
+    await expectStartsIntact(dir);
   });
 
   function zeroFrom(file: string, at: number): void {
@@ -442,13 +442,13 @@ describe('the state', () => {
     for (const name of readdirSync(state(dir))) {
       if (name.endsWith('.log')) rmSync(join(state(dir), name));
     }
-    await startsWhole(dir);
+    await expectStartsIntact(dir);
   });
 
   test('leftovers of another state are removed', async () => {
     const dir = copy('leftover');
     cpSync(state(dir), inMember(dir, 'state-7'), { recursive: true });
-    await startsWhole(dir);
+    await expectStartsIntact(dir);
     expect(existsSync(inMember(dir, 'state-7'))).toBe(false);
   });
 });

@@ -14,7 +14,7 @@ import {
 } from '@conclave/wire';
 import {
   BAD_SORT,
-  Bystander,
+  BackgroundReader,
   COMPACTED,
   DUPLICATE,
   EXHAUSTED,
@@ -25,10 +25,10 @@ import {
   NO_KEY,
   OPS_MAX,
   REQUEST_BYTES_MAX,
-  type Row,
+  type BadInputCase,
   TOO_LARGE,
   TOO_MANY,
-  answers,
+  runCase,
   bytes,
   del,
   put,
@@ -37,7 +37,11 @@ import {
 } from '../testing/bad-input/cases.js';
 import { percentile } from '../testing/cluster/load.js';
 import { bytesField, message, varintField } from '../testing/bad-input/proto-bytes.js';
-import { type World, Worlds, outcomeOf } from '../testing/etcd/differential-targets.js';
+import {
+  type Target,
+  DifferentialTargets,
+  outcomeOf,
+} from '../testing/etcd/differential-targets.js';
 
 jest.setTimeout(60_000);
 
@@ -49,17 +53,17 @@ const key = encodeUtf8;
 const NONE = new Uint8Array(0);
 const ZERO = Uint8Array.of(0);
 
-let worlds: Worlds;
-let bystander: Bystander;
+let targets: DifferentialTargets;
+let bystander: BackgroundReader;
 
 beforeAll(async () => {
-  worlds = await Worlds.start();
-  bystander = new Bystander(worlds.ours);
+  targets = await DifferentialTargets.start();
+  bystander = new BackgroundReader(targets.ours);
 });
 
 afterAll(async () => {
-  await (bystander as Bystander | undefined)?.stop();
-  await (worlds as Worlds | undefined)?.stop();
+  await (bystander as BackgroundReader | undefined)?.stop();
+  await (targets as DifferentialTargets | undefined)?.stop();
 });
 
 const PUT_DEFAULTS = {
@@ -97,7 +101,7 @@ function compare(fields: Partial<Compare>): Compare {
 const ANY = { ok: expect.anything() };
 const WARM = expect.objectContaining({ key: 'warm' });
 
-const KEYS_AND_VALUES: Row[] = [
+const KEYS_AND_VALUES: BadInputCase[] = [
   { what: 'a put without a key', ask: put({ value: key('x') }), expected: NO_KEY },
   { what: 'a range without a key', ask: range({ rangeEnd: ZERO }), expected: NO_KEY },
   { what: 'a delete without a key', ask: del({ rangeEnd: ZERO }), expected: NO_KEY },
@@ -187,7 +191,7 @@ const KEYS_AND_VALUES: Row[] = [
   })),
 ];
 
-const RANGES: Row[] = [
+const RANGES: BadInputCase[] = [
   {
     what: 'an end of one NUL',
     ask: range({ key: key('w'), rangeEnd: ZERO, keysOnly: true }),
@@ -276,7 +280,7 @@ const RANGES: Row[] = [
   },
 ];
 
-const TXNS: Row[] = [
+const TXNS: BadInputCase[] = [
   { what: 'an empty transaction', ask: txn({}), expected: { ok: { header: 8, succeeded: true } } },
   {
     what: 'an operation without a request',
@@ -381,7 +385,7 @@ const TXNS: Row[] = [
   },
 ];
 
-const COMPACTIONS: Row[] = [
+const COMPACTIONS: BadInputCase[] = [
   {
     what: 'compaction of revision -1',
     ask: (w) => w.client.compact({ revision: -1 }),
@@ -435,22 +439,22 @@ describe.each([
   ['compactions', COMPACTIONS],
 ])('%s:', (_area, rows) => {
   test.each(rows.map((row) => [row.what, row] as const))('%s', async (_what, row) => {
-    for (const { world, got, wanted } of await answers(worlds, row)) {
-      expect({ [world]: got }).toEqual({ [world]: wanted });
+    for (const { target, got, wanted } of await runCase(targets, row)) {
+      expect({ [target]: got }).toEqual({ [target]: wanted });
     }
   });
 });
 
 test(`a sort by value over ${KEYS} keys`, async () => {
-  const fill = async (world: World): Promise<void> => {
+  const fill = async (target: Target): Promise<void> => {
     for (let i = 0; i < KEYS; i += OPS_MAX) {
       const success = Array.from({ length: Math.min(OPS_MAX, KEYS - i) }, (_, j) =>
         putOp(`s/${i + j}`, { value: key(String(((i + j) * 7_919) % 100_003)) }),
       );
-      await world.client.txn({ success });
+      await target.client.txn({ success });
     }
   };
-  await Promise.all(worlds.all.map(fill));
+  await Promise.all(targets.all.map(fill));
   const sorted = range({
     key: key('s/'),
     rangeEnd: key('s0'),
@@ -459,8 +463,8 @@ test(`a sort by value over ${KEYS} keys`, async () => {
     limit: 2,
   });
   const answers = await Promise.all(
-    worlds.all.map(async (world) => {
-      const { ok } = (await outcomeOf(sorted(world))) as { ok: { kvs: { value: string }[] } };
+    targets.all.map(async (target) => {
+      const { ok } = (await outcomeOf(sorted(target))) as { ok: { kvs: { value: string }[] } };
       return { ...ok, kvs: ok.kvs.map((kv) => kv.value) };
     }),
   );
@@ -477,7 +481,7 @@ test('afterwards all processes run, a concurrent reader was served, and the hash
     `bystander: ${bystander.tookMs.length} reads, p50 ${percentile(bystander.tookMs, 0.5).toFixed(1)} ms, ` +
       `p99 ${p99.toFixed(1)} ms, max ${Math.max(...bystander.tookMs).toFixed(1)} ms`,
   );
-  await worlds.stillWell('after');
-  const hashes = await worlds.hashes();
+  await targets.expectHealthy('after');
+  const hashes = await targets.hashes();
   expect(new Set(hashes).size).toBe(1);
 });

@@ -14,8 +14,8 @@ import { until } from '../testing/process.js';
 import { bytesField, varintField } from '../testing/bad-input/proto-bytes.js';
 import {
   type Outcome,
-  type World,
-  Worlds,
+  type Target,
+  DifferentialTargets,
   outcomeOf,
 } from '../testing/etcd/differential-targets.js';
 
@@ -36,41 +36,41 @@ const LONG = 100_000;
 const key = encodeUtf8;
 const NONE = new Uint8Array(0);
 
-let worlds: Worlds;
+let targets: DifferentialTargets;
 
 beforeAll(async () => {
-  worlds = await Worlds.start();
+  targets = await DifferentialTargets.start();
 });
 
 afterAll(async () => {
-  await (worlds as Worlds | undefined)?.stop();
+  await (targets as DifferentialTargets | undefined)?.stop();
 });
 
-type Ask = (world: World) => Promise<unknown>;
+type RequestFn = (target: Target) => Promise<unknown>;
 
 const UNKNOWN_LEASE: Outcome = { code: 5, text: 'etcdserver: requested lease not found' };
 const EXISTS: Outcome = { code: 9, text: 'etcdserver: lease already exists' };
 const TTL_TOO_LARGE: Outcome = { code: 11, text: 'etcdserver: too large lease TTL' };
 
-const grant = (id: bigint, ttl: number): Ask => {
-  return (world) => world.client.leaseGrant(id, ttl);
+const grant = (id: bigint, ttl: number): RequestFn => {
+  return (target) => target.client.leaseGrant(id, ttl);
 };
-const revoke = (id: bigint): Ask => {
-  return (world) => world.client.leaseRevoke(id);
+const revoke = (id: bigint): RequestFn => {
+  return (target) => target.client.leaseRevoke(id);
 };
-const timeToLive = (id: bigint): Ask => {
-  return (world) => world.client.call(LeaseService.leaseTimeToLive, { ID: id, keys: true });
+const timeToLive = (id: bigint): RequestFn => {
+  return (target) => target.client.call(LeaseService.leaseTimeToLive, { ID: id, keys: true });
 };
-const keepAlive = (...ids: bigint[]): Ask => {
-  return async (world) => {
-    const answers = await keepAlives(world, ids);
+const keepAlive = (...ids: bigint[]): RequestFn => {
+  return async (target) => {
+    const answers = await keepAlives(target, ids);
     return answers.map((a) => ({ ID: a.ID, TTL: a.TTL }));
   };
 };
 
 /** Sends all keepalives, half-closes the stream, and returns the responses. */
-function keepAlives(world: World, ids: readonly bigint[]): Promise<LeaseKeepAliveResponse[]> {
-  const stream = world.client.streamBytes(LeaseService.leaseKeepAlive.path);
+function keepAlives(target: Target, ids: readonly bigint[]): Promise<LeaseKeepAliveResponse[]> {
+  const stream = target.client.streamBytes(LeaseService.leaseKeepAlive.path);
   const answers: LeaseKeepAliveResponse[] = [];
   return new Promise((resolve, reject) => {
     stream.on('data', (body: Uint8Array) => answers.push(LeaseKeepAliveResponse.decode(body)));
@@ -81,12 +81,12 @@ function keepAlives(world: World, ids: readonly bigint[]): Promise<LeaseKeepAliv
   });
 }
 
-const ROWS: [string, Ask, Outcome][] = [
+const ROWS: [string, RequestFn, Outcome][] = [
   [
     'a grant with id 0 gets a positive id',
-    async (world) => {
-      const { ID, TTL } = await world.client.leaseGrant(0n, LONG);
-      await world.client.leaseRevoke(ID);
+    async (target) => {
+      const { ID, TTL } = await target.client.leaseGrant(0n, LONG);
+      await target.client.leaseRevoke(ID);
       return { positive: ID > 0n && ID <= INT64_MAX, TTL };
     },
     { ok: { positive: true, TTL: LONG } },
@@ -111,8 +111,8 @@ const ROWS: [string, Ask, Outcome][] = [
   ['a second above it', grant(23n, TTL_MAX + 1), TTL_TOO_LARGE],
   [
     'TTL 2^63 - 1',
-    (world) =>
-      world.client.callBytes(
+    (target) =>
+      target.client.callBytes(
         LeaseService.leaseGrant.path,
         Buffer.concat([varintField(1, INT64_MAX), varintField(2, 24)]),
       ),
@@ -120,10 +120,10 @@ const ROWS: [string, Ask, Outcome][] = [
   ],
   [
     'TTL -2^63',
-    async (world) => {
+    async (target) => {
       const body = Buffer.concat([varintField(1, -INT64_MAX - 1n), varintField(2, 25)]);
-      const answer = await world.client.callBytes(LeaseService.leaseGrant.path, body);
-      return { bytes: answer.length > 0 };
+      const response = await target.client.callBytes(LeaseService.leaseGrant.path, body);
+      return { bytes: response.length > 0 };
     },
     { ok: { bytes: true } },
   ],
@@ -145,21 +145,21 @@ const ROWS: [string, Ask, Outcome][] = [
   ],
   [
     'a put with a lease that is being revoked: either way, never a key without its lease',
-    async (world) => {
-      await world.client.leaseGrant(30n, LONG);
-      const revoked = world.client.leaseRevoke(30n);
-      const put = outcomeOf(world.client.put({ key: key('race'), lease: 30n }));
+    async (target) => {
+      await target.client.leaseGrant(30n, LONG);
+      const revoked = target.client.leaseRevoke(30n);
+      const put = outcomeOf(target.client.put({ key: key('race'), lease: 30n }));
       await revoked;
       const { code } = (await put) as { code?: number };
-      const left = await world.client.range({ key: key('race') });
-      await world.client.deleteRange({ key: key('race') });
+      const left = await target.client.range({ key: key('race') });
+      await target.client.deleteRange({ key: key('race') });
       return { left: left.kvs.length, refusedOrGone: code === undefined || code === 5 };
     },
     { ok: { refusedOrGone: true } },
   ],
   [
     'garbage instead of a grant',
-    (world) => world.client.callBytes(LeaseService.leaseGrant.path, bytesField(1, 'x')),
+    (target) => target.client.callBytes(LeaseService.leaseGrant.path, bytesField(1, 'x')),
     {
       code: 13,
       text: 'grpc: error unmarshalling request: proto: wrong wireType = 2 for field TTL',
@@ -168,18 +168,18 @@ const ROWS: [string, Ask, Outcome][] = [
 ];
 
 test.each(ROWS)('%s', async (_what, ask, expected) => {
-  for (const world of worlds.all) {
-    const got = await outcomeOf(ask(world));
-    expect({ [world.name]: got }).toEqual({ [world.name]: expected });
+  for (const target of targets.all) {
+    const got = await outcomeOf(ask(target));
+    expect({ [target.name]: got }).toEqual({ [target.name]: expected });
   }
 });
 
 test('garbage on a keepalive stream ends only that stream', async () => {
   const outcomes = await Promise.all(
-    worlds.all.map(
-      (world) =>
+    targets.all.map(
+      (target) =>
         new Promise<{ code: number; details: string }>((resolve) => {
-          const stream = world.client.streamBytes(LeaseService.leaseKeepAlive.path);
+          const stream = target.client.streamBytes(LeaseService.leaseKeepAlive.path);
           stream.on('error', (e) => resolve(e as never));
           stream.on('data', () => undefined);
           stream.write(bytesField(1, 'x'));
@@ -196,11 +196,11 @@ test('garbage on a keepalive stream ends only that stream', async () => {
 });
 
 test(`${KEEP_ALIVES} keepalives on one stream all get responses, in order`, async () => {
-  for (const world of worlds.ours) {
+  for (const target of targets.ours) {
     const ids = Array.from({ length: KEEP_ALIVES }, (_, i) =>
       i % 2 === 0 ? 7n : BigInt(10_000_000 + i),
     );
-    const answers = await keepAlives(world, ids);
+    const answers = await keepAlives(target, ids);
     expect(answers.length).toBe(KEEP_ALIVES);
     expect(answers.every((a, i) => a.ID === ids[i] && a.TTL === (a.ID === 7n ? LONG : 0))).toBe(
       true,
@@ -210,47 +210,47 @@ test(`${KEEP_ALIVES} keepalives on one stream all get responses, in order`, asyn
 
 test(`${GRANTS} leases are granted and revoked`, async () => {
   const first = 1_000_000n;
-  const grants = async (world: World): Promise<number> => {
+  const grants = async (target: Target): Promise<number> => {
     const startMs = performance.now();
     await inParallel(GRANTS, async (i) => {
       const body = LeaseGrantRequest.encode({ ID: first + BigInt(i), TTL: LONG });
-      await world.client.callBytes(LeaseService.leaseGrant.path, body);
+      await target.client.callBytes(LeaseService.leaseGrant.path, body);
     });
     return performance.now() - startMs;
   };
-  const tookMs = await Promise.all(worlds.ours.map(grants));
-  for (const world of worlds.ours) {
-    const { leases } = await world.client.call(LeaseService.leaseLeases, {});
+  const tookMs = await Promise.all(targets.ours.map(grants));
+  for (const target of targets.ours) {
+    const { leases } = await target.client.call(LeaseService.leaseLeases, {});
     const ours = leases.filter((l) => l.ID >= first && l.ID < first + BigInt(GRANTS));
     expect(ours.length).toBe(GRANTS);
     await inParallel(GRANTS, async (i) => {
-      await world.client.leaseRevoke(first + BigInt(i));
+      await target.client.leaseRevoke(first + BigInt(i));
     });
-    const left = await world.client.call(LeaseService.leaseLeases, {});
+    const left = await target.client.call(LeaseService.leaseLeases, {});
     expect(left.leases.some((l) => l.ID >= first && l.ID < first + BigInt(GRANTS))).toBe(false);
   }
   console.log(`grants took ${tookMs.map((ms) => Math.round(ms)).join(' and ')} ms`);
-  await worlds.memoryBack(300 * MIB);
+  await targets.waitForMemoryRelease(300 * MIB);
 });
 
 test(`a lease with ${ATTACHED} keys is revoked in one revision without blocking the event loop`, async () => {
   const revisions = await Promise.all(
-    worlds.all.map(async (world) => {
-      await world.client.leaseGrant(40n, LONG);
+    targets.all.map(async (target) => {
+      await target.client.leaseGrant(40n, LONG);
       for (let i = 0; i < ATTACHED; i += OPS_MAX) {
         const count = Math.min(OPS_MAX, ATTACHED - i);
         const success = Array.from({ length: count }, (_, j) => attach(`held/${i + j}`, 40n));
-        await world.client.txn({ success });
+        await target.client.txn({ success });
       }
-      const before = (await world.client.range({ key: key('held/0') })).header?.revision ?? 0;
-      const after = (await world.client.leaseRevoke(40n)).header?.revision ?? 0;
+      const before = (await target.client.range({ key: key('held/0') })).header?.revision ?? 0;
+      const after = (await target.client.leaseRevoke(40n)).header?.revision ?? 0;
       const range = { key: key('held/'), rangeEnd: key('held0'), countOnly: true };
-      expect((await world.client.range(range)).count).toBe(0);
+      expect((await target.client.range(range)).count).toBe(0);
       return after - before;
     }),
   );
   expect(revisions).toEqual([1, 1, 1]);
-  const lag = worlds.ours.map((w) => /event loop was blocked.*?took":"(\d+)ms/.exec(w.output()));
+  const lag = targets.ours.map((w) => /event loop was blocked.*?took":"(\d+)ms/.exec(w.output()));
   console.log(`loop held up: ${lag.map((m) => m?.[1] ?? 'no').join(', ')}`);
 });
 
@@ -268,16 +268,16 @@ async function inParallel(count: number, task: (i: number) => Promise<void>): Pr
 }
 
 test('a lease with the minimum TTL expires, and not early', async () => {
-  for (const world of worlds.ours) {
+  for (const target of targets.ours) {
     const startMs = performance.now();
-    await world.client.leaseGrant(50n, -1);
-    await world.client.put({ key: key('short'), lease: 50n });
+    await target.client.leaseGrant(50n, -1);
+    await target.client.put({ key: key('short'), lease: 50n });
     await until(
       'the key is gone',
-      async () => (await world.client.range({ key: key('short') })).kvs.length === 0,
+      async () => (await target.client.range({ key: key('short') })).kvs.length === 0,
     );
     expect(performance.now() - startMs).toBeGreaterThan(TTL_MIN * 1_000 - 50);
   }
 });
 
-test('afterwards all processes run and serve requests', () => worlds.stillWell('after'));
+test('afterwards all processes run and serve requests', () => targets.expectHealthy('after'));

@@ -4,11 +4,11 @@
  */
 import { encodeUtf8 } from '@conclave/base';
 import { type Hello, LINK_FORMAT, encodeLinkFrames } from '@conclave/wire';
-import { BesiegedCluster } from '../testing/bad-input/impersonated-cluster.js';
+import { ImpersonatedCluster } from '../testing/bad-input/impersonated-cluster.js';
 import {
   BINARY,
   CLOSE,
-  HostilePeer,
+  RawPeer,
   PING,
   type PeerPath,
   TEXT,
@@ -20,16 +20,16 @@ import { repeated } from '../testing/bad-input/proto-bytes.js';
 
 jest.setTimeout(60_000);
 
-let siege: BesiegedCluster;
+let subject: ImpersonatedCluster;
 
 beforeAll(async () => {
-  siege = await BesiegedCluster.start();
+  subject = await ImpersonatedCluster.start();
 });
 
-afterEach(() => siege.stillWell());
+afterEach(() => subject.expectHealthy());
 
 afterAll(async () => {
-  await (siege as BesiegedCluster | undefined)?.stop();
+  await (subject as ImpersonatedCluster | undefined)?.stop();
 });
 
 describe('a hello', () => {
@@ -58,14 +58,14 @@ describe('a hello', () => {
     [
       'of the member itself',
       '/raft',
-      { from: siege.honest.to },
+      { from: subject.validHello.to },
       'bad-hello',
       /^invalid member ID [0-9a-f]+ in the handshake$/,
     ],
     [
       'to another member',
       '/raft',
-      { to: siege.honest.from },
+      { to: subject.validHello.from },
       'other-member',
       /^member ID mismatch: the request is for [0-9a-f]+, but this is [0-9a-f]+$/,
     ],
@@ -100,8 +100,8 @@ describe('a hello', () => {
   ];
   test('that is not meant for this member is rejected with a specific code', async () => {
     for (const [what, path, change, code, text] of other()) {
-      const peer = await HostilePeer.open(siege.victim.peerUrl, path);
-      peer.hello({ ...siege.honest, ...change });
+      const peer = await RawPeer.open(subject.victim.peerUrl, path);
+      peer.hello({ ...subject.validHello, ...change });
       await until('a refusal', () => peer.frames.length > 0);
       peer.destroy();
       expect({ what, frames: peer.frames }).toEqual({
@@ -109,7 +109,7 @@ describe('a hello', () => {
         frames: [{ type: 'refusal', code, text: expect.stringMatching(text) }],
       });
       // The same error from the same host is logged only once.
-      await siege.logged(`"path":"${path}","code":"${code}"`);
+      await subject.waitForLog(`"path":"${path}","code":"${code}"`);
     }
   });
 
@@ -130,44 +130,44 @@ describe('a hello', () => {
       'expected a handshake, got a ping frame',
     ],
   ])('%s is rejected', async (_what, bytes, code, text) => {
-    const peer = await HostilePeer.open(siege.victim.peerUrl, '/raft');
+    const peer = await RawPeer.open(subject.victim.peerUrl, '/raft');
     peer.send(bytes);
     await until('a refusal', () => peer.frames.length > 0);
     peer.destroy();
     expect(peer.frames).toEqual([{ type: 'refusal', code, text }]);
-    await siege.logged(`"code":"${code}"`);
+    await subject.waitForLog(`"code":"${code}"`);
   });
 
   test('that is sent twice closes the connection', async () => {
-    const peer = await siege.accepted('/raft');
-    peer.hello(siege.honest);
+    const peer = await subject.handshake('/raft');
+    peer.hello(subject.validHello);
     await peer.closed;
   });
 
   test('that is replayed on a second connection replaces the first connection', async () => {
-    const first = await siege.accepted('/raft');
-    const second = await siege.accepted('/raft');
+    const first = await subject.handshake('/raft');
+    const second = await subject.handshake('/raft');
     await first.closed;
     second.destroy();
   });
 
   test('that never arrives holds a socket for only a few seconds', async () => {
     const peers = await Promise.all(
-      Array.from({ length: 50 }, () => HostilePeer.open(siege.victim.peerUrl, '/raft')),
+      Array.from({ length: 50 }, () => RawPeer.open(subject.victim.peerUrl, '/raft')),
     );
     await Promise.all(peers.map((peer) => peer.closed));
   });
 });
 
 test('a request with an Origin header or an unknown path is rejected', async () => {
-  const page = await HostilePeer.open(
-    siege.victim.peerUrl,
+  const page = await RawPeer.open(
+    subject.victim.peerUrl,
     '/raft',
     'Origin: http://evil.example\r\n',
   );
   await page.closed;
   expect(page.received.toString()).toMatch(/^HTTP\/1\.1 403 /);
-  const nowhere = await HostilePeer.open(siege.victim.peerUrl, '/etc/passwd');
+  const nowhere = await RawPeer.open(subject.victim.peerUrl, '/etc/passwd');
   // An unhandled upgrade is treated as a plain request, so the connection may stay open.
   await until('it is told', () => nowhere.received.includes('\r\n\r\n'));
   expect(nowhere.received.toString()).toMatch(/^HTTP\/1\.1 404 /);
@@ -177,7 +177,7 @@ test('a request with an Origin header or an unknown path is rejected', async () 
 
 test('a 100 KiB subprotocol header is rejected', async () => {
   const header = `Sec-WebSocket-Protocol: ${'x'.repeat(100 * 1024)}\r\n`;
-  const peer = await HostilePeer.open(siege.victim.peerUrl, '/raft', header);
+  const peer = await RawPeer.open(subject.victim.peerUrl, '/raft', header);
   await peer.closed;
   expect(peer.upgraded).toBe(false);
 });
@@ -203,19 +203,19 @@ const FRAMES: [string, Uint8Array[]][] = [
 describe.each(['/raft', '/raft/snapshot', '/link'] as PeerPath[])('on %s', (path) => {
   test.each(FRAMES)(
     '%s closes the connection, before and after the hello',
-    async (_what, pieces) => {
-      const stranger = await HostilePeer.open(siege.victim.peerUrl, path);
-      await stranger.raw(...pieces).closed;
+    async (_what, chunks) => {
+      const outsider = await RawPeer.open(subject.victim.peerUrl, path);
+      await outsider.raw(...chunks).closed;
       const role =
         path === '/link' ? ({ role: 'gateway', from: 0n, incarnation: 0n } as const) : {};
-      const known = await siege.accepted(path, role);
-      await known.raw(...pieces).closed;
+      const known = await subject.handshake(path, role);
+      await known.raw(...chunks).closed;
     },
   );
 });
 
 test('a flood of pings gets responses or closes the connection', async () => {
-  const peer = await siege.accepted('/raft');
+  const peer = await subject.handshake('/raft');
   for (let i = 0; i < 20; i++) peer.raw(repeated(wsFrame(PING, new Uint8Array(100)), 5_000));
   await new Promise((done) => setTimeout(done, 1_000));
   peer.destroy();
@@ -223,5 +223,5 @@ test('a flood of pings gets responses or closes the connection', async () => {
 });
 
 test('afterwards no write is lost, the hashes match, the watch has no gap, and memory is released', async () => {
-  await siege.judge();
+  await subject.verify();
 });

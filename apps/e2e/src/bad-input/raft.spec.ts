@@ -1,7 +1,7 @@
 /** Sends invalid Raft frames and snapshots to a member after a valid handshake. */
 import { concatBytes } from '@conclave/base';
 import { type LinkFrame, MessageType, encodeLinkFrames } from '@conclave/wire';
-import { BesiegedCluster } from '../testing/bad-input/impersonated-cluster.js';
+import { ImpersonatedCluster } from '../testing/bad-input/impersonated-cluster.js';
 import { BINARY, wsFrame } from '../testing/bad-input/raw-peer.js';
 import { until } from '../testing/process.js';
 import { varint } from '../testing/bad-input/proto-bytes.js';
@@ -13,18 +13,18 @@ const MIB = 1024 * 1024;
 const FORMAT = 1;
 const HAS_ENTRIES = 2;
 const HAS_SNAPSHOT = 4;
-const heard = (): number => siege.victim.process.output.length;
+const heard = (): number => subject.victim.process.output.length;
 
-let siege: BesiegedCluster;
+let subject: ImpersonatedCluster;
 
 beforeAll(async () => {
-  siege = await BesiegedCluster.start();
+  subject = await ImpersonatedCluster.start();
 });
 
-afterEach(() => siege.stillWell());
+afterEach(() => subject.expectHealthy());
 
 afterAll(async () => {
-  await (siege as BesiegedCluster | undefined)?.stop();
+  await (subject as ImpersonatedCluster | undefined)?.stop();
 });
 
 describe('a Raft frame', () => {
@@ -48,9 +48,9 @@ describe('a Raft frame', () => {
   function frame(f: Fields): Uint8Array {
     return concatBytes([
       Uint8Array.of(f.format ?? FORMAT),
-      u64(f.cluster ?? siege.honest.clusterId),
-      u64(f.from ?? siege.honest.from),
-      u64(f.to ?? siege.honest.to),
+      u64(f.cluster ?? subject.validHello.clusterId),
+      u64(f.from ?? subject.validHello.from),
+      u64(f.to ?? subject.validHello.to),
       varint(f.count ?? 1),
       Uint8Array.of(f.type ?? MessageType.APPEND, f.flags ?? 0),
       ...(f.numbers ?? [1, 0, 0, 0, 0, 0]).map(varint),
@@ -158,15 +158,15 @@ describe('a Raft frame', () => {
   test.each(rows)('%s closes the link, and the reason is logged', async (_what, bytes, why) => {
     const from = heard();
     const said = (): boolean =>
-      siege.victim.process.output.slice(from).includes('after an invalid frame');
+      subject.victim.process.output.slice(from).includes('after an invalid frame');
     // The real third member reconnects, and may replace this link before the frame is read.
     for (let attempt = 0; attempt < 10 && !said(); attempt++) {
-      const peer = await siege.accepted('/raft');
+      const peer = await subject.handshake('/raft');
       peer.send(bytes());
       await peer.closed;
     }
     await until('a line in the log', said);
-    const line = siege.victim.process.output
+    const line = subject.victim.process.output
       .slice(from)
       .split('\n')
       .find((l) => l.includes('invalid frame'));
@@ -174,15 +174,15 @@ describe('a Raft frame', () => {
   });
 
   test('above 64 MiB closes the connection before it is read', async () => {
-    const peer = await siege.accepted('/raft');
+    const peer = await subject.handshake('/raft');
     peer.raw(wsFrame(BINARY, new Uint8Array(0), 64 * MIB + 1));
     await peer.closed;
   });
 
   test('that is well formed but stale changes nothing', async () => {
-    const status = new RawClient(siege.victim.clientUrl);
+    const status = new RawClient(subject.victim.clientUrl);
     const before = (await status.status()).raftTerm;
-    const peer = await siege.accepted('/raft');
+    const peer = await subject.handshake('/raft');
     for (const type of Object.values(MessageType)) {
       if (type === MessageType.SNAPSHOT) continue;
       peer.send(frame({ type, numbers: [1, 1, 1, 1, 1, 1] }));
@@ -201,13 +201,13 @@ describe('a snapshot', () => {
     type: 'snapshot-begin',
     snapshotId: 77n,
     format: 1,
-    clusterId: siege.honest.clusterId,
+    clusterId: subject.validHello.clusterId,
     feature: 0,
     meta: {
       index: 1_000_000,
       term: 2,
       confState: {
-        voters: [...siege.memberIds].sort((a, b) => (a < b ? -1 : 1)),
+        voters: [...subject.memberIds].sort((a, b) => (a < b ? -1 : 1)),
         learners: [],
         votersOutgoing: [],
         learnersNext: [],
@@ -271,7 +271,7 @@ describe('a snapshot', () => {
     ['that is a call', () => [encodeLinkFrames([{ type: 'cancel', callId: 1 }])]],
   ];
   test.each(ROWS)('%s is rejected', async (_what, messages) => {
-    const peer = await siege.accepted('/raft/snapshot');
+    const peer = await subject.handshake('/raft/snapshot');
     for (const bytes of messages()) peer.send(bytes);
     const refused = (): boolean =>
       peer.frames.some((f) => f.type === 'snapshot-ack' && f.state === 'refused');
@@ -280,7 +280,7 @@ describe('a snapshot', () => {
   });
 
   test('that stops halfway does no harm', async () => {
-    const peer = await siege.accepted('/raft/snapshot');
+    const peer = await subject.handshake('/raft/snapshot');
     peer.send(encodeLinkFrames([meta()]));
     await until('it is taken', () => peer.frames.some((f) => f.type === 'snapshot-ack'));
     peer.destroy();
@@ -294,5 +294,5 @@ describe('a snapshot', () => {
 });
 
 test('afterwards no write is lost, the hashes match, the watch has no gap, and memory is released', async () => {
-  await siege.judge();
+  await subject.verify();
 });

@@ -7,7 +7,7 @@ import { FilterType, type WatchCreateRequest, WatchRequest, WatchService } from 
 import { until } from '../testing/process.js';
 import { bytesField, varintField } from '../testing/bad-input/proto-bytes.js';
 import { RawClient, type RawCallError, type RawWatch } from '../testing/clients/raw-client.js';
-import { type World, Worlds, plain } from '../testing/etcd/differential-targets.js';
+import { type Target, DifferentialTargets, plain } from '../testing/etcd/differential-targets.js';
 
 jest.setTimeout(60_000);
 
@@ -19,19 +19,19 @@ const FENCE_ID = 1_000_000;
 
 const key = encodeUtf8;
 
-let worlds: Worlds;
+let targets: DifferentialTargets;
 
 beforeAll(async () => {
-  worlds = await Worlds.start();
+  targets = await DifferentialTargets.start();
 });
 
 afterAll(async () => {
-  await (worlds as Worlds | undefined)?.stop();
+  await (targets as DifferentialTargets | undefined)?.stop();
 });
 
 /** A watch stream to one target, and its responses without their headers. */
 class Session {
-  readonly world: World;
+  readonly target: Target;
   readonly watch: RawWatch;
   readonly answers: Record<string, unknown>[] = [];
   error: RawCallError | null = null;
@@ -39,9 +39,9 @@ class Session {
   #fences = 0;
   #fenced = 0;
 
-  constructor(world: World) {
-    this.world = world;
-    this.watch = world.client.watch({
+  constructor(target: Target) {
+    this.target = target;
+    this.watch = target.client.watch({
       response: (response) => {
         if (response.watchId === FENCE_ID) {
           if (response.created) this.#hasFence = true;
@@ -66,7 +66,7 @@ class Session {
   /** Waits for `count` responses. */
   async count(count: number): Promise<void> {
     await until(
-      `${count} answers of the ${this.world.name}, got ${JSON.stringify(this.answers).slice(0, 500)}`,
+      `${count} answers of the ${this.target.name}, got ${JSON.stringify(this.answers).slice(0, 500)}`,
       () => this.answers.length >= count,
       8_000,
     );
@@ -75,12 +75,12 @@ class Session {
   /** Writes a key and waits for its event, after which no earlier response can still arrive. */
   async silence(): Promise<void> {
     this.#fences++;
-    await this.world.client.put({ key: key('fence') });
+    await this.target.client.put({ key: key('fence') });
     await until('the fence', () => this.#fenced >= this.#fences || this.error !== null, 8_000);
   }
 
   put(name: string, value = 'v'): Promise<unknown> {
-    return this.world.client.put({ key: key(name), value: key(value) });
+    return this.target.client.put({ key: key(name), value: key(value) });
   }
 }
 
@@ -190,7 +190,7 @@ const ROWS: Row[] = [
   {
     what: 'a start two writes ahead',
     play: async (session) => {
-      const at = (await session.world.client.range({ key: key('warm') })).header?.revision ?? 0;
+      const at = (await session.target.client.range({ key: key('warm') })).header?.revision ?? 0;
       session.watch.create({ key: key('f'), startRevision: at + 2 });
       await session.count(1);
       await session.put('f', 'too early');
@@ -213,7 +213,7 @@ const ROWS: Row[] = [
       session.watch.create({ key: key('g'), filters });
       await session.count(1);
       await session.put('g');
-      await session.world.client.deleteRange({ key: key('g') });
+      await session.target.client.deleteRange({ key: key('g') });
     },
     expected: [{ created: true }],
   },
@@ -233,7 +233,7 @@ const ROWS: Row[] = [
       await session.count(1);
       await session.put('p', '1');
       await session.put('p', '2');
-      await session.world.client.deleteRange({ key: key('p') });
+      await session.target.client.deleteRange({ key: key('p') });
     },
     expected: [
       { created: true },
@@ -265,23 +265,23 @@ const ROWS: Row[] = [
 ];
 
 test('writes the history that the following tests use', async () => {
-  for (const world of worlds.all) {
-    for (const i of [1, 2, 3, 4]) await world.client.put({ key: key(`h/${i}`), value: key('v') });
-    await world.client.compact({ revision: 4 });
+  for (const target of targets.all) {
+    for (const i of [1, 2, 3, 4]) await target.client.put({ key: key(`h/${i}`), value: key('v') });
+    await target.client.compact({ revision: 4 });
   }
 });
 
 test.each(ROWS.map((row) => [row.what, row] as const))('%s', async (_what, row) => {
-  for (const world of worlds.all) {
-    const expected = world.name === 'etcd' && row.etcd !== undefined ? row.etcd : row.expected;
+  for (const target of targets.all) {
+    const expected = target.name === 'etcd' && row.etcd !== undefined ? row.etcd : row.expected;
     if (expected === null) continue;
-    const session = new Session(world);
+    const session = new Session(target);
     await session.fence();
     await row.play(session);
     await session.count(expected.length);
     await session.silence();
     session.watch.close();
-    expect({ [world.name]: session.answers }).toEqual({ [world.name]: expected });
+    expect({ [target.name]: session.answers }).toEqual({ [target.name]: expected });
   }
 });
 
@@ -300,8 +300,8 @@ test.each([
   ],
   ['a create cut short ends the stream', Uint8Array.of(0x0a, 50, 1), /unexpected EOF$/],
 ])('%s', async (_what, body, error) => {
-  for (const world of worlds.all) {
-    const stream = world.client.streamBytes(WatchService.watch.path);
+  for (const target of targets.all) {
+    const stream = target.client.streamBytes(WatchService.watch.path);
     const ended = new Promise<{ code: number; details: string }>((resolve) => {
       stream.on('error', (e) => resolve(e as never));
     });
@@ -328,8 +328,8 @@ test.each([
       stream.cancel();
     }
     const { code, details } = await ended;
-    expect({ world: world.name, code }).toEqual({
-      world: world.name,
+    expect({ world: target.name, code }).toEqual({
+      world: target.name,
       code: error === null ? 1 : 13,
     });
     if (error !== null) expect(details).toMatch(error);
@@ -337,18 +337,18 @@ test.each([
 });
 
 test('a 10 MiB revision arrives in consecutive fragments, or in one response', async () => {
-  for (const world of worlds.all) {
+  for (const target of targets.all) {
     for (let i = 0; i < 10; i++) {
-      await world.client.put({ key: key(`big/${i}`), value: new Uint8Array(MIB).fill(i + 1) });
+      await target.client.put({ key: key(`big/${i}`), value: new Uint8Array(MIB).fill(i + 1) });
     }
-    const pieces: { id: number; fragment: boolean; events: number; bytes: number }[] = [];
+    const chunks: { id: number; fragment: boolean; events: number; bytes: number }[] = [];
     let cancelled = 0;
-    const watch = world.client.watch({
+    const watch = target.client.watch({
       response: (r) => {
         if (r.canceled) cancelled++;
         if (r.created || r.canceled) return;
         const bytes = r.events.reduce((sum, e) => sum + (e.prevKv?.value.length ?? 0), 0);
-        pieces.push({ id: r.watchId, fragment: r.fragment, events: r.events.length, bytes });
+        chunks.push({ id: r.watchId, fragment: r.fragment, events: r.events.length, bytes });
       },
       end: () => undefined,
     });
@@ -359,16 +359,16 @@ test('a 10 MiB revision arrives in consecutive fragments, or in one response', a
     watch.create({ key: key('x'), watchId: 13 });
     watch.cancel(13);
     await until('the watches stand', () => cancelled === 1);
-    await world.client.deleteRange({ key: key('big/'), rangeEnd: key('big0') });
-    await until('all events', () => pieces.reduce((n, p) => n + p.events, 0) === 20);
+    await target.client.deleteRange({ key: key('big/'), rangeEnd: key('big0') });
+    await until('all events', () => chunks.reduce((n, p) => n + p.events, 0) === 20);
     watch.close();
-    const split = pieces.filter((p) => p.id === 11);
+    const split = chunks.filter((p) => p.id === 11);
     expect(split.length).toBeGreaterThan(4);
     expect(Math.max(...split.map((p) => p.bytes))).toBeLessThanOrEqual(FRAGMENT_BYTES_MAX);
     expect(split.map((p) => p.fragment)).toEqual(split.map((_, i) => i < split.length - 1));
-    const first = pieces.findIndex((p) => p.id === 11);
-    expect(pieces.slice(first, first + split.length).every((p) => p.id === 11)).toBe(true);
-    expect(pieces.filter((p) => p.id === 12)).toEqual([
+    const first = chunks.findIndex((p) => p.id === 11);
+    expect(chunks.slice(first, first + split.length).every((p) => p.id === 11)).toBe(true);
+    expect(chunks.filter((p) => p.id === 12)).toEqual([
       { id: 12, fragment: false, events: 10, bytes: 10 * MIB },
     ]);
   }
@@ -376,11 +376,11 @@ test('a 10 MiB revision arrives in consecutive fragments, or in one response', a
 
 test(`${STORM} creates and cancels on one stream`, async () => {
   const tookMs: number[] = [];
-  for (const world of worlds.ours) {
+  for (const target of targets.ours) {
     const startMs = performance.now();
     let created = 0;
     let canceled = 0;
-    const watch = world.client.watch({
+    const watch = target.client.watch({
       response: (r) => {
         if (r.created) created++;
         if (r.canceled) canceled++;
@@ -400,8 +400,8 @@ test(`${STORM} creates and cancels on one stream`, async () => {
 });
 
 test(`a flood of ${STORM} progress requests gets ordered responses, which may be merged`, async () => {
-  for (const world of worlds.ours) {
-    const session = new Session(world);
+  for (const target of targets.ours) {
+    const session = new Session(target);
     session.watch.create({ key: key('quiet') });
     await session.count(1);
     for (let i = 0; i < STORM; i++) session.watch.progress();
@@ -415,10 +415,10 @@ test(`a flood of ${STORM} progress requests gets ordered responses, which may be
 });
 
 test(`with ${WATCHES} watches on one stream, an event reaches the right watch`, async () => {
-  for (const world of worlds.ours) {
+  for (const target of targets.ours) {
     let created = 0;
     const events: number[] = [];
-    const watch = world.client.watch({
+    const watch = target.client.watch({
       response: (r) => {
         if (r.created) created++;
         for (const _event of r.events) events.push(r.watchId);
@@ -431,18 +431,18 @@ test(`with ${WATCHES} watches on one stream, an event reaches the right watch`, 
     }
     await until('all watches', () => created === WATCHES, 30_000);
     const one = Math.floor(WATCHES / 3);
-    await world.client.put({ key: key(`w/${one}`) });
+    await target.client.put({ key: key(`w/${one}`) });
     await until('the event', () => events.length === 1);
     expect(events).toEqual([one]);
     watch.close();
   }
-  await worlds.memoryBack(400 * MIB);
+  await targets.waitForMemoryRelease(400 * MIB);
 });
 
 test('a client that does not read uses bounded memory, and loses nothing when it resumes', async () => {
   const writes = 200;
-  for (const world of worlds.ours) {
-    const lazy = new RawClient(world.client.endpoint);
+  for (const target of targets.ours) {
+    const lazy = new RawClient(target.client.endpoint);
     const stream = lazy.streamBytes(WatchService.watch.path);
     stream.on('error', () => undefined);
     const request = WatchRequest.create({});
@@ -463,7 +463,7 @@ test('a client that does not read uses bounded memory, and loses nothing when it
     stream.write(WatchRequest.encode(request));
     const value = new Uint8Array(256 * 1024).fill(7);
     // The deadline of each write checks that other clients are still served.
-    for (let i = 0; i < writes; i++) await world.client.put({ key: key('lazy'), value });
+    for (let i = 0; i < writes; i++) await target.client.put({ key: key('lazy'), value });
     let revision = 0;
     let events = 0;
     let gap = false;
@@ -477,21 +477,21 @@ test('a client that does not read uses bounded memory, and loses nothing when it
     });
     stream.resume();
     await until('the last event', () => events >= writes - 1, 20_000);
-    expect({ world: world.name, gap }).toEqual({ world: world.name, gap: false });
+    expect({ world: target.name, gap }).toEqual({ world: target.name, gap: false });
     lazy.close();
   }
-  await worlds.memoryBack(500 * MIB);
+  await targets.waitForMemoryRelease(500 * MIB);
 });
 
 test('a client with the usual 4 MiB message limit catches up on a larger history', async () => {
   const value = Buffer.alloc(600_000, 65);
-  for (const world of worlds.ours) {
+  for (const target of targets.ours) {
     let first = 0;
     for (let i = 0; i < 10; i++) {
-      const { header } = await world.client.put({ key: key('much'), value });
+      const { header } = await target.client.put({ key: key('much'), value });
       first ||= header?.revision ?? 0;
     }
-    const client = new RawClient(world.client.endpoint, { answerBytesMax: 4 * MIB });
+    const client = new RawClient(target.client.endpoint, { responseBytesMax: 4 * MIB });
     let events = 0;
     let error: RawCallError | null = null;
     const watch = client.watch({
@@ -499,9 +499,9 @@ test('a client with the usual 4 MiB message limit catches up on a larger history
       end: (reason) => void (error = reason),
     });
     watch.create({ key: key('much'), startRevision: first });
-    await until(`10 events of the ${world.name}`, () => events === 10 || error !== null, 30_000);
-    expect({ world: world.name, events, error }).toEqual({
-      world: world.name,
+    await until(`10 events of the ${target.name}`, () => events === 10 || error !== null, 30_000);
+    expect({ world: target.name, events, error }).toEqual({
+      world: target.name,
       events: 10,
       error: null,
     });
@@ -510,4 +510,4 @@ test('a client with the usual 4 MiB message limit catches up on a larger history
   }
 });
 
-test('afterwards all processes run and serve requests', () => worlds.stillWell('after'));
+test('afterwards all processes run and serve requests', () => targets.expectHealthy('after'));

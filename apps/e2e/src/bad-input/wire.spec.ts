@@ -5,14 +5,14 @@
 import { encodeUtf8 } from '@conclave/base';
 import { KvService, MaintenanceService } from '@conclave/wire';
 import {
-  Bystander,
+  BackgroundReader,
   INT64_MAX,
   INTERNAL,
   REQUEST_BYTES_MAX,
-  type Row,
+  type BadInputCase,
   TOO_LARGE,
   TOO_MANY,
-  answers,
+  runCase,
   bytes,
   put,
   undecodable,
@@ -27,7 +27,7 @@ import {
   varint,
   varintField,
 } from '../testing/bad-input/proto-bytes.js';
-import { Worlds, outcomeOf } from '../testing/etcd/differential-targets.js';
+import { DifferentialTargets, outcomeOf } from '../testing/etcd/differential-targets.js';
 
 jest.setTimeout(60_000);
 
@@ -35,20 +35,20 @@ const MIB = 1024 * 1024;
 const key = encodeUtf8;
 const NONE = new Uint8Array(0);
 
-let worlds: Worlds;
-let bystander: Bystander;
+let targets: DifferentialTargets;
+let bystander: BackgroundReader;
 
 beforeAll(async () => {
-  worlds = await Worlds.start();
-  bystander = new Bystander(worlds.ours);
+  targets = await DifferentialTargets.start();
+  bystander = new BackgroundReader(targets.ours);
 });
 
 afterAll(async () => {
-  await (bystander as Bystander | undefined)?.stop();
-  await (worlds as Worlds | undefined)?.stop();
+  await (bystander as BackgroundReader | undefined)?.stop();
+  await (targets as DifferentialTargets | undefined)?.stop();
 });
 
-const WIRES: Row[] = [
+const WIRES: BadInputCase[] = [
   {
     what: 'unknown fields of every wire type',
     ask: bytes(
@@ -186,21 +186,21 @@ const WIRES: Row[] = [
 ];
 
 test.each(WIRES.map((row) => [row.what, row] as const))('%s', async (_what, row) => {
-  for (const { world, got, wanted } of await answers(worlds, row)) {
-    expect({ [world]: got }).toEqual({ [world]: wanted });
+  for (const { target, got, wanted } of await runCase(targets, row)) {
+    expect({ [target]: got }).toEqual({ [target]: wanted });
   }
 });
 
 test('repeating the largest inputs leaks no memory', async () => {
   const empties = repeated(Uint8Array.of(0x12, 0), 1_000_000);
   for (let round = 0; round < 5; round++) {
-    for (const world of worlds.ours) {
-      expect(await outcomeOf(bytes(KvService.txn, empties)(world))).toEqual(TOO_MANY);
+    for (const target of targets.ours) {
+      expect(await outcomeOf(bytes(KvService.txn, empties)(target))).toEqual(TOO_MANY);
       const large = put({ key: key('big'), value: new Uint8Array(REQUEST_BYTES_MAX + 1) });
-      expect(await outcomeOf(large(world))).toEqual(TOO_LARGE);
+      expect(await outcomeOf(large(target))).toEqual(TOO_LARGE);
     }
   }
-  await worlds.memoryBack(400 * MIB);
+  await targets.waitForMemoryRelease(400 * MIB);
 });
 
 test('afterwards all processes run, a concurrent reader was served, and the hashes match', async () => {
@@ -208,6 +208,6 @@ test('afterwards all processes run, a concurrent reader was served, and the hash
   await bystander.stop();
   const p99 = percentile(bystander.tookMs, 0.99);
   console.log(`bystander: ${bystander.tookMs.length} reads, p99 ${p99.toFixed(1)} ms`);
-  await worlds.stillWell('after');
-  expect(new Set(await worlds.hashes()).size).toBe(1);
+  await targets.expectHealthy('after');
+  expect(new Set(await targets.hashes()).size).toBe(1);
 });

@@ -9,7 +9,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { Random } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import { type MemberSlot, type TestCluster, etcdctl } from '../testing/cluster/cluster.js';
-import { ChaosWorld } from '../testing/chaos/chaos-cluster.js';
+import { ChaosCluster } from '../testing/chaos/chaos-cluster.js';
 import { memberIds } from '../testing/cluster/membership.js';
 import { httpGet, run, tool, until } from '../testing/process.js';
 
@@ -63,16 +63,16 @@ const EVERY = [...OF_ALL_LOAD, ...OF_COMPACTIONS, ...OF_MEMBERSHIP, ...OF_SNAPSH
 const only = process.env['ONLY']?.split(',');
 const wanted = only ?? (process.env['ALL'] ? EVERY : FEW);
 
-let world: ChaosWorld;
+let chaos: ChaosCluster;
 let learnerId: string | null = null;
 
 beforeAll(async () => {
   console.log(`seed ${SEED}`);
   await bundleFailpoints();
-  world = await ChaosWorld.start({ build: 'node-failpoints', flags: FLAGS }, new Random(SEED));
+  chaos = await ChaosCluster.start({ build: 'node-failpoints', flags: FLAGS }, new Random(SEED));
 }, 60_000);
 
-afterAll(() => world?.stop(), 30_000);
+afterAll(() => chaos?.stop(), 30_000);
 
 async function bundleFailpoints(): Promise<void> {
   const script = tool('build/bundle.ts');
@@ -83,9 +83,9 @@ async function bundleFailpoints(): Promise<void> {
 /** Enables a failpoint over HTTP, as etcd's test tools do. */
 async function arm(m: MemberSlot, name: string, terms: string): Promise<void> {
   const url = `http://${m.failpoints}/${name}`;
-  const answer = await fetch(url, { method: 'PUT', body: terms }).catch(() => null);
+  const response = await fetch(url, { method: 'PUT', body: terms }).catch(() => null);
   // The response can be lost if the failpoint triggers immediately.
-  if (answer !== null) expect(answer.status).toBe(204);
+  if (response !== null) expect(response.status).toBe(204);
 }
 
 async function endedByPanic(m: MemberSlot, name: string, withinMs: number): Promise<boolean> {
@@ -106,20 +106,20 @@ async function victimOf(cluster: TestCluster, name: string): Promise<MemberSlot>
   if (name === 'raftBeforeLeaderSend') return leader as unknown as MemberSlot;
   // The test needs the leader's response, which names the added member, so crash a follower.
   if (name === 'raftBeforeFollowerSend' || OF_MEMBERSHIP.includes(name)) return follower;
-  return world.random.pick([leader as unknown as MemberSlot, follower]);
+  return chaos.random.pick([leader as unknown as MemberSlot, follower]);
 }
 
 /** Sends the requests that make a member reach the failpoint. */
 async function provoke(name: string): Promise<void> {
-  if (OF_COMPACTIONS.includes(name)) await world.compact(20);
+  if (OF_COMPACTIONS.includes(name)) await chaos.compact(20);
   // Membership changes are rejected for a few seconds after a member restarts.
-  if (OF_MEMBERSHIP.includes(name) && learnerId === null) await learnerComes();
+  if (OF_MEMBERSHIP.includes(name) && learnerId === null) await addLearner();
 }
 
 /** Adds a learner that is never started, and records its ID in hex. */
-async function learnerComes(): Promise<void> {
-  const door = world.cluster.gateways[0]?.clientUrl as string;
-  const added = await etcdctl(door.replace('http://', ''), [
+async function addLearner(): Promise<void> {
+  const front = chaos.cluster.gateways[0]?.clientUrl as string;
+  const added = await etcdctl(front.replace('http://', ''), [
     ...['member', 'add', 'late', '--learner', '--peer-urls', 'http://127.0.0.1:1'],
     ...['-w', 'fields'],
   ]);
@@ -127,11 +127,11 @@ async function learnerComes(): Promise<void> {
   if (id !== undefined) learnerId = BigInt(id).toString(16);
 }
 
-async function learnerGoes(): Promise<void> {
-  const door = world.cluster.gateways[0]?.clientUrl as string;
+async function removeLearner(): Promise<void> {
+  const front = chaos.cluster.gateways[0]?.clientUrl as string;
   const args = ['member', 'remove', learnerId ?? ''];
   await until('the learner is removed', async () => {
-    return (await etcdctl(door.replace('http://', ''), args)).code === 0;
+    return (await etcdctl(front.replace('http://', ''), args)).code === 0;
   });
   learnerId = null;
 }
@@ -141,7 +141,7 @@ if (lives.length > 0) {
   test.each(lives)(
     'a member that panics at %s recovers without data loss',
     async (name) => {
-      const victim = await victimOf(world.cluster, name);
+      const victim = await victimOf(chaos.cluster, name);
       await arm(victim, name, OF_MEMBERSHIP.includes(name) ? 'panic' : '3*off->panic');
       let panicked = false;
       const endMs = Date.now() + HIT_MS;
@@ -150,9 +150,9 @@ if (lives.length > 0) {
         panicked = await endedByPanic(victim, name, 1_500);
       }
       expect({ name, panicked }).toEqual({ name, panicked: true });
-      world.cluster.startMember(victim);
-      await world.settle();
-      if (learnerId !== null) await learnerGoes();
+      chaos.cluster.startMember(victim);
+      await chaos.settle();
+      if (learnerId !== null) await removeLearner();
     },
     90_000,
   );
@@ -163,55 +163,55 @@ if (ofSnapshots.length > 0) {
   test.each(ofSnapshots)(
     'a member that panics at %s while receiving a snapshot recovers without data loss',
     async (name) => {
-      const victim = await victimOf(world.cluster, 'raftBeforeFollowerSend');
+      const victim = await victimOf(chaos.cluster, 'raftBeforeFollowerSend');
       let panicked = false;
       for (let i = 0; i < 4 && !panicked; i++) {
         await victim.process.stop('SIGKILL');
         // Wait until the other members have truncated their logs past the victim's last entry.
         await pause(12_000);
-        world.cluster.startMember(victim, [], { GOFAIL_FAILPOINTS: `${name}=panic` });
+        chaos.cluster.startMember(victim, [], { GOFAIL_FAILPOINTS: `${name}=panic` });
         panicked = await endedByPanic(victim, name, 8_000);
       }
       expect({ name, panicked }).toEqual({ name, panicked: true });
-      world.cluster.startMember(victim);
-      await world.settle();
+      chaos.cluster.startMember(victim);
+      await chaos.settle();
     },
     180_000,
   );
 }
 
 test('raftDropPeer cuts the links to the named members, and DELETE restores them', async () => {
-  const { cluster } = world;
+  const { cluster } = chaos;
   const ids = await memberIds(cluster.endpoints);
   const leader = await victimOf(cluster, 'raftBeforeLeaderSend');
   const others = cluster.members.filter((m) => m !== leader);
   const names = others.map((m) => ids.get(m.name)).join();
-  const sinceMs = world.mark();
+  const sinceMs = chaos.mark();
   await arm(leader, 'raftDropPeer', `return("${names}")`);
   // The isolated member can neither lead nor serve. The others continue.
   await until('another leader', async () => {
     const now = await cluster.leader();
     return now !== null && now !== leader;
   });
-  await world.writesBack(sinceMs, 'leader cut off');
+  await chaos.waitForWrites(sinceMs, 'leader cut off');
   await until(
     'the one cut off is not healthy',
     async () => (await httpGet(`${leader.clientUrl}/health`)).status === 503,
   );
   const url = `http://${leader.failpoints}/raftDropPeer`;
   expect((await fetch(url, { method: 'DELETE' })).status).toBe(204);
-  await world.settle();
+  await chaos.settle();
 }, 60_000);
 
 test('a sleep failpoint delays a member without data loss', async () => {
-  const victim = await victimOf(world.cluster, 'raftBeforeLeaderSend');
+  const victim = await victimOf(chaos.cluster, 'raftBeforeLeaderSend');
   await arm(victim, 'walBeforeSync', '5*sleep(400)->off');
   const url = `http://${victim.failpoints}/walBeforeSync/count`;
   await until('five naps', async () => Number(await (await fetch(url)).text()) >= 6);
-  await world.settle();
+  await chaos.settle();
 }, 60_000);
 
 test('the complete history passes the checker', async () => {
-  const totals = await world.finish();
+  const totals = await chaos.finish();
   console.log(`${totals.writes} writes, ${totals.reads} reads judged`);
 }, 90_000);

@@ -20,8 +20,8 @@ test.each([
   'nothing is lost under %s, %i members',
   async (fault, members, rounds) => {
     const lines: string[] = [];
-    const say = (line: string): number => lines.push(line);
-    const options = { fault, members, rounds, minutes: 1, seed: SEED, restMs: 100, say };
+    const log = (line: string): number => lines.push(line);
+    const options = { fault, members, rounds, minutes: 1, seed: SEED, restMs: 100, log };
     const report = await runChaos(options).catch((error: Error) => {
       throw new Error(`SEED=${SEED}: ${error.message}\n${lines.join('\n')}`);
     });

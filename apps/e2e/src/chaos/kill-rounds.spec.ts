@@ -41,7 +41,7 @@ test(`${ROUNDS} rounds of kill -9 lose no write, apply none twice and leave no g
   const counters = [0, 1].map((i) => new Incrementer(`counter${i}`, endpoint(i)).start());
   const watchers = gateways.map((g) => new FullWatcher(g));
   const members = cluster.members.map((m) => new RawClient(m.clientUrl, { deadlineMs: 60_000 }));
-  const feeder = reference.feedFromWatch(gateways);
+  const feeder = reference.replicateFrom(gateways);
   const readers = gateways.map((g) => new RawClient(g, { deadlineMs: 20_000 }));
   const resumedMs: number[] = [];
   const leaderResumedMs: number[] = [];
@@ -58,10 +58,10 @@ test(`${ROUNDS} rounds of kill -9 lose no write, apply none twice and leave no g
       expect({ round, victim: victim.name, slow: resumed > RESUME_MS_MAX }).toMatchObject({
         slow: false,
       });
-      await judge(round, round % REFERENCE_ROUNDS === 0 || round === ROUNDS);
+      await checker(round, round % REFERENCE_ROUNDS === 0 || round === ROUNDS);
     }
     await Promise.all([...writers, ...counters].map((load) => load.stop()));
-    await judge(ROUNDS, true);
+    await checker(ROUNDS, true);
     for (const counter of counters) {
       const value = await counterValue(readers[0] as RawClient, counter.key);
       expect(value).toBeGreaterThanOrEqual(counter.acknowledged);
@@ -76,7 +76,7 @@ test(`${ROUNDS} rounds of kill -9 lose no write, apply none twice and leave no g
     await cluster.stop();
   }
 
-  async function judge(round: number, withReference: boolean): Promise<void> {
+  async function checker(round: number, withReference: boolean): Promise<void> {
     const reader = readers[round % readers.length] as RawClient;
     for (const writer of writers) expect(await missingWrites(reader, writer)).toEqual([]);
     const header = (await reader.range({ key: Uint8Array.of(1) })).header;
@@ -85,10 +85,10 @@ test(`${ROUNDS} rounds of kill -9 lose no write, apply none twice and leave no g
     expect({ round, hashes: new Set(hashes).size }).toEqual({ round, hashes: 1 });
     await until(
       'the watchers are at the head',
-      () => watchers.every((w) => w.fault !== null || w.revision >= revision),
+      () => watchers.every((w) => w.failure !== null || w.revision >= revision),
       30_000,
     );
-    expect(watchers.map((w) => w.fault)).toEqual(watchers.map(() => null));
+    expect(watchers.map((w) => w.failure)).toEqual(watchers.map(() => null));
     if (!withReference) return;
     await feeder.reached(revision);
     const expected = (await reference.client.hashKv(revision)).hash;

@@ -1,8 +1,8 @@
 /** Runs the `conclavectl` bundle as a process, to check exit codes and pipes. */
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { type Ran, bundle, run, runApp } from '../testing/process.js';
+import { type CommandResult, bundle, run, runApp } from '../testing/process.js';
 
-const conclavectl = (...args: string[]): Promise<Ran> => runApp('cli', args);
+const conclavectl = (...args: string[]): Promise<CommandResult> => runApp('cli', args);
 
 describe('conclavectl', () => {
   it('prints its version and help', async () => {

@@ -11,7 +11,7 @@ import {
 } from '@conclave/wire';
 import { Shims } from '../testing/chaos/disk-faults.js';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { damagedCluster } from '../testing/cluster/corrupted-cluster.js';
+import { startCorruptedCluster } from '../testing/cluster/corrupted-cluster.js';
 import {
   EXISTING,
   address,
@@ -20,7 +20,7 @@ import {
   memberIds,
 } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
-import { type Ran, bundle, healthy, run, tool, until } from '../testing/process.js';
+import { type CommandResult, bundle, healthy, run, tool, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { SecurePair, startNode } from '../testing/tls/secure-server.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
@@ -48,10 +48,13 @@ async function start(options: Parameters<typeof TestCluster.start>[0]): Promise<
   return cluster;
 }
 
-async function examined(endpoints: string): Promise<{ code: number | null; found: Finding[] }> {
-  const ran = await conclavectl(endpoints, ['doctor', '-w', 'json']);
-  if (ran.stderr !== '') throw new Error(ran.stderr);
-  return { code: ran.code, found: (JSON.parse(ran.stdout) as { findings: Finding[] }).findings };
+async function runDoctor(endpoints: string): Promise<{ code: number | null; found: Finding[] }> {
+  const result = await conclavectl(endpoints, ['doctor', '-w', 'json']);
+  if (result.stderr !== '') throw new Error(result.stderr);
+  return {
+    code: result.code,
+    found: (JSON.parse(result.stdout) as { findings: Finding[] }).findings,
+  };
 }
 
 /** Waits until doctor reports the finding. */
@@ -60,7 +63,7 @@ async function finding(endpoints: string, code: string): Promise<Finding> {
   await until(
     `doctor finds ${code}`,
     async () => {
-      found = (await examined(endpoints)).found.find((one) => one.code === code);
+      found = (await runDoctor(endpoints)).found.find((one) => one.code === code);
       return found !== undefined;
     },
     60_000,
@@ -69,7 +72,7 @@ async function finding(endpoints: string, code: string): Promise<Finding> {
 }
 
 async function codesOf(endpoints: string): Promise<readonly string[]> {
-  return (await examined(endpoints)).found.map(({ code }) => code);
+  return (await runDoctor(endpoints)).found.map(({ code }) => code);
 }
 
 function clientOf(endpoint: string): RawClient {
@@ -89,12 +92,12 @@ async function fill(client: RawClient): Promise<void> {
 }
 
 /** Runs the commands that doctor suggests, and checks that writes succeed again. */
-async function cured(endpoints: string, { cure }: Finding, client: RawClient): Promise<void> {
+async function applyFix(endpoints: string, { cure }: Finding, client: RawClient): Promise<void> {
   const [commands = ''] = cure.split(';');
   const script = `conclavectl() { '${process.execPath}' '${bundle('cli')}' "$@"; }; ${commands}`;
   const env = { ETCDCTL_ENDPOINTS: endpoints, ETCDCTL_COMMAND_TIMEOUT: '30s' };
-  const ran = await run('sh', ['-c', script], { env, timeoutMs: 60_000 });
-  expect(ran).toMatchObject({ code: 0, stderr: '' });
+  const result = await run('sh', ['-c', script], { env, timeoutMs: 60_000 });
+  expect(result).toMatchObject({ code: 0, stderr: '' });
   await client.put({ key: encodeUtf8('big/data/0'), value: new Uint8Array(MIB / 4) });
   expect(await codesOf(endpoints)).not.toContain('no-space');
 }
@@ -102,7 +105,7 @@ async function cured(endpoints: string, { cure }: Finding, client: RawClient): P
 test('reports failed members and frequent leader changes', async () => {
   const cluster = await start({ members: 3 });
   const [first, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
-  const well = await examined(cluster.endpoints);
+  const well = await runDoctor(cluster.endpoints);
   expect(well).toMatchObject({ code: FINE, found: [{ code: 'no-backup', level: 'note' }] });
   for (let i = 0; i < 6; i++) {
     const leader = await leaderOf(cluster);
@@ -119,7 +122,7 @@ test('reports failed members and frequent leader changes', async () => {
     what: expect.stringContaining('m3 is unreachable'),
   });
   expect(down.cure).toContain(`member replace ${(await memberIds(address(first))).get('m3')} `);
-  expect((await examined(address(first))).code).toBe(TROUBLE);
+  expect((await runDoctor(address(first))).code).toBe(TROUBLE);
   const [port] = await freePorts(1);
   const silent = await finding(`${address(first)},127.0.0.1:${port}`, 'silent-endpoint');
   expect(silent.what).toContain(`127.0.0.1:${port} is unreachable`);
@@ -128,7 +131,7 @@ test('reports failed members and frequent leader changes', async () => {
   const lost = await finding(address(first), 'no-quorum');
   expect(lost.what).toBe('quorum is lost: 1 of 3 voting members available, 2 required');
   await first.process.stop('SIGKILL');
-  const none = await examined(address(first));
+  const none = await runDoctor(address(first));
   expect(none).toMatchObject({ code: TROUBLE, found: [{ code: 'no-answer' }] });
 });
 
@@ -155,7 +158,7 @@ test('reports an unstarted member, a leftover learner and an even number of vote
     return (await conclavectl(address(first), ['member', 'promote', id])).code === 0;
   });
   expect(await finding(address(first), 'even-members')).toMatchObject({ level: 'warning' });
-  expect((await examined(address(first))).code).toBe(WARNINGS);
+  expect((await runDoctor(address(first))).code).toBe(WARNINGS);
 });
 
 test('reports an exhausted quota with the largest prefix and the recovery commands', async () => {
@@ -165,8 +168,8 @@ test('reports an exhausted quota with the largest prefix and the recovery comman
   await fill(client);
   const full = await finding(cluster.endpoints, 'no-space');
   expect(full.what).toContain('largest prefixes: big/data/ about');
-  expect((await examined(cluster.endpoints)).code).toBe(TROUBLE);
-  await cured(cluster.endpoints, full, client);
+  expect((await runDoctor(cluster.endpoints)).code).toBe(TROUBLE);
+  await applyFix(cluster.endpoints, full, client);
 });
 
 test('a migration target rejects writes until the switch', async () => {
@@ -196,12 +199,12 @@ test('a migration target rejects writes until the switch', async () => {
 test('examines an etcd cluster too', async () => {
   const etcd = await StockEtcd.start(1, ['--quota-backend-bytes', String(16 * MIB)]);
   open.push(() => etcd.remove());
-  expect((await examined(etcd.endpoints)).code).toBe(FINE);
+  expect((await runDoctor(etcd.endpoints)).code).toBe(FINE);
   const client = clientOf(etcd.endpoints);
   await fill(client);
   const full = await finding(etcd.endpoints, 'no-space');
-  expect((await examined(etcd.endpoints)).code).toBe(TROUBLE);
-  await cured(etcd.endpoints, full, client);
+  expect((await runDoctor(etcd.endpoints)).code).toBe(TROUBLE);
+  await applyFix(etcd.endpoints, full, client);
 });
 
 test('reports a member that the client can reach but its peers cannot', async () => {
@@ -227,7 +230,7 @@ test('reports an unreachable endpoint', async () => {
 });
 
 test('reports a member whose data differs, with and without an alarm', async () => {
-  const [cluster, last, client] = await damagedCluster();
+  const [cluster, last, client] = await startCorruptedCluster();
   open.push(() => cluster.stop());
   open.push(() => client.close());
   cluster.startMember(last);
@@ -293,9 +296,10 @@ onLinux('a single member with a stalled disk still leads, but rejects writes', a
 test('reports an expiring certificate and missing permissions', async () => {
   const pair = await SecurePair.start(startNode);
   open.push(() => pair.stop());
-  const doctor = (...args: string[]): Promise<Ran> => pair.conclavectl(['doctor', ...args]);
-  const ran = await doctor();
-  expect([ran.code, ran.stdout]).toEqual([
+  const doctor = (...args: string[]): Promise<CommandResult> =>
+    pair.conclavectl(['doctor', ...args]);
+  const result = await doctor();
+  expect([result.code, result.stdout]).toEqual([
     WARNINGS,
     expect.stringMatching(
       /^warning certificate-ends: secure: a TLS certificate expires in 1 day\n/m,
@@ -304,8 +308,8 @@ test('reports an expiring certificate and missing permissions', async () => {
   for (const line of ['user add root:secret', 'user grant-role root root', 'auth enable']) {
     expect(await pair.conclavectl(line.split(' '))).toMatchObject({ code: 0 });
   }
-  const stranger = await doctor();
-  expect([stranger.code, stranger.stderr]).toEqual([
+  const outsider = await doctor();
+  expect([outsider.code, outsider.stderr]).toEqual([
     UNKNOWN,
     expect.stringContaining('--user root'),
   ]);

@@ -4,13 +4,13 @@
  */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { type Ran, bundle, until } from '../testing/process.js';
+import { type CommandResult, bundle, until } from '../testing/process.js';
 import { SecurePair, startEtcd, startNode } from '../testing/tls/secure-server.js';
 
 jest.setTimeout(120_000);
 
 /** Masks IDs, etcdctl's log lines on stderr, and the prompts that only etcdctl prints to stdout. */
-function shown({ code, stdout, stderr }: Ran): Ran {
+function shown({ code, stdout, stderr }: CommandResult): CommandResult {
   return {
     code,
     stdout: stdout
@@ -35,7 +35,7 @@ describe.each([
   });
 
   /** `line` holds space-separated arguments, in which `''` is an empty argument. */
-  async function same(line: string, input = '', variables = {}): Promise<Ran> {
+  async function same(line: string, input = '', variables = {}): Promise<CommandResult> {
     const args = line.split(' ').map((word) => (word === "''" ? '' : word));
     const theirs = await pair.etcdctl(args, input, variables);
     const own = await pair.conclavectl(args, input, variables);
@@ -190,9 +190,9 @@ describe.each([
       ['user', 'add', 'x:secret-1', '--endpoints', '127.0.0.1:1'],
       ['user', 'list', '--user', 'x:secret-1', '--endpoints', '127.0.0.1:1'],
     ]) {
-      const ran = await pair.conclavectl(args);
-      expect(ran.code).not.toBe(0);
-      expect(ran.stdout + ran.stderr).not.toContain('secret');
+      const result = await pair.conclavectl(args);
+      expect(result.code).not.toBe(0);
+      expect(result.stdout + result.stderr).not.toContain('secret');
     }
     const asking = ['user', 'passwd', 'ann', '--user=root:secret-2', '--interactive=false'];
     // The process waits for a password that is never typed.

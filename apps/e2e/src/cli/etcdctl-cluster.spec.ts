@@ -2,8 +2,14 @@
  * Compares the maintenance, membership and user subcommands of conclavectl with etcdctl. Stdout and
  * exit codes must match in every output format, against both etcd and Conclave.
  */
-import { CtlPair, type StoreKind, etcdctlMinor, masked, told } from '../testing/etcd/ctl-pair.js';
-import { type Ran, run } from '../testing/process.js';
+import {
+  CtlPair,
+  type StoreKind,
+  etcdctlMinor,
+  masked,
+  reported,
+} from '../testing/etcd/ctl-pair.js';
+import { type CommandResult, run } from '../testing/process.js';
 
 jest.setTimeout(300_000);
 
@@ -19,7 +25,7 @@ const NEW_JSON =
   /,"(storageVersion|dbSizeQuota|hash_revision|downgradeInfo)":("[^"]*"|\d+|\{[^}]*\})/g;
 
 /** Converts the output of a current etcdctl to the format of the one on PATH. */
-function inItsVersion(text: string, line: string): string {
+function toInstalledFormat(text: string, line: string): string {
   if (minor >= 6) return text;
   const fresh = /endpoint (status|hashkv)/.exec(line)?.[1] as keyof typeof NEW_CELLS | undefined;
   if (fresh === undefined) return text;
@@ -36,7 +42,7 @@ function inItsVersion(text: string, line: string): string {
 /**
  * Masks durations, sizes and column widths, and removes the lines that etcdctl 3.4 prints twice.
  */
-function timeless(text: string): string {
+function maskTimes(text: string): string {
   return text
     .replace(/\b\d+(\.\d+)?(µs|ms|s)\b/g, 'TIME')
     .replace(/("dbSize(InUse)?":|"DBSize(InUse)?" : )\d+|\b\d+(\.\d+)? k?B\b/g, '$1SIZE')
@@ -63,22 +69,22 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
     const [theirs, own] = await pair.both(line.split(' '), '', env);
     // etcdctl 3.4 panics on an etcd 3.4 response that has no header.
     if (theirs.stderr.startsWith('panic: ')) return;
-    const shown = ({ code, stdout, stderr }: Ran, text: string): object => {
-      return { line, code, stdout: timeless(text || stdout), stderr: told(stderr) };
+    const shown = ({ code, stdout, stderr }: CommandResult, text: string): object => {
+      return { line, code, stdout: maskTimes(text || stdout), stderr: reported(stderr) };
     };
     const drawn = theirs.stdout
       .replace(/[┌┬┐├┼┤└┴┘]/g, '+')
       .replace(/─/g, '-')
       .replace(/│/g, '|');
-    expect(shown(own, inItsVersion(own.stdout, line))).toEqual(shown(theirs, drawn));
+    expect(shown(own, toInstalledFormat(own.stdout, line))).toEqual(shown(theirs, drawn));
   }
 
   /** Runs the commands with each program on its own server. */
   async function writes(lines: string): Promise<void> {
     for (const line of lines.trim().split(/\s*\n\s*/)) {
       const [theirs, own] = await pair.both(line.split(' '));
-      const shown = ({ code, stdout, stderr }: Ran): object => {
-        return { line, code, stdout: timeless(masked(stdout)), stderr: told(stderr) };
+      const shown = ({ code, stdout, stderr }: CommandResult): object => {
+        return { line, code, stdout: maskTimes(masked(stdout)), stderr: reported(stderr) };
       };
       expect(shown(own)).toEqual(shown(theirs));
     }

@@ -2,8 +2,13 @@
  * Compares the key subcommands of conclavectl with etcdctl: output in every format, and exit codes.
  * `NEWEST` marks features that etcdctl 3.4 lacks.
  */
-import { CtlPair, type StoreKind, etcdctlMinor, shown } from '../testing/etcd/ctl-pair.js';
-import type { Ran } from '../testing/process.js';
+import {
+  CtlPair,
+  type StoreKind,
+  etcdctlMinor,
+  normalizeResult,
+} from '../testing/etcd/ctl-pair.js';
+import type { CommandResult } from '../testing/process.js';
 
 jest.setTimeout(180_000);
 
@@ -19,10 +24,18 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
   afterAll(() => pair?.stop());
 
   /** `line` holds space-separated arguments, in which `''` is an empty argument. */
-  async function same(line: string, input = '', env: Record<string, string> = {}): Promise<Ran> {
+  async function same(
+    line: string,
+    input = '',
+    env: Record<string, string> = {},
+  ): Promise<CommandResult> {
     const args = line.split(' ').map((word) => (word === "''" ? '' : word));
     const [theirs, own] = await pair.both(args, input, env);
-    expect({ line, input, ...shown(own) }).toEqual({ line, input, ...shown(theirs) });
+    expect({ line, input, ...normalizeResult(own) }).toEqual({
+      line,
+      input,
+      ...normalizeResult(theirs),
+    });
     return own;
   }
 

@@ -1,7 +1,7 @@
 /** Compares the `make-mirror` and `check` subcommands of conclavectl with etcdctl. */
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { CtlPair, shown } from '../testing/etcd/ctl-pair.js';
-import { type Ran, TestProcess, bundle, runApp, until } from '../testing/process.js';
+import { CtlPair, normalizeResult } from '../testing/etcd/ctl-pair.js';
+import { type CommandResult, TestProcess, bundle, runApp, until } from '../testing/process.js';
 
 jest.setTimeout(240_000);
 
@@ -20,7 +20,7 @@ afterAll(async () => {
 
 async function both(line: string, input = ''): Promise<void> {
   const [theirs, own] = await pair.both(line.split(' '), input);
-  expect({ line, ...shown(own) }).toEqual({ line, ...shown(theirs) });
+  expect({ line, ...normalizeResult(own) }).toEqual({ line, ...normalizeResult(theirs) });
 }
 
 /** Returns the content of both mirrors. */
@@ -87,7 +87,7 @@ test('make-mirror and check reject what etcdctl rejects', async () => {
 
 test('checks report their measurements and leave no keys', async () => {
   const [, endpoint] = pair.endpoints;
-  const ask = (...args: readonly string[]): Promise<Ran> =>
+  const ask = (...args: readonly string[]): Promise<CommandResult> =>
     runApp('cli', ['--endpoints', endpoint, ...args], {
       timeoutMs: 120_000,
     });

@@ -8,11 +8,11 @@ import {
   CtlPair,
   type StoreKind,
   etcdctlMinor,
-  inOneVersion,
+  normalizeVersion,
   masked,
-  shown,
+  normalizeResult,
 } from '../testing/etcd/ctl-pair.js';
-import { type Ran, type TestProcess, bundle, run, until } from '../testing/process.js';
+import { type CommandResult, type TestProcess, bundle, run, until } from '../testing/process.js';
 
 jest.setTimeout(180_000);
 
@@ -34,11 +34,11 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
     args: string | ArgsOf,
     input = '',
     env: Record<string, string> = {},
-  ): Promise<[Ran, Ran]> {
+  ): Promise<[CommandResult, CommandResult]> {
     const all = typeof args === 'string' ? args.split(' ') : args;
     const [theirs, own] = await pair.both(all, input, env);
     const line = typeof all === 'function' ? all(1) : all;
-    expect({ line, ...shown(own) }).toEqual({ line, ...shown(theirs) });
+    expect({ line, ...normalizeResult(own) }).toEqual({ line, ...normalizeResult(theirs) });
     return [theirs, own];
   }
 
@@ -51,7 +51,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
   /** Waits until both programs have printed `last`, and compares their output. */
   async function alike(both: readonly TestProcess[], last: string): Promise<string> {
     await until(`both say ${last}`, () => both.every(({ output }) => output.includes(last)));
-    const [theirs, own] = both.map(({ output }) => inOneVersion(masked(output)));
+    const [theirs, own] = both.map(({ output }) => normalizeVersion(masked(output)));
     expect(own).toBe(theirs);
     return own ?? '';
   }
@@ -160,7 +160,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
     for (const child of both) child.stdin.end();
     const codes = await Promise.all(ended);
     expect(codes).toEqual([3, 3]);
-    const [theirs, own] = outputs.map(inOneVersion);
+    const [theirs, own] = outputs.map(normalizeVersion);
     expect(own).toBe(theirs);
   });
 
@@ -176,8 +176,8 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
   });
 
   async function compact(endpoint: string, revision: string): Promise<void> {
-    const ran = await run('etcdctl', ['--endpoints', endpoint, 'compaction', revision]);
-    expect(ran.stdout).toContain('compacted');
+    const result = await run('etcdctl', ['--endpoints', endpoint, 'compaction', revision]);
+    expect(result.stdout).toContain('compacted');
   }
 
   test('a lock is exclusive, and is held until a signal arrives', async () => {

@@ -5,12 +5,13 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
-import { type Ran, bundle, healthy, run, runApp } from '../testing/process.js';
+import { type CommandResult, bundle, healthy, run, runApp } from '../testing/process.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 
 jest.setTimeout(120_000);
 
-const conclavectl = (...args: string[]): Promise<Ran> => runApp('cli', args, { timeoutMs: 60_000 });
+const conclavectl = (...args: string[]): Promise<CommandResult> =>
+  runApp('cli', args, { timeoutMs: 60_000 });
 
 async function hashAt(endpoint: string, revision = 0): Promise<string> {
   const { stdout } = await conclavectl(
@@ -39,9 +40,9 @@ describe('etcd files', () => {
     await etcd.etcdctl('snapshot', 'save', file);
     for (const revision of [0, 10, 12, newest]) {
       const hash = await hashAt(etcd.endpoints, revision);
-      const told = `${hash}, ${revision === 0 ? newest : revision}, 9\n`;
+      const reported = `${hash}, ${revision === 0 ? newest : revision}, 9\n`;
       const found = await conclavectl('hashkv', file, '--rev', String(revision));
-      expect(found).toEqual({ code: 0, stdout: told, stderr: '' });
+      expect(found).toEqual({ code: 0, stdout: reported, stderr: '' });
     }
     expect(await conclavectl('hashkv', file, '--rev', '8')).toMatchObject({
       ...{ code: 1, stdout: '', stderr: 'Error: mvcc: required revision has been compacted\n' },

@@ -6,7 +6,7 @@ import { Random, decodeUtf8, encodeUtf8, toHex } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import { type KeyValue, PutRequest } from '@conclave/wire';
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { type Ran, bundle, run, runApp } from '../testing/process.js';
+import { type CommandResult, bundle, run, runApp } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 
@@ -52,14 +52,14 @@ describe.each([
     args: readonly string[],
     input = '',
     env: Record<string, string> = {},
-  ): Promise<Ran> {
+  ): Promise<CommandResult> {
     const options = { input, env: { ETCDCTL_ENDPOINTS: endpoints, ...env }, timeoutMs: 60_000 };
     return runApp('cli', args, options);
   }
 
   async function put(key: string, value: string): Promise<number> {
-    const answer = await client.put({ key: encodeUtf8(key), value: encodeUtf8(value) });
-    return answer.header?.revision ?? 0;
+    const response = await client.put({ key: encodeUtf8(key), value: encodeUtf8(value) });
+    return response.header?.revision ?? 0;
   }
 
   async function value(key: string): Promise<string | null> {
@@ -81,10 +81,10 @@ describe.each([
       await put('d/new', 'first\x1b[2J');
       const to = await put('other', 'y');
       await put('d/later', 'x');
-      const ran = await ctl(['diff', '--rev', `${from}`, '--rev', `${to}`, 'd/', '--prefix']);
-      expect(ran.code).toBe(0);
-      expect(ran.stderr).toBe(`revision ${from} to ${to}: 1 added, 2 changed, 1 deleted\n`);
-      expect(ran.stdout.split('\n\n')).toEqual([
+      const result = await ctl(['diff', '--rev', `${from}`, '--rev', `${to}`, 'd/', '--prefix']);
+      expect(result.code).toBe(0);
+      expect(result.stderr).toBe(`revision ${from} to ${to}: 1 added, 2 changed, 1 deleted\n`);
+      expect(result.stdout.split('\n\n')).toEqual([
         expect.stringMatching(/^changed d\/again .*, deleted and recreated\)\n-x\n\+y$/),
         expect.stringMatching(/^deleted d\/gone .*\n-old$/),
         expect.stringMatching(/^changed d\/json (.*\n)+-  "b": 2\n\+  "b": 3\n }$/),
@@ -143,8 +143,8 @@ describe.each([
     test('stores the edited value, and preserves the lease and the trailing newline', async () => {
       const { ID } = await client.leaseGrant(0n, 600);
       await client.put({ key: encodeUtf8('e'), value: encodeUtf8('a: 1'), lease: ID });
-      const ran = await ctl(['edit', 'e'], '', editor('sed -i "s/1/2/" "$1"'));
-      expect(ran).toMatchObject({
+      const result = await ctl(['edit', 'e'], '', editor('sed -i "s/1/2/" "$1"'));
+      expect(result).toMatchObject({
         code: 0,
         stdout: expect.stringMatching(/^e saved at revision/),
       });
@@ -163,15 +163,15 @@ describe.each([
       const lines = editor(
         `if [ ! -e ${marker} ]; then touch ${marker}; ${put2('e', theirs)}; sed -i s/1/one/ "$1"; fi`,
       );
-      const ran = await ctl(['edit', 'e'], 'e\n', lines);
-      expect(ran.stderr).toContain('was changed (revision');
-      expect(ran.stderr).toContain('-d: 4\n+d: four\n');
-      expect(ran.stderr).toContain('merged both changes\n');
-      expect([ran.code, await value('e')]).toEqual([0, 'a: one\nb: 2\nc: 3\nd: four\n']);
+      const result = await ctl(['edit', 'e'], 'e\n', lines);
+      expect(result.stderr).toContain('was changed (revision');
+      expect(result.stderr).toContain('-d: 4\n+d: four\n');
+      expect(result.stderr).toContain('merged both changes\n');
+      expect([result.code, await value('e')]).toEqual([0, 'a: one\nb: 2\nc: 3\nd: four\n']);
     });
 
     test('never overwrites without confirmation, and keeps text that it could not store', async () => {
-      const keptText = ({ stderr }: Ran): string => {
+      const keptText = ({ stderr }: CommandResult): string => {
         const path = /your edits are in (\S+)/.exec(stderr)?.[1] ?? '';
         const text = readFileSync(path, 'utf8');
         rmSync(join(path, '..'), { recursive: true });
@@ -235,9 +235,9 @@ describe.each([
     }
 
     async function exported(...args: readonly string[]): Promise<void> {
-      const ran = await ctl(['export', ...args]);
-      expect([ran.code, ran.stderr]).toEqual([0, '']);
-      writeFileSync(file, ran.stdout);
+      const result = await ctl(['export', ...args]);
+      expect([result.code, result.stderr]).toEqual([0, '']);
+      writeFileSync(file, result.stdout);
     }
 
     test(`${KEYS} binary keys (seed ${SEED}) survive a round trip, and a second import writes nothing`, async () => {
@@ -255,8 +255,8 @@ describe.each([
       expect([cut.code, cut.stderr]).toEqual([1, expect.stringContaining('was truncated')]);
       const part = (await all()).rows.length;
       expect(part).toBeGreaterThan(0);
-      const ran = await ctl(['import', file]);
-      expect(ran.stdout).toBe(
+      const result = await ctl(['import', file]);
+      expect(result.stdout).toBe(
         `${(KEYS - part).toLocaleString('en-US')} keys written, ${part.toLocaleString('en-US')} unchanged\n`,
       );
       const after = await all();
@@ -294,8 +294,8 @@ describe.each([
       await exported();
       await put('a', 'changed');
       writeFileSync(file, readFileSync(file, 'utf8').split('\n').slice(0, 2).join('\n'));
-      const ran = await ctl(['import', file]);
-      expect([ran.code, await value('a')]).toEqual([1, 'changed']);
+      const result = await ctl(['import', file]);
+      expect([result.code, await value('a')]).toEqual([1, 'changed']);
     });
 
     test('import can change the prefix, skip existing keys, delete other keys and do a dry run', async () => {
@@ -327,8 +327,8 @@ describe.each([
       expect(await ctl(['import', file])).toMatchObject({ code: 0 });
       expect(await value('large')).toBe(large);
       writeFileSync(file, JSON.stringify({ key: 'huge', value: 'x'.repeat(1_700_000) }));
-      const ran = await ctl(['import', file]);
-      expect([ran.code, ran.stderr]).toEqual([
+      const result = await ctl(['import', file]);
+      expect([result.code, result.stderr]).toEqual([
         1,
         expect.stringMatching(/^Error: huge: .*too large/),
       ]);
@@ -337,9 +337,9 @@ describe.each([
 
   test('https:// on a port without TLS gets a hint', async () => {
     const address = endpoints.replace('http://', '');
-    const ran = await ctl(['get', 'a', '--endpoints', `https://${address}`]);
-    expect(ran.code).toBe(1);
-    expect(ran.stderr).toContain(
+    const result = await ctl(['get', 'a', '--endpoints', `https://${address}`]);
+    expect(result.code).toBe(1);
+    expect(result.stderr).toContain(
       `\nHint: this endpoint does not use TLS. Use http://${address}.\n`,
     );
   });
@@ -347,9 +347,9 @@ describe.each([
   test('an export exits quietly when its reader closes the pipe', async () => {
     for (let i = 0; i < 50; i++) await put(`pipe/${i}`, 'x'.repeat(10_000));
     const command = `"${process.execPath}" "${bundle('cli')}" export --endpoints ${endpoints}`;
-    const ran = await run('sh', ['-c', `(${command}; echo "code $?" >&2) | head -n 1`]);
-    expect(ran.stdout).toContain('"keys":50');
-    expect(ran.stderr).toBe('code 0\n');
+    const result = await run('sh', ['-c', `(${command}; echo "code $?" >&2) | head -n 1`]);
+    expect(result.stdout).toContain('"keys":50');
+    expect(result.stderr).toBe('code 0\n');
     expect(existsSync(bundle('cli'))).toBe(true);
   });
 });

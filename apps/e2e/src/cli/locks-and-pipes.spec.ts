@@ -2,7 +2,14 @@
  * Guarantees of conclavectl beyond etcdctl's: locks that survive failures, pipes, and binary data.
  */
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
-import { type Ran, type TestProcess, bundle, run, startApp, until } from '../testing/process.js';
+import {
+  type CommandResult,
+  type TestProcess,
+  bundle,
+  run,
+  startApp,
+  until,
+} from '../testing/process.js';
 
 jest.setTimeout(180_000);
 
@@ -17,7 +24,7 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-function ctl(args: readonly string[], input = ''): Promise<Ran> {
+function ctl(args: readonly string[], input = ''): Promise<CommandResult> {
   const all = [bundle('cli'), '--endpoints', cluster.endpoints, ...args];
   return run(process.execPath, all, { input });
 }

@@ -69,8 +69,8 @@ ${steps.join('\n')}
 zpty -d t
 `,
   );
-  const ran = await run('zsh', ['-f', script], { env, timeoutMs: 40_000 });
-  const went = ran.stdout.split('\n').filter((line) => line.startsWith('went on: '));
+  const result = await run('zsh', ['-f', script], { env, timeoutMs: 40_000 });
+  const went = result.stdout.split('\n').filter((line) => line.startsWith('went on: '));
   expect(went).toEqual(LINES.map(([, whole]) => `went on: ${whole.trimEnd()}`));
 }
 

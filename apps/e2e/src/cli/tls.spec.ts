@@ -3,8 +3,8 @@
  * their error messages, and authentication by common name.
  */
 import { join } from 'node:path';
-import { Authority, type Certificate } from '../testing/tls/certificates.js';
-import type { Ran } from '../testing/process.js';
+import { TestCa, type Certificate } from '../testing/tls/certificates.js';
+import type { CommandResult } from '../testing/process.js';
 import { SecurePair, startEtcd, startNode } from '../testing/tls/secure-server.js';
 
 jest.setTimeout(120_000);
@@ -16,7 +16,7 @@ describe.each([
   let pair: SecurePair;
   let ann: Certificate;
   let root: Certificate;
-  let stranger: Certificate;
+  let outsider: Certificate;
 
   beforeAll(async () => {
     pair = await SecurePair.start(start, ({ authority }) => [
@@ -24,8 +24,8 @@ describe.each([
     ]);
     ann = await pair.authority.sign('ann');
     root = await pair.authority.sign('root');
-    const other = await Authority.make(pair.directory, 'other');
-    stranger = await other.sign('stranger');
+    const other = await TestCa.make(pair.directory, 'other');
+    outsider = await other.sign('stranger');
   });
   afterAll(async () => {
     await pair?.stop();
@@ -43,7 +43,7 @@ describe.each([
     return own.code;
   }
 
-  function refused(args: readonly string[], variables = {}): Promise<Ran> {
+  function refused(args: readonly string[], variables = {}): Promise<CommandResult> {
     return pair.conclavectl(['member', 'list', ...args], '', variables);
   }
 
@@ -69,8 +69,8 @@ describe.each([
     expect((await refused([])).stderr).toMatch(
       /^Error: .*\nHint: .* --cert FILE and --key FILE\.\n$/,
     );
-    expect(await code(['member', 'list', ...showing(stranger)])).toBe(1);
-    expect((await refused(showing(stranger))).stderr).toMatch(
+    expect(await code(['member', 'list', ...showing(outsider)])).toBe(1);
+    expect((await refused(showing(outsider))).stderr).toMatch(
       /certificate|unknown ca|closed|lost/i,
     );
   });

@@ -5,7 +5,7 @@
 import { encodeUtf8 } from '@conclave/base';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { conclavectl } from '../testing/cluster/membership.js';
-import { type Ran, bundle, run } from '../testing/process.js';
+import { type CommandResult, bundle, run } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 
@@ -33,7 +33,7 @@ function busyClient(endpoint: string, key: string): void {
 /**
  * Runs a command on a 40-column terminal, types `key` once `text` appears, and returns the output.
  */
-function onTerminal(args: readonly string[], text: string, key: string): Promise<Ran> {
+function onTerminal(args: readonly string[], text: string, key: string): Promise<CommandResult> {
   return run('python3', ['-c', TERMINAL, text, key, process.execPath, bundle('cli'), ...args]);
 }
 
@@ -109,9 +109,13 @@ test('keys and values cannot inject terminal escape sequences', async () => {
     ['import', '-', '--dry-run'],
   ]) {
     const input = JSON.stringify({ key: 'k\x1b]0;x\x07', value: 'v' });
-    const ran = await onTerminal([...args, '--endpoints', cluster.endpoints], '', `${input}\n\x04`);
+    const result = await onTerminal(
+      [...args, '--endpoints', cluster.endpoints],
+      '',
+      `${input}\n\x04`,
+    );
     // Remove the program's own color codes.
-    const shown = ran.stdout.replace(/\x1b\[\d+m/g, '');
+    const shown = result.stdout.replace(/\x1b\[\d+m/g, '');
     expect(shown).toContain(args[0] === 'export' ? 'k\\u001b]0;x\\u0007' : 'k\\x1b]0;x\\x07');
     expect(shown).not.toMatch(/[\x1b\x07\x80-\x9f\u202e]/);
   }

@@ -1,7 +1,7 @@
 /** Corruption checks on a three-member cluster in which one member's data has diverged. */
 import { encodeUtf8 } from '@conclave/base';
 import { type MemberSlot, type TestCluster, etcdctl } from '../testing/cluster/cluster.js';
-import { damagedCluster } from '../testing/cluster/corrupted-cluster.js';
+import { startCorruptedCluster } from '../testing/cluster/corrupted-cluster.js';
 import { until } from '../testing/process.js';
 
 jest.setTimeout(180_000);
@@ -12,7 +12,7 @@ const wrote = (cluster: TestCluster, message: string): boolean =>
   cluster.members.some(({ process }) => process.output.includes(message));
 
 test('a corrupted member fails the initial corruption check and does not start', async () => {
-  const [cluster, last, client] = await damagedCluster([
+  const [cluster, last, client] = await startCorruptedCluster([
     '--feature-gates',
     'InitialCorruptCheck=true',
   ]);
@@ -38,7 +38,7 @@ test.each([
 ])(
   'comparing %s, the leader reports the corrupted member and writes are rejected',
   async (what, flags) => {
-    const [cluster, last, client] = await damagedCluster(flags);
+    const [cluster, last, client] = await startCorruptedCluster(flags);
     const key = encodeUtf8('k');
     try {
       cluster.startMember(last);

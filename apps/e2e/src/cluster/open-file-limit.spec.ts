@@ -8,7 +8,7 @@ import { join } from 'node:path';
 
 import { encodeUtf8 } from '@conclave/base';
 
-import { placeFlags } from '../testing/cluster/cluster.js';
+import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { type Bundle, bundle, healthy, httpGet, TestProcess, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
@@ -43,7 +43,7 @@ function startWithFewFiles(name: Bundle, args: readonly string[]): void {
 /**
  * Opens many connections that send `hello` and then idle. Resolves once each is accepted or closed.
  */
-async function crowd(port: number, hello: Buffer): Promise<void> {
+async function openIdleConnections(port: number, hello: Buffer): Promise<void> {
   const settled = Array.from({ length: CLIENTS }, () => {
     const socket = connect(port, '127.0.0.1');
     sockets.add(socket);
@@ -65,7 +65,7 @@ test('a member with more clients than file descriptors keeps serving and accepts
   const clientUrl = `http://127.0.0.1:${client}`;
   const peerUrl = `http://127.0.0.1:${peer}`;
   startWithFewFiles('node', [
-    ...placeFlags({ name: 'a', dataDir: join(root, 'a'), clientUrl, peerUrl }),
+    ...memberAddressFlags({ name: 'a', dataDir: join(root, 'a'), clientUrl, peerUrl }),
     ...['--initial-cluster', `a=${peerUrl}`],
   ]);
   await healthy({ name: 'the member', clientUrl, process: app });
@@ -73,7 +73,7 @@ test('a member with more clients than file descriptors keeps serving and accepts
   const put = (i: number): Promise<unknown> =>
     known.put({ key: encodeUtf8(`k${i}`), value: new Uint8Array(400_000) });
   await put(0);
-  await crowd(client as number, HELLO);
+  await openIdleConnections(client as number, HELLO);
   expect(sockets.size).toBeGreaterThan(250);
   expect(sockets.size).toBeLessThan(FILES_MAX - 100);
   expect(app.output.match(/refusing new connections/g)?.length).toBe(1);
@@ -92,7 +92,7 @@ test('the discovery service keeps serving with more clients than file descriptor
   const url = `http://127.0.0.1:${port}`;
   startWithFewFiles('discovery', ['--listen-client-urls', url, '--data-dir', join(root, 'd')]);
   await until('the service is up', async () => (await httpGet(`${url}/health`)).status === 200);
-  await crowd(port as number, Buffer.from('GET /health HTTP/1.1\r\nHost: x\r\n\r\n'));
+  await openIdleConnections(port as number, Buffer.from('GET /health HTTP/1.1\r\nHost: x\r\n\r\n'));
   expect(sockets.size).toBeLessThan(FILES_MAX - 100);
   for (const socket of sockets) socket.destroy();
   await until('a new client is served', async () => {

@@ -47,9 +47,9 @@ test('a rolling restart of all members fails no call and applies each increment 
     const revision = (await reader.range({ key: Uint8Array.of(1) })).header?.revision ?? 0;
     expect(new Set(await hashesAt(members, revision)).size).toBe(1);
     await until('the watchers are at the head', () =>
-      watchers.every((w) => w.fault !== null || w.revision >= revision),
+      watchers.every((w) => w.failure !== null || w.revision >= revision),
     );
-    expect(watchers.map((w) => [w.fault, w.opened])).toEqual(watchers.map(() => [null, 1]));
+    expect(watchers.map((w) => [w.failure, w.opened])).toEqual(watchers.map(() => [null, 1]));
     expect(Math.max(...stops)).toBeLessThan(STOP_MS_MAX);
     const writes = writers.reduce((sum, w) => sum + w.acknowledged.size, 0);
     console.log(`${writes} writes, stops took ${stops.map((s) => Math.round(s)).join(', ')} ms`);

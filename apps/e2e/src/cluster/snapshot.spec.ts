@@ -113,7 +113,7 @@ async function someFollower(): Promise<MemberSlot> {
 }
 
 /** Waits until the leader has truncated its log past the last entry of the absent member. */
-async function cutBehind(): Promise<void> {
+async function waitForTruncation(): Promise<void> {
   const leading = await leader();
   const client = clients[cluster.members.indexOf(leading)] as RawClient;
   const { raftIndex } = await client.status();
@@ -154,7 +154,7 @@ function killOn(by: TestProcess, msg: string, target: TestProcess = by): Promise
  * Checks that all members have the same state, no acknowledged write is lost, and no watch has a
  * gap.
  */
-async function judge(): Promise<void> {
+async function verify(): Promise<void> {
   await cluster.ready(CATCH_UP_MS_MAX);
   const reader = new RawClient(gateway, { deadlineMs: 20_000 });
   try {
@@ -163,10 +163,10 @@ async function judge(): Promise<void> {
     expect(new Set(await hashesAt(clients, revision, CATCH_UP_MS_MAX)).size).toBe(1);
     await until(
       'the watchers are at the head',
-      () => watchers.every((w) => w.fault !== null || w.revision >= revision),
+      () => watchers.every((w) => w.failure !== null || w.revision >= revision),
       CATCH_UP_MS_MAX,
     );
-    expect(watchers.map((w) => w.fault)).toEqual([null, null, null]);
+    expect(watchers.map((w) => w.failure)).toEqual([null, null, null]);
     const { acknowledged } = counter;
     const value = await counterValue(reader, counter.key);
     expect(value).toBeGreaterThanOrEqual(acknowledged);
@@ -175,19 +175,19 @@ async function judge(): Promise<void> {
   } finally {
     reader.close();
   }
-  const told = await Promise.all(cluster.members.map((m) => tell(m)));
-  expect(new Set(told).size).toBe(1);
+  const reported = await Promise.all(cluster.members.map((m) => describeCluster(m)));
+  expect(new Set(reported).size).toBe(1);
   for (const text of ['m1', 'm2', 'm3', '101', '102', '103', 'leased/102']) {
-    expect(told[0]).toContain(text);
+    expect(reported[0]).toContain(text);
   }
 }
 
 /** Returns the members and leases that one member reports to etcdctl. */
-async function tell(member: MemberSlot): Promise<string> {
+async function describeCluster(member: MemberSlot): Promise<string> {
   const ask = async (...args: string[]): Promise<string> => {
-    const ran = await etcdctl(member.clientUrl.replace('http://', ''), args);
-    expect([args, ran.code, ran.stderr]).toEqual([args, 0, '']);
-    return ran.stdout;
+    const result = await etcdctl(member.clientUrl.replace('http://', ''), args);
+    expect([args, result.code, result.stderr]).toEqual([args, 0, '']);
+    return result.stdout;
   };
   const members = await ask('member', 'list');
   const leases = await ask('lease', 'list');
@@ -206,7 +206,7 @@ function latencies(): string {
 test('a killed member catches up from a snapshot under load', async () => {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
-  await cutBehind();
+  await waitForTruncation();
   const before = latencies();
   const startMs = performance.now();
   cluster.startMember(victim);
@@ -216,7 +216,7 @@ test('a killed member catches up from a snapshot under load', async () => {
     `64 MiB, from the start of the process until applied: ${Math.round(tookMs)} ms\n` +
       `before: ${before}\nmeanwhile: ${latencies()}`,
   );
-  await judge();
+  await verify();
 });
 
 test('a paused member catches up from a snapshot, and its watch continues', async () => {
@@ -225,19 +225,19 @@ test('a paused member catches up from a snapshot, and its watch continues', asyn
   const { opened } = watcher;
   victim.process.kill('SIGSTOP');
   try {
-    await cutBehind();
+    await waitForTruncation();
   } finally {
     victim.process.kill('SIGCONT');
   }
   await applied(victim);
-  await judge();
+  await verify();
   expect(watcher.opened).toBe(opened);
 });
 
 test('a receiver that is killed during the transfer resumes it', async () => {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
-  await cutBehind();
+  await waitForTruncation();
   cluster.startMember(victim);
   await killOn(victim.process, 'flushed partial snapshot');
   await victim.process.ended;
@@ -250,20 +250,20 @@ test('a receiver that is killed during the transfer resumes it', async () => {
   expect(Number(kept?.['chunks'])).toBeGreaterThanOrEqual(Number(flushed?.['chunks']));
   expect(resumed).toMatchObject({ chunks: kept?.['chunks'], index: flushed?.['index'] });
   console.log(`went on at chunk ${String(resumed?.['chunks'])}`);
-  await judge();
+  await verify();
 });
 
 test('if the sender is killed during the transfer, another member sends a snapshot', async () => {
   const sender = await leader();
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
-  await cutBehind();
+  await waitForTruncation();
   cluster.startMember(victim);
   await killOn(victim.process, 'flushed partial snapshot', sender.process);
   await sender.process.ended;
   await new Promise((done) => setTimeout(done, 500));
   cluster.startMember(sender);
-  await judge();
+  await verify();
   expect(lines(victim.process, 'applied snapshot').length).toBeGreaterThan(0);
 });
 
@@ -275,23 +275,23 @@ test('a member that is killed at each step of the installation catches up', asyn
   for (const step of ['received snapshot', 'applying snapshot', 'applied snapshot']) {
     // If the kill came after the installation, make another snapshot necessary.
     const state = readFileSync(current, 'utf8');
-    if (state !== cutFor) await cutBehind();
+    if (state !== cutFor) await waitForTruncation();
     cutFor = state;
     cluster.startMember(victim);
     await killOn(victim.process, step);
     await victim.process.ended;
   }
   cluster.startMember(victim);
-  await judge();
+  await verify();
 });
 
 test("a member restored from a snapshot can lead, and still applies each session's writes once", async () => {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
-  await cutBehind();
+  await waitForTruncation();
   cluster.startMember(victim);
   await applied(victim);
-  await judge();
+  await verify();
   const leading = await leader();
   const id = (await (clients[cluster.members.indexOf(victim)] as RawClient).status()).header;
   const hex = (id?.memberId ?? 0n).toString(16);
@@ -300,13 +300,13 @@ test("a member restored from a snapshot can lead, and still applies each session
   const before = counter.acknowledged;
   await until('counting goes on', () => counter.acknowledged > before + 20);
   await counter.stop();
-  await judge();
+  await verify();
 });
 
 test('a member stops in time while it receives a snapshot, and resumes after a restart', async () => {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
-  await cutBehind();
+  await waitForTruncation();
   cluster.startMember(victim);
   await until(
     'a part is there',
@@ -318,5 +318,5 @@ test('a member stops in time while it receives a snapshot, and resumes after a r
   expect([exit.signal, performance.now() - startMs < 5_000]).toEqual(['SIGTERM', true]);
   cluster.startMember(victim);
   await applied(victim);
-  await judge();
+  await verify();
 });

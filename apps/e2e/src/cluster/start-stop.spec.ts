@@ -9,7 +9,7 @@ import { type Socket, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encodeUtf8 } from '@conclave/base';
-import { type MemberSlot, TestCluster, placeFlags } from '../testing/cluster/cluster.js';
+import { type MemberSlot, TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { FullWatcher, Writer, hashesAt, missingWrites } from '../testing/cluster/load.js';
 import { freePorts } from '../testing/ports.js';
 import {
@@ -39,7 +39,7 @@ afterEach(async () => {
   running = [];
 });
 
-interface Place {
+interface NodeAddresses {
   readonly dataDir: string;
   readonly clientUrl: string;
   readonly peerUrl: string;
@@ -47,7 +47,7 @@ interface Place {
 
 let places = 0;
 
-async function place(): Promise<Place> {
+async function place(): Promise<NodeAddresses> {
   const [client, peer] = await freePorts(2);
   return {
     dataDir: join(root, `d${++places}`),
@@ -56,8 +56,12 @@ async function place(): Promise<Place> {
   };
 }
 
-function flagsOf(at: Place): string[] {
-  return [...placeFlags({ name: 'default', ...at }), '--initial-cluster', `default=${at.peerUrl}`];
+function flagsOf(at: NodeAddresses): string[] {
+  return [
+    ...memberAddressFlags({ name: 'default', ...at }),
+    '--initial-cluster',
+    `default=${at.peerUrl}`,
+  ];
 }
 
 function start(args: readonly string[], env: Record<string, string> = {}): TestProcess {

@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { placeFlags } from '../testing/cluster/cluster.js';
+import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, bundle, httpGet, run, runApp, startApp, until } from '../testing/process.js';
@@ -40,7 +40,7 @@ async function loopbackUrls(): Promise<[string, string, string]> {
 }
 
 function memberFlags(clientUrl: string, peerUrl: string): string[] {
-  return placeFlags({ name: 'm', dataDir: join(folder, 'data'), clientUrl, peerUrl });
+  return memberAddressFlags({ name: 'm', dataDir: join(folder, 'data'), clientUrl, peerUrl });
 }
 
 test('each program serves http and https on one port, and logs "ready" after binding', async () => {

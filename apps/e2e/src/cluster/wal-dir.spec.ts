@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, renameSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { etcdctl, placeFlags } from '../testing/cluster/cluster.js';
+import { etcdctl, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, bundle, run, startApp, until } from '../testing/process.js';
 
@@ -15,7 +15,7 @@ test('a member stores its log in --wal-dir, finds it without the flag, and accep
   const [clientUrl, peerUrl] = [`http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`];
   let member: TestProcess | null = null;
   const start = (...flags: string[]): TestProcess => {
-    const place = placeFlags({ name: 'm', dataDir: data, clientUrl, peerUrl });
+    const place = memberAddressFlags({ name: 'm', dataDir: data, clientUrl, peerUrl });
     return (member = startApp('node', [...place, '--initial-cluster', `m=${peerUrl}`, ...flags]));
   };
   /** Starts the member, checks the earlier write, and stops it. */
@@ -26,11 +26,11 @@ test('a member stores its log in --wal-dir, finds it without the flag, and accep
     await started.stop('SIGTERM');
   };
   try {
-    const born = start('--wal-dir', log);
-    await until('it serves', () => born.output.includes('serving client traffic'), 60_000);
+    const initial = start('--wal-dir', log);
+    await until('it serves', () => initial.output.includes('serving client traffic'), 60_000);
     expect((await etcdctl(clientUrl, ['put', 'k', 'v'])).stdout).toBe('OK\n');
     // The write exists only in the log.
-    await born.stop('SIGKILL');
+    await initial.stop('SIGKILL');
     expect(existsSync(join(data, 'member', 'log'))).toBe(false);
     const dump = await run(process.execPath, [
       bundle('cli'),

@@ -55,21 +55,21 @@ function startOpen(): TestProcess {
 
 async function ctl(...commands: readonly string[]): Promise<void> {
   for (const command of commands) {
-    const ran = await cluster.etcdctl(cluster.gatewayUrl, command.split(' '));
-    if (ran.code !== 0) throw new Error(`${command}: ${ran.stderr}`);
+    const result = await cluster.etcdctl(cluster.gatewayUrl, command.split(' '));
+    if (result.code !== 0) throw new Error(`${command}: ${result.stderr}`);
   }
 }
 
 async function loggedIn(name: string, at: string, url = open.url): Promise<ConsolePage> {
   page = await ConsolePage.open(url, at);
-  await page.says('This cluster requires authentication');
+  await page.waitForText('This cluster requires authentication');
   await page.logIn(name, 'secret');
   return page;
 }
 
 /** Closes the page, and ignores the browser's errors about lost connections. */
 async function closeAfterBreaks(closing: ConsolePage): Promise<void> {
-  const { complaints } = closing.browser;
+  const { errors: complaints } = closing.browser;
   const others = complaints.filter((text) => !/WebSocket|ERR_CONNECTION/.test(text));
   complaints.splice(0, complaints.length, ...others);
   await closing.close();
@@ -79,15 +79,15 @@ withBrowser(
   'a password login returns to the requested route, and stores nothing in the browser',
   async () => {
     page = await ConsolePage.open(open.url, 'access?who=ann&key=app/x');
-    await page.says('This cluster requires authentication');
-    await page.pictures('login');
+    await page.waitForText('This cluster requires authentication');
+    await page.saveScreenshots('login');
     expect(await page.violations()).toEqual([]);
     await page.fill('Username', 'ann');
     await page.fill('Password', 'wrong');
     await page.click('Log in');
-    await page.says('Invalid username or password');
+    await page.waitForText('Invalid username or password');
     await page.logIn('ann', 'secret');
-    await page.says('Allowed: role app allows reading keys with prefix app/');
+    await page.waitForText('Allowed: role app allows reading keys with prefix app/');
     expect(await page.browser.evaluate('location.hash')).toBe('#/access?who=ann&key=app/x');
     const kept = `indexedDB.databases().then((bases) => JSON.stringify([
     document.cookie, { ...localStorage }, { ...sessionStorage }, bases, history.state, window.name]))`;
@@ -102,12 +102,12 @@ withBrowser(
   'a revoked permission is reported on an open page, which still shows the rest',
   async () => {
     const looking = await loggedIn('bob', 'access');
-    await looking.says('Authentication enabled');
+    await looking.waitForText('Authentication enabled');
     await ctl('user grant-role bob app', 'user revoke-role bob root');
-    await looking.says('Logged in as bob');
-    await looking.says('Managing users and roles requires the root role');
-    await looking.says(/app\s+read and write keys with prefix app\//);
-    await looking.pictures('access-own');
+    await looking.waitForText('Logged in as bob');
+    await looking.waitForText('Managing users and roles requires the root role');
+    await looking.waitForText(/app\s+read and write keys with prefix app\//);
+    await looking.saveScreenshots('access-own');
     await looking.close();
   },
 );
@@ -117,12 +117,12 @@ withBrowser(
   async () => {
     await ctl('put app/x 1');
     const looking = await loggedIn('ann', 'keys?key=app/x');
-    await looking.says('View as');
+    await looking.waitForText('View as');
     await ctl('user revoke-role ann app');
-    await looking.says('User ann does not have the required role');
+    await looking.waitForText('User ann does not have the required role');
     await until('the value is gone', async () => !(await looking.text()).includes('View as'));
     await ctl('user grant-role ann app');
-    await looking.says('View as');
+    await looking.waitForText('View as');
     await looking.close();
   },
 );
@@ -146,13 +146,13 @@ withBrowser('a read-only user is offered no changes, and sees why', async () => 
 
 withBrowser('a password change requires a new login at the same route', async () => {
   const looking = await loggedIn('ann', 'access?who=ann&key=app/x');
-  await looking.says('Allowed');
+  await looking.waitForText('Allowed');
   await ctl('user delete ann', 'user add ann:other', 'user grant-role ann app');
-  await looking.says('user ann was deleted or its password was changed');
+  await looking.waitForText('user ann was deleted or its password was changed');
   await looking.fill('Username', 'ann');
   await looking.fill('Password', 'other');
   await looking.click('Log in');
-  await looking.says('Allowed: role app allows reading keys with prefix app/');
+  await looking.waitForText('Allowed: role app allows reading keys with prefix app/');
   await looking.close();
 });
 
@@ -168,10 +168,10 @@ withBrowser('a WebSocket is accepted only from the same origin', async () => {
     socket.onerror = () => resolve('refused');
   })`;
   page = await ConsolePage.open(open.url);
-  await page.says('This cluster requires authentication');
+  await page.waitForText('This cluster requires authentication');
   expect(await page.browser.evaluate(dialled)).toBe('open');
   await page.browser.goTo(`http://127.0.0.1:${(foreign.address() as AddressInfo).port}/`);
-  await page.says('foreign');
+  await page.waitForText('foreign');
   expect(await page.browser.evaluate(dialled)).toBe('refused');
   foreign.close();
   foreign.closeAllConnections();
@@ -204,21 +204,21 @@ withBrowser(
     await cluster.certify('root');
     const tunnel = await certified('root');
     page = await ConsolePage.open(tunnel.url, 'access');
-    await page.says('Authentication enabled');
+    await page.waitForText('Authentication enabled');
     expect(await page.browser.evaluate(USER)).toBe('root');
     await page.click('Disable authentication');
     await page.click('Disable');
-    await page.says('Authentication is disabled');
+    await page.waitForText('Authentication is disabled');
     // Without certificate authentication, a root user that has no password would be locked out.
     const other = await ConsolePage.open(open.url, 'access');
     await other.click('Enable authentication');
-    await other.says('Root password');
+    await other.waitForText('Root password');
     expect(await other.text()).not.toContain('Authentication method');
     await other.close();
     await page.click('Enable authentication');
-    await page.says('Authentication method');
+    await page.waitForText('Authentication method');
     await page.click('Enable');
-    await page.says('Authentication enabled');
+    await page.waitForText('Authentication enabled');
     expect(await page.browser.evaluate(USER)).toBe('root');
     await page.close();
     tunnel.close();
@@ -227,9 +227,9 @@ withBrowser(
 
 withBrowser('the page reports a gateway restart and a leader failure, and recovers', async () => {
   const looking = await loggedIn('ann', 'access?who=ann&key=app/x');
-  await looking.says('Allowed');
+  await looking.waitForText('Allowed');
   await open.process.stop('SIGKILL');
-  await looking.says('The cluster is not responding');
+  await looking.waitForText('The cluster is not responding');
   expect(await looking.text()).toContain('Allowed: role app');
   open.process = startOpen();
   await until(
@@ -240,7 +240,7 @@ withBrowser('the page reports a gateway restart and a leader failure, and recove
   const leader = await leadingMember();
   await leader.process.stop('SIGKILL');
   await ctl('role grant-permission app read web');
-  await looking.says('read web');
+  await looking.waitForText('read web');
   cluster.startMember(leader);
   await closeAfterBreaks(looking);
 });
@@ -276,7 +276,7 @@ ${block.replace('http://127.0.0.1:2379', open.url)} } }`;
   cluster.started.push(nginx);
   const url = `https://127.0.0.1:${port}/db`;
   const looking = await loggedIn('ann', 'access?who=ann&key=app/x', url);
-  await looking.says('Allowed: role app allows reading keys with prefix app/');
+  await looking.waitForText('Allowed: role app allows reading keys with prefix app/');
   await looking.close();
   await nginx.stop();
 });

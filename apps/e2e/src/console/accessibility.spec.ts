@@ -11,7 +11,7 @@ jest.setTimeout(600_000);
 const withBrowser = testWithPrograms('chromium');
 
 /** The route, a text that shows that the page has loaded, and the screenshot name. */
-const PLACES = [
+const PAGES = [
   ['overview', 'Tolerates', 'overview'],
   ['keys?at=app/&key=app/config', 'JSON (detected)', 'keys'],
   ['history?key=app/config', 'created', 'history'],
@@ -48,25 +48,25 @@ afterAll(async () => {
 
 async function ctl(...commands: readonly string[]): Promise<void> {
   for (const command of commands) {
-    const ran = await etcdctl(cluster.endpoints, command.split(' '));
-    if (ran.code !== 0) throw new Error(`${command}: ${ran.stderr}`);
+    const result = await etcdctl(cluster.endpoints, command.split(' '));
+    if (result.code !== 0) throw new Error(`${command}: ${result.stderr}`);
   }
 }
 
 withBrowser('each page is accessible in the light and dark themes and on a phone', async () => {
-  const page = await ConsolePage.open(cluster.gateways[0]?.clientUrl ?? '', PLACES[0][0]);
+  const page = await ConsolePage.open(cluster.gateways[0]?.clientUrl ?? '', PAGES[0][0]);
   await page.logIn('root', 'secret');
   const faults: unknown[] = [];
-  for (const [at, word, name] of PLACES) {
+  for (const [at, word, name] of PAGES) {
     await page.goTo(at);
-    await page.says(word);
+    await page.waitForText(word);
     await page.inEachView(async (view) => {
       const width = 'document.documentElement.scrollWidth - innerWidth';
       const beyond = await page.browser.evaluate<number>(width);
       if (beyond > 0) faults.push([name, view, `${beyond} pixels too wide`]);
       for (const fault of await page.violations()) faults.push([name, view, fault]);
     });
-    await page.pictures(name);
+    await page.saveScreenshots(name);
   }
   expect(faults).toEqual([]);
   await page.close();

@@ -28,18 +28,18 @@ withBrowser(
     const url = await openGateway(cluster);
     const page = await ConsolePage.open(url, 'members');
     try {
-      const isTold = async (): Promise<boolean> => (await page.text()).includes('for peers');
-      await until('certificates are told of', isTold, 60_000);
+      const isReported = async (): Promise<boolean> => (await page.text()).includes('for peers');
+      await until('certificates are told of', isReported, 60_000);
       for (const name of ['m1', 'm2', 'm3', 'This gateway']) {
-        await page.says(new RegExp(`${name}\\s+for clients 1 day left`));
+        await page.waitForText(new RegExp(`${name}\\s+for clients 1 day left`));
       }
-      await page.says(/m3\s+for clients 1 day left\s+for peers 1 day left/);
+      await page.waitForText(/m3\s+for clients 1 day left\s+for peers 1 day left/);
       await page.click('How to renew certificates');
-      await page.says('conclavectl certs renew certs');
-      await page.says('Scheduled backups are not configured');
+      await page.waitForText('conclavectl certs renew certs');
+      await page.waitForText('Scheduled backups are not configured');
       await page.click('How to restore a backup');
-      await page.says('conclavectl snapshot restore FILE');
-      await page.pictures('members-secure');
+      await page.waitForText('conclavectl snapshot restore FILE');
+      await page.saveScreenshots('members-secure');
       expect(await page.violations()).toEqual([]);
       await page.close();
     } finally {

@@ -53,25 +53,25 @@ withBrowser(
 
     const page = await ConsolePage.open(pageUrl, 'history?key=app/config');
     await page.logIn('ann', 'ann');
-    await page.says(/changed\s+bob\s+127\.0\.0\.1 via gateway g1\s+.* ago\s+revision 3/);
-    await page.says(/created\s+ann\s+127\.0\.0\.1\s+.* ago\s+revision 2/);
-    await page.says(/-  "port": 80,\s+\+  "port": 8080,/);
+    await page.waitForText(/changed\s+bob\s+127\.0\.0\.1 via gateway g1\s+.* ago\s+revision 3/);
+    await page.waitForText(/created\s+ann\s+127\.0\.0\.1\s+.* ago\s+revision 2/);
+    await page.waitForText(/-  "port": 80,\s+\+  "port": 8080,/);
     expect(await page.violations()).toEqual([]);
-    await page.pictures('time-key');
+    await page.saveScreenshots('time-key');
 
     await as('root', 'del app/config');
-    await page.says(/deleted\s+root\s+127\.0\.0\.1/);
+    await page.waitForText(/deleted\s+root\s+127\.0\.0\.1/);
     await page.click('deleted …');
     await page.click('Restore key');
-    await page.says('Restore deleted key');
-    await page.pictures('time-back');
+    await page.waitForText('Restore deleted key');
+    await page.saveScreenshots('time-back');
     // A concurrent write is not overwritten, and the page shows the updated diff.
     await as('bob', 'put app/config {"port":1}');
     await page.click('Restore');
-    await page.says('Another client modified the key');
-    await page.says(/-  "port": 1\s/);
+    await page.waitForText('Another client modified the key');
+    await page.waitForText(/-  "port": 1\s/);
     await page.click('Restore');
-    await page.says(/changed\s+ann\s+127\.0\.0\.1 via gateway g2/);
+    await page.waitForText(/changed\s+ann\s+127\.0\.0\.1 via gateway g2/);
     expect(await as('ann', 'get app/config --print-value-only')).toBe(
       '{"port":8080,"debug":true}\n',
     );
@@ -83,8 +83,8 @@ withBrowser(
   'shows the changes under a prefix since a revision, and the keys at that revision',
   async () => {
     const revision = async (): Promise<string> => {
-      const answer = await as('root', 'get x -w json');
-      return String(JSON.parse(answer).header.revision);
+      const response = await as('root', 'get x -w json');
+      return String(JSON.parse(response).header.revision);
     };
     for (const name of ['same', 'changed', 'gone']) await as('ann', `put app/b/${name} 1`);
     const from = await revision();
@@ -93,20 +93,22 @@ withBrowser(
     await as('bob', 'put app/b/new <script>');
     const page = await ConsolePage.open(pageUrl, `history?at=app/b/&from=${from}`);
     await page.logIn('ann', 'ann');
-    await page.says('3 keys changed');
-    await page.says(/changed\s+app\/b\/changed\s+deleted\s+app\/b\/gone\s+created\s+app\/b\/new/);
+    await page.waitForText('3 keys changed');
+    await page.waitForText(
+      /changed\s+app\/b\/changed\s+deleted\s+app\/b\/gone\s+created\s+app\/b\/new/,
+    );
     await page.click('created app/b/new');
-    await page.says('+<script>');
-    await page.says(/Last changed by bob, 127\.0\.0\.1, /);
+    await page.waitForText('+<script>');
+    await page.waitForText(/Last changed by bob, 127\.0\.0\.1, /);
     expect(await page.violations()).toEqual([]);
-    await page.pictures('time-changes');
+    await page.saveScreenshots('time-changes');
     await page.fill('Point in time', '');
     await page.browser.press('Home');
-    await page.says('Back to latest');
-    await page.says(/Between revision 1 and .*: 3 keys changed/);
-    await page.pictures('time-past');
+    await page.waitForText('Back to latest');
+    await page.waitForText(/Between revision 1 and .*: 3 keys changed/);
+    await page.saveScreenshots('time-past');
     await page.click('Back to latest');
-    await page.says('and now: 3 keys changed');
+    await page.waitForText('and now: 3 keys changed');
     await page.close();
   },
 );

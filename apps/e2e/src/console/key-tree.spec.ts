@@ -36,7 +36,7 @@ async function putAll(keys: readonly string[]): Promise<void> {
   }
 }
 
-async function looking(at: string, look: (page: ConsolePage) => Promise<void>): Promise<void> {
+async function withPage(at: string, look: (page: ConsolePage) => Promise<void>): Promise<void> {
   const page = await ConsolePage.open(url(), at);
   try {
     await look(page);
@@ -76,22 +76,22 @@ withBrowser(
   'a tree of 100,000 keys is navigable by keyboard, and each position has a URL',
   async () => {
     const page = await ConsolePage.open(url(), 'keys');
-    await page.says('100,067 keys');
+    await page.waitForText('100,067 keys');
     expect(await names(page)).toEqual(['app/', 'many/', 'odd/', 'plain']);
     expect(await page.violations()).toEqual([]);
     await focusList(page);
     await press(page, 'ArrowRight');
-    await page.says('10 keys');
+    await page.waitForText('10 keys');
     await press(page, 'ArrowDown', 'ArrowRight');
-    await page.says('config-54');
-    await page.pictures('keys-tree');
+    await page.waitForText('config-54');
+    await page.saveScreenshots('keys-tree');
     await press(page, 'ArrowLeft', 'ArrowLeft', 'ArrowLeft', 'ArrowDown', 'Enter');
     await showsFirst(page, 'k000000');
     expect(await page.browser.evaluate('location.hash')).toBe('#/keys?at=many/');
-    await page.says('100,000 keys');
+    await page.waitForText('100,000 keys');
     await press(page, 'End');
-    await page.says('k099999');
-    await page.pictures('keys-end');
+    await page.waitForText('k099999');
+    await page.saveScreenshots('keys-end');
     await page.browser.evaluate(
       `void (document.querySelector('[role=tree]').scrollTop = 32 * 50_000)`,
     );
@@ -105,12 +105,12 @@ withBrowser(
 );
 
 withBrowser('search matches prefixes, and patterns at any depth', () =>
-  looking('keys', async (page) => {
-    await page.says('100,067 keys');
+  withPage('keys', async (page) => {
+    await page.waitForText('100,067 keys');
     await press(page, '/');
     await page.browser.type('many/k0999');
     await showsFirst(page, 'many/k099900');
-    await page.says('100 keys');
+    await page.waitForText('100 keys');
     await page.fill('Search keys', 'app/*/config-*1');
     await showsFirst(page, 'app/1/config-1');
     await page.fill('Search keys', 'k099900');
@@ -120,33 +120,33 @@ withBrowser('search matches prefixes, and patterns at any depth', () =>
 );
 
 withBrowser('key names are always rendered as text', () =>
-  looking('keys?at=odd/', async (page) => {
-    await page.says('6 keys');
+  withPage('keys?at=odd/', async (page) => {
+    await page.waitForText('6 keys');
     const shown = ['<b>bold', '<img src=x onerror=alert(1)>', 'line\\nend', 'ключ', '{{x}}'];
     expect((await names(page)).toSorted()).toEqual([...shown, '\\xff\\x00'].toSorted());
-    await page.pictures('keys-odd');
+    await page.saveScreenshots('keys-odd');
   }),
 );
 
 withBrowser('live changes do not move the visible rows', async () => {
   const page = await ConsolePage.open(url(), 'keys?at=many/');
-  await page.says('100,000 keys');
+  await page.waitForText('100,000 keys');
   await page.browser.evaluate(
     `void (document.querySelector('[role=tree]').scrollTop = 32 * 20_000)`,
   );
   await showsFirst(page, 'k020000');
   const { revision } = await client.kv.put('many/a-new-one', 'x');
   await client.kv.put('many/k020003', 'again');
-  await page.says('100,001 keys');
+  await page.waitForText('100,001 keys');
   await showsFirst(page, 'k020000');
   await until('the change is marked', () =>
     page.browser.evaluate(`document.querySelectorAll('.key-row.new').length === 1`),
   );
-  await page.pictures('keys-new');
+  await page.saveScreenshots('keys-new');
   await page.goTo(`keys?at=many/&rev=${revision - 1}`);
-  await page.says('as of revision');
+  await page.waitForText('as of revision');
   await showsFirst(page, 'k000000');
-  await page.pictures('keys-old');
+  await page.saveScreenshots('keys-old');
   await page.click('Back to latest');
   await showsFirst(page, 'a-new-one');
   await page.close();

@@ -34,7 +34,7 @@ function keysOn(page: ConsolePage): Promise<string[]> {
 
 withBrowser('no change is missed or duplicated when the gateway restarts', async () => {
   const page = await ConsolePage.open(gatewayUrl(), 'live?view=changes&at=app/');
-  await page.says('Watching');
+  await page.waitForText('Watching');
   const [gateway] = cluster.gateways;
   if (gateway === undefined) throw new Error('no gateway');
   const expected: string[] = [];
@@ -49,7 +49,7 @@ withBrowser('no change is missed or duplicated when the gateway restarts', async
   await until('all are seen', async () => (await keysOn(page)).length >= 90, 60_000);
   expect(await keysOn(page)).toEqual(expected);
   // The browser logs an error for each failed connection attempt.
-  const { complaints } = page.browser;
+  const { errors: complaints } = page.browser;
   const outages = complaints.filter((text) => text.includes('WebSocket connection'));
   expect(complaints.splice(0)).toEqual(outages);
   await page.close();
@@ -59,21 +59,21 @@ withBrowser('a change expands to its diff, and pausing loses nothing', async () 
   await client.kv.put('web/config', JSON.stringify({ replicas: 2, image: 'web:1.4' }));
   await client.kv.put('web/motd', 'Welcome');
   const page = await ConsolePage.open(memberUrl(), 'live?at=web/');
-  await page.says('Watching');
+  await page.waitForText('Watching');
   await client.kv.put('web/config', JSON.stringify({ replicas: 3, image: 'web:1.4' }));
   await client.kv.put('web/motd', 'Welcome <b>back</b>');
   await client.kv.put('web/new', 'a new key');
   await client.kv.delete('web/new');
-  await page.says(/replicas\s+2 → 3/);
-  await page.pictures('live-changes');
+  await page.waitForText(/replicas\s+2 → 3/);
+  await page.saveScreenshots('live-changes');
   await page.browser.evaluate(`document.querySelector('.feed li:last-child summary').click()`);
-  await page.says('-  "replicas": 2');
-  await page.says('Paused');
+  await page.waitForText('-  "replicas": 2');
+  await page.waitForText('Paused');
   await client.kv.put('web/later', '1');
   await client.kv.put('web/later', '2');
-  await page.says('2 new changes');
+  await page.waitForText('2 new changes');
   expect(await page.violations()).toEqual([]);
-  await page.pictures('live-change-open');
+  await page.saveScreenshots('live-change-open');
   expect(await keysOn(page)).toHaveLength(4);
   await page.click('Resume');
   await until('they are there', async () => (await keysOn(page)).length === 6);
@@ -96,8 +96,8 @@ withBrowser(
     await until('deletions alone', async () => (await keysOn(page)).join() === 'svc/b/config');
     await client.kv.compact(revision + 2);
     await page.goTo(`live?rev=${revision}&at=svc/`);
-    await page.says('The start revision has been compacted');
-    await page.pictures('live-compacted');
+    await page.waitForText('The start revision has been compacted');
+    await page.saveScreenshots('live-compacted');
     await page.click('Watch from revision …');
     await until('the rest is there', async () => (await keysOn(page)).length === 2);
     await page.close();
@@ -106,18 +106,18 @@ withBrowser(
 
 withBrowser('typed text stays in its field while changes arrive', async () => {
   const page = await ConsolePage.open(memberUrl(), 'live?at=typed/');
-  await page.says('Watching');
+  await page.waitForText('Watching');
   await page.fill('Prefix or glob', 'typed/%2F');
   await client.kv.put('typed/%2F', '1');
   await until('the change is there', async () => (await keysOn(page)).length === 1);
   await page.browser.press('Enter');
-  await page.says('No changes yet. Watching keys with prefix typed/%2F.');
+  await page.waitForText('No changes yet. Watching keys with prefix typed/%2F.');
   await page.close();
 });
 
 withBrowser('thousands of changes per second neither freeze the page nor grow it', async () => {
   const page = await ConsolePage.open(memberUrl(), 'live?at=flood/');
-  await page.says('Watching');
+  await page.waitForText('Watching');
   // Measure the thread's CPU time, which does not depend on the machine's load.
   await page.browser.command('Performance.enable', { timeDomain: 'threadTicks' });
   const many = 40_000;
@@ -140,8 +140,8 @@ withBrowser('thousands of changes per second neither freeze the page nor grow it
   console.log(`${many} changes took the page ${seconds} s; its heap has ${heapBytes} bytes`);
   expect(seconds).toBeLessThan(6);
   expect(heapBytes).toBeLessThan(100e6);
-  await page.says('39,900 older changes not shown');
-  await page.pictures('live-flood');
+  await page.waitForText('39,900 older changes not shown');
+  await page.saveScreenshots('live-flood');
   await page.close();
 });
 
@@ -156,26 +156,26 @@ withBrowser('a lock shows its holder and waiters, and passes on when the holder 
   const third = client.acquire('jobs/nightly', { value: 'worker-3', ttl: 60 });
   const leader = await client.election('leader/scheduler').campaign('10.0.0.7:8080');
   const page = await ConsolePage.open(gatewayUrl(), 'live?view=locks');
-  await page.says(
+  await page.waitForText(
     /jobs\/nightly\s+2 waiting\s+holding\s+127.0.0.1[^]*waiting\s+worker-2[^]*waiting\s+worker-3/,
   );
-  await page.says(/leader\/scheduler\s+no waiters\s+holding\s+10.0.0.7:8080/);
+  await page.waitForText(/leader\/scheduler\s+no waiters\s+holding\s+10.0.0.7:8080/);
   expect(await page.violations()).toEqual([]);
-  await page.pictures('live-locks');
+  await page.saveScreenshots('live-locks');
   await holder.stop('SIGKILL');
-  await page.says(/lease not renewed, expires/);
-  await page.says(/1 waiting\s+holding\s+worker-2/);
+  await page.waitForText(/lease not renewed, expires/);
+  await page.waitForText(/1 waiting\s+holding\s+worker-2/);
   await second;
   // Releasing the next holder lists the keys that will be deleted.
   await page.click('Release worker-2');
-  await page.says(/1 key will be deleted:\s+jobs\/nightly\//);
-  await page.pictures('live-locks-end');
+  await page.waitForText(/1 key will be deleted:\s+jobs\/nightly\//);
+  await page.saveScreenshots('live-locks-end');
   await page.click('Revoke lease');
-  await page.says(/no waiters\s+holding\s+worker-3/);
+  await page.waitForText(/no waiters\s+holding\s+worker-3/);
   const permit = (value: string) => client.acquire('pool', { holders: 2, value, ttl: 60 });
   const permits = [await permit('first'), await permit('second')];
   const queued = permit('queued');
-  await page.says(
+  await page.waitForText(
     /pool\s+2 of 2 permits held, 1 waiting\s+holding\s+first[^]*holding\s+second[^]*waiting\s+queued/,
   );
   for (const held of permits) await held.release();
@@ -193,15 +193,15 @@ withBrowser(
     const lease = await client.lease({ ttl: 300 });
     for (const name of ['a', 'b', 'c', 'd', 'e']) await client.kv.put(`on/${name}`, '', { lease });
     const page = await ConsolePage.open(memberUrl(), 'live?view=leases');
-    await page.says(/on\/a\s+on\/b\s+on\/c\s+2 more keys/);
+    await page.waitForText(/on\/a\s+on\/b\s+on\/c\s+2 more keys/);
     expect(await page.violations()).toEqual([]);
-    await page.pictures('live-leases');
+    await page.saveScreenshots('live-leases');
     await page.fill('Search by lease ID or key', 'on/d');
-    await page.says(/4 min \d+ s of 5 min\s+on\/d/);
+    await page.waitForText(/4 min \d+ s of 5 min\s+on\/d/);
     await page.click(`Revoke ${lease.id.toString(16)}`);
-    await page.says('5 keys will be deleted');
+    await page.waitForText('5 keys will be deleted');
     await page.click('Revoke lease');
-    await page.says('No leases match “on/d”');
+    await page.waitForText('No leases match “on/d”');
     expect(await client.kv.count(prefix('on/'))).toBe(0);
     await page.close();
   },
@@ -222,19 +222,19 @@ withBrowser(
     for (const name of ['app/lock', 'secret/lock']) locks.push(await root.acquire(name));
     const page = await ConsolePage.open(gatewayUrl(), 'live');
     await page.logIn('ann', 'secret');
-    await page.says('Permission denied for some of these keys');
-    await page.pictures('live-refused');
+    await page.waitForText('Permission denied for some of these keys');
+    await page.saveScreenshots('live-refused');
     await page.fill('Prefix or glob', 'app/');
     await page.browser.press('Enter');
-    await page.says('Watching');
+    await page.waitForText('Watching');
     await root.kv.put('app/config', 'seen');
-    await page.says(/created\s+app\/config\s+seen/);
+    await page.waitForText(/created\s+app\/config\s+seen/);
     await page.goTo('live?view=locks');
-    await page.says(/app\/lock\s+no waiters\s+holding\s+root at 127.0.0.1/);
-    await page.says('Some locks are hidden');
+    await page.waitForText(/app\/lock\s+no waiters\s+holding\s+root at 127.0.0.1/);
+    await page.waitForText('Some locks are hidden');
     expect(await page.text()).not.toContain('secret');
     await page.goTo('live?view=leases');
-    await page.says('Leases are hidden if you do not have permission');
+    await page.waitForText('Leases are hidden if you do not have permission');
     expect(await page.text()).not.toContain('secret');
     for (const lock of locks) await lock.release();
     root.close();

@@ -35,7 +35,7 @@ afterAll(async () => {
 });
 
 /** Waits for a text with the longer timeout of a membership change. */
-async function saysInTime(text: string): Promise<void> {
+async function waitForChange(text: string): Promise<void> {
   await until(text, async () => (await page.text()).includes(text), CHANGE_MS).catch(
     async (error: Error) => {
       throw new Error(`${error.message}, but:\n${await page.text()}`);
@@ -64,39 +64,39 @@ exec '${process.execPath}' '${bundle(app)}' "$@"
 
 /** Starts a new member with the command that the page shows, and waits until it is a voter. */
 async function joins(name: string): Promise<TestProcess> {
-  await saysInTime('Start the member on its host');
-  await page.pictures(`members-joining-${name}`);
+  await waitForChange('Start the member on its host');
+  await page.saveScreenshots(`members-joining-${name}`);
   expect(await page.violations()).toEqual([]);
   const shown = `document.querySelector('.steps .command pre').textContent`;
   const process = typed(await page.browser.evaluate<string>(shown));
-  await saysInTime(`${name} is now a voting member`);
+  await waitForChange(`${name} is now a voting member`);
   await page.click('Close');
   return process;
 }
 
 withBrowser('a member is added, started as shown, votes, leads, and is removed', async () => {
   const { peerUrl, clientUrl } = await cluster.reserve('m4');
-  await page.says('Tolerates 1 member failure. 3 voting members; quorum requires 2.');
+  await page.waitForText('Tolerates 1 member failure. 3 voting members; quorum requires 2.');
   await page.click('Add member');
   await page.fill('Name', 'm4');
   await page.fill('Peer URL …', peerUrl);
   await page.fill('Client URL …', clientUrl);
-  await page.pictures('members-add');
+  await page.saveScreenshots('members-add');
   expect(await page.violations()).toEqual([]);
   await page.click('Add');
   const process = await joins('m4');
-  await saysInTime('Tolerates 1 member failure. 4 voting members; quorum requires 3.');
-  await page.pictures('members');
+  await waitForChange('Tolerates 1 member failure. 4 voting members; quorum requires 3.');
+  await page.saveScreenshots('members');
   expect(await page.violations()).toEqual([]);
   await page.click('Make leader m4');
   await page.click('Transfer leadership');
-  await saysInTime('m4 is now the leader');
+  await waitForChange('m4 is now the leader');
   await page.click('Remove m4');
-  await page.says('Removing m4 leaves 3 voting members (quorum: 2).');
-  await page.says('m4 is the leader, so writes will pause');
-  await page.pictures('members-remove');
+  await page.waitForText('Removing m4 leaves 3 voting members (quorum: 2).');
+  await page.waitForText('m4 is the leader, so writes will pause');
+  await page.saveScreenshots('members-remove');
   await page.click('Remove');
-  await saysInTime('m4 was removed');
+  await waitForChange('m4 was removed');
   expect((await process.ended).code).toBe(0);
 });
 
@@ -126,8 +126,8 @@ withBrowser('a backup is taken, checked and downloaded, and conclavectl accepts 
   await page.click('Back up now');
   await until('the new backup is listed', async () => (await countBackups()) > scheduled);
   await page.click('Verify the backup from …');
-  await page.says('verified');
-  await page.pictures('members-backups');
+  await page.waitForText('verified');
+  await page.saveScreenshots('members-backups');
   await downloaded('Download the backup from …');
   await page.click('How to restore a backup');
   const shown = `document.querySelector('.restoring .command pre').textContent`;
@@ -141,26 +141,28 @@ withBrowser(
   'with a member down, the page warns of risky actions and replaces the member',
   async () => {
     await cluster.members[1]?.process.stop();
-    await page.says(/m2 down/);
-    await page.says(/Safe to restart\? No, .*m2 is unreachable/);
-    await page.pictures('members-down');
+    await page.waitForText(/m2 down/);
+    await page.waitForText(/Safe to restart\? No, .*m2 is unreachable/);
+    await page.saveScreenshots('members-down');
     await page.click('Remove m3');
-    await page.says('With m2 unreachable, removing m3 leaves 1 of 2 voting members available');
+    await page.waitForText(
+      'With m2 unreachable, removing m3 leaves 1 of 2 voting members available',
+    );
     const isOff = `document.querySelector('dialog button.risky').disabled`;
     expect(await page.browser.evaluate(isOff)).toBe(true);
     await page.click('I understand that the cluster will become unavailable');
     expect(await page.browser.evaluate(isOff)).toBe(false);
-    await page.pictures('members-quorum');
+    await page.saveScreenshots('members-quorum');
     await page.click('Cancel');
     const { peerUrl, clientUrl } = await cluster.reserve('m5');
     await page.click('Replace m2');
     await page.fill('Name', 'm5');
     await page.fill('Peer URL …', peerUrl);
     await page.fill('Client URL …', clientUrl);
-    await page.pictures('members-replace');
+    await page.saveScreenshots('members-replace');
     await page.click('Replace');
     await joins('m5');
-    await page.says('Tolerates 1 member failure. 3 voting members; quorum requires 2.');
+    await page.waitForText('Tolerates 1 member failure. 3 voting members; quorum requires 2.');
     expect(await page.text()).not.toContain('m2');
   },
 );
@@ -172,12 +174,12 @@ withBrowser(
       expect((await cluster.etcdctl(words.split(' '))).code).toBe(0);
     }
     expect((await cluster.etcdctl(['auth', 'enable'])).code).toBe(0);
-    await page.says('This cluster requires authentication');
+    await page.waitForText('This cluster requires authentication');
     await page.logIn('ann', 'ann');
-    await page.says('Safe to restart?');
-    await page.says('Membership changes require the root role.');
-    await page.says('User ann does not have the required role');
+    await page.waitForText('Safe to restart?');
+    await page.waitForText('Membership changes require the root role.');
+    await page.waitForText('User ann does not have the required role');
     expect(await page.text()).not.toMatch(/Add member|Make leader|Remove|Download/);
-    await page.pictures('members-ann');
+    await page.saveScreenshots('members-ann');
   },
 );

@@ -56,15 +56,15 @@ withBrowser(
     );
     const page = await ConsolePage.open(gatewayUrl());
     // Nothing was written since the page opened, so this latency comes from the members' history.
-    await page.says(/Request latency \(p99\)\s+reads \S+( m?s)?\s+writes \d/);
-    await page.says(HEALTHY);
-    await page.says('3 of 3 voting members available; quorum requires 2');
-    await page.says('Safe to restart? Yes, it transfers leadership first');
-    await page.says('Safe to restart? Yes, the other members keep quorum');
-    await page.says(/Storage usage[^]*shop\/carts\/\s+1\.\d MB in 600 keys/);
-    await page.says(/reads \d\S*\/s/);
+    await page.waitForText(/Request latency \(p99\)\s+reads \S+( m?s)?\s+writes \d/);
+    await page.waitForText(HEALTHY);
+    await page.waitForText('3 of 3 voting members available; quorum requires 2');
+    await page.waitForText('Safe to restart? Yes, it transfers leadership first');
+    await page.waitForText('Safe to restart? Yes, the other members keep quorum');
+    await page.waitForText(/Storage usage[^]*shop\/carts\/\s+1\.\d MB in 600 keys/);
+    await page.waitForText(/reads \d\S*\/s/);
     expect(await page.violations()).toEqual([]);
-    await page.pictures('overview');
+    await page.saveScreenshots('overview');
     await page.click('shop/carts/');
     expect(await page.browser.evaluate('location.hash')).toBe('#/keys?at=shop/carts/');
     await page.close();
@@ -80,31 +80,31 @@ withBrowser('an alarm is shown with a button that disarms it', async () => {
   });
   await expect(client.kv.put('a', '1')).rejects.toThrow('space exceeded');
   const page = await ConsolePage.open(gatewayUrl());
-  await page.says('Critical: the cluster rejects writes.');
-  await page.says('The NOSPACE alarm is active');
-  await page.pictures('overview-alarm');
+  await page.waitForText('Critical: the cluster rejects writes.');
+  await page.waitForText('The NOSPACE alarm is active');
+  await page.saveScreenshots('overview-alarm');
   await page.click('Disarm alarm');
-  await page.says('Storage usage is below the quota');
+  await page.waitForText('Storage usage is below the quota');
   await page.click('Disarm alarm');
-  await page.says(HEALTHY);
+  await page.waitForText(HEALTHY);
   await client.kv.put('a', '1');
   await page.close();
 });
 
 withBrowser('shows a member failing and recovering', async () => {
   const page = await ConsolePage.open(gatewayUrl());
-  await page.says('Tolerates 1 member failure');
+  await page.waitForText('Tolerates 1 member failure');
   const [, , three] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   three.process.kill('SIGKILL');
-  await page.says('Critical. Tolerates no more member failures.');
-  await page.says(`${three.name} is unreachable`);
-  await page.says(
+  await page.waitForText('Critical. Tolerates no more member failures.');
+  await page.waitForText(`${three.name} is unreachable`);
+  await page.waitForText(
     `Safe to restart? No, the cluster would have no quorum (${three.name} is unreachable)`,
   );
   expect(await page.violations()).toEqual([]);
-  await page.pictures('overview-down');
+  await page.saveScreenshots('overview-down');
   cluster.startMember(three);
-  await page.says('Tolerates 1 member failure');
+  await page.waitForText('Tolerates 1 member failure');
   await page.close();
 });
 
@@ -132,7 +132,7 @@ withBrowser('no restart is safe while a member is frozen or the status is stale'
   const gateway = cluster.gateways[0]?.process;
   gateway?.kill('SIGSTOP');
   try {
-    await page.says('Last updated');
+    await page.waitForText('Last updated');
     expect(safeRestarts(await page.text())).toBe(0);
   } finally {
     gateway?.kill('SIGCONT');
@@ -151,10 +151,10 @@ withBrowser('a migration target is shown as rejecting writes', async () => {
       admin.request(ImportService.step, begin).then(Boolean, () => false),
     );
     const page = await ConsolePage.open(url);
-    await page.says('Critical: the cluster rejects writes.');
-    await page.says('This cluster is the target of an unfinished migration');
+    await page.waitForText('Critical: the cluster rejects writes.');
+    await page.waitForText('This cluster is the target of an unfinished migration');
     await page.goTo('members');
-    await page.says('Critical: the cluster rejects writes. 1 voting member');
+    await page.waitForText('Critical: the cluster rejects writes. 1 voting member');
     await page.close();
   } finally {
     admin.close();
@@ -171,10 +171,10 @@ withBrowser(
     await auth.enable();
     const page = await ConsolePage.open(gatewayUrl());
     await page.logIn('ann', 'ann-pw');
-    await page.says('Tolerates 1 member failure');
-    await page.says(/Storage usage[^]*User ann does not have the required role/);
-    await page.says('Safe to restart? Yes');
-    await page.pictures('overview-ann');
+    await page.waitForText('Tolerates 1 member failure');
+    await page.waitForText(/Storage usage[^]*User ann does not have the required role/);
+    await page.waitForText('Safe to restart? Yes');
+    await page.saveScreenshots('overview-ann');
     await page.close();
   },
 );

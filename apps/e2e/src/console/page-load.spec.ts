@@ -48,6 +48,6 @@ withBrowser.each(LINKS)('%s: loads at most 300 kB before it is usable', async (n
   );
   expect(bytes).toBeGreaterThan(10_000);
   expect(bytes).toBeLessThan(FIRST_LOAD_BYTES_MAX);
-  expect(browser.complaints).toEqual([]);
+  expect(browser.errors).toEqual([]);
   await browser.close();
 });

@@ -25,26 +25,26 @@ withBrowser.each([
   ['a gateway', gatewayUrl],
 ])('%s serves the console, which works under its Content Security Policy', async (_name, url) => {
   const page = await ConsolePage.open(url());
-  await page.says('Overview');
+  await page.waitForText('Overview');
   await page.browser.press('g');
   await page.browser.press('m');
-  await page.says('Safe to restart?');
+  await page.waitForText('Safe to restart?');
   expect(await page.browser.evaluate('location.hash')).toBe('#/members');
   await page.click('Locks');
-  await page.says('No active locks');
+  await page.waitForText('No active locks');
   await page.click('Keyboard shortcuts');
-  await page.says('g c');
+  await page.waitForText('g c');
   await page.browser.press('Escape');
   expect(await page.violations()).toEqual([]);
-  await page.pictures('frame');
+  await page.saveScreenshots('frame');
   await page.close();
 });
 
 test('the page references no other server, and cannot be framed', async () => {
-  const answer = await fetch(`${memberUrl()}/console/`);
-  const policy = answer.headers.get('content-security-policy');
+  const response = await fetch(`${memberUrl()}/console/`);
+  const policy = response.headers.get('content-security-policy');
   expect(policy).toContain("default-src 'none'; script-src 'self'");
   expect(policy).toContain("frame-ancestors 'none'");
-  expect(await answer.text()).not.toMatch(/https?:/);
+  expect(await response.text()).not.toMatch(/https?:/);
   expect((await httpGet(`${memberUrl()}/console/nothing.js`)).status).toBe(404);
 });

@@ -75,18 +75,18 @@ test.each([
 
 withBrowser('the page explains the delay and suggests what to check', async () => {
   const page = await ConsolePage.open(cluster.gateways[0]?.clientUrl ?? '', 'slow');
-  await page.says(/Put app\/slow/);
-  await page.says('The request waited for replication to a quorum');
+  await page.waitForText(/Put app\/slow/);
+  await page.waitForText('The request waited for replication to a quorum');
   expect(await page.violations()).toEqual([]);
-  await page.pictures('slow');
+  await page.saveScreenshots('slow');
   await page.fill('Key, user or client', 'app/slow');
   await page.click('Put app/slow …');
-  await page.says('load on the other members');
-  await page.says('127.0.0.1 via gateway g1');
+  await page.waitForText('load on the other members');
+  await page.waitForText('127.0.0.1 via gateway g1');
   expect(await page.violations()).toEqual([]);
-  await page.pictures('slow-open');
+  await page.saveScreenshots('slow-open');
   await page.fill('Key, user or client', 'nobody');
-  await page.says('match “nobody”');
+  await page.waitForText('match “nobody”');
   await page.close();
 });
 

@@ -18,12 +18,12 @@ withBrowser(
   'users and roles are created, tested and deleted without locking out the administrator',
   async () => {
     const page = await ConsolePage.open(cluster.members[0]?.clientUrl ?? '', 'access');
-    await page.says('Authentication is disabled');
+    await page.waitForText('Authentication is disabled');
     await page.click('Add role');
     await page.fill('Role name', 'app');
     await page.fill('Prefix', 'app/');
     await page.click('Add');
-    await page.says('read and write keys with prefix app/');
+    await page.waitForText('read and write keys with prefix app/');
     await page.click('Add user');
     await page.fill('Username', 'ann');
     await page.fill('Password', 'secret');
@@ -33,40 +33,40 @@ withBrowser(
     role.dispatchEvent(new Event('change', { bubbles: true }));
   }`);
     await page.click('Add');
-    await page.says(/ann\s+app\s+read and write/);
+    await page.waitForText(/ann\s+app\s+read and write/);
     await page.fill('User', 'ann');
     await page.fill('Key', 'app/x');
-    await page.says('Allowed: role app allows reading keys with prefix app/');
-    await page.says('Permissions are not enforced while authentication is disabled');
+    await page.waitForText('Allowed: role app allows reading keys with prefix app/');
+    await page.waitForText('Permissions are not enforced while authentication is disabled');
 
     await page.click('Enable authentication');
     await page.fill('Root password', 'top');
     await page.fill('Confirm password', 'tip');
-    await page.says('The passwords do not match');
-    await page.pictures('access-switch-on');
+    await page.waitForText('The passwords do not match');
+    await page.saveScreenshots('access-switch-on');
     await page.fill('Confirm password', 'top');
     await page.click('Enable');
-    await page.says('Authentication enabled');
+    await page.waitForText('Authentication enabled');
     expect(await page.browser.evaluate(`document.querySelector('.who .user').textContent`)).toBe(
       'root',
     );
     expect(await cluster.etcdctl(['get', 'app/x'])).toMatchObject({ code: 1 });
 
     await page.goTo('access?user=ann&who=ann&key=web&may=write');
-    await page.says('Denied: role app does not allow writing web');
+    await page.waitForText('Denied: role app does not allow writing web');
     expect(await page.violations()).toEqual([]);
-    await page.pictures('access');
+    await page.saveScreenshots('access');
     await page.goTo('access?role=app');
     await page.click('Delete');
-    await page.says('ann will no longer be able to read or write keys with prefix app/');
-    await page.pictures('access-delete-role');
+    await page.waitForText('ann will no longer be able to read or write keys with prefix app/');
+    await page.saveScreenshots('access-delete-role');
     expect(await page.violations()).toEqual([]);
     await page.click('Delete');
-    await page.says('no roles');
+    await page.waitForText('no roles');
 
     await page.goTo('access?user=root');
     await page.click('Delete');
-    await page.says('The root user and its root role cannot be removed');
+    await page.waitForText('The root user and its root role cannot be removed');
     expect(
       await page.browser.evaluate(`document.querySelector('dialog .risky, dialog .main').disabled`),
     ).toBe(true);
@@ -77,11 +77,11 @@ withBrowser(
     await page.click('Change');
     const get = ['--user', 'root:new', 'get', 'app/x'];
     await until('the new password holds', async () => (await cluster.etcdctl(get)).code === 0);
-    await page.says('Authentication enabled');
+    await page.waitForText('Authentication enabled');
 
     await page.click('Disable authentication');
     await page.click('Disable');
-    await page.says('Authentication is disabled');
+    await page.waitForText('Authentication is disabled');
     expect(await cluster.etcdctl(['get', 'app/x'])).toMatchObject({ code: 0 });
     await page.close();
   },

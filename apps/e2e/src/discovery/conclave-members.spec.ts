@@ -4,8 +4,8 @@
  */
 import { etcdctl } from '../testing/cluster/cluster.js';
 import {
-  DiscoveryWorld,
-  type Joiner,
+  DiscoveryEnvironment,
+  type JoiningMember,
   type MemberKind,
   http,
 } from '../testing/discovery/environment.js';
@@ -14,18 +14,21 @@ import { type TestProcess, healthy, httpGet, startApp, until } from '../testing/
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 
 describe('Conclave members', () => {
-  let world: DiscoveryWorld;
+  let environment: DiscoveryEnvironment;
 
   beforeEach(() => {
-    world = new DiscoveryWorld();
+    environment = new DiscoveryEnvironment();
   });
 
-  afterEach(() => world.stop());
+  afterEach(() => environment.stop());
 
-  async function three(flags: readonly string[], kinds: readonly MemberKind[]): Promise<Joiner[]> {
-    const members: Joiner[] = [];
+  async function three(
+    flags: readonly string[],
+    kinds: readonly MemberKind[],
+  ): Promise<JoiningMember[]> {
+    const members: JoiningMember[] = [];
     for (const [i, kind] of kinds.entries()) {
-      members.push(await world.startMember(kind, `c${i + 1}`, flags));
+      members.push(await environment.startMember(kind, `c${i + 1}`, flags));
     }
     await healthy(members);
     return members;
@@ -45,18 +48,18 @@ describe('Conclave members', () => {
 
   it('bootstrap through the service, reject a fourth member, and restart without the service', async () => {
     const [port = 0] = await freePorts(1);
-    const service = await world.startDiscovery(port);
+    const service = await environment.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
     const flags = ['--discovery', url];
     const members = await three(flags, OURS);
-    const [first, second] = members as [Joiner, Joiner, Joiner];
+    const [first, second] = members as [JoiningMember, JoiningMember, JoiningMember];
     await writesAndReads(first.clientUrl);
     const registered = JSON.parse((await httpGet(url)).body) as {
       node: { nodes: { key: string }[] };
     };
     const ids = registered.node.nodes.map(({ key }) => key.split('/').at(-1) ?? '');
     expect((await memberIds(first.clientUrl)).sort()).toEqual(ids.sort());
-    const late = await world.startMember('conclave', 'c4', flags);
+    const late = await environment.startMember('conclave', 'c4', flags);
     expect(await late.process.ended).toMatchObject({ code: 1 });
     expect(late.process.output).toContain(
       'failed to join discovery cluster (discovery: cluster is full)',
@@ -64,44 +67,44 @@ describe('Conclave members', () => {
     expect(late.process.output).toContain('failed to bootstrap; discovery token was already used');
     await service.stop('SIGTERM');
     await second.process.stop('SIGKILL');
-    world.restartMember('conclave', second, flags);
+    environment.restartMember('conclave', second, flags);
     await healthy([second]);
     expect((await etcdctl(second.clientUrl, ['get', 'key'])).stdout).toBe('key\nvalue\n');
   }, 60_000);
 
   it('resume discovery after being stopped or killed while waiting', async () => {
     const [port = 0] = await freePorts(1);
-    await world.startDiscovery(port);
+    await environment.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=2`)).body;
     const flags = ['--discovery', url];
-    const first = await world.startMember('conclave', 'c1', flags);
+    const first = await environment.startMember('conclave', 'c1', flags);
     const isWaiting = async (): Promise<void> => {
       const { process: member } = first;
       await until('it waits', () => member.output.includes('"found-peers":1,"needed":1'));
     };
     await isWaiting();
     expect(await first.process.stop('SIGTERM')).toEqual({ code: null, signal: 'SIGTERM' });
-    world.restartMember('conclave', first, flags);
+    environment.restartMember('conclave', first, flags);
     await isWaiting();
     await first.process.stop('SIGKILL');
-    world.restartMember('conclave', first, flags);
+    environment.restartMember('conclave', first, flags);
     await isWaiting();
-    const second = await world.startMember('conclave', 'c2', flags);
+    const second = await environment.startMember('conclave', 'c2', flags);
     await healthy([first, second]);
     await writesAndReads(second.clientUrl);
     // A member that lost its data must not bootstrap the cluster again.
     await first.process.stop('SIGKILL');
     const wiped = { ...first, name: 'c1-wiped' };
-    world.restartMember('conclave', wiped, ['--name', 'c1', ...flags]);
+    environment.restartMember('conclave', wiped, ['--name', 'c1', ...flags]);
     expect(await wiped.process.ended).toMatchObject({ code: 1 });
     expect(wiped.process.output).toContain('discovery: found duplicate id');
   }, 60_000);
 
   it('get the same IDs as etcd members', async () => {
     const [port = 0] = await freePorts(1);
-    await world.startDiscovery(port);
+    await environment.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=1`)).body;
-    const [ours] = (await three(['--discovery', url], ['conclave'])) as [Joiner];
+    const [ours] = (await three(['--discovery', url], ['conclave'])) as [JoiningMember];
     const [id] = await memberIds(ours.clientUrl);
     await ours.process.stop('SIGTERM');
     const token = url.slice(url.lastIndexOf('/'));
@@ -109,7 +112,7 @@ describe('Conclave members', () => {
     expect((await http('DELETE', api)).status).toBe(204);
     await http('PUT', `http://127.0.0.1:${port}${token}/_config/size`, 'value=1');
     const stock = { ...ours, name: 'stock' };
-    world.restartMember('etcd', stock, ['--discovery', url]);
+    environment.restartMember('etcd', stock, ['--discovery', url]);
     await healthy([stock]);
     expect(await memberIds(stock.clientUrl)).toEqual([id]);
   }, 60_000);
@@ -119,7 +122,7 @@ describe('Conclave members', () => {
     try {
       const url = `http://${registry.endpoint}/v2/keys/_etcd/registry/by-stock-etcd`;
       expect((await http('PUT', `${url}/_config/size`, 'value=3')).status).toBe(201);
-      const [first] = (await three(['--discovery', url], OURS)) as [Joiner];
+      const [first] = (await three(['--discovery', url], OURS)) as [JoiningMember];
       await writesAndReads(first.clientUrl);
     } finally {
       await registry.stop();
@@ -132,9 +135,9 @@ describe('Conclave members', () => {
       const size = ['put', '/_etcd/registry/tok3/_config/size', '3'];
       await etcdctl(registry.endpoint, size);
       const flags = ['--discovery-token', 'tok3', '--discovery-endpoints', registry.endpoint];
-      const [first] = (await three(flags, OURS)) as [Joiner];
+      const [first] = (await three(flags, OURS)) as [JoiningMember];
       await writesAndReads(first.clientUrl);
-      const late = await world.startMember('conclave', 'c4', flags);
+      const late = await environment.startMember('conclave', 'c4', flags);
       expect(await late.process.ended).toMatchObject({ code: 1 });
       expect(late.process.output).toContain('discovery: cluster is full');
     } finally {
@@ -143,23 +146,23 @@ describe('Conclave members', () => {
   }, 60_000);
 
   it('bootstrap through v3 discovery on a Conclave member, and through two services backed by it', async () => {
-    const [registry] = (await three([], ['conclave'])) as [Joiner];
+    const [registry] = (await three([], ['conclave'])) as [JoiningMember];
     const [one = 0, two = 0] = await freePorts(2);
     const backend = ['--backend', registry.clientUrl, '--token-ttl', '1h'];
-    await world.startDiscovery(one, backend);
-    await world.startDiscovery(two, backend);
+    await environment.startDiscovery(one, backend);
+    await environment.startDiscovery(two, backend);
     const url = (await httpGet(`http://127.0.0.1:${one}/new?size=3`)).body;
     const token = url.slice(url.lastIndexOf('/') + 1);
     // Two members use v2 on one service each, and the third uses v3 on the backend. Their ID salts
     // differ, so this shows only that they share a registry, and forms no working cluster.
     const other = url.replace(`:${one}/`, `:${two}/`);
     const v3 = ['--discovery-token', token, '--discovery-endpoints', registry.clientUrl];
-    await world.startMember('conclave', 'm1', ['--discovery', url]);
-    await world.startMember('conclave', 'm2', ['--discovery', other]);
-    await world.startMember('conclave', 'm3', v3);
+    await environment.startMember('conclave', 'm1', ['--discovery', url]);
+    await environment.startMember('conclave', 'm2', ['--discovery', other]);
+    await environment.startMember('conclave', 'm3', v3);
     const seen = async (port: number): Promise<{ isComplete: boolean; members: unknown[] }> => {
-      const answer = await httpGet(`http://127.0.0.1:${port}/v1/clusters/${token}`);
-      return JSON.parse(answer.body) as { isComplete: boolean; members: unknown[] };
+      const response = await httpGet(`http://127.0.0.1:${port}/v1/clusters/${token}`);
+      return JSON.parse(response.body) as { isComplete: boolean; members: unknown[] };
     };
     await until('both services see all three', async () => {
       return (await seen(one)).isComplete && (await seen(two)).isComplete;
@@ -176,16 +179,16 @@ describe('Conclave members', () => {
     expect(created.status).toBe(201);
     const mine = flags.map((flag) => (flag === 'own' ? 'own-token' : flag));
     const pair = [
-      await world.startMember('conclave', 'p1', mine),
-      await world.startMember('conclave', 'p2', mine),
+      await environment.startMember('conclave', 'p1', mine),
+      await environment.startMember('conclave', 'p2', mine),
     ];
     await healthy(pair);
-    await writesAndReads((pair[0] as Joiner).clientUrl);
+    await writesAndReads((pair[0] as JoiningMember).clientUrl);
   }, 90_000);
 
   it('are found by gateways through the token, including members that are added later', async () => {
     const [port = 0, one = 0, two = 0] = await freePorts(3);
-    const service = await world.startDiscovery(port);
+    const service = await environment.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
     const gatewayUrl = (at: number): string => `http://127.0.0.1:${at}`;
     // One gateway starts before the members, and one after them.
@@ -213,7 +216,7 @@ describe('Conclave members', () => {
     });
     const cluster = [...members, added].map((m) => `${m.name}=${m.peerUrl}`).join(',');
     const flags = ['--initial-cluster', cluster, '--initial-cluster-state', 'existing'];
-    world.restartMember('conclave', added, flags);
+    environment.restartMember('conclave', added, flags);
     await healthy([added]);
     for (const gateway of [early, late]) {
       await until('the gateway is linked to the new member', () => {
@@ -225,7 +228,7 @@ describe('Conclave members', () => {
 
   function startGateway(listen: string, flags: readonly string[]): TestProcess {
     const gateway = startApp('gateway', ['--listen-client-urls', listen, ...flags]);
-    world.keep(gateway);
+    environment.keep(gateway);
     return gateway;
   }
 });

@@ -3,7 +3,11 @@
  * surplus member.
  */
 import { etcdctl } from '../testing/cluster/cluster.js';
-import { DiscoveryWorld, type Joiner, http } from '../testing/discovery/environment.js';
+import {
+  DiscoveryEnvironment,
+  type JoiningMember,
+  http,
+} from '../testing/discovery/environment.js';
 import { freePorts } from '../testing/ports.js';
 import { healthy, httpGet, until } from '../testing/process.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
@@ -15,39 +19,43 @@ interface Cluster {
 
 async function clusterOf(url: string): Promise<Cluster> {
   const at = url.lastIndexOf('/');
-  const answer = await httpGet(`${url.slice(0, at)}/v1/clusters${url.slice(at)}`);
-  return JSON.parse(answer.body) as Cluster;
+  const response = await httpGet(`${url.slice(0, at)}/v1/clusters${url.slice(at)}`);
+  return JSON.parse(response.body) as Cluster;
 }
 
-async function names(members: readonly Joiner[]): Promise<string[]> {
-  const endpoint = (members[0] as Joiner).clientUrl;
+async function names(members: readonly JoiningMember[]): Promise<string[]> {
+  const endpoint = (members[0] as JoiningMember).clientUrl;
   const listed = await etcdctl(endpoint, ['member', 'list']);
   const rows = listed.stdout.trim().split('\n');
   return rows.map((row) => row.split(', ')[2] ?? '').sort();
 }
 
 describe('etcd members with conclave-discovery', () => {
-  let world: DiscoveryWorld;
+  let environment: DiscoveryEnvironment;
 
   beforeEach(() => {
-    world = new DiscoveryWorld();
+    environment = new DiscoveryEnvironment();
   });
 
-  afterEach(() => world.stop());
+  afterEach(() => environment.stop());
 
   it('three members form a cluster, and a fourth is rejected because the cluster is full', async () => {
     const [port = 0] = await freePorts(1);
-    await world.startDiscovery(port);
+    await environment.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
     expect(url).toMatch(new RegExp(`^http://127\\.0\\.0\\.1:${port}/[0-9a-f]{32}$`));
     const flags = ['--discovery', url];
-    const members: Joiner[] = [];
+    const members: JoiningMember[] = [];
     for (const name of ['n1', 'n2', 'n3']) {
-      members.push(await world.startMember('etcd', name, flags));
+      members.push(await environment.startMember('etcd', name, flags));
     }
     await healthy(members);
     expect(await names(members)).toEqual(['n1', 'n2', 'n3']);
-    const late = await world.startMember('etcd', 'n4', [...flags, '--discovery-fallback', 'exit']);
+    const late = await environment.startMember('etcd', 'n4', [
+      ...flags,
+      '--discovery-fallback',
+      'exit',
+    ]);
     expect(await late.process.ended).toMatchObject({ code: 1 });
     expect(late.process.output).toContain('discovery: cluster is full');
     expect(await clusterOf(url)).toMatchObject({ registered: 3, isComplete: true });
@@ -55,11 +63,11 @@ describe('etcd members with conclave-discovery', () => {
 
   it('killing the service during bootstrap loses no registration and stops no member', async () => {
     const [port = 0] = await freePorts(1);
-    const service = await world.startDiscovery(port);
+    const service = await environment.startDiscovery(port);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
     const members = [
-      await world.startMember('etcd', 'n1', ['--discovery', url]),
-      await world.startMember('etcd', 'n2', ['--discovery', url]),
+      await environment.startMember('etcd', 'n1', ['--discovery', url]),
+      await environment.startMember('etcd', 'n2', ['--discovery', url]),
     ];
     // etcd exits if its registration fails, but retries once it is waiting.
     await until('two have registered and wait', async () => {
@@ -67,9 +75,9 @@ describe('etcd members with conclave-discovery', () => {
       return /^conclave_discovery_waiting 2$/m.test(metrics.body);
     });
     await service.stop('SIGKILL');
-    await world.startDiscovery(port);
+    await environment.startDiscovery(port);
     expect(await clusterOf(url)).toMatchObject({ registered: 2, isComplete: false });
-    members.push(await world.startMember('etcd', 'n3', ['--discovery', url]));
+    members.push(await environment.startMember('etcd', 'n3', ['--discovery', url]));
     await healthy(members);
     expect(await names(members)).toEqual(['n1', 'n2', 'n3']);
   }, 60_000);
@@ -77,7 +85,7 @@ describe('etcd members with conclave-discovery', () => {
   it('acknowledged registrations survive a kill at any time', async () => {
     const [port = 0] = await freePorts(1);
     const base = `http://127.0.0.1:${port}`;
-    let service = await world.startDiscovery(port, ['--request-rate', '0']);
+    let service = await environment.startDiscovery(port, ['--request-rate', '0']);
     const token = 'killed-often';
     await http('PUT', `${base}/${token}/_config/size`, 'value=64');
     const acknowledged: string[] = [];
@@ -85,20 +93,20 @@ describe('etcd members with conclave-discovery', () => {
       const writers = Array.from({ length: 4 }, async () => {
         for (;;) {
           const id = (0x1000 + next++).toString(16);
-          const answer = await http(
+          const response = await http(
             'PUT',
             `${base}/${token}/${id}?prevExist=false`,
             `value=n=${id}`,
           );
-          if (answer.status === 201) acknowledged.push(id);
-          else if (answer.status === 0 || next > 60) return;
+          if (response.status === 201) acknowledged.push(id);
+          else if (response.status === 0 || next > 60) return;
         }
       });
       const before = acknowledged.length;
       await until('some are registered', () => acknowledged.length > before + 2 || next > 60);
       await service.stop('SIGKILL');
       await Promise.all(writers);
-      service = await world.startDiscovery(port, ['--request-rate', '0']);
+      service = await environment.startDiscovery(port, ['--request-rate', '0']);
     }
     const listed = await http('GET', `${base}/${token}`);
     const { node } = JSON.parse(listed.body) as { node: { nodes: { key: string }[] } };
@@ -111,7 +119,7 @@ describe('etcd members with conclave-discovery', () => {
 
   it("the service responds to the discovery protocol as etcd's v2 keys API does", async () => {
     const [port = 0] = await freePorts(1);
-    await world.startDiscovery(port);
+    await environment.startDiscovery(port);
     const stock = await ReferenceEtcd.start(['--enable-v2=true']);
     try {
       const bases = [`http://${stock.endpoint}`, `http://127.0.0.1:${port}`];

@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { type AddressInfo, type Server, type Socket, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { etcdctl } from '../testing/cluster/cluster.js';
-import { DiscoveryWorld, http } from '../testing/discovery/environment.js';
+import { DiscoveryEnvironment, http } from '../testing/discovery/environment.js';
 import { freePorts } from '../testing/ports.js';
 import { healthy, httpGet, until } from '../testing/process.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
@@ -17,17 +17,17 @@ const SIZE = '_config/size';
  * Starts a long poll and waits until the service has registered it, because it sees only later
  * events.
  */
-async function waitAt(url: string): Promise<{ readonly answer: ReturnType<typeof http> }> {
-  const answer = http('GET', `${url}?recursive=true&wait=true`);
+async function waitAt(url: string): Promise<{ readonly response: ReturnType<typeof http> }> {
+  const response = http('GET', `${url}?recursive=true&wait=true`);
   const metrics = new URL('/metrics', url).href;
   await until('somebody waits', async () =>
     /^conclave_discovery_waiting [1-9]/m.test((await httpGet(metrics)).body),
   );
-  return { answer };
+  return { response };
 }
 
 /** A local TCP proxy whose connections can be cut. */
-class Wire {
+class BreakableProxy {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
 
@@ -42,8 +42,8 @@ class Wire {
     });
   }
 
-  static async to(target: number): Promise<Wire> {
-    const wire = new Wire(target);
+  static async to(target: number): Promise<BreakableProxy> {
+    const wire = new BreakableProxy(target);
     await new Promise<void>((resolve) => wire.#server.listen(0, '127.0.0.1', resolve));
     return wire;
   }
@@ -63,24 +63,24 @@ class Wire {
 }
 
 describe('two services on one backend', () => {
-  let world: DiscoveryWorld;
+  let environment: DiscoveryEnvironment;
   let backend: ReferenceEtcd;
   let one = '';
   let two = '';
 
   beforeEach(async () => {
-    world = new DiscoveryWorld();
+    environment = new DiscoveryEnvironment();
     backend = await ReferenceEtcd.start();
     const [a = 0, b = 0] = await freePorts(2);
     one = `http://127.0.0.1:${a}`;
     two = `http://127.0.0.1:${b}`;
     const flags = ['--backend', `http://${backend.endpoint}`, '--token-ttl', '3s'];
-    await world.startDiscovery(a, flags);
-    await world.startDiscovery(b, [...flags, '--token-ttl', '1h']);
+    await environment.startDiscovery(a, flags);
+    await environment.startDiscovery(b, [...flags, '--token-ttl', '1h']);
   });
 
   afterEach(async () => {
-    await world.stop();
+    await environment.stop();
     await backend.stop();
   });
 
@@ -89,13 +89,13 @@ describe('two services on one backend', () => {
     // The URL salts the member IDs, so all members of a cluster must use the same one. Both
     // services return the same content.
     const flags = ['--discovery', `${one}${path}`];
-    const first = await world.startMember('etcd', 'n1', flags);
+    const first = await environment.startMember('etcd', 'n1', flags);
     await until('the other service sees the first', async () => {
       return (await httpGet(`${two}${path}`)).body.includes('n1=');
     });
     const waiting = await waitAt(`${two}${path}`);
-    const second = await world.startMember('etcd', 'n2', flags);
-    expect((await waiting.answer).body).toContain('n2=');
+    const second = await environment.startMember('etcd', 'n2', flags);
+    expect((await waiting.response).body).toContain('n2=');
     await healthy([first, second]);
   }, 60_000);
 
@@ -129,22 +129,22 @@ describe('two services on one backend', () => {
     expect((await httpGet(`${one}/new`)).body).toBe('unable to generate token\n');
     const [port = 0] = await freePorts(1);
     const flags = ['--backend', backend.endpoint, '--backend-user', 'root:secret'];
-    await world.startDiscovery(port, flags);
+    await environment.startDiscovery(port, flags);
     const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
     expect((await http('PUT', `${url}/1?prevExist=false`, 'value=n=http://h:1')).status).toBe(201);
     const waiting = await waitAt(url);
     await until('the second is taken', async () => {
       return (await http('PUT', `${url}/2`, 'value=m=http://h:2')).status < 300;
     });
-    expect((await waiting.answer).body).toContain('m=http://h:2');
+    expect((await waiting.response).body).toContain('m=http://h:2');
   }, 60_000);
 
   it('a JWT that a user change invalidated is renewed, also for the watch', async () => {
-    const secret = join(world.directory, 'secret');
+    const secret = join(environment.directory, 'secret');
     writeFileSync(secret, 'of-the-test');
     const jwt = ['--auth-token', `jwt,sign-method=HS256,priv-key=${secret}`];
     const guarded = await ReferenceEtcd.start(jwt);
-    const wire = await Wire.to(Number(guarded.endpoint.split(':')[1]));
+    const wire = await BreakableProxy.to(Number(guarded.endpoint.split(':')[1]));
     try {
       const as = (...args: string[]): ReturnType<typeof etcdctl> =>
         etcdctl(guarded.endpoint, ['--user', 'root:secret', ...args]);
@@ -153,7 +153,7 @@ describe('two services on one backend', () => {
       expect((await etcdctl(guarded.endpoint, ['auth', 'enable'])).code).toBe(0);
       const [port = 0] = await freePorts(1);
       const flags = ['--backend', wire.url, '--backend-user', 'root:secret'];
-      const service = await world.startDiscovery(port, [...flags, '--log-level', 'debug']);
+      const service = await environment.startDiscovery(port, [...flags, '--log-level', 'debug']);
       await until('it watches', () => service.output.includes('watching the backend'));
       const url = (await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body;
       expect((await as('user', 'add', 'another:secret')).code).toBe(0);
@@ -163,7 +163,7 @@ describe('two services on one backend', () => {
       const waiting = await waitAt(url);
       const row = `/_etcd/registry${new URL(url).pathname}/members/2`;
       expect((await as('put', row, 'm=http://h:2')).code).toBe(0);
-      expect((await waiting.answer).body).toContain('m=http://h:2');
+      expect((await waiting.response).body).toContain('m=http://h:2');
     } finally {
       wire.close();
       await guarded.stop();
@@ -181,7 +181,7 @@ describe('two services on one backend', () => {
   it('a service is ready once its backend responds, and reports the reason until then', async () => {
     backend.process.kill('SIGSTOP');
     const [port = 0] = await freePorts(1);
-    const starting = world.startDiscovery(port, ['--backend', backend.endpoint]);
+    const starting = environment.startDiscovery(port, ['--backend', backend.endpoint]);
     await until('it serves', async () => {
       return (await http('GET', `http://127.0.0.1:${port}/healthz`)).status === 503;
     });
@@ -203,6 +203,6 @@ describe('two services on one backend', () => {
     await until('a registration is taken', async () => {
       return (await http('PUT', `${two}${path}/1`, 'value=n=http://h:1')).status < 300;
     });
-    expect((await waiting.answer).body).toContain('http://h:1');
+    expect((await waiting.response).body).toContain('http://h:1');
   }, 60_000);
 });

@@ -1,27 +1,27 @@
 /** Bootstraps members from the SRV records of a local DNS server. */
 import { etcdctl } from '../testing/cluster/cluster.js';
-import { DiscoveryWorld, type Joiner } from '../testing/discovery/environment.js';
+import { DiscoveryEnvironment, type JoiningMember } from '../testing/discovery/environment.js';
 import { freePorts } from '../testing/ports.js';
 import { SrvDns } from '../testing/discovery/srv-dns.js';
 import { healthy } from '../testing/process.js';
 
 describe('DNS discovery', () => {
-  let world: DiscoveryWorld;
+  let environment: DiscoveryEnvironment;
   let dns: SrvDns | null = null;
 
   beforeEach(() => {
-    world = new DiscoveryWorld();
+    environment = new DiscoveryEnvironment();
   });
 
   afterEach(async () => {
-    await world.stop();
+    await environment.stop();
     dns?.stop();
   });
 
-  async function place(name: string): Promise<Joiner> {
+  async function place(name: string): Promise<JoiningMember> {
     const [client, peer] = await freePorts(2);
     const [clientUrl, peerUrl] = [`http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`];
-    return { name, clientUrl, peerUrl } as Joiner;
+    return { name, clientUrl, peerUrl } as JoiningMember;
   }
 
   it('three members bootstrap a cluster, and a member without a record is rejected', async () => {
@@ -30,24 +30,24 @@ describe('DNS discovery', () => {
       return { target: 'localhost', port: Number(new URL(peerUrl).port) };
     });
     dns = await SrvDns.start(new Map([['_etcd-server-x._tcp.example.test', rows]]));
-    const env = { NODE_OPTIONS: dns.nodeOptions(world.directory) };
+    const env = { NODE_OPTIONS: dns.nodeOptions(environment.directory) };
     const flags = ['--discovery-srv', 'example.test', '--discovery-srv-name', 'x'];
-    for (const member of members) world.restartMember('conclave', member, flags, env);
+    for (const member of members) environment.restartMember('conclave', member, flags, env);
     await healthy(members);
-    expect([...dns.asked].sort()).toEqual([
+    expect([...dns.queried].sort()).toEqual([
       '_etcd-server-ssl-x._tcp.example.test',
       '_etcd-server-x._tcp.example.test',
     ]);
-    const endpoint = (members[0] as Joiner).clientUrl;
+    const endpoint = (members[0] as JoiningMember).clientUrl;
     expect((await etcdctl(endpoint, ['put', 'key', 'value'])).stdout).toBe('OK\n');
     const listed = (await etcdctl(endpoint, ['member', 'list'])).stdout.trim().split('\n');
     expect(listed.map((row) => row.split(', ')[3]).sort()).toEqual(
       rows.map(({ port }) => `http://localhost:${port}`).sort(),
     );
-    const stranger = await place('stranger');
-    world.restartMember('conclave', stranger, flags, env);
-    expect(await stranger.process.ended).toMatchObject({ code: 1 });
-    expect(stranger.process.output).toContain(
+    const outsider = await place('stranger');
+    environment.restartMember('conclave', outsider, flags, env);
+    expect(await outsider.process.ended).toMatchObject({ code: 1 });
+    expect(outsider.process.output).toContain(
       'cannot find local etcd member \\"stranger\\" in SRV records',
     );
   }, 60_000);

@@ -1,33 +1,33 @@
 /** Runs a discovery service whose etcd backend requires TLS and client certificates. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Authority, type Certificate } from '../testing/tls/certificates.js';
-import { placeFlags } from '../testing/cluster/cluster.js';
-import { DiscoveryWorld, http } from '../testing/discovery/environment.js';
+import { TestCa, type Certificate } from '../testing/tls/certificates.js';
+import { memberAddressFlags } from '../testing/cluster/cluster.js';
+import { DiscoveryEnvironment, http } from '../testing/discovery/environment.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, bundle, healthy, httpGet, run, startApp, until } from '../testing/process.js';
 
 jest.setTimeout(60_000);
 
-let world: DiscoveryWorld;
-let authority: Authority;
+let environment: DiscoveryEnvironment;
+let authority: TestCa;
 let client: Certificate;
 let otherKey: string;
 let etcd: TestProcess;
 let backend: string;
 
 beforeAll(async () => {
-  world = new DiscoveryWorld();
-  authority = await Authority.make(world.directory, 'authority');
+  environment = new DiscoveryEnvironment();
+  authority = await TestCa.make(environment.directory, 'authority');
   const server = await authority.sign('server');
   client = await authority.sign('client');
   otherKey = server.key;
   const [clientPort, peerPort] = await freePorts(2);
   backend = `https://127.0.0.1:${clientPort}`;
   const peer = `http://127.0.0.1:${peerPort}`;
-  const dataDir = join(world.directory, 'secure');
+  const dataDir = join(environment.directory, 'secure');
   etcd = new TestProcess('etcd', [
-    ...placeFlags({ name: 'secure', dataDir, clientUrl: backend, peerUrl: peer }),
+    ...memberAddressFlags({ name: 'secure', dataDir, clientUrl: backend, peerUrl: peer }),
     ...['--initial-cluster', `secure=${peer}`],
     ...['--cert-file', server.cert, '--key-file', server.key],
     ...['--client-cert-auth', '--trusted-ca-file', authority.cert],
@@ -36,7 +36,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  await world.stop();
+  await environment.stop();
   await etcd.stop('SIGKILL');
 });
 
@@ -46,7 +46,7 @@ function files(ca: string, own: Certificate | null): string[] {
 }
 
 /** Starts a service that cannot connect to its backend, and returns the error that it reports. */
-async function trouble(flags: readonly string[]): Promise<string> {
+async function backendError(flags: readonly string[]): Promise<string> {
   const [port = 0] = await freePorts(1);
   const url = `http://127.0.0.1:${port}`;
   const service = startApp('discovery', ['--listen-client-urls', url, ...flags]);
@@ -64,24 +64,24 @@ async function trouble(flags: readonly string[]): Promise<string> {
 
 test('with valid files, an etcd cluster forms through the service', async () => {
   const [port = 0] = await freePorts(1);
-  await world.startDiscovery(port, files(authority.cert, client));
+  await environment.startDiscovery(port, files(authority.cert, client));
   const token = (await httpGet(`http://127.0.0.1:${port}/new?size=2`)).body;
-  const first = await world.startMember('etcd', 'n1', ['--discovery', token]);
-  const second = await world.startMember('etcd', 'n2', ['--discovery', token]);
+  const first = await environment.startMember('etcd', 'n1', ['--discovery', token]);
+  const second = await environment.startMember('etcd', 'n2', ['--discovery', token]);
   await healthy([first, second]);
 });
 
 test('a backend certificate from another CA is rejected', async () => {
-  const other = await Authority.make(world.directory, 'other');
-  expect(await trouble(files(other.cert, client))).toMatch(/certificate/);
+  const other = await TestCa.make(environment.directory, 'other');
+  expect(await backendError(files(other.cert, client))).toMatch(/certificate/);
 });
 
 test('the backend rejects a service without a client certificate', async () => {
-  expect(await trouble(files(authority.cert, null))).toMatch(/certificate|closed|lost/);
+  expect(await backendError(files(authority.cert, null))).toMatch(/certificate|closed|lost/);
 });
 
 test('the backend certificate is rejected if no CA is configured', async () => {
-  expect(await trouble(['--backend', backend])).toMatch(/certificate/);
+  expect(await backendError(['--backend', backend])).toMatch(/certificate/);
 });
 
 test.each([
@@ -97,10 +97,10 @@ test.each([
     '--backend-cert, --backend-key: ',
   ],
 ])('a file that %s fails start-up with one line', async (_what, flags, text) => {
-  writeFileSync(join(world.directory, 'text'), '-----BEGIN CERTIFICATE-----\nno\n');
-  const args = ['--backend', backend, ...flags(world.directory)];
-  const ran = await run(process.execPath, [bundle('discovery'), ...args]);
-  expect(ran.code).toBe(1);
-  expect(ran.stderr).toContain(text);
-  expect(ran.stderr.trim().split('\n')).toHaveLength(1);
+  writeFileSync(join(environment.directory, 'text'), '-----BEGIN CERTIFICATE-----\nno\n');
+  const args = ['--backend', backend, ...flags(environment.directory)];
+  const result = await run(process.execPath, [bundle('discovery'), ...args]);
+  expect(result.code).toBe(1);
+  expect(result.stderr).toContain(text);
+  expect(result.stderr.trim().split('\n')).toHaveLength(1);
 });

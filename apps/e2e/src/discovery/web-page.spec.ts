@@ -1,7 +1,7 @@
 /** Uses the discovery service's web page in a browser while an etcd cluster forms. */
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { Browser } from '../testing/console/browser.js';
-import { DiscoveryWorld, http } from '../testing/discovery/environment.js';
+import { DiscoveryEnvironment, http } from '../testing/discovery/environment.js';
 import { freePorts } from '../testing/ports.js';
 import { healthy, until } from '../testing/process.js';
 
@@ -9,12 +9,12 @@ const withBrowser = testWithPrograms('chromium');
 const MARKUP = '<img><script>document.title + 1</script>';
 
 describe('the page of the discovery service', () => {
-  let world: DiscoveryWorld;
+  let environment: DiscoveryEnvironment;
   let browser: Browser | null = null;
   let base = '';
 
   beforeEach(async () => {
-    world = new DiscoveryWorld();
+    environment = new DiscoveryEnvironment();
     const [port = 0] = await freePorts(1);
     base = `http://127.0.0.1:${port}`;
   });
@@ -22,7 +22,7 @@ describe('the page of the discovery service', () => {
   afterEach(async () => {
     await browser?.close();
     browser = null;
-    await world.stop();
+    await environment.stop();
   });
 
   const text = (id: string): Promise<string> =>
@@ -33,7 +33,7 @@ describe('the page of the discovery service', () => {
   withBrowser(
     'creates a token, and shows three etcd members registering without a reload',
     async () => {
-      await world.startDiscovery(Number(new URL(base).port));
+      await environment.startDiscovery(Number(new URL(base).port));
       browser = await Browser.open(`${base}/`);
       await browser.evaluate(`document.querySelector('#create button').click()`);
       await shows('state', '0 of 3 members');
@@ -43,7 +43,9 @@ describe('the page of the discovery service', () => {
       await browser.evaluate('window.isSame = true');
       const members = [];
       for (const [i, name] of ['n1', 'n2', 'n3'].entries()) {
-        members.push(await world.startMember('etcd', name, ['--discovery', `${base}/${token}`]));
+        members.push(
+          await environment.startMember('etcd', name, ['--discovery', `${base}/${token}`]),
+        );
         await shows('state', i < 2 ? `${i + 1} of 3 members` : 'Complete: 3 of 3');
         await shows('members', `${name}${members[i]?.peerUrl}`);
       }
@@ -51,7 +53,7 @@ describe('the page of the discovery service', () => {
       await healthy(members);
       expect(await browser.evaluate('window.isSame')).toBe(true);
       expect(await browser.evaluate('document.title')).toBe('3/3 – Conclave discovery');
-      expect(browser.complaints).toEqual([]);
+      expect(browser.errors).toEqual([]);
     },
     90_000,
   );
@@ -60,7 +62,7 @@ describe('the page of the discovery service', () => {
     'renders registrations as text, survives a service restart, and reports a deleted token',
     async () => {
       const port = Number(new URL(base).port);
-      const service = await world.startDiscovery(port);
+      const service = await environment.startDiscovery(port);
       await http('PUT', `${base}/some-cluster/_config/size`, 'value=2');
       browser = await Browser.open(`${base}/ui/some-cluster`);
       await shows('state', '0 of 2 members');
@@ -71,7 +73,7 @@ describe('the page of the discovery service', () => {
       expect(await text('members')).toContain(MARKUP);
       await service.stop('SIGKILL');
       await shows('trouble', 'is unreachable. Retrying');
-      await world.startDiscovery(port);
+      await environment.startDiscovery(port);
       await until('it follows again', async () => (await text('trouble')) === '');
       await http('PUT', `${base}/some-cluster/2?prevExist=false`, 'value=n2=http://127.0.0.1:2');
       await shows('state', 'Complete: 2 of 2');

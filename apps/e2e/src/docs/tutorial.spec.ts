@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { placeFlags } from '../testing/cluster/cluster.js';
+import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { type ConsoleStep, consoleSteps, outputPattern } from '../testing/doc-blocks.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
@@ -50,7 +50,12 @@ test('the commands of the tutorial print the documented output', async () => {
   const clientUrl = `http://127.0.0.1:${port}`;
   const peerUrl = `http://127.0.0.1:${peerPort}`;
   const flags = [
-    ...placeFlags({ name: 'default', dataDir: join(directory, 'data'), clientUrl, peerUrl }),
+    ...memberAddressFlags({
+      name: 'default',
+      dataDir: join(directory, 'data'),
+      clientUrl,
+      peerUrl,
+    }),
     ...['--initial-cluster', `default=${peerUrl}`],
   ];
   // npm starts the member through a shell, so the test must signal the whole process group.

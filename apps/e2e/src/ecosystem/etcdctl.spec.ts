@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 import { until } from '../testing/process.js';
-import type { Ran } from '../testing/process.js';
+import type { CommandResult } from '../testing/process.js';
 
 jest.setTimeout(120_000);
 
@@ -34,12 +34,12 @@ function mask(text: string): string {
 }
 
 /** Runs a command against both servers, compares the results, and returns Conclave's. */
-async function same(args: readonly string[], input = ''): Promise<Ran> {
+async function same(args: readonly string[], input = ''): Promise<CommandResult> {
   const [a, b] = await Promise.all([
     ours.etcdctl(args, input),
     etcdctl(reference.endpoint, args, input),
   ]);
-  const shown = (r: Ran) => ({ code: r.code, out: mask(r.stdout), err: mask(r.stderr) });
+  const shown = (r: CommandResult) => ({ code: r.code, out: mask(r.stdout), err: mask(r.stderr) });
   expect({ args, ...shown(a) }).toEqual({ args, ...shown(b) });
   return a;
 }
@@ -84,9 +84,9 @@ test('put and get print the same as against etcd, in every format', async () => 
 });
 
 test('protobuf output is the same except for IDs', async () => {
-  const ran = await ours.etcdctl(['get', 'a1', '-w', 'protobuf']);
-  expect(ran.code).toBe(0);
-  expect(ran.stdout).toContain('a1');
+  const result = await ours.etcdctl(['get', 'a1', '-w', 'protobuf']);
+  expect(result.code).toBe(0);
+  expect(result.stdout).toContain('a1');
 });
 
 test('del prints the count and the previous pairs', async () => {
@@ -132,8 +132,8 @@ test('compaction and reads of compacted revisions match etcd', async () => {
   await same(['put', 'c', '1']);
   await same(['put', 'c', '2']);
   const revision = async (endpoint: string): Promise<string> => {
-    const ran = await etcdctl(endpoint, ['get', 'c', '-w', 'json']);
-    return String(JSON.parse(ran.stdout).header.revision);
+    const result = await etcdctl(endpoint, ['get', 'c', '-w', 'json']);
+    return String(JSON.parse(result.stdout).header.revision);
   };
   const [a, b] = await Promise.all([revision(ours.endpoints), revision(reference.endpoint)]);
   // The previous test's leases advanced only Conclave's revision.
@@ -141,8 +141,8 @@ test('compaction and reads of compacted revisions match etcd', async () => {
     [ours.endpoints, a],
     [reference.endpoint, b],
   ] as const) {
-    const ran = await etcdctl(endpoint, ['compaction', rev]);
-    expect(ran.stdout).toBe(`compacted revision ${rev}\n`);
+    const result = await etcdctl(endpoint, ['compaction', rev]);
+    expect(result.stdout).toBe(`compacted revision ${rev}\n`);
     const again = await etcdctl(endpoint, ['compaction', rev]);
     expect(again.stderr).toContain('mvcc: required revision has been compacted');
     const physical = await etcdctl(endpoint, ['get', 'c', '--rev', '2']);

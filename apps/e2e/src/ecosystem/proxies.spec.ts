@@ -120,17 +120,17 @@ async function startProxy(
   return `127.0.0.1:${port}`;
 }
 
-const WAYS: readonly (readonly [string, () => Promise<string>])[] = [
+const ROUTES: readonly (readonly [string, () => Promise<string>])[] = [
   ['directly', () => Promise.resolve(member())],
   ['behind nginx', () => startProxy(nginx(100_000), 'nginx', '-p', root, '-c')],
   ['behind HAProxy', () => startProxy(HAPROXY, 'haproxy', '-f')],
 ];
 
-test.each(WAYS)('grpcio %s: every put and watch succeeds', async (_name, start) => {
-  const ran = await run('/usr/bin/python3', ['-c', CLIENT, await start()], {
+test.each(ROUTES)('grpcio %s: every put and watch succeeds', async (_name, start) => {
+  const result = await run('/usr/bin/python3', ['-c', CLIENT, await start()], {
     timeoutMs: 120_000,
   });
-  expect(ran).toMatchObject({ code: 0, stdout: 'answered\n' });
+  expect(result).toMatchObject({ code: 0, stdout: 'answered\n' });
   expect(cluster.members[0]?.process.output).not.toContain('rejected connection');
 });
 
@@ -138,7 +138,7 @@ test.each(WAYS)('grpcio %s: every put and watch succeeds', async (_name, start) 
  * Sends more concurrent puts than proxies allow on one connection, and expects an event on each
  * watch.
  */
-async function asksWell(endpoint: string): Promise<void> {
+async function expectCallsSucceed(endpoint: string): Promise<void> {
   const channel = new GrpcChannel(endpoint);
   const put = { key: encodeUtf8('q'), value: new Uint8Array(60_000) };
   const body = PutRequest.encode(PutRequest.create(put));
@@ -162,19 +162,19 @@ async function asksWell(endpoint: string): Promise<void> {
   channel.close();
 }
 
-test.each(WAYS)("Conclave's client %s: every put and watch succeeds", async (_name, start) => {
-  await asksWell(await start());
+test.each(ROUTES)("Conclave's client %s: every put and watch succeeds", async (_name, start) => {
+  await expectCallsSucceed(await start());
   expect(cluster.members[0]?.process.output).not.toContain('rejected connection');
 });
 
 test("Conclave's client fails no call when nginx closes connections after 200 requests", async () => {
-  await asksWell(await startProxy(nginx(200), 'nginx', '-p', root, '-c'));
+  await expectCallsSucceed(await startProxy(nginx(200), 'nginx', '-p', root, '-c'));
 });
 
 test("Conclave's client against etcd: every put and watch succeeds", async () => {
   const etcd = await StockEtcd.start();
   try {
-    await asksWell(etcd.endpoints);
+    await expectCallsSucceed(etcd.endpoints);
   } finally {
     await etcd.remove();
   }

@@ -52,7 +52,7 @@ async function serve(name: string): Promise<string> {
 }
 
 /** Returns the response for `host` at `port`, or an empty string if the request fails. */
-function asked(port: number, host: string): Promise<string> {
+function fetchHost(port: number, host: string): Promise<string> {
   return new Promise((resolve) => {
     const request = get({ host: '127.0.0.1', port, headers: { host } }, (response) => {
       let text = '';
@@ -80,7 +80,7 @@ testWithPrograms('traefik')(
     ];
     started.push(new TestProcess('traefik', flags));
     const answers = (name: string) => async (): Promise<boolean> =>
-      (await asked(port, 'shop.example')) === name;
+      (await fetchHost(port, 'shop.example')) === name;
     await until('it routes', answers('blue'), SETTLE_MS);
     await withoutLeader(async () => {
       await put({ [server]: await serve('green') });

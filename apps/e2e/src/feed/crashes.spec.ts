@@ -7,7 +7,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { seedOf } from '@conclave/testkit';
 import { caughtUp, storeView } from '../testing/feed/load.js';
-import { FeedRig, LEASE_TTL_S } from '../testing/feed/feed-cluster.js';
+import { FeedCluster, LEASE_TTL_S } from '../testing/feed/feed-cluster.js';
 import { until } from '../testing/process.js';
 
 const KILLS = Number(process.env['KILLS'] ?? 8);
@@ -16,28 +16,28 @@ const SEED = seedOf(process.env);
 jest.setTimeout(90_000 + KILLS * 15_000);
 
 test(`the feed matches the store after ${KILLS} kills of the publisher, NATS and the leader`, async () => {
-  const rig = await FeedRig.start(SEED);
+  const feedCluster = await FeedCluster.start(SEED);
   try {
-    await until('a member publishes', async () => (await rig.publisher()) !== null);
+    await until('a member publishes', async () => (await feedCluster.publisher()) !== null);
     for (let kill = 0; kill < KILLS; kill++) {
-      await rig.killOne();
-      await pause(rig.random.below(1_000));
+      await feedCluster.killOne();
+      await pause(feedCluster.random.below(1_000));
     }
-    await Promise.all(rig.loads.map((load) => load.stop()));
+    await Promise.all(feedCluster.loads.map((load) => load.stop()));
     // Wait for the remaining leases to expire, because that deletes keys.
     await pause(2 * LEASE_TTL_S * 1_000);
-    const view = await rig.ask((client) => caughtUp(rig.nats, client));
-    const store = await rig.ask(storeView);
-    const acknowledged = rig.loads.reduce((n, load) => n + load.acknowledged, 0);
+    const view = await feedCluster.onAnyMember((client) => caughtUp(feedCluster.nats, client));
+    const store = await feedCluster.onAnyMember(storeView);
+    const acknowledged = feedCluster.loads.reduce((n, load) => n + load.acknowledged, 0);
     console.log(
-      `seed ${SEED}: kills ${JSON.stringify(rig.killed)}, ${acknowledged} writes acknowledged, ` +
+      `seed ${SEED}: kills ${JSON.stringify(feedCluster.killed)}, ${acknowledged} writes acknowledged, ` +
         `${view.messages} messages ${JSON.stringify(view.counts)}, store at ${store.revision}`,
     );
-    expect(view.faults).toEqual([]);
+    expect(view.violations).toEqual([]);
     expect(view.gaps).toEqual([]);
     expect(view.counts.put).toBeGreaterThanOrEqual(acknowledged / 2);
     expect(view.keys).toEqual(store.keys);
   } finally {
-    await rig.stop();
+    await feedCluster.stop();
   }
 });

@@ -45,7 +45,7 @@ test('a purged stream restarts with one gap up to the current revision', async (
     await cluster.ready();
     await put(client, 'new');
     const view = await caughtUp(nats, client);
-    expect(view.faults).toEqual([]);
+    expect(view.violations).toEqual([]);
     expect(view.gaps.length).toBe(1);
     expect(view.gaps[0]?.from).toBe(1);
     expect(view.gaps[0]?.to).toBeGreaterThanOrEqual(revision);
@@ -63,7 +63,7 @@ test('marks preserve the position of a stream with an age limit, so resuming rep
     await nats.start();
     await put(client, 'new');
     const view = await caughtUp(nats, client);
-    expect(view.faults).toEqual([]);
+    expect(view.violations).toEqual([]);
     expect(view.gaps).toEqual([]);
     expect(view.counts.mark).toBeGreaterThan(0);
     expect([...view.keys.keys()]).toContain('new');
@@ -84,7 +84,7 @@ test('the token is read from its file, and reloaded after a change', async () =>
     });
     writeFileSync(file, 's3:cret\n');
     const view = await caughtUp(nats, client);
-    expect(view.faults).toEqual([]);
+    expect(view.violations).toEqual([]);
     expect([...view.keys.keys()]).toContain('k');
     expect(cluster.members[0]?.process.output).not.toContain('s3:cret');
   });

@@ -2,36 +2,38 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { MemberSlot } from '../testing/cluster/cluster.js';
 import { caughtUp, publisherOf, storeView } from '../testing/feed/load.js';
-import { FeedRig, LEASE_TTL_S } from '../testing/feed/feed-cluster.js';
+import { FeedCluster, LEASE_TTL_S } from '../testing/feed/feed-cluster.js';
 import { until } from '../testing/process.js';
 import type { RawClient } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(90_000);
 
 test('a publisher that was paused for longer than its lease publishes no duplicates', async () => {
-  const rig = await FeedRig.start(Date.now() % 1_000_000);
+  const feedCluster = await FeedCluster.start(Date.now() % 1_000_000);
   try {
-    await until('a member publishes', async () => (await rig.publisher()) !== null);
-    const first = (await rig.publisher()) as MemberSlot;
+    await until('a member publishes', async () => (await feedCluster.publisher()) !== null);
+    const first = (await feedCluster.publisher()) as MemberSlot;
     first.process.kill('SIGSTOP');
     await until('another member publishes', async () => {
-      const others = rig.cluster.members.filter((m) => m !== first);
-      const client = rig.clients[rig.cluster.members.indexOf(others[0] as MemberSlot)] as RawClient;
+      const others = feedCluster.cluster.members.filter((m) => m !== first);
+      const client = feedCluster.clients[
+        feedCluster.cluster.members.indexOf(others[0] as MemberSlot)
+      ] as RawClient;
       const name = await publisherOf(client).catch(() => null);
       return others.some((m) => m.name === name);
     });
     await pause(1_000);
     first.process.kill('SIGCONT');
     await pause(1_500);
-    await Promise.all(rig.loads.map((load) => load.stop()));
+    await Promise.all(feedCluster.loads.map((load) => load.stop()));
     await pause(2 * LEASE_TTL_S * 1_000);
-    const view = await rig.ask((client) => caughtUp(rig.nats, client));
-    const store = await rig.ask(storeView);
-    expect(view.faults).toEqual([]);
+    const view = await feedCluster.onAnyMember((client) => caughtUp(feedCluster.nats, client));
+    const store = await feedCluster.onAnyMember(storeView);
+    expect(view.violations).toEqual([]);
     expect(view.gaps).toEqual([]);
     expect(view.keys).toEqual(store.keys);
-    await rig.cluster.ready();
+    await feedCluster.cluster.ready();
   } finally {
-    await rig.stop();
+    await feedCluster.stop();
   }
 });

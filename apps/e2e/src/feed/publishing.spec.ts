@@ -80,7 +80,7 @@ test('unusual keys, transactions, large deletes and lease expiries arrive unchan
     });
     const view = await caughtUp(nats, client);
     const store = await storeView(client);
-    expect(view.faults).toEqual([]);
+    expect(view.violations).toEqual([]);
     expect(view.counts).toMatchObject({ gap: 0, delete: 1_501 });
     expect(view.omitted).toBe(1);
     // The value is too large for NATS, so the message marks it as omitted.
@@ -106,7 +106,7 @@ test('a member serves without NATS, and revisions compacted in the meantime beco
     });
     await nats.start();
     const view = await caughtUp(nats, client);
-    expect(view.faults).toEqual([]);
+    expect(view.violations).toEqual([]);
     expect(view.gaps).toEqual([{ from: 1, to: revision }]);
     const store = await storeView(client);
     const later = [...store.keys].filter(([, kv]) => kv.revision > revision);
@@ -123,7 +123,7 @@ test('writes continue during a NATS outage, and are published afterwards', async
     expect(await putMany(client, 'away/', 300)).toBe(300);
     await nats.start();
     const view = await caughtUp(nats, client);
-    expect(view.faults).toEqual([]);
+    expect(view.violations).toEqual([]);
     expect(view.counts.gap).toBe(0);
     expect(view.keys).toEqual((await storeView(client)).keys);
   });
@@ -144,7 +144,7 @@ test('a misconfigured stream is reported, and used once it is corrected', async 
       await jsm.streams.update('CONCLAVE', { subjects: ['conclave.>'] });
     });
     const view = await caughtUp(nats, client);
-    expect(view.faults).toEqual([]);
+    expect(view.violations).toEqual([]);
     expect(view.keys.get('k')?.value).toBe('v');
   });
 });
@@ -162,7 +162,7 @@ test('a gateway can publish, and publishes only the configured keys', async () =
     await put(client, 'other', '1');
     await put(client, '/mine', '2');
     const view = await caughtUp(nats, client);
-    expect(view.faults).toEqual([]);
+    expect(view.violations).toEqual([]);
     expect([...view.keys.keys()].map((key) => key.slice(0, 5))).toEqual(['/mine', '/end/']);
   } finally {
     client.close();

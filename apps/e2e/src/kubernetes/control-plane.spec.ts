@@ -43,17 +43,17 @@ async function leader(): Promise<SecureMember> {
 }
 
 const podsOf = async (server: ApiServer): Promise<string[]> =>
-  (await server.told('get', 'pods', '-n', 'demo', '-o', 'name')).split('\n').filter(Boolean);
+  (await server.reported('get', 'pods', '-n', 'demo', '-o', 'name')).split('\n').filter(Boolean);
 
 withKubernetes('a deployment is rolled out and scaled up while the leader is killed', async () => {
   const [straight, behind] = servers as [ApiServer, ApiServer];
-  await straight.told('create', 'namespace', 'demo');
+  await straight.reported('create', 'namespace', 'demo');
   const watched = straight.watch(cluster, 'pods', '-n', 'demo');
-  await behind.told('create', 'deployment', 'web', '--image=web:1', '-n', 'demo');
+  await behind.reported('create', 'deployment', 'web', '--image=web:1', '-n', 'demo');
   await until('there is a pod', async () => (await podsOf(straight)).length === 1, SETTLE_MS);
   const dead = await leader();
   await dead.process.stop('SIGKILL');
-  await behind.told('scale', 'deployment/web', `--replicas=${REPLICAS}`, '-n', 'demo');
+  await behind.reported('scale', 'deployment/web', `--replicas=${REPLICAS}`, '-n', 'demo');
   const isGrown = async (): Promise<boolean> => (await podsOf(behind)).length === REPLICAS;
   await until('all pods are there', isGrown, SETTLE_MS);
   cluster.startMember(dead);
@@ -73,7 +73,7 @@ withKubernetes('both API servers serve up-to-date lists from their caches', asyn
 
 withKubernetes('a deleted namespace leaves no keys in the store', async () => {
   const [straight] = servers as [ApiServer];
-  await straight.told('delete', 'namespace', 'demo', '--timeout=80s');
+  await straight.reported('delete', 'namespace', 'demo', '--timeout=80s');
   const all = ['get', '/registry/', '--prefix', '--keys-only'];
   const { stdout } = await cluster.etcdctl(cluster.gatewayUrl, all);
   expect(stdout).toContain('/registry/namespaces/default');

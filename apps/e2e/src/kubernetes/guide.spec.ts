@@ -6,11 +6,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
-import { placeFlags } from '../testing/cluster/cluster.js';
+import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { ApiServer, type Workspace } from '../testing/kubernetes/control-plane.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
-import { type Ran, bundle, run, startApp, until } from '../testing/process.js';
+import { type CommandResult, bundle, run, startApp, until } from '../testing/process.js';
 import { isReady } from '../testing/tls/secure-cluster.js';
 
 jest.setTimeout(300_000);
@@ -52,7 +52,7 @@ function commands(heading: string): string[] {
     .map((line) => line.slice(2));
 }
 
-function shell(command: string): Promise<Ran> {
+function shell(command: string): Promise<CommandResult> {
   if (command.startsWith('export ')) variables.push(command);
   const script = [
     `conclavectl() { '${process.execPath}' '${bundle('cli')}' "$@"; }`,
@@ -78,7 +78,12 @@ async function startMember(extraFlags: readonly string[]): Promise<void> {
   const paragraphs = (await succeed(init)).split('\n\n');
   const tlsFlags = paragraphs.find((text) => text.startsWith('conclave-node'))?.match(/--\S+/g);
   const member = startApp('node', [
-    ...placeFlags({ name: 'm', dataDir: join(workspace.directory, 'm'), clientUrl, peerUrl }),
+    ...memberAddressFlags({
+      name: 'm',
+      dataDir: join(workspace.directory, 'm'),
+      clientUrl,
+      peerUrl,
+    }),
     ...['--initial-cluster', `m=${peerUrl}`, ...(tlsFlags ?? []), ...extraFlags],
   ]);
   workspace.started.push(member);
@@ -104,7 +109,7 @@ withKubernetes('with authentication enabled, the API server compacts the history
   expect(await succeed('conclavectl auth status')).toContain('Authentication Status: true');
   expect(await isCompacted()).toBe(false);
   const server = await startApiServer('1s');
-  await server.told('create', 'namespace', 'demo');
+  await server.reported('create', 'namespace', 'demo');
   await until('the history is compacted', isCompacted, 60_000);
   expect(server.process.output).not.toContain('permission denied');
 });
@@ -121,7 +126,7 @@ withKubernetes('with a restricted role, the member compacts the history', async 
     await succeed(command);
   }
   const server = await startApiServer('0');
-  await server.told('create', 'namespace', 'demo');
+  await server.reported('create', 'namespace', 'demo');
   await until('the history is compacted', isCompacted, 60_000);
   expect(server.process.output).not.toContain('permission denied');
 });

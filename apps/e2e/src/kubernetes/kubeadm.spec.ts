@@ -64,12 +64,12 @@ test.each([
   const user = 'user-kube-apiserver';
   const [cert, key] = [readFileSync(pem(`${user}.crt`)), readFileSync(pem(`${user}.key`))];
   const server = new KubeStore(`127.0.0.1:${client}`, { tls: { ca, cert, key } });
-  const stranger = new KubeStore(`127.0.0.1:${client}`, { tls: { ca }, deadlineMs: 5_000 });
+  const outsider = new KubeStore(`127.0.0.1:${client}`, { tls: { ca }, deadlineMs: 5_000 });
 
   await start();
   const made = await server.create('/registry/namespaces/default', 'it');
   expect(made.succeeded).toBe(true);
-  await expect(stranger.healthy()).rejects.toThrow(/UNAVAILABLE|DEADLINE_EXCEEDED/);
+  await expect(outsider.healthy()).rejects.toThrow(/UNAVAILABLE|DEADLINE_EXCEEDED/);
   await member?.stop('SIGKILL');
   await start();
   await until('it answers', async () => {
@@ -77,6 +77,6 @@ test.each([
     return found?.found?.revision === made.revision;
   });
   server.close();
-  stranger.close();
+  outsider.close();
   await member?.stop('SIGTERM');
 });

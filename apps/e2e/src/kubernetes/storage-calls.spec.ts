@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { KubeCache } from '../testing/kubernetes/watch-cache.js';
 import { KubeNodes, NODE_LEASES } from '../testing/kubernetes/kubelets.js';
-import { KubeStore, type Stored } from '../testing/kubernetes/kube-store.js';
+import { KubeStore, type StoredObject } from '../testing/kubernetes/kube-store.js';
 import { until } from '../testing/process.js';
 import type { RawWatch } from '../testing/clients/raw-client.js';
 
@@ -39,15 +39,15 @@ function storeAt(url: string | undefined): KubeStore {
   return store;
 }
 
-const keysOf = (items: readonly Stored[]): string[] => items.map(({ key }) => key);
+const keysOf = (items: readonly StoredObject[]): string[] => items.map(({ key }) => key);
 
 describe.each(['member', 'gateway'] as const)('on a %s', (place) => {
   const prefix = `/registry/pods/${place}/`;
   const key = `${prefix}a`;
   let store: KubeStore;
   beforeAll(() => {
-    const [door] = place === 'member' ? cluster.members : cluster.gateways;
-    store = storeAt(door?.clientUrl);
+    const [front] = place === 'member' ? cluster.members : cluster.gateways;
+    store = storeAt(front?.clientUrl);
   });
 
   it("serves the API server's start-up calls", async () => {
@@ -138,8 +138,8 @@ describe.each(['member', 'gateway'] as const)('on a %s', (place) => {
 });
 
 function storeUrl(place: 'member' | 'gateway'): string {
-  const [door] = place === 'member' ? cluster.members : cluster.gateways;
-  return door?.clientUrl ?? '';
+  const [front] = place === 'member' ? cluster.members : cluster.gateways;
+  return front?.clientUrl ?? '';
 }
 
 it('keeps watch caches equal to the store while all nodes renew and the leader is killed', async () => {
@@ -186,7 +186,7 @@ it('keeps watch caches equal to the store while all nodes renew and the leader i
   expect(differences).toEqual([]);
   for (const cache of caches) expect(cache).toMatchObject({ faults: [], lists: 1 });
   const last = await (caches[0] as KubeCache).read();
-  expect(nodes.judge(last.items)).toEqual([]);
+  expect(nodes.verify(last.items)).toEqual([]);
   expect(Math.min(...reads)).toBeGreaterThan(1);
   for (const cache of caches) cache.close();
   console.log(
@@ -197,10 +197,10 @@ it('keeps watch caches equal to the store while all nodes renew and the leader i
 function differencesOf(
   name: string,
   revision: number,
-  cached: readonly Stored[],
-  stored: readonly Stored[],
+  cached: readonly StoredObject[],
+  stored: readonly StoredObject[],
 ): string[] {
-  const isSame = (item: Stored, i: number): boolean => {
+  const isSame = (item: StoredObject, i: number): boolean => {
     const other = stored[i];
     return (
       item.key === other?.key && item.revision === other.revision && item.value === other.value

@@ -5,11 +5,11 @@ import { Writer } from '../testing/cluster/load.js';
 import {
   EXISTING,
   address,
-  changed,
+  changeMembership,
   grow,
-  judge,
+  verifyWrites,
   memberIds,
-  removed,
+  waitForRemoval,
 } from '../testing/cluster/membership.js';
 import { healthy, until } from '../testing/process.js';
 
@@ -35,13 +35,13 @@ test('a wiped member does not vote under its old ID, and logs that it must be re
   const before = writers[0]?.acknowledged.size ?? 0;
   await until('the cluster goes on', () => (writers[0]?.acknowledged.size ?? 0) > before);
   // Follow the instructions in the log.
-  expect(await changed(first, ['member', 'remove', id])).toMatchObject({ code: 0 });
+  expect(await changeMembership(first, ['member', 'remove', id])).toMatchObject({ code: 0 });
   rmSync(victim.dataDir, { recursive: true });
   const add = ['member', 'add', 'm3', '--peer-urls', victim.peerUrl];
-  expect(await changed(first, add)).toMatchObject({ code: 0 });
+  expect(await changeMembership(first, add)).toMatchObject({ code: 0 });
   cluster.startMember(victim, EXISTING);
   await healthy(victim);
-  await judge(cluster, writers);
+  await verifyWrites(cluster, writers);
 });
 
 test('a data directory that was rolled back is detected, even after all other members restart', async () => {
@@ -69,10 +69,10 @@ test('a data directory that was rolled back is detected, even after all other me
     /the data directory of this member was rolled back: its log ends at index \d+, but it had acknowledged index \d+ to member [\da-f]+/,
   );
   // Follow the instructions in the log.
-  expect(await changed(first, ['member', 'remove', id])).toMatchObject({ code: 0 });
+  expect(await changeMembership(first, ['member', 'remove', id])).toMatchObject({ code: 0 });
   cluster.forget(victim);
   await grow(cluster, 'm4', first);
-  await judge(cluster, writers);
+  await verifyWrites(cluster, writers);
 });
 
 test('a sole survivor continues with all data, rejects the old members, and accepts new ones', async () => {
@@ -95,7 +95,7 @@ test('a sole survivor continues with all data, rejects the old members, and acce
   expect([...(await memberIds(address(survivor))).keys()]).toEqual(['m1']);
   for (const one of [lost, alsoLost]) {
     cluster.startMember(one);
-    await removed(one);
+    await waitForRemoval(one);
   }
   await survivor.process.stop('SIGTERM');
   cluster.startMember(survivor);
@@ -103,6 +103,6 @@ test('a sole survivor continues with all data, rejects the old members, and acce
   const more = [new Writer('after', survivor.clientUrl).start()];
   await grow(cluster, 'm4', survivor);
   await grow(cluster, 'm5', survivor);
-  await judge(cluster, [...writers, ...more]);
+  await verifyWrites(cluster, [...writers, ...more]);
   expect((await memberIds(cluster.endpoints)).size).toBe(3);
 });

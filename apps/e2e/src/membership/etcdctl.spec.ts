@@ -5,7 +5,7 @@
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { conclavectl } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
-import type { Ran } from '../testing/process.js';
+import type { CommandResult } from '../testing/process.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 
 jest.setTimeout(60_000);
@@ -41,9 +41,9 @@ function sorted(text: string): string {
     .map((line) => {
       if (!line.startsWith('{'))
         return line.replace(/="(.*)"$/, (_, v) => v.split(',').sort().join());
-      const answer = JSON.parse(line.replace(/:(ID|T)\b/g, ':"$1"')) as { members?: unknown[] };
-      answer.members = (answer.members ?? []).map((m) => JSON.stringify(m)).sort();
-      return JSON.stringify(answer);
+      const response = JSON.parse(line.replace(/:(ID|T)\b/g, ':"$1"')) as { members?: unknown[] };
+      response.members = (response.members ?? []).map((m) => JSON.stringify(m)).sort();
+      return JSON.stringify(response);
     });
   return lines.sort().join('\n');
 }
@@ -66,8 +66,8 @@ async function idsOf(endpoint: string): Promise<Map<string, string>> {
  * In the arguments, `%first` is the initial member's ID, and `%2` is the ID of the member at
  * `url(2)`.
  */
-async function same(args: readonly string[]): Promise<Ran> {
-  const on = async (endpoint: string): Promise<Ran> => {
+async function same(args: readonly string[]): Promise<CommandResult> {
+  const on = async (endpoint: string): Promise<CommandResult> => {
     const ids = args.some((a) => a.startsWith('%')) ? await idsOf(endpoint) : new Map();
     const filled = args.map((a) => {
       if (!a.startsWith('%')) return a;
@@ -76,7 +76,11 @@ async function same(args: readonly string[]): Promise<Ran> {
     return etcdctl(endpoint, filled);
   };
   const [a, b] = await Promise.all([on(ours.endpoints), on(reference.endpoint)]);
-  const shown = (r: Ran) => ({ code: r.code, out: sorted(r.stdout), err: mask(r.stderr) });
+  const shown = (r: CommandResult) => ({
+    code: r.code,
+    out: sorted(r.stdout),
+    err: mask(r.stderr),
+  });
   expect({ args, ...shown(a) }).toEqual({ args, ...shown(b) });
   return a;
 }
@@ -97,8 +101,8 @@ test('invalid requests are rejected with the same messages', async () => {
 test('a learner is added, listed, not promoted before it runs, and removed', async () => {
   await same(['member', 'add', 'l', '--peer-urls', url(2), '--learner']);
   for (const format of ['simple', 'json', 'fields']) {
-    const ran = await same(['member', 'list', '-w', format]);
-    expect(ran.code).toBe(0);
+    const result = await same(['member', 'list', '-w', format]);
+    expect(result.code).toBe(0);
   }
   await same(['member', 'add', 'm', '--peer-urls', url(3), '--learner']);
   await same(['member', 'promote', '%2']);

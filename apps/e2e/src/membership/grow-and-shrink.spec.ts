@@ -3,12 +3,12 @@ import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { Writer } from '../testing/cluster/load.js';
 import {
   address,
-  changed,
+  changeMembership,
   grow,
-  judge,
+  verifyWrites,
   leaderOf,
   memberIds,
-  removed,
+  waitForRemoval,
 } from '../testing/cluster/membership.js';
 
 jest.setTimeout(120_000);
@@ -28,13 +28,17 @@ test('a cluster grows from one member to five and shrinks again under load, and 
     if (victim === undefined) throw new Error('nobody to remove');
     const ids = await memberIds(address(first));
     const via = left === 3 ? victim : first;
-    const ran = await changed(via, ['member', 'remove', ids.get(victim.name) as string]);
-    if (via === first) expect(ran).toMatchObject({ code: 0 });
-    await removed(victim);
+    const result = await changeMembership(via, [
+      'member',
+      'remove',
+      ids.get(victim.name) as string,
+    ]);
+    if (via === first) expect(result).toMatchObject({ code: 0 });
+    await waitForRemoval(victim);
     cluster.forget(victim);
     expect((await memberIds(address(first))).size).toBe(left - 1);
   }
-  const writes = await judge(cluster, writers);
+  const writes = await verifyWrites(cluster, writers);
   console.log(`${writes} acknowledged writes through 8 changes, all there`);
   expect(writes).toBeGreaterThan(50);
 });

@@ -1,6 +1,6 @@
 /** Changes peer URLs with `member update`, and restarts the members on the new addresses. */
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { changed, memberIds } from '../testing/cluster/membership.js';
+import { changeMembership, memberIds } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
 import { healthy, until } from '../testing/process.js';
 
@@ -14,8 +14,8 @@ async function update(at: MemberSlot, member: MemberSlot): Promise<MemberSlot> {
   const [port] = await freePorts(1);
   const peerUrl = `http://127.0.0.1:${port}`;
   const id = (await memberIds(cluster.endpoints)).get(member.name) as string;
-  const ran = await changed(at, ['member', 'update', id, '--peer-urls', peerUrl]);
-  expect(ran).toMatchObject({ code: 0 });
+  const result = await changeMembership(at, ['member', 'update', id, '--peer-urls', peerUrl]);
+  expect(result).toMatchObject({ code: 0 });
   const moved = { ...member, peerUrl };
   cluster.members.splice(cluster.members.indexOf(member), 1, moved);
   return moved;

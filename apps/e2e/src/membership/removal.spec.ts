@@ -1,6 +1,12 @@
 /** A successful removal is reported as successful, whichever member serves the request. */
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
-import { address, changed, leaderOf, memberIds, removed } from '../testing/cluster/membership.js';
+import {
+  address,
+  changeMembership,
+  leaderOf,
+  memberIds,
+  waitForRemoval,
+} from '../testing/cluster/membership.js';
 
 jest.setTimeout(120_000);
 
@@ -23,8 +29,12 @@ test.each([
   const staying = role === 'leader' ? follower : leader;
   const [gateway] = cluster.gateways;
   const asked = gateway ?? (who === 'the one that goes' ? leaving : staying);
-  const ran = await changed(asked, ['member', 'remove', ids.get(leaving.name) as string]);
-  expect(ran.stdout).toMatch(/^Member +[\da-f]+ removed from cluster/);
-  await removed(leaving);
+  const result = await changeMembership(asked, [
+    'member',
+    'remove',
+    ids.get(leaving.name) as string,
+  ]);
+  expect(result.stdout).toMatch(/^Member +[\da-f]+ removed from cluster/);
+  await waitForRemoval(leaving);
   expect((await memberIds(address(staying))).size).toBe(members - 1);
 });

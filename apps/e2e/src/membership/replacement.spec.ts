@@ -4,12 +4,12 @@ import { Writer } from '../testing/cluster/load.js';
 import {
   EXISTING,
   address,
-  changed,
+  changeMembership,
   conclavectl,
-  judge,
+  verifyWrites,
   leaderOf,
   memberIds,
-  removed,
+  waitForRemoval,
 } from '../testing/cluster/membership.js';
 import { healthy, until } from '../testing/process.js';
 
@@ -24,15 +24,19 @@ test('after the leader is removed, another member leads and nothing is lost', as
   const others = cluster.members.filter((m) => m !== leader);
   const writers = others.map((m) => new Writer(m.name, m.clientUrl).start());
   const ids = await memberIds(cluster.endpoints);
-  const ran = await changed(leader, ['member', 'remove', ids.get(leader.name) as string]);
-  expect(ran.stdout).toMatch(/^Member +[\da-f]+ removed from cluster +[\da-f]+\n$/);
-  await removed(leader);
+  const result = await changeMembership(leader, [
+    'member',
+    'remove',
+    ids.get(leader.name) as string,
+  ]);
+  expect(result.stdout).toMatch(/^Member +[\da-f]+ removed from cluster +[\da-f]+\n$/);
+  await waitForRemoval(leader);
   cluster.forget(leader);
   const before = writers.map((w) => w.acknowledged.size);
   await until('writes go on', () =>
     writers.every((w, i) => w.acknowledged.size > (before[i] ?? 0)),
   );
-  await judge(cluster, writers);
+  await verifyWrites(cluster, writers);
 });
 
 test('one command replaces a failed member, and resumes after an interruption', async () => {
@@ -74,6 +78,6 @@ test('one command replaces a failed member, and resumes after an interruption', 
   expect(again.stdout).toContain('nothing to do');
   // The failed member detects its removal when it restarts.
   cluster.startMember(dead);
-  await removed(dead);
-  await judge(cluster, writers);
+  await waitForRemoval(dead);
+  await verifyWrites(cluster, writers);
 });

@@ -11,7 +11,7 @@ import {
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import {
-  type Ran,
+  type CommandResult,
   type TestProcess,
   httpGet,
   runApp,
@@ -24,7 +24,8 @@ import { ReferenceEtcd, STOCK_LIMITS } from '../testing/etcd/reference-etcd.js';
 const KEYS = 16_000;
 const OPS = 128;
 
-const conclavectl = (...args: string[]): Promise<Ran> => runApp('cli', args, { timeoutMs: 90_000 });
+const conclavectl = (...args: string[]): Promise<CommandResult> =>
+  runApp('cli', args, { timeoutMs: 90_000 });
 
 async function putMany(client: RawClient, prefix: string): Promise<void> {
   const flags = { lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false };
@@ -108,8 +109,8 @@ describe('a live migration', () => {
       expect([await health('/livez'), await health('/readyz')]).toEqual([200, 503]);
       const asked = [client.range({ key: kv.key }), client.hashKv(), client.put({ key: kv.key })];
       const answers = await Promise.allSettled<unknown>(asked);
-      for (const answer of answers) {
-        expect(answer.status === 'rejected' && String(answer.reason)).toContain('being filled');
+      for (const response of answers) {
+        expect(response.status === 'rejected' && String(response.reason)).toContain('being filled');
       }
     }
     await step({ step: ImportStep.OPEN, compactRevision: 7 });
@@ -147,7 +148,7 @@ describe('a live migration', () => {
     const sides = ['--from', source.endpoint, '--to', cluster.endpoints];
     const first = startApp('cli', ['migrate', ...sides]);
     running.push(first);
-    await says(first, /copied up to revision/);
+    await waitForOutput(first, /copied up to revision/);
     const client = new RawClient(cluster.members[0]?.clientUrl ?? '');
     const seen: string[] = [];
     const note = ({ events }: WatchResponse): void => {
@@ -158,7 +159,7 @@ describe('a live migration', () => {
 
     const many = { key: Buffer.from('many/'), rangeEnd: Buffer.from('many0') };
     expect((await source.client.deleteRange(many)).deleted).toBe(KEYS);
-    await says(first, /cannot resume .* too large to replicate[^]*copied up to revision/);
+    await waitForOutput(first, /cannot resume .* too large to replicate[^]*copied up to revision/);
     await source.client.put({ key: Buffer.from('next') });
     await until('the watcher has all', () => seen.length > KEYS, 60_000);
     expect(seen.length).toBe(KEYS + 1);
@@ -171,7 +172,7 @@ describe('a live migration', () => {
   }, 180_000);
 });
 
-async function says(process: TestProcess, text: RegExp): Promise<void> {
+async function waitForOutput(process: TestProcess, text: RegExp): Promise<void> {
   const hasSaid = (): boolean => {
     if (process.exit !== null) throw new Error(`it ended: ${process.output}`);
     return text.test(process.output);

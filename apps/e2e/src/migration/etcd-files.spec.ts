@@ -6,10 +6,10 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { seedOf } from '@conclave/testkit';
-import { TestCluster, etcdctl, placeFlags } from '../testing/cluster/cluster.js';
-import { ask as v2Ask } from '../testing/clients/json-client.js';
+import { TestCluster, etcdctl, memberAddressFlags } from '../testing/cluster/cluster.js';
+import { sendHttp as v2Ask } from '../testing/clients/json-client.js';
 import {
-  type Ran,
+  type CommandResult,
   type TestProcess,
   bundle,
   healthy,
@@ -18,7 +18,13 @@ import {
   startApp,
 } from '../testing/process.js';
 import { type EtcdSlot, StockEtcd } from '../testing/etcd/stock-etcd.js';
-import { ANN, ROOT, addUsers, seen, write } from '../testing/etcd/sample-state.js';
+import {
+  ANN,
+  ROOT,
+  addUsers,
+  observeState,
+  writeSampleState,
+} from '../testing/etcd/sample-state.js';
 
 jest.setTimeout(180_000);
 
@@ -26,7 +32,8 @@ const seed = seedOf(process.env);
 /** Makes etcd commit its database rarely, so that recent writes exist only in its WAL. */
 const LAZY = ['--backend-batch-interval', '10m', '--backend-batch-limit', '200'];
 
-const conclavectl = (...args: string[]): Promise<Ran> => runApp('cli', args, { timeoutMs: 60_000 });
+const conclavectl = (...args: string[]): Promise<CommandResult> =>
+  runApp('cli', args, { timeoutMs: 60_000 });
 
 /** Returns a digest of the names and contents of all files under a directory. */
 function sumOf(directory: string): string {
@@ -74,7 +81,7 @@ afterEach(() => etcd.remove());
 test(`the data directory of a killed etcd is migrated with its users and without loss (SEED=${seed})`, async () => {
   etcd = await StockEtcd.start(1, [...LAZY, '--snapshot-count', '100']);
   const { dataDir } = etcd.members[0] as EtcdSlot;
-  await write(etcd.endpoints, 400, seed);
+  await writeSampleState(etcd.endpoints, 400, seed);
   await addUsers(etcd.endpoints);
   const running = await conclavectl(
     'migrate',
@@ -95,7 +102,7 @@ test(`the data directory of a killed etcd is migrated with its users and without
     expect(sumOf(dataDir)).toBe(before);
     await etcd.start();
     const here = addressOf(conclave);
-    expect(await seen(here, ROOT)).toEqual(await seen(etcd.endpoints, ROOT));
+    expect(await observeState(here, ROOT)).toEqual(await observeState(etcd.endpoints, ROOT));
     const last = await etcdctl(here, [...ROOT, 'get', 'last', '--print-value-only']);
     expect(last.stdout).toBe('acknowledged\n');
     expect(await etcdctl(here, [...ANN, 'put', 'key-1', 'new'])).toMatchObject({ code: 0 });
@@ -110,8 +117,8 @@ test('the v2 keys of a killed etcd are migrated with their indexes and history',
   const ask = async (endpoint: string, path: string, body = ''): Promise<unknown> => {
     const headers = { 'content-type': 'application/x-www-form-urlencoded' };
     const method = body === '' ? 'GET' : 'PUT';
-    const answer = await v2Ask(endpoint, { path: `/v2/keys${path}`, method, headers, body });
-    return [answer.headers['x-etcd-index'], answer.body.replace(/"ttl":\d+/g, '"ttl":0')];
+    const response = await v2Ask(endpoint, { path: `/v2/keys${path}`, method, headers, body });
+    return [response.headers['x-etcd-index'], response.body.replace(/"ttl":\d+/g, '"ttl":0')];
   };
   for (let i = 0; i < 50; i++) {
     await ask(etcd.endpoints, `/app/key-${i % 7}`, `value=${i}${i % 5 === 0 ? '&ttl=10000' : ''}`);
@@ -133,13 +140,13 @@ test('the v2 keys of a killed etcd are migrated with their indexes and history',
 
 test(`three members start from the directory of one member of a three-member etcd (SEED=${seed})`, async () => {
   etcd = await StockEtcd.start(3, ['--snapshot-count', '100']);
-  await write(etcd.endpoints.split(',')[0] as string, 300, seed);
-  const there = (await seen(etcd.endpoints.split(',')[0] as string)) as object;
+  await writeSampleState(etcd.endpoints.split(',')[0] as string, 300, seed);
+  const there = (await observeState(etcd.endpoints.split(',')[0] as string)) as object;
   await etcd.stop();
   const { dataDir } = etcd.members[1] as EtcdSlot;
   const conclave = await clusterOf(3, 'migrate', '--from-data-dir', dataDir);
   try {
-    expect(await seen(addressOf(conclave))).toEqual(there);
+    expect(await observeState(addressOf(conclave))).toEqual(there);
     expect(await conclave.etcdctl(['put', 'new', 'life'])).toMatchObject({ code: 0 });
   } finally {
     await conclave.stop();
@@ -149,15 +156,19 @@ test(`three members start from the directory of one member of a three-member etc
 test('an etcd snapshot is restored, and damaged, truncated or foreign files leave no directory', async () => {
   etcd = await StockEtcd.start();
   const file = join(etcd.directory, 'snapshot');
-  await write(etcd.endpoints, 300, seed);
+  await writeSampleState(etcd.endpoints, 300, seed);
   await addUsers(etcd.endpoints);
   expect(await etcd.etcdctl(...ROOT, 'snapshot', 'save', file)).toMatchObject({ code: 0 });
-  const told = await run('etcdctl', ['snapshot', 'status', file], { env: { ETCDCTL_API: '3' } });
+  const reported = await run('etcdctl', ['snapshot', 'status', file], {
+    env: { ETCDCTL_API: '3' },
+  });
   const status = await conclavectl('snapshot', 'status', file);
-  expect(status.stdout.split(', ').slice(0, 2)).toEqual(told.stdout.split(', ').slice(0, 2));
+  expect(status.stdout.split(', ').slice(0, 2)).toEqual(reported.stdout.split(', ').slice(0, 2));
   const conclave = await clusterOf(1, 'snapshot', 'restore', file);
   try {
-    expect(await seen(addressOf(conclave), ROOT)).toEqual(await seen(etcd.endpoints, ROOT));
+    expect(await observeState(addressOf(conclave), ROOT)).toEqual(
+      await observeState(etcd.endpoints, ROOT),
+    );
   } finally {
     await conclave.stop();
   }
@@ -183,10 +194,10 @@ test('an etcd snapshot is restored, and damaged, truncated or foreign files leav
 test('a member started on etcd data prints the migration command', async () => {
   etcd = await StockEtcd.start();
   const slot = etcd.members[0] as EtcdSlot;
-  await write(etcd.endpoints, 50, seed);
-  const there = await seen(etcd.endpoints);
+  await writeSampleState(etcd.endpoints, 50, seed);
+  const there = await observeState(etcd.endpoints);
   await etcd.stop();
-  const flags = [...placeFlags(slot), '--initial-cluster', `${slot.name}=${slot.peerUrl}`];
+  const flags = [...memberAddressFlags(slot), '--initial-cluster', `${slot.name}=${slot.peerUrl}`];
   const refused = startApp('node', flags);
   expect(await refused.ended).toMatchObject({ code: 1 });
   const [, command, next] =
@@ -196,7 +207,7 @@ test('a member started on etcd data prints the migration command', async () => {
   const member: TestProcess = startApp('node', [...flags, '--data-dir', next as string]);
   try {
     await healthy({ ...slot, process: member });
-    expect(await seen(etcd.endpoints)).toEqual(there);
+    expect(await observeState(etcd.endpoints)).toEqual(there);
   } finally {
     await member.stop();
   }

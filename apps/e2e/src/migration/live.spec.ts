@@ -34,7 +34,7 @@ class Writer {
   }
 
   /** Waits until `writes` more writes are acknowledged. */
-  async goesOn(writes: number): Promise<void> {
+  async waitForWrites(writes: number): Promise<void> {
     const end = this.#written + writes;
     await until(
       `${writes} more writes`,
@@ -122,7 +122,7 @@ function migrate(...args: string[]): TestProcess {
   return startApp('cli', ['migrate', ...args]);
 }
 
-async function says(process: TestProcess, text: string): Promise<void> {
+async function waitForOutput(process: TestProcess, text: string): Promise<void> {
   await until(
     `the migration says "${text}"`,
     () => {
@@ -168,33 +168,33 @@ describe(`a live migration (SEED=${SEED})`, () => {
     await source.client.leaseGrant(LASTING, 500);
     const writer = new Writer(source.endpoint, random.fork());
     running.push(writer);
-    await writer.goesOn(500);
+    await writer.waitForWrites(500);
     const { header } = await source.client.range({ key: ALL.key });
     await source.client.compact({ revision: (header?.revision ?? 0) - 200 });
 
     const sides = ['--from', source.endpoint, '--to', members().join(',')];
     const first = migrate(...sides, '--temp-dir', directory);
     running.push(first);
-    await says(first, 'copied up to revision');
+    await waitForOutput(first, 'copied up to revision');
     const watchedFrom = (await source.client.range({ key: ALL.key })).header?.revision ?? 0;
     const refused = await cluster.etcdctl(['put', 'a', 'b']);
     expect(refused.stderr).toContain('rejects writes until you run conclavectl migrate switch');
 
     const leader = assertDefined((await cluster.leader()) ?? undefined, 'there is a leader');
     await leader.process.stop('SIGKILL');
-    await writer.goesOn(300);
+    await writer.waitForWrites(300);
     await first.stop('SIGKILL');
     cluster.startMember(leader);
     const second = migrate(...sides);
     running.push(second);
-    await says(second, 'resuming after revision');
+    await waitForOutput(second, 'resuming after revision');
 
     // Watches do not report a password change or a lease without keys.
     await etcdctl(source.endpoint, ['user', 'passwd', 'ann', '--interactive=false'], 'other\n');
     await source.client.leaseGrant(7n, 300);
     const last = migrate('switch', ...sides);
     running.push(last);
-    await says(last, 'stop the clients');
+    await waitForOutput(last, 'stop the clients');
     await writer.stop();
     expect(await ended(last)).toMatch(
       /hashes match at revision (\d+): HashKV \d+\nswitched at revision \1: .*\nexit 0$/,
@@ -228,8 +228,8 @@ describe(`a live migration (SEED=${SEED})`, () => {
     const sides = ['--from', members().join(','), '--to', restored.endpoint];
     const last = migrate('switch', ...sides);
     running.push(last);
-    await says(last, '--to already has the history');
-    await writer.goesOn(300);
+    await waitForOutput(last, '--to already has the history');
+    await writer.waitForWrites(300);
     await writer.stop();
     // One lease revocation deletes more non-adjacent keys than fit in an etcd transaction.
     const client = new RawClient(members()[0] as string);

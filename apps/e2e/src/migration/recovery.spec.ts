@@ -1,7 +1,13 @@
 /** A live migration that fails or is interrupted can be resumed or aborted as its error describes. */
 import { assertDefined, encodeUtf8 } from '@conclave/base';
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { type Ran, type TestProcess, runApp, startApp, until } from '../testing/process.js';
+import {
+  type CommandResult,
+  type TestProcess,
+  runApp,
+  startApp,
+  until,
+} from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
 import { ROOT, addUsers } from '../testing/etcd/sample-state.js';
@@ -31,7 +37,7 @@ afterEach(async () => {
   await Promise.all(cleanups.splice(0).map((cleanup) => cleanup()));
 });
 
-const migrate = (...args: string[]): Promise<Ran> =>
+const migrate = (...args: string[]): Promise<CommandResult> =>
   runApp('cli', ['migrate', ...args], { timeoutMs: 60_000 });
 
 /** Starts a migration, and waits until it follows the source. */

@@ -19,7 +19,7 @@ import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { runApp, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { type EtcdSlot, StockEtcd, etcdReleases } from '../testing/etcd/stock-etcd.js';
-import { ROOT, addUsers, seen } from '../testing/etcd/sample-state.js';
+import { ROOT, addUsers, observeState } from '../testing/etcd/sample-state.js';
 
 jest.setTimeout(180_000);
 
@@ -74,7 +74,7 @@ async function exercise(endpoint: string): Promise<string> {
 }
 
 async function stateOf(endpoint: string): Promise<unknown> {
-  const { hashes, ...state } = (await seen(endpoint, ROOT)) as { hashes: number[][] };
+  const { hashes, ...state } = (await observeState(endpoint, ROOT)) as { hashes: number[][] };
   const old = await etcdctl(endpoint, [...ROOT, 'get', 'key-of-ann', '--rev', '2']);
   return { ...state, revision: hashes[0]?.[2], isCompacted: old.stderr.includes('compacted') };
 }

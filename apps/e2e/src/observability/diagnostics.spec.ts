@@ -99,7 +99,7 @@ testWithCommits(RELEASE)(
       await older.ready();
       const client = clientAt(one.clientUrl);
       const { members } = await client.request(ClusterService.memberList, {});
-      const told = members.map(async ({ name, ID }) => {
+      const reported = members.map(async ({ name, ID }) => {
         const asked = client.request(InsightService.report, { memberID: ID });
         return [
           name,
@@ -109,7 +109,7 @@ testWithCommits(RELEASE)(
           ),
         ];
       });
-      expect((await Promise.all(told)).toSorted()).toEqual([
+      expect((await Promise.all(reported)).toSorted()).toEqual([
         [one.name, 'reports'],
         ...older.members.slice(1).map(({ name }) => [name, 'unimplemented']),
       ]);

@@ -5,7 +5,7 @@
 import { encodeUtf8 } from '@conclave/base';
 import { KvService, type PutRequest, type PutResponse } from '@conclave/wire';
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { DiscoveryWorld, http } from '../testing/discovery/environment.js';
+import { DiscoveryEnvironment, http } from '../testing/discovery/environment.js';
 import { OtlpReceiver, type ReceivedSpan } from '../testing/otlp-receiver.js';
 import { freePorts } from '../testing/ports.js';
 import { until } from '../testing/process.js';
@@ -130,10 +130,10 @@ test('one trace goes from an HTTP client through gateway, link, leader, logs, qu
     OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: `${receiver.url}/v1/traces`,
     OTEL_BSP_SCHEDULE_DELAY: '100',
   });
-  const door = cluster.gateways[0]?.clientUrl as string;
+  const front = cluster.gateways[0]?.clientUrl as string;
   const body = JSON.stringify({ key: 'aw==', value: 'dg==' });
   const post = (headers: Record<string, string>): ReturnType<typeof http> => {
-    return http('POST', `${door}/v3/kv/put`, body, 'application/json', headers);
+    return http('POST', `${front}/v3/kv/put`, body, 'application/json', headers);
   };
   const trace = newTrace();
   const context = `00-${trace.id}-${trace.span}-01`;
@@ -177,7 +177,7 @@ test('one trace goes from an HTTP client through gateway, link, leader, logs, qu
 test("a discovery service continues the caller's trace", async () => {
   const receiver = await OtlpReceiver.start();
   OPENED.push(() => receiver.close());
-  const world = new DiscoveryWorld();
+  const world = new DiscoveryEnvironment();
   OPENED.push(() => world.stop());
   const [port] = await freePorts(1);
   await world.startDiscovery(port as number, [], 'discovery', {
@@ -250,7 +250,7 @@ test('an unavailable collector affects no request, and is logged once', async ()
   });
   const gateway = client(cluster.gateways[0]?.clientUrl as string);
   const leader = cluster.members.find((m) => m.name === 'm1');
-  const told = (): string[] => {
+  const reported = (): string[] => {
     const lines = (leader?.process.output ?? '').split('\n');
     return lines.filter((line) => /OTLP export failed.*"signal":"traces"/.test(line));
   };
@@ -258,10 +258,10 @@ test('an unavailable collector affects no request, and is logged once', async ()
   const giveUp = Date.now() + 20_000;
   while (Date.now() < Math.min(end, giveUp)) {
     // After the first log line, continue for two seconds so that another batch is sent.
-    if (told().length > 0) end = Math.min(end, Date.now() + 2_000);
+    if (reported().length > 0) end = Math.min(end, Date.now() + 2_000);
     await put(gateway, {});
   }
-  expect(told()).toHaveLength(1);
+  expect(reported()).toHaveLength(1);
   const start = Date.now();
   const exit = await leader?.process.stop('SIGTERM');
   expect(exit?.signal).toBe('SIGTERM');

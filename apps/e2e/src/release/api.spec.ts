@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Status } from '@conclave/base';
 import { UserSession, base64, currentRevision } from '../testing/release/observed-state.js';
-import { type JsonQuestion, ask, begin } from '../testing/clients/json-client.js';
+import { type HttpRequestSpec, sendHttp, startHttp } from '../testing/clients/json-client.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, startApp } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
@@ -59,9 +59,9 @@ afterAll(async () => {
 });
 
 /** Returns the HTTP status without waiting for the body, which never ends for a watch or WebSocket. */
-function statusOf(endpoint: string, question: JsonQuestion): Promise<number | undefined> {
+function statusOf(endpoint: string, question: HttpRequestSpec): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
-    const request = begin(endpoint, question, (response) => {
+    const request = startHttp(endpoint, question, (response) => {
       resolve(response.statusCode);
       request.destroy();
     });
@@ -77,7 +77,7 @@ function statusOf(endpoint: string, question: JsonQuestion): Promise<number | un
 /** Sends the requests of a routes file in order. A line is `METHOD PATH [(FORM)] STATUS`. */
 async function expectRoutes(
   service: Service,
-  requestFor: (method: string, path: string, form?: string) => JsonQuestion,
+  requestFor: (method: string, path: string, form?: string) => HttpRequestSpec,
 ): Promise<void> {
   const expected = surfaceLines(`routes-${service}`);
   const actual: string[] = [];
@@ -132,7 +132,7 @@ async function prepareV3Requests(service: Service): Promise<Record<string, objec
 
 // This test runs first, because the release exposed these metrics before any client request.
 test.each(SERVICES)('%s exposes every released metric with its type', async (service) => {
-  const { body } = await ask(endpoints[service], { path: '/metrics', method: 'GET' });
+  const { body } = await sendHttp(endpoints[service], { path: '/metrics', method: 'GET' });
   expect(missingLines(`metrics-${service}`, body.match(/(?<=^# TYPE ).*/gm) ?? [])).toEqual([]);
 });
 
@@ -155,7 +155,7 @@ test.each(CLUSTER_SERVICES)('each route of %s returns its released status', asyn
 });
 
 test('each route of discovery returns its released status', async () => {
-  const created = await ask(endpoints.discovery, { path: '/new?size=3', method: 'GET' });
+  const created = await sendHttp(endpoints.discovery, { path: '/new?size=3', method: 'GET' });
   const token = created.body.trim().split('/').pop() as string;
   await expectRoutes('discovery', (method, template) => {
     const path = template.replace('TOKEN', token).replace('ID', 'abc001');

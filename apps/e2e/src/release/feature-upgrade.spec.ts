@@ -17,7 +17,7 @@ import {
   hashesAt,
   missingWrites,
 } from '../testing/cluster/load.js';
-import { changed, memberIds, removed } from '../testing/cluster/membership.js';
+import { changeMembership, memberIds, waitForRemoval } from '../testing/cluster/membership.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { type MemberBuild, httpGet, run, startApp, until } from '../testing/process.js';
@@ -96,8 +96,8 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
         // A voter must be removed in the older build's way, or that build would keep it as a
         // learner.
         const id = (await memberIds(cluster.endpoints)).get(m4.name) as string;
-        expect(await changed(m1, ['member', 'remove', id])).toMatchObject({ code: 0 });
-        await removed(m4);
+        expect(await changeMembership(m1, ['member', 'remove', id])).toMatchObject({ code: 0 });
+        await waitForRemoval(m4);
         cluster.forget(m4);
         await restart(m2, older, had);
         expect(await featuresOf(m2)).toEqual([had, had]);

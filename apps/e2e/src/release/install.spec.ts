@@ -1,7 +1,7 @@
 /** Installs from the packed tarball and from a git URL as an unprivileged user. */
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { OrdinaryUser } from '../testing/release/unprivileged-user.js';
+import { UnprivilegedUser } from '../testing/release/unprivileged-user.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { healthy, run, tool } from '../testing/process.js';
@@ -9,7 +9,7 @@ import { healthy, run, tool } from '../testing/process.js';
 // Allows for downloading and unpacking packages.
 jest.setTimeout(600_000);
 
-const user = new OrdinaryUser();
+const user = new UnprivilegedUser();
 let tarball = '';
 /** The read-only prefix of the global installation. */
 let prefix = '';
@@ -27,9 +27,9 @@ beforeAll(async () => {
   tarball = await pack(REPO_ROOT);
   prefix = user.folder('global');
   await user.run(user.home, 'npm', 'install', '--global', '--prefix', prefix, `./${tarball}`);
-  user.lock(prefix);
+  user.makeReadOnly(prefix);
 });
-afterAll(() => user.leave());
+afterAll(() => user.remove());
 
 async function done(command: string, ...args: string[]): Promise<string> {
   const { code, stdout, stderr } = await run(command, args, { timeoutMs: 200_000 });
@@ -67,7 +67,7 @@ async function withMember(
 /**
  * Starts a member, writes and reads a key, and checks that the data is in the working directory.
  */
-async function mainJob(folder: string, node: string[], tool: string[]): Promise<void> {
+async function expectReadAndWrite(folder: string, node: string[], tool: string[]): Promise<void> {
   await withMember(folder, node, async (clientUrl) => {
     const there = ['--endpoints', clientUrl];
     expect(await user.run(folder, ...tool, ...there, 'put', 'greeting', 'hello')).toBe('OK\n');
@@ -85,7 +85,11 @@ test('a global installation of the tarball runs from a read-only prefix', async 
     'conclave-node',
     'conclavectl',
   ]);
-  await mainJob(user.folder('a'), [join(bin, 'conclave-node')], [join(bin, 'conclavectl')]);
+  await expectReadAndWrite(
+    user.folder('a'),
+    [join(bin, 'conclave-node')],
+    [join(bin, 'conclavectl')],
+  );
   for (const other of ['conclave-gateway', 'conclave-discovery']) {
     expect(await user.run(user.home, join(bin, other), '--version')).toContain('Conclave Version');
   }
@@ -124,7 +128,11 @@ test('in a project installed without scripts, the SDK reads what conclavectl wro
 test('npx runs a member and conclavectl from the tarball', async () => {
   const npx = ['npx', '--yes'];
   const file = join('..', tarball);
-  await mainJob(user.folder('b'), [...npx, file], [...npx, '--package', file, 'conclavectl']);
+  await expectReadAndWrite(
+    user.folder('b'),
+    [...npx, file],
+    [...npx, '--package', file, 'conclavectl'],
+  );
 });
 
 test('an installation from a git URL builds the bundles', async () => {
@@ -134,6 +142,6 @@ test('an installation from a git URL builds the bundles', async () => {
   const folder = user.folder('c');
   await user.run(folder, 'npm', 'install', `git+file://${repository}`);
   const bin = join(folder, 'node_modules', '.bin');
-  user.lock(join(folder, 'node_modules'));
-  await mainJob(folder, [join(bin, 'conclave-node')], [join(bin, 'conclavectl')]);
+  user.makeReadOnly(join(folder, 'node_modules'));
+  await expectReadAndWrite(folder, [join(bin, 'conclave-node')], [join(bin, 'conclavectl')]);
 });

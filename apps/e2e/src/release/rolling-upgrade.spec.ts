@@ -79,9 +79,9 @@ testWithCommits(...RELEASES).each(RELEASES)(
       }
       const revision = (await reader.range({ key: Uint8Array.of(1) })).header?.revision ?? 0;
       await until('every watcher reaches the last revision', () => {
-        return watchers.every((one) => one.fault !== null || one.revision === revision);
+        return watchers.every((one) => one.failure !== null || one.revision === revision);
       });
-      expect(watchers.map((one) => one.fault)).toEqual([null, null, null, null]);
+      expect(watchers.map((one) => one.failure)).toEqual([null, null, null, null]);
       expect(new Set(await hashesAt(members, revision)).size).toBe(1);
     } finally {
       await Promise.all(load.map((one) => one.stop()));

@@ -22,7 +22,7 @@ import {
   readState,
   sha256,
 } from '../testing/release/observed-state.js';
-import { ask } from '../testing/clients/json-client.js';
+import { sendHttp } from '../testing/clients/json-client.js';
 import { freePorts } from '../testing/ports.js';
 import {
   RELEASES,
@@ -317,7 +317,7 @@ test.each(['e6a71f5/e-discovery', '8a0dfd4/k-discovery'])(
 
     const { registered, size } = tokens[half] as Token;
     for (let i = registered + 1; i <= size; i++) {
-      const { status } = await ask(endpoint, {
+      const { status } = await sendHttp(endpoint, {
         path: `/${half}/def00${i}?prevExist=false`,
         method: 'PUT',
         headers: { 'content-type': 'application/x-www-form-urlencoded' },

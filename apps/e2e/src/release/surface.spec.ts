@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { DISCOVERY_METRICS } from '@conclave/base';
 import { GATEWAY_CATALOGUE, NODE_CATALOGUE } from '@conclave/telemetry';
 import { loadConfig } from '../../../node/src/config/load-config.js';
-import { ask } from '../testing/clients/json-client.js';
+import { sendHttp } from '../testing/clients/json-client.js';
 import { TESTDATA_DIR } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { type Bundle, type TestProcess, bundle, run, startApp } from '../testing/process.js';
@@ -23,7 +23,7 @@ jest.setTimeout(300_000);
 type Service = 'node' | 'gateway' | 'discovery';
 type Table<T> = Record<string, T>;
 
-interface Answers {
+interface RecordedResults {
   /** The result of an empty request to each method: a status, or the word `message`. */
   rpcs: Table<string>;
   /** The status of each request; `TOKEN` stands for a token of the discovery service. */
@@ -55,7 +55,7 @@ interface Release {
   readonly sections: Table<string>;
   /** Type and labels. */
   readonly metrics: Record<Service, Table<string[]>>;
-  readonly answers: Answers;
+  readonly answers: RecordedResults;
 }
 
 const FILE = join(TESTDATA_DIR, 'release/e6a71f5.json');
@@ -66,7 +66,7 @@ const SERVICES: readonly Service[] = ['node', 'gateway', 'discovery'];
 let directory: string;
 let processes: Record<Service, TestProcess>;
 const endpoints = {} as Record<Service, string>;
-const seen: Answers = {
+const seen: RecordedResults = {
   rpcs: {},
   http: { node: {}, gateway: {}, discovery: {} },
   metrics: { node: {}, gateway: {}, discovery: {} },
@@ -122,10 +122,10 @@ afterAll(async () => {
 });
 
 /** Returns 0 if the request fails. */
-async function statusOf(service: Service, question: string): Promise<number> {
-  const [method = '', path = ''] = question.split(' ');
+async function statusOf(service: Service, request: string): Promise<number> {
+  const [method = '', path = ''] = request.split(' ');
   const asked = { method, path, ...(method === 'POST' ? { body: '{}' } : {}) };
-  return ask(endpoints[service], asked).then(
+  return sendHttp(endpoints[service], asked).then(
     ({ status }) => status,
     () => 0,
   );
@@ -135,7 +135,7 @@ async function statusOf(service: Service, question: string): Promise<number> {
  * Checks that every released entry is unchanged. With `REWRITE`, the entries are being recorded
  * instead.
  */
-function expectKept<T>(now: Table<T>, promised: Table<T>): void {
+function expectUnchanged<T>(now: Table<T>, promised: Table<T>): void {
   if (process.env['REWRITE']) return;
   expect(Object.fromEntries(Object.keys(promised).map((name) => [name, now[name]]))).toEqual(
     promised,
@@ -148,29 +148,29 @@ test('each method returns its released result for an empty request', async () =>
     seen.rpcs[path] = await probeMethod(client, path);
   }
   client.close();
-  expectKept(seen.rpcs, PROMISED.rpcs);
+  expectUnchanged(seen.rpcs, PROMISED.rpcs);
 });
 
 test.each(SERVICES)('each route of %s returns its released status', async (service) => {
-  const made = await ask(endpoints.discovery, { path: '/new?size=1', method: 'GET' });
+  const made = await sendHttp(endpoints.discovery, { path: '/new?size=1', method: 'GET' });
   const token = made.body.trim().split('/').pop() as string;
-  for (const question of Object.keys(PROMISED.http[service])) {
-    seen.http[service][question] = await statusOf(service, question.replace('TOKEN', token));
+  for (const request of Object.keys(PROMISED.http[service])) {
+    seen.http[service][request] = await statusOf(service, request.replace('TOKEN', token));
   }
-  expectKept(seen.http[service], PROMISED.http[service]);
+  expectUnchanged(seen.http[service], PROMISED.http[service]);
 });
 
 test.each(SERVICES)('each metric of %s has its type and labels', async (service) => {
-  const { body } = await ask(endpoints[service], { path: '/metrics', method: 'GET' });
+  const { body } = await sendHttp(endpoints[service], { path: '/metrics', method: 'GET' });
   for (const [, name = '', type = ''] of body.matchAll(/^# TYPE (\S+) (\S+)$/gm)) {
     seen.metrics[service][name] = type;
   }
-  expectKept(seen.metrics[service], PROMISED.metrics?.[service] ?? {});
+  expectUnchanged(seen.metrics[service], PROMISED.metrics?.[service] ?? {});
   const catalogue = {
     ...{ node: NODE_CATALOGUE, gateway: GATEWAY_CATALOGUE, discovery: DISCOVERY_METRICS },
   }[service];
   const now = catalogue.map((metric) => [metric.name, [metric.type, ...metric.labels]]);
-  expectKept(Object.fromEntries(now), RELEASE.metrics[service]);
+  expectUnchanged(Object.fromEntries(now), RELEASE.metrics[service]);
 });
 
 test('each flag is accepted, and means the same as its variable and its config file key', () => {
@@ -211,13 +211,13 @@ test('each flag is accepted, and means the same as its variable and its config f
 test('command lines exit with their released codes', async () => {
   const ends = Object.keys(PROMISED.exits).map(async (line): Promise<[string, number | null]> => {
     const [app, ...args] = line.split(' ');
-    const ran = await run(process.execPath, [bundle(app as Bundle), ...args], {
+    const result = await run(process.execPath, [bundle(app as Bundle), ...args], {
       timeoutMs: 200_000,
     });
-    return [line, ran.code];
+    return [line, result.code];
   });
   seen.exits = Object.fromEntries(await Promise.all(ends));
-  expectKept(seen.exits, PROMISED.exits);
+  expectUnchanged(seen.exits, PROMISED.exits);
 });
 
 test('each program exits as released after SIGTERM, and its log lines keep their fields', async () => {

@@ -150,7 +150,7 @@ class FencedNumber {
 }
 
 /** Pauses a worker as soon as it reports that it holds the lock. */
-function asleepWithLock(worker: TestProcess): Promise<void> {
+function pauseWhileHolding(worker: TestProcess): Promise<void> {
   return new Promise((resolve) => {
     const listen = (chunk: Buffer): void => {
       if (!/^token \d+$/m.test(chunk.toString())) return;
@@ -187,7 +187,7 @@ test('fencing tokens prevent concurrent writes while members are killed and hold
       const member = random.pick(cluster.members);
       await member.process.stop('SIGKILL');
       const sleeper = random.pick(workers);
-      await asleepWithLock(sleeper);
+      await pauseWhileHolding(sleeper);
       cluster.startMember(member);
       // Resume the worker after the others have taken over the lock.
       await progress();

@@ -100,12 +100,12 @@ describe.each(Object.entries(SERVERS))('%s', (_name, start) => {
   test('a thousand watches share a stream, and each receives its own events', async () => {
     const watches = Array.from({ length: 1_000 }, (_, i) => client.watch(`many/${i}`));
     await Promise.all(watches.map((watch) => watch.started));
-    const told = watches.map((watch) => watch.batches().next());
+    const reported = watches.map((watch) => watch.batches().next());
     for (let i = 0; i < 1_000; i += 100) {
       const all = Array.from({ length: 100 }, (_, k) => put(`many/${i + k}`, `${i + k}`));
       await client.kv.txn({ do: all });
     }
-    const texts = (await Promise.all(told)).map(({ value }) => value?.events[0]?.entry.text());
+    const texts = (await Promise.all(reported)).map(({ value }) => value?.events[0]?.entry.text());
     expect(texts).toEqual(watches.map((_, i) => `${i}`));
     for (const watch of watches) watch.close();
   });
@@ -133,7 +133,7 @@ describe.each(Object.entries(SERVERS))('%s', (_name, start) => {
     expect(status).toMatchObject({ leader: member?.id, memberId: member?.id, errors: [] });
     expect(await client.maintenance.alarms()).toEqual([]);
     let bytes = 0;
-    for await (const piece of client.maintenance.snapshot()) bytes += piece.length;
+    for await (const chunk of client.maintenance.snapshot()) bytes += chunk.length;
     expect(bytes).toBeGreaterThan(100_000);
     expect((await client.maintenance.hash()).revision).toBe(status.revision);
   });
@@ -168,9 +168,9 @@ describe.each(Object.entries(SERVERS))('%s', (_name, start) => {
       const refused = { code: 'permission-denied', message: 'etcdserver: permission denied' };
       await expect(ann.kv.get('bob/1')).rejects.toMatchObject(refused);
       await expect(ann.watch('bob/1').batches().next()).rejects.toMatchObject(refused);
-      const stranger = another({ user: { name: 'ann', password: 'wrong' } });
-      await expect(stranger.kv.get('ann/1')).rejects.toMatchObject({ code: 'unauthenticated' });
-      await expect(stranger.watch('ann/1').batches().next()).rejects.toMatchObject({
+      const outsider = another({ user: { name: 'ann', password: 'wrong' } });
+      await expect(outsider.kv.get('ann/1')).rejects.toMatchObject({ code: 'unauthenticated' });
+      await expect(outsider.watch('ann/1').batches().next()).rejects.toMatchObject({
         code: 'unauthenticated',
       });
     } finally {

@@ -112,7 +112,7 @@ withBrowser('a browser reads back its writes, on a member and through a gateway'
       const done = await browser.evaluate(`import('/client.js').then((sdk) => ${call})`);
       expect(done).toEqual(RIGHT);
     }
-    expect(browser.complaints).toEqual([]);
+    expect(browser.errors).toEqual([]);
   } finally {
     await browser.close();
   }

@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from './ports.js';
-import { type Ran, TestProcess, httpGet, run } from './process.js';
+import { type CommandResult, TestProcess, httpGet, run } from './process.js';
 
 const PROGRAMS = '/usr/lib/postgresql';
 /** PostgreSQL refuses to run as root, and requires a user with a name. */
@@ -85,7 +85,7 @@ export class PatroniServer {
     return (await httpGet(`${this.#restUrl}/replica`)).status === 200;
   }
 
-  sql(text: string): Promise<Ran> {
+  sql(text: string): Promise<CommandResult> {
     const where = ['-h', '127.0.0.1', '-p', String(this.#port), '-U', 'postgres'];
     return run('psql', [...where, '-v', 'ON_ERROR_STOP=1', '-Atc', text]);
   }

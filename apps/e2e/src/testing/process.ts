@@ -89,7 +89,7 @@ export function startApp(
   return new TestProcess(process.execPath, [bundle(app), ...args], env, uid);
 }
 
-export interface Ran {
+export interface CommandResult {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -100,7 +100,7 @@ export function run(
   command: string,
   args: readonly string[],
   options: { input?: string; env?: Record<string, string>; timeoutMs?: number } = {},
-): Promise<Ran> {
+): Promise<CommandResult> {
   return new Promise((resolve) => {
     const child = spawn(command, args, { env: { ...process.env, ...options.env } });
     let stdout = '';
@@ -123,7 +123,7 @@ export function runApp(
   app: Bundle,
   args: readonly string[],
   options?: Parameters<typeof run>[2],
-): Promise<Ran> {
+): Promise<CommandResult> {
   return run(process.execPath, [bundle(app), ...args], options);
 }
 
@@ -141,7 +141,7 @@ export async function until(
 }
 
 /** A process that serves HTTP. */
-export interface Served {
+export interface HttpServerProcess {
   readonly name: string;
   readonly clientUrl: string;
   readonly process: TestProcess;
@@ -149,7 +149,7 @@ export interface Served {
 
 /** Waits until `/health` returns 200 on each process. Fails with its log on timeout or exit. */
 export async function healthy(
-  served: Served | readonly Served[],
+  served: HttpServerProcess | readonly HttpServerProcess[],
   timeoutMs = 30_000,
 ): Promise<void> {
   for (const one of [served].flat()) {

@@ -5,9 +5,9 @@
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { placeFlags } from '../testing/cluster/cluster.js';
+import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
-import { type Ran, TestProcess, run, runApp, until } from '../testing/process.js';
+import { type CommandResult, TestProcess, run, runApp, until } from '../testing/process.js';
 
 jest.setTimeout(60_000);
 
@@ -15,7 +15,7 @@ const directory = mkdtempSync(join(tmpdir(), 'conclave-certs-'));
 const certificates = join(directory, 'certificates');
 const members: TestProcess[] = [];
 
-const certs = (...args: string[]): Promise<Ran> => runApp('cli', ['certs', ...args]);
+const certs = (...args: string[]): Promise<CommandResult> => runApp('cli', ['certs', ...args]);
 
 /** Returns the flags below the report line that starts with `title`. */
 function flagsBelow(report: string, title: string): string[] {
@@ -41,10 +41,10 @@ test('an etcd cluster forms with the certificates, identifies clients by them, a
   for (const place of places) {
     const cluster = ['--initial-cluster', `a=${urls[1]},b=${urls[3]}`];
     const secured = flagsBelow(made.stdout, 'conclave-node');
-    members.push(new TestProcess('etcd', [...placeFlags(place), ...cluster, ...secured]));
+    members.push(new TestProcess('etcd', [...memberAddressFlags(place), ...cluster, ...secured]));
   }
   const ann = flagsBelow(made.stdout, 'etcdctl and conclavectl as ann');
-  const etcdctl = (...args: string[]): Promise<Ran> =>
+  const etcdctl = (...args: string[]): Promise<CommandResult> =>
     run('etcdctl', ['--endpoints', urls[0], ...args], { env: { ETCDCTL_API: '3' } });
   await until('it takes a write', async () => {
     return (await etcdctl('put', 'a', '1', ...ann)).stdout === 'OK\n';

@@ -22,7 +22,7 @@ import {
   dialChain,
   isServed,
 } from '../../../../libs/transport/sockets/src/testing/chain-probes.js';
-import { placeFlags } from '../testing/cluster/cluster.js';
+import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, run, startApp, until } from '../testing/process.js';
 
@@ -83,7 +83,7 @@ async function servedBy(start: (args: string[]) => TestProcess): Promise<boolean
   const [clientUrl, peerUrl] = [`https://127.0.0.1:${port}`, `http://127.0.0.1:${peerPort}`];
   const dataDir = mkdtempSync(join(directory, 'data'));
   const server = start([
-    ...placeFlags({ name: 'm', dataDir, clientUrl, peerUrl }),
+    ...memberAddressFlags({ name: 'm', dataDir, clientUrl, peerUrl }),
     ...['--initial-cluster', `m=${peerUrl}`],
     ...['--cert-file', file('own.crt', own.cert), '--key-file', file('own.key', own.key)],
     ...['--trusted-ca-file', file('ca.crt', clients.map(({ trusted }) => trusted).join(''))],

@@ -7,7 +7,7 @@ import {
   type Signed,
   TestAuthority,
 } from '../../../../libs/transport/sockets/src/testing/authority.js';
-import { placeFlags } from '../testing/cluster/cluster.js';
+import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { TestProcess, startApp, until } from '../testing/process.js';
 
@@ -47,7 +47,7 @@ async function start(kind: 'etcd' | 'node', flags: readonly string[]): Promise<r
   const [clientUrl = '', peerUrl = ''] = ports.map((port) => `https://127.0.0.1:${port}`);
   const dataDir = mkdtempSync(join(directory, kind));
   const args = [
-    ...placeFlags({ name: 'm', dataDir, clientUrl, peerUrl }),
+    ...memberAddressFlags({ name: 'm', dataDir, clientUrl, peerUrl }),
     ...['--initial-cluster', `m=${peerUrl}`],
     ...['--cert-file', server.cert, '--key-file', server.key],
     ...['--peer-cert-file', server.cert, '--peer-key-file', server.key, ...flags],

@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { etcdctl, placeFlags } from '../testing/cluster/cluster.js';
+import { etcdctl, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, bundle, run, startApp, until } from '../testing/process.js';
 
@@ -25,7 +25,7 @@ test('members with --auto-tls and --peer-auto-tls form a cluster, and keep their
     { name: 'b', dataDir: join(directory, 'b'), clientUrl: otherClient, peerUrl: otherPeer },
   ];
   const auto = ['--auto-tls', '--peer-auto-tls', `--initial-cluster=a=${peer},b=${otherPeer}`];
-  const members = places.map((place) => startApp('node', [...placeFlags(place), ...auto]));
+  const members = places.map((place) => startApp('node', [...memberAddressFlags(place), ...auto]));
   started.push(...members);
   const any = '--insecure-skip-tls-verify';
   await until('it takes a write', async () => {
@@ -43,7 +43,7 @@ test('members with --auto-tls and --peer-auto-tls form a cluster, and keep their
   const certificate = join(directory, 'b/fixtures/client/cert.pem');
   const before = readFileSync(certificate, 'utf8');
   await members[1]?.stop('SIGTERM');
-  const again = startApp('node', [...placeFlags(places[1] as (typeof places)[0]), ...auto]);
+  const again = startApp('node', [...memberAddressFlags(places[1] as (typeof places)[0]), ...auto]);
   started.push(again);
   await until('it serves again', () => again.output.includes('ready to serve client requests'));
   expect(readFileSync(certificate, 'utf8')).toBe(before);
@@ -61,9 +61,9 @@ test.each(['node', 'gateway', 'discovery'] as const)(
       ...(app === 'node' ? ['--advertise-client-urls', url] : []),
       ...(app === 'gateway' ? [] : ['--data-dir', join(directory, app)]),
     ];
-    const ran = await run(process.execPath, [bundle(app), ...args]);
-    expect(ran.code).toBe(1);
-    const lines = ran.stderr.trim().split('\n');
+    const result = await run(process.execPath, [bundle(app), ...args]);
+    expect(result.code).toBe(1);
+    const lines = result.stderr.trim().split('\n');
     expect(lines.at(-1)).toContain(file);
     expect(lines.at(-1)).toContain('"level":"fatal"');
   },

@@ -8,7 +8,7 @@ import {
   LOOPBACK,
   MUTATIONS,
 } from '../../../../libs/transport/sockets/src/testing/chain-cases.js';
-import { placeFlags } from '../testing/cluster/cluster.js';
+import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, runApp, startApp, until } from '../testing/process.js';
 
@@ -46,7 +46,7 @@ test('members, a gateway, the CLI and the SDK connect to each other', async () =
   const cluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
   for (const member of members) {
     started.push(
-      startApp('node', [...placeFlags(member), '--initial-cluster', cluster, ...tlsFlags]),
+      startApp('node', [...memberAddressFlags(member), '--initial-cluster', cluster, ...tlsFlags]),
     );
   }
   const peerUrls = members.map(({ peerUrl }) => peerUrl).join();

@@ -5,16 +5,16 @@
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { placeFlags } from '../testing/cluster/cluster.js';
+import { memberAddressFlags } from '../testing/cluster/cluster.js';
 import { freePorts } from '../testing/ports.js';
-import { type Ran, TestProcess, bundle, run, runApp, until } from '../testing/process.js';
+import { type CommandResult, TestProcess, bundle, run, runApp, until } from '../testing/process.js';
 
 jest.setTimeout(120_000);
 
-const certs = (...args: string[]): Promise<Ran> => runApp('cli', ['certs', ...args]);
+const certs = (...args: string[]): Promise<CommandResult> => runApp('cli', ['certs', ...args]);
 
 /** Extracts a server's flags from the output of `certs`. */
-function flagsIn({ stdout }: Ran): string[] {
+function flagsIn({ stdout }: CommandResult): string[] {
   const from = stdout.slice(stdout.indexOf('conclave-node'));
   return from
     .slice(0, from.indexOf('conclave-gateway'))
@@ -42,7 +42,7 @@ test.each([
       peerUrl: `${peer}`,
     };
     const flags = [...flagsIn(secured), ...flagsIn(revoked), '--initial-cluster', `a=${peer}`];
-    const server = new TestProcess(command, [...first, ...placeFlags(place), ...flags]);
+    const server = new TestProcess(command, [...first, ...memberAddressFlags(place), ...flags]);
     const isServed = async (user: string): Promise<boolean> => {
       const files = [
         '--cert',

@@ -91,9 +91,9 @@ test('curl negotiates HTTP/2, and gets the same response as over HTTP/1.1', asyn
   const { certFile, keyFile } = cluster.files('client');
   const files = ['--cacert', cluster.caFile, '--cert', certFile, '--key', keyFile];
   const ask = async (...args: string[]): Promise<string> => {
-    const ran = await run('curl', ['-sS', '-w', ' %{http_version}', ...files, ...args]);
-    expect(ran).toMatchObject({ code: 0, stderr: '' });
-    return ran.stdout;
+    const result = await run('curl', ['-sS', '-w', ' %{http_version}', ...files, ...args]);
+    expect(result).toMatchObject({ code: 0, stderr: '' });
+    return result.stdout;
   };
   for (const url of urls()) {
     expect(await ask(`${url}/health`)).toBe('{"health":"true","reason":""} 2');
@@ -121,14 +121,14 @@ test('a gateway with a certificate from another CA cannot connect to any member'
   await cluster.certify('stranger', other);
   const [port] = await freePorts(1);
   const url = `https://127.0.0.1:${port}`;
-  const stranger = cluster.startGateway('stranger', url, cluster.flagsOf('stranger'));
+  const outsider = cluster.startGateway('stranger', url, cluster.flagsOf('stranger'));
   await until('members refuse it', () => {
     return cluster.members.some(({ process }) => reasons(process).includes('unknown authority'));
   });
   await until('it says that it has no link', () =>
-    stranger.output.includes('failed to connect to member'),
+    outsider.output.includes('failed to connect to member'),
   );
-  expect(isReady(stranger)).toBe(false);
+  expect(isReady(outsider)).toBe(false);
 });
 
 test('all certificates are replaced under load, and no call fails', async () => {

@@ -52,10 +52,10 @@ test('etcdctl commands work through the gateway with authentication enabled', as
   }
   expect(await ask('auth enable')).toBe('Authentication Enabled\n');
   let lease = '';
-  for (const [command, answer] of COMMANDS) {
-    const told = await ask(command.replace('$LEASE', lease));
-    expect({ command, told }).toEqual({ command, told: expect.stringMatching(answer) });
-    lease = /^lease ([\da-f]+) granted/.exec(told)?.[1] ?? lease;
+  for (const [command, response] of COMMANDS) {
+    const reported = await ask(command.replace('$LEASE', lease));
+    expect({ command, told: reported }).toEqual({ command, told: expect.stringMatching(response) });
+    lease = /^lease ([\da-f]+) granted/.exec(reported)?.[1] ?? lease;
   }
   expect(await ask('auth disable')).toBe('Authentication Disabled\n');
 });

@@ -21,8 +21,8 @@ describe('bench report', () => {
     ) as unknown as [string, string];
     writeFileSync(page, `# Title\n${marks}\n<!-- end of report -->\nby hand\n`);
     const report = async (...flags: string[]): Promise<void> => {
-      const ran = await run(process.execPath, [MAIN, 'report', '--docs', docs, ...flags]);
-      expect(ran).toMatchObject({ code: 0, stderr: '' });
+      const result = await run(process.execPath, [MAIN, 'report', '--docs', docs, ...flags]);
+      expect(result).toMatchObject({ code: 0, stderr: '' });
     };
     await report('--quick', '--only', 'put-100');
     const written = readFileSync(page, 'utf8');

@@ -27,9 +27,9 @@ describe('bench against etcd', () => {
   const bench = async (verb: string, ...flags: string[]): Promise<Report> => {
     const load = ['--clients', '20', '--conns', '4', '--total', '500', '--warmup', '0'];
     const keys = ['--keys', '500', '--sequential', '--json'];
-    const ran = await run(process.execPath, [MAIN, verb, ...load, ...keys, ...flags]);
-    expect(ran).toMatchObject({ code: 0, stderr: '' });
-    return JSON.parse(ran.stdout) as Report;
+    const result = await run(process.execPath, [MAIN, verb, ...load, ...keys, ...flags]);
+    expect(result).toMatchObject({ code: 0, stderr: '' });
+    return JSON.parse(result.stdout) as Report;
   };
   const all = { key: Buffer.from('0'), rangeEnd: Buffer.from(':') };
 

@@ -88,8 +88,8 @@ test('starts a cluster, restarts failed processes, lists their addresses, and st
     const last = read();
     const again = (...flags: string[]): [number | null, string] => {
       const args = [join(REPO_ROOT, 'tools/cluster/main.mjs'), '--data', data, ...flags];
-      const ran = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 20_000 });
-      return [ran.status, ran.stderr];
+      const result = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 20_000 });
+      return [result.status, result.stderr];
     };
     expect(again()).toEqual([
       1,
@@ -137,9 +137,9 @@ function statusFor(url: string, certs: string, name: string): Promise<number> {
     return readFileSync(join(certs, file));
   });
   return new Promise((resolve) => {
-    const asked = get(url, { ca, cert, key, agent: false }, (answer) => {
-      answer.resume();
-      resolve(answer.statusCode ?? 0);
+    const asked = get(url, { ca, cert, key, agent: false }, (response) => {
+      response.resume();
+      resolve(response.statusCode ?? 0);
     });
     asked.on('error', () => resolve(0));
   });
@@ -158,8 +158,8 @@ test('with --tls, prints the client flags and rejects other clients', async () =
     const front = gateways[0]?.url ?? '';
     expect(front).toMatch(/^https:/);
     expect((await etcdctl(front, ['put', 'a', '1', ...files])).stdout).toBe('OK\n');
-    const stranger = ['--command-timeout=1s', ...files.slice(0, 2), 'get', 'a'];
-    expect((await etcdctl(front, stranger)).code).not.toBe(0);
+    const outsider = ['--command-timeout=1s', ...files.slice(0, 2), 'get', 'a'];
+    expect((await etcdctl(front, outsider)).code).not.toBe(0);
     const peer = `${members[0]?.url}/members`;
     const certs = join(data, 'certs');
     expect(await statusFor(peer, certs, 'gateway')).toBe(200);

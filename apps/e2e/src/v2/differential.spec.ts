@@ -9,7 +9,7 @@ import { Random } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import { until } from '../testing/process.js';
 import { V2Requests } from '../testing/v2/random-requests.js';
-import { type V2Wait, V2Worlds } from '../testing/v2/targets.js';
+import { type V2Wait, V2Targets } from '../testing/v2/targets.js';
 
 const REQUESTS = Number(process.env['V2_REQUESTS'] ?? 3_000);
 const WAITS_MAX = 20;
@@ -27,18 +27,18 @@ function shapeOf(value: unknown): unknown {
   return fields.map(([name, field]) => [name, shapeOf(field)]);
 }
 
-let worlds: V2Worlds;
+let targets: V2Targets;
 beforeEach(async () => {
-  worlds = await V2Worlds.start();
+  targets = await V2Targets.start();
 }, 90_000);
-afterEach(() => worlds.stop());
+afterEach(() => targets.stop());
 
 /** Waits until all targets agree, and removes finished waits from the list. */
 async function agreed(waits: V2Wait[], note: string): Promise<void> {
   for (const wait of [...waits]) {
     const isAgreed = (): boolean => wait.difference() === null;
     await until('agreement', isAgreed, 5_000).catch(() => undefined);
-    const named = { note, question: wait.question.path };
+    const named = { note, request: wait.request.path };
     expect({ ...named, difference: wait.difference() }).toEqual({ ...named, difference: null });
     if (wait.isOver) waits.splice(waits.indexOf(wait), 1);
   }
@@ -56,20 +56,20 @@ test(
     for (let i = 0; i < REQUESTS; i++) {
       const note = `SEED=${seed} request ${i}`;
       if (waits.length < WAITS_MAX && random.chance(0.05)) {
-        const wait = worlds.wait(requests.wait(index));
-        await wait.begun();
+        const wait = targets.wait(requests.wait(index));
+        await wait.waitForHeaders();
         waits.push(wait);
       }
-      const { headers } = await worlds.same(requests.next(index), note);
+      const { headers } = await targets.expectSame(requests.next(index), note);
       index = Math.max(index, Number(headers['x-etcd-index'] ?? 0));
       if (i % 100 === 99) await agreed(waits, note);
     }
     // Delete everything, so that each remaining wait gets a final event or none.
-    const { body } = await worlds.same({ method: 'GET', path: '/v2/keys' }, 'at the end');
+    const { body } = await targets.expectSame({ method: 'GET', path: '/v2/keys' }, 'at the end');
     const { node } = JSON.parse(body) as { node: { nodes?: { key: string }[] } };
     for (const { key } of node.nodes ?? []) {
       const path = `/v2/keys${encodeURI(key)}?recursive=true`;
-      await worlds.same({ method: 'DELETE', path }, 'clearing');
+      await targets.expectSame({ method: 'DELETE', path }, 'clearing');
     }
     await agreed(waits, `SEED=${seed} at the end`);
     for (const wait of waits) wait.close();
@@ -79,15 +79,15 @@ test(
 
 test('keys with a TTL expire in order, and waits receive the expirations', async () => {
   const put = (path: string, body: string): Promise<unknown> =>
-    worlds.same({ method: 'PUT', path: `/v2/keys${path}`, body, headers: FORM }, path);
-  const all = worlds.wait({
+    targets.expectSame({ method: 'PUT', path: `/v2/keys${path}`, body, headers: FORM }, path);
+  const all = targets.wait({
     method: 'GET',
     path: '/v2/keys/t?wait=true&recursive=true&stream=true',
     body: '',
   });
-  const inside = worlds.wait({ method: 'GET', path: '/v2/keys/t/dir/x?wait=true', body: '' });
-  await all.begun();
-  await inside.begun();
+  const inside = targets.wait({ method: 'GET', path: '/v2/keys/t/dir/x?wait=true', body: '' });
+  await all.waitForHeaders();
+  await inside.waitForHeaders();
   // This TTL overflows in nanoseconds, so the key never expires.
   await put('/t/for-ever', 'value=1&ttl=10000000000');
   await put('/t/dir', 'dir=true&ttl=2');
@@ -103,14 +103,14 @@ test('keys with a TTL expire in order, and waits receive the expirations', async
     all.streams.map(({ lines }) => lines.filter((line) => line.includes('"expire"')).length);
   await until('four have expired everywhere', () => ends().every((n) => n === 4), 15_000);
   await agreed([all, inside], 'after the end of all TTLs');
-  await worlds.same({ method: 'GET', path: '/v2/keys/t?recursive=true' }, 'what is left');
+  await targets.expectSame({ method: 'GET', path: '/v2/keys/t?recursive=true' }, 'what is left');
   all.close();
   inside.close();
 }, 60_000);
 
 test('members, machines and the other endpoints match etcd', async () => {
   const json = { 'content-type': 'application/json' };
-  for (const question of [
+  for (const request of [
     { method: 'POST', path: '/v2/members', body: '{}', headers: json },
     { method: 'POST', path: '/v2/members', body: '{"peerURLs":["x"]}', headers: json },
     { method: 'POST', path: '/v2/members', body: '{"peerURLs":["http://a:1/b"]}', headers: json },
@@ -133,10 +133,10 @@ test('members, machines and the other endpoints match etcd', async () => {
     { method: 'GET', path: '/v2/stats' },
     { method: 'POST', path: '/v2/stats/self', body: '' },
   ]) {
-    await worlds.same(question, question.path);
+    await targets.expectSame(request, request.path);
   }
   for (const path of ['/v2/members', '/v2/members/leader', '/v2/machines', '/v2/stats/self']) {
-    const answers = await worlds.ask({ method: 'GET', path });
+    const answers = await targets.sendToAll({ method: 'GET', path });
     const shapes = answers.map(({ status, headers, body }) => {
       const shape =
         headers['content-type'] === 'application/json' ? shapeOf(JSON.parse(body)) : 'text';
@@ -148,12 +148,12 @@ test('members, machines and the other endpoints match etcd', async () => {
 
 test('store statistics count the requests', async () => {
   const counts = async (): Promise<Record<string, number>[]> => {
-    const answers = await worlds.ask({ method: 'GET', path: '/v2/stats/store' });
+    const answers = await targets.sendToAll({ method: 'GET', path: '/v2/stats/store' });
     return answers.map(({ body }) => JSON.parse(body) as Record<string, number>);
   };
   const before = await counts();
   const path = '/v2/keys/counted';
-  for (const question of [
+  for (const request of [
     { method: 'GET', path },
     { method: 'PUT', path },
     { method: 'PUT', path: `${path}?prevExist=false` },
@@ -166,7 +166,7 @@ test('store statistics count the requests', async () => {
     { method: 'DELETE', path },
     { method: 'DELETE', path },
   ]) {
-    await worlds.same({ ...question, body: '' }, question.path);
+    await targets.expectSame({ ...request, body: '' }, request.path);
   }
   const counted = (await counts()).map((now, i) =>
     // etcd counts a failed internal lookup of v2 users for each request.

@@ -16,7 +16,7 @@ const CELLS = 1_000;
 /**
  * The complete response takes over a second of CPU time, so building it at once would exceed this.
  */
-const TURN_MS_MAX = 300;
+const ITERATION_MS_MAX = 300;
 const VALUE = JSON.stringify({
   instance_guid: 'i'.repeat(36),
   cell_id: 'c'.repeat(20),
@@ -24,7 +24,7 @@ const VALUE = JSON.stringify({
 });
 
 /** Returns the CPU time of this process, which does not depend on the machine's load. */
-function workedMs(): number {
+function cpuTimeMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;
 }
@@ -33,12 +33,12 @@ function workedMs(): number {
  * Starts measuring. The returned function stops and returns the CPU time of the longest event-loop
  * iteration.
  */
-function watchTurns(): () => number {
+function measureIterations(): () => number {
   let isOver = false;
   let longestMs = 0;
-  let last = workedMs();
+  let last = cpuTimeMs();
   const turn = (): void => {
-    const now = workedMs();
+    const now = cpuTimeMs();
     longestMs = Math.max(longestMs, now - last);
     last = now;
     if (!isOver) setImmediate(turn);
@@ -77,7 +77,7 @@ test(`${KEYS} keys are read as one tree`, async () => {
   );
   const { port } = await edge.listen('http://127.0.0.1:0');
   const url = `http://127.0.0.1:${port}/v2/keys/v1/actual?recursive=true`;
-  const longestMs = watchTurns();
+  const longestMs = measureIterations();
   const startMs = performance.now();
   const counted = await run('sh', ['-c', `curl -s '${url}' | grep -o RUNNING | wc -l`], {
     timeoutMs: 60_000,
@@ -86,6 +86,6 @@ test(`${KEYS} keys are read as one tree`, async () => {
   const turnMs = longestMs();
   console.log(`${KEYS} keys in ${tookMs.toFixed(0)} ms, longest turn ${turnMs.toFixed(0)} ms`);
   expect(Number(counted.stdout)).toBe(KEYS);
-  expect(turnMs).toBeLessThan(TURN_MS_MAX);
+  expect(turnMs).toBeLessThan(ITERATION_MS_MAX);
   await new Promise<void>((done) => edge.shutdown(0, done));
 }, 120_000);

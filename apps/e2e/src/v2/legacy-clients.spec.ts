@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { setTimeout as pause } from 'node:timers/promises';
 import { TestCluster } from '../testing/cluster/cluster.js';
-import { ask } from '../testing/clients/json-client.js';
+import { sendHttp } from '../testing/clients/json-client.js';
 import { until } from '../testing/process.js';
 import { V2Client, V2Error, type V2Event, v2CodeOf } from '../testing/v2/client.js';
 
@@ -29,23 +29,23 @@ function clientAt(...urls: string[]): V2Client {
   return client;
 }
 
-const urlOf = (door: string): string =>
-  (door === 'a member' ? cluster.members[0] : cluster.gateways[0])?.clientUrl ?? '';
+const urlOf = (front: string): string =>
+  (front === 'a member' ? cluster.members[0] : cluster.gateways[0])?.clientUrl ?? '';
 
-describe.each(['a member', 'a gateway'])('on %s', (door) => {
+describe.each(['a member', 'a gateway'])('on %s', (front) => {
   let v2: V2Client;
   /** Each target uses a separate tree. */
-  const root = `/${door.slice(2)}`;
+  const root = `/${front.slice(2)}`;
   beforeEach(() => {
-    v2 = clientAt(urlOf(door));
+    v2 = clientAt(urlOf(front));
   });
 
   test('Cloud Foundry: a presence is created with a TTL, renewed by its value and released', async () => {
     // go-etcd adds a parameter to the content type, and requests `consistent` reads.
     const form = { 'content-type': 'application/x-www-form-urlencoded; param=value' };
-    const endpoint = urlOf(door).replace('http://', '');
-    const put = (query: string, body: string): ReturnType<typeof ask> =>
-      ask(endpoint, {
+    const endpoint = urlOf(front).replace('http://', '');
+    const put = (query: string, body: string): ReturnType<typeof sendHttp> =>
+      sendHttp(endpoint, {
         method: 'PUT',
         path: `/v2/keys${root}/v1/cell/a?${query}`,
         body,
@@ -63,14 +63,14 @@ describe.each(['a member', 'a gateway'])('on %s', (door) => {
       101,
     );
     const path = `/v2/keys${root}/v1?consistent=true&quorum=false&recursive=true&sorted=false`;
-    const { body } = await ask(endpoint, { method: 'GET', path });
+    const { body } = await sendHttp(endpoint, { method: 'GET', path });
     expect(JSON.parse(body).node.nodes[0].nodes[0]).toMatchObject({ key: `${root}/v1/cell/a` });
     expect(await v2CodeOf(v2.delete(`${root}/v1/cell/a`, { prevValue: 'you' }))).toBe(101);
     expect((await v2.delete(`${root}/v1/cell/a`, { prevValue: 'me' })).action).toBe(
       'compareAndDelete',
     );
     expect(await v2CodeOf(v2.get(`${root}/v1/cell/a`))).toBe(100);
-    const machines = await ask(endpoint, { method: 'GET', path: '/v2/machines' });
+    const machines = await sendHttp(endpoint, { method: 'GET', path: '/v2/machines' });
     const urls = cluster.members.map((member) => member.clientUrl).sort();
     expect(machines.body.split(', ')).toEqual(urls);
   });
@@ -168,7 +168,7 @@ describe.each(['a member', 'a gateway'])('on %s', (door) => {
   });
 
   test('over HTTP/2, a wait sends its headers immediately and its events as they occur', async () => {
-    const session = connect(urlOf(door));
+    const session = connect(urlOf(front));
     const path = `/v2/keys${root}/h2?wait=true&stream=true`;
     const stream = session.request({ ':method': 'GET', ':path': path });
     const [head] = (await once(stream, 'response')) as [Record<string, unknown>];
@@ -281,13 +281,13 @@ test('locksmith: one machine reboots at a time across a leader failure, and a wa
 test("with authentication enabled, the v2 API requires root's name and password", async () => {
   expect((await cluster.etcdctl(['user', 'add', 'root:secret'])).code).toBe(0);
   expect((await cluster.etcdctl(['auth', 'enable'])).code).toBe(0);
-  const doors = [...cluster.members, ...cluster.gateways];
-  for (const { clientUrl } of doors) {
+  const fronts = [...cluster.members, ...cluster.gateways];
+  for (const { clientUrl } of fronts) {
     const asked = async (user: string): Promise<unknown[]> => {
       const authorization = `Basic ${Buffer.from(user).toString('base64')}`;
       const headers = user === '' ? {} : { authorization };
-      const question = { method: 'GET', path: '/v2/keys', headers };
-      const { status, body } = await ask(clientUrl.replace('http://', ''), question);
+      const request = { method: 'GET', path: '/v2/keys', headers };
+      const { status, body } = await sendHttp(clientUrl.replace('http://', ''), request);
       return [status, (JSON.parse(body) as { errorCode?: number }).errorCode];
     };
     expect(await asked('')).toEqual([401, 110]);

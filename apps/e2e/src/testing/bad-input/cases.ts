@@ -2,7 +2,12 @@
 import { encodeUtf8 } from '@conclave/base';
 import type { PutRequest, TxnRequest } from '@conclave/wire';
 import { RawClient } from '../clients/raw-client.js';
-import { type Outcome, type World, type Worlds, outcomeOf } from '../etcd/differential-targets.js';
+import {
+  type Outcome,
+  type Target,
+  type DifferentialTargets,
+  outcomeOf,
+} from '../etcd/differential-targets.js';
 
 export const OPS_MAX = 128;
 export const REQUEST_BYTES_MAX = 1_572_864;
@@ -11,14 +16,14 @@ export const INT64_MAX = 2n ** 63n - 1n;
 /**
  * Reads continuously and records the latency, to show that bad input does not delay other clients.
  */
-export class Bystander {
+export class BackgroundReader {
   readonly tookMs: number[] = [];
   readonly #clients: RawClient[];
   readonly #loops: Promise<void>[];
   #running = true;
 
-  constructor(ours: readonly World[]) {
-    this.#clients = ours.map((world) => new RawClient(world.client.endpoint));
+  constructor(ours: readonly Target[]) {
+    this.#clients = ours.map((target) => new RawClient(target.client.endpoint));
     this.#loops = this.#clients.map((client) => this.#loop(client));
   }
 
@@ -38,32 +43,32 @@ export class Bystander {
   }
 }
 
-export type Ask = (world: World) => Promise<unknown>;
+export type RequestFn = (target: Target) => Promise<unknown>;
 
-export interface Row {
+export interface BadInputCase {
   readonly what: string;
-  readonly ask: Ask;
+  readonly ask: RequestFn;
   readonly expected: Outcome;
   /** The outcome on etcd 3.4.23, if it differs. Null skips etcd. */
   readonly etcd?: Outcome | null;
 }
 
-export const put = (fields: Partial<PutRequest>): Ask => {
-  return (world) => world.client.put(fields);
+export const put = (fields: Partial<PutRequest>): RequestFn => {
+  return (target) => target.client.put(fields);
 };
-export const range = (fields: Parameters<RawClient['range']>[0]): Ask => {
-  return (world) => world.client.range(fields);
+export const range = (fields: Parameters<RawClient['range']>[0]): RequestFn => {
+  return (target) => target.client.range(fields);
 };
-export const del = (fields: Parameters<RawClient['deleteRange']>[0]): Ask => {
-  return (world) => world.client.deleteRange(fields);
+export const del = (fields: Parameters<RawClient['deleteRange']>[0]): RequestFn => {
+  return (target) => target.client.deleteRange(fields);
 };
-export const txn = (fields: Partial<TxnRequest>): Ask => {
-  return (world) => world.client.txn(fields);
+export const txn = (fields: Partial<TxnRequest>): RequestFn => {
+  return (target) => target.client.txn(fields);
 };
-export const bytes = (method: { path: string }, body: Uint8Array): Ask => {
-  return async (world) => {
-    const answer = await world.client.callBytes(method.path, body);
-    return { bytes: answer.length > 0 };
+export const bytes = (method: { path: string }, body: Uint8Array): RequestFn => {
+  return async (target) => {
+    const response = await target.client.callBytes(method.path, body);
+    return { bytes: response.length > 0 };
   };
 };
 
@@ -91,8 +96,8 @@ export const undecodable = (why: string | RegExp): Outcome => ({
   text: typeof why === 'string' ? `grpc: error unmarshalling request: ${why}` : why,
 });
 
-export interface Compared {
-  readonly world: string;
+export interface Comparison {
+  readonly target: string;
   readonly got: Outcome;
   readonly wanted: Outcome;
 }
@@ -100,19 +105,22 @@ export interface Compared {
 /**
  * Runs a row against each target in sequence. An error text that matches a pattern counts as equal.
  */
-export async function answers(worlds: Worlds, row: Row): Promise<Compared[]> {
-  const compared: Compared[] = [];
-  for (const world of worlds.all) {
-    const isEtcd = world.name === 'etcd';
+export async function runCase(
+  targets: DifferentialTargets,
+  row: BadInputCase,
+): Promise<Comparison[]> {
+  const compared: Comparison[] = [];
+  for (const target of targets.all) {
+    const isEtcd = target.name === 'etcd';
     const expected = isEtcd && row.etcd !== undefined ? row.etcd : row.expected;
     if (expected === null) continue;
-    const got = await outcomeOf(row.ask(world));
+    const got = await outcomeOf(row.ask(target));
     let wanted = expected;
     if ('text' in expected && expected.text instanceof RegExp) {
       const matches = 'text' in got && typeof got.text === 'string' && expected.text.test(got.text);
       if (matches) wanted = { code: expected.code, text: got.text };
     }
-    compared.push({ world: world.name, got, wanted });
+    compared.push({ target: target.name, got, wanted });
   }
   return compared;
 }

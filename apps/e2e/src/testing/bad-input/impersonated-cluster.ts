@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import type { Hello } from '@conclave/wire';
 import { type MemberSlot, TestCluster } from '../cluster/cluster.js';
-import { HostilePeer, type PeerPath } from './raw-peer.js';
+import { RawPeer, type PeerPath } from './raw-peer.js';
 import { FullWatcher, Writer, hashesAt, missingWrites } from '../cluster/load.js';
 import { until } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
@@ -25,22 +25,22 @@ function identityOf(member: MemberSlot): IdentityFile {
   return JSON.parse(text.split('\n')[0] as string) as IdentityFile;
 }
 
-export class BesiegedCluster {
+export class ImpersonatedCluster {
   readonly cluster: TestCluster;
   readonly victim: MemberSlot;
   /** The hello message that the real third member sends. */
-  readonly honest: Hello;
+  readonly validHello: Hello;
   readonly memberIds: readonly bigint[];
   readonly #writer: Writer;
   readonly #watcher: FullWatcher;
   readonly #baseBytes: number;
-  #over = false;
+  #isVerified = false;
 
   private constructor(cluster: TestCluster) {
     this.cluster = cluster;
     this.victim = cluster.members[0] as MemberSlot;
     const third = identityOf(cluster.members[2] as MemberSlot);
-    this.honest = {
+    this.validHello = {
       type: 'hello',
       role: 'member',
       clusterId: id(third.clusterId),
@@ -58,37 +58,37 @@ export class BesiegedCluster {
     this.#baseBytes = residentOf(this.victim.process.pid);
   }
 
-  static async start(): Promise<BesiegedCluster> {
-    return new BesiegedCluster(await TestCluster.start({ members: 3 }));
+  static async start(): Promise<ImpersonatedCluster> {
+    return new ImpersonatedCluster(await TestCluster.start({ members: 3 }));
   }
 
   /** Fails unless the member is running and the cluster accepts a write. */
-  async stillWell(): Promise<void> {
+  async expectHealthy(): Promise<void> {
     if (this.victim.process.exit !== null) {
       throw new Error(`the member ended: ${this.victim.process.output.slice(-2_000)}`);
     }
-    if (this.#over) return;
+    if (this.#isVerified) return;
     const before = this.#writer.acknowledged.size;
     await until('a write goes through', () => this.#writer.acknowledged.size > before);
   }
 
   /** Opens a connection and completes the handshake. */
-  async accepted(path: PeerPath, hello: Partial<Hello> = {}): Promise<HostilePeer> {
-    const peer = await HostilePeer.open(this.victim.peerUrl, path);
-    peer.hello({ ...this.honest, ...hello });
+  async handshake(path: PeerPath, hello: Partial<Hello> = {}): Promise<RawPeer> {
+    const peer = await RawPeer.open(this.victim.peerUrl, path);
+    peer.hello({ ...this.validHello, ...hello });
     await until('an answer to hello', () => peer.frames.length > 0);
     const { type } = peer.frames[0] as { type: string };
     if (type !== 'hello-answer') throw new Error(`a ${type} where an answer was expected`);
     return peer;
   }
 
-  logged(text: string): Promise<void> {
+  waitForLog(text: string): Promise<void> {
     return until(`the log says ${text}`, () => this.victim.process.output.includes(text));
   }
 
   /** Stops the load and checks for lost writes, hash mismatches, watch gaps and leaked memory. */
-  async judge(): Promise<void> {
-    this.#over = true;
+  async verify(): Promise<void> {
+    this.#isVerified = true;
     const writer = this.#writer;
     await writer.stop();
     const clients = this.cluster.members.map((m) => new RawClient(m.clientUrl));
@@ -101,7 +101,7 @@ export class BesiegedCluster {
     if (new Set(hashes).size !== 1) throw new Error(`hashes ${hashes.join(', ')}`);
     const watcher = this.#watcher;
     await until('the watcher is at the head', () => watcher.revision >= revision);
-    if (watcher.fault !== null) throw new Error(watcher.fault);
+    if (watcher.failure !== null) throw new Error(watcher.failure);
     const slowestMs = Math.max(...writer.recent.map((r) => r.endMs - r.startMs));
     console.log(
       `${writer.acknowledged.size} writes meanwhile, ${writer.failures.length} failed, ` +

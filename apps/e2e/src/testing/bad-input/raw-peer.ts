@@ -24,18 +24,18 @@ export function wsFrame(
   payload: Uint8Array,
   announced = payload.length,
 ): Uint8Array {
-  const head = Buffer.alloc(14);
-  head[0] = first;
+  const header = Buffer.alloc(14);
+  header[0] = first;
   let at = 2;
-  if (announced < 126) head[1] = MASKED | announced;
+  if (announced < 126) header[1] = MASKED | announced;
   else if (announced < 65_536) {
-    head[1] = MASKED | 126;
-    at = head.writeUInt16BE(announced, 2);
+    header[1] = MASKED | 126;
+    at = header.writeUInt16BE(announced, 2);
   } else {
-    head[1] = MASKED | 127;
-    at = head.writeBigUInt64BE(BigInt(announced), 2);
+    header[1] = MASKED | 127;
+    at = header.writeBigUInt64BE(BigInt(announced), 2);
   }
-  return concatBytes([head.subarray(0, at + 4), payload]);
+  return concatBytes([header.subarray(0, at + 4), payload]);
 }
 
 /** Builds a frame without a mask, which only servers may send. */
@@ -43,7 +43,7 @@ export function unmasked(first: number, payload: Uint8Array): Uint8Array {
   return concatBytes([Uint8Array.of(first, payload.length), payload]);
 }
 
-export class HostilePeer {
+export class RawPeer {
   readonly socket: Socket;
   /** Resolves when the connection closes. */
   readonly closed: Promise<void>;
@@ -60,10 +60,10 @@ export class HostilePeer {
   }
 
   /** Connects and requests the upgrade. Resolves on the first response bytes, or on close. */
-  static async open(peerUrl: string, path: string, headers = ''): Promise<HostilePeer> {
+  static async open(peerUrl: string, path: string, headers = ''): Promise<RawPeer> {
     const { hostname, port } = new URL(peerUrl);
     const socket = connect(Number(port), hostname);
-    const peer = new HostilePeer(socket);
+    const peer = new RawPeer(socket);
     socket.write(UPGRADE(path, headers));
     await Promise.race([new Promise((done) => socket.once('data', done)), peer.closed]);
     return peer;
@@ -98,8 +98,8 @@ export class HostilePeer {
     return frames;
   }
 
-  raw(...pieces: readonly Uint8Array[]): this {
-    for (const piece of pieces) if (!this.socket.destroyed) this.socket.write(piece);
+  raw(...chunks: readonly Uint8Array[]): this {
+    for (const chunk of chunks) if (!this.socket.destroyed) this.socket.write(chunk);
     return this;
   }
 

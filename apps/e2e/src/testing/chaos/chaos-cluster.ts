@@ -6,8 +6,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Random } from '@conclave/base';
 import { TestCluster, type ClusterOptions, type MemberSlot } from '../cluster/cluster.js';
 import { LeaseKeeper, RecordedClient } from './load.js';
-import { JudgedWatch } from './watch.js';
-import { COUNTER_PREFIX, HistoryJudge, LEASE_PREFIX } from './history-checker.js';
+import { CheckedWatch } from './watch.js';
+import { COUNTER_PREFIX, HistoryChecker, LEASE_PREFIX } from './history-checker.js';
 import { until } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
 
@@ -29,11 +29,11 @@ export interface ChaosTotals {
   readonly errors: ReadonlyMap<string, number>;
 }
 
-export class ChaosWorld {
+export class ChaosCluster {
   readonly cluster: TestCluster;
-  readonly judge: HistoryJudge;
+  readonly checker: HistoryChecker;
   readonly random: Random;
-  readonly watches: JudgedWatch[];
+  readonly watches: CheckedWatch[];
   /** Time from a fault to the first acknowledged write sent after it, by kind of fault. */
   readonly gapsMs = new Map<string, number[]>();
   /** Lines that faults add to the final report. */
@@ -50,42 +50,42 @@ export class ChaosWorld {
   private constructor(cluster: TestCluster, random: Random, revision: number) {
     this.cluster = cluster;
     this.random = random;
-    this.judge = new HistoryJudge(revision);
+    this.checker = new HistoryChecker(revision);
     const { members, gateways } = cluster;
-    const doors = [...gateways, ...gateways, ...members].map((p) => p.clientUrl);
+    const fronts = [...gateways, ...gateways, ...members].map((p) => p.clientUrl);
     const onAck = (startMs: number, endMs: number): void => {
       if (this.#acks.length < ACKS_MAX) this.#acks.push({ startMs, endMs });
     };
     this.#onAck = onAck;
     this.watches = [...gateways, ...members].map(
-      (p) => new JudgedWatch(p.name, p.clientUrl, this.judge, revision),
+      (p) => new CheckedWatch(p.name, p.clientUrl, this.checker, revision),
     );
-    this.#clients = doors.map((d) =>
-      new RecordedClient(d, this.judge, random.fork(), onAck).start(),
+    this.#clients = fronts.map((d) =>
+      new RecordedClient(d, this.checker, random.fork(), onAck).start(),
     );
     this.#keepers = [...gateways, ...members.slice(0, 1)].map((p) =>
-      new LeaseKeeper(p.clientUrl, this.judge, random.fork()).start(),
+      new LeaseKeeper(p.clientUrl, this.checker, random.fork()).start(),
     );
     this.#readers = members.map((m) => new RawClient(m.clientUrl, { deadlineMs: 10_000 }));
     this.#compactor = setInterval(() => void this.compact(), COMPACT_MS);
   }
 
   /** Starts three members and two gateways whose peer traffic passes through proxies. */
-  static async start(options: Partial<ClusterOptions>, random: Random): Promise<ChaosWorld> {
+  static async start(options: Partial<ClusterOptions>, random: Random): Promise<ChaosCluster> {
     const size = { members: 3, gateways: 2 };
     const cluster = await TestCluster.start({ ...size, ...options, proxied: random });
     const client = new RawClient(cluster.members[0]?.clientUrl as string);
     const revision = (await client.range({ key: Uint8Array.of(1) })).header?.revision ?? 1;
     client.close();
-    return new ChaosWorld(cluster, random, revision);
+    return new ChaosCluster(cluster, random, revision);
   }
 
   /** Adds a new member to the workload. */
   join(member: MemberSlot): void {
-    const { judge, random } = this;
+    const { checker, random } = this;
     const url = member.clientUrl;
-    this.watches.push(new JudgedWatch(member.name, url, judge, judge.head));
-    this.#clients.push(new RecordedClient(url, judge, random.fork(), this.#onAck).start());
+    this.watches.push(new CheckedWatch(member.name, url, checker, checker.head));
+    this.#clients.push(new RecordedClient(url, checker, random.fork(), this.#onAck).start());
     this.#readers.push(new RawClient(url, { deadlineMs: 10_000 }));
   }
 
@@ -103,9 +103,9 @@ export class ChaosWorld {
   async compact(behind = COMPACT_BEHIND): Promise<void> {
     const revision = Math.min(...this.watches.map((w) => w.revision)) - behind;
     if (revision < 10) return;
-    const door = new RawClient(this.random.pick(this.cluster.gateways).clientUrl);
-    await door.compact({ revision }).catch(() => undefined);
-    door.close();
+    const front = new RawClient(this.random.pick(this.cluster.gateways).clientUrl);
+    await front.compact({ revision }).catch(() => undefined);
+    front.close();
   }
 
   /** Discards earlier acknowledgements and returns the current time. */
@@ -115,7 +115,7 @@ export class ChaosWorld {
   }
 
   /** Waits for the acknowledgement of a write sent after `sinceMs`, and returns the delay. */
-  async writesBack(sinceMs: number, kind: string): Promise<number> {
+  async waitForWrites(sinceMs: number, kind: string): Promise<number> {
     const first = (): number =>
       Math.min(...this.#acks.filter((a) => a.startMs > sinceMs).map((a) => a.endMs));
     await until('writes are back', () => Number.isFinite(first()), WRITES_BACK_MS);
@@ -139,34 +139,36 @@ export class ChaosWorld {
   /** Waits for recovery from a healed fault, and throws if a check fails. */
   async settle(): Promise<void> {
     await this.ready();
-    await this.writesBack(this.mark(), 'settle');
-    await this.#judgeUpTo(false);
+    await this.waitForWrites(this.mark(), 'settle');
+    await this.#checkHistory(false);
   }
 
-  async #judgeUpTo(complete: boolean): Promise<void> {
+  async #checkHistory(complete: boolean): Promise<void> {
     const reader = this.random.pick(this.#readers);
-    const answer = await retried(() => reader.range({ key: Uint8Array.of(1) }));
-    const revision = answer.header?.revision ?? 0;
+    const response = await retried(() => reader.range({ key: Uint8Array.of(1) }));
+    const revision = response.header?.revision ?? 0;
     await until(
       'the watches are at the head',
-      () => this.watches.every((w) => w.fault !== null || w.revision >= revision),
+      () => this.watches.every((w) => w.failure !== null || w.revision >= revision),
       HEAD_MS,
     ).catch((error: Error) => {
       const at = this.watches.map((w) => `${w.name} ${w.revision}`).join(', ');
       throw new Error(`${error.message} ${revision}: ${at}`);
     });
-    this.judge.settle(complete);
-    const faults = this.watches.flatMap((w) => (w.fault === null ? [] : [`${w.name}: ${w.fault}`]));
-    faults.push(...this.judge.faults);
+    this.checker.settle(complete);
+    const faults = this.watches.flatMap((w) =>
+      w.failure === null ? [] : [`${w.name}: ${w.failure}`],
+    );
+    faults.push(...this.checker.violations);
     if (faults.length > 0) throw new Error(`the judge found:\n${faults.join('\n')}`);
-    await this.#judgeHashes(revision);
+    await this.#checkHashes(revision);
   }
 
   /**
    * A hash covers only the retained history. Like etcd, compare hashes only when all members have
    * the same compaction revision.
    */
-  async #judgeHashes(revision: number): Promise<void> {
+  async #checkHashes(revision: number): Promise<void> {
     const endMs = performance.now() + HASHES_MS;
     for (;;) {
       const answers = await Promise.all(
@@ -195,25 +197,25 @@ export class ChaosWorld {
     this.#stopped = true;
     await until(
       'the leases of those that went are gone',
-      () => this.judge.alive(LEASE_PREFIX).length === 0,
+      () => this.checker.alive(LEASE_PREFIX).length === 0,
       LEASES_GONE_MS,
     ).catch((error: Error) => {
-      throw new Error(`${error.message}: ${this.judge.alive(LEASE_PREFIX).join(', ')}`);
+      throw new Error(`${error.message}: ${this.checker.alive(LEASE_PREFIX).join(', ')}`);
     });
-    await this.#judgeUpTo(true);
-    this.#judgeCounters();
+    await this.#checkHistory(true);
+    this.#checkCounters();
     const errors = new Map<string, number>();
     for (const client of this.#clients) {
       for (const [text, n] of client.errors) errors.set(text, (errors.get(text) ?? 0) + n);
     }
-    const { writes, reads, leasesKept, head } = this.judge;
+    const { writes, reads, renewals: leasesKept, head } = this.checker;
     return { writes, reads, keepalives: leasesKept, revision: head, errors };
   }
 
-  #judgeCounters(): void {
-    const value = this.judge
+  #checkCounters(): void {
+    const value = this.checker
       .alive(COUNTER_PREFIX)
-      .reduce((sum, key) => sum + this.judge.counter(key), 0);
+      .reduce((sum, key) => sum + this.checker.counter(key), 0);
     const acknowledged = this.#clients.reduce((sum, c) => sum + c.incremented, 0);
     const unknown = this.#clients.reduce((sum, c) => sum + c.unknownIncrements, 0);
     if (value < acknowledged || value > acknowledged + unknown) {

@@ -10,8 +10,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from '@conclave/wire';
 import { LeaseService, MaintenanceService } from '@conclave/wire';
 import type { MemberSlot } from '../cluster/cluster.js';
-import { type Fault, pickMember } from './faults.js';
-import type { ChaosWorld } from './chaos-cluster.js';
+import { type FaultInjector, pickMember } from './faults.js';
+import type { ChaosCluster } from './chaos-cluster.js';
 import { percentile } from '../cluster/load.js';
 import { REPO_ROOT } from '../paths.js';
 import { until } from '../process.js';
@@ -51,24 +51,24 @@ export class Shims {
 }
 
 async function restart(
-  world: ChaosWorld,
+  chaos: ChaosCluster,
   m: MemberSlot,
   environment: Readonly<Record<string, string>>,
 ): Promise<void> {
   await m.process.stop('SIGKILL');
-  world.cluster.startMember(m, [], environment);
+  chaos.cluster.startMember(m, [], environment);
 }
 
 /** Makes a member's writes or syncs fail. The member must exit promptly. */
-export function diskError(shims: Shims, errno: 'EIO' | 'ENOSPC', isShort: boolean): Fault {
-  return async (world) => {
-    const { random } = world;
-    const { m } = await pickMember(world);
-    const sinceMs = world.mark();
+export function diskError(shims: Shims, errno: 'EIO' | 'ENOSPC', isShort: boolean): FaultInjector {
+  return async (chaos) => {
+    const { random } = chaos;
+    const { m } = await pickMember(chaos);
+    const sinceMs = chaos.mark();
     // The log is opened with O_DSYNC, so explicit sync calls are rare.
     const calls = isShort ? 'write' : random.pick(['write', 'sync', 'write,sync']);
     const passing = calls === 'sync' ? 8 : random.chance(0.2) ? 20 : 400;
-    await restart(world, m, {
+    await restart(chaos, m, {
       LD_PRELOAD: shims.disk,
       FAULT_PATH: m.dataDir,
       // RocksDB's info log is never read, so errors in writing it are harmless.
@@ -99,20 +99,20 @@ export function diskError(shims: Shims, errno: 'EIO' | 'ENOSPC', isShort: boolea
       const from = hit.output.indexOf(FAILED_LINE);
       throw new Error(`${m.name} goes on: ${hit.output.slice(from, from + 2_000)}`);
     } else await hit.stop('SIGKILL');
-    world.cluster.startMember(m);
-    await world.writesBack(sinceMs, `disk ${errno}`);
+    chaos.cluster.startMember(m);
+    await chaos.waitForWrites(sinceMs, `disk ${errno}`);
   };
 }
 
 /** Simulates a power loss in one member, or in all members at once. */
-export function powerLoss(shims: Shims): Fault {
-  return async (world) => {
-    const { random, cluster } = world;
+export function powerLoss(shims: Shims): FaultInjector {
+  return async (chaos) => {
+    const { random, cluster } = chaos;
     const all = random.chance(0.4);
-    const victims = all ? [...cluster.members] : [(await pickMember(world)).m];
+    const victims = all ? [...cluster.members] : [(await pickMember(chaos)).m];
     const lossFile = join(shims.directory, `loss-${random.uint32()}`);
     for (const m of victims) {
-      await restart(world, m, {
+      await restart(chaos, m, {
         LD_PRELOAD: shims.disk,
         FAULT_PATH: m.dataDir,
         POWER_LOSS_AFTER: all ? '1000000000' : String(10 + random.below(500)),
@@ -128,41 +128,41 @@ export function powerLoss(shims: Shims): Fault {
         throw new Error(`${m.name} ended before the power did: ${m.process.output}`);
     }
     rmSync(lossFile);
-    const backMs = world.mark();
+    const backMs = chaos.mark();
     for (const m of victims) cluster.startMember(m);
-    await world.writesBack(backMs, all ? 'power back everywhere' : 'power lost in one');
+    await chaos.waitForWrites(backMs, all ? 'power back everywhere' : 'power lost in one');
   };
 }
 
 /** Slows the leader's disk and reports the write latency. */
-export function slowDisk(shims: Shims, delayMs = 200): Fault {
-  return async (world) => {
-    const { cluster } = world;
-    const m = world.random.pick(cluster.members);
-    world.mark();
+export function slowDisk(shims: Shims, delayMs = 200): FaultInjector {
+  return async (chaos) => {
+    const { cluster } = chaos;
+    const m = chaos.random.pick(cluster.members);
+    chaos.mark();
     await pause(3_000);
-    const healthyMs = percentile(world.ackTimesMs, 0.99);
-    await restart(world, m, {
+    const healthyMs = percentile(chaos.ackTimesMs, 0.99);
+    await restart(chaos, m, {
       LD_PRELOAD: shims.disk,
       FAULT_PATH: m.dataDir,
       FAULT_DELAY_MS: String(delayMs),
     });
-    await world.ready();
-    await moveLeader(world, m).catch(() => undefined);
+    await chaos.ready();
+    await moveLeader(chaos, m).catch(() => undefined);
     const was = (await cluster.leader())?.name;
-    world.mark();
+    chaos.mark();
     await pause(15_000);
-    const early = world.ackTimesMs;
-    world.mark();
+    const early = chaos.ackTimesMs;
+    chaos.mark();
     await pause(5_000);
-    const late = percentile(world.ackTimesMs, 0.99);
+    const late = percentile(chaos.ackTimesMs, 0.99);
     const is = (await cluster.leader())?.name;
-    world.notes.push(
+    chaos.notes.push(
       `disk of ${m.name} +${delayMs} ms, led by ${was} then ${is}: put p99 healthy ` +
         `${healthyMs.toFixed(0)} ms, first 15 s ${percentile(early, 0.99).toFixed(0)} ms, then ` +
         `${late.toFixed(0)} ms`,
     );
-    await restart(world, m, {});
+    await restart(chaos, m, {});
   };
 }
 
@@ -170,21 +170,21 @@ export function slowDisk(shims: Shims, delayMs = 200): Fault {
  * The leader's disk blocks every write for longer than a lease's TTL. The member must keep serving health
  * checks, serializable reads and keepalives. It must step down unless it is the only member.
  */
-export function diskStall(shims: Shims): Fault {
-  return async (world) => {
-    const { cluster } = world;
-    const m = world.random.pick(cluster.members);
-    const stallFile = join(shims.directory, `stall-${world.random.uint32()}`);
+export function diskStall(shims: Shims): FaultInjector {
+  return async (chaos) => {
+    const { cluster } = chaos;
+    const m = chaos.random.pick(cluster.members);
+    const stallFile = join(shims.directory, `stall-${chaos.random.uint32()}`);
     const environment = { LD_PRELOAD: shims.disk, FAULT_PATH: m.dataDir };
-    await restart(world, m, { ...environment, FAULT_STALL_FILE: stallFile });
-    await world.ready();
+    await restart(chaos, m, { ...environment, FAULT_STALL_FILE: stallFile });
+    await chaos.ready();
     await until(`${m.name} leads`, async () => {
-      await moveLeader(world, m).catch(() => undefined);
+      await moveLeader(chaos, m).catch(() => undefined);
       return (await cluster.leader()) === m;
     });
     const client = new RawClient(m.clientUrl, { deadlineMs: STALL_MS / 2 });
     const { ID } = await client.leaseGrant(0n, STALL_LEASE_TTL);
-    const sinceMs = world.mark();
+    const sinceMs = chaos.mark();
     writeFileSync(stallFile, '');
     try {
       while (performance.now() - sinceMs < STALL_MS) {
@@ -199,9 +199,9 @@ export function diskStall(shims: Shims): Fault {
       if (leads !== (cluster.members.length === 1)) {
         throw new Error(`${m.name} ${leads ? 'still leads' : 'stepped down'} with a stalled disk`);
       }
-      if (!leads) await expectGatewaysAvoid(world, sinceMs);
+      if (!leads) await expectGatewaysAvoid(chaos, sinceMs);
       rmSync(stallFile);
-      await world.writesBack(world.mark(), 'disk resumed');
+      await chaos.waitForWrites(chaos.mark(), 'disk resumed');
       await expectServing(m, client, ID);
     } finally {
       rmSync(stallFile, { force: true });
@@ -211,11 +211,11 @@ export function diskStall(shims: Shims): Fault {
 }
 
 /** Writes succeed again, and no gateway keeps its watch on the stalled member. */
-async function expectGatewaysAvoid(world: ChaosWorld, sinceMs: number): Promise<void> {
-  await world.writesBack(sinceMs + 100, 'disk stalled');
-  const { head } = world.judge;
-  const atGateways = world.watches.filter((w) =>
-    world.cluster.gateways.some((g) => g.name === w.name),
+async function expectGatewaysAvoid(chaos: ChaosCluster, sinceMs: number): Promise<void> {
+  await chaos.waitForWrites(sinceMs + 100, 'disk stalled');
+  const { head } = chaos.checker;
+  const atGateways = chaos.watches.filter((w) =>
+    chaos.cluster.gateways.some((g) => g.name === w.name),
   );
   await until('watches at gateways advance', () => atGateways.every((w) => w.revision > head));
 }
@@ -233,8 +233,8 @@ async function expectServing(m: MemberSlot, client: RawClient, ID: bigint): Prom
   }
 }
 
-async function moveLeader(world: ChaosWorld, to: MemberSlot): Promise<void> {
-  const leader = await world.cluster.leader();
+async function moveLeader(chaos: ChaosCluster, to: MemberSlot): Promise<void> {
+  const leader = await chaos.cluster.leader();
   if (leader === null || leader === to) return;
   const [client, target] = [new RawClient(leader.clientUrl), new RawClient(to.clientUrl)];
   try {
@@ -247,12 +247,12 @@ async function moveLeader(world: ChaosWorld, to: MemberSlot): Promise<void> {
 }
 
 /** Fills the first member's file system (256 MiB, mounted by the runner), then frees the space. */
-export const fullFileSystem: Fault = async (world) => {
-  const m = world.cluster.members[0] as MemberSlot;
+export const fullFileSystem: FaultInjector = async (chaos) => {
+  const m = chaos.cluster.members[0] as MemberSlot;
   const ballast = join(m.dataDir, 'ballast');
-  const sinceMs = world.mark();
+  const sinceMs = chaos.mark();
   const { bavail, bsize } = statfsSync(m.dataDir);
-  const leave = world.random.below(128 * KIB);
+  const leave = chaos.random.below(128 * KIB);
   const bytes = Math.max(0, bavail * bsize - leave);
   try {
     writeFileSync(ballast, new Uint8Array(bytes));
@@ -262,32 +262,32 @@ export const fullFileSystem: Fault = async (world) => {
       () => false,
     );
     if (ended && hit.exit?.code === 0) throw new Error(`${m.name} ends well on a full disk`);
-    await world.writesBack(sinceMs, 'file system full');
-    world.notes.push(`file system full: ${m.name} ${ended ? 'ended' : 'found room'}`);
+    await chaos.waitForWrites(sinceMs, 'file system full');
+    chaos.notes.push(`file system full: ${m.name} ${ended ? 'ended' : 'found room'}`);
   } finally {
     rmSync(ballast, { force: true });
   }
-  if (m.process.exit !== null) world.cluster.startMember(m);
+  if (m.process.exit !== null) chaos.cluster.startMember(m);
 };
 
 /** Makes one member's wall clock jump by up to a day, and its clocks run up to 10% fast or slow. */
-export function clockFault(shims: Shims): Fault {
-  return async (world) => {
-    const { random } = world;
+export function clockFault(shims: Shims): FaultInjector {
+  return async (chaos) => {
+    const { random } = chaos;
     // Leases expire by the leader's clock, so a clock that runs 10% fast shortens them by 10%.
-    world.judge.leaseShare = 0.88;
-    const { m } = await pickMember(world);
+    chaos.checker.leaseShare = 0.88;
+    const { m } = await pickMember(chaos);
     const file = join(shims.directory, `clock-${random.uint32()}`);
     writeFileSync(file, '0 1');
-    await restart(world, m, { LD_PRELOAD: shims.clock, CLOCK_FILE: file });
-    await world.ready();
+    await restart(chaos, m, { LD_PRELOAD: shims.clock, CLOCK_FILE: file });
+    await chaos.ready();
     for (let i = 0; i < 4; i++) {
       const shift = random.pick([0, 1, -1, 3_600, -3_600, 86_400, -86_400]);
       const rate = random.chance(0.5) ? 1 : 0.9 + 0.2 * random.fraction();
       writeFileSync(file, `${shift} ${rate}`);
       await pause(500 + random.below(2_500));
     }
-    await restart(world, m, {});
+    await restart(chaos, m, {});
     rmSync(file, { force: true });
   };
 }

@@ -4,54 +4,55 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { GatewaySlot, MemberSlot } from '../cluster/cluster.js';
-import type { ChaosWorld } from './chaos-cluster.js';
+import type { ChaosCluster } from './chaos-cluster.js';
 
 /** Kinds of network partition. */
 const SHAPES = ['halves', 'isolate', 'one-way', 'bridge', 'ring', 'flapping'] as const;
 type Shape = (typeof SHAPES)[number];
 
 /** Injects a fault and heals it before returning. */
-export type Fault = (world: ChaosWorld) => Promise<void>;
+export type FaultInjector = (chaos: ChaosCluster) => Promise<void>;
 
 function isMember(p: MemberSlot | GatewaySlot): p is MemberSlot {
   return 'peerUrl' in p;
 }
 
 /** Picks a member, with a bias towards the leader. */
-export async function pickMember(world: ChaosWorld): Promise<{ m: MemberSlot; leads: boolean }> {
-  const leader = await world.cluster.leader();
-  const { random } = world;
-  const m = leader !== null && random.chance(0.5) ? leader : random.pick(world.cluster.members);
+export async function pickMember(chaos: ChaosCluster): Promise<{ m: MemberSlot; leads: boolean }> {
+  const leader = await chaos.cluster.leader();
+  const { random } = chaos;
+  const m = leader !== null && random.chance(0.5) ? leader : random.pick(chaos.cluster.members);
   return { m, leads: m === leader };
 }
 
-async function killOne(world: ChaosWorld, p: MemberSlot | GatewaySlot): Promise<void> {
-  const leads = isMember(p) && (await world.cluster.leader()) === p;
+async function killOne(chaos: ChaosCluster, p: MemberSlot | GatewaySlot): Promise<void> {
+  const leads = isMember(p) && (await chaos.cluster.leader()) === p;
   const kind = leads ? 'leader killed' : isMember(p) ? 'follower killed' : 'gateway killed';
-  const killedMs = world.mark();
+  const killedMs = chaos.mark();
   await p.process.stop('SIGKILL');
-  const restarted = pause(world.random.below(1_500)).then(() => {
-    if (isMember(p)) world.cluster.startMember(p);
-    else world.cluster.startGateway(p);
+  const restarted = pause(chaos.random.below(1_500)).then(() => {
+    if (isMember(p)) chaos.cluster.startMember(p);
+    else chaos.cluster.startGateway(p);
   });
-  await Promise.all([world.writesBack(killedMs, kind), restarted]);
+  await Promise.all([chaos.waitForWrites(killedMs, kind), restarted]);
 }
 
-const kill: Fault = async (world) => killOne(world, (await pickMember(world)).m);
+const kill: FaultInjector = async (chaos) => killOne(chaos, (await pickMember(chaos)).m);
 
-const gatewayKill: Fault = (world) => killOne(world, world.random.pick(world.cluster.gateways));
+const gatewayKill: FaultInjector = (chaos) =>
+  killOne(chaos, chaos.random.pick(chaos.cluster.gateways));
 
-const sigstop: Fault = async (world) => {
-  const { random, cluster } = world;
-  const picked = random.chance(0.2) ? null : await pickMember(world);
+const sigstop: FaultInjector = async (chaos) => {
+  const { random, cluster } = chaos;
+  const picked = random.chance(0.2) ? null : await pickMember(chaos);
   const victim = picked?.m ?? random.pick(cluster.gateways);
   const heldMs = random.chance(0.2) ? 6_000 + random.below(4_000) : 200 + random.below(4_000);
-  const sinceMs = world.mark();
+  const sinceMs = chaos.mark();
   victim.process.kill('SIGSTOP');
   try {
     if (picked !== null) {
       const kind = picked.leads ? 'leader stopped' : 'follower stopped';
-      await world.writesBack(sinceMs, kind);
+      await chaos.waitForWrites(sinceMs, kind);
     }
     await pause(Math.max(0, sinceMs + heldMs - performance.now()));
   } finally {
@@ -60,8 +61,8 @@ const sigstop: Fault = async (world) => {
 };
 
 /** Blocks links to create a partition of the given shape. */
-function cut(world: ChaosWorld, shape: Shape): void {
-  const { random, cluster } = world;
+function cut(chaos: ChaosCluster, shape: Shape): void {
+  const { random, cluster } = chaos;
   const { mesh } = cluster;
   const names = cluster.members.map((m) => m.name);
   const all = [...names, ...cluster.gateways.map((g) => g.name)];
@@ -102,27 +103,27 @@ function cut(world: ChaosWorld, shape: Shape): void {
   }
 }
 
-export function partition(shapes: readonly Shape[] = SHAPES): Fault {
-  return async (world) => {
-    const { random, cluster } = world;
+export function partition(shapes: readonly Shape[] = SHAPES): FaultInjector {
+  return async (chaos) => {
+    const { random, cluster } = chaos;
     const shape = random.pick(shapes);
     const heldMs = 500 + random.below(7_000);
     const untilMs = performance.now() + heldMs;
-    cut(world, shape);
+    cut(chaos, shape);
     if (shape === 'flapping') {
       while (performance.now() < untilMs) {
         await pause(50 + random.below(800));
         cluster.mesh.heal(random.chance(0.5));
         await pause(50 + random.below(400));
-        cut(world, 'isolate');
+        cut(chaos, 'isolate');
       }
     } else await pause(heldMs);
     cluster.mesh.heal(random.chance(0.5));
   };
 }
 
-const delay: Fault = async (world) => {
-  const { random, cluster } = world;
+const delay: FaultInjector = async (chaos) => {
+  const { random, cluster } = chaos;
   const all = [...cluster.members, ...cluster.gateways].map((p) => p.name);
   const delayMs = random.below(60);
   for (const a of all) {
@@ -132,8 +133,8 @@ const delay: Fault = async (world) => {
   cluster.mesh.heal(true);
 };
 
-const loss: Fault = async (world) => {
-  const { random, cluster } = world;
+const loss: FaultInjector = async (chaos) => {
+  const { random, cluster } = chaos;
   const all = [...cluster.members, ...cluster.gateways].map((p) => p.name);
   const lossChance = 0.01 + 0.1 * random.fraction();
   for (const a of all) for (const b of all) cluster.mesh.set(a, b, { lossChance });
@@ -145,9 +146,9 @@ const loss: Fault = async (world) => {
 };
 
 /** Simulates CPU contention by pausing and resuming a member at random. */
-const busy: Fault = async (world) => {
-  const { random } = world;
-  const { m } = await pickMember(world);
+const busy: FaultInjector = async (chaos) => {
+  const { random } = chaos;
+  const { m } = await pickMember(chaos);
   const untilMs = performance.now() + 4_000;
   try {
     while (performance.now() < untilMs) {
@@ -162,8 +163,8 @@ const busy: Fault = async (world) => {
 };
 
 /** Repeatedly restarts one member or all members, with SIGTERM or SIGKILL. */
-const restartStorm: Fault = async (world) => {
-  const { random, cluster } = world;
+const restartStorm: FaultInjector = async (chaos) => {
+  const { random, cluster } = chaos;
   for (let round = 0; round < 4; round++) {
     const count = random.chance(0.4) ? cluster.members.length : 1;
     const shuffled = [...cluster.members].sort(() => random.fraction() - 0.5);
@@ -178,11 +179,11 @@ const restartStorm: Fault = async (world) => {
       if (exit !== null && exit.code !== 0) throw new Error(`${m.name}: ${m.process.output}`);
     }
   }
-  await world.ready();
+  await chaos.ready();
 };
 
 /** Faults that need only signals and the proxies. */
-export const PLAIN_FAULTS: Readonly<Record<string, Fault>> = {
+export const PLAIN_FAULTS: Readonly<Record<string, FaultInjector>> = {
   kill,
   'gateway-kill': gatewayKill,
   sigstop,

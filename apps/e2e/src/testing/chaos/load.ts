@@ -8,14 +8,14 @@ import {
   LeaseService,
 } from '@conclave/wire';
 import {
-  type Asked,
+  type RequestContext,
   COUNTER_PREFIX,
-  type HistoryJudge,
+  type HistoryChecker,
   LEASE_PREFIX,
   PAIR,
-  type SeenKey,
+  type ObservedKey,
 } from './history-checker.js';
-import { SteadyClient, isOfRevision, putOp, rangeOp } from '../cluster/steady-client.js';
+import { SteadyClient, modRevisionEquals, putOp, rangeOp } from '../cluster/steady-client.js';
 
 const PAUSE_MS = 4;
 const DEADLINE_MS = 4_000;
@@ -27,7 +27,7 @@ const LEASE_TTL = 3;
 
 const bytes = encodeUtf8;
 
-export function seenKey(kv: KeyValue): SeenKey {
+export function toObservedKey(kv: KeyValue): ObservedKey {
   return {
     key: decodeUtf8(kv.key),
     value: decodeUtf8(kv.value),
@@ -45,13 +45,13 @@ export class RecordedClient extends SteadyClient {
   readonly errors = new Map<string, number>();
   incremented = 0;
   unknownIncrements = 0;
-  readonly #judge: HistoryJudge;
+  readonly #checker: HistoryChecker;
   readonly #random: Random;
   readonly #onAck: OnAck;
 
-  constructor(endpoint: string, judge: HistoryJudge, random: Random, onAck: OnAck) {
+  constructor(endpoint: string, checker: HistoryChecker, random: Random, onAck: OnAck) {
     super(endpoint, PAUSE_MS, { deadlineMs: DEADLINE_MS });
-    this.#judge = judge;
+    this.#checker = checker;
     this.#random = random;
     this.#onAck = onAck;
   }
@@ -79,27 +79,27 @@ export class RecordedClient extends SteadyClient {
   async #put(key: string): Promise<void> {
     const { asked, tag } = this.#begin(`put ${key} at ${this.endpoint}`);
     const startMs = performance.now();
-    const answer = await this.client.put({ key: bytes(key), value: bytes(`v#${tag}`) });
+    const response = await this.client.put({ key: bytes(key), value: bytes(`v#${tag}`) });
     this.#onAck(startMs, performance.now());
-    this.#judge.wrote(asked, tag, answer.header?.revision ?? 0);
+    this.#checker.wrote(asked, tag, response.header?.revision ?? 0);
   }
 
   async #putPair(): Promise<void> {
     const { asked, tag } = this.#begin(`put both at ${this.endpoint}`);
     const success = PAIR.map((key) => putOp(key, `p#${tag}`));
-    const answer = await this.client.txn({ success });
-    this.#judge.wrote(asked, tag, answer.header?.revision ?? 0);
+    const response = await this.client.txn({ success });
+    this.#checker.wrote(asked, tag, response.header?.revision ?? 0);
   }
 
   async #delete(key: string): Promise<void> {
-    const asked = this.#judge.ask(`delete ${key} at ${this.endpoint}`);
-    const answer = await this.client.deleteRange({ key: bytes(key), prevKv: true });
-    const revision = answer.header?.revision ?? 0;
-    const [before] = answer.prevKvs;
+    const asked = this.#checker.begin(`delete ${key} at ${this.endpoint}`);
+    const response = await this.client.deleteRange({ key: bytes(key), prevKv: true });
+    const revision = response.header?.revision ?? 0;
+    const [before] = response.prevKvs;
     if (before !== undefined) {
-      this.#judge.deleted(asked, key, revision, seenKey(before));
+      this.#checker.deleted(asked, key, revision, toObservedKey(before));
     } else {
-      this.#judge.read(asked, [key], { header: revision, at: revision, found: [] }, false);
+      this.#checker.read(asked, [key], { header: revision, at: revision, found: [] }, false);
     }
   }
 
@@ -110,22 +110,22 @@ export class RecordedClient extends SteadyClient {
     const next = before === undefined ? 1 : Number.parseInt(decodeUtf8(before.value), 10) + 1;
     let known = false;
     try {
-      const answer = await this.client.txn({
-        compare: [isOfRevision(key, before?.modRevision ?? 0)],
+      const response = await this.client.txn({
+        compare: [modRevisionEquals(key, before?.modRevision ?? 0)],
         success: [putOp(key, `${next}#${tag}`)],
         failure: [rangeOp(key)],
       });
       known = true;
-      const revision = answer.header?.revision ?? 0;
-      if (answer.succeeded) {
+      const revision = response.header?.revision ?? 0;
+      if (response.succeeded) {
         this.incremented++;
-        this.#judge.wrote(asked, tag, revision);
+        this.#checker.wrote(asked, tag, revision);
         return;
       }
-      const read = answer.responses[0]?.response;
+      const read = response.responses[0]?.response;
       const kvs = read?.$case === 'responseRange' ? read.responseRange.kvs : [];
-      const found = kvs.map(seenKey);
-      this.#judge.read(asked, [key], { header: revision, at: revision, found }, false);
+      const found = kvs.map(toObservedKey);
+      this.#checker.read(asked, [key], { header: revision, at: revision, found }, false);
     } finally {
       if (!known) this.unknownIncrements++;
     }
@@ -134,37 +134,37 @@ export class RecordedClient extends SteadyClient {
   async #get(keys: readonly [string], options: { serializable?: boolean }): Promise<void> {
     const stale = options.serializable ?? false;
     const what = `${stale ? 'stale get' : 'get'} ${keys[0]} at ${this.endpoint}`;
-    const asked = this.#judge.ask(what);
-    const answer = await this.client.range({ key: bytes(keys[0]), serializable: stale });
-    const header = answer.header?.revision ?? 0;
-    const found = answer.kvs.map(seenKey);
-    this.#judge.read(asked, keys, { header, at: header, found }, stale);
+    const asked = this.#checker.begin(what);
+    const response = await this.client.range({ key: bytes(keys[0]), serializable: stale });
+    const header = response.header?.revision ?? 0;
+    const found = response.kvs.map(toObservedKey);
+    this.#checker.read(asked, keys, { header, at: header, found }, stale);
   }
 
   async #list(): Promise<void> {
-    const asked = this.#judge.ask(`list at ${this.endpoint}`);
-    const answer = await this.client.range({ key: bytes(HOT_PREFIX), rangeEnd: bytes(HOT_END) });
-    const header = answer.header?.revision ?? 0;
-    const found = answer.kvs.map(seenKey);
-    this.#judge.read(asked, HOT_KEYS, { header, at: header, found }, false);
+    const asked = this.#checker.begin(`list at ${this.endpoint}`);
+    const response = await this.client.range({ key: bytes(HOT_PREFIX), rangeEnd: bytes(HOT_END) });
+    const header = response.header?.revision ?? 0;
+    const found = response.kvs.map(toObservedKey);
+    this.#checker.read(asked, HOT_KEYS, { header, at: header, found }, false);
   }
 
   async #getOld(key: string): Promise<void> {
-    const asked = this.#judge.ask(`get ${key} of old at ${this.endpoint}`);
+    const asked = this.#checker.begin(`get ${key} of old at ${this.endpoint}`);
     const at = Math.max(1, asked.seen - this.#random.below(200));
-    const answer = await this.client
+    const response = await this.client
       .range({ key: bytes(key), revision: at })
       .catch((error: Error) => {
-        if (error.message.includes('future revision')) this.#judge.future(asked, at);
+        if (error.message.includes('future revision')) this.#checker.future(asked, at);
         throw error;
       });
-    const header = answer.header?.revision ?? 0;
-    this.#judge.read(asked, [key], { header, at, found: answer.kvs.map(seenKey) }, false);
+    const header = response.header?.revision ?? 0;
+    this.#checker.read(asked, [key], { header, at, found: response.kvs.map(toObservedKey) }, false);
   }
 
-  #begin(what: string): { asked: Asked; tag: number } {
-    const asked = this.#judge.ask(what);
-    return { asked, tag: this.#judge.tag(asked) };
+  #begin(what: string): { asked: RequestContext; tag: number } {
+    const asked = this.#checker.begin(what);
+    return { asked, tag: this.#checker.tag(asked) };
   }
 }
 
@@ -173,12 +173,12 @@ export class RecordedClient extends SteadyClient {
  * or lets it expire. Every acknowledged keepalive is recorded.
  */
 export class LeaseKeeper extends SteadyClient {
-  readonly #judge: HistoryJudge;
+  readonly #checker: HistoryChecker;
   readonly #random: Random;
 
-  constructor(endpoint: string, judge: HistoryJudge, random: Random) {
+  constructor(endpoint: string, checker: HistoryChecker, random: Random) {
     super(endpoint, 0, { deadlineMs: DEADLINE_MS });
-    this.#judge = judge;
+    this.#checker = checker;
     this.#random = random;
   }
 
@@ -187,19 +187,19 @@ export class LeaseKeeper extends SteadyClient {
     const key = `${LEASE_PREFIX}${id.toString(16)}`;
     const grantedMs = performance.now();
     const granted = await this.client.leaseGrant(id, LEASE_TTL);
-    this.#judge.kept(key, grantedMs, granted.TTL);
-    const asked = this.#judge.ask(`put ${key}`);
-    const tag = this.#judge.tag(asked);
+    this.#checker.renewed(key, grantedMs, granted.TTL);
+    const asked = this.#checker.begin(`put ${key}`);
+    const tag = this.#checker.tag(asked);
     const put = { key: bytes(key), value: bytes(`l#${tag}`), lease: id };
-    const answer = await this.client.put(put);
-    this.#judge.wrote(asked, tag, answer.header?.revision ?? 0);
+    const response = await this.client.put(put);
+    this.#checker.wrote(asked, tag, response.header?.revision ?? 0);
     const lifeMs = performance.now() + 2_000 + this.#random.below(10_000);
     while (this.isRunning && performance.now() < lifeMs) {
       await this.#keepAlive(id, key, granted.TTL);
       await pause(500);
     }
     if (!this.#random.chance(0.3)) return;
-    this.#judge.revoked(key);
+    this.#checker.revoked(key);
     await this.client.leaseRevoke(id);
   }
 
@@ -210,8 +210,8 @@ export class LeaseKeeper extends SteadyClient {
       const sentMs = performance.now();
       const timer = setTimeout(() => stream.cancel(), DEADLINE_MS);
       stream.on('data', (message: Uint8Array) => {
-        const answer = LeaseKeepAliveResponse.decode(message);
-        if (answer.TTL > 0) this.#judge.kept(key, sentMs, Math.min(ttl, answer.TTL));
+        const response = LeaseKeepAliveResponse.decode(message);
+        if (response.TTL > 0) this.#checker.renewed(key, sentMs, Math.min(ttl, response.TTL));
         stream.end();
       });
       const over = (): void => {

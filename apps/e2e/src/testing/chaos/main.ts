@@ -24,7 +24,7 @@ function readOptions(args: readonly string[]): ChaosOptions | null {
   if (!FAULT_NAMES.includes(fault) || !(minutes > 0) || !(rounds > 0)) return null;
   const members = number('members', 3);
   if (!Number.isSafeInteger(seed) || !Number.isSafeInteger(members) || members < 1) return null;
-  return { fault, minutes, rounds, members, seed, say: (line) => console.log(line) };
+  return { fault, minutes, rounds, members, seed, log: (line) => console.log(line) };
 }
 
 async function main(): Promise<number> {

@@ -14,9 +14,9 @@ import {
   powerLoss,
   slowDisk,
 } from './disk-faults.js';
-import { type Fault, PLAIN_FAULTS } from './faults.js';
+import { type FaultInjector, PLAIN_FAULTS } from './faults.js';
 import { membership } from './membership.js';
-import { type ChaosTotals, ChaosWorld } from './chaos-cluster.js';
+import { type ChaosTotals, ChaosCluster } from './chaos-cluster.js';
 import { percentile } from '../cluster/load.js';
 
 export interface ChaosOptions {
@@ -29,7 +29,7 @@ export interface ChaosOptions {
   readonly members?: number;
   /** Pause between healing a fault and the next injection. */
   readonly restMs?: number;
-  say(line: string): void;
+  log(line: string): void;
 }
 
 export interface ChaosReport extends ChaosTotals {
@@ -53,7 +53,7 @@ export const FAULT_NAMES: readonly string[] = [
   'mixed',
 ];
 
-function faultsBelow(shims: Shims): Readonly<Record<string, Fault>> {
+function systemFaults(shims: Shims): Readonly<Record<string, FaultInjector>> {
   return {
     'disk-eio': diskError(shims, 'EIO', false),
     'disk-enospc': diskError(shims, 'ENOSPC', false),
@@ -67,7 +67,7 @@ function faultsBelow(shims: Shims): Readonly<Record<string, Fault>> {
 }
 
 /** Returns the reason why this machine cannot inject the fault, or null if it can. */
-function cannot(fault: string, shims: Shims): string | null {
+function unsupportedReason(fault: string, shims: Shims): string | null {
   if (fault in PLAIN_FAULTS || fault === 'mixed' || fault === MEMBERSHIP) return null;
   if (fault !== SMALL_FS) return shims.missing;
   if (process.getuid?.() !== 0) return 'a file system is mounted by root only';
@@ -88,75 +88,75 @@ function mountSmall(seed: number): string {
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport | string> {
   const random = new Random(options.seed);
   const shims = new Shims();
-  const reason = cannot(options.fault, shims);
+  const reason = unsupportedReason(options.fault, shims);
   let small: string | null = null;
-  let world: ChaosWorld | null = null;
+  let chaos: ChaosCluster | null = null;
   try {
     if (reason !== null) return reason;
     if (options.fault === SMALL_FS) small = mountSmall(options.seed);
     const firstDataDir = small === null ? {} : { firstDataDir: join(small, 'm1') };
-    world = await ChaosWorld.start(
+    chaos = await ChaosCluster.start(
       { flags: FLAGS, members: options.members ?? 3, ...firstDataDir },
       random,
     );
-    return await rounds(world, options, faultOf(options.fault, shims));
+    return await rounds(chaos, options, faultPicker(options.fault, shims));
   } catch (error) {
-    if (world !== null) tell(world, options);
+    if (chaos !== null) printLogs(chaos, options);
     throw error;
   } finally {
-    await world?.stop();
+    await chaos?.stop();
     if (small !== null) spawnSync('umount', [small]);
     shims.remove();
   }
 }
 
-function faultOf(name: string, shims: Shims): (world: ChaosWorld) => [string, Fault] {
+function faultPicker(name: string, shims: Shims): (chaos: ChaosCluster) => [string, FaultInjector] {
   if (name === MEMBERSHIP) return () => [name, membership];
-  const below = faultsBelow(shims);
-  const known: Readonly<Record<string, Fault>> = { ...PLAIN_FAULTS, ...below };
-  if (name !== 'mixed') return () => [name, known[name] as Fault];
-  const apart = new Set([SMALL_FS, 'slow-disk', 'clock', 'partition-one-way']);
+  const below = systemFaults(shims);
+  const known: Readonly<Record<string, FaultInjector>> = { ...PLAIN_FAULTS, ...below };
+  if (name !== 'mixed') return () => [name, known[name] as FaultInjector];
+  const excluded = new Set([SMALL_FS, 'slow-disk', 'clock', 'partition-one-way']);
   const names = Object.keys(shims.missing === null ? known : PLAIN_FAULTS);
-  const mixed = names.filter((one) => !apart.has(one));
-  return (world) => {
-    const picked = world.random.pick(mixed);
-    return [picked, known[picked] as Fault];
+  const mixed = names.filter((one) => !excluded.has(one));
+  return (chaos) => {
+    const picked = chaos.random.pick(mixed);
+    return [picked, known[picked] as FaultInjector];
   };
 }
 
 async function rounds(
-  world: ChaosWorld,
+  chaos: ChaosCluster,
   options: ChaosOptions,
-  next: (world: ChaosWorld) => [string, Fault],
+  next: (chaos: ChaosCluster) => [string, FaultInjector],
 ): Promise<ChaosReport> {
   const endMs = performance.now() + options.minutes * 60_000;
   let count = 0;
   await pause(500);
   while (count < (options.rounds ?? Infinity) && performance.now() < endMs) {
-    const [name, fault] = next(world);
+    const [name, fault] = next(chaos);
     count++;
     const startMs = performance.now();
     try {
-      await fault(world);
-      await world.settle();
+      await fault(chaos);
+      await chaos.settle();
     } catch (error) {
       throw new Error(`round ${count}, ${name}: ${(error as Error).message}`, { cause: error });
     }
     const tookMs = Math.round(performance.now() - startMs);
-    options.say(`round ${count}: ${name}, ${tookMs} ms, at revision ${world.judge.head}`);
+    options.log(`round ${count}: ${name}, ${tookMs} ms, at revision ${chaos.checker.head}`);
     await pause(options.restMs ?? 500);
   }
-  const totals = await world.finish();
-  return { ...totals, rounds: count, gapsMs: world.gapsMs, notes: world.notes };
+  const totals = await chaos.finish();
+  return { ...totals, rounds: count, gapsMs: chaos.gapsMs, notes: chaos.notes };
 }
 
 /** Prints the end of each process's log. */
-function tell(world: ChaosWorld, options: ChaosOptions): void {
-  for (const p of [...world.cluster.members, ...world.cluster.gateways]) {
-    options.say(`--- ${p.name} (${JSON.stringify(p.process.exit)})`);
+function printLogs(chaos: ChaosCluster, options: ChaosOptions): void {
+  for (const p of [...chaos.cluster.members, ...chaos.cluster.gateways]) {
+    options.log(`--- ${p.name} (${JSON.stringify(p.process.exit)})`);
     // Omit the health checks with which the test polls the process.
     const lines = p.process.output.split('\n').filter((line) => !line.includes('/health'));
-    options.say(lines.join('\n').slice(-4_000));
+    options.log(lines.join('\n').slice(-4_000));
   }
 }
 

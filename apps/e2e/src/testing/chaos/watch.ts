@@ -1,35 +1,35 @@
 /** Watches all keys, passes the events to the history checker, and resumes after a disconnect. */
 import { decodeUtf8 } from '@conclave/base';
 import { type Event, EventType, type WatchResponse } from '@conclave/wire';
-import type { HistoryJudge, SeenEvent } from './history-checker.js';
+import type { HistoryChecker, ObservedEvent } from './history-checker.js';
 import { RawClient, type RawWatch } from '../clients/raw-client.js';
 
 const ALL = Uint8Array.of(0);
 const REOPEN_MS = 50;
 
-export class JudgedWatch {
+export class CheckedWatch {
   readonly name: string;
   /** The last revision received. */
   revision: number;
   opened = 0;
   /** The reason why the watch failed, or null. */
-  fault: string | null = null;
-  readonly #judge: HistoryJudge;
+  failure: string | null = null;
+  readonly #checker: HistoryChecker;
   readonly #client: RawClient;
   #watch: RawWatch | null = null;
   #closed = false;
 
   /** Watches from the revision after `revision`. */
-  constructor(name: string, endpoint: string, judge: HistoryJudge, revision: number) {
+  constructor(name: string, endpoint: string, checker: HistoryChecker, revision: number) {
     this.name = name;
     this.revision = revision;
-    this.#judge = judge;
+    this.#checker = checker;
     this.#client = new RawClient(endpoint);
     this.#open();
   }
 
   #open(): void {
-    if (this.#closed || this.fault !== null) return;
+    if (this.#closed || this.failure !== null) return;
     this.opened++;
     this.#watch = this.#client.watch({
       response: (response) => this.#response(response),
@@ -42,31 +42,31 @@ export class JudgedWatch {
 
   #response(response: WatchResponse): void {
     if (response.canceled) {
-      if (response.compactRevision !== 0) this.fault = `compacted at ${response.compactRevision}`;
+      if (response.compactRevision !== 0) this.failure = `compacted at ${response.compactRevision}`;
       this.#watch?.close();
       if (!this.#closed) setTimeout(() => this.#open(), REOPEN_MS);
       return;
     }
     const nowMs = performance.now();
-    let group: SeenEvent[] = [];
+    let group: ObservedEvent[] = [];
     let at = 0;
     for (const event of response.events) {
       const revision = event.kv?.modRevision ?? 0;
       if (revision !== at) this.#group(at, group, nowMs);
       if (revision !== at) group = [];
       at = revision;
-      group.push(seenEvent(event));
+      group.push(toObservedEvent(event));
     }
     this.#group(at, group, nowMs);
   }
 
-  #group(revision: number, events: readonly SeenEvent[], nowMs: number): void {
+  #group(revision: number, events: readonly ObservedEvent[], nowMs: number): void {
     if (events.length === 0) return;
     if (revision !== this.revision + 1) {
-      this.fault ??= `revision ${revision} after ${this.revision}`;
+      this.failure ??= `revision ${revision} after ${this.revision}`;
     }
     this.revision = revision;
-    this.#judge.events(this.name, revision, events, nowMs);
+    this.#checker.events(this.name, revision, events, nowMs);
   }
 
   close(): void {
@@ -76,7 +76,7 @@ export class JudgedWatch {
   }
 }
 
-function seenEvent({ type, kv }: Event): SeenEvent {
+function toObservedEvent({ type, kv }: Event): ObservedEvent {
   const isDelete = type === EventType.DELETE;
   return {
     key: kv === null ? '' : decodeUtf8(kv.key),

@@ -1,7 +1,7 @@
 /** Sends one JSON POST over HTTP/2 with prior knowledge. */
 import { connect } from 'node:http2';
 
-export function askHttp2(
+export function postHttp2(
   endpoint: string,
   path: string,
   body: string,

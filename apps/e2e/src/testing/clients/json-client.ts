@@ -4,7 +4,7 @@ import { type Socket, connect } from 'node:net';
 
 const WAIT_MS = 20_000;
 
-export interface JsonQuestion {
+export interface HttpRequestSpec {
   readonly path: string;
   readonly body?: string | Buffer;
   readonly method?: string;
@@ -13,27 +13,27 @@ export interface JsonQuestion {
   readonly agent?: Agent;
 }
 
-export interface JsonAnswer {
+export interface HttpResult {
   readonly status: number;
   readonly headers: IncomingMessage['headers'];
   readonly body: string;
 }
 
 /** Starts a request to `host:port`. The caller sends the body. */
-export function begin(
+export function startHttp(
   endpoint: string,
-  question: JsonQuestion,
-  came: (response: IncomingMessage) => void,
+  question: HttpRequestSpec,
+  onResponse: (response: IncomingMessage) => void,
 ): ClientRequest {
   const [host, port] = endpoint.split(':');
   const { path, method = 'POST', headers = {}, agent = false } = question;
-  return request({ host, port, path, method, headers, agent, timeout: WAIT_MS }, came);
+  return request({ host, port, path, method, headers, agent, timeout: WAIT_MS }, onResponse);
 }
 
 /** Sends one request and reads the complete response. */
-export function ask(endpoint: string, question: JsonQuestion): Promise<JsonAnswer> {
+export function sendHttp(endpoint: string, request: HttpRequestSpec): Promise<HttpResult> {
   return new Promise((resolve, reject) => {
-    const asked = begin(endpoint, question, (response) => {
+    const outgoing = startHttp(endpoint, request, (response) => {
       const parts: Buffer[] = [];
       response.on('data', (part: Buffer) => parts.push(part));
       response.on('error', reject);
@@ -42,9 +42,9 @@ export function ask(endpoint: string, question: JsonQuestion): Promise<JsonAnswe
         resolve({ status: response.statusCode ?? 0, headers: response.headers, body });
       });
     });
-    asked.on('timeout', () => asked.destroy(new Error(`${question.path}: no answer in time`)));
-    asked.on('error', reject);
-    asked.end(question.body ?? '');
+    outgoing.on('timeout', () => outgoing.destroy(new Error(`${request.path}: no answer in time`)));
+    outgoing.on('error', reject);
+    outgoing.end(request.body ?? '');
   });
 }
 
@@ -59,21 +59,21 @@ export class JsonStream {
   #response: IncomingMessage | null = null;
   #rest = '';
 
-  constructor(endpoint: string, question: JsonQuestion) {
-    this.request = begin(endpoint, question, (response) => {
+  constructor(endpoint: string, request: HttpRequestSpec) {
+    this.request = startHttp(endpoint, request, (response) => {
       this.#response = response;
       this.status = response.statusCode ?? 0;
       this.headers = response.headers;
-      response.on('data', (part: Buffer) => this.#came(part.toString()));
+      response.on('data', (part: Buffer) => this.#receive(part.toString()));
       response.on('error', () => undefined);
       response.on('close', () => (this.isOver = true));
     });
     this.request.on('error', () => (this.isOver = true));
-    if (question.body !== undefined) this.request.end(question.body);
+    if (request.body !== undefined) this.request.end(request.body);
     else this.request.flushHeaders();
   }
 
-  #came(text: string): void {
+  #receive(text: string): void {
     const lines = (this.#rest + text).split('\n');
     this.#rest = lines.pop() ?? '';
     this.lines.push(...lines);
@@ -99,7 +99,7 @@ export class JsonStream {
 }
 
 /** Writes raw bytes, and collects the reply until the socket closes or is idle for `silenceMs`. */
-export function talk(
+export function sendRawBytes(
   endpoint: string,
   parts: readonly (string | Buffer)[],
   options: { silenceMs?: number; halfClose?: boolean } = {},

@@ -41,7 +41,7 @@ export interface RawClientOptions {
   /** Deadline of each unary call. */
   readonly deadlineMs?: number;
   /** Maximum response size. Unlimited by default. */
-  readonly answerBytesMax?: number;
+  readonly responseBytesMax?: number;
   /** The CA and client certificate in PEM format. The default is plaintext. */
   readonly tls?: { readonly ca: Buffer; readonly cert?: Buffer; readonly key?: Buffer };
 }
@@ -60,7 +60,7 @@ export class RawCallError extends Error {
 }
 
 /** The encoded response of a call, or its error status. */
-export type RawAnswer =
+export type RawResult =
   | { readonly ok: true; readonly body: Uint8Array }
   | { readonly ok: false; readonly code: number; readonly text: string };
 
@@ -131,7 +131,7 @@ export class RawClient {
         ? credentials.createInsecure()
         : credentials.createSsl(tls.ca, tls.key, tls.cert);
     this.#client = new Client(this.endpoint, trust, {
-      'grpc.max_receive_message_length': options.answerBytesMax ?? -1,
+      'grpc.max_receive_message_length': options.responseBytesMax ?? -1,
       'grpc.max_send_message_length': -1,
       'grpc.use_local_subchannel_pool': 1,
       'grpc.initial_reconnect_backoff_ms': 50,
@@ -204,9 +204,9 @@ export class RawClient {
         request.create(fields),
         metadataOf(metadata),
         { deadline: Date.now() + this.#deadlineMs },
-        (error, answer) => {
+        (error, response) => {
           if (error !== null) reject(asRawError(path, error));
-          else resolve(answer as Response);
+          else resolve(response as Response);
         },
       );
     });
@@ -246,20 +246,20 @@ export class RawClient {
         body,
         metadataOf(metadata),
         { deadline: Date.now() + this.#deadlineMs },
-        (error, answer) => {
+        (error, response) => {
           if (error !== null) reject(asRawError(path, error));
-          else resolve(answer as Uint8Array);
+          else resolve(response as Uint8Array);
         },
       );
     });
   }
 
   /** Like `callBytes`, but returns an error status instead of rejecting. */
-  async ask(
+  async tryCallBytes(
     path: string,
     request: Uint8Array,
     metadata: Readonly<Record<string, string>> = {},
-  ): Promise<RawAnswer> {
+  ): Promise<RawResult> {
     try {
       return { ok: true, body: await this.callBytes(path, request, metadata) };
     } catch (error) {

@@ -6,8 +6,8 @@ import { freePorts } from '../ports.js';
 import {
   type GatewayBuild,
   type MemberBuild,
-  type Ran,
-  type Served,
+  type CommandResult,
+  type HttpServerProcess,
   type TestProcess,
   healthy,
   run,
@@ -16,7 +16,7 @@ import {
 import { RawClient } from '../clients/raw-client.js';
 import { ProxyMesh } from '../chaos/tcp-proxy.js';
 
-export interface MemberSlot extends Served {
+export interface MemberSlot extends HttpServerProcess {
   readonly dataDir: string;
   /** The advertised peer URL. */
   readonly peerUrl: string;
@@ -31,7 +31,7 @@ export interface MemberSlot extends Served {
   flags: readonly string[];
 }
 
-export interface GatewaySlot extends Served {
+export interface GatewaySlot extends HttpServerProcess {
   process: TestProcess;
   /** The build to run at the next start. */
   build: GatewayBuild;
@@ -56,7 +56,7 @@ export interface ClusterOptions {
 }
 
 type Ports = readonly number[];
-const PORTS_OF_MEMBER = 4;
+const PORTS_PER_MEMBER = 4;
 const STATUS_MS = 2_000;
 
 const urlAt = (port: number | undefined): string => `http://127.0.0.1:${port}`;
@@ -82,9 +82,9 @@ export class TestCluster {
   static async start(options: ClusterOptions): Promise<TestCluster> {
     const cluster = new TestCluster(options);
     const { members, gateways = 0, gatewayBuild: build = 'gateway' } = options;
-    const ports = await freePorts(PORTS_OF_MEMBER * members + gateways);
+    const ports = await freePorts(PORTS_PER_MEMBER * members + gateways);
     for (let i = 1; i <= members; i++) {
-      cluster.members.push(await cluster.#slot(`m${i}`, ports.splice(0, PORTS_OF_MEMBER)));
+      cluster.members.push(await cluster.#slot(`m${i}`, ports.splice(0, PORTS_PER_MEMBER)));
     }
     await options.before?.(cluster);
     for (const member of cluster.members) cluster.startMember(member);
@@ -124,7 +124,7 @@ export class TestCluster {
 
   /** Allocates ports and a directory for a member, without adding it to `members`. */
   async reserve(name: string): Promise<MemberSlot> {
-    return this.#slot(name, await freePorts(PORTS_OF_MEMBER));
+    return this.#slot(name, await freePorts(PORTS_PER_MEMBER));
   }
 
   /** Appends a slot to `members`. The test must add the member to the cluster and start it. */
@@ -148,7 +148,7 @@ export class TestCluster {
     const named = this.members.includes(member) ? this.members : [...this.members, member];
     const initial = named.map((m) => `${m.name}=${m.peerUrl}`).join(',');
     const args = [
-      ...placeFlags(member),
+      ...memberAddressFlags(member),
       ...['--initial-cluster', initial],
       ...(this.#options.flags ?? []),
       ...member.flags,
@@ -175,7 +175,7 @@ export class TestCluster {
 
   /** Returns the member that reports itself as leader in the highest term, or null if none does. */
   async leader(deadlineMs = STATUS_MS): Promise<MemberSlot | null> {
-    const asked = await Promise.all(
+    const terms = await Promise.all(
       this.members.map(async (member) => {
         const client = new RawClient(member.clientUrl, { deadlineMs });
         const status = await client.status().catch(() => null);
@@ -184,12 +184,12 @@ export class TestCluster {
         return { member, term: leads ? Number(status.raftTerm) : -1 };
       }),
     );
-    const best = asked.reduce((a, b) => (b.term > a.term ? b : a));
+    const best = terms.reduce((a, b) => (b.term > a.term ? b : a));
     return best.term < 0 ? null : best.member;
   }
 
   /** Runs etcdctl against this cluster. */
-  etcdctl(args: readonly string[], input = ''): Promise<Ran> {
+  etcdctl(args: readonly string[], input = ''): Promise<CommandResult> {
     return etcdctl(this.endpoints, args, input);
   }
 
@@ -202,7 +202,7 @@ export class TestCluster {
 }
 
 /** Returns the flags for a member's name, directory and URLs. etcd accepts the same flags. */
-export function placeFlags(
+export function memberAddressFlags(
   member: Omit<MemberSlot, 'process' | 'build' | 'flags' | 'failpoints'>,
 ): string[] {
   return [
@@ -214,7 +214,11 @@ export function placeFlags(
 }
 
 /** Runs the etcdctl on PATH with API version 3. */
-export function etcdctl(endpoints: string, args: readonly string[], input = ''): Promise<Ran> {
+export function etcdctl(
+  endpoints: string,
+  args: readonly string[],
+  input = '',
+): Promise<CommandResult> {
   const env = { ETCDCTL_API: '3' };
   return run('etcdctl', ['--endpoints', endpoints, ...args], { input, env });
 }

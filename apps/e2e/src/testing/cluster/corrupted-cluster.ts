@@ -8,7 +8,7 @@ import { RawClient } from '../clients/raw-client.js';
 /**
  * Changes a value through the engine, as a bug would. A flipped bit would fail a checksum instead.
  */
-async function damage(member: MemberSlot): Promise<void> {
+async function corrupt(member: MemberSlot): Promise<void> {
   const engine = await RocksEngine.open(join(member.dataDir, 'member', 'state-1'));
   const rows = await new Promise<readonly EngineRow[]>((resolve, reject) =>
     engine.scan(encodeUtf8('v'), encodeUtf8('w'), 1_000, (failure, found) =>
@@ -33,16 +33,16 @@ async function damage(member: MemberSlot): Promise<void> {
 }
 
 /** Starts three members that store `k`. The last member is corrupted, and is left stopped. */
-export async function damagedCluster(
+export async function startCorruptedCluster(
   flags: readonly string[] = [],
 ): Promise<[TestCluster, MemberSlot, RawClient]> {
   const cluster = await TestCluster.start({ members: 3, flags });
   const [first, , last] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   const client = new RawClient(first.clientUrl);
   await client.put({ key: encodeUtf8('k'), value: encodeUtf8('right') });
-  const ran = await etcdctl(last.clientUrl, ['get', 'k']);
-  if (ran.stdout !== 'k\nright\n') throw new Error(`k is not there: ${ran.stderr}`);
+  const result = await etcdctl(last.clientUrl, ['get', 'k']);
+  if (result.stdout !== 'k\nright\n') throw new Error(`k is not there: ${result.stderr}`);
   await last.process.stop('SIGTERM');
-  await damage(last);
+  await corrupt(last);
   return [cluster, last, client];
 }

@@ -5,19 +5,19 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { RawClient, type RawCallError, type RawWatch } from '../clients/raw-client.js';
-import { SteadyClient, isOfRevision, putOf, putOp } from './steady-client.js';
+import { SteadyClient, modRevisionEquals, putOf, putOp } from './steady-client.js';
 
 const PAUSE_MS = 2;
 const ALL = Uint8Array.of(0);
 
-export interface Failure {
+export interface RequestFailure {
   readonly what: string;
   readonly error: string;
   readonly tookMs: number;
 }
 
-abstract class JudgedLoad extends SteadyClient {
-  readonly failures: Failure[] = [];
+abstract class RecordedLoad extends SteadyClient {
+  readonly failures: RequestFailure[] = [];
   protected abstract readonly what: string;
 
   constructor(endpoint: string) {
@@ -30,7 +30,7 @@ abstract class JudgedLoad extends SteadyClient {
 }
 
 /** Writes a sequence of unique keys. */
-export class Writer extends JudgedLoad {
+export class Writer extends RecordedLoad {
   readonly prefix: string;
   /** The revision of every acknowledged write, by key. */
   readonly acknowledged = new Map<string, number>();
@@ -48,14 +48,14 @@ export class Writer extends JudgedLoad {
     const key = `${this.prefix}/${String(this.#sequence++).padStart(7, '0')}`;
     this.what = `put ${key}`;
     const startMs = performance.now();
-    const answer = await this.client.put(putOf(key, `value of ${key}`));
-    this.acknowledged.set(key, answer.header?.revision ?? 0);
+    const response = await this.client.put(putOf(key, `value of ${key}`));
+    this.acknowledged.set(key, response.header?.revision ?? 0);
     this.recent.push({ startMs, endMs: performance.now() });
   }
 }
 
 /** Increments a counter by compare-and-swap. Several instances can share a counter. */
-export class Incrementer extends JudgedLoad {
+export class Incrementer extends RecordedLoad {
   readonly key: string;
   acknowledged = 0;
   /** Transactions with an unknown outcome. Each may have incremented the counter once. */
@@ -71,13 +71,13 @@ export class Incrementer extends JudgedLoad {
   protected async once(): Promise<void> {
     const kv = (await this.client.range({ key: encodeUtf8(this.key) })).kvs[0];
     const next = kv === undefined ? 1 : Number(decodeUtf8(kv.value)) + 1;
-    const compare = [isOfRevision(this.key, kv?.modRevision ?? 0)];
+    const compare = [modRevisionEquals(this.key, kv?.modRevision ?? 0)];
     const success = [putOp(this.key, String(next))];
-    const answer = await this.client.txn({ compare, success }).catch((error: Error) => {
+    const response = await this.client.txn({ compare, success }).catch((error: Error) => {
       this.unknown++;
       throw error;
     });
-    if (answer.succeeded) this.acknowledged++;
+    if (response.succeeded) this.acknowledged++;
   }
 }
 
@@ -91,7 +91,7 @@ export class FullWatcher {
   revision: number;
   events = 0;
   opened = 0;
-  fault: string | null = null;
+  failure: string | null = null;
   #client: RawClient;
   #watch: RawWatch | null = null;
   #closed = false;
@@ -105,11 +105,11 @@ export class FullWatcher {
   }
 
   #open(): void {
-    if (this.#closed || this.fault !== null) return;
+    if (this.#closed || this.failure !== null) return;
     this.opened++;
     this.#watch = this.#client.watch({
       response: (response) => {
-        if (response.canceled) this.fault = `canceled: ${response.cancelReason}`;
+        if (response.canceled) this.failure = `canceled: ${response.cancelReason}`;
         let inThis = 0;
         for (const event of response.events) {
           const at = event.kv?.modRevision ?? 0;
@@ -119,7 +119,7 @@ export class FullWatcher {
           }
           inThis = at;
           if (at !== this.revision + 1) {
-            this.fault ??= `revision ${at} after ${this.revision}`;
+            this.failure ??= `revision ${at} after ${this.revision}`;
           }
           this.revision = at;
           this.events++;
@@ -142,11 +142,11 @@ export class FullWatcher {
 /** Describes each acknowledged write that is missing, duplicated or different in the store. */
 export async function missingWrites(client: RawClient, writer: Writer): Promise<string[]> {
   const acknowledged = [...writer.acknowledged];
-  const answer = await client.range({
+  const response = await client.range({
     key: encodeUtf8(`${writer.prefix}/`),
     rangeEnd: encodeUtf8(`${writer.prefix}0`),
   });
-  const found = new Map(answer.kvs.map((kv) => [decodeUtf8(kv.key), kv]));
+  const found = new Map(response.kvs.map((kv) => [decodeUtf8(kv.key), kv]));
   const faults: string[] = [];
   for (const [key, revision] of acknowledged) {
     const kv = found.get(key);

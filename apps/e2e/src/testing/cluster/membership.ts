@@ -1,7 +1,7 @@
 /** Helpers for tests that change the membership. */
 import { type MemberSlot, type TestCluster, etcdctl } from './cluster.js';
 import { Writer, hashesAt, missingWrites } from './load.js';
-import { type Ran, bundle, healthy, run, until } from '../process.js';
+import { type CommandResult, bundle, healthy, run, until } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
 
 export const EXISTING = ['--initial-cluster-state', 'existing'] as const;
@@ -10,7 +10,7 @@ export function conclavectl(
   endpoints: string,
   args: readonly string[],
   timeoutMs = 40_000,
-): Promise<Ran> {
+): Promise<CommandResult> {
   const all = [bundle('cli'), '--endpoints', endpoints, ...args];
   // The subcommand comes first, followed by the flags.
   const [file = '', flag = '', list = '', ...rest] = all;
@@ -24,9 +24,9 @@ export function address(member: Pick<MemberSlot, 'clientUrl'>): string {
 
 /** Returns the member IDs in etcdctl's format, keyed by name, or by peer URL if not started. */
 export async function memberIds(at: string): Promise<Map<string, string>> {
-  const ran = await conclavectl(at, ['member', 'list']);
-  if (ran.code !== 0) throw new Error(ran.stderr);
-  const rows = ran.stdout.trim().split('\n');
+  const result = await conclavectl(at, ['member', 'list']);
+  if (result.code !== 0) throw new Error(result.stderr);
+  const rows = result.stdout.trim().split('\n');
   return new Map(
     rows.map((row) => {
       const [id = '', , name = '', peer = ''] = row.split(', ');
@@ -38,7 +38,10 @@ export async function memberIds(at: string): Promise<Map<string, string>> {
 /**
  * Stops the writers, and checks that each acknowledged write was applied once and all hashes match.
  */
-export async function judge(cluster: TestCluster, writers: readonly Writer[]): Promise<number> {
+export async function verifyWrites(
+  cluster: TestCluster,
+  writers: readonly Writer[],
+): Promise<number> {
   await Promise.all(writers.map((writer) => writer.stop()));
   const clients = cluster.members.map((m) => new RawClient(m.clientUrl));
   const reader = clients[0] as RawClient;
@@ -65,9 +68,12 @@ export async function grow(
   const added = conclavectl(address(at), ['member', 'add', name, '--peer-urls', slot.peerUrl]);
   await until('it is listed', async () => (await memberIds(address(at))).has(slot.peerUrl));
   cluster.startMember(slot, EXISTING);
-  const ran = await added;
-  if (ran.code !== 0 || !/Member +[\da-f]+ promoted in cluster +[\da-f]+\n$/.test(ran.stderr)) {
-    throw new Error(`member add ended with ${ran.code}: ${ran.stderr}`);
+  const result = await added;
+  if (
+    result.code !== 0 ||
+    !/Member +[\da-f]+ promoted in cluster +[\da-f]+\n$/.test(result.stderr)
+  ) {
+    throw new Error(`member add ended with ${result.code}: ${result.stderr}`);
   }
   await healthy(slot);
   return slot;
@@ -83,25 +89,25 @@ export async function leaderOf(cluster: TestCluster): Promise<MemberSlot> {
 /**
  * Runs etcdctl, and retries on "unhealthy cluster", which lasts five seconds after peers connect.
  */
-export async function changed(
+export async function changeMembership(
   at: Pick<MemberSlot, 'clientUrl'>,
   args: readonly string[],
-): Promise<Ran> {
-  let ran = await etcdctl(address(at), args);
+): Promise<CommandResult> {
+  let result = await etcdctl(address(at), args);
   await until('the cluster is healthy', async () => {
-    if (!ran.stderr.includes('unhealthy cluster')) return true;
-    ran = await etcdctl(address(at), args);
+    if (!result.stderr.includes('unhealthy cluster')) return true;
+    result = await etcdctl(address(at), args);
     return false;
   });
-  return ran;
+  return result;
 }
 
 /** Waits until a removed member logs its removal and exits with code 0. */
-export async function removed(member: MemberSlot): Promise<void> {
+export async function waitForRemoval(member: MemberSlot): Promise<void> {
   await until(`${member.name} ended`, () => member.process.exit !== null);
   const { exit, output } = member.process;
-  const isTold = output.includes('the member has been permanently removed from the cluster');
-  if (exit?.code !== 0 || !isTold) {
+  const isReported = output.includes('the member has been permanently removed from the cluster');
+  if (exit?.code !== 0 || !isReported) {
     throw new Error(`${member.name} ended with ${JSON.stringify(exit)}: ${output.slice(-1_500)}`);
   }
 }

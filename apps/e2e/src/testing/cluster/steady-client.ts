@@ -72,7 +72,7 @@ export function rangeOp(key: string): RequestOp {
 }
 
 /** Compares a key's modification revision. Revision 0 means that the key does not exist. */
-export function isOfRevision(key: string, modRevision: number): Compare {
+export function modRevisionEquals(key: string, modRevision: number): Compare {
   return {
     result: CompareResult.EQUAL,
     target: CompareTarget.MOD,

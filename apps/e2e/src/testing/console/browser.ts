@@ -28,7 +28,7 @@ const KEY_CODES: Readonly<Record<string, number>> = {
   ArrowDown: 40,
 };
 
-interface Answer {
+interface DevToolsMessage {
   readonly id?: number;
   readonly method?: string;
   readonly params?: Record<string, unknown>;
@@ -43,10 +43,10 @@ interface Evaluated {
 
 export class Browser {
   /** Uncaught exceptions, console errors and Content Security Policy violations. */
-  readonly complaints: string[] = [];
+  readonly errors: string[] = [];
   readonly #profile = mkdtempSync(join(tmpdir(), 'conclave-browser-'));
   readonly #process: ChildProcess;
-  readonly #waiting = new Map<number, (answer: Answer) => void>();
+  readonly #waiting = new Map<number, (response: DevToolsMessage) => void>();
   #session = '';
   #next = 1;
   #rest = '';
@@ -57,31 +57,31 @@ export class Browser {
     });
     const from = this.#process.stdio[4] as Readable;
     from.setEncoding('utf8');
-    from.on('data', (text: string) => this.#take(text));
+    from.on('data', (text: string) => this.#receive(text));
     (this.#process.stdio[3] as Writable).on('error', () => undefined);
   }
 
   /** If `url` is null, the page stays blank so that the caller can configure it first. */
   static async open(url: string | null): Promise<Browser> {
     const browser = new Browser();
-    const { targetId } = await browser.#ask('Target.createTarget', { url: 'about:blank' });
-    const attached = await browser.#ask('Target.attachToTarget', { targetId, flatten: true });
+    const { targetId } = await browser.#send('Target.createTarget', { url: 'about:blank' });
+    const attached = await browser.#send('Target.attachToTarget', { targetId, flatten: true });
     browser.#session = attached['sessionId'] as string;
-    for (const domain of ['Page', 'Runtime', 'Log']) await browser.#ask(`${domain}.enable`);
+    for (const domain of ['Page', 'Runtime', 'Log']) await browser.#send(`${domain}.enable`);
     if (url !== null) await browser.goTo(url);
     return browser;
   }
 
   async goTo(url: string): Promise<void> {
-    await this.#ask('Page.navigate', { url });
+    await this.#send('Page.navigate', { url });
     const loaded = `location.href !== 'about:blank' && document.readyState === 'complete'`;
     await until(`${url} is loaded`, () => this.evaluate<boolean>(loaded), START_MS);
   }
 
   /** Evaluates an expression in the page. */
   async evaluate<T>(expression: string): Promise<T> {
-    const asked = { expression, returnByValue: true, awaitPromise: true };
-    const done = (await this.#ask('Runtime.evaluate', asked)) as unknown as Evaluated;
+    const params = { expression, returnByValue: true, awaitPromise: true };
+    const done = (await this.#send('Runtime.evaluate', params)) as unknown as Evaluated;
     if (done.exceptionDetails !== undefined) throw new Error(done.exceptionDetails.text);
     return done.result.value as T;
   }
@@ -95,21 +95,21 @@ export class Browser {
     readonly isDark: boolean;
   }): Promise<void> {
     const size = { width, height: width < 600 ? 844 : 900, deviceScaleFactor: 1 };
-    await this.#ask('Emulation.setDeviceMetricsOverride', { ...size, mobile: width < 600 });
+    await this.#send('Emulation.setDeviceMetricsOverride', { ...size, mobile: width < 600 });
     const value = isDark ? 'dark' : 'light';
     const features = [{ name: 'prefers-color-scheme', value }];
-    await this.#ask('Emulation.setEmulatedMedia', { features });
+    await this.#send('Emulation.setEmulatedMedia', { features });
   }
 
   /** Takes a PNG screenshot. */
-  async picture(): Promise<Buffer> {
-    const { data } = await this.#ask('Page.captureScreenshot', { format: 'png' });
+  async screenshot(): Promise<Buffer> {
+    const { data } = await this.#send('Page.captureScreenshot', { format: 'png' });
     return Buffer.from(data as string, 'base64');
   }
 
   /** Types into the focused element. */
   async type(text: string): Promise<void> {
-    await this.#ask('Input.insertText', { text });
+    await this.#send('Input.insertText', { text });
   }
 
   /** Presses one key by its name, such as `Enter`, `ArrowDown` or `g`. */
@@ -117,27 +117,27 @@ export class Browser {
     const code = KEY_CODES[key] ?? key.toUpperCase().charCodeAt(0);
     const text = key === 'Enter' ? '\r' : key.length === 1 ? key : undefined;
     const event = { key, windowsVirtualKeyCode: code, ...(text === undefined ? {} : { text }) };
-    await this.#ask('Input.dispatchKeyEvent', { type: 'keyDown', ...event });
-    await this.#ask('Input.dispatchKeyEvent', { type: 'keyUp', ...event });
+    await this.#send('Input.dispatchKeyEvent', { type: 'keyDown', ...event });
+    await this.#send('Input.dispatchKeyEvent', { type: 'keyUp', ...event });
   }
 
   /** Sends a DevTools protocol command to the page. */
   command(method: string, params: object = {}): Promise<Record<string, unknown>> {
-    return this.#ask(method, params);
+    return this.#send(method, params);
   }
 
   async close(): Promise<void> {
     const ended = new Promise((resolve) => this.#process.once('exit', resolve));
     if (this.#process.exitCode === null && this.#process.signalCode === null) {
       this.#session = '';
-      this.#ask('Browser.close').catch(() => this.#process.kill('SIGKILL'));
+      this.#send('Browser.close').catch(() => this.#process.kill('SIGKILL'));
       await ended;
     }
-    for (const answered of this.#waiting.values()) answered({});
+    for (const respond of this.#waiting.values()) respond({});
     for (const end of this.#process.stdio) end?.destroy();
   }
 
-  #ask(method: string, params: object = {}): Promise<Record<string, unknown>> {
+  #send(method: string, params: object = {}): Promise<Record<string, unknown>> {
     const id = this.#next++;
     const session = this.#session === '' ? {} : { sessionId: this.#session };
     const text = JSON.stringify({ id, method, params, ...session });
@@ -155,24 +155,24 @@ export class Browser {
     });
   }
 
-  #take(text: string): void {
+  #receive(text: string): void {
     const parts = (this.#rest + text).split('\0');
     this.#rest = parts.pop() ?? '';
     for (const part of parts) {
-      const answer = JSON.parse(part) as Answer;
-      if (answer.id === undefined) this.#hear(answer);
+      const response = JSON.parse(part) as DevToolsMessage;
+      if (response.id === undefined) this.#onEvent(response);
       else {
-        this.#waiting.get(answer.id)?.(answer);
-        this.#waiting.delete(answer.id);
+        this.#waiting.get(response.id)?.(response);
+        this.#waiting.delete(response.id);
       }
     }
   }
 
-  #hear({ method, params = {} }: Answer): void {
+  #onEvent({ method, params = {} }: DevToolsMessage): void {
     const level = (params['entry'] as { level?: string } | undefined)?.level ?? params['type'];
-    const isTrouble =
+    const isError =
       method === 'Runtime.exceptionThrown' ||
       ((method === 'Log.entryAdded' || method === 'Runtime.consoleAPICalled') && level === 'error');
-    if (isTrouble) this.complaints.push(JSON.stringify(params));
+    if (isError) this.errors.push(JSON.stringify(params));
   }
 }

@@ -11,7 +11,7 @@ import { until } from '../process.js';
  * Runs in the page. Finds the visible control whose text, label or title equals the name; a name
  * such as `Copy …` matches a prefix. Looser matching could select a neighbor that renders earlier.
  */
-const NAMED = String.raw`(name) => {
+const FIND_BY_NAME = String.raw`(name) => {
   const all = 'button, a, summary, input, select, textarea, [role], [tabindex], th, label';
   const words = (one) => [
     ...[one, ...(one.labels ?? [])].map((part) => part.textContent ?? ''),
@@ -69,21 +69,21 @@ export class ConsolePage {
   }
 
   /** Waits until the page contains the text or matches the pattern. */
-  async says(what: string | RegExp): Promise<void> {
+  async waitForText(what: string | RegExp): Promise<void> {
     const isThere = (text: string): boolean => {
       return typeof what === 'string' ? text.includes(what) : what.test(text);
     };
     await until(`the page says ${String(what)}`, async () => isThere(await this.text())).catch(
       async (error: Error) => {
-        const heard = this.browser.complaints.join('\n');
-        throw new Error(`${error.message}, but:\n${await this.text()}\n${heard}`);
+        const pageErrors = this.browser.errors.join('\n');
+        throw new Error(`${error.message}, but:\n${await this.text()}\n${pageErrors}`);
       },
     );
   }
 
   /** Waits until the named control is enabled, and clicks it. */
   async click(name: string): Promise<void> {
-    const found = `(${NAMED})(${JSON.stringify(name)})`;
+    const found = `(${FIND_BY_NAME})(${JSON.stringify(name)})`;
     await until(`there is ${name}`, () => {
       return this.browser.evaluate(`(${found}?.disabled ?? !${found}) === false`);
     });
@@ -92,7 +92,7 @@ export class ConsolePage {
 
   /** Replaces the content of the named field. */
   async fill(name: string, text: string): Promise<void> {
-    const found = `(${NAMED})(${JSON.stringify(name)})`;
+    const found = `(${FIND_BY_NAME})(${JSON.stringify(name)})`;
     await until(`there is ${name}`, () => this.browser.evaluate(`!!${found}`));
     await this.browser.evaluate(`{
       const one = ${found};
@@ -116,32 +116,32 @@ export class ConsolePage {
   }
 
   /** Runs the callback in the light theme, in the dark theme, and at the width of a phone. */
-  async inEachView(look: (view: string) => Promise<void>): Promise<void> {
+  async inEachView(inspect: (view: string) => Promise<void>): Promise<void> {
     for (const [name, view] of VIEWS) {
       await this.browser.setView(view);
       // Wait two frames for the page to render again.
       await this.browser.evaluate(
         'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))',
       );
-      await look(name);
+      await inspect(name);
     }
     await this.browser.setView(VIEWS[0][1]);
   }
 
   /** Saves a screenshot of each view if `CONCLAVE_PICTURES` names a directory. */
-  async pictures(name: string): Promise<void> {
+  async saveScreenshots(name: string): Promise<void> {
     const folder = process.env['CONCLAVE_PICTURES'];
     if (folder === undefined) return;
     await this.inEachView(async (view) => {
       await new Promise((resolve) => setTimeout(resolve, 300));
       const file = join(folder, `${name}-${view}.png`);
       mkdirSync(dirname(file), { recursive: true });
-      writeFileSync(file, await this.browser.picture());
+      writeFileSync(file, await this.browser.screenshot());
     });
   }
 
   async close(): Promise<void> {
-    const { complaints } = this.browser;
+    const { errors: complaints } = this.browser;
     await this.browser.close();
     if (complaints.length > 0) throw new Error(`the page complained:\n${complaints.join('\n')}`);
   }

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { placeFlags } from '../cluster/cluster.js';
+import { memberAddressFlags } from '../cluster/cluster.js';
 import { freePorts } from '../ports.js';
-import { type Served, TestProcess, bundle, healthy, startApp } from '../process.js';
+import { type HttpServerProcess, TestProcess, bundle, healthy, startApp } from '../process.js';
 
-export interface HttpAnswer {
+export interface DiscoveryResponse {
   readonly status: number;
   readonly body: string;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
@@ -20,12 +20,12 @@ export function http(
   body = '',
   type = 'application/x-www-form-urlencoded',
   more: Readonly<Record<string, string>> = {},
-): Promise<HttpAnswer> {
+): Promise<DiscoveryResponse> {
   return new Promise((resolve) => {
     const none = { status: 0, body: '', headers: {} };
     const length = Buffer.byteLength(body);
     const headers = { 'content-type': type, 'content-length': length, ...more };
-    const asked = request(url, { method, headers, agent: false }, (response) => {
+    const outgoing = request(url, { method, headers, agent: false }, (response) => {
       let text = '';
       response.on('data', (chunk) => (text += String(chunk)));
       response.on('error', () => resolve(none));
@@ -33,12 +33,12 @@ export function http(
         resolve({ status: response.statusCode ?? 0, body: text, headers: response.headers });
       });
     });
-    asked.on('error', () => resolve(none));
-    asked.end(body);
+    outgoing.on('error', () => resolve(none));
+    outgoing.end(body);
   });
 }
 
-export interface Joiner extends Served {
+export interface JoiningMember extends HttpServerProcess {
   readonly peerUrl: string;
   process: TestProcess;
 }
@@ -46,7 +46,7 @@ export interface Joiner extends Served {
 export type MemberKind = 'etcd' | 'conclave';
 
 /** Owns a temporary directory and the processes of one test. */
-export class DiscoveryWorld {
+export class DiscoveryEnvironment {
   readonly directory = mkdtempSync(join(tmpdir(), 'conclave-discovery-'));
   readonly #started: TestProcess[] = [];
 
@@ -68,7 +68,11 @@ export class DiscoveryWorld {
   }
 
   /** Starts a member with the given discovery flags. */
-  async startMember(kind: MemberKind, name: string, flags: readonly string[]): Promise<Joiner> {
+  async startMember(
+    kind: MemberKind,
+    name: string,
+    flags: readonly string[],
+  ): Promise<JoiningMember> {
     const [clientPort, peerPort] = await freePorts(2);
     const clientUrl = `http://127.0.0.1:${clientPort}`;
     const peerUrl = `http://127.0.0.1:${peerPort}`;
@@ -79,12 +83,12 @@ export class DiscoveryWorld {
 
   restartMember(
     kind: MemberKind,
-    joiner: Joiner,
+    joiner: JoiningMember,
     flags: readonly string[],
     env: Record<string, string> = {},
   ): void {
     const args = [
-      ...placeFlags({ ...joiner, dataDir: join(this.directory, joiner.name) }),
+      ...memberAddressFlags({ ...joiner, dataDir: join(this.directory, joiner.name) }),
       ...flags,
     ];
     joiner.process =

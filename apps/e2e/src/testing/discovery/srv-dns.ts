@@ -21,13 +21,13 @@ const FLAGS = 0x8180;
 export class SrvDns {
   readonly #socket: Socket = createSocket('udp4');
   readonly #records: ReadonlyMap<string, readonly SrvRow[]>;
-  readonly asked = new Set<string>();
+  readonly queried = new Set<string>();
 
   /** `records` is keyed by full name, without the trailing dot. */
   private constructor(records: ReadonlyMap<string, readonly SrvRow[]>) {
     this.#records = records;
-    this.#socket.on('message', (question, from) => {
-      this.#socket.send(this.#answer(question), from.port, from.address);
+    this.#socket.on('message', (request, from) => {
+      this.#socket.send(this.#answer(request), from.port, from.address);
     });
   }
 
@@ -56,25 +56,25 @@ dns.Resolver = class extends dns.Resolver {
     this.#socket.close();
   }
 
-  #answer(question: Buffer): Buffer {
+  #answer(request: Buffer): Buffer {
     let at = HEADER_BYTES;
     const labels: string[] = [];
-    for (let length = question[at] ?? 0; length > 0; length = question[at] ?? 0) {
-      labels.push(question.toString('latin1', at + 1, at + 1 + length));
+    for (let length = request[at] ?? 0; length > 0; length = request[at] ?? 0) {
+      labels.push(request.toString('latin1', at + 1, at + 1 + length));
       at += 1 + length;
     }
     // Include the name's terminator, the type and the class.
-    const asked = question.subarray(HEADER_BYTES, at + 5);
+    const queried = request.subarray(HEADER_BYTES, at + 5);
     const name = labels.join('.').toLowerCase();
-    this.asked.add(name);
-    const isSrv = question.readUInt16BE(at + 1) === TYPE_SRV;
+    this.queried.add(name);
+    const isSrv = request.readUInt16BE(at + 1) === TYPE_SRV;
     const rows = isSrv ? (this.#records.get(name) ?? []) : [];
     const header = Buffer.alloc(HEADER_BYTES);
-    question.copy(header, 0, 0, 2);
+    request.copy(header, 0, 0, 2);
     header.writeUInt16BE(FLAGS | (rows.length > 0 ? 0 : NAME_ERROR), 2);
     header.writeUInt16BE(1, 4);
     header.writeUInt16BE(rows.length, 6);
-    return Buffer.concat([header, asked, ...rows.map(answerRow)]);
+    return Buffer.concat([header, queried, ...rows.map(answerRow)]);
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { TestCluster } from '../cluster/cluster.js';
-import { type Ran, TestProcess, run, runApp, startApp } from '../process.js';
+import { type CommandResult, TestProcess, run, runApp, startApp } from '../process.js';
 import { ReferenceEtcd, STOCK_LIMITS } from './reference-etcd.js';
 
 export type StoreKind = 'etcd' | 'member';
@@ -38,7 +38,7 @@ export function masked(text: string): string {
 }
 
 /** Normalizes output that changed in etcdctl 3.7. See docs/reference/differences-from-etcd.md. */
-export function inOneVersion(text: string): string {
+export function normalizeVersion(text: string): string {
   return text
     .replace(/"response_(put|range|delete_range|txn)":/g, (_all, name: string) => {
       const words = `response_${name}`.split('_');
@@ -51,7 +51,7 @@ export function inOneVersion(text: string): string {
 }
 
 /** Keeps the distinct error and warning lines of stderr, without logs and usage text. */
-export function told(text: string): string {
+export function reported(text: string): string {
   const lines = text
     .split('\n')
     .filter((line) => /^(Error|Warning|Invalid|watch was)\b/.test(line));
@@ -62,11 +62,11 @@ export function told(text: string): string {
 const USAGE = /^NAME:\n[\s\S]*/;
 
 /** Normalizes a result for comparison. */
-export function shown({ code, stdout, stderr }: Ran): Ran {
+export function normalizeResult({ code, stdout, stderr }: CommandResult): CommandResult {
   return {
     code,
-    stdout: inOneVersion(masked(stdout)).replace(USAGE, ''),
-    stderr: inOneVersion(told(stderr)),
+    stdout: normalizeVersion(masked(stdout)).replace(USAGE, ''),
+    stderr: normalizeVersion(reported(stderr)),
   };
 }
 
@@ -102,7 +102,11 @@ export class CtlPair {
   }
 
   /** Runs both programs, and returns etcdctl's result first. */
-  both(args: ArgsOf, input = '', env: Record<string, string> = {}): Promise<[Ran, Ran]> {
+  both(
+    args: ArgsOf,
+    input = '',
+    env: Record<string, string> = {},
+  ): Promise<[CommandResult, CommandResult]> {
     const [theirs, own] = this.#calls(args, env);
     return Promise.all([
       run('etcdctl', theirs.args, { input, env: theirs.env }),

@@ -9,7 +9,7 @@ import { RawCallError, RawClient } from '../clients/raw-client.js';
 import { ReferenceEtcd, STOCK_LIMITS } from './reference-etcd.js';
 import { until } from '../process.js';
 
-export interface World {
+export interface Target {
   readonly name: 'member' | 'gateway' | 'etcd';
   /** Connected to the target's client endpoint. */
   readonly client: RawClient;
@@ -27,21 +27,21 @@ export type Outcome =
   | { readonly ok: unknown }
   | { readonly code: number; readonly text: string | RegExp };
 
-export class Worlds {
-  readonly all: readonly World[];
-  readonly ours: readonly World[];
-  readonly etcd: World;
+export class DifferentialTargets {
+  readonly all: readonly Target[];
+  readonly ours: readonly Target[];
+  readonly etcd: Target;
   readonly #stop: (() => Promise<void>)[];
-  #bases = new Map<World, number>();
+  #bases = new Map<Target, number>();
 
-  private constructor(all: readonly World[], stop: (() => Promise<void>)[]) {
+  private constructor(all: readonly Target[], stop: (() => Promise<void>)[]) {
     this.all = all;
     this.ours = all.filter((w) => w.name !== 'etcd');
-    this.etcd = all.find((w) => w.name === 'etcd') as World;
+    this.etcd = all.find((w) => w.name === 'etcd') as Target;
     this.#stop = stop;
   }
 
-  static async start(flags: readonly string[] = []): Promise<Worlds> {
+  static async start(flags: readonly string[] = []): Promise<DifferentialTargets> {
     const starting = [
       TestCluster.start({ members: 1, flags }),
       TestCluster.start({ members: 1, gateways: 1, flags }),
@@ -55,9 +55,9 @@ export class Worlds {
       throw failed.reason;
     }
     const [direct, fronted, reference] = await Promise.all(starting);
-    const worlds = [
-      ourWorld('member', direct),
-      ourWorld('gateway', fronted),
+    const targets = [
+      conclaveTarget('member', direct),
+      conclaveTarget('gateway', fronted),
       {
         name: 'etcd' as const,
         client: reference.client,
@@ -68,20 +68,21 @@ export class Worlds {
       },
     ];
     const stop = [() => direct.stop(), () => fronted.stop(), () => reference.stop()];
-    const made = new Worlds(worlds, stop);
-    for (const world of made.ours) {
-      await world.client.put({ key: encodeUtf8('warm'), value: encodeUtf8('up') });
+    const made = new DifferentialTargets(targets, stop);
+    for (const target of made.ours) {
+      await target.client.put({ key: encodeUtf8('warm'), value: encodeUtf8('up') });
     }
     await made.etcd.client.put({ key: encodeUtf8('warm'), value: encodeUtf8('up') });
-    for (const world of made.ours) made.#bases.set(world, residentBytes(world));
+    for (const target of made.ours) made.#bases.set(target, residentBytes(target));
     return made;
   }
 
   /** Fails unless every target is running and accepts a write from a new client. */
-  async stillWell(key: string): Promise<void> {
-    for (const world of this.all) {
-      if (!world.alive()) throw new Error(`${world.name} ended: ${world.output().slice(-2_000)}`);
-      const other = new RawClient(world.client.endpoint);
+  async expectHealthy(key: string): Promise<void> {
+    for (const target of this.all) {
+      if (!target.alive())
+        throw new Error(`${target.name} ended: ${target.output().slice(-2_000)}`);
+      const other = new RawClient(target.client.endpoint);
       try {
         await other.put({ key: encodeUtf8(key), value: encodeUtf8('still here') });
       } finally {
@@ -92,18 +93,18 @@ export class Worlds {
 
   /** Returns the latest revision and HashKV of each store. */
   async hashes(): Promise<string[]> {
-    const answers = await Promise.all(this.all.map((world) => world.store.hashKv()));
+    const answers = await Promise.all(this.all.map((target) => target.store.hashKv()));
     return answers.map((a) => `${a.header?.revision}:${a.hash >>> 0}`);
   }
 
   /** Waits until each Conclave target uses less than `extraBytes` more memory than at the start. */
-  async memoryBack(extraBytes: number, timeoutMs = 15_000): Promise<void> {
-    for (const world of this.ours) {
-      const bound = (this.#bases.get(world) ?? 0) + extraBytes;
+  async waitForMemoryRelease(extraBytes: number, timeoutMs = 15_000): Promise<void> {
+    for (const target of this.ours) {
+      const bound = (this.#bases.get(target) ?? 0) + extraBytes;
       let now = 0;
       await until(
-        `memory of the ${world.name} below ${bound >> 20} MiB`,
-        () => (now = residentBytes(world)) < bound,
+        `memory of the ${target.name} below ${bound >> 20} MiB`,
+        () => (now = residentBytes(target)) < bound,
         timeoutMs,
       ).catch((error: Error) => {
         throw new Error(`${error.message}; it is ${now >> 20} MiB`);
@@ -112,20 +113,20 @@ export class Worlds {
   }
 
   async stop(): Promise<void> {
-    for (const world of this.all) world.client.close();
-    for (const world of this.all) world.store.close();
+    for (const target of this.all) target.client.close();
+    for (const target of this.all) target.store.close();
     await Promise.all(this.#stop.map((stop) => stop()));
   }
 }
 
-function ourWorld(name: 'member' | 'gateway', cluster: TestCluster): World {
+function conclaveTarget(name: 'member' | 'gateway', cluster: TestCluster): Target {
   const processes = [...cluster.members, ...cluster.gateways];
   const member = cluster.members[0] as { clientUrl: string };
-  const door = name === 'member' ? member : (cluster.gateways[0] as { clientUrl: string });
+  const front = name === 'member' ? member : (cluster.gateways[0] as { clientUrl: string });
   const store = new RawClient(member.clientUrl, { deadlineMs: 30_000 });
   return {
     name,
-    client: name === 'member' ? store : new RawClient(door.clientUrl, { deadlineMs: 30_000 }),
+    client: name === 'member' ? store : new RawClient(front.clientUrl, { deadlineMs: 30_000 }),
     store,
     pids: processes.map((p) => p.process.pid),
     output: () => processes.map((p) => p.process.output.slice(-4_000)).join('\n'),
@@ -134,8 +135,8 @@ function ourWorld(name: 'member' | 'gateway', cluster: TestCluster): World {
 }
 
 /** Returns the total resident memory of a target's processes. */
-export function residentBytes(world: World): number {
-  return world.pids.reduce((sum, pid) => sum + residentOf(pid), 0);
+export function residentBytes(target: Target): number {
+  return target.pids.reduce((sum, pid) => sum + residentOf(pid), 0);
 }
 
 export function residentOf(pid: number): number {
@@ -144,9 +145,9 @@ export function residentOf(pid: number): number {
 }
 
 /** Awaits a call and normalizes its outcome for comparison. */
-export async function outcomeOf(asked: Promise<unknown>): Promise<Outcome> {
+export async function outcomeOf(call: Promise<unknown>): Promise<Outcome> {
   try {
-    return { ok: plain(await asked) };
+    return { ok: plain(await call) };
   } catch (error) {
     if (error instanceof RawCallError) return { code: error.code, text: error.text };
     throw error;

@@ -3,11 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { placeFlags } from '../cluster/cluster.js';
+import { memberAddressFlags } from '../cluster/cluster.js';
 import { freePorts } from '../ports.js';
 import { TestProcess, healthy } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
-import { WatchFeeder } from './watch-replicator.js';
+import { WatchReplicator } from './watch-replicator.js';
 
 /**
  * etcd's default limits. The reference uses higher limits unless it is started with these flags.
@@ -33,7 +33,7 @@ export class ReferenceEtcd {
   readonly client: RawClient;
   readonly process: TestProcess;
   readonly #directory: string;
-  readonly #feeders: WatchFeeder[] = [];
+  readonly #replicators: WatchReplicator[] = [];
 
   private constructor(endpoint: string, process: TestProcess, directory: string) {
     this.endpoint = endpoint;
@@ -66,7 +66,12 @@ export class ReferenceEtcd {
       execFileSync('etcdctl', args, { env: { ...process.env, ETCDCTL_API: '3' }, stdio: 'pipe' });
     }
     const etcd = new TestProcess('etcd', [
-      ...placeFlags({ name: 'reference', dataDir: directory, clientUrl: client, peerUrl: peer }),
+      ...memberAddressFlags({
+        name: 'reference',
+        dataDir: directory,
+        clientUrl: client,
+        peerUrl: peer,
+      }),
       ...['--initial-cluster', `reference=${peer}`],
       ...['--max-txn-ops', '100000', '--max-request-bytes', String(REQUEST_BYTES_MAX)],
       ...['--quota-backend-bytes', String(QUOTA_BYTES), '--log-level', 'error'],
@@ -86,14 +91,17 @@ export class ReferenceEtcd {
    * Replicates a source from revision 1, failing over between its endpoints. The reference must be
    * empty and must have no other writers.
    */
-  feedFromWatch(source: string | readonly string[]): WatchFeeder {
-    const feeder = new WatchFeeder(typeof source === 'string' ? [source] : source, this.client);
-    this.#feeders.push(feeder);
-    return feeder;
+  replicateFrom(source: string | readonly string[]): WatchReplicator {
+    const replicator = new WatchReplicator(
+      typeof source === 'string' ? [source] : source,
+      this.client,
+    );
+    this.#replicators.push(replicator);
+    return replicator;
   }
 
   async stop(): Promise<void> {
-    for (const feeder of this.#feeders) feeder.close();
+    for (const replicator of this.#replicators) replicator.close();
     this.client.close();
     await this.process.stop('SIGKILL');
     rmSync(this.#directory, { recursive: true, force: true });

@@ -11,7 +11,11 @@ export const ROOT = ['--user', 'root:secret'];
 export const ANN = ['--user', 'ann:secret2'];
 
 /** Writes puts, range deletions, leases, a revocation, rejected requests and a compaction. */
-export async function write(endpoint: string, writes: number, seed: number): Promise<void> {
+export async function writeSampleState(
+  endpoint: string,
+  writes: number,
+  seed: number,
+): Promise<void> {
   const random = new Random(seed);
   const client = new RawClient(endpoint);
   for (let lease = 1n; lease <= 4n; lease++) await client.leaseGrant(lease, 3_600);
@@ -25,28 +29,28 @@ export async function write(endpoint: string, writes: number, seed: number): Pro
       const held = { key: encodeUtf8('held'), lease: 2n };
       await client.put(held);
       await client.leaseRevoke(2n);
-      await refused(client, held.key, held.lease, 'lease not found');
+      await expectRejected(client, held.key, held.lease, 'lease not found');
       await client.compact({ revision: Math.floor(writes / 4) });
     }
   }
   await alarm(client, AlarmAction.ACTIVATE);
-  await refused(client, encodeUtf8('refused'), 0n, 'space exceeded');
+  await expectRejected(client, encodeUtf8('refused'), 0n, 'space exceeded');
   await alarm(client, AlarmAction.DEACTIVATE);
   await client.put({ key: encodeUtf8('last'), value: encodeUtf8('acknowledged') });
   client.close();
 }
 
-async function refused(
+async function expectRejected(
   client: RawClient,
   key: Uint8Array,
   lease: bigint,
   reason: string,
 ): Promise<void> {
-  const told = await client.put({ key, lease }).then(
+  const reported = await client.put({ key, lease }).then(
     () => 'nothing',
     (error: Error) => error.message,
   );
-  if (!told.includes(reason)) throw new Error(`a put was told: ${told}`);
+  if (!reported.includes(reason)) throw new Error(`a put was told: ${reported}`);
 }
 
 async function alarm(client: RawClient, action: AlarmAction): Promise<void> {
@@ -66,37 +70,42 @@ export async function addUsers(endpoints: string): Promise<void> {
     ['auth', 'enable'],
     [...ANN, 'put', 'key-of-ann', 'hers'],
   ];
-  for (const command of commands) await answerOf(endpoints, command);
+  for (const command of commands) await outputOf(endpoints, command);
   // This leaves a rejected request in the log.
   const { code } = await etcdctl(endpoints, [...ANN, 'put', 'other', 'no']);
   if (code !== 1) throw new Error('ann may write what she may not');
 }
 
-async function answerOf(endpoints: string, args: readonly string[]): Promise<string> {
+async function outputOf(endpoints: string, args: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await etcdctl(endpoints, args);
   if (code !== 0) throw new Error(`etcdctl ${args.join(' ')}: ${stderr}`);
   return stdout;
 }
 
 /** Returns all state that etcdctl can observe. `as` holds the credential flags. */
-export async function seen(endpoints: string, as: readonly string[] = []): Promise<unknown> {
-  const ask = (...args: string[]): Promise<string> => answerOf(endpoints, [...as, ...args]);
-  const hashes = JSON.parse(await ask('endpoint', 'hashkv', '-w', 'json')) as {
+export async function observeState(
+  endpoints: string,
+  as: readonly string[] = [],
+): Promise<unknown> {
+  const query = (...args: string[]): Promise<string> => outputOf(endpoints, [...as, ...args]);
+  const hashes = JSON.parse(await query('endpoint', 'hashkv', '-w', 'json')) as {
     HashKV: { hash: number; compact_revision: number; header: { revision: number } };
   }[];
-  const { kvs } = JSON.parse(await ask('get', '', '--from-key', '-w', 'json')) as { kvs: unknown };
-  const leases = (await ask('lease', 'list')).match(/^[0-9a-f]+$/gm)?.sort() ?? [];
-  const held = leases.map((id) => ask('lease', 'timetolive', id, '--keys'));
-  const users = (await ask('user', 'list')).trim().split('\n').filter(Boolean);
-  const roles = (await ask('role', 'list')).trim().split('\n').filter(Boolean);
+  const { kvs } = JSON.parse(await query('get', '', '--from-key', '-w', 'json')) as {
+    kvs: unknown;
+  };
+  const leases = (await query('lease', 'list')).match(/^[0-9a-f]+$/gm)?.sort() ?? [];
+  const held = leases.map((id) => query('lease', 'timetolive', id, '--keys'));
+  const users = (await query('user', 'list')).trim().split('\n').filter(Boolean);
+  const roles = (await query('role', 'list')).trim().split('\n').filter(Boolean);
   return {
     hashes: hashes.map(({ HashKV: { hash, compact_revision, header } }) => {
       return [hash, compact_revision, header.revision];
     }),
     kvs,
     leases: (await Promise.all(held)).map(leaseText),
-    users: await Promise.all(users.map((name) => ask('user', 'get', name))),
-    roles: await Promise.all(roles.map((name) => ask('role', 'get', name))),
+    users: await Promise.all(users.map((name) => query('user', 'get', name))),
+    roles: await Promise.all(roles.map((name) => query('role', 'get', name))),
   };
 }
 

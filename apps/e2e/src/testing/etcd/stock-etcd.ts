@@ -2,9 +2,9 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { etcdctl, placeFlags } from '../cluster/cluster.js';
+import { etcdctl, memberAddressFlags } from '../cluster/cluster.js';
 import { freePorts } from '../ports.js';
-import { type Ran, TestProcess, healthy, run } from '../process.js';
+import { type CommandResult, TestProcess, healthy, run } from '../process.js';
 
 export interface EtcdSlot {
   readonly name: string;
@@ -103,7 +103,7 @@ export class StockEtcd {
     this.#running = this.members.map(
       (member) =>
         new TestProcess(this.#release.etcd, [
-          ...placeFlags(member),
+          ...memberAddressFlags(member),
           ...['--initial-cluster', this.#initialCluster, '--log-level', 'error', ...flags],
         ]),
     );
@@ -111,7 +111,7 @@ export class StockEtcd {
     await healthy(served);
   }
 
-  etcdctl(...args: readonly string[]): Promise<Ran> {
+  etcdctl(...args: readonly string[]): Promise<CommandResult> {
     return etcdctl(this.endpoints, args);
   }
 

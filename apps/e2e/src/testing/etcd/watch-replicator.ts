@@ -27,7 +27,7 @@ interface RevisionEvents {
   readonly events: readonly Event[];
 }
 
-export class WatchFeeder {
+export class WatchReplicator {
   readonly #target: RawClient;
   readonly #endpoints: readonly string[];
   readonly #leases = new Set<bigint>();
@@ -194,8 +194,8 @@ export class WatchFeeder {
         request: { $case: 'requestPut', requestPut: { key, value, lease, ...flags } },
       });
     }
-    const answer = await this.#target.txn({ success });
-    const landed = answer.header?.revision;
+    const response = await this.#target.txn({ success });
+    const landed = response.header?.revision;
     if (landed !== group.revision) {
       throw new Error(`revision ${group.revision} landed on revision ${landed} of the target`);
     }

@@ -11,7 +11,7 @@ export const LEASE_TTL_S = 2;
 
 type Victim = 'publisher' | 'nats' | 'leader';
 
-export class FeedRig {
+export class FeedCluster {
   #next: Victim[] = [];
   readonly random: Random;
   readonly killed = { publisher: 0, nats: 0, leader: 0 };
@@ -30,17 +30,17 @@ export class FeedRig {
     });
   }
 
-  static async start(seed: number): Promise<FeedRig> {
+  static async start(seed: number): Promise<FeedCluster> {
     const nats = await NatsServer.start();
     const flags = ['--feed-nats', nats.url, '--feed-lease-ttl', `${LEASE_TTL_S}s`];
-    return new FeedRig(await TestCluster.start({ members: 3, flags }), nats, seed);
+    return new FeedCluster(await TestCluster.start({ members: 3, flags }), nats, seed);
   }
 
   /** Tries the members in rotation until a request succeeds. */
-  async ask<T>(question: (client: RawClient) => Promise<T>): Promise<T> {
+  async onAnyMember<T>(request: (client: RawClient) => Promise<T>): Promise<T> {
     for (let i = 0; ; i++) {
       try {
-        return await question(this.clients[i % this.clients.length] as RawClient);
+        return await request(this.clients[i % this.clients.length] as RawClient);
       } catch (error) {
         if (i > 100) throw error;
         await pause(100);
@@ -49,7 +49,7 @@ export class FeedRig {
   }
 
   async publisher(): Promise<MemberSlot | null> {
-    const name = await this.ask(publisherOf);
+    const name = await this.onAnyMember(publisherOf);
     return this.cluster.members.find((m) => m.name === name) ?? null;
   }
 

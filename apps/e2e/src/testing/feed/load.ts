@@ -49,14 +49,14 @@ export async function storeView(
   client: RawClient,
 ): Promise<{ revision: number; keys: Map<string, { revision: number; value: string }> }> {
   const all = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
-  const answer = await client.range(all);
+  const response = await client.range(all);
   const keys = new Map<string, { revision: number; value: string }>();
-  for (const kv of answer.kvs) {
+  for (const kv of response.kvs) {
     const key = toByteString(kv.key);
     if (key.startsWith(RESERVED)) continue;
     keys.set(key, { revision: kv.modRevision, value: toByteString(kv.value ?? EMPTY_BYTES) });
   }
-  return { revision: answer.header?.revision ?? 0, keys };
+  return { revision: response.header?.revision ?? 0, keys };
 }
 
 /** Waits until the stream has caught up with the store, and returns a consumer's view of it. */

@@ -103,7 +103,7 @@ export class FeedView {
   readonly checker = new FeedChecker();
   /** Revision and value by key. Keys are byte strings. */
   readonly keys = new Map<string, { revision: number; value: string }>();
-  readonly faults: string[] = [];
+  readonly violations: string[] = [];
   readonly gaps: { readonly from: number; readonly to: number }[] = [];
   readonly counts = { put: 0, delete: 0, gap: 0, mark: 0 };
   messages = 0;
@@ -123,7 +123,7 @@ export class FeedView {
     this.messages++;
     const verdict = this.checker.take(header);
     if (!verdict.ok) {
-      this.faults.push(`message ${sequence}: ${verdict.fault}`);
+      this.violations.push(`message ${sequence}: ${verdict.fault}`);
       return;
     }
     this.counts[verdict.type]++;
@@ -134,7 +134,7 @@ export class FeedView {
     }
     if (header(Header.OMITTED) !== '') this.omitted++;
     const key = keyOfSubject(this.#prefix, subject) ?? unescapeKey(header(Header.KEY));
-    if (key === null) this.faults.push(`message ${sequence}: subject ${subject}`);
+    if (key === null) this.violations.push(`message ${sequence}: subject ${subject}`);
     else if (verdict.type === 'delete') this.keys.delete(key);
     else {
       const value = Buffer.from(data).toString('latin1');

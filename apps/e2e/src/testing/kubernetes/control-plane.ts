@@ -3,7 +3,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../ports.js';
-import { type Ran, TestProcess, run, until } from '../process.js';
+import { type CommandResult, TestProcess, run, until } from '../process.js';
 import type { SecureCluster } from '../tls/secure-cluster.js';
 
 /** The administrator's bearer token on the test's API servers. */
@@ -87,12 +87,12 @@ export class ApiServer {
     ]);
   }
 
-  kubectl(...args: readonly string[]): Promise<Ran> {
+  kubectl(...args: readonly string[]): Promise<CommandResult> {
     return run('kubectl', ['--kubeconfig', this.#configFile, ...args], { timeoutMs: 90_000 });
   }
 
   /** Runs kubectl and returns its stdout. Throws if it fails. */
-  async told(...args: readonly string[]): Promise<string> {
+  async reported(...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.kubectl(...args);
     if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${stderr}`);
     return stdout;
@@ -100,7 +100,7 @@ export class ApiServer {
 
   /** Returns the sum of a metric's series whose labels contain `part`. */
   async metric(name: string, part = ''): Promise<number> {
-    const lines = (await this.told('get', '--raw', '/metrics')).split('\n');
+    const lines = (await this.reported('get', '--raw', '/metrics')).split('\n');
     const found = lines.filter((line) => line.startsWith(`${name}{`) && line.includes(part));
     return found.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
   }

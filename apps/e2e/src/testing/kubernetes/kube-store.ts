@@ -19,7 +19,7 @@ import {
   type RawWatch,
   type WatchEvents,
 } from '../clients/raw-client.js';
-import { isOfRevision, putOf, rangeOp } from '../cluster/steady-client.js';
+import { modRevisionEquals, putOf, rangeOp } from '../cluster/steady-client.js';
 
 const PAGE_MAX = 10_000;
 /** The API server's request timeout. */
@@ -27,7 +27,7 @@ const DEADLINE_MS = 60_000;
 const COMPACT_KEY = 'compact_rev_key';
 const NONE = new Uint8Array(0);
 
-export interface Stored {
+export interface StoredObject {
   readonly key: string;
   readonly value: string;
   /** The modification revision, which Kubernetes calls the resource version. */
@@ -35,7 +35,7 @@ export interface Stored {
 }
 
 export interface Page {
-  readonly items: readonly Stored[];
+  readonly items: readonly StoredObject[];
   readonly revision: number;
   /** The number of keys in the entire range. */
   readonly count: number;
@@ -44,13 +44,13 @@ export interface Page {
 /**
  * The result of a compare-and-swap. After a conflict, `found` is the current object, if requested.
  */
-export interface Outcome {
+export interface CasResult {
   readonly succeeded: boolean;
   readonly revision: number;
-  readonly found: Stored | null;
+  readonly found: StoredObject | null;
 }
 
-export interface Compacted {
+export interface CompactionResult {
   /** The version of the compaction key, which the next call compares. */
   readonly time: number;
   readonly revision: number;
@@ -66,10 +66,10 @@ export class KubeStore {
   }
 
   /** `found` is null if the key does not exist. `revision` is the store's revision. */
-  async get(key: string, revision = 0): Promise<{ found: Stored | null; revision: number }> {
-    const answer = await this.#client.range({ key: encodeUtf8(key), limit: 1, revision });
-    const [kv] = answer.kvs;
-    return { found: kv === undefined ? null : storedOf(kv), revision: revisionOf(answer) };
+  async get(key: string, revision = 0): Promise<{ found: StoredObject | null; revision: number }> {
+    const response = await this.#client.range({ key: encodeUtf8(key), limit: 1, revision });
+    const [kv] = response.kvs;
+    return { found: kv === undefined ? null : storedOf(kv), revision: revisionOf(response) };
   }
 
   /** Returns the store's revision by reading a key that does not exist. */
@@ -79,13 +79,13 @@ export class KubeStore {
 
   async page(prefix: string, limit: number, revision = 0, from = prefix): Promise<Page> {
     const range = { key: encodeUtf8(from), rangeEnd: prefixEnd(prefix), limit, revision };
-    const answer = await this.#client.range(range);
-    return pageOf(answer);
+    const response = await this.#client.range(range);
+    return pageOf(response);
   }
 
   /** Lists a prefix in growing pages, all at the revision of the first page. */
   async list(prefix: string, firstLimit = 500, atRevision = 0): Promise<Page> {
-    const items: Stored[] = [];
+    const items: StoredObject[] = [];
     let [revision, limit, from] = [atRevision, firstLimit, prefix];
     let count = 0;
     for (;;) {
@@ -104,7 +104,7 @@ export class KubeStore {
    */
   async listStream(prefix: string, revision = 0, limit = 0): Promise<Page & { chunks: number }> {
     const range = { key: encodeUtf8(prefix), rangeEnd: prefixEnd(prefix), revision, limit };
-    const items: Stored[] = [];
+    const items: StoredObject[] = [];
     let chunks = 0;
     let last: RangeResponse | null = null;
     for await (const { rangeResponse } of this.#client.stream(KvService.rangeStream, range)) {
@@ -126,20 +126,20 @@ export class KubeStore {
   }
 
   /** `lease` is used for Events, which expire. */
-  async create(key: string, value: string, lease = 0n): Promise<Outcome> {
-    return outcomeOf(await this.#ifOfRevision(key, 0, putRequest(key, value, lease), []));
+  async create(key: string, value: string, lease = 0n): Promise<CasResult> {
+    return outcomeOf(await this.#compareAndSwap(key, 0, putRequest(key, value, lease), []));
   }
 
   /** `revision` is the resource version that the caller last read. */
-  async update(key: string, value: string, revision: number, lease = 0n): Promise<Outcome> {
+  async update(key: string, value: string, revision: number, lease = 0n): Promise<CasResult> {
     const put = putRequest(key, value, lease);
-    return outcomeOf(await this.#ifOfRevision(key, revision, put, [rangeOp(key)]));
+    return outcomeOf(await this.#compareAndSwap(key, revision, put, [rangeOp(key)]));
   }
 
-  async delete(key: string, revision: number): Promise<Outcome> {
+  async delete(key: string, revision: number): Promise<CasResult> {
     const requestDeleteRange = { key: encodeUtf8(key), rangeEnd: NONE, prevKv: false };
     const gone: RequestOp = { request: { $case: 'requestDeleteRange', requestDeleteRange } };
-    return outcomeOf(await this.#ifOfRevision(key, revision, gone, [rangeOp(key)]));
+    return outcomeOf(await this.#compareAndSwap(key, revision, gone, [rangeOp(key)]));
   }
 
   /** Grants a lease with a TTL in seconds. Kubernetes shares one among the Events of a minute. */
@@ -148,9 +148,9 @@ export class KubeStore {
   }
 
   /** Compacts unless another API server has done so since `time`. */
-  async compact(time: number, revision: number): Promise<Compacted> {
+  async compact(time: number, revision: number): Promise<CompactionResult> {
     const compare = {
-      ...isOfRevision(COMPACT_KEY, 0),
+      ...modRevisionEquals(COMPACT_KEY, 0),
       target: CompareTarget.VERSION,
       result: CompareResult.EQUAL,
       targetUnion: { $case: 'version', version: time } as const,
@@ -172,12 +172,12 @@ export class KubeStore {
   }
 
   /** Opens a separate stream, as Kubernetes does for each resource type. */
-  watch(prefix: string, behind: number, events: WatchEvents): RawWatch {
+  watch(prefix: string, afterRevision: number, events: WatchEvents): RawWatch {
     const stream = this.#client.watch(events, { hasleader: 'true' });
     stream.create({
       key: encodeUtf8(prefix),
       rangeEnd: prefixEnd(prefix),
-      startRevision: behind + 1,
+      startRevision: afterRevision + 1,
       prevKv: true,
       progressNotify: true,
     });
@@ -201,18 +201,18 @@ export class KubeStore {
     return this.#client.range({ key: encodeUtf8(prefix), rangeEnd: prefixEnd(prefix), ...what });
   }
 
-  #ifOfRevision(
+  #compareAndSwap(
     key: string,
     revision: number,
     then: RequestOp,
     failure: readonly RequestOp[],
   ): Promise<TxnResponse> {
-    const compare = [isOfRevision(key, revision)];
+    const compare = [modRevisionEquals(key, revision)];
     return this.#client.txn({ compare, success: [then], failure: [...failure] });
   }
 }
 
-export function storedOf({ key, value, modRevision }: KeyValue): Stored {
+export function storedOf({ key, value, modRevision }: KeyValue): StoredObject {
   return { key: decodeUtf8(key), value: decodeUtf8(value), revision: modRevision };
 }
 
@@ -227,13 +227,18 @@ function putRequest(key: string, value: string, lease: bigint): RequestOp {
   return { request: { $case: 'requestPut', requestPut: putOf(key, value, lease) } };
 }
 
-const revisionOf = (answer: Pick<RangeResponse, 'header'>): number => answer.header?.revision ?? 0;
+const revisionOf = (response: Pick<RangeResponse, 'header'>): number =>
+  response.header?.revision ?? 0;
 
-function pageOf(answer: RangeResponse): Page {
-  return { items: answer.kvs.map(storedOf), revision: revisionOf(answer), count: answer.count };
+function pageOf(response: RangeResponse): Page {
+  return {
+    items: response.kvs.map(storedOf),
+    revision: revisionOf(response),
+    count: response.count,
+  };
 }
 
-function outcomeOf(answer: TxnResponse): Outcome {
+function outcomeOf(answer: TxnResponse): CasResult {
   const response = answer.succeeded ? undefined : answer.responses[0]?.response;
   const kv = response?.$case === 'responseRange' ? response.responseRange.kvs[0] : undefined;
   return {

@@ -2,15 +2,15 @@
  * Simulates the kubelets of a large cluster. Each renews its Lease object periodically by
  * compare-and-swap, regardless of failures.
  */
-import type { KubeStore, Stored } from './kube-store.js';
+import type { KubeStore, StoredObject } from './kube-store.js';
 
 export const NODE_LEASES = '/registry/leases/kube-node-lease/';
 
 const CREATORS = 64;
 /** Maximum concurrent renewals. Further renewals are skipped. */
-const UNDER_WAY_MAX = 50;
+const IN_FLIGHT_MAX = 50;
 const TICK_MS = 10;
-const FAULTS_MAX = 20;
+const VIOLATIONS_MAX = 20;
 
 interface Node {
   readonly key: string;
@@ -18,18 +18,18 @@ interface Node {
   /** The sequence number of the last acknowledged renewal. */
   renewal: number;
   /** The sequence number of the last renewal sent. */
-  asked: number;
+  sent: number;
   isBusy: boolean;
 }
 
 export class KubeNodes {
-  readonly faults: string[] = [];
+  readonly violations: string[] = [];
   renewed = 0;
   failed = 0;
   readonly #stores: readonly KubeStore[];
   readonly #nodes: readonly Node[];
   #next = 0;
-  #underWay = 0;
+  #inFlight = 0;
   #timer: NodeJS.Timeout | null = null;
 
   constructor(stores: readonly KubeStore[], count: number) {
@@ -38,7 +38,7 @@ export class KubeNodes {
       key: `${NODE_LEASES}node-${String(i).padStart(5, '0')}`,
       revision: 0,
       renewal: 0,
-      asked: 0,
+      sent: 0,
       isBusy: false,
     }));
   }
@@ -70,7 +70,7 @@ export class KubeNodes {
     this.#timer = setInterval(() => {
       const due = ((performance.now() - startMs) / TICK_MS) * perTick;
       for (; begun < due; begun++) {
-        if (this.#underWay < UNDER_WAY_MAX) void this.#renew();
+        if (this.#inFlight < IN_FLIGHT_MAX) void this.#renew();
       }
     }, TICK_MS);
   }
@@ -80,18 +80,19 @@ export class KubeNodes {
   }
 
   get idle(): boolean {
-    return this.#underWay === 0;
+    return this.#inFlight === 0;
   }
 
   /** Returns the violations, including objects that lack an acknowledged renewal. */
-  judge(items: readonly Stored[]): string[] {
+  verify(items: readonly StoredObject[]): string[] {
     const found = new Map(items.map((item) => [item.key, item]));
-    const faults = [...this.faults];
-    for (const { key, renewal, asked } of this.#nodes) {
+    const violations = [...this.violations];
+    for (const { key, renewal, sent } of this.#nodes) {
       const at = renewalOf(found.get(key));
-      if (at < renewal || at > asked) faults.push(`${key} is at ${at}, not ${renewal} to ${asked}`);
+      if (at < renewal || at > sent)
+        violations.push(`${key} is at ${at}, not ${renewal} to ${sent}`);
     }
-    return faults;
+    return violations;
   }
 
   async #renew(): Promise<void> {
@@ -99,29 +100,29 @@ export class KubeNodes {
     const node = this.#nodes[at % this.#nodes.length] as Node;
     if (node.isBusy) return;
     node.isBusy = true;
-    this.#underWay++;
-    node.asked++;
-    const { key, revision, asked } = node;
+    this.#inFlight++;
+    node.sent++;
+    const { key, revision, sent } = node;
     try {
-      const outcome = await this.#store(at).update(key, leaseOf(key, asked), revision);
+      const outcome = await this.#store(at).update(key, leaseOf(key, sent), revision);
       if (outcome.succeeded) {
         node.revision = outcome.revision;
-        node.renewal = asked;
+        node.renewal = sent;
         this.renewed++;
       } else this.#conflict(node, outcome.found);
     } catch {
       this.failed++;
     }
-    this.#underWay--;
+    this.#inFlight--;
     node.isBusy = false;
   }
 
   /** A conflict is valid only if it results from an earlier renewal whose response was lost. */
-  #conflict(node: Node, found: Stored | null): void {
+  #conflict(node: Node, found: StoredObject | null): void {
     const at = renewalOf(found ?? undefined);
-    if (found === null || at <= node.renewal || at >= node.asked) {
-      if (this.faults.length < FAULTS_MAX) {
-        this.faults.push(`${node.key}: refused at ${node.revision}, and there is ${at}`);
+    if (found === null || at <= node.renewal || at >= node.sent) {
+      if (this.violations.length < VIOLATIONS_MAX) {
+        this.violations.push(`${node.key}: refused at ${node.revision}, and there is ${at}`);
       }
       return;
     }
@@ -149,7 +150,7 @@ function leaseOf(key: string, renewal: number): string {
 }
 
 /** Returns -1 if the object does not exist. */
-function renewalOf(item: Stored | undefined): number {
+function renewalOf(item: StoredObject | undefined): number {
   if (item === undefined) return -1;
   return (JSON.parse(item.value) as { spec: { renewal: number } }).spec.renewal;
 }

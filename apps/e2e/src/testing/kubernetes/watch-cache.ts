@@ -8,17 +8,17 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { decodeUtf8 } from '@conclave/base';
 import { type Event, EventType, type WatchResponse } from '@conclave/wire';
-import { KubeStore, type Stored, storedOf } from './kube-store.js';
+import { KubeStore, type StoredObject, storedOf } from './kube-store.js';
 import type { RawWatch } from '../clients/raw-client.js';
 
 const PROGRESS_MS = 100;
 const REOPEN_MS = 50;
 const FRESH_MS = 60_000;
-const FAULTS_MAX = 20;
+const VIOLATIONS_MAX = 20;
 
 export class KubeCache {
   readonly name: string;
-  readonly faults: string[] = [];
+  readonly violations: string[] = [];
   /** The cache contains all changes up to this revision. */
   revision = 0;
   events = 0;
@@ -27,7 +27,7 @@ export class KubeCache {
   watches = 0;
   readonly #prefix: string;
   readonly #store: KubeStore;
-  #items = new Map<string, Stored>();
+  #items = new Map<string, StoredObject>();
   #header = 0;
   #stream: RawWatch | null = null;
   #isClosed = false;
@@ -45,9 +45,9 @@ export class KubeCache {
   }
 
   /** Performs a consistent read: the result includes every write that completed before the call. */
-  async read(): Promise<{ readonly revision: number; readonly items: readonly Stored[] }> {
+  async read(): Promise<{ readonly revision: number; readonly items: readonly StoredObject[] }> {
     const deadline = Date.now() + FRESH_MS;
-    const wanted = await this.#tried(() => this.#store.currentRevision(this.#prefix), deadline);
+    const wanted = await this.#retry(() => this.#store.currentRevision(this.#prefix), deadline);
     const before = this.progresses;
     while (this.revision < wanted || this.progresses === before) {
       if (Date.now() > deadline) throw new Error(`${this.name}: ${this.revision} of ${wanted}`);
@@ -64,10 +64,10 @@ export class KubeCache {
     this.#store.close();
   }
 
-  async #tried<T>(ask: () => Promise<T>, deadline: number): Promise<T> {
+  async #retry<T>(attempt: () => Promise<T>, deadline: number): Promise<T> {
     for (;;) {
       try {
-        return await ask();
+        return await attempt();
       } catch (error) {
         if (this.#isClosed || Date.now() > deadline) throw error;
         await pause(REOPEN_MS);
@@ -78,7 +78,7 @@ export class KubeCache {
   async #list(): Promise<void> {
     this.lists++;
     const deadline = Date.now() + FRESH_MS;
-    const page = await this.#tried(() => this.#store.listStream(this.#prefix), deadline);
+    const page = await this.#retry(() => this.#store.listStream(this.#prefix), deadline);
     this.#items = new Map(page.items.map((item) => [item.key, item]));
     this.revision = page.revision;
     this.#watch();
@@ -98,7 +98,7 @@ export class KubeCache {
         }
         this.#stream?.close();
         if (response.compactRevision === 0) again();
-        else void this.#list().catch((error: unknown) => this.#fault(`list: ${String(error)}`));
+        else void this.#list().catch((error: unknown) => this.#report(`list: ${String(error)}`));
       },
     });
   }
@@ -107,10 +107,10 @@ export class KubeCache {
     // This header has the store's current revision, which the events that follow have not reached.
     if (created) return;
     const revision = header?.revision ?? 0;
-    if (revision < this.#header) this.#fault(`header ${revision} after ${this.#header}`);
+    if (revision < this.#header) this.#report(`header ${revision} after ${this.#header}`);
     this.#header = revision;
     if (events.length === 0) {
-      if (revision < this.revision) this.#fault(`progress ${revision} after ${this.revision}`);
+      if (revision < this.revision) this.#report(`progress ${revision} after ${this.revision}`);
       this.revision = revision;
       this.progresses++;
       return;
@@ -120,23 +120,26 @@ export class KubeCache {
   }
 
   #event({ type, kv, prevKv }: Event, passed: number): void {
-    if (kv === null) return this.#fault('an event without a key');
+    if (kv === null) return this.#report('an event without a key');
     this.events++;
     const key = decodeUtf8(kv.key);
     const revision = kv.modRevision;
     if (revision <= passed || revision < this.revision) {
-      this.#fault(`${key} at ${revision} after ${this.revision}`);
+      this.#report(`${key} at ${revision} after ${this.revision}`);
     }
-    const [before, told] = [this.#items.get(key), prevKv === null ? undefined : storedOf(prevKv)];
-    if (before?.revision !== told?.revision || before?.value !== told?.value) {
-      this.#fault(`${key} at ${revision}: was ${before?.revision}, told ${told?.revision}`);
+    const [before, reported] = [
+      this.#items.get(key),
+      prevKv === null ? undefined : storedOf(prevKv),
+    ];
+    if (before?.revision !== reported?.revision || before?.value !== reported?.value) {
+      this.#report(`${key} at ${revision}: was ${before?.revision}, told ${reported?.revision}`);
     }
     if (type === EventType.DELETE) this.#items.delete(key);
     else this.#items.set(key, storedOf(kv));
     this.revision = revision;
   }
 
-  #fault(text: string): void {
-    if (this.faults.length < FAULTS_MAX) this.faults.push(`${this.name}: ${text}`);
+  #report(text: string): void {
+    if (this.violations.length < VIOLATIONS_MAX) this.violations.push(`${this.name}: ${text}`);
   }
 }

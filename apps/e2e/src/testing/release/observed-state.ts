@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { Status } from '@conclave/base';
 import { type AuthorsResponse, InsightService } from '@conclave/wire';
-import { JsonStream, ask } from '../clients/json-client.js';
+import { JsonStream, sendHttp } from '../clients/json-client.js';
 import { until } from '../process.js';
 import { RawClient } from '../clients/raw-client.js';
 import type { V2Event, V2Node } from '../v2/client.js';
@@ -94,7 +94,7 @@ export class UserSession {
 
   /** Reads a v2 key, or sets it if `value` is given. `path` is relative to `/v2/keys`. */
   async v2(path: string, value?: string): Promise<Partial<V2Event> & { status: number }> {
-    const { status, headers, body } = await ask(this.endpoint, {
+    const { status, headers, body } = await sendHttp(this.endpoint, {
       path: `/v2/keys${path}`,
       method: value === undefined ? 'GET' : 'PUT',
       headers: { ...this.headers, 'content-type': 'application/x-www-form-urlencoded' },
@@ -103,9 +103,9 @@ export class UserSession {
     return { ...JSON.parse(body), status, index: Number(headers['x-etcd-index']) };
   }
 
-  #post(path: string, request: object): ReturnType<typeof ask> {
+  #post(path: string, request: object): ReturnType<typeof sendHttp> {
     const body = JSON.stringify(request);
-    return ask(this.endpoint, { path: `/v3/${path}`, headers: this.headers, body });
+    return sendHttp(this.endpoint, { path: `/v3/${path}`, headers: this.headers, body });
   }
 }
 

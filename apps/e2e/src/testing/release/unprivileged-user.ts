@@ -9,7 +9,7 @@ const ID = 54_321;
 const isRoot = process.getuid?.() === 0;
 
 /** An unprivileged user with a new home directory and a minimal environment. */
-export class OrdinaryUser {
+export class UnprivilegedUser {
   readonly home: string;
   readonly #environment: readonly string[];
   readonly #started: TestProcess[] = [];
@@ -73,11 +73,11 @@ export class OrdinaryUser {
   }
 
   /** Makes a folder read-only for all users. */
-  lock(folder: string): void {
+  makeReadOnly(folder: string): void {
     execFileSync('chmod', ['-R', 'a-w', folder]);
   }
 
-  async leave(): Promise<void> {
+  async remove(): Promise<void> {
     for (const started of this.#started) await this.stop(started);
     execFileSync('chmod', ['-R', 'u+w', this.home]);
     rmSync(this.home, { recursive: true, force: true });

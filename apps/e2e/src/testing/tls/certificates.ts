@@ -9,14 +9,14 @@ export interface Certificate {
 }
 
 async function openssl(args: readonly string[]): Promise<void> {
-  const ran = await run('openssl', args, { timeoutMs: 20_000 });
-  if (ran.code !== 0) throw new Error(`openssl ${args[0]}: ${ran.stderr}`);
+  const result = await run('openssl', args, { timeoutMs: 20_000 });
+  if (result.code !== 0) throw new Error(`openssl ${args[0]}: ${result.stderr}`);
 }
 
 const KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'] as const;
 
 /** A self-signed CA whose file names start with `name`. */
-export class Authority {
+export class TestCa {
   /** The path of the CA certificate. */
   readonly cert: string;
   readonly #directory: string;
@@ -28,8 +28,8 @@ export class Authority {
     this.cert = join(directory, `${name}.crt`);
   }
 
-  static async make(directory: string, name: string): Promise<Authority> {
-    const made = new Authority(directory, name);
+  static async make(directory: string, name: string): Promise<TestCa> {
+    const made = new TestCa(directory, name);
     await openssl([
       ...['req', '-x509', ...KEY, '-days', '2', '-subj', `/CN=${name}`],
       ...['-keyout', made.#key, '-out', made.cert],

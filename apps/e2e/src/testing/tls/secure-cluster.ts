@@ -5,9 +5,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type CertificatePair, makeAuthority, makeCertificate, writePair } from '@conclave/certs';
-import { etcdctl, placeFlags } from '../cluster/cluster.js';
+import { etcdctl, memberAddressFlags } from '../cluster/cluster.js';
 import { freePorts } from '../ports.js';
-import { type Ran, type TestProcess, startApp, until } from '../process.js';
+import { type CommandResult, type TestProcess, startApp, until } from '../process.js';
 
 export interface SecureMember {
   readonly name: string;
@@ -93,7 +93,7 @@ export class SecureCluster {
 
   startMember(member: SecureMember): void {
     const initial = this.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
-    const flags = [...placeFlags(member), '--initial-cluster', initial];
+    const flags = [...memberAddressFlags(member), '--initial-cluster', initial];
     member.process = startApp('node', [...flags, ...this.flagsOf(member.name)]);
     this.started.push(member.process);
   }
@@ -107,7 +107,7 @@ export class SecureCluster {
   }
 
   /** Runs etcdctl with the certificate of `name`. */
-  etcdctl(url: string, args: readonly string[], name = 'client'): Promise<Ran> {
+  etcdctl(url: string, args: readonly string[], name = 'client'): Promise<CommandResult> {
     const { certFile, keyFile } = this.files(name);
     return etcdctl(url, ['--cacert', this.caFile, '--cert', certFile, '--key', keyFile, ...args]);
   }

@@ -2,10 +2,18 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Authority, type Certificate } from './certificates.js';
-import { placeFlags } from '../cluster/cluster.js';
+import { TestCa, type Certificate } from './certificates.js';
+import { memberAddressFlags } from '../cluster/cluster.js';
 import { freePorts } from '../ports.js';
-import { type Ran, TestProcess, bundle, run, runApp, startApp, until } from '../process.js';
+import {
+  type CommandResult,
+  TestProcess,
+  bundle,
+  run,
+  runApp,
+  startApp,
+  until,
+} from '../process.js';
 
 export interface SecureServer {
   /** `host:port`. */
@@ -26,7 +34,7 @@ async function started(
   const endpoint = `127.0.0.1:${clientPort}`;
   const peerUrl = `http://127.0.0.1:${peerPort}`;
   const server = run([
-    ...placeFlags({ name: 'secure', dataDir, clientUrl: `https://${endpoint}`, peerUrl }),
+    ...memberAddressFlags({ name: 'secure', dataDir, clientUrl: `https://${endpoint}`, peerUrl }),
     ...['--initial-cluster', `secure=${peerUrl}`, '--bcrypt-cost', '4', ...flags],
   ]);
   await until('it serves', () => {
@@ -50,7 +58,7 @@ type Variables = Record<string, string>;
  */
 export class SecurePair {
   readonly directory = mkdtempSync(join(tmpdir(), 'conclave-secure-'));
-  authority!: Authority;
+  authority!: TestCa;
   server!: Certificate;
   #theirs!: SecureServer;
   #own!: SecureServer;
@@ -60,7 +68,7 @@ export class SecurePair {
     flags: (pair: SecurePair) => readonly string[] = () => [],
   ): Promise<SecurePair> {
     const pair = new SecurePair();
-    pair.authority = await Authority.make(pair.directory, 'authority');
+    pair.authority = await TestCa.make(pair.directory, 'authority');
     pair.server = await pair.authority.sign('server');
     const { cert, key } = pair.server;
     const all = ['--cert-file', cert, '--key-file', key, ...flags(pair)];
@@ -89,18 +97,21 @@ export class SecurePair {
     };
   }
 
-  etcdctl(args: readonly string[], input = '', more: Variables = {}): Promise<Ran> {
+  etcdctl(args: readonly string[], input = '', more: Variables = {}): Promise<CommandResult> {
     return run('etcdctl', args, { input, env: this.#variables(this.#theirs, more) });
   }
 
-  conclavectl(args: readonly string[], input = '', more: Variables = {}): Promise<Ran> {
+  conclavectl(args: readonly string[], input = '', more: Variables = {}): Promise<CommandResult> {
     const env = this.#variables(this.#own, more);
     return runApp('cli', args, { input, env });
   }
 
   /** Runs both programs on pseudo-terminals, and types `answers` at their prompts. */
-  typed(args: readonly string[], answers: readonly string[]): Promise<readonly [Ran, Ran]> {
-    const on = (server: SecureServer, command: readonly string[]): Promise<Ran> => {
+  typed(
+    args: readonly string[],
+    answers: readonly string[],
+  ): Promise<readonly [CommandResult, CommandResult]> {
+    const on = (server: SecureServer, command: readonly string[]): Promise<CommandResult> => {
       const all = ['-c', TERMINAL, JSON.stringify(answers), ...command, ...args];
       return run('python3', all, { env: this.#variables(server, { NO_COLOR: '1' }) });
     };

@@ -3,7 +3,7 @@
  * `go.etcd.io/etcd/client/v2`, which fleet, locksmith, confd, vulcand, flannel and SkyDNS use.
  */
 import { Agent } from 'node:http';
-import { type JsonAnswer, type JsonQuestion, ask } from '../clients/json-client.js';
+import { type HttpResult, type HttpRequestSpec, sendHttp } from '../clients/json-client.js';
 
 export interface V2Node {
   readonly key?: string;
@@ -108,13 +108,13 @@ export class V2Client {
   }
 
   createInOrder(directory: string, value: string): Promise<V2Event> {
-    const question = {
+    const request = {
       method: 'POST',
       path: pathOf(directory),
       body: encoded({ value }),
       headers: FORM,
     };
-    return this.#event(question, false);
+    return this.#event(request, false);
   }
 
   delete(key: string, options: DeleteOptions = {}): Promise<V2Event> {
@@ -130,9 +130,12 @@ export class V2Client {
       next: async () => {
         for (;;) {
           const query = encoded({ recursive, wait: true, waitIndex });
-          const answer = await this.#do({ method: 'GET', path: `${pathOf(key)}?${query}` }, false);
-          if (answer.body === '') continue;
-          const event = eventOf(answer);
+          const response = await this.#do(
+            { method: 'GET', path: `${pathOf(key)}?${query}` },
+            false,
+          );
+          if (response.body === '') continue;
+          const event = eventOf(response);
           waitIndex = event.node.modifiedIndex + 1;
           return event;
         }
@@ -140,23 +143,23 @@ export class V2Client {
     };
   }
 
-  async #event(question: JsonQuestion, isOneShot: boolean): Promise<V2Event> {
-    return eventOf(await this.#do(question, isOneShot));
+  async #event(request: HttpRequestSpec, isOneShot: boolean): Promise<V2Event> {
+    return eventOf(await this.#do(request, isOneShot));
   }
 
   /** Tries each endpoint in sequence. A one-shot request is not retried. */
-  async #do(question: JsonQuestion, isOneShot: boolean): Promise<JsonAnswer> {
+  async #do(request: HttpRequestSpec, isOneShot: boolean): Promise<HttpResult> {
     const errors: string[] = [];
     for (let i = 0; i < this.#endpoints.length; i++) {
       const at = (this.#pinned + i) % this.#endpoints.length;
       try {
         const endpoint = this.#endpoints[at] as string;
-        const answer = await ask(endpoint, { ...question, agent: this.#agent });
-        if (answer.status < 500) {
+        const response = await sendHttp(endpoint, { ...request, agent: this.#agent });
+        if (response.status < 500) {
           this.#pinned = at;
-          return answer;
+          return response;
         }
-        errors.push(answer.body);
+        errors.push(response.body);
       } catch (error) {
         errors.push((error as Error).message);
       }
@@ -174,7 +177,7 @@ function pathOf(key: string): string {
   return `/v2/keys/${key.replace(/^\//, '').split('/').map(encodeURIComponent).join('/')}`;
 }
 
-function eventOf({ status, headers, body }: JsonAnswer): V2Event {
+function eventOf({ status, headers, body }: HttpResult): V2Event {
   const parsed = JSON.parse(body) as V2Event & { errorCode: number; cause: string };
   if (status !== 200 && status !== 201)
     throw new V2Error(parsed.errorCode, parsed.cause, parsed.index);
@@ -182,9 +185,9 @@ function eventOf({ status, headers, body }: JsonAnswer): V2Event {
 }
 
 /** Returns the v2 error code with which a request fails, or null if it succeeds. */
-export async function v2CodeOf(asked: Promise<unknown>): Promise<number | null> {
+export async function v2CodeOf(call: Promise<unknown>): Promise<number | null> {
   try {
-    await asked;
+    await call;
     return null;
   } catch (error) {
     if (error instanceof V2Error) return error.code;

@@ -3,7 +3,7 @@
  * appear in both the query and the body, and some are invalid.
  */
 import type { Random } from '@conclave/base';
-import type { JsonQuestion } from '../clients/json-client.js';
+import type { HttpRequestSpec } from '../clients/json-client.js';
 
 const FORM = 'application/x-www-form-urlencoded';
 /**
@@ -61,7 +61,7 @@ export class V2Requests {
   }
 
   /** `index` is the store's current index. */
-  next(index: number): JsonQuestion {
+  next(index: number): HttpRequestSpec {
     const random = this.#random;
     const method = random.pick([
       'PUT',
@@ -81,10 +81,10 @@ export class V2Requests {
       if (name !== 'wait' || value !== 'TRUE') fields.push([name, value]);
     }
     if (random.chance(0.005)) return { method: 'PATCH', path: this.path() };
-    return this.#question(method, fields);
+    return this.#buildRequest(method, fields);
   }
 
-  #question(method: string, fields: Fields): JsonQuestion {
+  #buildRequest(method: string, fields: Fields): HttpRequestSpec {
     const random = this.#random;
     const hasBody = (method === 'PUT' || method === 'POST') && random.chance(0.8);
     const inBody = hasBody ? fields.filter(() => random.chance(0.8)) : [];
@@ -129,7 +129,7 @@ export class V2Requests {
   }
 
   /** Returns a wait request. Its `waitIndex` is sometimes older than the retained history. */
-  wait(index: number): JsonQuestion {
+  wait(index: number): HttpRequestSpec {
     const random = this.#random;
     const isRecursive = random.chance(0.6);
     const isStream = random.chance(0.3);

@@ -1,9 +1,14 @@
 /** Sends the same v2 requests to a member, a gateway and etcd, and compares the responses. */
 import { deepStrictEqual } from 'node:assert';
 import { Agent } from 'node:http';
-import { type JsonAnswer, type JsonQuestion, JsonStream, ask } from '../clients/json-client.js';
+import {
+  type HttpResult,
+  type HttpRequestSpec,
+  JsonStream,
+  sendHttp,
+} from '../clients/json-client.js';
 import { until } from '../process.js';
-import { type World, Worlds } from '../etcd/differential-targets.js';
+import { type Target, DifferentialTargets } from '../etcd/differential-targets.js';
 
 interface Node {
   key?: string;
@@ -23,11 +28,11 @@ const COMPARED = ['content-type', 'x-etcd-index', 'allow', 'x-content-type-optio
 /** Headers whose values differ between clusters. Only their presence is compared. */
 const SEEN = ['x-etcd-cluster-id', 'x-raft-index', 'x-raft-term'] as const;
 
-export function comparable({ status, headers, body }: JsonAnswer, isSorted = false): Comparable {
-  const told: Record<string, unknown> = {};
-  for (const name of COMPARED) told[name] = headers[name];
-  for (const name of SEEN) told[name] = headers[name] !== undefined;
-  return { status, headers: told, body: comparableBody(body, isSorted) };
+export function comparable({ status, headers, body }: HttpResult, isSorted = false): Comparable {
+  const reported: Record<string, unknown> = {};
+  for (const name of COMPARED) reported[name] = headers[name];
+  for (const name of SEEN) reported[name] = headers[name] !== undefined;
+  return { status, headers: reported, body: comparableBody(body, isSorted) };
 }
 
 export function comparableBody(body: string, isSorted = false): unknown {
@@ -61,17 +66,17 @@ function settle(node: Node, isSorted: boolean): void {
 
 /** The same wait request on every target. */
 export class V2Wait {
-  readonly question: JsonQuestion;
+  readonly request: HttpRequestSpec;
   readonly streams: readonly JsonStream[];
 
-  constructor(question: JsonQuestion, endpoints: readonly string[]) {
-    this.question = question;
-    this.streams = endpoints.map((endpoint) => new JsonStream(endpoint, question));
+  constructor(request: HttpRequestSpec, endpoints: readonly string[]) {
+    this.request = request;
+    this.streams = endpoints.map((endpoint) => new JsonStream(endpoint, request));
   }
 
   /** Waits until every target has sent its response headers. */
-  begun(): Promise<void> {
-    return until(`all have begun ${this.question.path}`, () =>
+  waitForHeaders(): Promise<void> {
+    return until(`all have begun ${this.request.path}`, () =>
       this.streams.every((s) => s.status > 0),
     );
   }
@@ -81,8 +86,8 @@ export class V2Wait {
     return this.streams.map(({ status, headers, lines, isOver }) => {
       const events = lines.map((line) => String(comparableBody(line)));
       // etcd sends the deletion of a watched key twice on a stream.
-      const told = events.filter((event, i) => event !== events[i - 1]);
-      return [`${status} at ${headers['x-etcd-index']}`, ...told, isOver ? 'over' : 'open'];
+      const reported = events.filter((event, i) => event !== events[i - 1]);
+      return [`${status} at ${headers['x-etcd-index']}`, ...reported, isOver ? 'over' : 'open'];
     });
   }
 
@@ -107,19 +112,21 @@ export class V2Wait {
   }
 }
 
-export class V2Worlds {
-  readonly worlds: Worlds;
+export class V2Targets {
+  readonly targets: DifferentialTargets;
   readonly endpoints: readonly string[];
   readonly #agents: readonly Agent[];
 
-  private constructor(worlds: Worlds) {
-    this.worlds = worlds;
-    this.endpoints = worlds.all.map((world: World) => world.client.endpoint.replace('http://', ''));
-    this.#agents = worlds.all.map(() => new Agent({ keepAlive: true, maxSockets: 1 }));
+  private constructor(targets: DifferentialTargets) {
+    this.targets = targets;
+    this.endpoints = targets.all.map((target: Target) =>
+      target.client.endpoint.replace('http://', ''),
+    );
+    this.#agents = targets.all.map(() => new Agent({ keepAlive: true, maxSockets: 1 }));
   }
 
-  static async start(): Promise<V2Worlds> {
-    const made = new V2Worlds(await Worlds.start(['--enable-v2=true']));
+  static async start(): Promise<V2Targets> {
+    const made = new V2Targets(await DifferentialTargets.start(['--enable-v2=true']));
     await made.#align();
     return made;
   }
@@ -127,50 +134,50 @@ export class V2Worlds {
   /** Brings all stores to the same index, because each starts at a different one. */
   async #align(): Promise<void> {
     const indexes = async (): Promise<number[]> => {
-      const answers = await this.ask({ method: 'GET', path: '/v2/keys' });
+      const answers = await this.sendToAll({ method: 'GET', path: '/v2/keys' });
       return answers.map(({ headers }) => Number(headers['x-etcd-index']));
     };
     const now = await indexes();
     const top = Math.max(...now);
     for (const [i, index] of now.entries()) {
       for (let at = index; at < top; at++) {
-        await this.#askOne(i, { method: 'PUT', path: '/v2/keys/aligned', body: '' });
+        await this.#sendTo(i, { method: 'PUT', path: '/v2/keys/aligned', body: '' });
       }
     }
-    await this.ask({ method: 'PUT', path: '/v2/keys/aligned', body: '' });
+    await this.sendToAll({ method: 'PUT', path: '/v2/keys/aligned', body: '' });
   }
 
-  #askOne(i: number, question: JsonQuestion): Promise<JsonAnswer> {
+  #sendTo(i: number, request: HttpRequestSpec): Promise<HttpResult> {
     const agent = this.#agents[i] as Agent;
-    return ask(this.endpoints[i] as string, { ...question, agent });
+    return sendHttp(this.endpoints[i] as string, { ...request, agent });
   }
 
   /** Returns one response per target, in the order of `endpoints`. */
-  ask(question: JsonQuestion): Promise<JsonAnswer[]> {
-    return Promise.all(this.endpoints.map((_, i) => this.#askOne(i, question)));
+  sendToAll(request: HttpRequestSpec): Promise<HttpResult[]> {
+    return Promise.all(this.endpoints.map((_, i) => this.#sendTo(i, request)));
   }
 
   /** Fails unless all targets return the same response, and returns etcd's. */
-  async same(question: JsonQuestion, note: string): Promise<JsonAnswer> {
-    const answers = await this.ask(question);
-    const isSorted = /[?&]sorted=(true|1|T)\b/.test(question.path);
-    const etcd = this.worlds.all.findIndex((world) => world.name === 'etcd');
-    const theirs = answers[etcd] as JsonAnswer;
+  async expectSame(request: HttpRequestSpec, note: string): Promise<HttpResult> {
+    const answers = await this.sendToAll(request);
+    const isSorted = /[?&]sorted=(true|1|T)\b/.test(request.path);
+    const etcd = this.targets.all.findIndex((target) => target.name === 'etcd');
+    const theirs = answers[etcd] as HttpResult;
     const wanted = comparable(theirs, isSorted);
-    for (const [i, answer] of answers.entries()) {
-      const { name } = this.worlds.all[i] as World;
-      const named = { note, question, name };
-      deepStrictEqual({ ...named, ...comparable(answer, isSorted) }, { ...named, ...wanted });
+    for (const [i, response] of answers.entries()) {
+      const { name } = this.targets.all[i] as Target;
+      const named = { note, question: request, name };
+      deepStrictEqual({ ...named, ...comparable(response, isSorted) }, { ...named, ...wanted });
     }
     return theirs;
   }
 
-  wait(question: JsonQuestion): V2Wait {
-    return new V2Wait(question, this.endpoints);
+  wait(request: HttpRequestSpec): V2Wait {
+    return new V2Wait(request, this.endpoints);
   }
 
   async stop(): Promise<void> {
     for (const agent of this.#agents) agent.destroy();
-    await this.worlds.stop();
+    await this.targets.stop();
   }
 }
