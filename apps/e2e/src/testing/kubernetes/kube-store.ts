@@ -2,7 +2,7 @@
  * Reproduces the storage calls of kube-apiserver 1.37 field by field. They come from
  * `k8s.io/apiserver/pkg/storage/etcd3` and `go.etcd.io/etcd/client/v3/kubernetes`.
  */
-import { decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { decodeUtf8, encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import {
   CompareResult,
   CompareTarget,
@@ -78,7 +78,12 @@ export class KubeStore {
   }
 
   async page(prefix: string, limit: number, revision = 0, from = prefix): Promise<Page> {
-    const range = { key: encodeUtf8(from), rangeEnd: prefixEnd(prefix), limit, revision };
+    const range = {
+      key: encodeUtf8(from),
+      rangeEnd: prefixRangeEnd(encodeUtf8(prefix)),
+      limit,
+      revision,
+    };
     const response = await this.#client.range(range);
     return pageOf(response);
   }
@@ -103,7 +108,12 @@ export class KubeStore {
    * Lists a prefix with RangeStream. The returned revision is the header's, not the requested one.
    */
   async listStream(prefix: string, revision = 0, limit = 0): Promise<Page & { chunks: number }> {
-    const range = { key: encodeUtf8(prefix), rangeEnd: prefixEnd(prefix), revision, limit };
+    const range = {
+      key: encodeUtf8(prefix),
+      rangeEnd: prefixRangeEnd(encodeUtf8(prefix)),
+      revision,
+      limit,
+    };
     const items: StoredObject[] = [];
     let chunks = 0;
     let last: RangeResponse | null = null;
@@ -113,7 +123,7 @@ export class KubeStore {
       items.push(...last.kvs.map(storedOf));
       chunks++;
     }
-    if (last === null) throw new Error('a list without an answer');
+    if (last === null) throw new Error('RangeStream returned no message');
     return { items, revision: revisionOf(last), count: last.count, chunks };
   }
 
@@ -176,7 +186,7 @@ export class KubeStore {
     const stream = this.#client.watch(events, { hasleader: 'true' });
     stream.create({
       key: encodeUtf8(prefix),
-      rangeEnd: prefixEnd(prefix),
+      rangeEnd: prefixRangeEnd(encodeUtf8(prefix)),
       startRevision: afterRevision + 1,
       prevKv: true,
       progressNotify: true,
@@ -198,7 +208,11 @@ export class KubeStore {
   }
 
   #prefix(prefix: string, what: Partial<RangeRequest>): Promise<RangeResponse> {
-    return this.#client.range({ key: encodeUtf8(prefix), rangeEnd: prefixEnd(prefix), ...what });
+    return this.#client.range({
+      key: encodeUtf8(prefix),
+      rangeEnd: prefixRangeEnd(encodeUtf8(prefix)),
+      ...what,
+    });
   }
 
   #compareAndSwap(
@@ -214,13 +228,6 @@ export class KubeStore {
 
 export function storedOf({ key, value, modRevision }: KeyValue): StoredObject {
   return { key: decodeUtf8(key), value: decodeUtf8(value), revision: modRevision };
-}
-
-/** Prefixes are of ASCII here. */
-function prefixEnd(prefix: string): Uint8Array {
-  const end = encodeUtf8(prefix);
-  end[end.length - 1] = (end[end.length - 1] as number) + 1;
-  return end;
 }
 
 function putRequest(key: string, value: string, lease: bigint): RequestOp {
