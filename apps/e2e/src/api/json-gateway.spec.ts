@@ -271,8 +271,8 @@ test.each<[string, HttpRequestSpec, Partial<Short>?]>([
   ['HEAD', { path: P, method: 'HEAD' }, { ...NO_METHOD, body: '' }],
   ['OPTIONS', { path: P, method: 'OPTIONS' }],
   ['an unknown path', { path: '/v3/kv/nothing', body: K }, NO_PATH],
-  ['a path that goes on', { path: '/v3/kv/range/', body: K }, NO_PATH],
-  ['a path with a verb', { path: '/v3/kv/range:x', body: K }, NO_PATH],
+  ['a trailing slash', { path: '/v3/kv/range/', body: K }, NO_PATH],
+  ['a path with a custom method', { path: '/v3/kv/range:x', body: K }, NO_PATH],
   // Not 301, which makes clients retry with GET and without the body.
   ['nothing below /v3', { path: '/v3', body: K }, { status: 307 }],
   ['nothing below /v3/', { path: '/v3/', body: K }, NO_PATH],
@@ -288,7 +288,7 @@ test.each<[string, HttpRequestSpec, Partial<Short>?]>([
   ['100-continue', { path: P, body: K, headers: { Expect: '100-continue' } }],
   ['h2c offered', { path: P, body: K, headers: { Upgrade: 'h2c', Connection: 'Upgrade' } }],
   ['an override', { path: P, body: K, headers: { 'X-HTTP-Method-Override': 'GET' } }],
-  ['a timeout that is over', { path: P, body: K, headers: { 'Grpc-Timeout': '1n' } }],
+  ['an expired timeout', { path: P, body: K, headers: { 'Grpc-Timeout': '1n' } }],
   // This overflows Go's duration type, so it expires immediately in etcd.
   [
     'a long timeout',
@@ -300,7 +300,7 @@ test.each<[string, HttpRequestSpec, Partial<Short>?]>([
   ['bad binary metadata', { path: P, body: K, headers: { 'Grpc-Metadata-foo-bin': '%%%' } }],
   ['binary metadata', { path: P, body: K, headers: { 'Grpc-Metadata-foo-bin': 'YWJjZA' } }],
   [
-    'a name of ours in the metadata',
+    'a reserved name in the metadata',
     { path: P, body: K, headers: { 'Grpc-Metadata-conclave-session': '1' } },
   ],
   // etcd 3.4 lacks these routes.
@@ -405,10 +405,10 @@ test.each([
     false,
   ],
   ['HTTP/1.0', [post(P, K, '', '1.0')], true],
-  ['HTTP/1.0 that stays', [post(P, K, 'Connection: keep-alive\r\n', '1.0')], false],
-  ['a last request', [post(P, K, 'Connection: close\r\n')], true],
+  ['HTTP/1.0 with keep-alive', [post(P, K, 'Connection: keep-alive\r\n', '1.0')], false],
+  ['Connection: close', [post(P, K, 'Connection: close\r\n')], true],
   ['no body at all', [`POST ${P} HTTP/1.1\r\nHost: a\r\n\r\n`], false],
-  ['a length that is none', [`POST ${P} HTTP/1.1\r\nHost: a\r\nContent-Length: x\r\n\r\n{}`], true],
+  ['an invalid length', [`POST ${P} HTTP/1.1\r\nHost: a\r\nContent-Length: x\r\n\r\n{}`], true],
 ])('%s is handled as by etcd', async (_, parts, isClosed) => {
   const wanted = await sendRawBytes(targets.etcd.client.endpoint, parts);
   expect(wanted.isClosed).toBe(isClosed);
@@ -462,7 +462,7 @@ test('all processes are healthy afterwards, and memory is released', async () =>
     const value = await target.client.range({ key: encodeUtf8('at-the-end') });
     expect(value.count).toBe(1);
   }
-  await until('no fault was logged', () => {
+  await until('no error was logged', () => {
     return targets.ours.every((target) => !target.output().includes('internal error: '));
   });
 });

@@ -66,7 +66,7 @@ test.each<[string, string, string, number]>([
     '{"create_request":{"key":"YQ==","filters":["NOPUT",1]}}',
     1,
   ],
-  ['keepalive of nothing', 'lease/keepalive', '{"ID":"5"}', 1],
+  ['a keepalive of an unknown lease', 'lease/keepalive', '{"ID":"5"}', 1],
   ['two keepalives', 'lease/keepalive', '{"ID":"5"}{"ID":6}', 2],
   ['no keepalive', 'lease/keepalive', '', 0],
   ['a wrong second keepalive', 'lease/keepalive', '{"ID":"5"}{"ID":"x"}', 1],
@@ -167,10 +167,10 @@ test('a client that stops reading blocks no other client, and loses nothing when
       const body = `{"key":"c2xvdw==","value":"${value}"}`;
       await sendHttp(target.client.endpoint, { path: '/v3/kv/put', body });
     }
-    await until('the quick one saw all', () => events(quick) === 150);
+    await until('the fast client has all events', () => events(quick) === 150);
     expect(events(slow)).toBeLessThan(150);
     slow.resume();
-    await until('the slow one saw all', () => events(slow) === 150);
+    await until('the slow client has all events', () => events(slow) === 150);
   }
 });
 
@@ -185,7 +185,7 @@ async function watchers(target: Target): Promise<number> {
 
 test('watches are removed however their clients disconnect', async () => {
   for (const target of targets.ours) {
-    await until('nobody watches', async () => (await watchers(target)) === 0);
+    await until('no watch remains', async () => (await watchers(target)) === 0);
     const left = Array.from({ length: 20 }, () => stream(target, 'watch', A));
     for (const made of left) await shown(made, 1);
     // A gateway merges watches on the same range.
@@ -195,7 +195,7 @@ test('watches are removed however their clients disconnect', async () => {
     const head = `POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: ${A.length}\r\n\r\n`;
     const cut = await sendRawBytes(target.client.endpoint, [head + A], { halfClose: true });
     expect(cut).toMatchObject({ isClosed: true });
-    await until('this one too', async () => (await watchers(target)) === 0);
+    await until('the last watch is removed', async () => (await watchers(target)) === 0);
   }
   await targets.waitForMemoryRelease(256 << 20);
 });

@@ -66,7 +66,7 @@ function hasOtherOrder(request: unknown): boolean {
 
 /** Splits a response into its header's revision and the rest. */
 function split(response: Uint8Array): { revision: number; body: Uint8Array } {
-  if (response[0] !== 0x0a) throw new Error('an answer begins with its header');
+  if (response[0] !== 0x0a) throw new Error('a response must start with its header');
   const length = response[1] as number;
   const header = ResponseHeader.decode(response.subarray(2, 2 + length));
   return { revision: header.revision, body: response.subarray(2 + length) };

@@ -241,7 +241,7 @@ describe(`against etcd ${etcdVersion()}`, () => {
     const bytes = requestBytes(method, fields);
     const theirs = await etcd.client.tryCallBytes(method, bytes);
     const call = bench.raw(method, bytes);
-    const { code, message } = call.ended ?? { code: -1, message: 'no answer' };
+    const { code, message } = call.ended ?? { code: -1, message: 'no response' };
     if (code !== 0 && !theirs.ok && hasOtherOrder(method, message)) return;
     const ours = comparable(method, code, message, call.messages[0] ?? null);
     const named = { note, method, fields };

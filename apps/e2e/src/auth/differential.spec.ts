@@ -43,7 +43,7 @@ class Pair {
     const bytes = requestBytes(method, fields);
     const metadata: Metadata = tokens === null ? EMPTY_METADATA : new Map([['token', tokens.ours]]);
     const call = this.bench.raw(method, bytes, metadata);
-    const { code, message } = call.ended ?? { code: -1, message: 'no answer' };
+    const { code, message } = call.ended ?? { code: -1, message: 'no response' };
     // The password changed or the user was deleted. The next login shows which.
     if (code === Status.UNAUTHENTICATED) this.#tokens.delete(user);
     const response = await this.#etcd.client.tryCallBytes(

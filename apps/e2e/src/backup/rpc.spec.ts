@@ -47,7 +47,7 @@ test('a backup is taken, verified and downloaded in chunks, and conclavectl acce
   });
   const name = (await listed()).backups[0]?.name ?? '';
   await client.call(InsightService.checkBackup, { memberID, name });
-  await until('it was read through', async () => (await listed()).checking === null);
+  await until('the backup is verified', async () => (await listed()).checking === null);
   expect((await listed()).backups[0]).toMatchObject({
     revision: 4,
     check: { fault: '', versions: 3 },

@@ -199,7 +199,7 @@ test('the restored cluster rejects a member of the old cluster', async () => {
     fs.cpSync(old.dataDir, second.dataDir, { recursive: true });
     source.startMember(old);
     restored.startMember(second);
-    await until('the stranger is noticed', () => {
+    await until('the old member is rejected', () => {
       const reported = second.process.output + (restored.members[0]?.process.output ?? '');
       return second.process.exit !== null || reported.includes('cluster ID mismatch');
     });

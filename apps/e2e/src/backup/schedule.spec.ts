@@ -24,7 +24,7 @@ test('the leader takes backups and retains the configured number, and the next l
   try {
     await until('the first is there', () => files().length > 0);
     await until(
-      'older ones go',
+      'older backups are deleted',
       async () => {
         await newRevision();
         return tookOf().some((took) => took >= 4);
@@ -58,7 +58,9 @@ test('an unwritable directory is reported in the log and a metric, and writes co
   const cluster = await TestCluster.start({ members: 1, flags });
   try {
     const [member] = cluster.members;
-    await until('it is told', () => /scheduled backup failed/.test(member?.process.output ?? ''));
+    await until('the error is logged', () =>
+      /scheduled backup failed/.test(member?.process.output ?? ''),
+    );
     expect((await etcdctl(cluster.endpoints, ['put', 'a', 'b'])).code).toBe(0);
     const metrics = await httpGet(`${member?.clientUrl}/metrics`);
     expect(metrics.body).toMatch(/conclave_backups_total\{result="failure"\} [1-9]/);

@@ -111,7 +111,7 @@ const KEYS_AND_VALUES: BadInputCase[] = [
     expected: { ok: { header: 3 } },
   },
   {
-    what: 'a value of 1.5 MiB less the request around it',
+    what: 'a value of 1.5 MiB minus the request overhead',
     ask: put({ key: key('big'), value: new Uint8Array(REQUEST_BYTES_MAX - 64) }),
     expected: { ok: { header: 4 } },
   },
@@ -126,7 +126,7 @@ const KEYS_AND_VALUES: BadInputCase[] = [
     expected: TOO_LARGE,
   },
   {
-    what: 'a message above the bound of the transport',
+    what: 'a message above the transport limit',
     ask: put({ key: key('big'), value: new Uint8Array(MESSAGE_BYTES_MAX) }),
     expected: {
       code: EXHAUSTED,
@@ -185,7 +185,7 @@ const KEYS_AND_VALUES: BadInputCase[] = [
     expected: { code: INVALID, text: 'etcdserver: key not found' },
   },
   ...[1n, -1n, INT64_MAX, -INT64_MAX - 1n].map((lease) => ({
-    what: `lease ${lease}, which is not there`,
+    what: `lease ${lease}, which does not exist`,
     ask: put({ key: key('none'), lease }),
     expected: LEASE_UNKNOWN,
   })),
@@ -253,7 +253,7 @@ const RANGES: BadInputCase[] = [
     expected: FUTURE,
   },
   {
-    what: 'unknown sort order (3.4 takes it for none)',
+    what: 'unknown sort order (3.4 ignores it)',
     ask: range({ key: key('warm'), sortOrder: 7 as SortOrder }),
     expected: BAD_SORT,
     etcd: ANY,
@@ -339,7 +339,7 @@ const TXNS: BadInputCase[] = [
   },
   { what: 'depth 1,000', ask: txn({ success: [nested(999)] }), expected: TOO_MANY },
   {
-    what: 'the depth that the limit of operations leaves',
+    what: 'the deepest nesting within the operation limit',
     ask: txn({ success: [nested(OPS_MAX - 1)] }),
     expected: { ok: expect.objectContaining({ header: 9 }) },
   },
@@ -350,7 +350,7 @@ const TXNS: BadInputCase[] = [
     expected: LEASE_UNKNOWN,
   },
   {
-    what: 'ignore_value on a key that the transaction itself makes',
+    what: 'ignore_value on a key that the same transaction creates',
     ask: txn({ success: [txnOp([putOp('n1')]), putOp('n2', { ignoreValue: true })] }),
     expected: { code: INVALID, text: 'etcdserver: key not found' },
   },

@@ -49,7 +49,7 @@ describe('a hello', () => {
       /^member 4d2 is not a member of the cluster$/,
     ],
     [
-      'of nobody',
+      'from no member',
       '/raft',
       { from: 0n },
       'bad-hello',
@@ -169,7 +169,7 @@ test('a request with an Origin header or an unknown path is rejected', async () 
   expect(page.received.toString()).toMatch(/^HTTP\/1\.1 403 /);
   const nowhere = await RawPeer.open(subject.victim.peerUrl, '/etc/passwd');
   // An unhandled upgrade is treated as a plain request, so the connection may stay open.
-  await until('it is told', () => nowhere.received.includes('\r\n\r\n'));
+  await until('the response arrives', () => nowhere.received.includes('\r\n\r\n'));
   expect(nowhere.received.toString()).toMatch(/^HTTP\/1\.1 404 /);
   expect(nowhere.upgraded).toBe(false);
   nowhere.destroy();
@@ -189,8 +189,8 @@ const FRAMES: [string, Uint8Array[]][] = [
   ['a compressed frame', [wsFrame(BINARY | 0x40, ONE)]],
   ['reserved bits', [wsFrame(BINARY | 0x30, ONE)]],
   ['an unknown opcode', [wsFrame(0x83, ONE)]],
-  ['a continuation of nothing', [wsFrame(0x80, ONE)]],
-  ['a close code nobody may send', [wsFrame(CLOSE, Uint8Array.of(0, 1))]],
+  ['a continuation without a first frame', [wsFrame(0x80, ONE)]],
+  ['an invalid close code', [wsFrame(CLOSE, Uint8Array.of(0, 1))]],
   ['a ping of 126 bytes', [wsFrame(PING, new Uint8Array(126))]],
   ['a length of 2^31 without data', [wsFrame(BINARY, new Uint8Array(0), 2 ** 31)]],
   ['a length of 2^53 without data', [wsFrame(BINARY, new Uint8Array(0), 2 ** 53)]],

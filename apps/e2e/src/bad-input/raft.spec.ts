@@ -149,8 +149,8 @@ describe('a Raft frame', () => {
       () => frame({ flags: HAS_SNAPSHOT }),
       'the snapshot flag does not match the message type',
     ],
-    ['that promises more messages than it has', () => frame({ count: 50_000 }), 'raft frame'],
-    ['with bytes behind its end', () => frame({ rest: Uint8Array.of(1, 2, 3) }), 'raft frame'],
+    ['with fewer messages than its count', () => frame({ count: 50_000 }), 'raft frame'],
+    ['with trailing bytes', () => frame({ rest: Uint8Array.of(1, 2, 3) }), 'raft frame'],
     ['cut short', () => frame({}).subarray(0, 20), 'raft frame'],
     ['that is empty', () => new Uint8Array(0), 'raft frame'],
     ['that is a link frame', () => encodeLinkFrames([{ type: 'ping', token: 1 }]), 'raft frame'],
@@ -226,7 +226,10 @@ describe('a snapshot', () => {
     ['of another cluster', () => [encodeLinkFrames([{ ...meta(), clusterId: 5n }])]],
     ['of a future format', () => [encodeLinkFrames([{ ...meta(), format: 9 }])]],
     ['of a future feature', () => [encodeLinkFrames([{ ...meta(), feature: 999 }])]],
-    ['of the past', () => [encodeLinkFrames([{ ...meta(), meta: { ...meta().meta, index: 1 } }])]],
+    [
+      'that is stale',
+      () => [encodeLinkFrames([{ ...meta(), meta: { ...meta().meta, index: 1 } }])],
+    ],
     [
       'whose chunk does not have its checksum',
       () => [

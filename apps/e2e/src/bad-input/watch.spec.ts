@@ -66,7 +66,7 @@ class Session {
   /** Waits for `count` responses. */
   async count(count: number): Promise<void> {
     await until(
-      `${count} answers of the ${this.target.name}, got ${JSON.stringify(this.answers).slice(0, 500)}`,
+      `${count} responses from the ${this.target.name}, got ${JSON.stringify(this.answers).slice(0, 500)}`,
       () => this.answers.length >= count,
       8_000,
     );
@@ -108,7 +108,7 @@ const COMPACTED_REASON = 'etcdserver: mvcc: required revision has been compacted
 /** Each target has `warm` at revision 2 and h/1 to h/4 at 3 to 6, and is compacted at 4. */
 const ROWS: Row[] = [
   {
-    what: 'an empty key is the first key there can be',
+    what: 'an empty key means the smallest key',
     play: create({ rangeEnd: key('a') }),
     expected: [{ created: true }],
   },
@@ -128,7 +128,7 @@ const ROWS: Row[] = [
     expected: [{ watchId: 5, created: true }, DUPLICATE],
   },
   {
-    what: 'an id that the counter would come to is skipped',
+    what: 'automatic IDs skip an ID in use',
     play: create({ key: key('a'), watchId: 1 }, { key: key('b') }, { key: key('c') }),
     expected: [{ watchId: 1, created: true }, { created: true }, { watchId: 2, created: true }],
   },
@@ -139,7 +139,7 @@ const ROWS: Row[] = [
   },
   { what: 'a cancel of an unknown id', play: ({ watch }) => watch.cancel(77), expected: [] },
   {
-    what: 'a cancel, and again',
+    what: 'a repeated cancel',
     play: ({ watch }) => {
       watch.create({ key: key('a'), watchId: 3 });
       watch.cancel(3);
@@ -298,7 +298,7 @@ test.each([
     bytesField(1, varintField(1, 5)),
     /wrong wireType = 0 for field Key$/,
   ],
-  ['a create cut short ends the stream', Uint8Array.of(0x0a, 50, 1), /unexpected EOF$/],
+  ['a truncated create ends the stream', Uint8Array.of(0x0a, 50, 1), /unexpected EOF$/],
 ])('%s', async (_what, body, error) => {
   for (const target of targets.all) {
     const stream = target.client.streamBytes(WatchService.watch.path);
@@ -324,7 +324,7 @@ test.each([
     };
     stream.write(WatchRequest.encode(next));
     if (error === null) {
-      await until('the create behind it', () => answers === 1);
+      await until('the next create response', () => answers === 1);
       stream.cancel();
     }
     const { code, details } = await ended;
@@ -358,7 +358,7 @@ test('a 10 MiB revision arrives in consecutive fragments, or in one response', a
     watch.cancel(99);
     watch.create({ key: key('x'), watchId: 13 });
     watch.cancel(13);
-    await until('the watches stand', () => cancelled === 1);
+    await until('the watches are created', () => cancelled === 1);
     await target.client.deleteRange({ key: key('big/'), rangeEnd: key('big0') });
     await until('all events', () => chunks.reduce((n, p) => n + p.events, 0) === 20);
     watch.close();
@@ -391,7 +391,7 @@ test(`${STORM} creates and cancels on one stream`, async () => {
       watch.create({ key: key(`storm/${i % 100}`), watchId: i });
       watch.cancel(i);
     }
-    await until('all answers', () => canceled === STORM, 30_000);
+    await until('all responses', () => canceled === STORM, 30_000);
     expect(created).toBe(STORM);
     tookMs.push(Math.round(performance.now() - startMs));
     watch.close();
@@ -406,7 +406,7 @@ test(`a flood of ${STORM} progress requests gets ordered responses, which may be
     await session.count(1);
     for (let i = 0; i < STORM; i++) session.watch.progress();
     session.watch.create({ key: key('last'), watchId: 9 });
-    await until('the create behind the flood', () =>
+    await until('the create response after the flood', () =>
       session.answers.some((a) => a['watchId'] === 9),
     );
     expect(session.answers.slice(1, -1).every((a) => a['watchId'] === -1)).toBe(true);

@@ -153,7 +153,7 @@ const WIRES: BadInputCase[] = [
     expected: TOO_MANY,
   },
   {
-    what: '10^6 times one scalar: the last one counts',
+    what: '10^6 repetitions of a scalar, of which the last wins',
     ask: bytes(
       KvService.range,
       message(repeated(Uint8Array.of(0x18, 1), 1_000_000), bytesField(1, 'warm')),
@@ -169,12 +169,12 @@ const WIRES: BadInputCase[] = [
     expected: { code: INTERNAL, text: /unmarshalling request: / },
   },
   {
-    what: 'a method that nobody knows',
+    what: 'an unknown method',
     ask: bytes({ path: '/etcdserverpb.KV/Nope' }, NONE),
     expected: { code: 12, text: 'unknown method Nope for service etcdserverpb.KV' },
   },
   {
-    what: 'a service that nobody knows',
+    what: 'an unknown service',
     ask: bytes({ path: '/nobody.Knows/It' }, NONE),
     expected: { code: 12, text: 'unknown service nobody.Knows' },
   },

@@ -195,7 +195,7 @@ test('raftDropPeer cuts the links to the named members, and DELETE restores them
   });
   await chaos.waitForWrites(sinceMs, 'leader cut off');
   await until(
-    'the one cut off is not healthy',
+    'the isolated member is unhealthy',
     async () => (await httpGet(`${leader.clientUrl}/health`)).status === 503,
   );
   const url = `http://${leader.failpoints}/raftDropPeer`;
@@ -207,11 +207,11 @@ test('a sleep failpoint delays a member without data loss', async () => {
   const victim = await victimOf(chaos.cluster, 'raftBeforeLeaderSend');
   await arm(victim, 'walBeforeSync', '5*sleep(400)->off');
   const url = `http://${victim.failpoints}/walBeforeSync/count`;
-  await until('five naps', async () => Number(await (await fetch(url)).text()) >= 6);
+  await until('five sleeps', async () => Number(await (await fetch(url)).text()) >= 6);
   await chaos.settle();
 }, 60_000);
 
 test('the complete history passes the checker', async () => {
   const totals = await chaos.finish();
-  console.log(`${totals.writes} writes, ${totals.reads} reads judged`);
+  console.log(`${totals.writes} writes, ${totals.reads} reads checked`);
 }, 90_000);

@@ -84,7 +84,7 @@ test(`${ROUNDS} rounds of kill -9 lose no write, apply none twice and leave no g
     const hashes = await hashesAt(members, revision);
     expect({ round, hashes: new Set(hashes).size }).toEqual({ round, hashes: 1 });
     await until(
-      'the watchers are at the head',
+      'the watchers reach the latest revision',
       () => watchers.every((w) => w.failure !== null || w.revision >= revision),
       30_000,
     );

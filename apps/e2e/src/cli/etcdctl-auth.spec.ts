@@ -23,7 +23,7 @@ function shown({ code, stdout, stderr }: CommandResult): CommandResult {
 
 describe.each([
   ['etcd', startEtcd],
-  ['a member of ours', startNode],
+  ['a Conclave member', startNode],
 ])('against %s', (_name, start) => {
   let pair: SecurePair;
 
@@ -198,7 +198,7 @@ describe.each([
     // The process waits for a password that is never typed.
     const waiting = spawn(process.execPath, [bundle('cli'), ...asking], { stdio: 'pipe' });
     try {
-      await until('its words are gone', () => {
+      await until('the process title hides the arguments', () => {
         const words = readFileSync(`/proc/${waiting.pid}/cmdline`, 'utf8');
         return words.replaceAll('\0', '') === 'conclavectl';
       });

@@ -50,7 +50,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
 
   /** Waits until both programs have printed `last`, and compares their output. */
   async function alike(both: readonly TestProcess[], last: string): Promise<string> {
-    await until(`both say ${last}`, () => both.every(({ output }) => output.includes(last)));
+    await until(`both print ${last}`, () => both.every(({ output }) => output.includes(last)));
     const [theirs, own] = both.map(({ output }) => normalizeVersion(masked(output)));
     expect(own).toBe(theirs);
     return own ?? '';
@@ -221,7 +221,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
     const first = started('elect e one');
     await until('both lead', () => first.every(({ output }) => /^e\/\w+\none\n$/.test(output)));
     const second = started('elect e two');
-    await until('both stand', async () => {
+    await until('both campaign', async () => {
       const stands = await pair.both(['get', 'e/', '--prefix', '--keys-only']);
       return stands.every(({ stdout }) => stdout.split('\n').length === 5);
     });

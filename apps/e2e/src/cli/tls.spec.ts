@@ -11,7 +11,7 @@ jest.setTimeout(120_000);
 
 describe.each([
   ['etcd', startEtcd],
-  ['a member of ours', startNode],
+  ['a Conclave member', startNode],
 ])('against %s', (_name, start) => {
   let pair: SecurePair;
   let ann: Certificate;

@@ -15,8 +15,8 @@ beforeAll(async () => {
 afterAll(async () => cluster?.stop());
 
 test.each([
-  ['another name, as a new container has it', ['--name', '0f3a9c1d2e4b']],
-  ['members of the past', ['--initial-cluster', 'old=http://127.0.0.1:1']],
+  ['a different name, as in a new container', ['--name', '0f3a9c1d2e4b']],
+  ['an outdated member list', ['--initial-cluster', 'old=http://127.0.0.1:1']],
   ['another address', ['--initial-advertise-peer-urls', 'http://127.0.0.1:9']],
   ['another state', ['--initial-cluster-state', 'existing']],
   ['no URL at all', ['--initial-cluster', 'm1=m1:2380']],

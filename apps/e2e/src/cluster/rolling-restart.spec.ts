@@ -32,7 +32,7 @@ test('a rolling restart of all members fails no call and applies each increment 
       const exit = await member.process.stop('SIGTERM');
       stops.push(performance.now() - startMs);
       expect(exit.signal).toBe('SIGTERM');
-      await until('load goes on without it', () =>
+      await until('writes continue without the member', () =>
         writers.every((w, i) => w.acknowledged.size > (before[i] as number) + 5),
       );
       cluster.startMember(member);

@@ -118,7 +118,7 @@ async function waitForTruncation(): Promise<void> {
   const client = clients[cluster.members.indexOf(leading)] as RawClient;
   const { raftIndex } = await client.status();
   await until(
-    'the log is cut',
+    'the log is truncated',
     () =>
       lines(leading.process, 'compacted Raft logs').some(
         (line) => Number(line['compact-index']) > raftIndex,
@@ -298,7 +298,7 @@ test("a member restored from a snapshot can lead, and still applies each session
   const moved = await etcdctl(leading.clientUrl.replace('http://', ''), ['move-leader', hex]);
   expect([moved.code, moved.stderr]).toEqual([0, '']);
   const before = counter.acknowledged;
-  await until('counting goes on', () => counter.acknowledged > before + 20);
+  await until('increments continue', () => counter.acknowledged > before + 20);
   await counter.stop();
   await verify();
 });

@@ -81,7 +81,7 @@ async function ended(
 ): Promise<{ exit: Exit; output: string }> {
   const node = start(args, env);
   await Promise.race([node.ended, new Promise((done) => setTimeout(done, 10_000))]);
-  if (node.exit === null) throw new Error(`it goes on: ${node.output.slice(-1_000)}`);
+  if (node.exit === null) throw new Error(`the process did not exit: ${node.output.slice(-1_000)}`);
   return { exit: node.exit, output: node.output };
 }
 
@@ -411,7 +411,7 @@ describe('three members', () => {
     await victim.process.stop('SIGKILL');
     rmSync(victim.dataDir, { recursive: true });
     cluster.startMember(victim);
-    await until('it is told', () =>
+    await until('the condition is logged', () =>
       victim.process.output.includes(
         'has a wiped data directory; remove the member and add it again',
       ),

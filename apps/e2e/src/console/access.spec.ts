@@ -233,7 +233,7 @@ withBrowser('the page reports a gateway restart and a leader failure, and recove
   expect(await looking.text()).toContain('Allowed: role app');
   open.process = startOpen();
   await until(
-    'it goes on',
+    'the page recovers',
     async () => !(await looking.text()).includes('is not responding'),
     60_000,
   );
@@ -256,7 +256,7 @@ async function leadingMember(): Promise<SecureCluster['members'][number]> {
     const [{ Status }] = JSON.parse(stdout);
     if (Status.leader === Status.header.member_id) return member;
   }
-  throw new Error('nobody leads');
+  throw new Error('no leader');
 }
 
 withBrowser('works behind nginx at another path, with the documented configuration', async () => {

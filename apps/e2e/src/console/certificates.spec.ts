@@ -29,7 +29,7 @@ withBrowser(
     const page = await ConsolePage.open(url, 'members');
     try {
       const isReported = async (): Promise<boolean> => (await page.text()).includes('for peers');
-      await until('certificates are told of', isReported, 60_000);
+      await until('certificates are reported', isReported, 60_000);
       for (const name of ['m1', 'm2', 'm3', 'This gateway']) {
         await page.waitForText(new RegExp(`${name}\\s+for clients 1 day left`));
       }

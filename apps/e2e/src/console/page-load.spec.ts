@@ -35,7 +35,7 @@ withBrowser.each(LINKS)('%s: loads at most 300 kB before it is usable', async (n
   await browser.command('Network.emulateNetworkConditions', slow);
   await browser.goTo(`${cluster.members[0]?.clientUrl}/console/#/members`);
   const isThere = `document.body.innerText.includes('Safe to restart?')`;
-  await until('the cluster has answered', () => browser.evaluate(isThere));
+  await until('the cluster has responded', () => browser.evaluate(isThere));
   const [paintMs, bytes] = await browser.evaluate<[number, number]>(`[
     performance.getEntriesByName('first-contentful-paint')[0].startTime,
     performance.getEntriesByType('resource').concat(performance.getEntriesByType('navigation'))
@@ -43,7 +43,7 @@ withBrowser.each(LINKS)('%s: loads at most 300 kB before it is usable', async (n
   ]`);
   const usedMs = await browser.evaluate<number>('performance.now()');
   console.log(
-    `${name}: first text after ${Math.round(paintMs)} ms, answers of the cluster after ` +
+    `${name}: first text after ${Math.round(paintMs)} ms, cluster data after ` +
       `${Math.round(usedMs)} ms, ${Math.round(bytes / 1_000)} kB`,
   );
   expect(bytes).toBeGreaterThan(10_000);

@@ -97,7 +97,7 @@ withBrowser('the page shows the busiest clients, their keys, and the watches', a
   await watch.started;
   const page = await ConsolePage.open(url, 'slow');
   await until(
-    'the page tells of all three',
+    'the page shows all three',
     async () => {
       await client.kv.put('busy/x', '1');
       const text = await page.text();

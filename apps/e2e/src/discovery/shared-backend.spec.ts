@@ -20,7 +20,7 @@ const SIZE = '_config/size';
 async function waitAt(url: string): Promise<{ readonly response: ReturnType<typeof http> }> {
   const response = http('GET', `${url}?recursive=true&wait=true`);
   const metrics = new URL('/metrics', url).href;
-  await until('somebody waits', async () =>
+  await until('the long poll is registered', async () =>
     /^conclave_discovery_waiting [1-9]/m.test((await httpGet(metrics)).body),
   );
   return { response };

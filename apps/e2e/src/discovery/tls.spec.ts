@@ -55,7 +55,7 @@ async function backendError(flags: readonly string[]): Promise<string> {
     expect(service.output).not.toContain('ready to serve client requests');
     expect((await http('GET', `${url}/healthz`)).status).toBe(503);
     expect((await httpGet(`${url}/new?size=1`)).body).toBe('unable to generate token\n');
-    await until('it says why', () => service.output.includes('"error":'));
+    await until('the service reports the error', () => service.output.includes('"error":'));
     return service.output;
   } finally {
     await service.stop('SIGKILL');

@@ -171,7 +171,7 @@ test('presence-and-routes: requests go to live cells', async () => {
   expect(bodies.sort()).toEqual(['hello on cell-1\n', 'hello on cell-2\n']);
   await cells[0]?.stop('SIGKILL');
   await until('it is gone', async () => (await client.kv.count(prefix('routes/'))) === 1);
-  await until('only the other one is asked', async () => {
+  await until('only the other cell gets requests', async () => {
     const asked = [await httpGet(url), await httpGet(url)];
     return asked.every(({ body }) => body === 'hello on cell-2\n');
   });

@@ -107,7 +107,7 @@ testWithPrograms('coredns')('CoreDNS resolves the names stored in the keys', asy
       return found.sort().join() === all.join();
     };
   };
-  await until('it answers', names('10.1.0.1'), SETTLE_MS);
+  await until('the server responds', names('10.1.0.1'), SETTLE_MS);
   await withoutLeader(async () => {
     await put({ '/names/example/shop/b': '{"host":"10.1.0.2","ttl":5}' });
     await until('it knows the other one', names('10.1.0.1', '10.1.0.2'), SETTLE_MS);

@@ -79,7 +79,7 @@ test('the token is read from its file, and reloaded after a change', async () =>
   const flags = ['--feed-nats-token-file', file];
   await withFeed(await NatsServer.start('s3:cret'), flags, async (client, cluster, nats) => {
     await put(client, 'k');
-    await until('the log names the trouble', () => {
+    await until('the error is logged', () => {
       return cluster.members[0]?.process.output.includes('Authorization Violation') ?? false;
     });
     writeFileSync(file, 's3:cret\n');

@@ -101,7 +101,7 @@ test('a member serves without NATS, and revisions compacted in the meantime beco
     const { revision } = await storeView(client);
     await client.compact({ revision });
     expect(await putMany(client, 'after/', 50)).toBe(50);
-    await until('the log names the trouble', () => {
+    await until('the error is logged', () => {
       return cluster.members[0]?.process.output.includes('feed: cannot connect to NATS') ?? false;
     });
     await nats.start();

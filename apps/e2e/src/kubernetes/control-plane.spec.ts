@@ -38,7 +38,7 @@ async function leader(): Promise<SecureMember> {
     JSON.parse(stdout);
   const leads = all.find(({ Status }) => Status.leader === Status.header.member_id);
   const found = cluster.members.find(({ clientUrl }) => clientUrl === leads?.Endpoint);
-  if (found === undefined) throw new Error(`nobody leads: ${stdout}`);
+  if (found === undefined) throw new Error(`no leader: ${stdout}`);
   return found;
 }
 

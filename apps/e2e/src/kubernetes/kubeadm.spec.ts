@@ -72,7 +72,7 @@ test.each([
   await expect(outsider.healthy()).rejects.toThrow(/UNAVAILABLE|DEADLINE_EXCEEDED/);
   await member?.stop('SIGKILL');
   await start();
-  await until('it answers', async () => {
+  await until('the member responds', async () => {
     const found = await server.get('/registry/namespaces/default').catch(() => null);
     return found?.found?.revision === made.revision;
   });

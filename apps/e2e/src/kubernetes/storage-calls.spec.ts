@@ -173,14 +173,14 @@ it('keeps watch caches equal to the store while all nodes renew and the leader i
   const running = Promise.all(compared);
   await until('a third has renewed', () => nodes.alive > NODES / 3, 120_000);
   const killed = await cluster.leader(30_000);
-  if (killed === null) throw new Error('nobody leads');
+  if (killed === null) throw new Error('no leader');
   await killed.process.stop('SIGKILL');
   const before = nodes.renewed;
   await until('renewals go on', () => nodes.renewed > before + NODES / 10, 60_000);
   cluster.startMember(killed);
   await until('every node has renewed', () => nodes.alive === NODES, 300_000);
   nodes.stop();
-  await until('the last answers', () => nodes.idle, 30_000);
+  await until('the last responses', () => nodes.idle, 30_000);
   isOver = true;
   const reads = await running;
   expect(differences).toEqual([]);
@@ -190,7 +190,7 @@ it('keeps watch caches equal to the store while all nodes renew and the leader i
   expect(Math.min(...reads)).toBeGreaterThan(1);
   for (const cache of caches) cache.close();
   console.log(
-    `${nodes.renewed} renewals, ${nodes.failed} without an answer; reads ${reads.join(' ')}`,
+    `${nodes.renewed} renewals, ${nodes.failed} without a response; reads ${reads.join(' ')}`,
   );
 });
 

@@ -33,7 +33,7 @@ test('a wiped member does not vote under its old ID, and logs that it must be re
     /has a wiped data directory; remove the member and add it again: this member may have lost votes/,
   );
   const before = writers[0]?.acknowledged.size ?? 0;
-  await until('the cluster goes on', () => (writers[0]?.acknowledged.size ?? 0) > before);
+  await until('the cluster accepts writes', () => (writers[0]?.acknowledged.size ?? 0) > before);
   // Follow the instructions in the log.
   expect(await changeMembership(first, ['member', 'remove', id])).toMatchObject({ code: 0 });
   rmSync(victim.dataDir, { recursive: true });

@@ -25,7 +25,7 @@ test('a cluster grows from one member to five and shrinks again under load, and 
   for (let left = 5; left > 1; left--) {
     const leader = await leaderOf(cluster);
     const victim = left % 2 === 0 && leader !== first ? leader : cluster.members[left - 1];
-    if (victim === undefined) throw new Error('nobody to remove');
+    if (victim === undefined) throw new Error('no member to remove');
     const ids = await memberIds(address(first));
     const via = left === 3 ? victim : first;
     const result = await changeMembership(via, [

@@ -15,12 +15,12 @@ afterEach(async () => cluster?.stop());
 
 test.each([
   [2, 'leader', 'another member'],
-  [2, 'leader', 'the one that goes'],
+  [2, 'leader', 'the removed member'],
   [2, 'leader', 'a gateway'],
-  [2, 'follower', 'the one that goes'],
+  [2, 'follower', 'the removed member'],
   [3, 'leader', 'another member'],
-  [3, 'leader', 'the one that goes'],
-])('of %i members the %s is removed, by %s', async (members, role, who) => {
+  [3, 'leader', 'the removed member'],
+])('with %i members, the %s is removed through %s', async (members, role, who) => {
   cluster = await TestCluster.start({ members, gateways: who === 'a gateway' ? 1 : 0 });
   const ids = await memberIds(cluster.endpoints);
   const leader = await leaderOf(cluster);
@@ -28,7 +28,7 @@ test.each([
   const leaving = role === 'leader' ? leader : follower;
   const staying = role === 'leader' ? follower : leader;
   const [gateway] = cluster.gateways;
-  const asked = gateway ?? (who === 'the one that goes' ? leaving : staying);
+  const asked = gateway ?? (who === 'the removed member' ? leaving : staying);
   const result = await changeMembership(asked, [
     'member',
     'remove',

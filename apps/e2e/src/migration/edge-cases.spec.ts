@@ -177,5 +177,5 @@ async function waitForOutput(process: TestProcess, text: RegExp): Promise<void> 
     if (process.exit !== null) throw new Error(`it ended: ${process.output}`);
     return text.test(process.output);
   };
-  await until(`the migration says ${text.source}`, hasSaid, 60_000);
+  await until(`the migration prints ${text.source}`, hasSaid, 60_000);
 }

@@ -124,7 +124,7 @@ function migrate(...args: string[]): TestProcess {
 
 async function waitForOutput(process: TestProcess, text: string): Promise<void> {
   await until(
-    `the migration says "${text}"`,
+    `the migration prints "${text}"`,
     () => {
       if (process.exit !== null && !process.output.includes(text)) {
         throw new Error(`it ended: ${process.output}`);

@@ -123,7 +123,7 @@ test('one trace follows a write through the gateway, leader, logs, quorum and ap
   });
 });
 
-test('one trace goes from an HTTP client through gateway, link, leader, logs, quorum and apply', async () => {
+test('one trace follows an HTTP request through the gateway, leader, logs, quorum and apply', async () => {
   const receiver = await OtlpReceiver.start();
   OPENED.push(() => receiver.close());
   const cluster = await startCluster({

@@ -81,7 +81,7 @@ describe.each(Object.keys(servers))('on %s', (name) => {
     const bob = await campaign;
     await until('it sees bob', () => observer.output.includes('bob'));
     await bob.proclaim('bob, at home');
-    await until('it sees what he says', () => observer.output.includes('bob, at home'));
+    await until('it sees the proclaimed value', () => observer.output.includes('bob, at home'));
     await observer.stop('SIGINT');
     await bob.resign();
   });

@@ -166,7 +166,7 @@ test.each([
   const seen: string[] = [];
   await follow(sdk, urls(), `kills-${name}`, seen, clients);
   const written = await writeUnderKills(`kills-${name}`);
-  await until('all is told', () => seen.length >= written.length);
+  await until('all events arrive', () => seen.length >= written.length);
   expect(seen).toEqual(written);
 });
 
@@ -178,7 +178,7 @@ withBrowser('browser: a watch delivers each change once while gateways are kille
       `import('/client.js').then((sdk) => { window.seen = []; return ${call}; })`,
     );
     const written = await writeUnderKills('kills-page');
-    await until('all is told', async () => {
+    await until('all events arrive', async () => {
       return (await browser.evaluate<number>('seen.length')) >= written.length;
     });
     expect(await browser.evaluate('seen')).toEqual(written);

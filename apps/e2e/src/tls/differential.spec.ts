@@ -92,8 +92,8 @@ const CA = ['--trusted-ca-file', authority.cert, '--peer-trusted-ca-file', autho
 const list = authority.revoke([revoked]);
 
 test.each([
-  ['without an authority', []],
-  ['with an authority', CA],
+  ['without a CA', []],
+  ['with a CA', CA],
   ['with --client-cert-auth', [...CA, '--client-cert-auth', '--peer-client-cert-auth']],
   [
     'with lists of revoked certificates',

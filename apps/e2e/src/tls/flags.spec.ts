@@ -36,7 +36,7 @@ test('members with --auto-tls and --peer-auto-tls form a cluster, and keep their
   ]);
   const gateway = ['--listen-client-urls', front, '--endpoints', peer, any, ...files];
   started.push(startApp('gateway', gateway));
-  await until('a gateway that believes any member answers', async () => {
+  await until('a gateway that skips verification responds', async () => {
     const got = await etcdctl(front, ['get', 'a', any, '--insecure-transport=false']);
     return got.stdout === 'a\n1\n';
   });

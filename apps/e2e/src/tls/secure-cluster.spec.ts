@@ -125,7 +125,7 @@ test('a gateway with a certificate from another CA cannot connect to any member'
   await until('members refuse it', () => {
     return cluster.members.some(({ process }) => reasons(process).includes('unknown authority'));
   });
-  await until('it says that it has no link', () =>
+  await until('the gateway reports that it has no link', () =>
     outsider.output.includes('failed to connect to member'),
   );
   expect(isReady(outsider)).toBe(false);

@@ -77,9 +77,9 @@ test('starts a cluster, restarts failed processes, lists their addresses, and st
       process.kill(victim.pid, 'SIGKILL');
       const now = (): Listed | undefined =>
         [...read().members, ...read().gateways].find((p) => p.name === victim.name);
-      await until('another pid is told', () => (now()?.pid ?? victim.pid) !== victim.pid);
+      await until('a new PID is listed', () => (now()?.pid ?? victim.pid) !== victim.pid);
       const health = `${victim.clientUrl ?? victim.url}/health`;
-      await until('it is well', async () => (await httpGet(health)).status === 200);
+      await until('the member is healthy', async () => (await httpGet(health)).status === 200);
       expect(now()?.url).toBe(victim.url);
     }
     expect((await etcdctl(gateway, ['get', 'a', '--print-value-only'])).stdout).toBe('1\n');
@@ -120,7 +120,9 @@ test('a removed member is not restarted, and the output explains how to add it a
       (await etcdctl(gateway, ['member', 'remove', id])).code === 0;
     // Removal is rejected until the members have been connected for five seconds.
     await until('it may be removed', remove);
-    await until('it is told', () => command.output.includes('--initial-cluster-state existing'));
+    await until('the instructions are printed', () =>
+      command.output.includes('--initial-cluster-state existing'),
+    );
     expect(command.output).toContain('m3 was removed from the cluster and will not be restarted');
     expect(command.output).not.toContain('; restarting');
   } finally {
@@ -150,7 +152,7 @@ test('with --tls, prints the client flags and rejects other clients', async () =
   const command = await startCluster(data, '--tls');
   try {
     const needed = /connect with (.+)$/m;
-    await until('it tells', () => needed.test(command.output));
+    await until('the client flags are printed', () => needed.test(command.output));
     const files = needed.exec(command.output)?.[1]?.split(' ') ?? [];
     const { gateways, members } = JSON.parse(
       readFileSync(join(data, 'cluster.json'), 'utf8'),

@@ -84,7 +84,7 @@ test(`${KEYS} keys are read as one tree`, async () => {
   });
   const tookMs = performance.now() - startMs;
   const turnMs = longestMs();
-  console.log(`${KEYS} keys in ${tookMs.toFixed(0)} ms, longest turn ${turnMs.toFixed(0)} ms`);
+  console.log(`${KEYS} keys in ${tookMs.toFixed(0)} ms, longest iteration ${turnMs.toFixed(0)} ms`);
   expect(Number(counted.stdout)).toBe(KEYS);
   expect(turnMs).toBeLessThan(ITERATION_MS_MAX);
   await new Promise<void>((done) => edge.shutdown(0, done));

@@ -69,21 +69,21 @@ export class ImpersonatedCluster {
     }
     if (this.#isVerified) return;
     const before = this.#writer.acknowledged.size;
-    await until('a write goes through', () => this.#writer.acknowledged.size > before);
+    await until('a write succeeds', () => this.#writer.acknowledged.size > before);
   }
 
   /** Opens a connection and completes the handshake. */
   async handshake(path: PeerPath, hello: Partial<Hello> = {}): Promise<RawPeer> {
     const peer = await RawPeer.open(this.victim.peerUrl, path);
     peer.hello({ ...this.validHello, ...hello });
-    await until('an answer to hello', () => peer.frames.length > 0);
+    await until('the response to the hello', () => peer.frames.length > 0);
     const { type } = peer.frames[0] as { type: string };
-    if (type !== 'hello-answer') throw new Error(`a ${type} where an answer was expected`);
+    if (type !== 'hello-answer') throw new Error(`expected hello-answer, got ${type}`);
     return peer;
   }
 
   waitForLog(text: string): Promise<void> {
-    return until(`the log says ${text}`, () => this.victim.process.output.includes(text));
+    return until(`the log contains ${text}`, () => this.victim.process.output.includes(text));
   }
 
   /** Stops the load and checks for lost writes, hash mismatches, watch gaps and leaked memory. */
@@ -100,7 +100,7 @@ export class ImpersonatedCluster {
     for (const client of clients) client.close();
     if (new Set(hashes).size !== 1) throw new Error(`hashes ${hashes.join(', ')}`);
     const watcher = this.#watcher;
-    await until('the watcher is at the head', () => watcher.revision >= revision);
+    await until('the watcher reaches the latest revision', () => watcher.revision >= revision);
     if (watcher.failure !== null) throw new Error(watcher.failure);
     const slowestMs = Math.max(...writer.recent.map((r) => r.endMs - r.startMs));
     console.log(
@@ -108,7 +108,7 @@ export class ImpersonatedCluster {
         `slowest ${slowestMs.toFixed(0)} ms`,
     );
     const { pid } = this.victim.process;
-    await until('memory is back', () => residentOf(pid) < this.#baseBytes + MEMORY_EXTRA);
+    await until('memory is released', () => residentOf(pid) < this.#baseBytes + MEMORY_EXTRA);
   }
 
   async stop(): Promise<void> {

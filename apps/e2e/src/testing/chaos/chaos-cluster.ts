@@ -118,7 +118,7 @@ export class ChaosCluster {
   async waitForWrites(sinceMs: number, kind: string): Promise<number> {
     const first = (): number =>
       Math.min(...this.#acks.filter((a) => a.startMs > sinceMs).map((a) => a.endMs));
-    await until('writes are back', () => Number.isFinite(first()), WRITES_BACK_MS);
+    await until('writes succeed again', () => Number.isFinite(first()), WRITES_BACK_MS);
     const gapMs = first() - sinceMs;
     const list = this.gapsMs.get(kind) ?? [];
     list.push(gapMs);
@@ -148,7 +148,7 @@ export class ChaosCluster {
     const response = await retried(() => reader.range({ key: Uint8Array.of(1) }));
     const revision = response.header?.revision ?? 0;
     await until(
-      'the watches are at the head',
+      'the watches reach revision',
       () => this.watches.every((w) => w.failure !== null || w.revision >= revision),
       HEAD_MS,
     ).catch((error: Error) => {
@@ -160,7 +160,7 @@ export class ChaosCluster {
       w.failure === null ? [] : [`${w.name}: ${w.failure}`],
     );
     faults.push(...this.checker.violations);
-    if (faults.length > 0) throw new Error(`the judge found:\n${faults.join('\n')}`);
+    if (faults.length > 0) throw new Error(`the history check failed:\n${faults.join('\n')}`);
     await this.#checkHashes(revision);
   }
 
@@ -196,7 +196,7 @@ export class ChaosCluster {
     await Promise.all([...this.#clients, ...this.#keepers].map((load) => load.stop()));
     this.#stopped = true;
     await until(
-      'the leases of those that went are gone',
+      'abandoned leases expire',
       () => this.checker.alive(LEASE_PREFIX).length === 0,
       LEASES_GONE_MS,
     ).catch((error: Error) => {

@@ -90,14 +90,16 @@ export function diskError(shims: Shims, errno: 'EIO' | 'ENOSPC', isShort: boolea
       () => false,
     );
     if (isHit) {
-      if (hit.exit?.code === 0) throw new Error(`${m.name} ends well on a failed disk`);
+      if (hit.exit?.code === 0) throw new Error(`${m.name} exited with 0 after a disk failure`);
       const tookMs = performance.now() - failedMs;
       if (failedMs > 0 && tookMs > EXIT_MS_MAX) {
-        throw new Error(`${m.name} ends ${tookMs} ms after its disk failed`);
+        throw new Error(`${m.name} exited ${tookMs} ms after its disk failed`);
       }
     } else if (failedMs > 0) {
       const from = hit.output.indexOf(FAILED_LINE);
-      throw new Error(`${m.name} goes on: ${hit.output.slice(from, from + 2_000)}`);
+      throw new Error(
+        `${m.name} kept running after a disk failure: ${hit.output.slice(from, from + 2_000)}`,
+      );
     } else await hit.stop('SIGKILL');
     chaos.cluster.startMember(m);
     await chaos.waitForWrites(sinceMs, `disk ${errno}`);
@@ -125,7 +127,7 @@ export function powerLoss(shims: Shims): FaultInjector {
     for (const m of victims) {
       const exit = await m.process.ended;
       if (exit.code !== 137)
-        throw new Error(`${m.name} ended before the power did: ${m.process.output}`);
+        throw new Error(`${m.name} exited before the power loss: ${m.process.output}`);
     }
     rmSync(lossFile);
     const backMs = chaos.mark();
@@ -261,9 +263,9 @@ export const fullFileSystem: FaultInjector = async (chaos) => {
       () => true,
       () => false,
     );
-    if (ended && hit.exit?.code === 0) throw new Error(`${m.name} ends well on a full disk`);
+    if (ended && hit.exit?.code === 0) throw new Error(`${m.name} exited with 0 on a full disk`);
     await chaos.waitForWrites(sinceMs, 'file system full');
-    chaos.notes.push(`file system full: ${m.name} ${ended ? 'ended' : 'found room'}`);
+    chaos.notes.push(`file system full: ${m.name} ${ended ? 'ended' : 'did not run out of space'}`);
   } finally {
     rmSync(ballast, { force: true });
   }

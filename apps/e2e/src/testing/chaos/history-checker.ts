@@ -152,7 +152,7 @@ export class HistoryChecker {
    */
   future(request: RequestContext, at: number): void {
     this.#report(
-      `stale: ${request.what} at ${at} is told that is to come; ${request.seen} was seen`,
+      `stale: ${request.what} at ${at} failed as a future revision; ${request.seen} was seen`,
     );
   }
 
@@ -221,7 +221,7 @@ export class HistoryChecker {
   #applied(revision: number, key: string, value: string, tags: Set<number>): void {
     const tag = Number(value.slice(value.indexOf('#') + 1));
     if (!(tag < this.#appliedAt.length)) {
-      this.#report(`${key} at ${revision} has a value that nobody wrote: ${value}`);
+      this.#report(`${key} at ${revision} has a value that no client wrote: ${value}`);
       return;
     }
     const earlier = this.#appliedAt[tag] as number;
@@ -297,7 +297,7 @@ export class HistoryChecker {
           this.#checkKey(request.what, key, one.at, found);
         }
         if (one.found.some((kv) => !one.keys.includes(kv.key))) {
-          this.#report(`${request.what} found a key that was not asked for`);
+          this.#report(`${request.what} found a key that was not requested`);
         }
     }
   }

@@ -70,7 +70,7 @@ function systemFaults(shims: Shims): Readonly<Record<string, FaultInjector>> {
 function unsupportedReason(fault: string, shims: Shims): string | null {
   if (fault in PLAIN_FAULTS || fault === 'mixed' || fault === MEMBERSHIP) return null;
   if (fault !== SMALL_FS) return shims.missing;
-  if (process.getuid?.() !== 0) return 'a file system is mounted by root only';
+  if (process.getuid?.() !== 0) return 'mounting a file system requires root';
   return null;
 }
 
@@ -165,7 +165,7 @@ export function reportLines(options: ChaosOptions, report: ChaosReport): string[
     `${Math.round(percentile(list, share))} ms`;
   return [
     `${options.fault}, seed ${options.seed}: ${report.rounds} rounds, nothing lost`,
-    `${report.writes} writes, ${report.reads} reads, ${report.keepalives} keepalives judged, ` +
+    `${report.writes} writes, ${report.reads} reads, ${report.keepalives} keepalives checked, ` +
       `to revision ${report.revision}`,
     ...[...report.gapsMs].map(
       ([kind, list]) =>

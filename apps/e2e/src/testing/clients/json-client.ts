@@ -42,7 +42,7 @@ export function sendHttp(endpoint: string, request: HttpRequestSpec): Promise<Ht
         resolve({ status: response.statusCode ?? 0, headers: response.headers, body });
       });
     });
-    outgoing.on('timeout', () => outgoing.destroy(new Error(`${request.path}: no answer in time`)));
+    outgoing.on('timeout', () => outgoing.destroy(new Error(`${request.path}: timed out`)));
     outgoing.on('error', reject);
     outgoing.end(request.body ?? '');
   });

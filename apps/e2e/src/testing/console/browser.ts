@@ -143,7 +143,7 @@ export class Browser {
     const text = JSON.stringify({ id, method, params, ...session });
     return new Promise((resolve, reject) => {
       const timer = setTimeout(
-        () => reject(new Error(`the browser does not answer ${method}`)),
+        () => reject(new Error(`the browser did not respond to ${method}`)),
         START_MS,
       );
       this.#waiting.set(id, ({ result, error }) => {

@@ -73,7 +73,7 @@ export class ConsolePage {
     const isThere = (text: string): boolean => {
       return typeof what === 'string' ? text.includes(what) : what.test(text);
     };
-    await until(`the page says ${String(what)}`, async () => isThere(await this.text())).catch(
+    await until(`the page shows ${String(what)}`, async () => isThere(await this.text())).catch(
       async (error: Error) => {
         const pageErrors = this.browser.errors.join('\n');
         throw new Error(`${error.message}, but:\n${await this.text()}\n${pageErrors}`);
@@ -143,7 +143,8 @@ export class ConsolePage {
   async close(): Promise<void> {
     const { errors: complaints } = this.browser;
     await this.browser.close();
-    if (complaints.length > 0) throw new Error(`the page complained:\n${complaints.join('\n')}`);
+    if (complaints.length > 0)
+      throw new Error(`the page reported errors:\n${complaints.join('\n')}`);
   }
 }
 

@@ -50,7 +50,8 @@ async function expectRejected(
     () => 'nothing',
     (error: Error) => error.message,
   );
-  if (!reported.includes(reason)) throw new Error(`a put was told: ${reported}`);
+  if (!reported.includes(reason))
+    throw new Error(`expected the put to fail with "${reason}", got: ${reported}`);
 }
 
 async function alarm(client: RawClient, action: AlarmAction): Promise<void> {
@@ -73,7 +74,7 @@ export async function addUsers(endpoints: string): Promise<void> {
   for (const command of commands) await outputOf(endpoints, command);
   // This leaves a rejected request in the log.
   const { code } = await etcdctl(endpoints, [...ANN, 'put', 'other', 'no']);
-  if (code !== 1) throw new Error('ann may write what she may not');
+  if (code !== 1) throw new Error('a put without permission succeeded');
 }
 
 async function outputOf(endpoints: string, args: readonly string[]): Promise<string> {

@@ -139,7 +139,7 @@ export class WatchReplicator {
       return;
     }
     if (response.fragment) {
-      this.#fail('a fragment, which was not asked for');
+      this.#fail('received a fragment without requesting fragmentation');
       return;
     }
     for (const group of byRevision(response.events)) {

@@ -132,7 +132,9 @@ export class KubeCache {
       prevKv === null ? undefined : storedOf(prevKv),
     ];
     if (before?.revision !== reported?.revision || before?.value !== reported?.value) {
-      this.#report(`${key} at ${revision}: was ${before?.revision}, told ${reported?.revision}`);
+      this.#report(
+        `${key} at ${revision}: was ${before?.revision}, prev_kv has ${reported?.revision}`,
+      );
     }
     if (type === EventType.DELETE) this.#items.delete(key);
     else this.#items.set(key, storedOf(kv));
