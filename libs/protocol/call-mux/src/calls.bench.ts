@@ -23,7 +23,7 @@ const PORTS: CallsPorts = {
   deadlines: null,
 };
 
-class End implements MessageSocket {
+class BenchSocket implements MessageSocket {
   readonly rttMs = 1;
   readonly isClosed = false;
   readonly bufferedBytes = 0;
@@ -47,7 +47,7 @@ class End implements MessageSocket {
 }
 
 function measure(frames: number, size: number): string {
-  const [clientSocket, serverSocket] = [new End(), new End()];
+  const [clientSocket, serverSocket] = [new BenchSocket(), new BenchSocket()];
   const handler = {
     open: (call: { send(bytes: Uint8Array): boolean; end(code: 0, text: string): void }) => ({
       message: (bytes: Uint8Array) => void call.send(bytes.subarray(0, 30)),

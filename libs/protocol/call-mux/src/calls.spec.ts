@@ -205,9 +205,9 @@ test('delivers a long response in chunks if the caller supports it, and joined o
 
 test('preserves the status and message of an error', () => {
   const ends = new MuxPair(100, (call) => call.end(Status.NOT_FOUND, 'etcdserver: not there'));
-  const calls = ends.request(Uint8Array.of(1));
+  const pending = ends.request(Uint8Array.of(1));
   ends.loop.run();
-  expect(calls.ends).toEqual([[Status.NOT_FOUND, 'etcdserver: not there', 'handler']]);
+  expect(pending.ends).toEqual([[Status.NOT_FOUND, 'etcdserver: not there', 'handler']]);
 });
 
 test("holds calls until the welcome and while the server's limit is reached", () => {
@@ -232,15 +232,15 @@ test("holds calls until the welcome and while the server's limit is reached", ()
 
 test('enforces a deadline on both sides and does not start an expired call', () => {
   const ends = new MuxPair(100, () => {});
-  const calls = ends.request(Uint8Array.of(1));
+  const pending = ends.request(Uint8Array.of(1));
   const late = ends.request(Uint8Array.of(2), PUT, EMPTY_METADATA, 0);
   ends.loop.run();
   expect(ends.calls).toHaveLength(1);
   expect(late.ends).toEqual([[Status.DEADLINE_EXCEEDED, 'context deadline exceeded', 'handler']]);
   ends.loop.pass(490);
-  expect(calls.ends).toEqual([]);
+  expect(pending.ends).toEqual([]);
   ends.loop.pass(30);
-  expect(calls.ends).toEqual([[Status.DEADLINE_EXCEEDED, 'context deadline exceeded', 'lost']]);
+  expect(pending.ends).toEqual([[Status.DEADLINE_EXCEEDED, 'context deadline exceeded', 'lost']]);
   expect(ends.cancelled).toEqual([PUT]);
   expect(ends.client.openCalls + ends.server.openCalls).toBe(0);
 });
@@ -263,11 +263,11 @@ test('draining completes calls in flight, fails held calls and closes the connec
 
 test('aborting ends calls with the reason and cancels their handlers', () => {
   const ends = new MuxPair(100, () => {});
-  const calls = ends.request(Uint8Array.of(1));
+  const pending = ends.request(Uint8Array.of(1));
   ends.loop.run();
   ends.server.breakOff('etcdserver: server stopped');
   ends.loop.run();
-  expect(calls.ends).toEqual([[Status.UNAVAILABLE, 'etcdserver: server stopped', 'handler']]);
+  expect(pending.ends).toEqual([[Status.UNAVAILABLE, 'etcdserver: server stopped', 'handler']]);
   expect(ends.cancelled).toEqual([PUT]);
   expect(ends.serverSocket.isClosed).toBe(true);
 });

@@ -48,10 +48,10 @@ async function greeted(...settings: Buffer[]): Promise<ModelSocket> {
 }
 
 function unary(text = 'x'): ReturnType<ModelServer['request']> {
-  const calls = server.request(METHOD);
-  calls.call.send(Buffer.from(text));
-  calls.call.halfClose();
-  return calls;
+  const pending = server.request(METHOD);
+  pending.call.send(Buffer.from(text));
+  pending.call.halfClose();
+  return pending;
 }
 
 function goAway(lastId: number, code: number, reason = ''): Buffer {
@@ -75,13 +75,13 @@ describe('requests', () => {
   });
 
   test("sends no request before the server's SETTINGS", async () => {
-    const calls = unary();
+    const pending = unary();
     await nextIteration();
     const sent = await server.socket.readFrames();
     expect(sent.map(({ type }) => type)).toEqual([Frame.SETTINGS, Frame.WINDOW_UPDATE]);
     server.socket.destroy();
     await nextIteration();
-    expect(calls.end).toMatch(
+    expect(pending.end).toMatch(
       /^14 unsent: the server at http:\/\/model closed the connection during the handshake/,
     );
   });
@@ -113,9 +113,9 @@ describe('requests', () => {
   test('a message waits for the stream and connection windows', async () => {
     server.request(METHOD);
     const socket = await greeted(setting(4, 10));
-    const calls = server.request(METHOD);
-    expect(calls.call.send(Buffer.alloc(300_000))).toBe(false);
-    calls.call.halfClose();
+    const pending = server.request(METHOD);
+    expect(pending.call.send(Buffer.alloc(300_000))).toBe(false);
+    pending.call.halfClose();
     expect(streamData(await socket.readFrames(), 3).body).toHaveLength(10);
     socket.receive(frame(Frame.SETTINGS, 0, 0, setting(4, 5)));
     socket.receive(frame(Frame.WINDOW_UPDATE, 0, 3, uint32(5)));
@@ -125,11 +125,11 @@ describe('requests', () => {
     socket.receive(frame(Frame.WINDOW_UPDATE, 0, 0, uint32(1_000_000)));
     let left = 300_005 - 65_535;
     for (let isOver = false; !isOver;) {
-      const parsed = streamData(await socket.readFrames(), 3);
-      left -= parsed.body.length;
-      isOver = parsed.isOver;
+      const sent = streamData(await socket.readFrames(), 3);
+      left -= sent.body.length;
+      isOver = sent.isOver;
     }
-    expect([left, calls.drains]).toEqual([0, 1]);
+    expect([left, pending.drains]).toEqual([0, 1]);
   });
 
   test('splits large metadata into CONTINUATION frames and rejects oversized or invalid metadata', async () => {
@@ -253,7 +253,7 @@ describe('call completion', () => {
   });
 
   test('retries a partially sent message from its start', async () => {
-    const calls = unary();
+    const pending = unary();
     const socket = await greeted();
     socket.receive(response(1));
     const large = server.request(METHOD);
@@ -270,18 +270,18 @@ describe('call completion', () => {
     const { body, isOver } = streamData(await second.readFrames(), 1);
     expect([body.length, isOver]).toEqual([100_005, true]);
     second.receive(response(1));
-    expect([calls.end, large.end]).toEqual(['0 handler: ', '0 handler: ']);
+    expect([pending.end, large.end]).toEqual(['0 handler: ', '0 handler: ']);
   });
 
   test('retries a refused stream a limited number of times', async () => {
-    const calls = unary();
+    const pending = unary();
     const socket = await greeted();
     for (let id = 1; id < 9; id += 2) {
-      expect(calls.end).toBeNull();
+      expect(pending.end).toBeNull();
       socket.receive(frame(Frame.RST_STREAM, 0, id, uint32(ErrorCode.REFUSED_STREAM)));
       expect(streamData(await socket.readFrames(), id + 2).isOver).toBe(id < 7);
     }
-    expect(calls.end).toBe(
+    expect(pending.end).toBe(
       '14 unsent: the server at http://model reset the stream: REFUSED_STREAM',
     );
   });
@@ -298,34 +298,34 @@ describe('call completion', () => {
   });
 
   test('reports the GOAWAY reason to calls that end with the connection', async () => {
-    const calls = unary();
+    const pending = unary();
     const socket = await greeted();
     socket.receive(goAway(1, ErrorCode.ENHANCE_YOUR_CALM, 'too_many_pings'));
     socket.destroy();
     await nextIteration();
-    expect(calls.end).toBe(
+    expect(pending.end).toBe(
       '14 lost: the server at http://model is closing the connection: too_many_pings',
     );
   });
 
   test('reports a reset connection as lost, not as a dial error', async () => {
-    const calls = unary();
+    const pending = unary();
     const socket = await greeted();
     socket.destroy(new Error('read ECONNRESET'));
     await nextIteration();
-    expect(calls.end).toBe('14 lost: the connection to http://model was lost: read ECONNRESET');
+    expect(pending.end).toBe('14 lost: the connection to http://model was lost: read ECONNRESET');
   });
 
   test('delivers the status once, after the messages of a paused call', async () => {
-    const calls = unary();
-    calls.call.pauseInput();
+    const pending = unary();
+    pending.call.pauseInput();
     const socket = await greeted();
     socket.receive(response(1));
     socket.destroy();
     await nextIteration();
-    expect([calls.messages, calls.end]).toEqual([[], null]);
-    calls.call.resumeInput();
-    expect([calls.messages, calls.end, calls.ends]).toEqual([['ok'], '0 handler: ', 1]);
+    expect([pending.messages, pending.end]).toEqual([[], null]);
+    pending.call.resumeInput();
+    expect([pending.messages, pending.end, pending.ends]).toEqual([['ok'], '0 handler: ', 1]);
   });
 
   test('fails a response that has no status or a truncated message', async () => {
@@ -372,10 +372,10 @@ const WRONG: readonly (readonly [string, Buffer])[] = [
 test.each(WRONG)(
   'closes the connection on %s, and reconnects for the next call',
   async (_name, bytes) => {
-    const calls = unary();
+    const pending = unary();
     const socket = await greeted();
     socket.receive(bytes);
-    expect(calls.end).toMatch(
+    expect(pending.end).toMatch(
       /^14 lost: HTTP\/2 protocol error from the server at http:\/\/model: \w+$/,
     );
     expect((await socket.readFrames()).map(({ type }) => type)).toEqual([Frame.GOAWAY]);
@@ -386,10 +386,10 @@ test.each(WRONG)(
 );
 
 test('detects an HTTP/1.1 server', async () => {
-  const calls = unary();
+  const pending = unary();
   await nextIteration();
   server.socket.receive(Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n'));
-  expect(calls.end).toBe(
+  expect(pending.end).toBe(
     '14 unsent: the server at http://model does not support HTTP/2; check the port and the scheme',
   );
 });

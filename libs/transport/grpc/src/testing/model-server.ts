@@ -134,16 +134,16 @@ export class ModelServer {
     metadata: Metadata = new Map(),
     timeoutMs: number | null = null,
   ): RecordedCall {
-    const calls = { messages: [] as string[], end: null as string | null, ends: 0, drains: 0 };
+    const pending = { messages: [] as string[], end: null as string | null, ends: 0, drains: 0 };
     const call = this.pool.open(method, metadata, timeoutMs, {
-      message: (bytes) => void calls.messages.push(Buffer.from(bytes).toString('latin1')),
+      message: (bytes) => void pending.messages.push(Buffer.from(bytes).toString('latin1')),
       ended: (code: StatusCode, message, origin) => {
-        calls.ends++;
-        calls.end = `${code} ${origin}: ${message}`;
+        pending.ends++;
+        pending.end = `${code} ${origin}: ${message}`;
       },
-      drained: () => void calls.drains++,
+      drained: () => void pending.drains++,
     });
-    return Object.assign(calls, { call });
+    return Object.assign(pending, { call });
   }
 
   close(): void {
