@@ -59,7 +59,7 @@ async function compare(request: HttpRequestSpec, ours?: Partial<Short>): Promise
   const wanted = ours ?? short(await sendHttp(targets.etcd.client.endpoint, request));
   for (const target of targets.ours) {
     const got = short(await sendHttp(target.client.endpoint, request));
-    expect({ world: target.name, ...got }).toMatchObject({ world: target.name, ...wanted });
+    expect({ target: target.name, ...got }).toMatchObject({ target: target.name, ...wanted });
   }
 }
 

@@ -328,8 +328,8 @@ test.each([
       stream.cancel();
     }
     const { code, details } = await ended;
-    expect({ world: target.name, code }).toEqual({
-      world: target.name,
+    expect({ target: target.name, code }).toEqual({
+      target: target.name,
       code: error === null ? 1 : 13,
     });
     if (error !== null) expect(details).toMatch(error);
@@ -477,7 +477,7 @@ test('a client that does not read uses bounded memory, and loses nothing when it
     });
     stream.resume();
     await until('the last event', () => events >= writes - 1, 20_000);
-    expect({ world: target.name, gap }).toEqual({ world: target.name, gap: false });
+    expect({ target: target.name, gap }).toEqual({ target: target.name, gap: false });
     lazy.close();
   }
   await targets.waitForMemoryRelease(500 * MIB);
@@ -500,8 +500,8 @@ test('a client with the usual 4 MiB message limit catches up on a larger history
     });
     watch.create({ key: key('much'), startRevision: first });
     await until(`10 events of the ${target.name}`, () => events === 10 || error !== null, 30_000);
-    expect({ world: target.name, events, error }).toEqual({
-      world: target.name,
+    expect({ target: target.name, events, error }).toEqual({
+      target: target.name,
       events: 10,
       error: null,
     });

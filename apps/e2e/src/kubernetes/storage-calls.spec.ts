@@ -112,7 +112,7 @@ describe.each(['member', 'gateway'] as const)('on a %s', (place) => {
     await until('they are in the cache', () => cache.events >= 20);
     await until('they are gone', async () => (await store.count(events)) === 0);
     expect((await cache.read()).items).toEqual([]);
-    expect(cache).toMatchObject({ events: 40, faults: [] });
+    expect(cache).toMatchObject({ events: 40, violations: [] });
     cache.close();
   });
 
@@ -184,7 +184,7 @@ it('keeps watch caches equal to the store while all nodes renew and the leader i
   isOver = true;
   const reads = await running;
   expect(differences).toEqual([]);
-  for (const cache of caches) expect(cache).toMatchObject({ faults: [], lists: 1 });
+  for (const cache of caches) expect(cache).toMatchObject({ violations: [], lists: 1 });
   const last = await (caches[0] as KubeCache).read();
   expect(nodes.verify(last.items)).toEqual([]);
   expect(Math.min(...reads)).toBeGreaterThan(1);

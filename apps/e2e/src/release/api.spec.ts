@@ -59,9 +59,9 @@ afterAll(async () => {
 });
 
 /** Returns the HTTP status without waiting for the body, which never ends for a watch or WebSocket. */
-function statusOf(endpoint: string, question: HttpRequestSpec): Promise<number | undefined> {
+function statusOf(endpoint: string, spec: HttpRequestSpec): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
-    const request = startHttp(endpoint, question, (response) => {
+    const request = startHttp(endpoint, spec, (response) => {
       resolve(response.statusCode);
       request.destroy();
     });
@@ -69,8 +69,8 @@ function statusOf(endpoint: string, question: HttpRequestSpec): Promise<number |
       resolve(response.statusCode);
       socket.destroy();
     });
-    request.on('timeout', () => request.destroy(new Error(`${question.path}: timed out`)));
-    request.on('error', reject).end(question.body);
+    request.on('timeout', () => request.destroy(new Error(`${spec.path}: timed out`)));
+    request.on('error', reject).end(spec.body);
   });
 }
 

@@ -10,7 +10,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop());
 
 /** `$LEASE` stands for the lease that was granted. */
-const COMMANDS: readonly (readonly [command: string, answer: RegExp])[] = [
+const COMMANDS: readonly (readonly [command: string, output: RegExp])[] = [
   ['user list', /^client\nroot\n$/],
   ['user get client', /Roles: root/],
   ['role add app', /Role app created/],
@@ -54,7 +54,10 @@ test('etcdctl commands work through the gateway with authentication enabled', as
   let lease = '';
   for (const [command, response] of COMMANDS) {
     const reported = await ask(command.replace('$LEASE', lease));
-    expect({ command, told: reported }).toEqual({ command, told: expect.stringMatching(response) });
+    expect({ command, output: reported }).toEqual({
+      command,
+      output: expect.stringMatching(response),
+    });
     lease = /^lease ([\da-f]+) granted/.exec(reported)?.[1] ?? lease;
   }
   expect(await ask('auth disable')).toBe('Authentication Disabled\n');

@@ -77,36 +77,36 @@ export class RecordedClient extends SteadyClient {
   }
 
   async #put(key: string): Promise<void> {
-    const { asked, tag } = this.#begin(`put ${key} at ${this.endpoint}`);
+    const { request, tag } = this.#begin(`put ${key} at ${this.endpoint}`);
     const startMs = performance.now();
     const response = await this.client.put({ key: bytes(key), value: bytes(`v#${tag}`) });
     this.#onAck(startMs, performance.now());
-    this.#checker.wrote(asked, tag, response.header?.revision ?? 0);
+    this.#checker.wrote(request, tag, response.header?.revision ?? 0);
   }
 
   async #putPair(): Promise<void> {
-    const { asked, tag } = this.#begin(`put both at ${this.endpoint}`);
+    const { request, tag } = this.#begin(`put both at ${this.endpoint}`);
     const success = PAIR.map((key) => putOp(key, `p#${tag}`));
     const response = await this.client.txn({ success });
-    this.#checker.wrote(asked, tag, response.header?.revision ?? 0);
+    this.#checker.wrote(request, tag, response.header?.revision ?? 0);
   }
 
   async #delete(key: string): Promise<void> {
-    const asked = this.#checker.begin(`delete ${key} at ${this.endpoint}`);
+    const request = this.#checker.begin(`delete ${key} at ${this.endpoint}`);
     const response = await this.client.deleteRange({ key: bytes(key), prevKv: true });
     const revision = response.header?.revision ?? 0;
     const [before] = response.prevKvs;
     if (before !== undefined) {
-      this.#checker.deleted(asked, key, revision, toObservedKey(before));
+      this.#checker.deleted(request, key, revision, toObservedKey(before));
     } else {
-      this.#checker.read(asked, [key], { header: revision, at: revision, found: [] }, false);
+      this.#checker.read(request, [key], { header: revision, at: revision, found: [] }, false);
     }
   }
 
   /** Increments a counter by compare-and-swap. A failed comparison is recorded as a read. */
   async #increment(key: string): Promise<void> {
     const before = (await this.client.range({ key: bytes(key) })).kvs[0];
-    const { asked, tag } = this.#begin(`increment ${key} at ${this.endpoint}`);
+    const { request, tag } = this.#begin(`increment ${key} at ${this.endpoint}`);
     const next = before === undefined ? 1 : Number.parseInt(decodeUtf8(before.value), 10) + 1;
     let known = false;
     try {
@@ -119,13 +119,13 @@ export class RecordedClient extends SteadyClient {
       const revision = response.header?.revision ?? 0;
       if (response.succeeded) {
         this.incremented++;
-        this.#checker.wrote(asked, tag, revision);
+        this.#checker.wrote(request, tag, revision);
         return;
       }
       const read = response.responses[0]?.response;
       const kvs = read?.$case === 'responseRange' ? read.responseRange.kvs : [];
       const found = kvs.map(toObservedKey);
-      this.#checker.read(asked, [key], { header: revision, at: revision, found }, false);
+      this.#checker.read(request, [key], { header: revision, at: revision, found }, false);
     } finally {
       if (!known) this.unknownIncrements++;
     }
@@ -134,37 +134,42 @@ export class RecordedClient extends SteadyClient {
   async #get(keys: readonly [string], options: { serializable?: boolean }): Promise<void> {
     const stale = options.serializable ?? false;
     const what = `${stale ? 'stale get' : 'get'} ${keys[0]} at ${this.endpoint}`;
-    const asked = this.#checker.begin(what);
+    const request = this.#checker.begin(what);
     const response = await this.client.range({ key: bytes(keys[0]), serializable: stale });
     const header = response.header?.revision ?? 0;
     const found = response.kvs.map(toObservedKey);
-    this.#checker.read(asked, keys, { header, at: header, found }, stale);
+    this.#checker.read(request, keys, { header, at: header, found }, stale);
   }
 
   async #list(): Promise<void> {
-    const asked = this.#checker.begin(`list at ${this.endpoint}`);
+    const request = this.#checker.begin(`list at ${this.endpoint}`);
     const response = await this.client.range({ key: bytes(HOT_PREFIX), rangeEnd: bytes(HOT_END) });
     const header = response.header?.revision ?? 0;
     const found = response.kvs.map(toObservedKey);
-    this.#checker.read(asked, HOT_KEYS, { header, at: header, found }, false);
+    this.#checker.read(request, HOT_KEYS, { header, at: header, found }, false);
   }
 
   async #getOld(key: string): Promise<void> {
-    const asked = this.#checker.begin(`get ${key} of old at ${this.endpoint}`);
-    const at = Math.max(1, asked.seen - this.#random.below(200));
+    const request = this.#checker.begin(`get ${key} of old at ${this.endpoint}`);
+    const at = Math.max(1, request.seen - this.#random.below(200));
     const response = await this.client
       .range({ key: bytes(key), revision: at })
       .catch((error: Error) => {
-        if (error.message.includes('future revision')) this.#checker.future(asked, at);
+        if (error.message.includes('future revision')) this.#checker.future(request, at);
         throw error;
       });
     const header = response.header?.revision ?? 0;
-    this.#checker.read(asked, [key], { header, at, found: response.kvs.map(toObservedKey) }, false);
+    this.#checker.read(
+      request,
+      [key],
+      { header, at, found: response.kvs.map(toObservedKey) },
+      false,
+    );
   }
 
-  #begin(what: string): { asked: RequestContext; tag: number } {
-    const asked = this.#checker.begin(what);
-    return { asked, tag: this.#checker.tag(asked) };
+  #begin(what: string): { request: RequestContext; tag: number } {
+    const request = this.#checker.begin(what);
+    return { request, tag: this.#checker.tag(request) };
   }
 }
 
@@ -188,11 +193,11 @@ export class LeaseKeeper extends SteadyClient {
     const grantedMs = performance.now();
     const granted = await this.client.leaseGrant(id, LEASE_TTL);
     this.#checker.renewed(key, grantedMs, granted.TTL);
-    const asked = this.#checker.begin(`put ${key}`);
-    const tag = this.#checker.tag(asked);
+    const request = this.#checker.begin(`put ${key}`);
+    const tag = this.#checker.tag(request);
     const put = { key: bytes(key), value: bytes(`l#${tag}`), lease: id };
     const response = await this.client.put(put);
-    this.#checker.wrote(asked, tag, response.header?.revision ?? 0);
+    this.#checker.wrote(request, tag, response.header?.revision ?? 0);
     const lifeMs = performance.now() + 2_000 + this.#random.below(10_000);
     while (this.isRunning && performance.now() < lifeMs) {
       await this.#keepAlive(id, key, granted.TTL);

@@ -22,11 +22,11 @@ export interface HttpResult {
 /** Starts a request to `host:port`. The caller sends the body. */
 export function startHttp(
   endpoint: string,
-  question: HttpRequestSpec,
+  spec: HttpRequestSpec,
   onResponse: (response: IncomingMessage) => void,
 ): ClientRequest {
   const [host, port] = endpoint.split(':');
-  const { path, method = 'POST', headers = {}, agent = false } = question;
+  const { path, method = 'POST', headers = {}, agent = false } = spec;
   return request({ host, port, path, method, headers, agent, timeout: WAIT_MS }, onResponse);
 }
 

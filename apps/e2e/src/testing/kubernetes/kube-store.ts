@@ -166,14 +166,14 @@ export class KubeStore {
       targetUnion: { $case: 'version', version: time } as const,
     };
     const success = [putRequest(COMPACT_KEY, String(revision), 0n)];
-    const answer = await this.#client.txn({
+    const result = await this.#client.txn({
       compare: [compare],
       success,
       failure: [rangeOp(COMPACT_KEY)],
     });
-    const current = revisionOf(answer);
-    if (!answer.succeeded) {
-      const response = answer.responses[0]?.response;
+    const current = revisionOf(result);
+    if (!result.succeeded) {
+      const response = result.responses[0]?.response;
       const kv = response?.$case === 'responseRange' ? response.responseRange.kvs[0] : undefined;
       return { time: kv?.version ?? 0, revision: current, compacted: 0 };
     }
@@ -245,12 +245,12 @@ function pageOf(response: RangeResponse): Page {
   };
 }
 
-function outcomeOf(answer: TxnResponse): CasResult {
-  const response = answer.succeeded ? undefined : answer.responses[0]?.response;
+function outcomeOf(result: TxnResponse): CasResult {
+  const response = result.succeeded ? undefined : result.responses[0]?.response;
   const kv = response?.$case === 'responseRange' ? response.responseRange.kvs[0] : undefined;
   return {
-    succeeded: answer.succeeded,
-    revision: revisionOf(answer),
+    succeeded: result.succeeded,
+    revision: revisionOf(result),
     found: kv === undefined ? null : storedOf(kv),
   };
 }

@@ -166,7 +166,7 @@ export class V2Targets {
     const wanted = comparable(theirs, isSorted);
     for (const [i, response] of answers.entries()) {
       const { name } = this.targets.all[i] as Target;
-      const named = { note, question: request, name };
+      const named = { note, request, name };
       deepStrictEqual({ ...named, ...comparable(response, isSorted) }, { ...named, ...wanted });
     }
     return theirs;
