@@ -19,7 +19,7 @@ afterEach(async () => {
 const keys = async (range: Parameters<typeof client.kv.list>[0]): Promise<string[]> =>
   (await client.kv.list(range)).entries.map(({ key }) => key);
 
-test('a value that was put is read back, with its revisions', async () => {
+test('get returns the value and revisions that put stored', async () => {
   const first = await client.kv.put('a', 'ä1');
   const second = await client.kv.put('a', new Uint8Array([0, 255]), { previous: true });
   expect(second.revision).toBe(first.revision + 1);
@@ -31,19 +31,19 @@ test('a value that was put is read back, with its revisions', async () => {
   expect((await client.kv.get('a', { revision: first.revision }))?.text()).toBe('ä1');
 });
 
-test('an entry on the console shows its key and value as text', async () => {
+test('util.inspect prints the key and value of an entry as text', async () => {
   await client.kv.put('a', 'hello');
   expect(inspect(await client.kv.get('a'))).toMatch(
     /^{\s+key: 'a',\s+value: 'hello',\s+revision: /,
   );
 });
 
-test('a key that is not there is null', async () => {
+test('get returns null and delete returns 0 for a missing key', async () => {
   expect(await client.kv.get('nothing')).toBeNull();
   expect((await client.kv.delete('nothing')).deleted).toBe(0);
 });
 
-test('ranges: a prefix, from a key on, between two keys, and all', async () => {
+test('selects ranges with prefix, from and between', async () => {
   for (const key of ['a', 'b/1', 'b/2', 'b0', 'c']) await client.kv.put(key, key);
   expect(await keys('b/1')).toEqual(['b/1']);
   expect(await keys(prefix('b/'))).toEqual(['b/1', 'b/2']);
@@ -54,7 +54,7 @@ test('ranges: a prefix, from a key on, between two keys, and all', async () => {
   expect(() => between('a', '')).toThrow('end must not be empty');
 });
 
-test('a stream reads all pages at one revision', async () => {
+test('stream reads all pages at one revision', async () => {
   for (let i = 0; i < 7; i++) await client.kv.put(`s/${i}`, 'old');
   const seen: string[] = [];
   for await (const entry of client.kv.stream(prefix('s/'), { limit: 2 })) {
@@ -65,7 +65,7 @@ test('a stream reads all pages at one revision', async () => {
   expect(seen).toEqual([0, 1, 2, 3, 4, 5, 6].map((i) => `s/${i}=old`));
 });
 
-test('a transaction does one part or the other, and its answers have the types of its operations', async () => {
+test('txn runs one branch and returns typed results', async () => {
   const take = (name: string) =>
     client.kv.txn({
       if: [when('leader').isMissing()],
@@ -82,7 +82,7 @@ test('a transaction does one part or the other, and its answers have the types o
   expect(lost.results[1].entries).toHaveLength(1);
 });
 
-test('each condition compares what it names', async () => {
+test('each condition compares its own field', async () => {
   await client.kv.put('k', '5');
   const { revision } = await client.kv.put('k', 'v');
   const holds = async (condition: Parameters<typeof client.kv.txn>[0]['if']): Promise<boolean> =>
@@ -96,7 +96,7 @@ test('each condition compares what it names', async () => {
   expect(await holds([key.version.isAbove(2)])).toBe(false);
 });
 
-test("a refused request has the server's text and a code", async () => {
+test("a rejected request has the server's message and an error code", async () => {
   const fault = client.kv.put('', 'x');
   await expect(fault).rejects.toBeInstanceOf(ClientError);
   await expect(fault).rejects.toMatchObject({
@@ -106,7 +106,7 @@ test("a refused request has the server's text and a code", async () => {
   });
 });
 
-test('what is neither text nor bytes is refused in words, before it is sent', async () => {
+test('rejects a key or value that is not a string or bytes', async () => {
   const any = (value: unknown): string => value as string;
   const refused = (kind: string): object => ({
     name: 'ClientError',
@@ -119,20 +119,20 @@ test('what is neither text nor bytes is refused in words, before it is sent', as
   await expect(client.kv.delete(any(null))).rejects.toMatchObject(refused('null'));
 });
 
-test('an endpoint of another scheme, and the option that etcd3 has for them, are refused', () => {
+test("rejects an unsupported URL scheme and etcd3's hosts option", () => {
   expect(() => new Client('ftp://a:1')).toThrow('invalid endpoint "ftp://a:1"');
   const old = { hosts: 'a:1' } as object;
   expect(() => new Client(old)).toThrow('unknown option "hosts"; use "endpoints"');
 });
 
-test('a revision that was compacted is told by its code', async () => {
+test('reading a compacted revision fails with code compacted', async () => {
   const { revision } = await client.kv.put('a', '1');
   await client.kv.put('a', '2');
   await client.kv.compact(revision + 1);
   await expect(client.kv.get('a', { revision })).rejects.toMatchObject({ code: 'compacted' });
 });
 
-test('a signal gives a request up, with its reason', async () => {
+test("an aborted request rejects with the signal's reason", async () => {
   const why = new Error('enough');
   await expect(client.kv.get('a', { signal: AbortSignal.abort(why) })).rejects.toBe(why);
   const control = new AbortController();
@@ -141,7 +141,7 @@ test('a signal gives a request up, with its reason', async () => {
   await expect(pending).rejects.toBe(why);
 });
 
-test('a namespace has its own keys, and sees no others', async () => {
+test('a namespace accesses only the keys under its prefix', async () => {
   await client.kv.put('app', 'outside');
   await client.kv.put('b', 'outside');
   const app = client.namespace('app/');
@@ -161,7 +161,7 @@ test('a namespace has its own keys, and sees no others', async () => {
   expect(await keys(prefix(''))).toEqual(['app', 'b']);
 });
 
-test('a host without a port is asked where etcd listens, a URL where it says', () => {
+test('adds the default port to a host, but not to a URL', () => {
   const endpoints = ['db.internal', 'a:1', 'https://c', '[::1]'];
   expect(new Client({ endpoints }).endpoints).toEqual([
     'http://db.internal:2379',
@@ -171,7 +171,7 @@ test('a host without a port is asked where etcd listens, a URL where it says', (
   ]);
 });
 
-test('an entry can be logged and sent on as JSON', async () => {
+test('serializes an entry as JSON', async () => {
   const { revision } = await client.kv.put('a', 'x');
   const entry = await client.kv.get('a');
   expect(JSON.parse(JSON.stringify({ entry }))).toEqual({
@@ -179,13 +179,13 @@ test('an entry can be logged and sent on as JSON', async () => {
   });
 });
 
-test('an endpoint that is said later without a scheme has that of the others, not plain text', () => {
+test('a replacement endpoint without a scheme inherits https', () => {
   const secure = new Client({ endpoints: ['https://a:2379'] });
   secure.useEndpoints(['b:2379', 'https://c:1']);
   expect(secure.endpoints).toEqual(['https://b:2379', 'https://c:1']);
 });
 
-test('of wider numbers than bytes all is stored, too', async () => {
+test('stores all bytes of a Uint16Array', async () => {
   const wide = new Uint16Array([300, 1]) as unknown as Uint8Array;
   await client.kv.put('a', wide);
   expect([...((await client.kv.get('a'))?.value ?? [])]).toEqual([44, 1, 1, 0]);

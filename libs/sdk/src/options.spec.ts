@@ -39,7 +39,7 @@ describe('ttl', () => {
     deletions.close();
   });
 
-  test('every way to put a key applies it', async () => {
+  test('applies to every method that writes a key', async () => {
     await client.kv.put('a', '1', { ttl: 29.5 });
     await client.kv.txn({ do: [put('b', '1', { ttl: 40 })] });
     await client.key('c', json()).put(1, { ttl: 50 });

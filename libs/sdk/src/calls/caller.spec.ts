@@ -43,32 +43,32 @@ const only =
   (asked: Asked): Scripted =>
     asked.url === url ? { answer: {} } : otherwise;
 
-test('a write that never left goes on to the next endpoint; who answered is asked first then', async () => {
+test('fails over an unsent write, and then prefers the endpoint that responded', async () => {
   endpoints.answer = only('c', UNSENT);
   await caller.ask(KvService.put, WRITE);
   await caller.ask(KvService.put, WRITE);
   expect(endpoints.urls).toEqual(['a', 'b', 'c', 'c']);
 });
 
-test('a write that may have been received is not sent again, and the error says so', async () => {
+test('does not retry a write that may have been received, and sets outcomeUnknown', async () => {
   endpoints.answer = only('b', LOST);
   await expect(caller.ask(KvService.put, WRITE)).rejects.toMatchObject({
     code: 'unavailable',
     outcomeUnknown: true,
     endpoint: 'a',
   });
-  // The next request begins elsewhere.
+  // The next request starts at the next endpoint.
   await caller.ask(KvService.put, WRITE);
   expect(endpoints.urls).toEqual(['a', 'b']);
 });
 
-test('a read is sent again, whatever became of it', async () => {
+test('retries a read that may have been received', async () => {
   endpoints.answer = only('b', LOST);
   await caller.ask(KvService.range, REQUEST);
   expect(endpoints.urls).toEqual(['a', 'b']);
 });
 
-test('what a server refuses is asked nowhere else', async () => {
+test('does not retry a request that the server rejected', async () => {
   endpoints.answer = () => ({ end: Status.INVALID_ARGUMENT, text: 'etcdserver: no' });
   await expect(caller.ask(KvService.range, REQUEST)).rejects.toMatchObject({
     code: 'invalid-argument',
@@ -78,7 +78,7 @@ test('what a server refuses is asked nowhere else', async () => {
   expect(endpoints.urls).toEqual(['a']);
 });
 
-test('rounds without an answer come at growing intervals until the time is over', async () => {
+test('backs off exponentially between rounds until the timeout', async () => {
   endpoints.answer = () => UNSENT;
   const begun = performance.now();
   const fault = caller.ask(KvService.put, WRITE).catch((error: unknown) => error);
@@ -89,12 +89,12 @@ test('rounds without an answer come at growing intervals until the time is over'
     message: 'no response from any of 3 endpoints within 5000 ms: refused',
   });
   expect(performance.now() - begun).toBeLessThanOrEqual(5_000);
-  // 50, 100, 200, 400, 800 ms, then each second, half of each by chance.
+  // The delays are 50, 100, 200, 400 and 800 ms, then 1 s, each reduced by up to 50% jitter.
   expect(endpoints.urls.length / 3).toBeGreaterThanOrEqual(8);
   expect(endpoints.urls.length / 3).toBeLessThanOrEqual(14);
 });
 
-test('who runs out of time while it dials again is told why it had to', async () => {
+test('reports the earlier connection error if a retry times out', async () => {
   endpoints.answer = () => (endpoints.asked.length > 3 ? 'silence' : UNSENT);
   const fault = caller.ask(KvService.range, REQUEST).catch((error: unknown) => error);
   await jest.advanceTimersByTimeAsync(5_000);
@@ -104,7 +104,7 @@ test('who runs out of time while it dials again is told why it had to', async ()
   });
 });
 
-test('a silent endpoint leaves time for the others, if the request may be sent again', async () => {
+test('divides the timeout among the endpoints only for idempotent requests', async () => {
   endpoints.answer = only('b', 'silence');
   const read = caller.ask(KvService.range, REQUEST);
   await jest.advanceTimersByTimeAsync(5_000 / 3 + 1);
@@ -117,7 +117,7 @@ test('a silent endpoint leaves time for the others, if the request may be sent a
   expect(endpoints.asked.at(-1)?.timeoutMs).toBe(5_000);
 });
 
-test('one login serves all requests; a token that is refused is replaced once for each', async () => {
+test('shares one login between requests, and replaces a rejected token once per request', async () => {
   let token = 1;
   const logIn = async (by: Caller): Promise<string> =>
     (await by.ask(AuthService.authenticate, { name: '', password: '' }, {}, { isAnonymous: true }))
@@ -145,7 +145,7 @@ test('one login serves all requests; a token that is refused is replaced once fo
   expect(logins()).toBe(3);
 });
 
-test('what goes along with each request is asked for each', async () => {
+test('calls the metadata callback for each request', async () => {
   let span = 0;
   caller = callerWith({ metadata: () => ({ traceparent: `${++span}` }) });
   await caller.ask(KvService.put, WRITE);
@@ -159,7 +159,7 @@ test('what goes along with each request is asked for each', async () => {
   ]);
 });
 
-test("the trace of OpenTelemetry's API goes along, found without the package", async () => {
+test('propagates the active OpenTelemetry trace context', async () => {
   const key = createContextKey('span');
   const active = ROOT_CONTEXT.setValue(key, '00-1-2-01');
   const manager = { active: () => active, disable() {} } as unknown as ContextManager;
@@ -186,12 +186,12 @@ test("the trace of OpenTelemetry's API goes along, found without the package", a
   ]);
 });
 
-test('a time that is no number is refused, and says so', async () => {
+test('rejects a timeoutMs of NaN', async () => {
   const asking = caller.ask(KvService.put, WRITE, { timeoutMs: Number('soon') });
   await expect(asking).rejects.toMatchObject({ code: 'invalid-argument' });
 });
 
-test('a map that changes after a request was made does not change the request', async () => {
+test('ignores changes to the metadata map after the request has started', async () => {
   const metadata = new Map([['x', '1']]);
   const asking = caller.ask(KvService.put, WRITE, { metadata });
   metadata.set('x', '2');
@@ -199,7 +199,7 @@ test('a map that changes after a request was made does not change the request', 
   expect([...(endpoints.asked[0]?.metadata ?? [])]).toEqual([['x', '1']]);
 });
 
-test('a write that was lost in any way may have been done; the error says so', async () => {
+test('sets outcomeUnknown for a lost write, regardless of its status or retries', async () => {
   endpoints.answer = () => ({ end: Status.INTERNAL, text: 'no trailers', origin: 'lost' });
   await expect(caller.ask(KvService.put, WRITE)).rejects.toMatchObject({ outcomeUnknown: true });
   endpoints.answer = () => LOST;
@@ -209,7 +209,7 @@ test('a write that was lost in any way may have been done; the error says so', a
   expect(await fault).toMatchObject({ code: 'unavailable', outcomeUnknown: true });
 });
 
-test('a login that takes its time does not take that of a request', async () => {
+test('times out a request while the login is pending', async () => {
   caller = callerWith({ logIn: () => new Promise(() => {}) });
   const fault = caller.ask(KvService.put, WRITE, { timeoutMs: 50 }).catch((error) => error);
   await jest.advanceTimersByTimeAsync(50);
@@ -220,7 +220,7 @@ test('a login that takes its time does not take that of a request', async () => 
   });
 });
 
-test('a request that waits for a server goes on with new endpoints', async () => {
+test('retries on the new endpoints after they are replaced', async () => {
   endpoints.answer = only('z', UNSENT);
   const asking = caller.ask(KvService.range, REQUEST, { timeoutMs: Infinity });
   caller.channels.use(['z']);
@@ -229,7 +229,7 @@ test('a request that waits for a server goes on with new endpoints', async () =>
   expect(endpoints.urls).toEqual(['a', 'b', 'c', 'z']);
 });
 
-test('a channel that cannot even be tried ends the request, also in a later round', async () => {
+test('fails a request if a channel throws during failover', async () => {
   endpoints.answer = ({ url }) => {
     if (url === 'b') throw new Error('no such certificate');
     return UNSENT;
@@ -237,7 +237,7 @@ test('a channel that cannot even be tried ends the request, also in a later roun
   await expect(caller.ask(KvService.range, REQUEST)).rejects.toThrow('no such certificate');
 });
 
-test('a closed client ends what waits for a server or a login at once', async () => {
+test('close() immediately rejects requests that are backing off or waiting for a login', async () => {
   endpoints.answer = () => UNSENT;
   const waiting = caller.ask(KvService.range, REQUEST, { timeoutMs: Infinity });
   const fault = waiting.catch((error: unknown) => error);

@@ -36,7 +36,7 @@ export interface CallerSettings {
   readonly logIn: ((caller: Caller) => Promise<string>) | null;
 }
 
-/** Request settings that only the client's own code may use. */
+/** Request settings that are not part of the public API. */
 export interface AskTraits {
   /** Sends the request without a token. */
   readonly isAnonymous?: boolean;
@@ -81,7 +81,9 @@ export class Caller {
     });
   }
 
-  /** Merges the trace context, the application's metadata and `given`. Credentials are added later. */
+  /**
+   * Merges the trace context, the application's metadata and `extra`. Credentials are added later.
+   */
   metadataOf(given = EMPTY_METADATA): Metadata {
     const trace = traceContext();
     const added = this.settings.metadata?.() ?? null;

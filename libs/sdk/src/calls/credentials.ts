@@ -40,7 +40,7 @@ export class Credentials {
     return this.#logIn !== null;
   }
 
-  /** The metadata to send, or null if the caller must wait for `renewed`. */
+  /** The metadata to send, or null if the caller must wait for `ensureLoggedIn`. */
   get current(): Metadata | null {
     return this.#current;
   }

@@ -40,7 +40,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
   readonly #body: Uint8Array;
   readonly #signal: AbortSignal | undefined;
   readonly #timeoutMs: number;
-  /** By `performance.now()`. */
+  /** Relative to `performance.now()`. */
   readonly #deadline: number;
   readonly #metadata: Metadata;
   readonly #isAnonymous: boolean;

@@ -1,4 +1,6 @@
-/** Calls by WebSocket on real ports: to the edge of a member in memory, and to servers that are none. */
+/**
+ * Tests WebSocket calls on real ports, against an in-memory member and against misbehaving servers.
+ */
 import { createServer, type Server } from 'node:http';
 import * as net from 'node:net';
 import { NO_PROBE, EMPTY_METADATA, type EndOrigin, type ServerCall, Status } from '@conclave/base';
@@ -40,7 +42,10 @@ function channelTo(url: string, connectTimeoutMs = 20_000): SocketChannel {
   return channel;
 }
 
-/** Answers Range with as many messages as it was asked for, as fast as it may; Watch never. */
+/**
+ * Sends as many responses as the first request byte specifies, with backpressure. Never responds to
+ * Watch.
+ */
 class Pour {
   sent = 0;
   seen = 0;
@@ -93,7 +98,7 @@ function ask(
 
 const RANGE = KvService.range.path;
 
-/** A port that nobody listens at. */
+/** Returns a port with no listener. */
 async function freePort(): Promise<number> {
   const server = net.createServer().listen(0, '127.0.0.1');
   await new Promise((resolve) => server.once('listening', resolve));
@@ -108,7 +113,7 @@ async function listening(server: Server | net.Server): Promise<string> {
   return `ws://127.0.0.1:${(server.address() as net.AddressInfo).port}`;
 }
 
-test('a client works by WebSocket as it does by gRPC', async () => {
+test('serves client requests over WebSocket', async () => {
   const member = await MemoryMember.start();
   cleanups.push(() => member.stop());
   const client = new Client(await urlOf(await edgeOver(member.member.api)));
@@ -125,7 +130,7 @@ test('a client works by WebSocket as it does by gRPC', async () => {
   });
 });
 
-test('nobody listens: the call was certainly not sent, and the text names the address', async () => {
+test('reports a refused connection as unsent, with the address', async () => {
   const url = `ws://127.0.0.1:${await freePort()}`;
   expect(await ask(channelTo(url), RANGE)).toEqual({
     status: Status.UNAVAILABLE,
@@ -134,7 +139,7 @@ test('nobody listens: the call was certainly not sent, and the text names the ad
   });
 });
 
-test('a server without such sockets: the text says what it may be', async () => {
+test('explains a 404 response to the upgrade request', async () => {
   const url = await listening(createServer((_request, response) => response.writeHead(404).end()));
   expect(await ask(channelTo(url), RANGE)).toMatchObject({
     text: `dial ${url}: the server has no WebSocket API at this path; for etcd, use http:// or https://`,
@@ -142,7 +147,7 @@ test('a server without such sockets: the text says what it may be', async () => 
   });
 });
 
-test('a server that hangs up before it answers may want a certificate', async () => {
+test('suggests checking the client certificate after a reset during the handshake', async () => {
   const url = await listening(
     net.createServer((socket) => socket.once('data', () => socket.resetAndDestroy())),
   );
@@ -151,7 +156,7 @@ test('a server that hangs up before it answers may want a certificate', async ()
   expect(origin).toBe('unsent');
 });
 
-test("a server's own words are passed on when it refuses", async () => {
+test('includes a TLS error or the HTTP response body in the error', async () => {
   const edge = await edgeOver(new Pour());
   const url = await urlOf(edge);
   const tls = await ask(channelTo(url.replace('ws:', 'wss:')), RANGE);
@@ -163,7 +168,7 @@ test("a server's own words are passed on when it refuses", async () => {
   expect((await ask(channelTo(busy), RANGE)).text).toBe(`dial ${busy}: not from here`);
 });
 
-test('a page, which its browser tells no cause, is told what may be wrong', async () => {
+test('suggests likely causes if a browser reports none', async () => {
   const open = (): WebSocketLike => {
     const ws = { close() {}, send() {} } as unknown as WebSocketLike;
     setImmediate(() => ws.onclose?.({ code: 1006, reason: '' }));
@@ -176,7 +181,7 @@ test('a page, which its browser tells no cause, is told what may be wrong', asyn
   );
 });
 
-test('a server that never greets is given up in time', async () => {
+test('times out if the server never completes the handshake', async () => {
   const sockets = new Set<net.Socket>();
   const url = await listening(net.createServer((socket) => void sockets.add(socket)));
   cleanups.push(() => sockets.forEach((socket) => socket.destroy()));
@@ -186,7 +191,7 @@ test('a server that never greets is given up in time', async () => {
   });
 });
 
-test('a connection that is lost ends its calls as lost, and the next call dials again', async () => {
+test('ends calls as lost if the connection breaks, and reconnects for the next call', async () => {
   const pour = new Pour();
   const to = new URL(await urlOf(await edgeOver(pour)));
   const sockets: net.Socket[] = [];
@@ -210,7 +215,7 @@ test('a connection that is lost ends its calls as lost, and the next call dials 
   });
 });
 
-test('a server that leaves lets a call end; the next one needs another connection', async () => {
+test('reports a call as unsent after the server has shut down', async () => {
   const url = await urlOf(await edgeOver(new Pour()));
   const channel = channelTo(url);
   expect((await ask(channel, RANGE)).status).toBe(Status.OK);
@@ -219,7 +224,7 @@ test('a server that leaves lets a call end; the next one needs another connectio
   expect(await ask(channel, RANGE)).toMatchObject({ status: Status.UNAVAILABLE, origin: 'unsent' });
 });
 
-test('a closed channel ends the calls that a leaving server still has, too', async () => {
+test('close() also ends calls on a draining connection', async () => {
   const pour = new Pour();
   const edge = new ClientEdge(
     {},
@@ -229,14 +234,14 @@ test('a closed channel ends the calls that a leaving server still has, too', asy
   const hanging = ask(channel, WatchService.watch.path, null);
   expect((await ask(channel, RANGE)).status).toBe(Status.OK);
   const left = new Promise<void>((done) => edge.shutdown(600_000, done));
-  // Until the first connection is for nobody new, and another one is refused.
+  // Wait until the first connection is draining and a new one is refused.
   while ((await ask(channel, RANGE)).origin !== 'unsent');
   channel.close();
   expect(await hanging).toMatchObject({ text: expect.stringContaining('channel is closed') });
   await left;
 });
 
-test('a slow reader of a stream holds the server back, and loses nothing', async () => {
+test('applies backpressure for a slow consumer without losing responses', async () => {
   const pour = new Pour();
   const channel = channelTo(await urlOf(await edgeOver(pour)));
   let read = 0;
@@ -247,7 +252,7 @@ test('a slow reader of a stream holds the server back, and loses nothing', async
         call.pauseInput();
         if (read === 5) setTimeout(() => call.resumeInput(), 100);
         else setImmediate(() => call.resumeInput());
-        // A credit of 256 KiB, and what was given back: far from all 200.
+        // The 256 KiB flow-control window keeps the server far below all 200 responses.
         expect(pour.sent - read).toBeLessThan(20);
       },
       ended: resolve,
@@ -260,7 +265,7 @@ test('a slow reader of a stream holds the server back, and loses nothing', async
   expect(read).toBe(200);
 });
 
-test('a call ends at its deadline', async () => {
+test('ends a call at its deadline', async () => {
   const channel = channelTo(await urlOf(await edgeOver(new Pour())));
   expect(await ask(channel, WatchService.watch.path, 50)).toMatchObject({
     status: Status.DEADLINE_EXCEEDED,
@@ -268,7 +273,7 @@ test('a call ends at its deadline', async () => {
   });
 });
 
-test('who answers, but not as a member does, is no server for us', async () => {
+test('rejects a server that sends text frames', async () => {
   const http = createServer();
   const server = new WebSocketServer({ server: http });
   server.on('connection', (ws) => ws.on('message', () => ws.send('hi')));
@@ -280,12 +285,12 @@ test('who answers, but not as a member does, is no server for us', async () => {
   });
 });
 
-test('a URL without a path means the one of members and gateways', () => {
+test('adds the default path to a URL without one', () => {
   expect(socketUrl('https://a:2379')).toBe('wss://a:2379/conclave/calls');
   expect(socketUrl('ws://a/store')).toBe('ws://a/store');
 });
 
-test('an endpoint may name the whole path, as behind a proxy', async () => {
+test('accepts an endpoint with an explicit path', async () => {
   const member = await MemoryMember.start();
   cleanups.push(() => member.stop());
   const client = new Client(`${await urlOf(await edgeOver(member.member.api))}/conclave/calls`);

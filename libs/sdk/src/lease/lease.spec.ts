@@ -23,7 +23,7 @@ afterEach(async () => {
 
 afterAll(() => member.stop());
 
-test('a key lives while its lease is kept alive, beyond its ttl, and goes when it is revoked', async () => {
+test('a renewed lease keeps its keys beyond the TTL, and revoke deletes them', async () => {
   const lease = await client.lease({ ttl: 2 });
   await client.kv.put('a', 'x', { lease });
   await client.namespace('ns/').kv.put('b', 'x', { lease: lease.id });
@@ -43,7 +43,7 @@ test('a key lives while its lease is kept alive, beyond its ttl, and goes when i
   await lease.revoke();
 });
 
-test('a lease that nobody renews is told lost before the server ends it', async () => {
+test('reports a lease as lost before the server expires it', async () => {
   const lease = await client.lease({ ttl: 2 });
   await client.kv.put('a', 'x', { lease });
   gate.isShut = true;
@@ -56,30 +56,30 @@ test('a lease that nobody renews is told lost before the server ends it', async 
   expect(error.message).toContain(`could not be renewed for ${lease.ttl} s`);
 });
 
-test('a lease that somebody else revoked is told lost with the next renewal', async () => {
+test('the next renewal detects that the lease was revoked', async () => {
   const lease = await client.lease({ ttl: 2 });
   await client.leases.revoke(lease.id);
   expect((await lease.lost).message).toContain('it has expired or was revoked');
 });
 
-test('a closed client lets its leases go', async () => {
+test('closing the client aborts the signals of its leases', async () => {
   const lease = await client.lease({ ttl: 2 });
   client.close();
   expect(lease.signal.reason).toMatchObject({ code: 'closed' });
 });
 
-test('a lease that came when the client was closed already is not kept alive', async () => {
+test('does not renew a lease that is granted while the client closes', async () => {
   const closing = new ScriptedEndpoints();
   const late = new Client({ endpoints: 'a', dial: closing.dial });
   closing.answer = () => {
-    // Behind the answer, and before anybody has read it.
+    // Close after the response arrives, but before the `Lease` is constructed.
     queueMicrotask(() => queueMicrotask(() => late.close()));
     return { answer: { ID: 1n, TTL: 60 } };
   };
   expect((await late.lease({ ttl: 60 })).signal.reason).toMatchObject({ code: 'closed' });
 });
 
-test('a clock that was set forward leaves a renewal its time', async () => {
+test('a forward clock jump does not shorten the timeout of a renewal', async () => {
   jest.useFakeTimers({ doNotFake: ['queueMicrotask', 'nextTick'] });
   const endpoints = new ScriptedEndpoints();
   endpoints.answer = () => ({ answer: { ID: 1n, TTL: 30 } });
@@ -97,7 +97,7 @@ test('a clock that was set forward leaves a renewal its time', async () => {
   }
 });
 
-test('a ttl that is none is refused', async () => {
+test('rejects a TTL of 0', async () => {
   await expect(client.lease({ ttl: 0 })).rejects.toMatchObject({ code: 'invalid-argument' });
 });
 

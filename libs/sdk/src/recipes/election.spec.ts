@@ -16,7 +16,7 @@ afterEach(async () => {
 });
 afterAll(() => member.stop());
 
-test('one leads, says who it is, and hands over with a higher token', async () => {
+test('the leader publishes its value, and its successor has a higher token', async () => {
   const election = client.election('office');
   expect(await election.leader()).toBeNull();
   const alice = await election.campaign('alice');
@@ -34,7 +34,7 @@ test('one leads, says who it is, and hands over with a higher token', async () =
   await bob.resign();
 });
 
-test('observers see each leader, each value, and that there is none', async () => {
+test('observe yields each leader, each value, and null if there is no leader', async () => {
   const election = client.election('office');
   const seen: (string | null)[] = [];
   const steps = [

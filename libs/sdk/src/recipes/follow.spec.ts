@@ -19,7 +19,7 @@ afterAll(() => member.stop());
 const told = (entries: ReadonlyMap<string, Entry>): string[] =>
   [...entries].map(([key, entry]) => `${key}=${entry.text()}`);
 
-test('a range is followed: what is there, in the order in which it was made, then what becomes of it', async () => {
+test('yields the existing entries in creation order, then each change', async () => {
   await client.kv.put('s/b', '1');
   await client.kv.put('s/a', '1');
   const following = client.follow(prefix('s/'));
@@ -32,7 +32,7 @@ test('a range is followed: what is there, in the order in which it was made, the
   await following.return();
 });
 
-test('a slow reader gets the newest state, not each one', async () => {
+test('a slow consumer skips intermediate states', async () => {
   const states: string[][] = [];
   for await (const entries of client.follow(prefix('s/'))) {
     states.push(told(entries));
@@ -43,7 +43,7 @@ test('a slow reader gets the newest state, not each one', async () => {
   expect(states.length).toBeLessThan(10);
 });
 
-test('a signal ends it with its reason, a closed client in good order', async () => {
+test("throws the signal's reason on abort, and ends normally when the client is closed", async () => {
   const control = new AbortController();
   const following = client.follow('a', { signal: control.signal });
   await following.next();

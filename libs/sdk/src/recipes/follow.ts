@@ -1,6 +1,6 @@
 /**
- * List-then-watch that survives reconnects, restarts and compaction. `follow()` and `TypedKey.values()`
- * are both built on `changesOf`.
+ * List-then-watch that survives reconnects, restarts and compaction. `follow()` and
+ * `TypedKey.values()` are both built on `listAndWatch`.
  */
 import { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';

@@ -1,4 +1,4 @@
-/** Locks while the way to the store is bad. */
+/** Tests locks during network failures. */
 import {
   type Channel,
   type ClientCall,
@@ -29,7 +29,7 @@ afterAll(async () => {
 const keysBelow = async (name: string): Promise<string[]> =>
   (await other.kv.list(prefix(`${name}/`))).entries.map(({ key }) => key);
 
-/** Carries requests out, and keeps the answer of the first ones of a method to itself. */
+/** Forwards all requests, but drops the first `left` responses of one method. */
 class DeafChannel implements Channel {
   readonly #inner: Channel;
   readonly #method: string;
@@ -59,7 +59,7 @@ class DeafChannel implements Channel {
   }
 }
 
-test('a place whose answer was lost goes with its lease, and another one is taken', async () => {
+test('revokes the lease and queues again if the response to the enqueue is lost', async () => {
   const deaf = new DeafChannel(member.channel, '/etcdserverpb.KV/Txn', 1);
   const client = new Client({ channel: deaf });
   const lock = await client.acquire('a');
@@ -70,7 +70,7 @@ test('a place whose answer was lost goes with its lease, and another one is take
   client.close();
 });
 
-test('a release whose answer was lost frees the lock all the same', async () => {
+test('releases the lock even if the response to the delete is lost', async () => {
   const client = new Client({
     channel: new DeafChannel(member.channel, '/etcdserverpb.KV/DeleteRange', 1),
   });
@@ -79,7 +79,7 @@ test('a release whose answer was lost frees the lock all the same', async () => 
   client.close();
 });
 
-test('a holder that is cut off is told before others can have the lock', async () => {
+test("a partitioned holder's signal aborts before another client can acquire the lock", async () => {
   const gate = new GatedChannel(member.channel);
   const client = new Client({ channel: gate, timeoutMs: 500 });
   const lock = await client.acquire('a', { ttl: 2 });
@@ -96,7 +96,7 @@ test('a holder that is cut off is told before others can have the lock', async (
   client.close();
 });
 
-test('who waits keeps his place through an outage shorter than his lease', async () => {
+test('a waiter keeps its queue position through an outage shorter than its TTL', async () => {
   const gate = new GatedChannel(member.channel);
   const client = new Client({ channel: gate, timeoutMs: 200 });
   const first = await other.acquire('a');
@@ -118,7 +118,7 @@ test('who waits keeps his place through an outage shorter than his lease', async
   client.close();
 });
 
-test('one lock after the other shares a lease, and costs no other writes than its own', async () => {
+test('consecutive locks reuse one lease', async () => {
   const client = new Client({ channel: member.channel });
   const before = (await other.leases.list()).length;
   for (let i = 0; i < 10; i++) await client.lock(`a${i % 3}`, () => undefined);
@@ -130,7 +130,7 @@ test('a timeout names the holder, or the outage if the cluster has become unreac
   const gate = new GatedChannel(member.channel);
   const client = new Client({ channel: gate });
   const lock = await other.acquire('a', { value: 'host-7' });
-  // The deadline is fired by hand, once the waiter is known to be in the queue.
+  // Fire the timeout manually, once the waiter is in the queue.
   const timeOut = async (before: () => unknown): Promise<unknown> => {
     const timers = jest.spyOn(globalThis, 'setTimeout');
     const waiting = client.acquire('a', { timeoutMs: 60_000 }).catch((error: unknown) => error);

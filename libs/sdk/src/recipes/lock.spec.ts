@@ -4,7 +4,7 @@ import { MemoryMember } from '../testing/memory-member.js';
 import { until } from '../testing/until.js';
 
 let member: MemoryMember;
-/** Two processes, as far as locks are concerned. */
+/** Two clients that represent separate processes. */
 let one: Client;
 let two: Client;
 
@@ -25,11 +25,11 @@ afterAll(() => member.stop());
 const keysBelow = async (name: string): Promise<string[]> =>
   (await one.kv.list(prefix(`${name}/`))).entries.map(({ key }) => key);
 
-/** Resolves when so many wait for the lock or hold it. */
+/** Resolves when the queue has `count` keys, including the holders. */
 const queued = (name: string, count: number): Promise<void> =>
   until(async () => (await keysBelow(name)).length === count);
 
-test('the work runs under the lock, and its result is given', async () => {
+test('runs the function under the lock and returns its result', async () => {
   const result = await one.lock('jobs/nightly', async ({ token, signal, key }) => {
     expect(signal.aborted).toBe(false);
     expect((await one.kv.get(key))?.createRevision).toBe(token);
@@ -39,19 +39,19 @@ test('the work runs under the lock, and its result is given', async () => {
   expect(await keysBelow('jobs/nightly')).toEqual([]);
 });
 
-test('the lock is given back when the work fails', async () => {
+test('releases the lock if the function throws', async () => {
   const work = one.lock('a', () => Promise.reject(new Error('no')));
   await expect(work).rejects.toThrow('no');
   expect(await keysBelow('a')).toEqual([]);
 });
 
-test('a lease that ended unheard between two locks does not fail the second', async () => {
+test('acquires a lock even if the pooled lease has been revoked', async () => {
   await one.lock('a', () => {});
   for (const id of await one.leases.list()) await one.leases.revoke(id);
   expect(await one.lock('a', () => 'done')).toBe('done');
 });
 
-test('many that wait by one signal are one listener, and none is left', async () => {
+test('waiters that share a signal add one listener, which is removed afterwards', async () => {
   const { signal } = new AbortController();
   const held = await one.acquire('a');
   const all = Array.from({ length: 12 }, () => one.lock('a', { signal }, () => {}));
@@ -65,7 +65,7 @@ test('many that wait by one signal are one listener, and none is left', async ()
   expect(getEventListeners(signal, 'abort')).toHaveLength(0);
 });
 
-test('one holder at a time, in the order of asking, also within one process; tokens grow', async () => {
+test('grants the lock exclusively and in request order, with increasing tokens', async () => {
   const order: string[] = [];
   const tokens: number[] = [];
   let holders = 0;
@@ -87,7 +87,7 @@ test('one holder at a time, in the order of asking, also within one process; tok
   expect(new Set(tokens).size).toBe(5);
 });
 
-test('a holder is told when its key is deleted, and its writes count no more', async () => {
+test("deleting the holder's key aborts its signal and fails its guarded writes", async () => {
   const lock = await one.acquire('a');
   const write = () => one.kv.txn({ if: [lock.held], do: [put('report', 'x')] });
   expect((await write()).succeeded).toBe(true);
@@ -100,7 +100,7 @@ test('a holder is told when its key is deleted, and its writes count no more', a
   await lock.release();
 });
 
-test('who will not wait is refused at once, told who has it, and leaves nothing', async () => {
+test('wait: false rejects immediately, names the holder and leaves no key', async () => {
   const lock = await one.acquire('a', { value: 'host-7' });
   const refused = two.acquire('a', { wait: false });
   await expect(refused).rejects.toMatchObject({
@@ -112,7 +112,7 @@ test('who will not wait is refused at once, told who has it, and leaves nothing'
   await (await two.acquire('a', { wait: false })).release();
 });
 
-test('a time that is over, and a signal, end the waiting and its place in the queue', async () => {
+test('a timeout or an abort removes the waiter from the queue', async () => {
   const lock = await one.acquire('a');
   const late = two.acquire('a', { timeoutMs: 20 });
   await expect(late).rejects.toMatchObject({ code: 'timeout' });
@@ -127,7 +127,7 @@ test('a time that is over, and a signal, end the waiting and its place in the qu
   await lock.release();
 });
 
-test('a place that is deleted while it waits is taken again', async () => {
+test('a waiter queues again if its key is deleted', async () => {
   const lock = await one.acquire('a');
   const next = two.acquire('a');
   await queued('a', 2);
@@ -139,7 +139,7 @@ test('a place that is deleted while it waits is taken again', async () => {
   await taken.release();
 });
 
-test('a semaphore has so many holders, and each release lets one more in', async () => {
+test('a semaphore limits its holders, and each release admits one waiter', async () => {
   const taken = await Promise.all([1, 2].map(() => one.acquire('s', { holders: 2 })));
   const inTurn: string[] = [];
   const waiting = ['x', 'y', 'z'].map(async (name) => {
@@ -161,14 +161,14 @@ test('a semaphore has so many holders, and each release lets one more in', async
   await expect(one.acquire('s', { holders: 0 })).rejects.toBeInstanceOf(ClientError);
 });
 
-test('a key that is no lock and would block the queue for ever is named', async () => {
+test('rejects a key without a lease that would block the queue forever', async () => {
   await one.kv.put('jobs/report', 'x');
   const blocked = one.acquire('jobs');
   await expect(blocked).rejects.toThrow('key "jobs/report" has no lease');
   expect(await keysBelow('jobs')).toEqual(['jobs/report']);
 });
 
-test('locks below a prefix are others', async () => {
+test('locks in different namespaces are independent', async () => {
   const lock = await one.namespace('app/').acquire('a');
   await (await two.acquire('a', { wait: false })).release();
   await expect(two.acquire('app/a', { wait: false })).rejects.toMatchObject({ code: 'taken' });

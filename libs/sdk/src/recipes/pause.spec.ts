@@ -1,6 +1,6 @@
 import { FirstOf } from './pause.js';
 
-test('a wait without end is not ended by the longest timer there is', () => {
+test('abortAfter(Infinity) does not abort after the maximum timer delay', () => {
   jest.useFakeTimers();
   const wait = new FirstOf().abortAfter(Infinity, () => new Error('late'));
   jest.advanceTimersByTime(2 ** 31);

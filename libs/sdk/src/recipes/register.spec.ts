@@ -5,7 +5,7 @@ import { MemoryMember } from '../testing/memory-member.js';
 import { until } from '../testing/until.js';
 
 let member: MemoryMember;
-/** Of the service, and of whoever looks for it. */
+/** `client` registers the service, and `other` looks it up. */
 let client: Client;
 let other: Client;
 
@@ -25,7 +25,7 @@ afterAll(() => member.stop());
 
 const said = async (): Promise<string | undefined> => (await other.kv.get('service/api/1'))?.text();
 
-test('in one line: a service is there until it goes', async () => {
+test('the key exists until it is unregistered', async () => {
   const address = '10.0.0.7:8080';
   const registration = await client.register('service/api/1', address, { ttl: 15 });
   expect(await said()).toBe(address);
@@ -36,7 +36,7 @@ test('in one line: a service is there until it goes', async () => {
   expect(await said()).toBeUndefined();
 });
 
-test('after its lease was lost the key comes back, with what was said last', async () => {
+test('restores the key with the latest value after its lease is lost', async () => {
   const registration = await client.register('service/api/1', 'old', { ttl: 2 });
   const { lease = 0n } = (await other.kv.get('service/api/1')) ?? {};
   await other.leases.revoke(lease);
@@ -48,7 +48,7 @@ test('after its lease was lost the key comes back, with what was said last', asy
   expect(await said()).toBeUndefined();
 });
 
-test('what is said while the key is on its way back is what it comes with', async () => {
+test('applies an update that is made while the key is being restored', async () => {
   const held: (() => void)[] = [];
   let holds = false;
   const slow: Channel = {
@@ -76,7 +76,7 @@ test('what is said while the key is on its way back is what it comes with', asyn
   service.close();
 });
 
-test('after an outage longer than its TTL it comes back, and was told of', async () => {
+test('calls onError during an outage longer than the TTL, and then restores the key', async () => {
   const gate = new GatedChannel(member.channel);
   const service = new Client({ channel: gate, timeoutMs: 500 });
   const faults: unknown[] = [];
@@ -90,7 +90,7 @@ test('after an outage longer than its TTL it comes back, and was told of', async
   service.close();
 });
 
-test('a signal takes it away, and a key that another one has put since stays', async () => {
+test('an abort unregisters, but keeps a key that another client has overwritten', async () => {
   const control = new AbortController();
   await client.register('service/api/1', 'old', { signal: control.signal });
   const next = await other.register('service/api/1', 'new');

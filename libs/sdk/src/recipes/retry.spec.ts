@@ -1,4 +1,4 @@
-/** What each recipe reports when the cluster is unreachable, and how long that takes. */
+/** Tests the error and the timing of each recipe when the cluster is unreachable. */
 import { Status } from '@conclave/base';
 import { Client, type ClientError, type ClientOptions, type WaitOptions } from '../index.js';
 import { ScriptedEndpoints } from '../testing/scripted-channel.js';
@@ -47,7 +47,7 @@ describe.each<[string, Call]>([
   });
 
   test.each([300, 20_000])(
-    'blames the outage when a timeoutMs of %d expires',
+    'reports the outage when a timeoutMs of %d expires',
     async (timeoutMs) => {
       expect(await failureOf(call(unreachable('refused'), { timeoutMs }))).toEqual({
         code: 'timeout',

@@ -18,7 +18,7 @@ afterAll(() => member.stop());
 const numberAt = async (key: string): Promise<number> =>
   Number((await client.kv.get(key))?.text() ?? 0);
 
-test('what is written is stored at once, and seen before by the run alone', async () => {
+test('buffered writes are visible only to the transaction until it commits', async () => {
   await client.kv.put('old', 'x');
   const result = await client.transact(async (tx) => {
     expect(await tx.get('new')).toBeNull();
@@ -35,7 +35,7 @@ test('what is written is stored at once, and seen before by the run alone', asyn
   expect(kept).toBeNull();
 });
 
-test('what throws stores nothing', async () => {
+test('writes nothing if the function throws', async () => {
   const failed = client.transact(async (tx) => {
     tx.put('a', '1');
     throw new Error('no');
@@ -44,7 +44,7 @@ test('what throws stores nothing', async () => {
   expect(await client.kv.get('a')).toBeNull();
 });
 
-test('a run whose reads have changed runs again, with what is there now', async () => {
+test('retries with current values if a key that it read has changed', async () => {
   await client.kv.put('a', '1');
   const seen: (string | undefined)[] = [];
   await client.transact(async (tx) => {
@@ -55,7 +55,7 @@ test('a run whose reads have changed runs again, with what is there now', async 
   expect(seen).toEqual(['1', '2']);
 });
 
-test('one run reads one revision, whatever happens meanwhile', async () => {
+test('an attempt reads from one revision despite concurrent writes', async () => {
   await client.kv.put('a', 'old');
   await client.kv.put('b', 'old');
   const seen = await client.transact(async (tx) => {
@@ -67,7 +67,7 @@ test('one run reads one revision, whatever happens meanwhile', async () => {
   expect(seen).toEqual(['old', 'old']);
 });
 
-test('a run that others always overtake ends with a conflict', async () => {
+test('rejects with code conflict if every attempt conflicts', async () => {
   const overtaken = client.transact(async (tx) => {
     await tx.get('a');
     await client.kv.put('a', 'theirs');
@@ -76,7 +76,7 @@ test('a run that others always overtake ends with a conflict', async () => {
   await expect(overtaken).rejects.toMatchObject({ code: 'conflict' });
 });
 
-test('random transfers at the same time all count, and none takes more than there is', async () => {
+test('concurrent random transfers lose no update and overdraw no account', async () => {
   const seed = seedOf(process.env);
   console.log(`seed ${seed}; repeat with SEED=${seed}`);
   const random = new Random(seed);

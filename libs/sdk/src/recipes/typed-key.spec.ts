@@ -31,14 +31,14 @@ const schema: StandardSchema<Config> = {
   },
 };
 
-test('a key without a codec is text, and what is no codec is refused at once', async () => {
+test('defaults to the text codec, and rejects an invalid codec', async () => {
   await client.key('a').put('ä');
   expect(await client.key('a').get()).toBe('ä');
   const noCodec = json as unknown as typeof text;
   expect(() => client.key('a', noCodec)).toThrow('codec has no decode() method');
 });
 
-test('a key is read, written and deleted by its type', async () => {
+test('gets, puts and deletes a typed value', async () => {
   const key = client.key('app/config', json(schema));
   expect(await key.get()).toBeUndefined();
   const revision = await key.put({ port: 80 });
@@ -48,7 +48,7 @@ test('a key is read, written and deleted by its type', async () => {
   expect(await key.delete()).toBe(false);
 });
 
-test('a value that does not fit is refused both ways, and named', async () => {
+test('put and get reject a value that fails the schema', async () => {
   const key = client.key('app/config', json(schema));
   const refused = { code: 'invalid-value', message: expect.stringContaining('port: expected') };
   await expect(key.put({ port: 0 })).rejects.toMatchObject(refused);
@@ -59,7 +59,7 @@ test('a value that does not fit is refused both ways, and named', async () => {
   });
 });
 
-test('changes at the same time all count', async () => {
+test('concurrent updates are all applied', async () => {
   const visits = client.key('visits', json<number>());
   const counted = await Promise.all(
     Array.from({ length: 20 }, () => visits.update((count = 0) => count + 1)),
@@ -68,7 +68,7 @@ test('changes at the same time all count', async () => {
   expect(new Set(counted).size).toBe(20);
 });
 
-test('a change that others always overtake ends with a conflict', async () => {
+test('update rejects with code conflict if every attempt conflicts', async () => {
   const key = client.key('a', text);
   const update = key.update(async () => {
     await client.kv.put('a', 'theirs');
@@ -78,7 +78,7 @@ test('a change that others always overtake ends with a conflict', async () => {
   expect(await key.get()).toBe('theirs');
 });
 
-test('a configuration is followed in one line, and applied whenever it changes', async () => {
+test('values() yields each new value', async () => {
   const applied: Config[] = [];
   const apply = (config: Config): void => {
     applied.push(config);
@@ -91,12 +91,12 @@ test('a configuration is followed in one line, and applied whenever it changes',
   })();
   for (const port of [2, 3]) await writer.key('app/config', json(schema)).put({ port });
   await following;
-  // The first one read may be the second one written; none is left out after that.
+  // The initial read may already return the second value. No value is skipped after it.
   expect(applied.map(({ port }) => port).slice(-2)).toEqual([2, 3]);
   client = writer;
 });
 
-test('while a key is absent nothing is given, or what was said to be', async () => {
+test('values() yields the absent option for a missing key, or nothing by default', async () => {
   const key = client.key('a', text);
   const seen: (string | null)[] = [];
   const control = new AbortController();
@@ -118,7 +118,7 @@ test('while a key is absent nothing is given, or what was said to be', async () 
   await only.return();
 });
 
-test('a value that does not fit is told, and the following goes on', async () => {
+test('values() reports an invalid value and continues', async () => {
   const told: string[] = [];
   const onInvalid = ({ message }: ClientError): void => void told.push(message);
   await client.kv.put('app/config', 'nonsense');
@@ -131,12 +131,12 @@ test('a value that does not fit is told, and the following goes on', async () =>
   await values.return();
 });
 
-test('a reader that was away for longer than history is kept gets the newest value', async () => {
+test('values() yields the current value after a compaction', async () => {
   const key = client.key('a', text);
   await key.put('0');
   const values = key.values();
   expect((await values.next()).value).toBe('0');
-  // The watch begins with the next question, behind a revision that is no longer kept.
+  // The watch starts on the next call to `next()`, at a revision that is compacted by then.
   for (let i = 1; i <= 3; i++) await key.put(String(i));
   const { revision } = await client.kv.put('other', '');
   await client.kv.compact(revision);

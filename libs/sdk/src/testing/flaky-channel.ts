@@ -1,4 +1,4 @@
-/** A channel that breaks off calls now and then, before or after an answer came through. */
+/** A channel that randomly fails calls, just before or after it delivers a response. */
 import {
   type Channel,
   type ClientCall,
@@ -11,7 +11,7 @@ import {
 export class FlakyChannel implements Channel {
   readonly #inner: Channel;
   readonly #random: Random;
-  /** Of 1: how many answers end their call. */
+  /** The probability, from 0 to 1, that a response fails its call. */
   lossRate = 0;
   losses = 0;
 

@@ -1,4 +1,6 @@
-/** A channel that can be shut, as if the network were gone, and counts what was answered. */
+/**
+ * A channel that can reject new calls to simulate an outage. It counts completed calls by method.
+ */
 import {
   type Channel,
   type ClientCall,
@@ -12,7 +14,7 @@ import {
 export class GatedChannel implements Channel {
   isShut = false;
   readonly began = performance.now();
-  /** When the last answer came. */
+  /** When the last call completed, by `performance.now()`. */
   now = this.began;
   readonly #inner: Channel;
   readonly #answered = new Map<string, number>();
@@ -22,7 +24,7 @@ export class GatedChannel implements Channel {
     this.#inner = inner;
   }
 
-  /** Resolves once a method was answered so often. */
+  /** Resolves when `count` calls of `method` have completed. */
   async answers(method: string, count: number): Promise<void> {
     while ((this.#answered.get(method) ?? 0) < count) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));

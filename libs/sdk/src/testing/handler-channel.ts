@@ -1,8 +1,8 @@
 /**
- * A `Channel` to a `CallHandler` of this process: asking a member or a gateway without a socket.
+ * An in-process `Channel` to a `CallHandler`, for calling a member or a gateway without a socket.
  *
- * Events may come before `open` has returned. Each side may stop the other; what comes then is held, and
- * `send` says so.
+ * Events may fire before `open` returns. Either side can pause its input. Messages are then
+ * buffered, and `send` returns false.
  */
 import {
   type CallHandler,
@@ -22,7 +22,7 @@ export class HandlerChannel implements Channel {
   readonly #handler: CallHandler;
   readonly #peer: RequestHeaders['peer'];
 
-  /** `peer`: who asks, for rights, logs and traces. */
+  /** `peer` identifies the client for permissions, logs and traces. */
   constructor(handler: CallHandler, peer: RequestHeaders['peer']) {
     this.#handler = handler;
     this.#peer = peer;
@@ -40,19 +40,19 @@ export class HandlerChannel implements Channel {
   }
 }
 
-/** Messages of one direction, held back while their reader wants none. */
+/** One direction of a call. It buffers messages while the receiver is paused. */
 class Pipe {
   readonly held: Uint8Array[] = [];
   isPaused = false;
 
-  /** False: wait. */
+  /** Returns false if the sender must wait. */
   pass(message: Uint8Array, on: (message: Uint8Array) => void): boolean {
     if (!this.isPaused && this.held.length === 0) on(message);
     else this.held.push(message);
     return !this.isPaused;
   }
 
-  /** True: the sender may go on. */
+  /** Delivers buffered messages. Returns true if the sender may continue. */
   resume(on: (message: Uint8Array) => void): boolean {
     this.isPaused = false;
     for (let next = this.held[0]; next !== undefined && !this.isPaused; next = this.held[0]) {
@@ -63,7 +63,7 @@ class Pipe {
   }
 }
 
-/** The handler's side; `asking` is the other one's. */
+/** The server side of a call. `clientCall` is the client side. */
 class LocalCall implements ServerCall {
   readonly headers: RequestHeaders;
   readonly asking: ClientCall;
@@ -73,7 +73,7 @@ class LocalCall implements ServerCall {
   #handler: ServerCallEvents | null = null;
   #isOver = false;
   #isHalfClosed = false;
-  /** The handler's end, while answers before it are held back. */
+  /** The handler's final status, which is delivered after all buffered responses. */
   #end: { readonly status: StatusCode; readonly message: string } | null = null;
   #timer: ReturnType<typeof setTimeout> | null = null;
 
@@ -146,7 +146,7 @@ class LocalCall implements ServerCall {
     this.#finish(this.#end.status, this.#end.message);
   }
 
-  /** The asker gives up. */
+  /** Ends the call from the client side, on cancellation or timeout. */
   #leave(status: StatusCode, message: string): void {
     if (this.#isOver) return;
     const hasEnded = this.#end !== null;

@@ -1,4 +1,4 @@
-/** A whole member in memory, which a client reaches without a socket. */
+/** A single-member cluster in memory, which clients call without a socket. */
 import { NO_PROBE, peerAt, Random, type Scheduler } from '@conclave/base';
 import { SEGMENT_BYTES_DEFAULT } from '@conclave/log';
 import {
@@ -32,7 +32,7 @@ export class MemoryMember {
     this.#timer = setInterval(() => member.beat(), 10);
   }
 
-  /** It leads. Answers of a watch that are larger than `fragmentBytesMax` come in pieces. */
+  /** Resolves when the member is ready. Watch responses above `fragmentBytesMax` are fragmented. */
   static async start(fragmentBytesMax = OPTIONS.watch.fragmentBytesMax): Promise<MemoryMember> {
     const options = { ...OPTIONS, watch: { ...OPTIONS.watch, fragmentBytesMax } };
     const random = new Random(1);

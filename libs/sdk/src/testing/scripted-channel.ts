@@ -1,4 +1,4 @@
-/** Endpoints of which a test says what each answers. */
+/** Fake endpoints whose responses are scripted by the test. */
 import {
   type ClientCall,
   type ClientCallEvents,
@@ -11,7 +11,7 @@ import {
 import { METHODS_BY_PATH } from '@conclave/wire';
 import type { ClosableChannel } from '../calls/channels.js';
 
-/** An end without a message, the fields of an answer, or nothing at all. */
+/** A status without a response, the fields of a response, or no reply at all. */
 export type Scripted =
   | { readonly end: StatusCode; readonly text?: string; readonly origin?: EndOrigin }
   | { readonly answer: object }

@@ -1,4 +1,4 @@
-/** Resolves once the claim is true: asked again each turn, for 20 s at most. */
+/** Polls `condition` once per event-loop iteration until it is true. Rejects after 20 s. */
 export async function until(claim: () => boolean | Promise<boolean>): Promise<void> {
   const end = performance.now() + 20_000;
   while (!(await claim())) {

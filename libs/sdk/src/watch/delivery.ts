@@ -37,7 +37,7 @@ interface Reader {
 }
 
 export interface DeliveryEvents {
-  /** `bytes` may have changed. */
+  /** Called when `bytes` may have changed. */
   moved(): void;
   /** The watch has ended. `reason` is null unless it failed. */
   ended(reason: unknown): void;

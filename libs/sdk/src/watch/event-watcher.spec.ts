@@ -4,7 +4,7 @@ import { KeySpace } from '../key-space.js';
 import { Delivery } from './delivery.js';
 import { EventWatcher } from './event-watcher.js';
 
-test('a watch that was told of progress goes on right behind it, and not before', () => {
+test('resumes at the revision after the highest progress notification', () => {
   const space = new KeySpace();
   const settings = {
     range: space.rangeOf('a'),

@@ -37,7 +37,7 @@ export class EventWatcher extends Watcher {
   /** The events of a revision that has arrived only in part. */
   #part: Event[] = [];
 
-  /** `began` is called once, with the first revision that the watch covers. */
+  /** `onStarted` is called once, with the first revision that the watch covers. */
   constructor(
     settings: WatcherSettings,
     space: KeySpace,
@@ -115,7 +115,7 @@ export class EventWatcher extends Watcher {
   }
 }
 
-/** `take` has already dropped events without a key. */
+/** `receive` has already dropped events without a key. */
 function rowOf(event: Event): KeyValue {
   return event.kv as KeyValue;
 }

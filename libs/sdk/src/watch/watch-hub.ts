@@ -57,7 +57,7 @@ export class WatchHub implements WatchStreamEvents {
 
   /** Starts or resumes a watcher on a stream. */
   place(watcher: Watcher): void {
-    // `#resume` places it once its consumer has caught up.
+    // `#resume` assigns it once its consumer has caught up.
     if (watcher.isFull) return;
     if (this.#caller.isClosed) return watcher.delivery.fail(closedError());
     this.#watchers.add(watcher);

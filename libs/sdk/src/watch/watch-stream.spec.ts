@@ -75,7 +75,7 @@ test('a watch that is closed before it is created is canceled by its assigned id
   expect(server.requests).toEqual(['create a', 'cancel 0', 'create c']);
 });
 
-test('a rejected watch does not hold up the next one', async () => {
+test('a rejected watch does not block the next one', async () => {
   const [a, b] = [client.watch('a'), client.watch('b')];
   server.respond({ created: true, canceled: true, watchId: -1, cancelReason: 'denied' });
   await expect(a.started).rejects.toThrow('denied');

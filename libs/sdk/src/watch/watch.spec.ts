@@ -8,7 +8,7 @@ let member: MemoryMember;
 let client: Client;
 
 beforeAll(async () => {
-  // So that a transaction of a few keys comes in pieces.
+  // A small limit, so that a transaction of a few keys is fragmented.
   member = await MemoryMember.start(400);
 });
 
@@ -39,7 +39,7 @@ function told({ type, entry, previous }: WatchEvent): string {
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('changes come in order, with what was there before if that is asked for', async () => {
+test('delivers events in order, with previous entries if requested', async () => {
   const watch = client.watch(prefix('a'), { previous: true });
   await watch.started;
   await client.kv.put('a1', 'x');
@@ -49,7 +49,7 @@ test('changes come in order, with what was there before if that is asked for', a
   expect(await take(watch, 3)).toEqual(['put a1=x', 'put a1=y was x', 'delete a1= was y']);
 });
 
-test('a watch begins at the revision asked for, and tells where it begins', async () => {
+test('starts at the requested revision, and resolves started with it', async () => {
   const { revision } = await client.kv.put('a', '1');
   await client.kv.put('a', '2');
   const watch = client.watch('a', { revision });
@@ -60,7 +60,7 @@ test('a watch begins at the revision asked for, and tells where it begins', asyn
   now.close();
 });
 
-test('of puts and deletes only the one kind comes that is asked for', async () => {
+test('filters events by type', async () => {
   const { revision } = await client.kv.put('a', '1');
   await client.kv.delete('a');
   await client.kv.put('a', '2');
@@ -71,7 +71,7 @@ test('of puts and deletes only the one kind comes that is asked for', async () =
   expect(await take(client.watch('a', { revision, only: 'delete' }), 1)).toEqual(['delete a=']);
 });
 
-test('a batch is a whole revision, also of one that comes in pieces', async () => {
+test('a batch contains a whole revision, even if it is fragmented', async () => {
   const keys = Array.from({ length: 50 }, (_, i) => `k/${String(i).padStart(2, '0')}`);
   const { revision } = await client.kv.txn({ do: keys.map((key) => put(key, 'x'.repeat(50))) });
   await client.kv.put('k/end', '');
@@ -84,7 +84,7 @@ test('a batch is a whole revision, also of one that comes in pieces', async () =
   expect(await batches.next()).toEqual({ done: true, value: undefined });
 });
 
-test('what is sent along with one watch is not heeded for the others', async () => {
+test('the metadata of one watch does not affect other watches', async () => {
   const metadata = new Map([['key-glob', 'app/*/config']]);
   const [some, all] = [client.watch(prefix(''), { metadata }), client.watch(prefix(''))];
   await Promise.all([some.started, all.started]);
@@ -93,7 +93,7 @@ test('what is sent along with one watch is not heeded for the others', async () 
   expect(await take(all, 2)).toEqual(['put app/a=1', 'put app/a/config=1']);
 });
 
-test('a watch in a namespace knows its keys only', async () => {
+test('a watch in a namespace receives only keys under its prefix', async () => {
   const { revision } = await client.kv.put('app/a', '1');
   await client.kv.put('zzz', '1');
   await client.namespace('app/').kv.put('b', '2');
@@ -101,7 +101,7 @@ test('a watch in a namespace knows its keys only', async () => {
   expect(await take(watch, 2)).toEqual(['put a=1', 'put b=2']);
 });
 
-test('a range made by hand and a key without a name do not leave the namespace', async () => {
+test('an empty key or range start does not escape the namespace', async () => {
   const app = client.namespace('app/');
   const { revision } = await client.kv.put('a', 'of others');
   await client.kv.put('app/b', '1');
@@ -110,7 +110,7 @@ test('a range made by hand and a key without a name do not leave the namespace',
   expect(() => app.watch('')).toThrow('the key is empty');
 });
 
-test("a fault of the program's own ends its watch, and no later one", async () => {
+test('an exception from the metadata callback fails only the current watch', async () => {
   let fails = true;
   const metadata = (): Record<string, string> => {
     if (fails) throw new Error('no trace');
@@ -123,7 +123,7 @@ test("a fault of the program's own ends its watch, and no later one", async () =
   traced.close();
 });
 
-test('a revision that is no longer kept ends the watch, and the oldest is told', async () => {
+test('fails with code compacted and the oldest available revision', async () => {
   const { revision } = await client.kv.put('a', '1');
   await client.kv.put('a', '2');
   await client.kv.compact(revision + 1);
@@ -131,7 +131,7 @@ test('a revision that is no longer kept ends the watch, and the oldest is told',
   await expect(fault).rejects.toMatchObject({ code: 'compacted', compactRevision: revision + 1 });
 });
 
-test('an ended loop, a closed watch and a closed client leave nothing on the server', async () => {
+test("leaving the loop or closing the watch or the client removes the server's watcher", async () => {
   const one = client.watch('a');
   const two = client.watch('a');
   await Promise.all([one.started, two.started]);
@@ -149,7 +149,7 @@ test('an ended loop, a closed watch and a closed client leave nothing on the ser
   await expect(client.watch('a').batches().next()).rejects.toMatchObject({ code: 'closed' });
 });
 
-test('a signal ends the loop with its reason', async () => {
+test("an aborted watch throws the signal's reason", async () => {
   const control = new AbortController();
   const loop = take(client.watch('a', { signal: control.signal }), 1);
   control.abort(new Error('enough'));
@@ -157,14 +157,14 @@ test('a signal ends the loop with its reason', async () => {
   await expect(take(client.watch('a', { signal: control.signal }), 1)).rejects.toThrow('enough');
 });
 
-test('a slow reader holds back its own events alone, and misses none', async () => {
+test('a slow consumer misses no events and does not delay other watches', async () => {
   const bufferBytes = 4_000;
   const { revision } = await client.kv.put('a', '0');
   const slow = client.watch('a', { revision, bufferBytes });
   const quick = take(client.watch('a', { revision }), 201);
   for (let i = 1; i <= 200; i++) await client.kv.put('a', `${i}`.repeat(100));
   expect(await quick).toHaveLength(201);
-  // It left the stream that it shared, and nobody reads for it.
+  // The slow watch has left the shared stream and has not resumed yet.
   expect(member.member.watches.watcherCount).toBe(0);
   const seen: number[] = [];
   for await (const event of slow) {
@@ -175,7 +175,7 @@ test('a slow reader holds back its own events alone, and misses none', async () 
   expect(seen).toEqual(Array.from({ length: 201 }, (_, i) => i));
 });
 
-test('random losses of streams: each event once, in order, revisions whole', async () => {
+test('delivers whole revisions in order and exactly once despite random stream failures', async () => {
   const seed = seedOf(process.env);
   console.log(`seed ${seed}; repeat with SEED=${seed}`);
   const random = new Random(seed);
@@ -195,7 +195,7 @@ test('random losses of streams: each event once, in order, revisions whole', asy
     return seen;
   });
   const history: { revision: number; events: string[] }[] = [];
-  // On a busy machine the streams are away for more of the writes, so that fewer are lost.
+  // On a busy machine, streams are disconnected during more writes and so fail less often.
   for (let i = 0; i < 150 || channel.losses <= 10; i++) {
     channel.lossRate = random.pick([0, 0.1, 0.3]);
     const count = random.pick([1, 1, 3, 20]);
