@@ -2,7 +2,7 @@
  * Keys, ranges and namespace prefixes. Ranges are half-open, `[key, end)`, in etcd's notation: an empty
  * end selects one key, and `\0` means no upper bound.
  */
-import { concatBytes, EMPTY_BYTES, encodeUtf8 } from '@conclave/base';
+import { concatBytes, EMPTY_BYTES, encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
 import { ClientError } from './client-error.js';
 import { Entry } from './entry.js';
@@ -41,7 +41,7 @@ export function bytesOf(text: string | Uint8Array): Uint8Array {
 /** The range of all keys that start with `start`. `prefix('')` selects every key. */
 export function prefix(start: Key): KeyRange {
   const key = bytesOf(start);
-  return key.length === 0 ? { key: ZERO, end: ZERO } : { key, end: endOfPrefix(key) };
+  return key.length === 0 ? { key: ZERO, end: ZERO } : { key, end: prefixRangeEnd(key) };
 }
 
 /** The range of all keys greater than or equal to `start`. */
@@ -60,18 +60,6 @@ export function between(start: Key, end: Key): KeyRange {
     );
   }
   return { key: key.length === 0 ? ZERO : key, end: stop };
-}
-
-/** The first key after all keys that start with `start`, or `\0` if there is none. */
-export function endOfPrefix(start: Uint8Array): Uint8Array {
-  for (let i = start.length - 1; i >= 0; i--) {
-    const byte = start[i] as number;
-    if (byte === 0xff) continue;
-    const end = start.slice(0, i + 1);
-    end[i] = byte + 1;
-    return end;
-  }
-  return ZERO;
 }
 
 function isRange(range: Key | KeyRange): range is KeyRange {
@@ -107,7 +95,7 @@ export class KeySpace {
     return {
       // Prefix an empty start too, or the range would begin before the namespace.
       key: concatBytes([this.prefix, range.key]),
-      end: isOpen ? endOfPrefix(this.prefix) : this.keyOf(range.end),
+      end: isOpen ? prefixRangeEnd(this.prefix) : this.keyOf(range.end),
     };
   }
 

@@ -54,6 +54,13 @@ test('selects ranges with prefix, from and between', async () => {
   expect(() => between('a', '')).toThrow('end must not be empty');
 });
 
+test('prefix accepts a Buffer and does not modify it', async () => {
+  await client.kv.put('b/1', '');
+  const start = Buffer.from('b/');
+  expect(await keys(prefix(start))).toEqual(['b/1']);
+  expect(start.toString()).toBe('b/');
+});
+
 test('stream reads all pages at one revision', async () => {
   for (let i = 0; i < 7; i++) await client.kv.put(`s/${i}`, 'old');
   const seen: string[] = [];
