@@ -123,3 +123,7 @@ export function errorOfStatus(
   const code = message === COMPACTED ? 'compacted' : (CODES[status] ?? 'unknown');
   return new ClientError(code, message, { ...details, status });
 }
+
+export function closedError(): ClientError {
+  return new ClientError('closed', 'the client is closed');
+}

@@ -1,5 +1,6 @@
 import { KvService, type RangeRequest, type TxnResponse } from '@conclave/wire';
-import type { Caller, RequestOptions } from './calls/caller.js';
+import type { Caller } from './calls/caller.js';
+import type { RequestOptions } from './calls/request-options.js';
 import type { Entry } from './entry.js';
 import { type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
 import { type LeasesByTtl, NO_LEASES, withTtlLeases } from './lease/ttl-leases.js';

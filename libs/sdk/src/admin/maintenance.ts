@@ -5,7 +5,8 @@ import {
   type StatusResponse,
 } from '@conclave/wire';
 import { streamResponses } from '../calls/response-stream.js';
-import type { Caller, RequestOptions } from '../calls/caller.js';
+import type { Caller } from '../calls/caller.js';
+import type { RequestOptions } from '../calls/request-options.js';
 
 /** The status of one member. */
 export interface MemberStatus {

@@ -4,29 +4,12 @@
  */
 import { EMPTY_METADATA, type Metadata } from '@conclave/base';
 import type { MethodDescriptor } from '@conclave/wire';
-import { ClientError } from '../client-error.js';
+import type { ClientError } from '../client-error.js';
 import type { Channels } from './channels.js';
 import { Credentials } from './credentials.js';
+import type { AskTraits, RequestOptions } from './request-options.js';
 import { SingleRequest } from './single-request.js';
 import { traceContext } from './trace-context.js';
-
-/** Options for a single request. */
-export interface RequestOptions {
-  /**
-   * Cancels the request. The promise rejects with the signal's reason. A cancelled write may still be
-   * applied.
-   */
-  readonly signal?: AbortSignal | undefined;
-  /**
-   * Timeout including retries, in milliseconds; `Infinity` disables it. Default: the client's
-   * `timeoutMs`, and no timeout for streaming calls.
-   */
-  readonly timeoutMs?: number | undefined;
-  /** Sends the request only to this endpoint, a URL from `client.endpoints`. Default: any endpoint. */
-  readonly endpoint?: string | undefined;
-  /** Metadata (headers) to send with the request. Names are lower-case. */
-  readonly metadata?: Metadata | undefined;
-}
 
 export interface CallerSettings {
   readonly timeoutMs: number;
@@ -34,16 +17,6 @@ export interface CallerSettings {
   readonly metadata: (() => Readonly<Record<string, string>>) | null;
   /** Obtains a token. Null for an anonymous client. */
   readonly logIn: ((caller: Caller) => Promise<string>) | null;
-}
-
-/** Request settings that are not part of the public API. */
-export interface AskTraits {
-  /** Sends the request without a token. */
-  readonly isAnonymous?: boolean;
-  /** Overrides whether the method table considers the request safe to repeat. */
-  readonly isRepeatable?: boolean;
-  /** Overrides the client's setting. */
-  readonly maxAttemptsPerEndpoint?: number;
 }
 
 const NO_OPTIONS: RequestOptions & AskTraits = Object.freeze({});
@@ -98,8 +71,4 @@ export class Caller {
     for (const close of this.closers) close();
     this.channels.close();
   }
-}
-
-export function closedError(): ClientError {
-  return new ClientError('closed', 'the client is closed');
 }

@@ -11,9 +11,10 @@ import {
   type StatusCode,
 } from '@conclave/base';
 import type { MethodDescriptor } from '@conclave/wire';
-import { ClientError, errorOfStatus } from '../client-error.js';
+import { ClientError, closedError, errorOfStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
-import { type Caller, closedError, type RequestOptions } from './caller.js';
+import type { Caller } from './caller.js';
+import type { RequestOptions } from './request-options.js';
 
 /** The number of buffered responses at which the stream is paused. */
 const MAX_BUFFERED = 4;

@@ -18,10 +18,22 @@ import {
   timerMs,
 } from '@conclave/base';
 import { isRepeatable, type MethodDescriptor } from '@conclave/wire';
-import { ClientError, errorOfStatus } from '../client-error.js';
+import { ClientError, closedError, errorOfStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
-import { type AskTraits, type Caller, closedError, type RequestOptions } from './caller.js';
-import { isTokenRefused } from './credentials.js';
+import type { Channels } from './channels.js';
+import { type Credentials, isTokenRefused } from './credentials.js';
+import type { AskTraits, RequestOptions } from './request-options.js';
+
+/** The parts of `Caller` that a request uses. */
+interface CallerState {
+  readonly channels: Channels;
+  readonly credentials: Credentials;
+  readonly settings: { readonly timeoutMs: number; readonly maxAttemptsPerEndpoint: number };
+  readonly closers: Set<() => void>;
+  readonly isClosed: boolean;
+  lastFailure: ClientError | null;
+  metadataOf(extra?: Metadata): Metadata;
+}
 
 const BACKOFF_MS_MIN = 50;
 const BACKOFF_MS_MAX = 1_000;
@@ -35,7 +47,7 @@ export function backoffMs(round: number): number {
 }
 
 export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
-  readonly #caller: Caller;
+  readonly #caller: CallerState;
   readonly #method: MethodDescriptor<Q, R>;
   readonly #body: Uint8Array;
   readonly #signal: AbortSignal | undefined;
@@ -74,7 +86,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
   #rounds = 0;
 
   constructor(
-    caller: Caller,
+    caller: CallerState,
     method: MethodDescriptor<Q, R>,
     message: Q,
     options: RequestOptions,

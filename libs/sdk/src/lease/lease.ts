@@ -1,8 +1,8 @@
 import { hexId, timerMs } from '@conclave/base';
 import { type LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
-import { type Caller, closedError } from '../calls/caller.js';
+import type { Caller } from '../calls/caller.js';
 import { backoffMs } from '../calls/single-request.js';
-import { ClientError } from '../client-error.js';
+import { ClientError, closedError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
 import { Stopwatch } from './stopwatch.js';
 

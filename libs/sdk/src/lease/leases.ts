@@ -1,6 +1,7 @@
 import { Status } from '@conclave/base';
 import { EtcdError, type LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
-import type { Caller, RequestOptions } from '../calls/caller.js';
+import type { Caller } from '../calls/caller.js';
+import type { RequestOptions } from '../calls/request-options.js';
 import { errorOfStatus } from '../client-error.js';
 import type { KeySpace } from '../key-space.js';
 import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../option-names.js';

@@ -4,7 +4,8 @@
  * share a lease, and therefore expire in one revision.
  */
 import { LeaseService } from '@conclave/wire';
-import type { Caller, RequestOptions } from '../calls/caller.js';
+import type { Caller } from '../calls/caller.js';
+import type { RequestOptions } from '../calls/request-options.js';
 import { ClientError } from '../client-error.js';
 import { revokeLease } from './lease.js';
 

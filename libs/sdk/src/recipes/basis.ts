@@ -1,11 +1,13 @@
 import type { Caller } from '../calls/caller.js';
-import type { Client } from '../client.js';
+import type { Key, KeyRange } from '../key-space.js';
+import type { Kv } from '../kv.js';
+import type { Watch, WatchOptions } from '../watch/watch.js';
 import type { SpareLeases } from './spare-leases.js';
 
 /** The parts of a client that recipes use. A namespace has them too, so recipes work under a prefix. */
 export interface Basis {
-  readonly kv: Client['kv'];
-  readonly watch: Client['watch'];
+  readonly kv: Kv;
+  watch(range: Key | KeyRange, options?: WatchOptions): Watch;
   /** @internal */
   readonly spareLeases: SpareLeases;
   /** @internal */

@@ -1,5 +1,5 @@
 /** Leader election. Candidates use the same queue as locks, and the holder is the leader. */
-import type { RequestOptions } from '../calls/caller.js';
+import type { RequestOptions } from '../calls/request-options.js';
 import type { Entry } from '../entry.js';
 import { prefix, type Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';

@@ -1,8 +1,9 @@
 /** The methods of `Client` that combine keys, watches and leases into higher-level patterns. */
-import type { RequestOptions } from '../calls/caller.js';
-import type { Client } from '../client.js';
+import type { RequestOptions } from '../calls/request-options.js';
 import type { Entry } from '../entry.js';
 import type { Key, KeyRange, Value } from '../key-space.js';
+import type { Kv } from '../kv.js';
+import type { Watch, WatchOptions } from '../watch/watch.js';
 import type { Basis } from './basis.js';
 import { checkCodec, type Codec, text } from './codec.js';
 import { Election, type ElectionOptions } from './election.js';
@@ -14,12 +15,12 @@ import { transact, type Tx } from './transact.js';
 import { TypedKey } from './typed-key.js';
 
 export abstract class Recipes implements Basis {
-  abstract readonly kv: Client['kv'];
+  abstract readonly kv: Kv;
   /** @internal */
   abstract readonly spareLeases: SpareLeases;
   /** @internal */
   abstract readonly caller: Basis['caller'];
-  abstract watch(...args: Parameters<Client['watch']>): ReturnType<Client['watch']>;
+  abstract watch(range: Key | KeyRange, options?: WatchOptions): Watch;
 
   /** Returns a handle for one key whose value is UTF-8 text. */
   key(name: Key): TypedKey<string, string>;

@@ -5,7 +5,7 @@
  * Invariant: all reads of one attempt are from one revision.
  */
 import { toByteString } from '@conclave/base';
-import type { RequestOptions } from '../calls/caller.js';
+import type { RequestOptions } from '../calls/request-options.js';
 import { ClientError } from '../client-error.js';
 import { Entry } from '../entry.js';
 import { bytesOf, type Key, type Value } from '../key-space.js';

@@ -1,4 +1,4 @@
-import type { RequestOptions } from '../calls/caller.js';
+import type { RequestOptions } from '../calls/request-options.js';
 import type { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
 import type { Key } from '../key-space.js';

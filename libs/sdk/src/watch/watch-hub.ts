@@ -9,10 +9,10 @@
  */
 import { Status, type StatusCode, timerMs } from '@conclave/base';
 import type { WatchResponse } from '@conclave/wire';
-import { type Caller, closedError } from '../calls/caller.js';
+import type { Caller } from '../calls/caller.js';
 import { isTokenRefused } from '../calls/credentials.js';
 import { backoffMs } from '../calls/single-request.js';
-import { ClientError, errorOfStatus } from '../client-error.js';
+import { ClientError, closedError, errorOfStatus } from '../client-error.js';
 import { WatchStream, type WatchStreamEvents } from './watch-stream.js';
 import type { Watcher } from './watcher.js';
 

@@ -1,0 +1,29 @@
+import type { Metadata } from '@conclave/base';
+
+/** Options for a single request. */
+export interface RequestOptions {
+  /**
+   * Cancels the request. The promise rejects with the signal's reason. A cancelled write may still be
+   * applied.
+   */
+  readonly signal?: AbortSignal | undefined;
+  /**
+   * Timeout including retries, in milliseconds; `Infinity` disables it. Default: the client's
+   * `timeoutMs`, and no timeout for streaming calls.
+   */
+  readonly timeoutMs?: number | undefined;
+  /** Sends the request only to this endpoint, a URL from `client.endpoints`. Default: any endpoint. */
+  readonly endpoint?: string | undefined;
+  /** Metadata (headers) to send with the request. Names are lower-case. */
+  readonly metadata?: Metadata | undefined;
+}
+
+/** Request settings that are not part of the public API. */
+export interface AskTraits {
+  /** Sends the request without a token. */
+  readonly isAnonymous?: boolean;
+  /** Overrides whether the method table considers the request safe to repeat. */
+  readonly isRepeatable?: boolean;
+  /** Overrides the client's setting. */
+  readonly maxAttemptsPerEndpoint?: number;
+}
