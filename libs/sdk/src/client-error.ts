@@ -115,7 +115,7 @@ const CODES: Readonly<Record<StatusCode, ClientErrorCode>> = {
 const COMPACTED = EtcdError.COMPACTED;
 
 /** Converts a gRPC status to an error. The server's message is not changed. */
-export function errorOfStatus(
+export function errorFromStatus(
   status: StatusCode,
   message: string,
   details: ClientErrorDetails = {},

@@ -18,9 +18,9 @@ import { Kv } from './kv.js';
 import type { Lease } from './lease/lease.js';
 import { type LeaseOptions, Leases } from './lease/leases.js';
 import { warnAboutUnknownOptions } from './option-names.js';
-import type { Basis } from './recipes/basis.js';
+import type { RecipeClient } from './recipes/basis.js';
 import { Recipes } from './recipes/recipes.js';
-import { SpareLeases } from './recipes/spare-leases.js';
+import { LeasePool } from './recipes/spare-leases.js';
 import { RawWatch, type RawWatchOptions } from './watch/raw-watch.js';
 import { WatchHub } from './watch/watch-hub.js';
 import { Watch, type WatchOptions } from './watch/watch.js';
@@ -75,7 +75,7 @@ const TIMEOUT_MS = 5_000;
 const DIAL_TIMEOUT_MS = 2_000;
 const ENDPOINTS_MAX = 100;
 const CLIENT_PORT = 2379;
-const LOCAL = '127.0.0.1';
+const DEFAULT_ENDPOINT = '127.0.0.1';
 const CLIENT_OPTIONS = [
   'endpoints',
   'tls',
@@ -109,7 +109,7 @@ export class Client extends Recipes {
   /** Member status, alarms, defragmentation and snapshots. */
   readonly maintenance: Maintenance;
   /** @internal */
-  readonly spareLeases: SpareLeases;
+  readonly leasePool: LeasePool;
   readonly #caller: Caller;
   readonly #space: KeySpace;
   readonly #hub: WatchHub;
@@ -117,24 +117,28 @@ export class Client extends Recipes {
   /** Accepts options, or just the endpoints. It does not connect until the first request. */
   constructor(options?: string | readonly string[] | ClientOptions);
   /** @internal */
-  constructor(options: readonly [], parent: Parent);
-  constructor(options: string | readonly string[] | ClientOptions = LOCAL, parent?: Parent) {
+  constructor(options: readonly [], parent: SharedClientState);
+  constructor(
+    options: string | readonly string[] | ClientOptions = DEFAULT_ENDPOINT,
+    parent?: SharedClientState,
+  ) {
     super();
     const input: ClientOptions = isEndpoints(options) ? { endpoints: options } : options;
-    this.#caller = parent?.caller ?? callerFor(input);
-    this.#space = parent?.space ?? new KeySpace().below(input.prefix ?? '');
+    this.#caller = parent?.caller ?? createCaller(input);
+    this.#space = parent?.space ?? new KeySpace().withPrefix(input.prefix ?? '');
     this.#hub = parent?.hub ?? new WatchHub(this.#caller);
     this.kv = new Kv(this.#caller, this.#space);
     this.leases = new Leases(this.#caller, this.#space);
     this.auth = new Auth(this.#caller, this.#space);
     this.cluster = new Cluster(this.#caller);
     this.maintenance = new Maintenance(this.#caller);
-    this.spareLeases = parent?.spareLeases ?? new SpareLeases(this.leases);
-    if (parent === undefined && input.signal !== undefined) closeBy(input.signal, this.#caller);
+    this.leasePool = parent?.leasePool ?? new LeasePool(this.leases);
+    if (parent === undefined && input.signal !== undefined)
+      closeOnAbort(input.signal, this.#caller);
   }
 
   /** @internal */
-  get caller(): Basis['caller'] {
+  get caller(): RecipeClient['caller'] {
     return this.#caller;
   }
 
@@ -143,9 +147,9 @@ export class Client extends Recipes {
    * it returns. Both clients share their connections, so closing one closes the other.
    */
   namespace(prefix: Key): Client {
-    const space = this.#space.below(prefix);
-    const { spareLeases } = this;
-    return new Client([], { caller: this.#caller, hub: this.#hub, spareLeases, space });
+    const space = this.#space.withPrefix(prefix);
+    const { leasePool } = this;
+    return new Client([], { caller: this.#caller, hub: this.#hub, leasePool, space });
   }
 
   /**
@@ -181,7 +185,7 @@ export class Client extends Recipes {
     message: Partial<Q>,
     options: RequestOptions = {},
   ): Promise<R> {
-    return this.#caller.ask(method, method.request.create(message), options);
+    return this.#caller.call(method, method.request.create(message), options);
   }
 
   /** Calls any server-streaming RPC. A slow consumer applies backpressure to the server. */
@@ -220,7 +224,7 @@ export class Client extends Recipes {
   setEndpoints(urls: readonly string[]): void {
     if (urls.length === 0) return;
     const scheme = /^\w+(?=:\/\/)/.exec(this.endpoint)?.[0] ?? 'http';
-    this.#caller.channels.use(urls.map((url) => urlOf(url, scheme)));
+    this.#caller.channels.setUrls(urls.map((url) => normalizeEndpoint(url, scheme)));
   }
 
   /** @deprecated Use `setEndpoints`. */
@@ -233,7 +237,7 @@ export class Client extends Recipes {
    * first if necessary. The result is empty for an anonymous client.
    */
   credentials(): Promise<Metadata> {
-    return this.#caller.credentials.renewed();
+    return this.#caller.credentials.ensureLoggedIn();
   }
 
   /**
@@ -251,10 +255,10 @@ export class Client extends Recipes {
 }
 
 /** The state that a namespace shares with its parent client. */
-interface Parent {
+interface SharedClientState {
   readonly caller: Caller;
   readonly hub: WatchHub;
-  readonly spareLeases: SpareLeases;
+  readonly leasePool: LeasePool;
   readonly space: KeySpace;
 }
 
@@ -264,34 +268,37 @@ function isEndpoints(
   return typeof input === 'string' || Array.isArray(input);
 }
 
-function closeBy(signal: AbortSignal, caller: Caller): void {
+function closeOnAbort(signal: AbortSignal, caller: Caller): void {
   if (signal.aborted) return caller.close();
   const closing = { aborted: () => caller.close() };
   onAbort(signal, closing);
   caller.closers.add(() => offAbort(signal, closing));
 }
 
-function callerFor(options: ClientOptions): Caller {
+function createCaller(options: ClientOptions): Caller {
   const { user, token } = options;
   const settings: CallerSettings = {
     timeoutMs: options.timeoutMs ?? TIMEOUT_MS,
     maxAttemptsPerEndpoint: options.maxAttemptsPerEndpoint ?? options.roundsMax ?? Infinity,
     metadata: options.metadata ?? null,
-    logIn: loginFor(user, token),
+    logIn: createLogin(user, token),
   };
-  const channels = channelsFor(options);
+  const channels = createChannels(options);
   warnAboutUnknownOptions('new Client()', options, CLIENT_OPTIONS);
   return new Caller(channels, settings);
 }
 
-function loginFor(user: ClientOptions['user'], token: string | undefined): CallerSettings['logIn'] {
+function createLogin(
+  user: ClientOptions['user'],
+  token: string | undefined,
+): CallerSettings['logIn'] {
   if (user != null) return (caller) => logIn(caller, user);
   return token === undefined ? null : () => Promise.resolve(token);
 }
 
 async function logIn(caller: Caller, user: User | (() => User | Promise<User>)): Promise<string> {
   const { name, password } = typeof user === 'function' ? await user() : user;
-  const response = await caller.ask(
+  const response = await caller.call(
     AuthService.authenticate,
     { name, password },
     {},
@@ -300,21 +307,21 @@ async function logIn(caller: Caller, user: User | (() => User | Promise<User>)):
   return response.token;
 }
 
-function channelsFor(options: ClientOptions): Channels {
+function createChannels(options: ClientOptions): Channels {
   const { channel, dialTimeoutMs = DIAL_TIMEOUT_MS, pingIntervalMs } = options;
   // `hosts` is the etcd3 package's name. Ignoring it would connect to localhost instead.
   if ('hosts' in options) {
     throw new ClientError('invalid-argument', 'unknown option "hosts"; use "endpoints"');
   }
   const tls = options.tls ?? undefined;
-  if (channel !== undefined) return new Channels(['custom channel'], channelAsIs(channel));
-  const urls = urlsOf(options.endpoints ?? LOCAL, schemeFor({ tls }));
+  if (channel !== undefined) return new Channels(['custom channel'], dialExisting(channel));
+  const urls = parseEndpoints(options.endpoints ?? DEFAULT_ENDPOINT, schemeFor({ tls }));
   const first = Math.floor(Math.random() * urls.length);
   const dial = options.dial ?? dialWith({ tls, dialTimeoutMs, pingIntervalMs });
   return new Channels(urls, dial, first);
 }
 
-function channelAsIs(channel: Channel): Dial {
+function dialExisting(channel: Channel): Dial {
   return () => ({
     open: (...call) => channel.open(...call),
     close: () => (channel as { close?: () => void }).close?.(),
@@ -325,7 +332,7 @@ function channelAsIs(channel: Channel): Dial {
 const ENDPOINT = /^(https?:\/\/[^/?#\s]+|wss?:\/\/[^?#\s]+)$/;
 
 /** Throws for an invalid endpoint, so that a configuration error appears before the first request. */
-function urlsOf(input: string | readonly string[], scheme: string): string[] {
+function parseEndpoints(input: string | readonly string[], scheme: string): string[] {
   const texts = (typeof input === 'string' ? input.split(',') : input).map((text) => text.trim());
   if (texts.length === 0) throw new ClientError('invalid-argument', 'endpoints must not be empty');
   if (texts.length > ENDPOINTS_MAX) {
@@ -335,7 +342,7 @@ function urlsOf(input: string | readonly string[], scheme: string): string[] {
     );
   }
   return texts.map((text) => {
-    const url = urlOf(text, scheme);
+    const url = normalizeEndpoint(text, scheme);
     if (URL.canParse(url) && ENDPOINT.test(url)) return url;
     throw new ClientError(
       'invalid-argument',
@@ -345,7 +352,7 @@ function urlsOf(input: string | readonly string[], scheme: string): string[] {
 }
 
 /** Adds the scheme and the default port to `host` or `host:port`. A URL is left unchanged. */
-function urlOf(text: string, scheme: string): string {
+function normalizeEndpoint(text: string, scheme: string): string {
   const address = text.replace(/\/$/, '');
   if (address.includes('://')) return address;
   return `${scheme}://${address}${/:\d+$/.test(address) ? '' : `:${CLIENT_PORT}`}`;

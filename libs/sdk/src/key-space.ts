@@ -24,7 +24,7 @@ export interface KeyRange {
 const ZERO = new Uint8Array([0]);
 
 /** Checks the type at run time, because JavaScript callers can pass anything. */
-export function bytesOf(text: string | Uint8Array): Uint8Array {
+export function toBytes(text: string | Uint8Array): Uint8Array {
   if (typeof text === 'string') return encodeUtf8(text);
   if (ArrayBuffer.isView(text)) {
     // Other typed arrays are stored as their underlying bytes.
@@ -40,19 +40,19 @@ export function bytesOf(text: string | Uint8Array): Uint8Array {
 
 /** The range of all keys that start with `start`. `prefix('')` selects every key. */
 export function prefix(start: Key): KeyRange {
-  const key = bytesOf(start);
+  const key = toBytes(start);
   return key.length === 0 ? { key: ZERO, end: ZERO } : { key, end: prefixRangeEnd(key) };
 }
 
 /** The range of all keys greater than or equal to `start`. */
 export function from(start: Key): KeyRange {
-  const key = bytesOf(start);
+  const key = toBytes(start);
   return { key: key.length === 0 ? ZERO : key, end: ZERO };
 }
 
 /** The range from `start` (inclusive) to `end` (exclusive). */
 export function between(start: Key, end: Key): KeyRange {
-  const [key, stop] = [bytesOf(start), bytesOf(end)];
+  const [key, stop] = [toBytes(start), toBytes(end)];
   if (stop.length === 0) {
     throw new ClientError(
       'invalid-argument',
@@ -76,26 +76,26 @@ export class KeySpace {
     this.prefix = start;
   }
 
-  below(start: Key): KeySpace {
-    return new KeySpace(concatBytes([this.prefix, bytesOf(start)]));
+  withPrefix(start: Key): KeySpace {
+    return new KeySpace(concatBytes([this.prefix, toBytes(start)]));
   }
 
   /** Adds the prefix. */
-  keyOf(key: Key): Uint8Array {
-    const bytes = bytesOf(key);
+  toStoredKey(key: Key): Uint8Array {
+    const bytes = toBytes(key);
     // An empty key stays empty, so that the server rejects it.
-    const isWhole = this.prefix.length === 0 || bytes.length === 0;
-    return isWhole ? bytes : concatBytes([this.prefix, bytes]);
+    const isUnchanged = this.prefix.length === 0 || bytes.length === 0;
+    return isUnchanged ? bytes : concatBytes([this.prefix, bytes]);
   }
 
-  rangeOf(range: Key | KeyRange): KeyRange {
-    if (!isRange(range)) return { key: this.keyOf(range), end: EMPTY_BYTES };
+  toStoredRange(range: Key | KeyRange): KeyRange {
+    if (!isRange(range)) return { key: this.toStoredKey(range), end: EMPTY_BYTES };
     if (this.prefix.length === 0) return range;
     const isOpen = range.end.length === 1 && range.end[0] === 0;
     return {
       // Prefix an empty start too, or the range would begin before the namespace.
       key: concatBytes([this.prefix, range.key]),
-      end: isOpen ? prefixRangeEnd(this.prefix) : this.keyOf(range.end),
+      end: isOpen ? prefixRangeEnd(this.prefix) : this.toStoredKey(range.end),
     };
   }
 
@@ -106,15 +106,15 @@ export class KeySpace {
   }
 
   /** Removes the prefix. */
-  nameOf(key: Uint8Array): Uint8Array {
+  stripPrefix(key: Uint8Array): Uint8Array {
     return this.prefix.length === 0 ? key : key.subarray(this.prefix.length);
   }
 
-  entryOf(row: KeyValue): Entry {
-    return new Entry(this.nameOf(row.key), row);
+  toEntry(row: KeyValue): Entry {
+    return new Entry(this.stripPrefix(row.key), row);
   }
 
-  entryOrNull(row: KeyValue | null | undefined): Entry | null {
-    return row == null ? null : this.entryOf(row);
+  toEntryOrNull(row: KeyValue | null | undefined): Entry | null {
+    return row == null ? null : this.toEntry(row);
   }
 }

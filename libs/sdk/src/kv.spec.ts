@@ -80,11 +80,11 @@ test('txn runs one branch and returns typed results', async () => {
       else: [get('leader'), list(prefix('lead'))],
     });
   const won = await take('me');
-  if (!won.succeeded) throw new Error('nobody else is there');
+  if (!won.succeeded) throw new Error('expected the do branch');
   expect(won.results[0].revision).toBe(won.revision);
   expect(won.results[1].deleted).toBe(0);
   const lost = await take('you');
-  if (lost.succeeded) throw new Error('it is taken');
+  if (lost.succeeded) throw new Error('expected the else branch');
   expect(lost.results[0]?.text()).toBe('me');
   expect(lost.results[1].entries).toHaveLength(1);
 });
@@ -92,21 +92,23 @@ test('txn runs one branch and returns typed results', async () => {
 test('each condition compares its own field', async () => {
   await client.kv.put('k', '5');
   const { revision } = await client.kv.put('k', 'v');
-  const holds = async (condition: Parameters<typeof client.kv.txn>[0]['if']): Promise<boolean> =>
+  const isTrue = async (condition: Parameters<typeof client.kv.txn>[0]['if']): Promise<boolean> =>
     (await client.kv.txn({ if: condition ?? [] })).succeeded;
   const key = when('k');
-  expect(await holds([key.value.is('v'), key.version.is(2), key.revision.is(revision)])).toBe(true);
-  expect(await holds([key.createRevision.isBelow(revision), key.lease.is(0n)])).toBe(true);
-  expect(await holds([key.exists()])).toBe(true);
-  expect(await holds([key.isMissing()])).toBe(false);
-  expect(await holds([key.value.isNot('v')])).toBe(false);
-  expect(await holds([key.version.isAbove(2)])).toBe(false);
+  expect(await isTrue([key.value.is('v'), key.version.is(2), key.revision.is(revision)])).toBe(
+    true,
+  );
+  expect(await isTrue([key.createRevision.isBelow(revision), key.lease.is(0n)])).toBe(true);
+  expect(await isTrue([key.exists()])).toBe(true);
+  expect(await isTrue([key.isMissing()])).toBe(false);
+  expect(await isTrue([key.value.isNot('v')])).toBe(false);
+  expect(await isTrue([key.version.isAbove(2)])).toBe(false);
 });
 
 test("a rejected request has the server's message and an error code", async () => {
-  const fault = client.kv.put('', 'x');
-  await expect(fault).rejects.toBeInstanceOf(ClientError);
-  await expect(fault).rejects.toMatchObject({
+  const failure = client.kv.put('', 'x');
+  await expect(failure).rejects.toBeInstanceOf(ClientError);
+  await expect(failure).rejects.toMatchObject({
     code: 'invalid-argument',
     message: 'etcdserver: key is not provided',
     isUnsure: false,
@@ -115,15 +117,15 @@ test("a rejected request has the server's message and an error code", async () =
 
 test('rejects a key or value that is not a string or bytes', async () => {
   const any = (value: unknown): string => value as string;
-  const refused = (kind: string): object => ({
+  const rejection = (kind: string): object => ({
     name: 'ClientError',
     code: 'invalid-argument',
     message: expect.stringMatching(`a string or a Uint8Array, got ${kind};`),
   });
-  await expect(client.kv.put('a', any(1))).rejects.toMatchObject(refused('number'));
-  await expect(client.kv.put('a', any({ b: 1 }))).rejects.toMatchObject(refused('object'));
-  await expect(client.kv.get(any(undefined))).rejects.toMatchObject(refused('undefined'));
-  await expect(client.kv.delete(any(null))).rejects.toMatchObject(refused('null'));
+  await expect(client.kv.put('a', any(1))).rejects.toMatchObject(rejection('number'));
+  await expect(client.kv.put('a', any({ b: 1 }))).rejects.toMatchObject(rejection('object'));
+  await expect(client.kv.get(any(undefined))).rejects.toMatchObject(rejection('undefined'));
+  await expect(client.kv.delete(any(null))).rejects.toMatchObject(rejection('null'));
 });
 
 test("rejects an unsupported URL scheme and etcd3's hosts option", () => {
@@ -140,12 +142,12 @@ test('reading a compacted revision fails with code compacted', async () => {
 });
 
 test("an aborted request rejects with the signal's reason", async () => {
-  const why = new Error('enough');
-  await expect(client.kv.get('a', { signal: AbortSignal.abort(why) })).rejects.toBe(why);
+  const reason = new Error('enough');
+  await expect(client.kv.get('a', { signal: AbortSignal.abort(reason) })).rejects.toBe(reason);
   const control = new AbortController();
   const pending = client.kv.get('a', { signal: control.signal });
-  control.abort(why);
-  await expect(pending).rejects.toBe(why);
+  control.abort(reason);
+  await expect(pending).rejects.toBe(reason);
 });
 
 test('a namespace accesses only the keys under its prefix', async () => {
@@ -161,7 +163,7 @@ test('a namespace accesses only the keys under its prefix', async () => {
     if: [when('x').value.is('1')],
     do: [put('x', '3', { previous: true }), get('x')],
   });
-  if (!swap.succeeded) throw new Error('x is 1');
+  if (!swap.succeeded) throw new Error('expected the do branch');
   expect(swap.results[0].previous?.key).toBe('x');
   expect(swap.results[1]?.text()).toBe('3');
   expect((await app.kv.delete(prefix(''), { previous: true })).previous).toHaveLength(2);

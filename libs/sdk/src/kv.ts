@@ -60,8 +60,8 @@ export class Kv {
   async get(key: Key, options: GetOptions & RequestOptions = NO_OPTIONS): Promise<Entry | null> {
     warnAboutUnknownOptions('kv.get()', options, SUPPORTED.read);
     const request = rangeRequest(this.#space, key, options);
-    const response = await this.#caller.ask(KvService.range, request, options);
-    return this.#space.entryOrNull(response.kvs[0]);
+    const response = await this.#caller.call(KvService.range, request, options);
+    return this.#space.toEntryOrNull(response.kvs[0]);
   }
 
   /** Creates or overwrites a key. */
@@ -74,9 +74,9 @@ export class Kv {
     const request = putRequest(this.#space, key, value, options);
     const ttl = ttlOf(options);
     const response = await (ttl === null
-      ? this.#caller.ask(KvService.put, request, options)
+      ? this.#caller.call(KvService.put, request, options)
       : withTtlLeases(this.#caller, [ttl], options, (leases, remaining) =>
-          this.#caller.ask(KvService.put, { ...request, lease: leases.get(ttl) ?? 0n }, remaining),
+          this.#caller.call(KvService.put, { ...request, lease: leases.get(ttl) ?? 0n }, remaining),
         ));
     return putResult(this.#space, response);
   }
@@ -88,7 +88,7 @@ export class Kv {
   ): Promise<DeleteResult> {
     warnAboutUnknownOptions('kv.delete()', options, SUPPORTED.delete);
     const request = deleteRequest(this.#space, range, options);
-    const response = await this.#caller.ask(KvService.deleteRange, request, options);
+    const response = await this.#caller.call(KvService.deleteRange, request, options);
     return deleteResult(this.#space, response);
   }
 
@@ -99,7 +99,7 @@ export class Kv {
   ): Promise<ListResult> {
     warnAboutUnknownOptions('kv.list()', options, SUPPORTED.read);
     const request = rangeRequest(this.#space, range, options);
-    return listResult(this.#space, await this.#caller.ask(KvService.range, request, options));
+    return listResult(this.#space, await this.#caller.call(KvService.range, request, options));
   }
 
   /** Returns the number of keys in a range. */
@@ -109,7 +109,7 @@ export class Kv {
   ): Promise<number> {
     warnAboutUnknownOptions('kv.count()', options, SUPPORTED.read);
     const request = { ...rangeRequest(this.#space, range, options), countOnly: true };
-    return (await this.#caller.ask(KvService.range, request, options)).count;
+    return (await this.#caller.call(KvService.range, request, options)).count;
   }
 
   /**
@@ -126,8 +126,8 @@ export class Kv {
     const { sort: _, limit = PAGE_ENTRIES, ...filters }: ListOptions = options;
     let request: RangeRequest = rangeRequest(this.#space, range, { ...filters, limit });
     for (;;) {
-      const response = await this.#caller.ask(KvService.range, request, options);
-      for (const row of response.kvs) yield this.#space.entryOf(row);
+      const response = await this.#caller.call(KvService.range, request, options);
+      for (const row of response.kvs) yield this.#space.toEntry(row);
       const last = response.kvs.at(-1);
       if (!response.more || last === undefined) return;
       const key = new Uint8Array(last.key.length + 1);
@@ -156,7 +156,11 @@ export class Kv {
     const branch = (succeeded: boolean): Operations =>
       (succeeded ? transaction.do : transaction.else) ?? [];
     const send = (leases: LeasesByTtl, requestOptions: RequestOptions): Promise<TxnResponse> =>
-      this.#caller.ask(KvService.txn, txnRequest(this.#space, transaction, leases), requestOptions);
+      this.#caller.call(
+        KvService.txn,
+        txnRequest(this.#space, transaction, leases),
+        requestOptions,
+      );
     const ttls = ttlsOf([...branch(true), ...branch(false)]);
     const response = await (ttls.length === 0
       ? send(NO_LEASES, options)
@@ -179,7 +183,7 @@ export class Kv {
   ): Promise<void> {
     warnAboutUnknownOptions('kv.compact()', options, SUPPORTED.compact);
     const request = { revision, physical: options.physical ?? false };
-    await this.#caller.ask(KvService.compact, request, options);
+    await this.#caller.call(KvService.compact, request, options);
   }
 }
 

@@ -17,7 +17,7 @@ import {
 } from '@conclave/wire';
 import { ClientError } from './client-error.js';
 import type { Entry } from './entry.js';
-import { bytesOf, type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
+import { toBytes, type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
 import { wholeSeconds } from './lease/lease.js';
 import type { LeasesByTtl } from './lease/ttl-leases.js';
 import { warnAboutUnknownOptions, warnOnce } from './option-names.js';
@@ -138,7 +138,7 @@ export function get(key: Key, options: GetOptions = {}): Operation<Entry | null>
     }),
     read(response, space) {
       if (response?.$case !== 'responseRange') throw wrongResponse('get');
-      return space.entryOrNull(response.responseRange.kvs[0]);
+      return space.toEntryOrNull(response.responseRange.kvs[0]);
     },
   };
 }
@@ -218,7 +218,7 @@ export function rangeRequest(
   range: Key | KeyRange,
   options: ListOptions,
 ): RangeRequest {
-  const { key, end } = space.rangeOf(range);
+  const { key, end } = space.toStoredRange(range);
   const { sort } = options;
   if (sort !== undefined) warnAboutUnknownOptions('sort', sort, ['by', 'descending']);
   return {
@@ -249,7 +249,7 @@ export function listResult(
   revision = revisionOf(response),
 ): ListResult {
   return {
-    entries: response.kvs.map((row) => space.entryOf(row)),
+    entries: response.kvs.map((row) => space.toEntry(row)),
     more: response.more,
     count: response.count,
     revision,
@@ -282,8 +282,8 @@ export function putRequest(
   lease = leaseId(options.lease),
 ): PutRequest {
   return {
-    key: space.keyOf(key),
-    value: bytesOf(value),
+    key: space.toStoredKey(key),
+    value: toBytes(value),
     lease,
     prevKv: options.previous ?? false,
     ignoreValue: false,
@@ -296,7 +296,7 @@ export function putResult(
   response: PutResponse,
   revision = revisionOf(response),
 ): PutResult {
-  return { revision, previous: space.entryOrNull(response.prevKv) };
+  return { revision, previous: space.toEntryOrNull(response.prevKv) };
 }
 
 export function deleteRequest(
@@ -304,7 +304,7 @@ export function deleteRequest(
   range: Key | KeyRange,
   options: DeleteOptions,
 ): DeleteRangeRequest {
-  const { key, end } = space.rangeOf(range);
+  const { key, end } = space.toStoredRange(range);
   return { key, rangeEnd: end, prevKv: options.previous ?? false };
 }
 
@@ -316,7 +316,7 @@ export function deleteResult(
   return {
     revision,
     deleted: response.deleted,
-    previous: response.prevKvs.map((row) => space.entryOf(row)),
+    previous: response.prevKvs.map((row) => space.toEntry(row)),
   };
 }
 

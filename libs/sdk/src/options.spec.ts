@@ -108,16 +108,16 @@ test('a lease that was not awaited is named in the error', async () => {
 
 test.each(['maxAttemptsPerEndpoint', 'roundsMax'])('%s limits retries', async (name) => {
   const endpoints = new ScriptedEndpoints();
-  endpoints.answer = () => ({ end: Status.UNAVAILABLE, origin: 'lost' });
+  endpoints.reply = () => ({ end: Status.UNAVAILABLE, origin: 'lost' });
   const limited = new Client({ endpoints: 'a:1', dial: endpoints.dial, [name]: 2 });
   await expect(limited.kv.get('a')).rejects.toMatchObject({ code: 'unavailable' });
-  expect(endpoints.asked).toHaveLength(2);
+  expect(endpoints.calls).toHaveLength(2);
   expect(warnings).toEqual([]);
 });
 
 test('the deprecated isUnsure and useEndpoints still work', async () => {
   const endpoints = new ScriptedEndpoints();
-  endpoints.answer = () => ({ end: Status.UNAVAILABLE, origin: 'lost' });
+  endpoints.reply = () => ({ end: Status.UNAVAILABLE, origin: 'lost' });
   const old = new Client({ dial: endpoints.dial });
   old.useEndpoints(['b:1']);
   await expect(old.kv.put('a', '')).rejects.toMatchObject({

@@ -1,5 +1,5 @@
 import { type Compare, CompareResult, CompareTarget, type TxnRequest } from '@conclave/wire';
-import { bytesOf, type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
+import { toBytes, type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
 import type { LeasesByTtl } from './lease/ttl-leases.js';
 import type { Operation } from './operations.js';
 
@@ -38,7 +38,7 @@ type Target = Pick<Compare, 'target' | 'targetUnion'>;
 function comparable<T>(range: Key | KeyRange, target: (expected: T) => Target): Comparable<T> {
   const condition = (result: CompareResult, expected: T): Condition => ({
     compare(space) {
-      const { key, end } = space.rangeOf(range);
+      const { key, end } = space.toStoredRange(range);
       return { result, key, rangeEnd: end, ...target(expected) };
     },
   });
@@ -60,7 +60,7 @@ export function when(range: Key | KeyRange): KeyConditions {
     createRevision,
     value: comparable(range, (value) => ({
       target: CompareTarget.VALUE,
-      targetUnion: { $case: 'value', value: bytesOf(value) },
+      targetUnion: { $case: 'value', value: toBytes(value) },
     })),
     version: comparable(range, (version) => ({
       target: CompareTarget.VERSION,

@@ -12,7 +12,7 @@ export interface RolePermission {
   readonly range: KeyRange;
 }
 
-const TYPES: Readonly<Record<Access, PermissionType>> = {
+const PERMISSION_TYPES: Readonly<Record<Access, PermissionType>> = {
   read: PermissionType.READ,
   write: PermissionType.WRITE,
   readwrite: PermissionType.READWRITE,
@@ -31,66 +31,66 @@ export class Auth {
 
   /** Enables authentication. A user `root` with the role `root` must exist. */
   async enable(): Promise<void> {
-    await this.#caller.ask(AuthService.authEnable, {});
+    await this.#caller.call(AuthService.authEnable, {});
   }
 
   async disable(): Promise<void> {
-    await this.#caller.ask(AuthService.authDisable, {});
+    await this.#caller.call(AuthService.authDisable, {});
   }
 
   async isEnabled(): Promise<boolean> {
-    return (await this.#caller.ask(AuthService.authStatus, {})).enabled;
+    return (await this.#caller.call(AuthService.authStatus, {})).enabled;
   }
 
   /** Returns the names of all users. */
   async users(): Promise<string[]> {
-    return (await this.#caller.ask(AuthService.userList, {})).users;
+    return (await this.#caller.call(AuthService.userList, {})).users;
   }
 
   /** Creates a user. A user without a password can authenticate only with a client certificate. */
   async addUser(name: string, password?: string): Promise<void> {
     const options = { noPassword: password === undefined };
     const request = { name, password: password ?? '', options, hashedPassword: '' };
-    await this.#caller.ask(AuthService.userAdd, request);
+    await this.#caller.call(AuthService.userAdd, request);
   }
 
   async deleteUser(name: string): Promise<void> {
-    await this.#caller.ask(AuthService.userDelete, { name });
+    await this.#caller.call(AuthService.userDelete, { name });
   }
 
   async setPassword(name: string, password: string): Promise<void> {
     const request = { name, password, hashedPassword: '' };
-    await this.#caller.ask(AuthService.userChangePassword, request);
+    await this.#caller.call(AuthService.userChangePassword, request);
   }
 
   /** Returns the names of a user's roles. */
   async rolesOf(user: string): Promise<string[]> {
-    return (await this.#caller.ask(AuthService.userGet, { name: user })).roles;
+    return (await this.#caller.call(AuthService.userGet, { name: user })).roles;
   }
 
   async grantRole(user: string, role: string): Promise<void> {
-    await this.#caller.ask(AuthService.userGrantRole, { user, role });
+    await this.#caller.call(AuthService.userGrantRole, { user, role });
   }
 
   async revokeRole(user: string, role: string): Promise<void> {
-    await this.#caller.ask(AuthService.userRevokeRole, { name: user, role });
+    await this.#caller.call(AuthService.userRevokeRole, { name: user, role });
   }
 
   /** Returns the names of all roles. */
   async roles(): Promise<string[]> {
-    return (await this.#caller.ask(AuthService.roleList, {})).roles;
+    return (await this.#caller.call(AuthService.roleList, {})).roles;
   }
 
   async addRole(name: string): Promise<void> {
-    await this.#caller.ask(AuthService.roleAdd, { name });
+    await this.#caller.call(AuthService.roleAdd, { name });
   }
 
   async deleteRole(role: string): Promise<void> {
-    await this.#caller.ask(AuthService.roleDelete, { role });
+    await this.#caller.call(AuthService.roleDelete, { role });
   }
 
   async permissionsOf(role: string): Promise<RolePermission[]> {
-    const { perm } = await this.#caller.ask(AuthService.roleGet, { role });
+    const { perm } = await this.#caller.call(AuthService.roleGet, { role });
     return perm.map(({ permType, key, rangeEnd }) => ({
       access: (['read', 'write', 'readwrite'] as const)[permType] ?? 'read',
       range: { key, end: rangeEnd },
@@ -99,14 +99,14 @@ export class Auth {
 
   /** Grants a role access to a key or a range. In a namespace, its prefix is added. */
   async grantPermission(role: string, access: Access, range: Key | KeyRange): Promise<void> {
-    const { key, end } = this.#space.rangeOf(range);
-    const perm = { permType: TYPES[access], key, rangeEnd: end };
-    await this.#caller.ask(AuthService.roleGrantPermission, { name: role, perm });
+    const { key, end } = this.#space.toStoredRange(range);
+    const perm = { permType: PERMISSION_TYPES[access], key, rangeEnd: end };
+    await this.#caller.call(AuthService.roleGrantPermission, { name: role, perm });
   }
 
   /** Revokes the permission that was granted for exactly this key or range. */
   async revokePermission(role: string, range: Key | KeyRange): Promise<void> {
-    const { key, end } = this.#space.rangeOf(range);
-    await this.#caller.ask(AuthService.roleRevokePermission, { role, key, rangeEnd: end });
+    const { key, end } = this.#space.toStoredRange(range);
+    await this.#caller.call(AuthService.roleRevokePermission, { role, key, rangeEnd: end });
   }
 }

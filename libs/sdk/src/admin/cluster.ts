@@ -22,8 +22,8 @@ export class Cluster {
   }
 
   async members(): Promise<ClusterMember[]> {
-    const response = await this.#caller.ask(ClusterService.memberList, { linearizable: true });
-    return response.members.map(memberOf);
+    const response = await this.#caller.call(ClusterService.memberList, { linearizable: true });
+    return response.members.map(toClusterMember);
   }
 
   /** Adds a member to the cluster configuration. Start the member afterwards. */
@@ -32,26 +32,26 @@ export class Cluster {
     options: { readonly isLearner?: boolean } = {},
   ): Promise<ClusterMember> {
     const request = { peerURLs: [...peerUrls], isLearner: options.isLearner ?? false };
-    const { member } = await this.#caller.ask(ClusterService.memberAdd, request);
-    return memberOf(member as Member);
+    const { member } = await this.#caller.call(ClusterService.memberAdd, request);
+    return toClusterMember(member as Member);
   }
 
   async remove(id: bigint): Promise<void> {
-    await this.#caller.ask(ClusterService.memberRemove, { ID: id });
+    await this.#caller.call(ClusterService.memberRemove, { ID: id });
   }
 
   /** Changes a member's peer URLs. */
   async update(id: bigint, peerUrls: readonly string[]): Promise<void> {
-    await this.#caller.ask(ClusterService.memberUpdate, { ID: id, peerURLs: [...peerUrls] });
+    await this.#caller.call(ClusterService.memberUpdate, { ID: id, peerURLs: [...peerUrls] });
   }
 
   /** Promotes a learner to a voting member. */
   async promote(id: bigint): Promise<void> {
-    await this.#caller.ask(ClusterService.memberPromote, { ID: id });
+    await this.#caller.call(ClusterService.memberPromote, { ID: id });
   }
 }
 
-function memberOf(member: Member): ClusterMember {
+function toClusterMember(member: Member): ClusterMember {
   const { ID, name, peerURLs, clientURLs, isLearner } = member;
   return { id: ID, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner };
 }

@@ -57,7 +57,7 @@ export class Maintenance {
   }
 
   async status(options: RequestOptions = {}): Promise<MemberStatus> {
-    return statusOf(await this.#caller.ask(MaintenanceService.status, {}, options));
+    return toMemberStatus(await this.#caller.call(MaintenanceService.status, {}, options));
   }
 
   /** Returns the cluster's active alarms. */
@@ -75,7 +75,7 @@ export class Maintenance {
    * the same `revision` and `compactRevision` must return the same hash.
    */
   async hash(revision = 0, options: RequestOptions = {}): Promise<StoreHash> {
-    const response = await this.#caller.ask(MaintenanceService.hashKV, { revision }, options);
+    const response = await this.#caller.call(MaintenanceService.hashKV, { revision }, options);
     const { hash, compactRevision, hashRevision } = response;
     const at = hashRevision || revision || (response.header?.revision ?? 0);
     return { hash, compactRevision, revision: at };
@@ -83,12 +83,12 @@ export class Maintenance {
 
   /** Reclaims a member's unused disk space. */
   async defragment(options: RequestOptions = {}): Promise<void> {
-    await this.#caller.ask(MaintenanceService.defragment, {}, options);
+    await this.#caller.call(MaintenanceService.defragment, {}, options);
   }
 
   /** Transfers leadership to another member. Send it to the current leader. */
   async moveLeader(memberId: bigint, options: RequestOptions = {}): Promise<void> {
-    await this.#caller.ask(MaintenanceService.moveLeader, { targetID: memberId }, options);
+    await this.#caller.call(MaintenanceService.moveLeader, { targetID: memberId }, options);
   }
 
   /** Streams a backup of the whole store in etcd's snapshot format, in chunks. */
@@ -105,15 +105,15 @@ export class Maintenance {
 
   async #alarm(action: AlarmAction, { memberId, type }: Alarm): Promise<Alarm[]> {
     const request = { action, memberID: memberId, alarm: ALARM_NAMES.indexOf(type) };
-    return (await this.#caller.ask(MaintenanceService.alarm, request)).alarms.map(alarmOf);
+    return (await this.#caller.call(MaintenanceService.alarm, request)).alarms.map(toAlarm);
   }
 }
 
-function alarmOf({ memberID, alarm }: AlarmMember): Alarm {
+function toAlarm({ memberID, alarm }: AlarmMember): Alarm {
   return { memberId: memberID, type: ALARM_NAMES[alarm] ?? 'none' };
 }
 
-function statusOf(response: StatusResponse): MemberStatus {
+function toMemberStatus(response: StatusResponse): MemberStatus {
   return {
     memberId: response.header?.memberId ?? 0n,
     version: response.version,

@@ -6,29 +6,29 @@ export interface Abortable {
   aborted(reason: unknown): void;
 }
 
-const listening = new WeakMap<AbortSignal, Set<Abortable>>();
+const subscribersBySignal = new WeakMap<AbortSignal, Set<Abortable>>();
 
 /**
  * Notifies `subscriber` once, unless `offAbort` removes it first. The signal must not be aborted yet.
  */
 export function onAbort(signal: AbortSignal, subscriber: Abortable): void {
-  let all = listening.get(signal);
-  if (all === undefined) {
-    listening.set(signal, (all = new Set()));
+  let subscribers = subscribersBySignal.get(signal);
+  if (subscribers === undefined) {
+    subscribersBySignal.set(signal, (subscribers = new Set()));
     signal.addEventListener('abort', notifyAll);
   }
-  all.add(subscriber);
+  subscribers.add(subscriber);
 }
 
 export function offAbort(signal: AbortSignal, subscriber: Abortable): void {
-  const all = listening.get(signal);
-  if (all === undefined || !all.delete(subscriber) || all.size > 0) return;
-  listening.delete(signal);
+  const subscribers = subscribersBySignal.get(signal);
+  if (subscribers === undefined || !subscribers.delete(subscriber) || subscribers.size > 0) return;
+  subscribersBySignal.delete(signal);
   signal.removeEventListener('abort', notifyAll);
 }
 
 function notifyAll(this: AbortSignal): void {
-  const all = listening.get(this);
-  listening.delete(this);
-  for (const subscriber of all ?? []) subscriber.aborted(this.reason);
+  const subscribers = subscribersBySignal.get(this);
+  subscribersBySignal.delete(this);
+  for (const subscriber of subscribers ?? []) subscriber.aborted(this.reason);
 }

@@ -1,14 +1,14 @@
 /**
  * The request layer that every other part of the client uses: endpoints, credentials and shutdown.
- * `single-request.ts` has the retry policy.
+ * `unary-request.ts` has the retry policy.
  */
 import { EMPTY_METADATA, type Metadata } from '@conclave/base';
 import type { MethodDescriptor } from '@conclave/wire';
 import type { ClientError } from '../client-error.js';
 import type { Channels } from './channels.js';
 import { Credentials } from './credentials.js';
-import type { AskTraits, RequestOptions } from './request-options.js';
-import { SingleRequest } from './single-request.js';
+import type { InternalRequestOptions, RequestOptions } from './request-options.js';
+import { UnaryRequest } from './single-request.js';
 import { traceContext } from './trace-context.js';
 
 export interface CallerSettings {
@@ -19,7 +19,7 @@ export interface CallerSettings {
   readonly logIn: ((caller: Caller) => Promise<string>) | null;
 }
 
-const NO_OPTIONS: RequestOptions & AskTraits = Object.freeze({});
+const NO_OPTIONS: RequestOptions & InternalRequestOptions = Object.freeze({});
 
 export class Caller {
   readonly channels: Channels;
@@ -43,26 +43,26 @@ export class Caller {
   }
 
   /** Makes a unary call. Rejects with a `ClientError` or with the signal's reason. */
-  ask<Q, R>(
+  call<Q, R>(
     method: MethodDescriptor<Q, R>,
     message: Q,
     options: RequestOptions = NO_OPTIONS,
-    traits: AskTraits = NO_OPTIONS,
+    internalOptions: InternalRequestOptions = NO_OPTIONS,
   ): Promise<R> {
     return new Promise((resolve, reject) => {
-      new SingleRequest(this, method, message, options, traits, resolve, reject).begin();
+      new UnaryRequest(this, method, message, options, internalOptions, resolve, reject).start();
     });
   }
 
   /**
    * Merges the trace context, the application's metadata and `extra`. Credentials are added later.
    */
-  metadataOf(given = EMPTY_METADATA): Metadata {
+  metadataOf(extra = EMPTY_METADATA): Metadata {
     const trace = traceContext();
-    const added = this.settings.metadata?.() ?? null;
-    if (trace === null && added === null && given.size === 0) return given;
+    const configured = this.settings.metadata?.() ?? null;
+    if (trace === null && configured === null && extra.size === 0) return extra;
     // Copy, because the application may modify its map before the request is sent.
-    return new Map([...Object.entries({ ...trace, ...added }), ...given]);
+    return new Map([...Object.entries({ ...trace, ...configured }), ...extra]);
   }
 
   close(): void {

@@ -36,12 +36,12 @@ export class Channels {
   }
 
   /** Replaces the endpoints. Calls in flight are not affected. */
-  use(urls: readonly string[]): void {
+  setUrls(urls: readonly string[]): void {
     this.#urls = urls;
     this.#first = 0;
   }
 
-  to(url: string): ClosableChannel {
+  get(url: string): ClosableChannel {
     let channel = this.#channels.get(url);
     if (channel === undefined) this.#channels.set(url, (channel = this.#dial(url)));
     return channel;

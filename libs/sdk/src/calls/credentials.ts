@@ -18,10 +18,10 @@ export interface User {
  * etcd's errors if users changed or authentication was enabled after the login. They have no distinct
  * status.
  */
-const CHANGED: readonly string[] = [EtcdError.OLD_AUTH_REVISION, EtcdError.USER_EMPTY];
+const STALE_TOKEN_ERRORS: readonly string[] = [EtcdError.OLD_AUTH_REVISION, EtcdError.USER_EMPTY];
 
-export function isTokenRefused(status: StatusCode | null, message: string): boolean {
-  return status === Status.UNAUTHENTICATED || CHANGED.includes(message);
+export function isTokenRejected(status: StatusCode | null, message: string): boolean {
+  return status === Status.UNAUTHENTICATED || STALE_TOKEN_ERRORS.includes(message);
 }
 
 export class Credentials {
@@ -46,12 +46,12 @@ export class Credentials {
   }
 
   /** Discards a rejected token, unless a concurrent request has already replaced it. */
-  forget(refused: Metadata): void {
-    if (this.#current === refused && this.hasUser) this.#current = null;
+  invalidate(rejected: Metadata): void {
+    if (this.#current === rejected && this.hasUser) this.#current = null;
   }
 
   /** Logs in if necessary. Concurrent callers share one login. */
-  renewed(): Promise<Metadata> {
+  ensureLoggedIn(): Promise<Metadata> {
     if (this.#current !== null) return Promise.resolve(this.#current);
     this.#pending ??= this.#renew().finally(() => {
       this.#pending = null;

@@ -19,7 +19,7 @@ export interface RequestOptions {
 }
 
 /** Request settings that are not part of the public API. */
-export interface AskTraits {
+export interface InternalRequestOptions {
   /** Sends the request without a token. */
   readonly isAnonymous?: boolean;
   /** Overrides whether the method table considers the request safe to repeat. */

@@ -11,7 +11,7 @@ import {
   type StatusCode,
 } from '@conclave/base';
 import type { MethodDescriptor } from '@conclave/wire';
-import { ClientError, closedError, errorOfStatus } from '../client-error.js';
+import { ClientError, closedError, errorFromStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
 import type { Caller } from './caller.js';
 import type { RequestOptions } from './request-options.js';
@@ -31,15 +31,15 @@ export async function* streamResponses<Q, R>(
   const start = options.endpoint === undefined ? channels.first : 0;
   for (let tried = 0; ; tried++) {
     if (caller.isClosed) throw closedError();
-    const credentials = caller.credentials.current ?? (await caller.credentials.renewed());
+    const credentials = caller.credentials.current ?? (await caller.credentials.ensureLoggedIn());
     const metadata = new Map([...caller.metadataOf(options.metadata), ...credentials]);
     const url = urls[(start + tried) % urls.length] as string;
     const responses = new ResponseBuffer(url, options.signal);
     try {
-      responses.begin((events) => {
+      responses.start((events) => {
         const { timeoutMs = Infinity } = options;
         const ms = timeoutMs === Infinity ? null : timeoutMs;
-        return channels.to(url).open(method.path, metadata, ms, events);
+        return channels.get(url).open(method.path, metadata, ms, events);
       }, body);
       for (let bytes = await responses.next(); bytes !== null; bytes = await responses.next()) {
         yield method.response.decode(bytes);
@@ -68,7 +68,7 @@ class ResponseBuffer implements ClientCallEvents, Abortable {
     this.#signal = signal;
   }
 
-  begin(open: (events: ClientCallEvents) => ClientCall, body: Uint8Array): void {
+  start(open: (events: ClientCallEvents) => ClientCall, body: Uint8Array): void {
     const signal = this.#signal;
     if (signal !== undefined) {
       if (signal.aborted) throw signal.reason;
@@ -112,7 +112,7 @@ class ResponseBuffer implements ClientCallEvents, Abortable {
     this.isUnsent = origin === 'unsent';
     const isFailure = status !== Status.OK;
     this.#end ??= {
-      failure: isFailure ? errorOfStatus(status, message, { endpoint: this.#url, origin }) : null,
+      failure: isFailure ? errorFromStatus(status, message, { endpoint: this.#url, origin }) : null,
     };
     this.#wake?.();
   }

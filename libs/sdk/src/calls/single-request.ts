@@ -18,11 +18,11 @@ import {
   timerMs,
 } from '@conclave/base';
 import { isRepeatable, type MethodDescriptor } from '@conclave/wire';
-import { ClientError, closedError, errorOfStatus } from '../client-error.js';
+import { ClientError, closedError, errorFromStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
 import type { Channels } from './channels.js';
-import { type Credentials, isTokenRefused } from './credentials.js';
-import type { AskTraits, RequestOptions } from './request-options.js';
+import { type Credentials, isTokenRejected } from './credentials.js';
+import type { InternalRequestOptions, RequestOptions } from './request-options.js';
 
 /** The parts of `Caller` that a request uses. */
 interface CallerState {
@@ -38,7 +38,7 @@ interface CallerState {
 const BACKOFF_MS_MIN = 50;
 const BACKOFF_MS_MAX = 1_000;
 /** The minimum timeout of an attempt when the remaining time is divided among endpoints. */
-const TRY_MS_MIN = 1_000;
+const MIN_ATTEMPT_MS = 1_000;
 
 /** The delay after `round` failed rounds (from 1): exponential, with 50% jitter. */
 export function backoffMs(round: number): number {
@@ -46,7 +46,7 @@ export function backoffMs(round: number): number {
   return ms * (0.5 + Math.random() / 2);
 }
 
-export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
+export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable {
   readonly #caller: CallerState;
   readonly #method: MethodDescriptor<Q, R>;
   readonly #body: Uint8Array;
@@ -67,7 +67,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
   #call: ClientCall | null = null;
   #response: Uint8Array | null = null;
   #credentials: Metadata = EMPTY_METADATA;
-  #isOver = false;
+  #isSettled = false;
   #hasNewToken = false;
   /** True if an attempt at a write may have been received but got no response. */
   #outcomeUnknown = false;
@@ -78,10 +78,10 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
    * Set once the request waits for a login or a backoff, since closing the channels would not end it
    * then.
    */
-  #closing: (() => void) | null = null;
+  #onClientClose: (() => void) | null = null;
   #urls: readonly string[];
   /** The index at which this round began. `#tried` counts the endpoints tried in it. */
-  #start: number;
+  #startIndex: number;
   #tried = 0;
   #rounds = 0;
 
@@ -90,7 +90,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     method: MethodDescriptor<Q, R>,
     message: Q,
     options: RequestOptions,
-    traits: AskTraits,
+    internalOptions: InternalRequestOptions,
     resolve: (response: R) => void,
     reject: (reason: unknown) => void,
   ) {
@@ -104,25 +104,26 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     }
     this.#deadline = performance.now() + this.#timeoutMs;
     this.#metadata = caller.metadataOf(options.metadata);
-    this.#isAnonymous = traits.isAnonymous ?? false;
+    this.#isAnonymous = internalOptions.isAnonymous ?? false;
     this.#isWrite = !isRepeatable(method);
-    this.#isRepeatable = traits.isRepeatable ?? !this.#isWrite;
-    this.#maxRounds = traits.maxAttemptsPerEndpoint ?? caller.settings.maxAttemptsPerEndpoint;
+    this.#isRepeatable = internalOptions.isRepeatable ?? !this.#isWrite;
+    this.#maxRounds =
+      internalOptions.maxAttemptsPerEndpoint ?? caller.settings.maxAttemptsPerEndpoint;
     this.#resolve = resolve;
     this.#reject = reject;
     const { channels } = caller;
     this.#isPinned = options.endpoint !== undefined;
     this.#urls = options.endpoint === undefined ? channels.urls : [options.endpoint];
-    this.#start = this.#isPinned ? 0 : channels.first;
+    this.#startIndex = this.#isPinned ? 0 : channels.first;
   }
 
-  begin(): void {
+  start(): void {
     const signal = this.#signal;
     if (signal !== undefined) {
       if (signal.aborted) return this.#fail(signal.reason);
       onAbort(signal, this);
     }
-    this.#try();
+    this.#attempt();
   }
 
   // ---- ClientCallEvents
@@ -133,7 +134,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
 
   ended(status: StatusCode, message: string, origin: EndOrigin = 'handler'): void {
     this.#call = null;
-    if (this.#isOver) return;
+    if (this.#isSettled) return;
     if (status === Status.OK) this.#succeed();
     else this.#attemptFailed(status, message, origin);
   }
@@ -143,11 +144,11 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
   // ---- attempts
 
   get #url(): string {
-    return this.#urls[(this.#start + this.#tried) % this.#urls.length] as string;
+    return this.#urls[(this.#startIndex + this.#tried) % this.#urls.length] as string;
   }
 
-  #try(): void {
-    if (this.#isOver) return;
+  #attempt(): void {
+    if (this.#isSettled) return;
     if (this.#caller.isClosed) return this.#fail(closedError());
     const credentials = this.#isAnonymous ? EMPTY_METADATA : this.#caller.credentials.current;
     if (credentials === null) return this.#logIn();
@@ -155,8 +156,8 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     this.#response = null;
     let call: ClientCall;
     try {
-      const channel = this.#caller.channels.to(this.#url);
-      call = channel.open(this.#method.path, this.#allMetadata(), this.#tryMs(), this);
+      const channel = this.#caller.channels.get(this.#url);
+      call = channel.open(this.#method.path, this.#allMetadata(), this.#attemptTimeoutMs(), this);
     } catch (error) {
       // The settings are invalid, for example a malformed TLS key, so a retry would not help.
       return this.#fail(error);
@@ -168,25 +169,25 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
 
   /** The login is shared and may outlast this request, so the request needs its own timer. */
   #logIn(): void {
-    this.#endWithClient();
+    this.#failOnClientClose();
     if (this.#timeoutMs !== Infinity) {
-      const left = Math.max(0, this.#deadline - performance.now());
-      this.#timer = setTimeout(() => this.#fail(this.#loginTimeout()), timerMs(left));
+      const remainingMs = Math.max(0, this.#deadline - performance.now());
+      this.#timer = setTimeout(() => this.#fail(this.#loginTimeoutError()), timerMs(remainingMs));
     }
-    this.#caller.credentials.renewed().then(
+    this.#caller.credentials.ensureLoggedIn().then(
       () => {
         if (this.#timer !== null) clearTimeout(this.#timer);
-        this.#try();
+        this.#attempt();
       },
       (error) => this.#fail(error),
     );
   }
 
-  #loginTimeout(): ClientError {
+  #loginTimeoutError(): ClientError {
     const cause = this.#caller.lastFailure ?? undefined;
     const reason = cause === undefined ? '' : `: ${cause.message}`;
     const text = `could not authenticate within ${Math.round(this.#timeoutMs)} ms${reason}`;
-    return errorOfStatus(Status.DEADLINE_EXCEEDED, text, { origin: 'unsent', cause });
+    return errorFromStatus(Status.DEADLINE_EXCEEDED, text, { origin: 'unsent', cause });
   }
 
   #allMetadata(): Metadata {
@@ -196,56 +197,57 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
   }
 
   /** Divides the remaining time, so that one unresponsive endpoint leaves time for the others. */
-  #tryMs(): number | null {
+  #attemptTimeoutMs(): number | null {
     if (this.#timeoutMs === Infinity) return null;
-    const left = Math.max(1, this.#deadline - performance.now());
+    const remainingMs = Math.max(1, this.#deadline - performance.now());
     const others = this.#urls.length - this.#tried - 1;
-    if (others === 0 || !this.#isRepeatable) return left;
-    return Math.min(left, Math.max(TRY_MS_MIN, left / (others + 1)));
+    if (others === 0 || !this.#isRepeatable) return remainingMs;
+    return Math.min(remainingMs, Math.max(MIN_ATTEMPT_MS, remainingMs / (others + 1)));
   }
 
   #succeed(): void {
     this.#caller.lastFailure = null;
     if (this.#urls.length > 1) this.#caller.channels.prefer(this.#url);
     if (this.#response === null) {
-      return this.#fail(this.#unreadable('has no message'));
+      return this.#fail(this.#invalidResponseError('has no message'));
     }
     let response: R;
     try {
       response = this.#method.response.decode(this.#response);
     } catch (cause) {
-      return this.#fail(this.#unreadable('cannot be decoded', cause));
+      return this.#fail(this.#invalidResponseError('cannot be decoded', cause));
     }
     this.#finish();
     this.#resolve(response);
   }
 
-  #unreadable(reason: string, cause?: unknown): ClientError {
+  #invalidResponseError(reason: string, cause?: unknown): ClientError {
     const text = `the response to ${this.#method.path} ${reason}`;
-    return errorOfStatus(Status.INTERNAL, text, { cause, outcomeUnknown: this.#isWrite });
+    return errorFromStatus(Status.INTERNAL, text, { cause, outcomeUnknown: this.#isWrite });
   }
 
   #attemptFailed(status: StatusCode, message: string, origin: EndOrigin): void {
     const { credentials, channels } = this.#caller;
-    const isOurs = credentials.hasUser && !this.#isAnonymous;
-    if (isOurs && !this.#hasNewToken && isTokenRefused(status, message)) {
+    const usesToken = credentials.hasUser && !this.#isAnonymous;
+    if (usesToken && !this.#hasNewToken && isTokenRejected(status, message)) {
       this.#hasNewToken = true;
-      credentials.forget(this.#credentials);
-      queueMicrotask(() => this.#try());
+      credentials.invalidate(this.#credentials);
+      queueMicrotask(() => this.#attempt());
       return;
     }
-    const isMissing = status === Status.UNAVAILABLE || status === Status.DEADLINE_EXCEEDED;
-    const mayRepeat = origin === 'unsent' || (isMissing && this.#isRepeatable);
-    if (origin === 'lost' || (isMissing && origin !== 'unsent'))
+    const isUnreachable = status === Status.UNAVAILABLE || status === Status.DEADLINE_EXCEEDED;
+    const mayRepeat = origin === 'unsent' || (isUnreachable && this.#isRepeatable);
+    if (origin === 'lost' || (isUnreachable && origin !== 'unsent'))
       this.#outcomeUnknown = this.#isWrite;
-    const error = errorOfStatus(status, message, {
+    const error = errorFromStatus(status, message, {
       endpoint: this.#url,
       outcomeUnknown: this.#outcomeUnknown,
       origin,
     });
-    if (isMissing) channels.avoid(this.#url);
+    if (isUnreachable) channels.avoid(this.#url);
     if (status === Status.UNAVAILABLE) this.#unavailableReason = message;
-    if (isMissing || origin === 'handler') this.#caller.lastFailure = isMissing ? error : null;
+    if (isUnreachable || origin === 'handler')
+      this.#caller.lastFailure = isUnreachable ? error : null;
     if (!mayRepeat) return this.#fail(error);
     this.#tried++;
     if (this.#tried < this.#urls.length) queueMicrotask(() => this.#tryNextEndpoint(error));
@@ -253,32 +255,32 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
   }
 
   #tryNextEndpoint(error: ClientError): void {
-    if (this.#deadline > performance.now()) this.#try();
-    else this.#fail(this.#timeout(error));
+    if (this.#deadline > performance.now()) this.#attempt();
+    else this.#fail(this.#timeoutError(error));
   }
 
   #waitForRound(error: ClientError): void {
     this.#rounds++;
     if (this.#rounds >= this.#maxRounds) return this.#fail(error);
     const ms = backoffMs(this.#rounds);
-    if (performance.now() + ms >= this.#deadline) return this.#fail(this.#timeout(error));
-    this.#endWithClient();
+    if (performance.now() + ms >= this.#deadline) return this.#fail(this.#timeoutError(error));
+    this.#failOnClientClose();
     this.#timer = setTimeout(() => this.#nextRound(), timerMs(ms));
   }
 
-  #endWithClient(): void {
-    this.#closing ??= () => this.#fail(closedError());
-    this.#caller.closers.add(this.#closing);
+  #failOnClientClose(): void {
+    this.#onClientClose ??= () => this.#fail(closedError());
+    this.#caller.closers.add(this.#onClientClose);
   }
 
   /** Reads the endpoints again, because they may have been replaced. */
   #nextRound(): void {
     this.#tried = 0;
-    if (!this.#isPinned) ({ urls: this.#urls, first: this.#start } = this.#caller.channels);
-    this.#try();
+    if (!this.#isPinned) ({ urls: this.#urls, first: this.#startIndex } = this.#caller.channels);
+    this.#attempt();
   }
 
-  #timeout(last: ClientError): ClientError {
+  #timeoutError(last: ClientError): ClientError {
     const urls = this.#urls;
     const target = urls.length === 1 ? urls[0] : `any of ${urls.length} endpoints`;
     const ms = Math.round(this.#timeoutMs);
@@ -301,15 +303,15 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
   }
 
   #fail(reason: unknown): void {
-    if (this.#isOver) return;
+    if (this.#isSettled) return;
     this.#finish();
     this.#reject(reason);
   }
 
   #finish(): void {
-    this.#isOver = true;
+    this.#isSettled = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
-    if (this.#closing !== null) this.#caller.closers.delete(this.#closing);
+    if (this.#onClientClose !== null) this.#caller.closers.delete(this.#onClientClose);
     if (this.#signal !== undefined) offAbort(this.#signal, this);
   }
 }

@@ -2,7 +2,7 @@
  * Propagates the application's OpenTelemetry trace context. The OpenTelemetry API registers itself
  * under a global symbol, so the client needs no dependency on it.
  */
-interface Registered {
+interface OpenTelemetryGlobal {
   readonly context?: { active(): unknown };
   readonly propagation?: {
     inject(context: unknown, carrier: Record<string, string>, setter: typeof SETTER): void;
@@ -18,7 +18,7 @@ const SETTER = Object.freeze({
 
 /** Returns `traceparent` and related headers, or null if no trace is active. */
 export function traceContext(): Readonly<Record<string, string>> | null {
-  const api = (globalThis as { [API]?: Registered })[API];
+  const api = (globalThis as { [API]?: OpenTelemetryGlobal })[API];
   if (api?.context === undefined || api.propagation === undefined) return null;
   const carrier: Record<string, string> = {};
   api.propagation.inject(api.context.active(), carrier, SETTER);

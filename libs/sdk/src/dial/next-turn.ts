@@ -2,7 +2,7 @@
  * Returns a function that runs a task in the next event-loop iteration: `setImmediate` in Node, and
  * elsewhere a `MessageChannel`, because browsers delay `setTimeout` by up to 4 ms.
  */
-export function nextTurns(): (task: () => void) => void {
+export function createImmediateScheduler(): (task: () => void) => void {
   const { setImmediate: immediate } = globalThis as {
     setImmediate?: (task: () => void) => unknown;
   };

@@ -40,7 +40,7 @@ export function openWebSocket(tls: TlsOptions | undefined): OpenWebSocket {
       response.on('data', (chunk: string) => (body = (body + chunk).slice(0, MAX_BODY_CHARS)));
       response.once('close', () => {
         request.destroy();
-        ws.emit('error', new Error(refusalText(response.statusCode ?? 0, body.trim())));
+        ws.emit('error', new Error(upgradeErrorMessage(response.statusCode ?? 0, body.trim())));
         ws.terminate();
       });
     });
@@ -48,7 +48,7 @@ export function openWebSocket(tls: TlsOptions | undefined): OpenWebSocket {
   };
 }
 
-function refusalText(status: number, body: string): string {
+function upgradeErrorMessage(status: number, body: string): string {
   if (status === 404)
     return 'the server has no WebSocket API at this path; for etcd, use http:// or https://';
   return body === '' ? `the server responded with HTTP status ${status}` : body;

@@ -26,14 +26,19 @@ afterEach(async () => {
   for (const clean of cleanups.splice(0).reverse()) await clean();
 });
 
-async function edgeOver(handler: MemoryMember['member']['api'] | Pour): Promise<ClientEdge> {
-  const edge = new ClientEdge({}, { handler, view: VIEW, probe: NO_PROBE, exposition: String });
-  cleanups.push(() => new Promise<void>((done) => edge.shutdown(0, done)));
-  return edge;
+async function createEndpoints(
+  handler: MemoryMember['member']['api'] | FloodHandler,
+): Promise<ClientEdge> {
+  const endpoints = new ClientEdge(
+    {},
+    { handler, view: VIEW, probe: NO_PROBE, exposition: String },
+  );
+  cleanups.push(() => new Promise<void>((done) => endpoints.shutdown(0, done)));
+  return endpoints;
 }
 
-async function urlOf(edge: ClientEdge): Promise<string> {
-  return `ws://127.0.0.1:${(await edge.listen('http://127.0.0.1:0')).port}`;
+async function urlOf(endpoints: ClientEdge): Promise<string> {
+  return `ws://127.0.0.1:${(await endpoints.listen('http://127.0.0.1:0')).port}`;
 }
 
 function channelTo(url: string, connectTimeoutMs = 20_000): SocketChannel {
@@ -46,14 +51,14 @@ function channelTo(url: string, connectTimeoutMs = 20_000): SocketChannel {
  * Sends as many responses as the first request byte specifies, with backpressure. Never responds to
  * Watch.
  */
-class Pour {
+class FloodHandler {
   sent = 0;
-  seen = 0;
+  calls = 0;
 
   open(call: ServerCall): ReturnType<MemoryMember['member']['api']['open']> {
-    this.seen++;
+    this.calls++;
     let left = 0;
-    const go = (): void => {
+    const sendResponses = (): void => {
       while (left > 0) {
         left--;
         this.sent++;
@@ -65,26 +70,26 @@ class Pour {
       message: (bytes) => {
         if (call.headers.method === WatchService.watch.path) return;
         left = bytes[0] ?? 0;
-        go();
+        sendResponses();
       },
       halfClosed() {},
       cancelled() {},
-      drained: go,
+      drained: sendResponses,
     };
   }
 }
 
-interface Ended {
+interface CallResult {
   readonly status: number;
   readonly text: string;
   readonly origin: EndOrigin;
 }
 
-function ask(
+function callOnce(
   channel: SocketChannel,
   method: string,
   timeoutMs: number | null = 20_000,
-): Promise<Ended> {
+): Promise<CallResult> {
   return new Promise((resolve) => {
     const call = channel.open(method, EMPTY_METADATA, timeoutMs, {
       message() {},
@@ -107,7 +112,7 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-async function listening(server: Server | net.Server): Promise<string> {
+async function listen(server: Server | net.Server): Promise<string> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   cleanups.push(() => new Promise((resolve) => server.close(resolve)));
   return `ws://127.0.0.1:${(server.address() as net.AddressInfo).port}`;
@@ -116,7 +121,7 @@ async function listening(server: Server | net.Server): Promise<string> {
 test('serves client requests over WebSocket', async () => {
   const member = await MemoryMember.start();
   cleanups.push(() => member.stop());
-  const client = new Client(await urlOf(await edgeOver(member.member.api)));
+  const client = new Client(await urlOf(await createEndpoints(member.member.api)));
   cleanups.push(() => client.close());
   const large = 'x'.repeat(300_000);
   await Promise.all([
@@ -132,7 +137,7 @@ test('serves client requests over WebSocket', async () => {
 
 test('reports a refused connection as unsent, with the address', async () => {
   const url = `ws://127.0.0.1:${await freePort()}`;
-  expect(await ask(channelTo(url), RANGE)).toEqual({
+  expect(await callOnce(channelTo(url), RANGE)).toEqual({
     status: Status.UNAVAILABLE,
     text: `dial ${url}: connect ECONNREFUSED ${url.slice(5)}`,
     origin: 'unsent',
@@ -140,32 +145,32 @@ test('reports a refused connection as unsent, with the address', async () => {
 });
 
 test('explains a 404 response to the upgrade request', async () => {
-  const url = await listening(createServer((_request, response) => response.writeHead(404).end()));
-  expect(await ask(channelTo(url), RANGE)).toMatchObject({
+  const url = await listen(createServer((_request, response) => response.writeHead(404).end()));
+  expect(await callOnce(channelTo(url), RANGE)).toMatchObject({
     text: `dial ${url}: the server has no WebSocket API at this path; for etcd, use http:// or https://`,
     origin: 'unsent',
   });
 });
 
 test('suggests checking the client certificate after a reset during the handshake', async () => {
-  const url = await listening(
+  const url = await listen(
     net.createServer((socket) => socket.once('data', () => socket.resetAndDestroy())),
   );
-  const { text, origin } = await ask(channelTo(url), RANGE);
+  const { text, origin } = await callOnce(channelTo(url), RANGE);
   expect(text).toMatch(/closed the connection during the handshake.* certificate/);
   expect(origin).toBe('unsent');
 });
 
 test('includes a TLS error or the HTTP response body in the error', async () => {
-  const edge = await edgeOver(new Pour());
-  const url = await urlOf(edge);
-  const tls = await ask(channelTo(url.replace('ws:', 'wss:')), RANGE);
+  const endpoints = await createEndpoints(new FloodHandler());
+  const url = await urlOf(endpoints);
+  const tls = await callOnce(channelTo(url.replace('ws:', 'wss:')), RANGE);
   expect(tls.origin).toBe('unsent');
   expect(tls.text).toMatch(/^dial wss:\/\/127\.0\.0\.1:\d+: .*SSL/);
-  const busy = await listening(
+  const busy = await listen(
     createServer((_request, response) => response.writeHead(403).end('not from here\n')),
   );
-  expect((await ask(channelTo(busy), RANGE)).text).toBe(`dial ${busy}: not from here`);
+  expect((await callOnce(channelTo(busy), RANGE)).text).toBe(`dial ${busy}: not from here`);
 });
 
 test('suggests likely causes if a browser reports none', async () => {
@@ -176,24 +181,24 @@ test('suggests likely causes if a browser reports none', async () => {
   };
   const channel = new SocketChannel('ws://member', open, 1_000);
   cleanups.push(() => channel.close());
-  expect((await ask(channel, RANGE)).text).toBe(
+  expect((await callOnce(channel, RANGE)).text).toBe(
     "dial ws://member: closed, code 1006; check that the server is running and that its --cors flag allows this page's origin",
   );
 });
 
 test('times out if the server never completes the handshake', async () => {
   const sockets = new Set<net.Socket>();
-  const url = await listening(net.createServer((socket) => void sockets.add(socket)));
+  const url = await listen(net.createServer((socket) => void sockets.add(socket)));
   cleanups.push(() => sockets.forEach((socket) => socket.destroy()));
-  expect(await ask(channelTo(url, 50), RANGE)).toMatchObject({
+  expect(await callOnce(channelTo(url, 50), RANGE)).toMatchObject({
     text: `dial ${url}: connection timed out`,
     origin: 'unsent',
   });
 });
 
 test('ends calls as lost if the connection breaks, and reconnects for the next call', async () => {
-  const pour = new Pour();
-  const to = new URL(await urlOf(await edgeOver(pour)));
+  const flood = new FloodHandler();
+  const to = new URL(await urlOf(await createEndpoints(flood)));
   const sockets: net.Socket[] = [];
   const proxy = net.createServer((socket) => {
     const on = net.connect(Number(to.port), '127.0.0.1');
@@ -201,49 +206,52 @@ test('ends calls as lost if the connection breaks, and reconnects for the next c
     for (const one of [socket, on]) one.on('error', () => undefined);
     socket.pipe(on).pipe(socket);
   });
-  const url = await listening(proxy);
+  const url = await listen(proxy);
   const channel = channelTo(url);
-  const hanging = ask(channel, WatchService.watch.path, null);
-  expect((await ask(channel, RANGE)).status).toBe(Status.OK);
+  const pending = callOnce(channel, WatchService.watch.path, null);
+  expect((await callOnce(channel, RANGE)).status).toBe(Status.OK);
   for (const socket of sockets) socket.destroy();
-  expect(await hanging).toMatchObject({ status: Status.UNAVAILABLE, origin: 'lost' });
-  expect((await ask(channel, RANGE)).status).toBe(Status.OK);
+  expect(await pending).toMatchObject({ status: Status.UNAVAILABLE, origin: 'lost' });
+  expect((await callOnce(channel, RANGE)).status).toBe(Status.OK);
   channel.close();
-  expect(await ask(channel, RANGE)).toMatchObject({
+  expect(await callOnce(channel, RANGE)).toMatchObject({
     text: 'the channel is closed',
     origin: 'unsent',
   });
 });
 
 test('reports a call as unsent after the server has shut down', async () => {
-  const url = await urlOf(await edgeOver(new Pour()));
+  const url = await urlOf(await createEndpoints(new FloodHandler()));
   const channel = channelTo(url);
-  expect((await ask(channel, RANGE)).status).toBe(Status.OK);
-  const edge = cleanups.shift() as () => Promise<void>;
-  await edge();
-  expect(await ask(channel, RANGE)).toMatchObject({ status: Status.UNAVAILABLE, origin: 'unsent' });
+  expect((await callOnce(channel, RANGE)).status).toBe(Status.OK);
+  const endpoints = cleanups.shift() as () => Promise<void>;
+  await endpoints();
+  expect(await callOnce(channel, RANGE)).toMatchObject({
+    status: Status.UNAVAILABLE,
+    origin: 'unsent',
+  });
 });
 
 test('close() also ends calls on a draining connection', async () => {
-  const pour = new Pour();
-  const edge = new ClientEdge(
+  const flood = new FloodHandler();
+  const endpoints = new ClientEdge(
     {},
-    { handler: pour, view: VIEW, probe: NO_PROBE, exposition: String },
+    { handler: flood, view: VIEW, probe: NO_PROBE, exposition: String },
   );
-  const channel = channelTo(await urlOf(edge));
-  const hanging = ask(channel, WatchService.watch.path, null);
-  expect((await ask(channel, RANGE)).status).toBe(Status.OK);
-  const left = new Promise<void>((done) => edge.shutdown(600_000, done));
+  const channel = channelTo(await urlOf(endpoints));
+  const pending = callOnce(channel, WatchService.watch.path, null);
+  expect((await callOnce(channel, RANGE)).status).toBe(Status.OK);
+  const left = new Promise<void>((done) => endpoints.shutdown(600_000, done));
   // Wait until the first connection is draining and a new one is refused.
-  while ((await ask(channel, RANGE)).origin !== 'unsent');
+  while ((await callOnce(channel, RANGE)).origin !== 'unsent');
   channel.close();
-  expect(await hanging).toMatchObject({ text: expect.stringContaining('channel is closed') });
+  expect(await pending).toMatchObject({ text: expect.stringContaining('channel is closed') });
   await left;
 });
 
 test('applies backpressure for a slow consumer without losing responses', async () => {
-  const pour = new Pour();
-  const channel = channelTo(await urlOf(await edgeOver(pour)));
+  const flood = new FloodHandler();
+  const channel = channelTo(await urlOf(await createEndpoints(flood)));
   let read = 0;
   const ended = new Promise<number>((resolve) => {
     const call = channel.open(KvService.rangeStream.path, EMPTY_METADATA, null, {
@@ -253,7 +261,7 @@ test('applies backpressure for a slow consumer without losing responses', async 
         if (read === 5) setTimeout(() => call.resumeInput(), 100);
         else setImmediate(() => call.resumeInput());
         // The 256 KiB flow-control window keeps the server far below all 200 responses.
-        expect(pour.sent - read).toBeLessThan(20);
+        expect(flood.sent - read).toBeLessThan(20);
       },
       ended: resolve,
       drained() {},
@@ -266,8 +274,8 @@ test('applies backpressure for a slow consumer without losing responses', async 
 });
 
 test('ends a call at its deadline', async () => {
-  const channel = channelTo(await urlOf(await edgeOver(new Pour())));
-  expect(await ask(channel, WatchService.watch.path, 50)).toMatchObject({
+  const channel = channelTo(await urlOf(await createEndpoints(new FloodHandler())));
+  expect(await callOnce(channel, WatchService.watch.path, 50)).toMatchObject({
     status: Status.DEADLINE_EXCEEDED,
     text: 'context deadline exceeded',
   });
@@ -277,9 +285,9 @@ test('rejects a server that sends text frames', async () => {
   const http = createServer();
   const server = new WebSocketServer({ server: http });
   server.on('connection', (ws) => ws.on('message', () => ws.send('hi')));
-  const url = await listening(http);
+  const url = await listen(http);
   cleanups.push(() => server.clients.forEach((ws) => ws.terminate()));
-  expect(await ask(channelTo(url), RANGE)).toMatchObject({
+  expect(await callOnce(channelTo(url), RANGE)).toMatchObject({
     text: `dial ${url}: received a text frame, expected binary`,
     origin: 'unsent',
   });
@@ -293,7 +301,9 @@ test('adds the default path to a URL without one', () => {
 test('accepts an endpoint with an explicit path', async () => {
   const member = await MemoryMember.start();
   cleanups.push(() => member.stop());
-  const client = new Client(`${await urlOf(await edgeOver(member.member.api))}/conclave/calls`);
+  const client = new Client(
+    `${await urlOf(await createEndpoints(member.member.api))}/conclave/calls`,
+  );
   cleanups.push(() => client.close());
   expect((await client.kv.put('a', '1')).revision).toBe(2);
 });

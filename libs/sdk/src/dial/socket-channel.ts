@@ -16,19 +16,19 @@ import {
 import { CallOpener, type CallsOptions, type CallsPorts } from '@conclave/call-mux';
 import { CallFrames, DecodeError, decodeLinkFrames, encodeLinkFrames } from '@conclave/wire';
 import type { ClosableChannel } from '../calls/channels.js';
-import { nextTurns } from './next-turn.js';
-import { type OpenWebSocket, WebConnection } from './web-socket.js';
+import { createImmediateScheduler } from './next-turn.js';
+import { type OpenWebSocket, WebSocketAdapter } from './web-socket.js';
 
 /** The path on the client port at which members and gateways accept WebSocket clients. */
 const PATH = '/conclave/calls';
-const NAME = '@conclave/client';
+const CLIENT_NAME = '@conclave/client';
 /**
  * The ping interval while calls are in flight. The connection is closed if a ping gets no response by
  * the next.
  */
 const PING_MS = 10_000;
 
-const CALLS: CallsOptions = Object.freeze({
+const CALL_OPTIONS: CallsOptions = Object.freeze({
   callBufferedBytesMax: 1024 * 1024,
   // The server accepts messages of up to 512 KiB.
   callBatchBytes: 256 * 1024,
@@ -40,7 +40,7 @@ const CALLS: CallsOptions = Object.freeze({
 });
 
 /** An interval timer that does not keep the process alive. */
-function tick(ms: number, task: () => void): () => void {
+function startInterval(ms: number, task: () => void): () => void {
   const timer: unknown = setInterval(task, ms);
   (timer as { unref?(): void }).unref?.();
   return () => clearInterval(timer as number);
@@ -59,9 +59,9 @@ export class SocketChannel implements ClosableChannel {
   readonly #connectTimeoutMs: number;
   readonly #ports: CallsPorts;
   /** The connection for new calls. */
-  #link: Link | null = null;
+  #link: ClientLink | null = null;
   /** All connections, including those that are draining. */
-  readonly #links = new Set<Link>();
+  readonly #links = new Set<ClientLink>();
   #isClosed = false;
 
   /** `open` creates a WebSocket, and throws for an invalid URL. */
@@ -69,8 +69,8 @@ export class SocketChannel implements ClosableChannel {
     this.url = url;
     this.#open = open;
     this.#connectTimeoutMs = connectTimeoutMs;
-    const deadlines = new DeadlineWheel(() => performance.now(), tick);
-    this.#ports = { scheduler: { yieldTo: nextTurns() }, deadlines };
+    const deadlines = new DeadlineWheel(() => performance.now(), startInterval);
+    this.#ports = { scheduler: { yieldTo: createImmediateScheduler() }, deadlines };
   }
 
   open(
@@ -79,14 +79,20 @@ export class SocketChannel implements ClosableChannel {
     timeoutMs: number | null,
     events: ClientCallEvents,
   ): ClientCall {
-    if (this.#isClosed) return refused(events, 'the channel is closed');
+    if (this.#isClosed) return failUnsent(events, 'the channel is closed');
     if (this.#link === null || this.#link.isOver) {
       try {
-        const closed = (link: Link): unknown => this.#links.delete(link);
-        this.#link = new Link(this.url, this.#open, this.#connectTimeoutMs, this.#ports, closed);
+        const closed = (link: ClientLink): unknown => this.#links.delete(link);
+        this.#link = new ClientLink(
+          this.url,
+          this.#open,
+          this.#connectTimeoutMs,
+          this.#ports,
+          closed,
+        );
         this.#links.add(this.#link);
       } catch (error) {
-        return refused(events, `dial ${this.url}: ${(error as Error).message}`);
+        return failUnsent(events, `dial ${this.url}: ${(error as Error).message}`);
       }
     }
     return this.#link.opener.open(method, metadata, timeoutMs, events);
@@ -99,22 +105,22 @@ export class SocketChannel implements ClosableChannel {
   }
 }
 
-function refused(events: ClientCallEvents, text: string): ClientCall {
+function failUnsent(events: ClientCallEvents, text: string): ClientCall {
   queueMicrotask(() => events.ended(Status.UNAVAILABLE, text, 'unsent'));
   return NO_CALL;
 }
 
 /** One connection, from dialing until it closes. */
-class Link {
+class ClientLink {
   readonly opener: CallOpener;
   /** True if new calls need another connection. */
   isOver = false;
   readonly #url: string;
-  readonly #onClosed: (link: Link) => unknown;
-  readonly #socket: WebConnection;
+  readonly #onClosed: (link: ClientLink) => unknown;
+  readonly #socket: WebSocketAdapter;
   readonly #stopPings: () => void;
   readonly #dialTimer: unknown;
-  #isWelcome = false;
+  #isEstablished = false;
   #hasResponded = true;
   #lastTickMs = performance.now();
 
@@ -123,18 +129,18 @@ class Link {
     open: OpenWebSocket,
     connectTimeoutMs: number,
     ports: CallsPorts,
-    closed: (link: Link) => unknown,
+    closed: (link: ClientLink) => unknown,
   ) {
     this.#url = url;
     this.#onClosed = closed;
-    this.#socket = new WebConnection(open(socketUrl(url)), () => this.#sendHello(), {
+    this.#socket = new WebSocketAdapter(open(socketUrl(url)), () => this.#sendHello(), {
       message: (bytes) => this.#message(bytes),
       drained: () => this.opener.drained(),
       closed: (reason) => this.#closed(reason),
     });
     this.opener = new CallOpener(
       this.#socket,
-      CALLS,
+      CALL_OPTIONS,
       {
         members() {},
         closed() {},
@@ -148,7 +154,7 @@ class Link {
       () => this.#socket.destroy('connection timed out'),
       timerMs(connectTimeoutMs),
     );
-    this.#stopPings = tick(PING_MS, () => this.#tick());
+    this.#stopPings = startInterval(PING_MS, () => this.#tick());
   }
 
   close(reason: string): void {
@@ -157,12 +163,12 @@ class Link {
 
   #sendHello(): void {
     const frames = CallFrames.UNARY;
-    this.#socket.send(encodeLinkFrames([{ type: 'client-hello', frames, name: NAME }]));
+    this.#socket.send(encodeLinkFrames([{ type: 'client-hello', frames, name: CLIENT_NAME }]));
   }
 
   #message(bytes: Uint8Array): void {
     this.#hasResponded = true;
-    if (this.#isWelcome) this.opener.message(bytes);
+    if (this.#isEstablished) this.opener.message(bytes);
     else this.#handshake(bytes);
   }
 
@@ -170,7 +176,7 @@ class Link {
     try {
       const [frame] = decodeLinkFrames(bytes);
       if (frame?.type === 'welcome') {
-        this.#isWelcome = true;
+        this.#isEstablished = true;
         clearTimeout(this.#dialTimer as number);
         this.opener.welcomed(frame);
       } else if (frame?.type === 'refusal') this.#socket.destroy(frame.text);
@@ -189,7 +195,7 @@ class Link {
     // After this process was paused, a response may be waiting that has not been read yet.
     const wasPaused = nowMs - this.#lastTickMs > 1.5 * PING_MS;
     this.#lastTickMs = nowMs;
-    if (!this.#isWelcome || wasPaused) return;
+    if (!this.#isEstablished || wasPaused) return;
     if (!this.#hasResponded) return this.#socket.destroy('the server did not respond to a ping');
     if (this.opener.openCalls === 0) return;
     this.#hasResponded = false;
@@ -197,7 +203,7 @@ class Link {
   }
 
   #lostText(reason: string): string {
-    return this.#isWelcome
+    return this.#isEstablished
       ? `the connection to ${this.#url} was lost: ${reason}`
       : `dial ${this.#url}: ${reason}`;
   }

@@ -22,12 +22,12 @@ export type OpenWebSocket = (url: string) => WebSocketLike;
 
 const NORMAL_CLOSURE = 1000;
 /** Browsers do not let a page distinguish a refused connection from a rejected origin. */
-const UNOPENED =
+const CONNECT_HINT =
   "; check that the server is running and that its --cors flag allows this page's origin";
 /** WebSocket has no drain event, so `bufferedAmount` is polled. */
 const DRAIN_POLL_MS = 5;
 
-export class WebConnection implements MessageSocket {
+export class WebSocketAdapter implements MessageSocket {
   readonly rttMs = -1;
   readonly #ws: WebSocketLike;
   readonly #events: FrameSocketEvents;
@@ -39,9 +39,9 @@ export class WebConnection implements MessageSocket {
     this.#ws = ws;
     this.#events = events;
     ws.binaryType = 'arraybuffer';
-    let unopened = UNOPENED;
+    let hint = CONNECT_HINT;
     ws.onopen = () => {
-      unopened = '';
+      hint = '';
       opened();
     };
     ws.onmessage = ({ data }) => {
@@ -52,7 +52,7 @@ export class WebConnection implements MessageSocket {
     // The first error is the cause. Later ones result from closing the socket.
     ws.onerror = ({ message }) => (this.#errorMessage ||= message ?? '');
     ws.onclose = ({ code, reason }) => {
-      this.#end(reason || this.#errorMessage || `closed, code ${code}${unopened}`);
+      this.#end(reason || this.#errorMessage || `closed, code ${code}${hint}`);
     };
   }
 
@@ -70,14 +70,14 @@ export class WebConnection implements MessageSocket {
 
   sendAndTell(bytes: Uint8Array): void {
     this.send(bytes);
-    this.#whenTaken();
+    this.#pollUntilDrained();
   }
 
-  #whenTaken(): void {
+  #pollUntilDrained(): void {
     setTimeout(() => {
       if (this.#isClosed) return;
       if (this.#ws.bufferedAmount === 0) this.#events.drained();
-      else this.#whenTaken();
+      else this.#pollUntilDrained();
     }, DRAIN_POLL_MS);
   }
 

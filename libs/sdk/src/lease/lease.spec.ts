@@ -28,8 +28,8 @@ test('a renewed lease keeps its keys beyond the TTL, and revoke deletes them', a
   await client.kv.put('a', 'x', { lease });
   await client.namespace('ns/').kv.put('b', 'x', { lease: lease.id });
   const beats = 4;
-  await gate.answers('/etcdserverpb.Lease/LeaseKeepAlive', beats);
-  expect(gate.now - gate.began).toBeGreaterThan(lease.ttl * 1000);
+  await gate.waitForCalls('/etcdserverpb.Lease/LeaseKeepAlive', beats);
+  expect(gate.lastCompletedAt - gate.createdAt).toBeGreaterThan(lease.ttl * 1000);
   expect(lease.signal.aborted).toBe(false);
   expect(lease.remainingMs).toBeGreaterThan(0);
   expect((await client.kv.get('a'))?.lease).toBe(lease.id);
@@ -46,7 +46,7 @@ test('a renewed lease keeps its keys beyond the TTL, and revoke deletes them', a
 test('reports a lease as lost before the server expires it', async () => {
   const lease = await client.lease({ ttl: 2 });
   await client.kv.put('a', 'x', { lease });
-  gate.isShut = true;
+  gate.isBlocked = true;
   const error = await lease.lost;
   const entry = await new Client({ channel: member.channel }).kv.get('a');
   expect(entry?.text()).toBe('x');
@@ -71,10 +71,10 @@ test('closing the client aborts the signals of its leases', async () => {
 test('does not renew a lease that is granted while the client closes', async () => {
   const closing = new ScriptedEndpoints();
   const late = new Client({ endpoints: 'a', dial: closing.dial });
-  closing.answer = () => {
+  closing.reply = () => {
     // Close after the response arrives, but before the `Lease` is constructed.
     queueMicrotask(() => queueMicrotask(() => late.close()));
-    return { answer: { ID: 1n, TTL: 60 } };
+    return { reply: { ID: 1n, TTL: 60 } };
   };
   expect((await late.lease({ ttl: 60 })).signal.reason).toMatchObject({ code: 'closed' });
 });
@@ -82,14 +82,14 @@ test('does not renew a lease that is granted while the client closes', async () 
 test('a forward clock jump does not shorten the timeout of a renewal', async () => {
   jest.useFakeTimers({ doNotFake: ['queueMicrotask', 'nextTick'] });
   const endpoints = new ScriptedEndpoints();
-  endpoints.answer = () => ({ answer: { ID: 1n, TTL: 30 } });
+  endpoints.reply = () => ({ reply: { ID: 1n, TTL: 30 } });
   const clocked = new Client({ endpoints: 'a', dial: endpoints.dial });
   try {
     const lease = await clocked.lease({ ttl: 30 });
     jest.setSystemTime(Date.now() + 3_600_000);
     expect(lease.remainingMs).toBe(0);
     await jest.advanceTimersByTimeAsync(10_000);
-    expect(endpoints.asked.at(-1)?.timeoutMs).toBe(10_000);
+    expect(endpoints.calls.at(-1)?.timeoutMs).toBe(10_000);
     expect(lease.remainingMs).toBe(30_000);
   } finally {
     clocked.close();

@@ -108,7 +108,7 @@ export class Lease {
     const since = new Stopwatch();
     let response: LeaseKeepAliveResponse;
     try {
-      response = await this.#caller.ask(
+      response = await this.#caller.call(
         LeaseService.leaseKeepAlive,
         { ID: this.id },
         // A clock jump can shrink `remainingMs` while the server still has the lease.
@@ -160,7 +160,7 @@ const UNREACHABLE: readonly string[] = ['unavailable', 'timeout', 'closed'];
 /** Idempotent: a lease that no longer exists is not an error. */
 export async function revokeLease(caller: Caller, id: bigint): Promise<void> {
   try {
-    await caller.ask(LeaseService.leaseRevoke, { ID: id }, {}, { isRepeatable: true });
+    await caller.call(LeaseService.leaseRevoke, { ID: id }, {}, { isRepeatable: true });
   } catch (error) {
     if (!(error instanceof ClientError && error.code === 'not-found')) throw error;
   }

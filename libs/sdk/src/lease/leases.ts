@@ -2,7 +2,7 @@ import { Status } from '@conclave/base';
 import { EtcdError, type LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
 import type { Caller } from '../calls/caller.js';
 import type { RequestOptions } from '../calls/request-options.js';
-import { errorOfStatus } from '../client-error.js';
+import { errorFromStatus } from '../client-error.js';
 import type { KeySpace } from '../key-space.js';
 import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../option-names.js';
 import { Lease, revokeLease, wholeSeconds } from './lease.js';
@@ -51,8 +51,13 @@ export class Leases {
     warnAboutUnknownOptions('lease()', options, ['ttl', 'id', ...REQUEST_OPTIONS]);
     const since = new Stopwatch();
     // If the server picks the id, a duplicate grant only leaves an empty lease that expires.
-    const traits = id === 0n ? { isRepeatable: true } : {};
-    const response = await this.#caller.ask(LeaseService.leaseGrant, request, options, traits);
+    const internalOptions = id === 0n ? { isRepeatable: true } : {};
+    const response = await this.#caller.call(
+      LeaseService.leaseGrant,
+      request,
+      options,
+      internalOptions,
+    );
     return new Lease(this.#caller, response.ID, response.TTL, since);
   }
 
@@ -63,10 +68,10 @@ export class Leases {
   async keepAlive(id: bigint, options: KeepAliveOptions = {}): Promise<Lease> {
     warnAboutUnknownOptions('keepAlive()', options, ['onRenewal', ...REQUEST_OPTIONS]);
     const since = new Stopwatch();
-    const response = await this.#caller.ask(LeaseService.leaseKeepAlive, { ID: id }, options, {
+    const response = await this.#caller.call(LeaseService.leaseKeepAlive, { ID: id }, options, {
       maxAttemptsPerEndpoint: Infinity,
     });
-    if (response.TTL <= 0) throw errorOfStatus(Status.NOT_FOUND, EtcdError.LEASE_NOT_FOUND);
+    if (response.TTL <= 0) throw errorFromStatus(Status.NOT_FOUND, EtcdError.LEASE_NOT_FOUND);
     options.onRenewal?.(response);
     return new Lease(this.#caller, id, response.TTL, since, options.onRenewal);
   }
@@ -74,20 +79,20 @@ export class Leases {
   /** Returns a lease's remaining TTL and keys, or null if it does not exist. */
   async info(id: bigint, options: RequestOptions = {}): Promise<LeaseInfo | null> {
     const request = { ID: id, keys: true };
-    const response = await this.#caller.ask(LeaseService.leaseTimeToLive, request, options);
+    const response = await this.#caller.call(LeaseService.leaseTimeToLive, request, options);
     if (response.TTL < 0) return null;
     const keys = response.keys.filter((key) => this.#space.has(key));
     return {
       id,
       ttl: response.TTL,
       grantedTtl: response.grantedTTL,
-      keys: keys.map((key) => this.#space.nameOf(key)),
+      keys: keys.map((key) => this.#space.stripPrefix(key)),
     };
   }
 
   /** Returns the ids of all leases in the cluster. */
   async list(options: RequestOptions = {}): Promise<bigint[]> {
-    const response = await this.#caller.ask(LeaseService.leaseLeases, {}, options);
+    const response = await this.#caller.call(LeaseService.leaseLeases, {}, options);
     return response.leases.map(({ ID }) => ID);
   }
 

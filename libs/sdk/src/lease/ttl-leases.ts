@@ -35,7 +35,7 @@ export async function withTtlLeases<R>(
   try {
     for (const ttl of new Set(ttls)) {
       const request = { TTL: ttl, ID: 0n };
-      const granted = await caller.ask(LeaseService.leaseGrant, request, remaining(), {
+      const granted = await caller.call(LeaseService.leaseGrant, request, remaining(), {
         isRepeatable: true,
       });
       leases.set(ttl, granted.ID);

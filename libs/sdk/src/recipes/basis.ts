@@ -2,14 +2,14 @@ import type { Caller } from '../calls/caller.js';
 import type { Key, KeyRange } from '../key-space.js';
 import type { Kv } from '../kv.js';
 import type { Watch, WatchOptions } from '../watch/watch.js';
-import type { SpareLeases } from './spare-leases.js';
+import type { LeasePool } from './spare-leases.js';
 
 /** The parts of a client that recipes use. A namespace has them too, so recipes work under a prefix. */
-export interface Basis {
+export interface RecipeClient {
   readonly kv: Kv;
   watch(range: Key | KeyRange, options?: WatchOptions): Watch;
   /** @internal */
-  readonly spareLeases: SpareLeases;
+  readonly leasePool: LeasePool;
   /** @internal */
   readonly caller: Pick<Caller, 'settings' | 'lastFailure'>;
 }

@@ -8,10 +8,10 @@ const port: StandardSchema<{ port: number | string }, { port: number }> = {
     version: 1,
     vendor: 'test',
     async validate(value) {
-      const said = Number((value as { port: unknown }).port);
-      if (said > 0) return { value: { port: said } };
+      const parsed = Number((value as { port: unknown }).port);
+      if (parsed > 0) return { value: { port: parsed } };
       return {
-        issues: [{ message: 'is no port', path: ['port', { key: 0 }] }, { message: 'bad' }],
+        issues: [{ message: 'invalid port', path: ['port', { key: 0 }] }, { message: 'bad' }],
       };
     },
   },
@@ -35,11 +35,11 @@ test('the JSON codec round-trips values and rejects invalid ones', async () => {
 test("decode returns the schema's output, or reports each issue with its path", async () => {
   const codec = json(port);
   expect(await codec.decode(utf8('{"port":"80"}'))).toEqual({ port: 80 });
-  await expect(codec.decode(utf8('{"port":-1}'))).rejects.toThrow('port.0: is no port; bad');
+  await expect(codec.decode(utf8('{"port":-1}'))).rejects.toThrow('port.0: invalid port; bad');
 });
 
 test("encode validates the value and stores the schema's input", async () => {
   const codec = json(port);
   expect(await codec.encode({ port: '80' })).toBe('{"port":"80"}');
-  await expect(codec.encode({ port: 0 })).rejects.toThrow('is no port');
+  await expect(codec.encode({ port: 0 })).rejects.toThrow('invalid port');
 });

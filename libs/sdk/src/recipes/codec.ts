@@ -37,19 +37,19 @@ export function json(schema?: StandardSchema): Codec<unknown> {
   return {
     async encode(value) {
       // Store the input, not the schema's output, which a reader would transform a second time.
-      if (schema !== undefined) await checked(schema, value);
+      if (schema !== undefined) await validate(schema, value);
       const encoded = JSON.stringify(value) as string | undefined;
       if (encoded === undefined) throw new TypeError(`cannot encode ${typeof value} as JSON`);
       return encoded;
     },
     async decode(value) {
       const parsed: unknown = JSON.parse(UTF8.decode(value));
-      return schema === undefined ? parsed : checked(schema, parsed);
+      return schema === undefined ? parsed : validate(schema, parsed);
     },
   };
 }
 
-async function checked<Out>(schema: StandardSchema<unknown, Out>, value: unknown): Promise<Out> {
+async function validate<Out>(schema: StandardSchema<unknown, Out>, value: unknown): Promise<Out> {
   const result = await schema['~standard'].validate(value);
   if (result.issues !== undefined) throw new TypeError(describeIssues(result.issues));
   return result.value;

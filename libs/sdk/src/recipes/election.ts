@@ -5,7 +5,7 @@ import { prefix, type Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
 import { put } from '../operations.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
-import type { Basis } from './basis.js';
+import type { RecipeClient } from './basis.js';
 import { isCompacted, type StreamOptions } from './follow.js';
 import { acquireTicket, Lock, TTL_DEFAULT } from './lock.js';
 import { lostError, type Ticket } from './lock-queue.js';
@@ -30,13 +30,13 @@ const CAMPAIGN_OPTIONS = ['ttl', 'wait', 'signal', 'timeoutMs'];
 /** A named leader election. Candidates become the leader in the order in which they campaigned. */
 export class Election {
   readonly name: string;
-  readonly #basis: Basis;
+  readonly #client: RecipeClient;
   readonly #ttl: number;
 
   /** @internal */
-  constructor(basis: Basis, name: string, options: ElectionOptions = {}) {
+  constructor(client: RecipeClient, name: string, options: ElectionOptions = {}) {
     warnAboutUnknownOptions('election()', options, ['ttl']);
-    this.#basis = basis;
+    this.#client = client;
     this.#ttl = options.ttl ?? TTL_DEFAULT;
     this.name = name;
   }
@@ -47,7 +47,7 @@ export class Election {
    */
   async campaign(value: Value, options: CampaignOptions = {}): Promise<Leadership> {
     warnAboutUnknownOptions('campaign()', options, CAMPAIGN_OPTIONS);
-    return new Leadership(this.#basis, await this.#win(value, options));
+    return new Leadership(this.#client, await this.#win(value, options));
   }
 
   /**
@@ -79,7 +79,7 @@ export class Election {
     warnAboutUnknownOptions('runAsLeader()', options, CAMPAIGN_OPTIONS);
     for (let campaign = options; ; campaign = { ...options, wait: true, timeoutMs: Infinity }) {
       const ticket = await this.#win(value, campaign);
-      const leadership = new Leadership(this.#basis, ticket, options.signal);
+      const leadership = new Leadership(this.#client, ticket, options.signal);
       try {
         const result = await work(leadership);
         if (leadership.remainingMs > 0) return result;
@@ -112,7 +112,7 @@ export class Election {
       yieldedRevision = leader?.revision ?? 0;
       timeoutMs = Infinity;
       const range = leader === null ? prefix(`${this.name}/`) : leader.keyBytes;
-      const watch = this.#basis.watch(range, { revision: revision + 1, signal, timeoutMs });
+      const watch = this.#client.watch(range, { revision: revision + 1, signal, timeoutMs });
       try {
         let isLeaderChanged = false;
         for await (const { type, entry } of watch) {
@@ -131,13 +131,13 @@ export class Election {
 
   #win(value: Value, options: CampaignOptions): Promise<Ticket> {
     const lockOptions = { ...options, ttl: options.ttl ?? this.#ttl, holders: 1, value };
-    return acquireTicket(this.#basis, this.name, `win election "${this.name}"`, lockOptions);
+    return acquireTicket(this.#client, this.name, `win election "${this.name}"`, lockOptions);
   }
 
   async #read(options?: RequestOptions): Promise<{ leader: Entry | null; revision: number }> {
     const first = { limit: 1, sort: { by: 'createRevision' } } as const;
     const queue = prefix(`${this.name}/`);
-    const { entries, revision } = await this.#basis.kv.list(queue, { ...options, ...first });
+    const { entries, revision } = await this.#client.kv.list(queue, { ...options, ...first });
     return { leader: entries[0] ?? null, revision };
   }
 }
@@ -146,13 +146,13 @@ type LeaderWork<R> = (leadership: Leadership) => R | Promise<R>;
 
 /** This client's term as the leader. `signal`, `token` and `held` work as they do for a `Lock`. */
 export class Leadership extends Lock {
-  readonly #basis: Basis;
+  readonly #client: RecipeClient;
   readonly #lease: Lease;
 
   /** @internal */
-  constructor(basis: Basis, ticket: Ticket, stop?: AbortSignal) {
+  constructor(client: RecipeClient, ticket: Ticket, stop?: AbortSignal) {
     super(ticket, stop);
-    this.#basis = basis;
+    this.#client = client;
     this.#lease = ticket.lease;
   }
 
@@ -160,7 +160,7 @@ export class Leadership extends Lock {
   async proclaim(value: Value, options?: RequestOptions): Promise<void> {
     const lease = this.#lease;
     const change = { if: [this.held], do: [put(this.key, value, { lease })] };
-    const { succeeded } = await this.#basis.kv.txn(change, options);
+    const { succeeded } = await this.#client.kv.txn(change, options);
     if (!succeeded) throw lostError(this.key);
   }
 

@@ -16,14 +16,14 @@ afterEach(async () => {
 });
 afterAll(() => member.stop());
 
-const told = (entries: ReadonlyMap<string, Entry>): string[] =>
+const format = (entries: ReadonlyMap<string, Entry>): string[] =>
   [...entries].map(([key, entry]) => `${key}=${entry.text()}`);
 
 test('yields the existing entries in creation order, then each change', async () => {
   await client.kv.put('s/b', '1');
   await client.kv.put('s/a', '1');
   const following = client.follow(prefix('s/'));
-  const next = async (): Promise<string[]> => told((await following.next()).value ?? new Map());
+  const next = async (): Promise<string[]> => format((await following.next()).value ?? new Map());
   expect(await next()).toEqual(['s/b=1', 's/a=1']);
   await client.kv.txn({ do: [put('s/b', '2'), put('s/c', '2')] });
   expect(await next()).toEqual(['s/b=2', 's/a=1', 's/c=2']);
@@ -35,7 +35,7 @@ test('yields the existing entries in creation order, then each change', async ()
 test('a slow consumer skips intermediate states', async () => {
   const states: string[][] = [];
   for await (const entries of client.follow(prefix('s/'))) {
-    states.push(told(entries));
+    states.push(format(entries));
     if (states.length === 1) for (let i = 0; i <= 50; i++) await client.kv.put('s/a', `${i}`);
     if (entries.get('s/a')?.text() === '50') break;
   }

@@ -7,9 +7,9 @@ import type { Entry } from '../entry.js';
 import type { Key, KeyRange } from '../key-space.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
 import type { WatchEvent } from '../watch/delivery.js';
-import type { Basis } from './basis.js';
+import type { RecipeClient } from './basis.js';
 import { checkCodec, type Codec, decodeOrReport } from './codec.js';
-import { FirstOf } from './pause.js';
+import { LinkedAbortController } from './pause.js';
 
 /** Options for `client.follow()`, `key.values()` and `election.observe()`. */
 export interface StreamOptions {
@@ -34,23 +34,23 @@ export interface TypedFollowOptions<T> extends StreamOptions {
 }
 
 /** A snapshot comes first, and again after a compaction. `events` are those of one revision. */
-export type Change =
+export type RangeUpdate =
   | { readonly kind: 'snapshot'; readonly entries: readonly Entry[] }
   | { readonly kind: 'events'; readonly events: readonly WatchEvent[] };
 
 /** Only the initial read can time out. The generator returns when the client is closed. */
-export async function* changesOf(
-  basis: Basis,
+export async function* listAndWatch(
+  client: RecipeClient,
   range: Key | KeyRange,
   { signal, timeoutMs }: StreamOptions,
-): AsyncGenerator<Change, void, undefined> {
+): AsyncGenerator<RangeUpdate, void, undefined> {
   for (;;) {
     const sort = { by: 'createRevision' } as const;
-    const { entries, revision } = await basis.kv.list(range, { sort, signal, timeoutMs });
+    const { entries, revision } = await client.kv.list(range, { sort, signal, timeoutMs });
     yield { kind: 'snapshot', entries };
     timeoutMs = Infinity;
     try {
-      const watch = basis.watch(range, { revision: revision + 1, signal, timeoutMs });
+      const watch = client.watch(range, { revision: revision + 1, signal, timeoutMs });
       for await (const { events } of watch.batches()) yield { kind: 'events', events };
       return;
     } catch (error) {
@@ -64,24 +64,24 @@ export function isCompacted(error: unknown): boolean {
 }
 
 /** An existing key. `decoded` is null if none of its values has been valid. */
-interface Row {
+interface FollowedKey {
   readonly entry: Entry;
   readonly decoded: { readonly value: unknown } | null;
 }
 
 export async function* follow(
-  basis: Basis,
+  client: RecipeClient,
   range: Key | KeyRange,
   options: Partial<TypedFollowOptions<unknown>>,
 ): AsyncGenerator<ReadonlyMap<string, unknown>, void, undefined> {
   warnAboutUnknownOptions('follow()', options, ['codec', 'onInvalid', 'signal', 'timeoutMs']);
   const { codec, onInvalid, timeoutMs } = options;
   if (codec !== undefined) checkCodec(codec, 'decode');
-  const rows = new Map<string, Row>();
+  const rows = new Map<string, FollowedKey>();
   const updates = new UpdateSignal();
-  const end = new FirstOf(options.signal);
+  const end = new LinkedAbortController(options.signal);
 
-  const rowOf = async (entry: Entry): Promise<Row> => {
+  const decodeRow = async (entry: Entry): Promise<FollowedKey> => {
     if (codec === undefined) return { entry, decoded: { value: entry } };
     const known = rows.get(entry.key);
     if (known?.entry.revision === entry.revision) return known;
@@ -89,15 +89,15 @@ export async function* follow(
     return { entry, decoded: (await decodeOrReport(codec, entry, onInvalid)) ?? lastValid };
   };
   const read = async (): Promise<void> => {
-    for await (const change of changesOf(basis, range, { signal: end.signal, timeoutMs })) {
+    for await (const change of listAndWatch(client, range, { signal: end.signal, timeoutMs })) {
       const events =
         change.kind === 'events'
           ? change.events
           : change.entries.map((entry) => ({ type: 'put', entry }));
       // Decode first and apply afterwards, so that the consumer never sees part of a revision.
-      const changed: [string, Row | null][] = [];
+      const changed: [string, FollowedKey | null][] = [];
       for (const { type, entry } of events) {
-        changed.push([entry.key, type === 'put' ? await rowOf(entry) : null]);
+        changed.push([entry.key, type === 'put' ? await decodeRow(entry) : null]);
       }
       if (change.kind === 'snapshot') rows.clear();
       for (const [key, row] of changed) {

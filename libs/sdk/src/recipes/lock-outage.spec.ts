@@ -26,11 +26,11 @@ afterAll(async () => {
   await member.stop();
 });
 
-const keysBelow = async (name: string): Promise<string[]> =>
+const queueKeys = async (name: string): Promise<string[]> =>
   (await other.kv.list(prefix(`${name}/`))).entries.map(({ key }) => key);
 
 /** Forwards all requests, but drops the first `left` responses of one method. */
-class DeafChannel implements Channel {
+class ResponseDroppingChannel implements Channel {
   readonly #inner: Channel;
   readonly #method: string;
   left: number;
@@ -60,19 +60,19 @@ class DeafChannel implements Channel {
 }
 
 test('revokes the lease and queues again if the response to the enqueue is lost', async () => {
-  const deaf = new DeafChannel(member.channel, '/etcdserverpb.KV/Txn', 1);
-  const client = new Client({ channel: deaf });
+  const channel = new ResponseDroppingChannel(member.channel, '/etcdserverpb.KV/Txn', 1);
+  const client = new Client({ channel });
   const lock = await client.acquire('a');
-  expect(deaf.left).toBe(0);
-  await until(async () => (await keysBelow('a')).length === 1);
-  expect(await keysBelow('a')).toEqual([lock.key]);
+  expect(channel.left).toBe(0);
+  await until(async () => (await queueKeys('a')).length === 1);
+  expect(await queueKeys('a')).toEqual([lock.key]);
   await lock.release();
   client.close();
 });
 
 test('releases the lock even if the response to the delete is lost', async () => {
   const client = new Client({
-    channel: new DeafChannel(member.channel, '/etcdserverpb.KV/DeleteRange', 1),
+    channel: new ResponseDroppingChannel(member.channel, '/etcdserverpb.KV/DeleteRange', 1),
   });
   await client.lock('a', () => undefined);
   await (await other.acquire('a', { wait: false })).release();
@@ -84,12 +84,12 @@ test("a partitioned holder's signal aborts before another client can acquire the
   const client = new Client({ channel: gate, timeoutMs: 500 });
   const lock = await client.acquire('a', { ttl: 2 });
   const { signal } = lock;
-  const told = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
-  gate.isShut = true;
-  await told;
+  const aborted = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
+  gate.isBlocked = true;
+  await aborted;
   expect(signal.reason).toMatchObject({ code: 'lost' });
   expect(lock.remainingMs).toBe(0);
-  expect(await keysBelow('a')).toEqual([lock.key]);
+  expect(await queueKeys('a')).toEqual([lock.key]);
   const next = await other.acquire('a');
   expect(next.token).toBeGreaterThan(lock.token);
   await next.release();
@@ -101,18 +101,18 @@ test('a waiter keeps its queue position through an outage shorter than its TTL',
   const client = new Client({ channel: gate, timeoutMs: 200 });
   const first = await other.acquire('a');
   const next = client.acquire('a');
-  await until(async () => (await keysBelow('a')).length === 2);
-  const [, place] = await keysBelow('a').then((keys) =>
+  await until(async () => (await queueKeys('a')).length === 2);
+  const [, waiterKey] = await queueKeys('a').then((keys) =>
     keys[0] === first.key ? keys : keys.reverse(),
   );
   const third = other.acquire('a');
-  await until(async () => (await keysBelow('a')).length === 3);
-  gate.isShut = true;
+  await until(async () => (await queueKeys('a')).length === 3);
+  gate.isBlocked = true;
   await first.release();
-  await until(async () => (await keysBelow('a')).length === 2);
-  gate.isShut = false;
+  await until(async () => (await queueKeys('a')).length === 2);
+  gate.isBlocked = false;
   const lock = await next;
-  expect(lock.key).toBe(place);
+  expect(lock.key).toBe(waiterKey);
   await lock.release();
   await (await third).release();
   client.close();
@@ -146,12 +146,12 @@ test('a timeout names the holder, or the outage if the cluster has become unreac
     message: expect.stringContaining('it was held by host-7'),
   });
   const outage = async (): Promise<void> => {
-    gate.isShut = true;
+    gate.isBlocked = true;
     await client.kv.get('a', { timeoutMs: 1 }).catch(() => {});
   };
   expect(await timeOut(outage)).toMatchObject({
     code: 'timeout',
-    message: expect.stringContaining('the cluster is unavailable: the gate is shut'),
+    message: expect.stringContaining('the cluster is unavailable: the channel is blocked'),
   });
   await lock.release();
   client.close();

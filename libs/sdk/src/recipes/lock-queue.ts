@@ -13,11 +13,11 @@ import { type Key, prefix, type Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
 import { list, type ListOptions, put } from '../operations.js';
 import { when } from '../transaction.js';
-import type { Basis } from './basis.js';
+import type { RecipeClient } from './basis.js';
 import { isCompacted } from './follow.js';
-import { FirstOf, type WaitOptions } from './pause.js';
+import { LinkedAbortController, type WaitOptions } from './pause.js';
 import { isTransient, retryTransient } from './retry.js';
-import { abandon } from './spare-leases.js';
+import { revokeQuietly } from './spare-leases.js';
 
 export interface TicketOptions {
   /** TTL of the ticket's lease, in seconds. */
@@ -34,15 +34,15 @@ export interface TicketOptions {
  * outage, a new one joins the end of the queue. `action` describes the operation in errors.
  */
 export function waitInQueue(
-  basis: Basis,
+  client: RecipeClient,
   name: string,
   action: string,
   options: TicketOptions,
   limits: WaitOptions,
 ): Promise<Ticket> {
-  return retryTransient(basis, action, limits, async ({ signal, blocked }) => {
-    const lease = await basis.spareLeases.take(options.ttl, signal);
-    const ticket = new Ticket(basis, name, options, lease);
+  return retryTransient(client, action, limits, async ({ signal, blocked }) => {
+    const lease = await client.leasePool.take(options.ttl, signal);
+    const ticket = new Ticket(client, name, options, lease);
     try {
       const holder = await ticket.enqueue(signal);
       if (holder !== null) {
@@ -66,13 +66,13 @@ export class Ticket {
   readonly lease: Lease;
   /** The create revision of the key; 0 before `enqueue`. */
   revision = 0;
-  readonly #basis: Basis;
+  readonly #client: RecipeClient;
   readonly #options: TicketOptions;
   #putOutcomeUnknown = false;
   #left: Promise<void> | null = null;
 
-  constructor(basis: Basis, name: string, options: TicketOptions, lease: Lease) {
-    this.#basis = basis;
+  constructor(client: RecipeClient, name: string, options: TicketOptions, lease: Lease) {
+    this.#client = client;
     this.#options = options;
     this.name = name;
     this.key = `${name}/${hexId(lease.id)}`;
@@ -85,7 +85,7 @@ export class Ticket {
     const queue = prefix(`${this.name}/`);
     const listHolders = list(queue, { limit: holders, sort: { by: 'createRevision' } });
     this.#putOutcomeUnknown = true;
-    const txn = await this.#basis.kv.txn(
+    const txn = await this.#client.kv.txn(
       {
         // A contender that will not wait stays out of a non-empty queue, so it delays no other waiter.
         if: wait || holders > 1 ? [] : [when(queue).isMissing()],
@@ -106,9 +106,9 @@ export class Ticket {
 
   /** Resolves when this ticket holds the lock. Rejects with code `lost` if its key is deleted. */
   async waitForPredecessors(signal: AbortSignal): Promise<void> {
-    const { kv } = this.#basis;
+    const { kv } = this.#client;
     const { holders } = this.#options;
-    const either = new FirstOf(signal, this.lease.signal);
+    const either = new LinkedAbortController(signal, this.lease.signal);
     const options = { signal: either.signal, timeoutMs: Infinity };
     const predecessors: ListOptions = {
       maxCreateRevision: this.revision - 1,
@@ -151,7 +151,7 @@ export class Ticket {
     revision: number,
     signal: AbortSignal,
   ): Promise<void> {
-    const watches = new FirstOf(signal);
+    const watches = new LinkedAbortController(signal);
     try {
       await Promise.race(
         entries.map(({ keyBytes: key }) => this.#deleted(key, revision, watches.signal)),
@@ -165,7 +165,7 @@ export class Ticket {
   async #deleted(key: Key, revision: number, signal: AbortSignal): Promise<boolean> {
     const options = { revision, signal, timeoutMs: Infinity, only: 'delete' } as const;
     try {
-      for await (const { type } of this.#basis.watch(key, options)) return type === 'delete';
+      for await (const { type } of this.#client.watch(key, options)) return type === 'delete';
     } catch (error) {
       if (!isCompacted(error)) throw error;
     }
@@ -177,7 +177,7 @@ export class Ticket {
     let { revision } = this;
     while (!(await this.#deleted(this.key, revision + 1, signal))) {
       const options = { signal, timeoutMs: Infinity };
-      const found = await this.#basis.kv.list(this.key, options);
+      const found = await this.#client.kv.list(this.key, options);
       if (found.entries[0]?.createRevision !== this.revision) break;
       ({ revision } = found);
     }
@@ -191,17 +191,17 @@ export class Ticket {
 
   async #leave(): Promise<void> {
     const { lease } = this;
-    if (this.#putOutcomeUnknown || lease.signal.aborted) return abandon(lease);
+    if (this.#putOutcomeUnknown || lease.signal.aborted) return revokeQuietly(lease);
     try {
-      if (this.revision > 0) await this.#basis.kv.delete(this.key);
+      if (this.revision > 0) await this.#client.kv.delete(this.key);
     } catch (error) {
-      const revoked = abandon(lease);
+      const revoked = revokeQuietly(lease);
       // If the delete has used up its timeout, do not make the caller wait for a second one.
       const timedOut =
         isTransient(error) && (error.origin === 'unsent' || error.code === 'timeout');
       return timedOut ? undefined : revoked;
     }
-    this.#basis.spareLeases.giveBack(lease, this.#options.ttl);
+    this.#client.leasePool.release(lease, this.#options.ttl);
   }
 }
 

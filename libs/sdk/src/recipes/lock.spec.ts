@@ -22,12 +22,12 @@ afterEach(async () => {
 });
 afterAll(() => member.stop());
 
-const keysBelow = async (name: string): Promise<string[]> =>
+const queueKeys = async (name: string): Promise<string[]> =>
   (await one.kv.list(prefix(`${name}/`))).entries.map(({ key }) => key);
 
 /** Resolves when the queue has `count` keys, including the holders. */
 const queued = (name: string, count: number): Promise<void> =>
-  until(async () => (await keysBelow(name)).length === count);
+  until(async () => (await queueKeys(name)).length === count);
 
 test('runs the function under the lock and returns its result', async () => {
   const result = await one.lock('jobs/nightly', async ({ token, signal, key }) => {
@@ -36,13 +36,13 @@ test('runs the function under the lock and returns its result', async () => {
     return 'done';
   });
   expect(result).toBe('done');
-  expect(await keysBelow('jobs/nightly')).toEqual([]);
+  expect(await queueKeys('jobs/nightly')).toEqual([]);
 });
 
 test('releases the lock if the function throws', async () => {
   const work = one.lock('a', () => Promise.reject(new Error('no')));
   await expect(work).rejects.toThrow('no');
-  expect(await keysBelow('a')).toEqual([]);
+  expect(await queueKeys('a')).toEqual([]);
 });
 
 test('acquires a lock even if the pooled lease has been revoked', async () => {
@@ -79,7 +79,7 @@ test('grants the lock exclusively and in request order, with increasing tokens',
   const all: Promise<void>[] = [];
   for (const [i, client] of [one, one, two, one, two].entries()) {
     all.push(client.lock('a', work(String(i))));
-    await until(async () => order.length > i || (await keysBelow('a')).length + order.length > i);
+    await until(async () => order.length > i || (await queueKeys('a')).length + order.length > i);
   }
   await Promise.all(all);
   expect(order).toEqual(['0', '1', '2', '3', '4']);
@@ -92,9 +92,9 @@ test("deleting the holder's key aborts its signal and fails its guarded writes",
   const write = () => one.kv.txn({ if: [lock.held], do: [put('report', 'x')] });
   expect((await write()).succeeded).toBe(true);
   const { signal } = lock;
-  const told = new Promise((resolve) => signal.addEventListener('abort', resolve));
+  const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve));
   await two.kv.delete(lock.key);
-  await told;
+  await aborted;
   expect(signal.reason).toMatchObject({ code: 'lost' });
   expect((await write()).succeeded).toBe(false);
   await lock.release();
@@ -102,12 +102,12 @@ test("deleting the holder's key aborts its signal and fails its guarded writes",
 
 test('wait: false rejects immediately, names the holder and leaves no key', async () => {
   const lock = await one.acquire('a', { value: 'host-7' });
-  const refused = two.acquire('a', { wait: false });
-  await expect(refused).rejects.toMatchObject({
+  const rejected = two.acquire('a', { wait: false });
+  await expect(rejected).rejects.toMatchObject({
     code: 'taken',
     message: 'lock "a" is held by host-7',
   });
-  expect(await keysBelow('a')).toEqual([lock.key]);
+  expect(await queueKeys('a')).toEqual([lock.key]);
   await lock.release();
   await (await two.acquire('a', { wait: false })).release();
 });
@@ -117,12 +117,12 @@ test('a timeout or an abort removes the waiter from the queue', async () => {
   const late = two.acquire('a', { timeoutMs: 20 });
   await expect(late).rejects.toMatchObject({ code: 'timeout' });
   const control = new AbortController();
-  const given = two.acquire('a', { signal: control.signal });
+  const cancelled = two.acquire('a', { signal: control.signal });
   await queued('a', 2);
   control.abort(new Error('enough'));
-  await expect(given).rejects.toThrow('enough');
+  await expect(cancelled).rejects.toThrow('enough');
   await queued('a', 1);
-  expect(await keysBelow('a')).toEqual([lock.key]);
+  expect(await queueKeys('a')).toEqual([lock.key]);
   await expect(two.acquire('a', { signal: control.signal })).rejects.toThrow('enough');
   await lock.release();
 });
@@ -131,8 +131,8 @@ test('a waiter queues again if its key is deleted', async () => {
   const lock = await one.acquire('a');
   const next = two.acquire('a');
   await queued('a', 2);
-  const place = (await keysBelow('a')).find((key) => key !== lock.key) as string;
-  const { revision } = await one.kv.delete(place);
+  const waiterKey = (await queueKeys('a')).find((key) => key !== lock.key) as string;
+  const { revision } = await one.kv.delete(waiterKey);
   await lock.release();
   const taken = await next;
   expect(taken.token).toBeGreaterThan(revision);
@@ -141,23 +141,23 @@ test('a waiter queues again if its key is deleted', async () => {
 
 test('a semaphore limits its holders, and each release admits one waiter', async () => {
   const taken = await Promise.all([1, 2].map(() => one.acquire('s', { holders: 2 })));
-  const inTurn: string[] = [];
+  const admitted: string[] = [];
   const waiting = ['x', 'y', 'z'].map(async (name) => {
     const lock = await two.acquire('s', { holders: 2, value: name });
-    inTurn.push(name);
+    admitted.push(name);
     return lock;
   });
   await queued('s', 5);
-  expect(inTurn).toEqual([]);
+  expect(admitted).toEqual([]);
   await taken[0]?.release();
-  await until(async () => inTurn.length === 1);
+  await until(async () => admitted.length === 1);
   await taken[1]?.release();
-  await until(async () => inTurn.length === 2);
-  expect(await keysBelow('s')).toHaveLength(3);
+  await until(async () => admitted.length === 2);
+  expect(await queueKeys('s')).toHaveLength(3);
   const first = await Promise.race(waiting);
   await first.release();
   for (const lock of await Promise.all(waiting)) await lock.release();
-  expect(await keysBelow('s')).toEqual([]);
+  expect(await queueKeys('s')).toEqual([]);
   await expect(one.acquire('s', { holders: 0 })).rejects.toBeInstanceOf(ClientError);
 });
 
@@ -165,7 +165,7 @@ test('rejects a key without a lease that would block the queue forever', async (
   await one.kv.put('jobs/report', 'x');
   const blocked = one.acquire('jobs');
   await expect(blocked).rejects.toThrow('key "jobs/report" has no lease');
-  expect(await keysBelow('jobs')).toEqual(['jobs/report']);
+  expect(await queueKeys('jobs')).toEqual(['jobs/report']);
 });
 
 test('locks in different namespaces are independent', async () => {

@@ -4,9 +4,9 @@ import { asyncDispose } from '../disposal.js';
 import type { Value } from '../key-space.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
 import { type Condition, when } from '../transaction.js';
-import type { Basis } from './basis.js';
+import type { RecipeClient } from './basis.js';
 import { type Ticket, waitInQueue } from './lock-queue.js';
-import { FirstOf, type WaitOptions } from './pause.js';
+import { LinkedAbortController, type WaitOptions } from './pause.js';
 
 /** The default TTL of locks, leaderships and registrations, in seconds. */
 export const TTL_DEFAULT = 15;
@@ -44,14 +44,14 @@ export class Lock {
   /** A transaction condition that is true while the lock is held: `kv.txn({ if: [lock.held], … })`. */
   readonly held: Condition;
   readonly #ticket: Ticket;
-  readonly #end: FirstOf;
+  readonly #end: LinkedAbortController;
   readonly #released = new AbortController();
   #isWatched = false;
 
   /** @internal `stop` aborts `signal` too. */
   constructor(ticket: Ticket, stop?: AbortSignal) {
     this.#ticket = ticket;
-    this.#end = new FirstOf(ticket.lease.signal, stop);
+    this.#end = new LinkedAbortController(ticket.lease.signal, stop);
     this.name = ticket.name;
     this.key = ticket.key;
     this.token = ticket.revision;
@@ -99,16 +99,16 @@ export class Lock {
 }
 
 export async function acquire(
-  basis: Basis,
+  client: RecipeClient,
   name: string,
   options: LockOptions = {},
 ): Promise<Lock> {
   warnAboutUnknownOptions('lock()', options, LOCK_OPTIONS);
-  return new Lock(await acquireTicket(basis, name, `acquire lock "${name}"`, options));
+  return new Lock(await acquireTicket(client, name, `acquire lock "${name}"`, options));
 }
 
 export function acquireTicket(
-  basis: Basis,
+  client: RecipeClient,
   name: string,
   action: string,
   options: LockOptions,
@@ -118,16 +118,16 @@ export function acquireTicket(
     const message = `holders must be an integer from 1 to ${MAX_HOLDERS}, got ${holders}`;
     throw new ClientError('invalid-argument', message);
   }
-  return waitInQueue(basis, name, action, { ttl, holders, wait, value }, options);
+  return waitInQueue(client, name, action, { ttl, holders, wait, value }, options);
 }
 
 export async function withLock<R>(
-  basis: Basis,
+  client: RecipeClient,
   name: string,
   options: LockOptions,
   work: (lock: Lock) => R | Promise<R>,
 ): Promise<R> {
-  const lock = await acquire(basis, name, options);
+  const lock = await acquire(client, name, options);
   try {
     return await work(lock);
   } finally {

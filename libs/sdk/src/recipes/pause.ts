@@ -15,7 +15,7 @@ export interface WaitOptions {
 }
 
 /** Aborts when any of several signals does. Call `end` to remove its listeners from them. */
-export class FirstOf implements Abortable {
+export class LinkedAbortController implements Abortable {
   readonly #control = new AbortController();
   readonly #signals: readonly AbortSignal[];
   #timer: ReturnType<typeof setTimeout> | undefined;

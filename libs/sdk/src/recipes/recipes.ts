@@ -4,22 +4,22 @@ import type { Entry } from '../entry.js';
 import type { Key, KeyRange, Value } from '../key-space.js';
 import type { Kv } from '../kv.js';
 import type { Watch, WatchOptions } from '../watch/watch.js';
-import type { Basis } from './basis.js';
+import type { RecipeClient } from './basis.js';
 import { checkCodec, type Codec, text } from './codec.js';
 import { Election, type ElectionOptions } from './election.js';
 import { follow, type StreamOptions, type TypedFollowOptions } from './follow.js';
 import { acquire, type Lock, type LockOptions, withLock } from './lock.js';
 import { type RegisterOptions, Registration, type TypedRegisterOptions } from './register.js';
-import type { SpareLeases } from './spare-leases.js';
+import type { LeasePool } from './spare-leases.js';
 import { transact, type Tx } from './transact.js';
 import { TypedKey } from './typed-key.js';
 
-export abstract class Recipes implements Basis {
+export abstract class Recipes implements RecipeClient {
   abstract readonly kv: Kv;
   /** @internal */
-  abstract readonly spareLeases: SpareLeases;
+  abstract readonly leasePool: LeasePool;
   /** @internal */
-  abstract readonly caller: Basis['caller'];
+  abstract readonly caller: RecipeClient['caller'];
   abstract watch(range: Key | KeyRange, options?: WatchOptions): Watch;
 
   /** Returns a handle for one key whose value is UTF-8 text. */

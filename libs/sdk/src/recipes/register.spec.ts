@@ -23,29 +23,30 @@ afterEach(async () => {
 });
 afterAll(() => member.stop());
 
-const said = async (): Promise<string | undefined> => (await other.kv.get('service/api/1'))?.text();
+const registeredValue = async (): Promise<string | undefined> =>
+  (await other.kv.get('service/api/1'))?.text();
 
 test('the key exists until it is unregistered', async () => {
   const address = '10.0.0.7:8080';
   const registration = await client.register('service/api/1', address, { ttl: 15 });
-  expect(await said()).toBe(address);
+  expect(await registeredValue()).toBe(address);
   await registration.update('10.0.0.8:8080');
-  expect(await said()).toBe('10.0.0.8:8080');
+  expect(await registeredValue()).toBe('10.0.0.8:8080');
   expect((await other.kv.get('service/api/1'))?.lease).toBeGreaterThan(0n);
   await registration.unregister();
-  expect(await said()).toBeUndefined();
+  expect(await registeredValue()).toBeUndefined();
 });
 
 test('restores the key with the latest value after its lease is lost', async () => {
   const registration = await client.register('service/api/1', 'old', { ttl: 2 });
   const { lease = 0n } = (await other.kv.get('service/api/1')) ?? {};
   await other.leases.revoke(lease);
-  expect(await said()).toBeUndefined();
+  expect(await registeredValue()).toBeUndefined();
   await registration.update('new');
-  await until(async () => (await said()) === 'new');
+  await until(async () => (await registeredValue()) === 'new');
   expect((await other.kv.get('service/api/1'))?.lease).not.toBe(lease);
   await registration.unregister();
-  expect(await said()).toBeUndefined();
+  expect(await registeredValue()).toBeUndefined();
 });
 
 test('applies an update that is made while the key is being restored', async () => {
@@ -71,7 +72,7 @@ test('applies an update that is made while the key is being restored', async () 
   await registration.update('new');
   holds = false;
   held[0]?.();
-  await until(async () => (await said()) === 'new');
+  await until(async () => (await registeredValue()) === 'new');
   await registration.unregister();
   service.close();
 });
@@ -79,14 +80,14 @@ test('applies an update that is made while the key is being restored', async () 
 test('calls onError during an outage longer than the TTL, and then restores the key', async () => {
   const gate = new GatedChannel(member.channel);
   const service = new Client({ channel: gate, timeoutMs: 500 });
-  const faults: unknown[] = [];
-  const onError = (error: unknown): void => void faults.push(error);
+  const errors: unknown[] = [];
+  const onError = (error: unknown): void => void errors.push(error);
   await service.register('service/api/1', 'here', { ttl: 2, onError });
-  gate.isShut = true;
-  await until(async () => faults.length > 0 && (await said()) === undefined);
-  expect(faults[0]).toMatchObject({ code: 'unavailable' });
-  gate.isShut = false;
-  await until(async () => (await said()) === 'here');
+  gate.isBlocked = true;
+  await until(async () => errors.length > 0 && (await registeredValue()) === undefined);
+  expect(errors[0]).toMatchObject({ code: 'unavailable' });
+  gate.isBlocked = false;
+  await until(async () => (await registeredValue()) === 'here');
   service.close();
 });
 
@@ -98,7 +99,7 @@ test('an abort unregisters, but keeps a key that another client has overwritten'
   control.abort();
   await until(async () => (await other.leases.list()).length === 1);
   expect(await other.leases.list()).toEqual([lease]);
-  expect(await said()).toBe('new');
+  expect(await registeredValue()).toBe('new');
   await next.unregister();
   await expect(client.register('a', '', { signal: control.signal })).rejects.toThrow('aborted');
 });
@@ -106,10 +107,10 @@ test('an abort unregisters, but keeps a key that another client has overwritten'
 test('a codec encodes the initial value and updates, and a rejected value changes nothing', async () => {
   const codec = json<object | undefined>();
   const registration = await client.register('service/api/1', { port: 1 }, { codec });
-  expect(await said()).toBe('{"port":1}');
+  expect(await registeredValue()).toBe('{"port":1}');
   await registration.update({ port: 2 });
   await expect(registration.update(undefined)).rejects.toMatchObject({ code: 'invalid-value' });
-  expect(await said()).toBe('{"port":2}');
+  expect(await registeredValue()).toBe('{"port":2}');
   await registration.unregister();
 });
 
@@ -121,6 +122,6 @@ test('the latest update wins even if an earlier one is encoded later', async () 
   await registration.update('latest');
   finish('earlier');
   await slow;
-  expect(await said()).toBe('latest');
+  expect(await registeredValue()).toBe('latest');
   await registration.unregister();
 });

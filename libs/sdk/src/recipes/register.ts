@@ -6,12 +6,12 @@ import { asyncDispose } from '../disposal.js';
 import type { Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
-import type { Basis } from './basis.js';
+import type { RecipeClient } from './basis.js';
 import { checkCodec, type Codec, encodeValue } from './codec.js';
 import { TTL_DEFAULT } from './lock.js';
-import { FirstOf, pause } from './pause.js';
+import { LinkedAbortController, pause } from './pause.js';
 import { retryTransient } from './retry.js';
-import { abandon } from './spare-leases.js';
+import { revokeQuietly } from './spare-leases.js';
 
 /** Options for `client.register()`. */
 export interface RegisterOptions {
@@ -45,7 +45,7 @@ const MAX_JITTER_MS = 1_000;
 export class Registration<T = Value> {
   /** The registered key. */
   readonly name: string;
-  readonly #basis: Basis;
+  readonly #client: RecipeClient;
   readonly #options: Partial<TypedRegisterOptions<T>>;
   readonly #end = new AbortController();
   readonly #abortListener = { aborted: () => void this.unregister() };
@@ -56,10 +56,10 @@ export class Registration<T = Value> {
   #lease: Lease | null = null;
 
   /** @internal */
-  constructor(basis: Basis, name: string, options: Partial<TypedRegisterOptions<T>>) {
+  constructor(client: RecipeClient, name: string, options: Partial<TypedRegisterOptions<T>>) {
     warnAboutUnknownOptions('register()', options, REGISTER_OPTIONS);
     if (options.codec !== undefined) checkCodec(options.codec, 'encode');
-    this.#basis = basis;
+    this.#client = client;
     this.#options = options;
     this.name = name;
   }
@@ -76,7 +76,7 @@ export class Registration<T = Value> {
     const lease = this.#lease;
     if (lease === null || lease.signal.aborted) return;
     try {
-      await this.#basis.kv.put(this.name, encoded, { lease });
+      await this.#client.kv.put(this.name, encoded, { lease });
     } catch (error) {
       // The lease has expired. Its next renewal detects that, and the key is then restored.
       if (!(error instanceof ClientError && error.code === 'not-found')) throw error;
@@ -91,7 +91,7 @@ export class Registration<T = Value> {
     const { signal } = this.#options;
     if (signal !== undefined) offAbort(signal, this.#abortListener);
     this.#end.abort();
-    if (this.#lease !== null) await abandon(this.#lease);
+    if (this.#lease !== null) await revokeQuietly(this.#lease);
   }
 
   /** Unregisters at the end of an `await using` block. */
@@ -104,7 +104,7 @@ export class Registration<T = Value> {
     const { signal } = this.#options;
     await this.update(value);
     const action = `register "${this.name}"`;
-    await retryTransient(this.#basis, action, this.#options, (attempt) =>
+    await retryTransient(this.#client, action, this.#options, (attempt) =>
       this.#put(attempt.signal),
     );
     if (signal?.aborted === true) {
@@ -117,17 +117,17 @@ export class Registration<T = Value> {
   }
 
   async #put(signal: AbortSignal): Promise<void> {
-    const lease = await this.#basis.spareLeases.take(this.#options.ttl ?? TTL_DEFAULT, signal);
+    const lease = await this.#client.leasePool.take(this.#options.ttl ?? TTL_DEFAULT, signal);
     try {
       // Repeat the put if `update` changed the value while it was in flight.
       let written: Value;
       do {
         written = this.#value;
-        await this.#basis.kv.put(this.name, written, { lease, signal });
+        await this.#client.kv.put(this.name, written, { lease, signal });
       } while (written !== this.#value);
       signal.throwIfAborted();
     } catch (error) {
-      void abandon(lease);
+      void revokeQuietly(lease);
       throw error;
     }
     this.#lease = lease;
@@ -135,7 +135,7 @@ export class Registration<T = Value> {
 
   /** Resolves when the lease is lost or the key is unregistered. */
   async #lost(): Promise<void> {
-    const either = new FirstOf(this.#lease?.signal, this.#end.signal).signal;
+    const either = new LinkedAbortController(this.#lease?.signal, this.#end.signal).signal;
     if (either.aborted) return;
     await new Promise((resolve) => either.addEventListener('abort', resolve, { once: true }));
   }

@@ -8,7 +8,7 @@ afterEach(() => void jest.useRealTimers());
 
 function unreachable(mode: 'refused' | 'silent', options: ClientOptions = {}): Client {
   const endpoints = new ScriptedEndpoints();
-  endpoints.answer = () =>
+  endpoints.reply = () =>
     mode === 'silent'
       ? 'silence'
       : { end: Status.UNAVAILABLE, text: 'connection refused', origin: 'unsent' };

@@ -1,8 +1,8 @@
 /** Retries for recipes: after transient failures, and after conflicts with other writers. */
 import { backoffMs } from '../calls/single-request.js';
 import { ClientError } from '../client-error.js';
-import type { Basis } from './basis.js';
-import { FirstOf, pause, type WaitOptions } from './pause.js';
+import type { RecipeClient } from './basis.js';
+import { LinkedAbortController, pause, type WaitOptions } from './pause.js';
 
 /** Long enough for a leader election or a restart, even if the client's request timeout is shorter. */
 const MIN_RETRY_MS = 5_000;
@@ -33,12 +33,12 @@ export function isTransient(error: unknown): error is ClientError {
  * describes the operation in the error, for example `acquire lock "a"`.
  */
 export async function retryTransient<T>(
-  basis: Basis,
+  client: RecipeClient,
   action: string,
   options: WaitOptions,
   run: (attempt: Attempt) => Promise<T>,
 ): Promise<T> {
-  const { caller } = basis;
+  const { caller } = client;
   const isDefaultLimit = options.timeoutMs === undefined;
   const limitMs = options.timeoutMs ?? Math.max(MIN_RETRY_MS, caller.settings.timeoutMs);
   let blockedBy: string | null = null;
@@ -60,7 +60,7 @@ export async function retryTransient<T>(
       origin: cause?.origin ?? 'handler',
     });
   };
-  const limit = new FirstOf(options.signal).abortAfter(limitMs, timeoutError);
+  const limit = new LinkedAbortController(options.signal).abortAfter(limitMs, timeoutError);
   const { signal } = limit;
   const blocked = (reason: string): void => {
     blockedBy = reason;

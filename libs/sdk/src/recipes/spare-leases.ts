@@ -10,17 +10,17 @@ import type { Lease } from '../lease/lease.js';
 import type { Leases } from '../lease/leases.js';
 
 /** Bounds the leases that a burst of locks leaves behind. */
-const SPARE_LEASES_MAX = 16;
+const MAX_IDLE_LEASES = 16;
 
-interface Spare {
+interface PooledLease {
   /** The requested TTL, which may differ from the granted one. */
   readonly ttl: number;
   readonly timer: ReturnType<typeof setTimeout>;
 }
 
-export class SpareLeases {
+export class LeasePool {
   readonly #leases: Leases;
-  readonly #spare = new Map<Lease, Spare>();
+  readonly #idle = new Map<Lease, PooledLease>();
 
   constructor(leases: Leases) {
     this.#leases = leases;
@@ -28,34 +28,34 @@ export class SpareLeases {
 
   /** Returns a lease without keys. `ttl` is in seconds. */
   take(ttl: number, signal: AbortSignal): Promise<Lease> {
-    for (const [lease, spare] of this.#spare) {
+    for (const [lease, pooled] of this.#idle) {
       const isLost = lease.signal.aborted;
-      if (!isLost && spare.ttl !== ttl) continue;
-      clearTimeout(spare.timer);
-      this.#spare.delete(lease);
+      if (!isLost && pooled.ttl !== ttl) continue;
+      clearTimeout(pooled.timer);
+      this.#idle.delete(lease);
       if (!isLost) return Promise.resolve(lease);
     }
     return this.#leases.grant({ ttl, signal });
   }
 
   /** Keeps a lease without keys for one more TTL. */
-  giveBack(lease: Lease, ttl: number): void {
+  release(lease: Lease, ttl: number): void {
     if (lease.signal.aborted) return;
-    if (this.#spare.size >= SPARE_LEASES_MAX) {
-      void abandon(lease);
+    if (this.#idle.size >= MAX_IDLE_LEASES) {
+      void revokeQuietly(lease);
       return;
     }
     const end = (): void => {
-      this.#spare.delete(lease);
-      void abandon(lease);
+      this.#idle.delete(lease);
+      void revokeQuietly(lease);
     };
     const timer = setTimeout(end, timerMs(ttl * 1_000));
     (timer as { unref?: () => void }).unref?.();
-    this.#spare.set(lease, { ttl, timer });
+    this.#idle.set(lease, { ttl, timer });
   }
 }
 
 /** Revokes a lease. Never rejects: if the cluster is unreachable, the lease expires after its TTL. */
-export async function abandon(lease: Lease): Promise<void> {
+export async function revokeQuietly(lease: Lease): Promise<void> {
   await lease.revoke().catch(() => {});
 }

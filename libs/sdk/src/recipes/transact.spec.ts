@@ -30,9 +30,9 @@ test('buffered writes are visible only to the transaction until it commits', asy
     return 'done';
   });
   expect(result).toBe('done');
-  const [made, kept] = [await client.kv.get('new'), await client.kv.get('old')];
-  expect(made?.text()).toBe('1');
-  expect(kept).toBeNull();
+  const [created, deleted] = [await client.kv.get('new'), await client.kv.get('old')];
+  expect(created?.text()).toBe('1');
+  expect(deleted).toBeNull();
 });
 
 test('writes nothing if the function throws', async () => {
@@ -68,12 +68,12 @@ test('an attempt reads from one revision despite concurrent writes', async () =>
 });
 
 test('rejects with code conflict if every attempt conflicts', async () => {
-  const overtaken = client.transact(async (tx) => {
+  const conflicting = client.transact(async (tx) => {
     await tx.get('a');
     await client.kv.put('a', 'theirs');
     tx.put('a', 'mine');
   });
-  await expect(overtaken).rejects.toMatchObject({ code: 'conflict' });
+  await expect(conflicting).rejects.toMatchObject({ code: 'conflict' });
 });
 
 test('concurrent random transfers lose no update and overdraw no account', async () => {
@@ -88,10 +88,10 @@ test('concurrent random transfers lose no update and overdraw no account', async
       const [from, to] = [random.pick(accounts), random.pick(accounts)];
       const amount = 1 + random.below(50);
       return each.transact(async (tx) => {
-        const [has, gets] = await Promise.all([tx.get(from), tx.get(to)]);
-        if (from === to || Number(has?.text()) < amount) return { from, to, moved: 0 };
-        tx.put(from, String(Number(has?.text()) - amount));
-        tx.put(to, String(Number(gets?.text()) + amount));
+        const [source, target] = await Promise.all([tx.get(from), tx.get(to)]);
+        if (from === to || Number(source?.text()) < amount) return { from, to, moved: 0 };
+        tx.put(from, String(Number(source?.text()) - amount));
+        tx.put(to, String(Number(target?.text()) + amount));
         return { from, to, moved: amount };
       });
     }),

@@ -8,11 +8,11 @@ import { toByteString } from '@conclave/base';
 import type { RequestOptions } from '../calls/request-options.js';
 import { ClientError } from '../client-error.js';
 import { Entry } from '../entry.js';
-import { bytesOf, type Key, type Value } from '../key-space.js';
+import { toBytes, type Key, type Value } from '../key-space.js';
 import { del, get, type Operation, put, type PutOptions } from '../operations.js';
 import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../option-names.js';
 import { when } from '../transaction.js';
-import type { Basis } from './basis.js';
+import type { RecipeClient } from './basis.js';
 import { pauseAfterConflict } from './retry.js';
 
 /** The number of attempts up to which the snapshot from a failed commit is reused. */
@@ -40,22 +40,22 @@ interface Snapshot {
  * Writes are buffered until the function returns.
  */
 export class Tx {
-  readonly #basis: Basis;
+  readonly #client: RecipeClient;
   readonly #options: RequestOptions;
   #snapshot: Snapshot | null;
   readonly #reads = new Map<string, Read>();
   readonly #writes = new Map<string, Write>();
 
   /** @internal */
-  constructor(basis: Basis, options: RequestOptions, snapshot: Snapshot | null) {
-    this.#basis = basis;
+  constructor(client: RecipeClient, options: RequestOptions, snapshot: Snapshot | null) {
+    this.#client = client;
     this.#options = options;
     this.#snapshot = snapshot;
   }
 
   /** Returns the key's entry, or null. It sees this transaction's own writes, which have revision 0. */
   get(key: Key): Promise<Entry | null> {
-    const id = toByteString(bytesOf(key));
+    const id = toByteString(toBytes(key));
     const written = this.#writes.get(id);
     if (written !== undefined) return Promise.resolve(written.entry);
     const known = this.#reads.get(id);
@@ -69,8 +69,8 @@ export class Tx {
 
   /** Buffers a write. */
   put(key: Key, value: Value, options: Omit<PutOptions, 'previous'> = {}): void {
-    const name = bytesOf(key);
-    const row = { key: name, value: bytesOf(value), createRevision: 0, modRevision: 0 };
+    const name = toBytes(key);
+    const row = { key: name, value: toBytes(value), createRevision: 0, modRevision: 0 };
     this.#writes.set(toByteString(name), {
       operation: put(key, value, options),
       entry: new Entry(name, { ...row, version: 0, lease: 0n }),
@@ -79,7 +79,7 @@ export class Tx {
 
   /** Buffers the deletion of one key. */
   delete(key: Key): void {
-    this.#writes.set(toByteString(bytesOf(key)), { operation: del(key), entry: null });
+    this.#writes.set(toByteString(toBytes(key)), { operation: del(key), entry: null });
   }
 
   /**
@@ -92,7 +92,7 @@ export class Tx {
     const ids = [...this.#reads.keys()];
     const reads = [...this.#reads.values()];
     const entries = await Promise.all(reads.map(({ entry }) => entry));
-    const { succeeded, revision, results } = await this.#basis.kv.txn(
+    const { succeeded, revision, results } = await this.#client.kv.txn(
       {
         if: reads.map(({ key }, i) => when(key).revision.is(entries[i]?.revision ?? 0)),
         do: [...this.#writes.values()].map(({ operation }) => operation),
@@ -106,7 +106,7 @@ export class Tx {
   }
 
   async #read(id: string, key: Key): Promise<Entry | null> {
-    const { kv } = this.#basis;
+    const { kv } = this.#client;
     if (this.#snapshot === null) {
       const first = kv.list(key, { ...this.#options, limit: 1 });
       const revision = first.then((response) => response.revision);
@@ -122,14 +122,14 @@ export class Tx {
 }
 
 export async function transact<R>(
-  basis: Basis,
+  client: RecipeClient,
   work: (tx: Tx) => R | Promise<R>,
   options: RequestOptions = {},
 ): Promise<R> {
   warnAboutUnknownOptions('transact()', options, REQUEST_OPTIONS);
   let snapshot: Snapshot | null = null;
   for (let conflicts = 1; ; conflicts++) {
-    const tx = new Tx(basis, options, snapshot);
+    const tx = new Tx(client, options, snapshot);
     try {
       const result = await work(tx);
       snapshot = await tx.commit();

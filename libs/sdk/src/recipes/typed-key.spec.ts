@@ -50,11 +50,11 @@ test('gets, puts and deletes a typed value', async () => {
 
 test('put and get reject a value that fails the schema', async () => {
   const key = client.key('app/config', json(schema));
-  const refused = { code: 'invalid-value', message: expect.stringContaining('port: expected') };
-  await expect(key.put({ port: 0 })).rejects.toMatchObject(refused);
+  const rejection = { code: 'invalid-value', message: expect.stringContaining('port: expected') };
+  await expect(key.put({ port: 0 })).rejects.toMatchObject(rejection);
   const { revision } = await client.kv.put('app/config', '{}');
   await expect(key.get()).rejects.toMatchObject({
-    ...refused,
+    ...rejection,
     message: `invalid value in key "app/config" at revision ${revision}: port: expected`,
   });
 });
@@ -119,15 +119,15 @@ test('values() yields the absent option for a missing key, or nothing by default
 });
 
 test('values() reports an invalid value and continues', async () => {
-  const told: string[] = [];
-  const onInvalid = ({ message }: ClientError): void => void told.push(message);
+  const errors: string[] = [];
+  const onInvalid = ({ message }: ClientError): void => void errors.push(message);
   await client.kv.put('app/config', 'nonsense');
   const values = client.key('app/config', json(schema)).values({ onInvalid });
   const first = values.next();
   await client.kv.put('app/config', '{"port":0}');
   await client.kv.put('app/config', '{"port":1}');
   expect(await first).toMatchObject({ value: { port: 1 } });
-  expect(told.at(-1)).toContain('port: expected');
+  expect(errors.at(-1)).toContain('port: expected');
   await values.return();
 });
 

@@ -5,9 +5,9 @@ import type { Key } from '../key-space.js';
 import { put, type PutOptions } from '../operations.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
 import { when } from '../transaction.js';
-import type { Basis } from './basis.js';
+import type { RecipeClient } from './basis.js';
 import { type Codec, decodeEntry, decodeOrReport, encodeValue } from './codec.js';
-import { changesOf, type StreamOptions } from './follow.js';
+import { listAndWatch, type StreamOptions } from './follow.js';
 import { pauseAfterConflict } from './retry.js';
 
 /** Options for `TypedKey.values()`. */
@@ -24,31 +24,31 @@ export interface FollowOptions<Absent> extends StreamOptions {
  */
 export class TypedKey<Out, In = Out> {
   readonly name: Key;
-  readonly #basis: Basis;
+  readonly #client: RecipeClient;
   readonly #codec: Codec<Out, In>;
 
   /** @internal */
-  constructor(basis: Basis, name: Key, codec: Codec<Out, In>) {
-    this.#basis = basis;
+  constructor(client: RecipeClient, name: Key, codec: Codec<Out, In>) {
+    this.#client = client;
     this.#codec = codec;
     this.name = name;
   }
 
   /** Returns the decoded value, or undefined if the key does not exist. */
   async get(options?: RequestOptions): Promise<Out | undefined> {
-    const entry = await this.#basis.kv.get(this.name, options);
+    const entry = await this.#client.kv.get(this.name, options);
     return entry === null ? undefined : decodeEntry(this.#codec, entry);
   }
 
   /** Writes the value and returns the revision of the write. */
   async put(value: In, options?: PutOptions & RequestOptions): Promise<number> {
     const encoded = await encodeValue(this.#codec, this.name, value);
-    return (await this.#basis.kv.put(this.name, encoded, options)).revision;
+    return (await this.#client.kv.put(this.name, encoded, options)).revision;
   }
 
   /** Deletes the key. Returns true if it existed. */
   async delete(options?: RequestOptions): Promise<boolean> {
-    return (await this.#basis.kv.delete(this.name, options)).deleted > 0;
+    return (await this.#client.kv.delete(this.name, options)).deleted > 0;
   }
 
   /**
@@ -65,12 +65,12 @@ export class TypedKey<Out, In = Out> {
     const { signal, timeoutMs, endpoint, metadata, ...putOptions } = options;
     const requestOptions = { signal, timeoutMs, endpoint, metadata };
     for (let conflicts = 1; ; conflicts++) {
-      const entry = await this.#basis.kv.get(this.name, requestOptions);
+      const entry = await this.#client.kv.get(this.name, requestOptions);
       const value = await change(
         entry === null ? undefined : await decodeEntry(this.#codec, entry),
       );
       const encoded = await encodeValue(this.#codec, this.name, value);
-      const { succeeded } = await this.#basis.kv.txn(
+      const { succeeded } = await this.#client.kv.txn(
         {
           if: [when(this.name).revision.is(entry?.revision ?? 0)],
           do: [put(this.name, encoded, putOptions)],
@@ -93,7 +93,7 @@ export class TypedKey<Out, In = Out> {
   ): AsyncGenerator<Out | Absent, void, undefined> {
     warnAboutUnknownOptions('values()', options, ['absent', 'onInvalid', 'signal', 'timeoutMs']);
     let lastRevision = -1;
-    for await (const change of changesOf(this.#basis, this.name, options)) {
+    for await (const change of listAndWatch(this.#client, this.name, options)) {
       const [entry = null] =
         change.kind === 'snapshot'
           ? change.entries

@@ -12,12 +12,12 @@ import {
 } from '@conclave/base';
 
 export class GatedChannel implements Channel {
-  isShut = false;
-  readonly began = performance.now();
+  isBlocked = false;
+  readonly createdAt = performance.now();
   /** When the last call completed, by `performance.now()`. */
-  now = this.began;
+  lastCompletedAt = this.createdAt;
   readonly #inner: Channel;
-  readonly #answered = new Map<string, number>();
+  readonly #completed = new Map<string, number>();
   #waiting: (() => void)[] = [];
 
   constructor(inner: Channel) {
@@ -25,8 +25,8 @@ export class GatedChannel implements Channel {
   }
 
   /** Resolves when `count` calls of `method` have completed. */
-  async answers(method: string, count: number): Promise<void> {
-    while ((this.#answered.get(method) ?? 0) < count) {
+  async waitForCalls(method: string, count: number): Promise<void> {
+    while ((this.#completed.get(method) ?? 0) < count) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
   }
@@ -37,8 +37,8 @@ export class GatedChannel implements Channel {
     timeoutMs: number | null,
     events: ClientCallEvents,
   ): ClientCall {
-    if (this.isShut) {
-      queueMicrotask(() => events.ended(Status.UNAVAILABLE, 'the gate is shut', 'unsent'));
+    if (this.isBlocked) {
+      queueMicrotask(() => events.ended(Status.UNAVAILABLE, 'the channel is blocked', 'unsent'));
       return NO_CALL;
     }
     return this.#inner.open(method, metadata, timeoutMs, {
@@ -46,8 +46,8 @@ export class GatedChannel implements Channel {
       drained: () => events.drained(),
       ended: (code: StatusCode, message, origin) => {
         events.ended(code, message, origin);
-        this.now = performance.now();
-        this.#answered.set(method, (this.#answered.get(method) ?? 0) + 1);
+        this.lastCompletedAt = performance.now();
+        this.#completed.set(method, (this.#completed.get(method) ?? 0) + 1);
         const waiting = this.#waiting;
         this.#waiting = [];
         for (const resolve of waiting) resolve();

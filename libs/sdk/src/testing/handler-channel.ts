@@ -35,28 +35,32 @@ export class HandlerChannel implements Channel {
     events: ClientCallEvents,
   ): ClientCall {
     const call = new LocalCall({ method, metadata, timeoutMs, peer: this.#peer }, events);
-    call.begin(this.#handler);
-    return call.asking;
+    call.start(this.#handler);
+    return call.clientCall;
   }
 }
 
 /** One direction of a call. It buffers messages while the receiver is paused. */
 class Pipe {
-  readonly held: Uint8Array[] = [];
+  readonly buffered: Uint8Array[] = [];
   isPaused = false;
 
   /** Returns false if the sender must wait. */
   pass(message: Uint8Array, on: (message: Uint8Array) => void): boolean {
-    if (!this.isPaused && this.held.length === 0) on(message);
-    else this.held.push(message);
+    if (!this.isPaused && this.buffered.length === 0) on(message);
+    else this.buffered.push(message);
     return !this.isPaused;
   }
 
   /** Delivers buffered messages. Returns true if the sender may continue. */
   resume(on: (message: Uint8Array) => void): boolean {
     this.isPaused = false;
-    for (let next = this.held[0]; next !== undefined && !this.isPaused; next = this.held[0]) {
-      this.held.shift();
+    for (
+      let next = this.buffered[0];
+      next !== undefined && !this.isPaused;
+      next = this.buffered[0]
+    ) {
+      this.buffered.shift();
       on(next);
     }
     return !this.isPaused;
@@ -66,10 +70,10 @@ class Pipe {
 /** The server side of a call. `clientCall` is the client side. */
 class LocalCall implements ServerCall {
   readonly headers: RequestHeaders;
-  readonly asking: ClientCall;
-  readonly #asker: ClientCallEvents;
+  readonly clientCall: ClientCall;
+  readonly #clientEvents: ClientCallEvents;
   readonly #requests = new Pipe();
-  readonly #answers = new Pipe();
+  readonly #responses = new Pipe();
   #handler: ServerCallEvents | null = null;
   #isOver = false;
   #isHalfClosed = false;
@@ -77,40 +81,42 @@ class LocalCall implements ServerCall {
   #end: { readonly status: StatusCode; readonly message: string } | null = null;
   #timer: ReturnType<typeof setTimeout> | null = null;
 
-  constructor(head: RequestHeaders, asker: ClientCallEvents) {
-    this.headers = head;
-    this.#asker = asker;
-    this.asking = {
-      send: (message) => this.#isOver || this.#requests.pass(message, this.#request),
+  constructor(headers: RequestHeaders, clientEvents: ClientCallEvents) {
+    this.headers = headers;
+    this.#clientEvents = clientEvents;
+    this.clientCall = {
+      send: (message) => this.#isOver || this.#requests.pass(message, this.#deliverRequest),
       halfClose: () => {
         this.#isHalfClosed = true;
-        this.#tellHalfClose();
+        this.#deliverHalfClose();
       },
-      cancel: () => this.#leave(Status.CANCELLED, 'context canceled'),
+      cancel: () => this.#cancel(Status.CANCELLED, 'context canceled'),
       pauseInput: () => {
-        this.#answers.isPaused = true;
+        this.#responses.isPaused = true;
       },
-      resumeInput: () => this.#resumeAnswers(),
+      resumeInput: () => this.#resumeResponses(),
     };
   }
 
-  begin(handler: CallHandler): void {
+  start(handler: CallHandler): void {
     const { timeoutMs } = this.headers;
     if (timeoutMs !== null) {
       this.#timer = setTimeout(() => {
-        this.#leave(Status.DEADLINE_EXCEEDED, 'context deadline exceeded');
+        this.#cancel(Status.DEADLINE_EXCEEDED, 'context deadline exceeded');
       }, timerMs(timeoutMs));
     }
     this.#handler = handler.open(this);
   }
 
   send(message: Uint8Array): boolean {
-    return this.#isOver || this.#end !== null || this.#answers.pass(message, this.#answer);
+    return (
+      this.#isOver || this.#end !== null || this.#responses.pass(message, this.#deliverResponse)
+    );
   }
 
   end(status: StatusCode, message: string): void {
     this.#end ??= { status, message };
-    this.#tellEnd();
+    this.#deliverEnd();
   }
 
   pauseInput(): void {
@@ -118,36 +124,36 @@ class LocalCall implements ServerCall {
   }
 
   resumeInput(): void {
-    if (!this.#requests.resume(this.#request) || this.#isOver) return;
-    if (this.#isHalfClosed) this.#tellHalfClose();
-    else this.#asker.drained();
+    if (!this.#requests.resume(this.#deliverRequest) || this.#isOver) return;
+    if (this.#isHalfClosed) this.#deliverHalfClose();
+    else this.#clientEvents.drained();
   }
 
-  readonly #request = (message: Uint8Array): void => {
+  readonly #deliverRequest = (message: Uint8Array): void => {
     if (!this.#isOver) this.#handler?.message(message);
   };
 
-  readonly #answer = (message: Uint8Array): void => {
-    if (!this.#isOver) this.#asker.message(message);
+  readonly #deliverResponse = (message: Uint8Array): void => {
+    if (!this.#isOver) this.#clientEvents.message(message);
   };
 
-  #tellHalfClose(): void {
-    if (!this.#isOver && this.#requests.held.length === 0) this.#handler?.halfClosed();
+  #deliverHalfClose(): void {
+    if (!this.#isOver && this.#requests.buffered.length === 0) this.#handler?.halfClosed();
   }
 
-  #resumeAnswers(): void {
-    if (!this.#answers.resume(this.#answer) || this.#isOver) return;
+  #resumeResponses(): void {
+    if (!this.#responses.resume(this.#deliverResponse) || this.#isOver) return;
     if (this.#end === null) this.#handler?.drained();
-    else this.#tellEnd();
+    else this.#deliverEnd();
   }
 
-  #tellEnd(): void {
-    if (this.#end === null || this.#answers.held.length > 0) return;
+  #deliverEnd(): void {
+    if (this.#end === null || this.#responses.buffered.length > 0) return;
     this.#finish(this.#end.status, this.#end.message);
   }
 
   /** Ends the call from the client side, on cancellation or timeout. */
-  #leave(status: StatusCode, message: string): void {
+  #cancel(status: StatusCode, message: string): void {
     if (this.#isOver) return;
     const hasEnded = this.#end !== null;
     this.#finish(status, message);
@@ -158,6 +164,6 @@ class LocalCall implements ServerCall {
     if (this.#isOver) return;
     this.#isOver = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#asker.ended(status, message, 'handler');
+    this.#clientEvents.ended(status, message, 'handler');
   }
 }

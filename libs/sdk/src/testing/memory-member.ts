@@ -16,7 +16,7 @@ import { HandlerChannel } from './handler-channel.js';
 const OPTIONS = memberOptions({ ...SETTINGS_DEFAULT, quotaBytes: 0 }, '3.6.0');
 const SCHEDULER: Scheduler = { yieldTo: (task) => void setImmediate(task) };
 const CLOCK = { monotonicMs: () => performance.now(), wallMs: () => Date.now() };
-const FOUNDERS = [{ id: 1n, name: 'm1', peerURLs: ['http://127.0.0.1:2380'] }];
+const INITIAL_MEMBERS = [{ id: 1n, name: 'm1', peerURLs: ['http://127.0.0.1:2380'] }];
 const fatal = (message: string): never => {
   throw new Error(message);
 };
@@ -42,7 +42,7 @@ export class MemoryMember {
     const opened = await new Promise<OpenedMember>((resolve, reject) =>
       openMember(
         home,
-        { identity, beginning: foundedWith(FOUNDERS) },
+        { identity, beginning: foundedWith(INITIAL_MEMBERS) },
         {
           logSegmentBytes: SEGMENT_BYTES_DEFAULT,
           store: {},
@@ -53,11 +53,13 @@ export class MemoryMember {
       ),
     );
     const { aboutPeers } = home;
-    const given = { ...ports, clock: CLOCK, random, aboutPeers, known: FOUNDERS };
+    const memberPorts = { ...ports, clock: CLOCK, random, aboutPeers, known: INITIAL_MEMBERS };
     const network = new LocalNetwork(SCHEDULER);
-    const one = new MemoryMember(new Member(opened, options, localPorts(1n, network, given)));
-    while (!one.member.replica.published) await new Promise((resolve) => setImmediate(resolve));
-    return one;
+    const started = new MemoryMember(
+      new Member(opened, options, localPorts(1n, network, memberPorts)),
+    );
+    while (!started.member.replica.published) await new Promise((resolve) => setImmediate(resolve));
+    return started;
   }
 
   async stop(): Promise<void> {

@@ -12,12 +12,12 @@ import { METHODS_BY_PATH } from '@conclave/wire';
 import type { ClosableChannel } from '../calls/channels.js';
 
 /** A status without a response, the fields of a response, or no reply at all. */
-export type Scripted =
+export type ScriptedReply =
   | { readonly end: StatusCode; readonly text?: string; readonly origin?: EndOrigin }
-  | { readonly answer: object }
+  | { readonly reply: object }
   | 'silence';
 
-export interface Asked {
+export interface RecordedCall {
   readonly url: string;
   readonly method: string;
   readonly metadata: Metadata;
@@ -25,34 +25,34 @@ export interface Asked {
 }
 
 export class ScriptedEndpoints {
-  readonly asked: Asked[] = [];
-  answer: (asked: Asked) => Scripted = () => ({ answer: {} });
+  readonly calls: RecordedCall[] = [];
+  reply: (calls: RecordedCall) => ScriptedReply = () => ({ reply: {} });
 
   readonly dial = (url: string): ClosableChannel => ({
     open: (method, metadata, timeoutMs, events) => {
-      const asked = { url, method, metadata, timeoutMs };
-      this.asked.push(asked);
-      return this.#play(asked, events);
+      const calls = { url, method, metadata, timeoutMs };
+      this.calls.push(calls);
+      return this.#play(calls, events);
     },
     close() {},
   });
 
   get urls(): string[] {
-    return this.asked.map(({ url }) => url);
+    return this.calls.map(({ url }) => url);
   }
 
-  #play(asked: Asked, events: ClientCallEvents): ClientCall {
-    const { method, timeoutMs } = asked;
-    const said = this.answer(asked);
-    const late = (): void =>
+  #play(calls: RecordedCall, events: ClientCallEvents): ClientCall {
+    const { method, timeoutMs } = calls;
+    const reply = this.reply(calls);
+    const timeOut = (): void =>
       events.ended(Status.DEADLINE_EXCEEDED, 'context deadline exceeded', 'lost');
-    if (said === 'silence') {
-      if (timeoutMs !== null) setTimeout(late, timeoutMs);
+    if (reply === 'silence') {
+      if (timeoutMs !== null) setTimeout(timeOut, timeoutMs);
     } else {
       queueMicrotask(() => {
-        if ('end' in said) return events.ended(said.end, said.text ?? '', said.origin);
+        if ('end' in reply) return events.ended(reply.end, reply.text ?? '', reply.origin);
         const codec = METHODS_BY_PATH.get(method)?.response;
-        events.message(codec?.encode(codec.create(said.answer)) ?? new Uint8Array());
+        events.message(codec?.encode(codec.create(reply.reply)) ?? new Uint8Array());
         events.ended(Status.OK, '');
       });
     }

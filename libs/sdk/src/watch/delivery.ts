@@ -24,37 +24,37 @@ export interface WatchBatch {
   readonly events: readonly WatchEvent[];
 }
 
-type Taken<T> = IteratorResult<T, undefined>;
+type ReadResult<T> = IteratorResult<T, undefined>;
 
 interface EventList {
   readonly events: readonly unknown[];
 }
 
-interface Reader {
+interface PendingRead {
   readonly wantsBatch: boolean;
-  resolve(taken: Taken<never>): void;
+  resolve(taken: ReadResult<never>): void;
   reject(reason: unknown): void;
 }
 
-export interface DeliveryEvents {
+export interface WatchBufferEvents {
   /** Called when `bytes` may have changed. */
-  moved(): void;
+  bufferChanged(): void;
   /** The watch has ended. `reason` is null unless it failed. */
   ended(reason: unknown): void;
 }
 
 const DONE = Object.freeze({ done: true, value: undefined });
 
-export class Delivery<Batch extends EventList = WatchBatch> {
+export class WatchBuffer<Batch extends EventList = WatchBatch> {
   readonly #buffered = new Fifo<{ readonly batch: Batch; readonly bytes: number }>();
-  readonly #readers = new Fifo<Reader>();
-  readonly #events: DeliveryEvents;
+  readonly #readers = new Fifo<PendingRead>();
+  readonly #events: WatchBufferEvents;
   #bytes = 0;
   /** How many events of the first batch have been read individually. */
   #takenOfFirst = 0;
   #end: { readonly reason: unknown; readonly isFailure: boolean } | null = null;
 
-  constructor(events: DeliveryEvents) {
+  constructor(events: WatchBufferEvents) {
     this.#events = events;
   }
 
@@ -68,7 +68,7 @@ export class Delivery<Batch extends EventList = WatchBatch> {
     this.#buffered.push({ batch, bytes });
     this.#bytes += bytes;
     this.#settle();
-    this.#events.moved();
+    this.#events.bufferChanged();
   }
 
   /** Ends the watch after the buffered events. */
@@ -96,19 +96,19 @@ export class Delivery<Batch extends EventList = WatchBatch> {
     this.#events.ended(end.reason);
   }
 
-  event(): Promise<Taken<Batch['events'][number]>> {
+  event(): Promise<ReadResult<Batch['events'][number]>> {
     return this.#read(false);
   }
 
-  batch(): Promise<Taken<Batch>> {
+  batch(): Promise<ReadResult<Batch>> {
     return this.#read(true);
   }
 
-  #read(wantsBatch: boolean): Promise<Taken<never>> {
+  #read(wantsBatch: boolean): Promise<ReadResult<never>> {
     return new Promise((resolve, reject) => {
       this.#readers.push({ wantsBatch, resolve, reject });
       this.#settle();
-      this.#events.moved();
+      this.#events.bufferChanged();
     });
   }
 
@@ -147,9 +147,9 @@ export class Delivery<Batch extends EventList = WatchBatch> {
     this.#takenOfFirst = 0;
   }
 
-  #reportEnd(reader: Reader): void {
+  #reportEnd(reader: PendingRead): void {
     const end = this.#end;
-    if (end?.isFailure !== true) return reader.resolve(DONE as Taken<never>);
+    if (end?.isFailure !== true) return reader.resolve(DONE as ReadResult<never>);
     this.#end = { reason: null, isFailure: false };
     reader.reject(end.reason);
   }

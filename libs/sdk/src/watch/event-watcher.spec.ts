@@ -1,23 +1,23 @@
 import { EMPTY_METADATA } from '@conclave/base';
 import { WatchRequest, WatchResponse } from '@conclave/wire';
 import { KeySpace } from '../key-space.js';
-import { Delivery } from './delivery.js';
+import { WatchBuffer } from './delivery.js';
 import { EventWatcher } from './event-watcher.js';
 
 test('resumes at the revision after the highest progress notification', () => {
   const space = new KeySpace();
   const settings = {
-    range: space.rangeOf('a'),
+    range: space.toStoredRange('a'),
     previous: false,
     only: null,
     progress: false,
     metadata: EMPTY_METADATA,
   };
-  const delivery = new Delivery({ moved() {}, ended() {} });
-  const watcher = new EventWatcher(settings, space, 0, delivery, () => {});
+  const buffer = new WatchBuffer({ bufferChanged() {}, ended() {} });
+  const watcher = new EventWatcher(settings, space, 0, buffer, () => {});
   const startRevision = (): number => {
     const { requestUnion } = WatchRequest.decode(watcher.request(1));
-    if (requestUnion?.$case !== 'createRequest') throw new Error('it creates no watch');
+    if (requestUnion?.$case !== 'createRequest') throw new Error('expected a create request');
     return requestUnion.createRequest.startRevision;
   };
   const progress = (revision: number): WatchResponse => {
@@ -26,8 +26,8 @@ test('resumes at the revision after the highest progress notification', () => {
   };
   watcher.created(5);
   expect(startRevision()).toBe(6);
-  watcher.take(progress(9));
+  watcher.receive(progress(9));
   expect(startRevision()).toBe(10);
-  watcher.take(progress(7));
+  watcher.receive(progress(7));
   expect(startRevision()).toBe(10);
 });

@@ -14,7 +14,7 @@ import {
   type WatchResponse,
 } from '@conclave/wire';
 import type { KeyRange, KeySpace } from '../key-space.js';
-import type { Delivery, WatchEvent } from './delivery.js';
+import type { WatchBuffer, WatchEvent } from './delivery.js';
 import { Watcher } from './watcher.js';
 
 export interface WatcherSettings {
@@ -29,31 +29,31 @@ export interface WatcherSettings {
 const EVENT_BYTES = 200;
 
 export class EventWatcher extends Watcher {
-  readonly delivery: Delivery;
+  readonly buffer: WatchBuffer;
   readonly #settings: WatcherSettings;
   readonly #space: KeySpace;
-  readonly #began: (first: number) => void;
+  readonly #onStarted: (first: number) => void;
   #delivered = 0;
   /** The events of a revision that has arrived only in part. */
-  #part: Event[] = [];
+  #partialRevision: Event[] = [];
 
   /** `onStarted` is called once, with the first revision that the watch covers. */
   constructor(
     settings: WatcherSettings,
     space: KeySpace,
     next: number,
-    delivery: Delivery,
-    began: (first: number) => void,
+    buffer: WatchBuffer,
+    onStarted: (first: number) => void,
   ) {
     super(settings.metadata, next);
     this.#settings = settings;
     this.#space = space;
-    this.delivery = delivery;
-    this.#began = began;
+    this.buffer = buffer;
+    this.#onStarted = onStarted;
   }
 
   protected restart(watchId: number): Omit<WatchCreateRequest, 'startRevision'> {
-    this.#part = [];
+    this.#partialRevision = [];
     const { range, previous, only } = this.#settings;
     return {
       key: range.key,
@@ -67,49 +67,49 @@ export class EventWatcher extends Watcher {
   }
 
   override created(revision: number): void {
-    const isFirst = !this.hasBegun;
+    const isFirst = !this.hasStarted;
     super.created(revision);
-    if (isFirst) this.#began(this.next);
+    if (isFirst) this.#onStarted(this.next);
   }
 
-  take(response: WatchResponse): void {
-    if (response.events.length === 0 && this.#part.length === 0) {
-      if (!response.fragment) this.#takeProgress(response.header?.revision ?? 0);
+  receive(response: WatchResponse): void {
+    if (response.events.length === 0 && this.#partialRevision.length === 0) {
+      if (!response.fragment) this.#receiveProgress(response.header?.revision ?? 0);
       return;
     }
     for (const event of response.events) {
       // Only a faulty server sends an event without a key.
       if (event.kv === null) continue;
-      const last = this.#part.at(-1);
+      const last = this.#partialRevision.at(-1);
       if (last !== undefined && revisionOf(last) !== revisionOf(event)) this.#deliver();
-      this.#part.push(event);
+      this.#partialRevision.push(event);
     }
     if (!response.fragment) this.#deliver();
   }
 
   /** Advances an idle watch, so that resuming it does not depend on old history. */
-  #takeProgress(revision: number): void {
+  #receiveProgress(revision: number): void {
     if (revision < this.next) return;
     this.next = revision + 1;
-    if (this.#settings.progress) this.delivery.push({ revision, events: [] }, EVENT_BYTES);
+    if (this.#settings.progress) this.buffer.push({ revision, events: [] }, EVENT_BYTES);
   }
 
   #deliver(): void {
-    const events = this.#part;
-    this.#part = [];
+    const events = this.#partialRevision;
+    this.#partialRevision = [];
     const revision = events[0] === undefined ? 0 : revisionOf(events[0]);
     if (revision <= this.#delivered) return;
     this.#delivered = revision;
     this.next = Math.max(this.next, revision + 1);
     const batch = { revision, events: events.map((event) => this.#read(event)) };
-    this.delivery.push(batch, eventBytes(events));
+    this.buffer.push(batch, eventBytes(events));
   }
 
   #read(event: Event): WatchEvent {
     return {
       type: event.type === EventType.DELETE ? 'delete' : 'put',
-      entry: this.#space.entryOf(rowOf(event)),
-      previous: this.#space.entryOrNull(event.prevKv),
+      entry: this.#space.toEntry(rowOf(event)),
+      previous: this.#space.toEntryOrNull(event.prevKv),
       revision: revisionOf(event),
     };
   }

@@ -2,7 +2,7 @@
 import { EMPTY_METADATA, type Metadata, Status, type StatusCode } from '@conclave/base';
 import type { Event, WatchCreateRequest, WatchResponse } from '@conclave/wire';
 import { type Abortable, offAbort, onAbort } from '../calls/abort.js';
-import { Delivery, type DeliveryEvents } from './delivery.js';
+import { WatchBuffer, type WatchBufferEvents } from './delivery.js';
 import { eventBytes } from './event-watcher.js';
 import type { WatchHub } from './watch-hub.js';
 import { BUFFER_BYTES } from './watch.js';
@@ -23,10 +23,10 @@ export interface RawWatchOptions {
  * The responses of one watch, read with `for await`. Fragments are merged, and the `created` response
  * is omitted. If the server cancels the watch, the `canceled` response is the last one.
  */
-export class RawWatch implements AsyncIterable<WatchResponse>, DeliveryEvents, Abortable {
+export class RawWatch implements AsyncIterable<WatchResponse>, WatchBufferEvents, Abortable {
   readonly #hub: WatchHub;
   readonly #watcher: ResponseWatcher;
-  readonly #delivery = new Delivery<WatchResponse>(this);
+  readonly #buffer = new WatchBuffer<WatchResponse>(this);
   readonly #signal: AbortSignal | undefined;
 
   /** @internal */
@@ -38,18 +38,18 @@ export class RawWatch implements AsyncIterable<WatchResponse>, DeliveryEvents, A
   ) {
     this.#hub = hub;
     this.#signal = signal;
-    this.#watcher = new ResponseWatcher(request, metadata, this.#delivery, maxAttempts);
+    this.#watcher = new ResponseWatcher(request, metadata, this.#buffer, maxAttempts);
     if (signal?.aborted === true) this.aborted(signal.reason);
     else {
       if (signal !== undefined) onAbort(signal, this);
-      hub.place(this.#watcher);
+      hub.assign(this.#watcher);
     }
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchResponse, void, undefined> {
     try {
       for (;;) {
-        const { done, value } = await this.#delivery.batch();
+        const { done, value } = await this.#buffer.batch();
         if (done === true) return;
         yield value;
       }
@@ -65,12 +65,12 @@ export class RawWatch implements AsyncIterable<WatchResponse>, DeliveryEvents, A
 
   /** Ends the watch. A loop over it finishes without an error. */
   close(): void {
-    this.#delivery.stop(null);
+    this.#buffer.stop(null);
   }
 
   /** @internal */
-  moved(): void {
-    this.#hub.limitBuffer(this.#watcher, this.#delivery.bytes, BUFFER_BYTES);
+  bufferChanged(): void {
+    this.#hub.limitBuffer(this.#watcher, this.#buffer.bytes, BUFFER_BYTES);
   }
 
   /** @internal */
@@ -81,12 +81,12 @@ export class RawWatch implements AsyncIterable<WatchResponse>, DeliveryEvents, A
 
   /** @internal */
   aborted(reason: unknown): void {
-    this.#delivery.stop({ reason });
+    this.#buffer.stop({ reason });
   }
 }
 
 class ResponseWatcher extends Watcher {
-  readonly delivery: Delivery<WatchResponse>;
+  readonly buffer: WatchBuffer<WatchResponse>;
   readonly #request: WatchCreateRequest;
   /** How many more streams may fail before a server has accepted the watcher. */
   #attemptsLeft: number;
@@ -95,29 +95,29 @@ class ResponseWatcher extends Watcher {
   constructor(
     request: WatchCreateRequest,
     metadata: Metadata,
-    delivery: Delivery<WatchResponse>,
+    buffer: WatchBuffer<WatchResponse>,
     maxAttempts: number,
   ) {
     super(metadata, request.startRevision);
     // The caller chooses the watch id, and a progress request applies to a whole stream.
     this.hasOwnStream = true;
-    this.delivery = delivery;
+    this.buffer = buffer;
     this.#request = request;
     this.#attemptsLeft = maxAttempts;
   }
 
   override canceled(response: WatchResponse): boolean {
-    this.delivery.push(response, RESPONSE_BYTES);
-    this.delivery.end();
+    this.buffer.push(response, RESPONSE_BYTES);
+    this.buffer.end();
     return true;
   }
 
   override shouldResume(status: StatusCode): boolean {
     if (status !== Status.UNAVAILABLE && status !== Status.OK) return false;
-    return this.hasBegun || --this.#attemptsLeft > 0;
+    return this.hasStarted || --this.#attemptsLeft > 0;
   }
 
-  take(response: WatchResponse): void {
+  receive(response: WatchResponse): void {
     this.#fragments.push(response.events);
     if (response.fragment) return;
     const events = this.#fragments.flat();
@@ -125,7 +125,7 @@ class ResponseWatcher extends Watcher {
     // While a watch catches up, the header's revision is ahead of its events.
     const revision = events.at(-1)?.kv?.modRevision ?? response.header?.revision ?? 0;
     this.next = Math.max(this.next, revision + 1);
-    this.delivery.push({ ...response, events }, RESPONSE_BYTES + eventBytes(events));
+    this.buffer.push({ ...response, events }, RESPONSE_BYTES + eventBytes(events));
   }
 
   protected restart(): WatchCreateRequest {

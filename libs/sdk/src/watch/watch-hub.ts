@@ -10,15 +10,15 @@
 import { Status, type StatusCode, timerMs } from '@conclave/base';
 import type { WatchResponse } from '@conclave/wire';
 import type { Caller } from '../calls/caller.js';
-import { isTokenRefused } from '../calls/credentials.js';
+import { isTokenRejected } from '../calls/credentials.js';
 import { backoffMs } from '../calls/single-request.js';
-import { ClientError, closedError, errorOfStatus } from '../client-error.js';
+import { ClientError, closedError, errorFromStatus } from '../client-error.js';
 import { WatchStream, type WatchStreamEvents } from './watch-stream.js';
 import type { Watcher } from './watcher.js';
 
 /** The format of etcd's `cancel_reason`. */
-const REFUSAL = /^(?:rpc error: code = (\w+) desc = )?(.*)$/s;
-const REFUSED_STATUS: Readonly<Record<string, StatusCode>> = {
+const CANCEL_REASON = /^(?:rpc error: code = (\w+) desc = )?(.*)$/s;
+const STATUS_BY_NAME: Readonly<Record<string, StatusCode>> = {
   PermissionDenied: Status.PERMISSION_DENIED,
   Unauthenticated: Status.UNAUTHENTICATED,
   InvalidArgument: Status.INVALID_ARGUMENT,
@@ -26,14 +26,14 @@ const REFUSED_STATUS: Readonly<Record<string, StatusCode>> = {
   ResourceExhausted: Status.RESOURCE_EXHAUSTED,
 };
 /** Statuses that every endpoint would return, so they are not retried. */
-const FINAL: readonly StatusCode[] = [
+const NON_RETRYABLE: readonly StatusCode[] = [
   Status.UNIMPLEMENTED,
   Status.PERMISSION_DENIED,
   Status.INVALID_ARGUMENT,
   Status.FAILED_PRECONDITION,
 ];
 /** A stream that lasted this long resets the backoff. */
-const STEADY_MS = 1_000;
+const STABLE_STREAM_MS = 1_000;
 
 export class WatchHub implements WatchStreamEvents {
   readonly #caller: Caller;
@@ -56,10 +56,10 @@ export class WatchHub implements WatchStreamEvents {
   }
 
   /** Starts or resumes a watcher on a stream. */
-  place(watcher: Watcher): void {
+  assign(watcher: Watcher): void {
     // `#resume` assigns it once its consumer has caught up.
     if (watcher.isFull) return;
-    if (this.#caller.isClosed) return watcher.delivery.fail(closedError());
+    if (this.#caller.isClosed) return watcher.buffer.fail(closedError());
     this.#watchers.add(watcher);
     let stream = watcher.hasOwnStream ? null : this.#shared;
     const isNew = stream === null;
@@ -100,12 +100,12 @@ export class WatchHub implements WatchStreamEvents {
     if (stream !== undefined) return stream.resume();
     if (this.#waiting.has(watcher)) return;
     watcher.hasOwnStream = true;
-    this.place(watcher);
+    this.assign(watcher);
   }
 
   #close(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
-    for (const watcher of this.#watchers) watcher.delivery.stop(null);
+    for (const watcher of this.#watchers) watcher.buffer.stop(null);
   }
 
   #leave(watcher: Watcher): void {
@@ -120,21 +120,21 @@ export class WatchHub implements WatchStreamEvents {
 
   // ---- WatchStreamEvents
 
-  refused(stream: WatchStream, watcher: Watcher, response: WatchResponse): void {
+  rejected(stream: WatchStream, watcher: Watcher, response: WatchResponse): void {
     this.#streams.delete(watcher);
-    const [, name = '', text = ''] = REFUSAL.exec(response.cancelReason) ?? [];
-    const status = REFUSED_STATUS[name] ?? Status.INVALID_ARGUMENT;
+    const [, name = '', text = ''] = CANCEL_REASON.exec(response.cancelReason) ?? [];
+    const status = STATUS_BY_NAME[name] ?? Status.INVALID_ARGUMENT;
     const { endpoint } = stream;
     const { compactRevision } = response;
-    if (this.#hasOldToken(stream, watcher, status, text)) this.place(watcher);
+    if (this.#retryWithNewToken(stream, watcher, status, text)) this.assign(watcher);
     else if (watcher.canceled(response)) this.remove(watcher);
     else if (compactRevision > 0) {
       const message = `the watch's revision has been compacted; the oldest available revision is ${compactRevision}`;
-      watcher.delivery.fail(new ClientError('compacted', message, { compactRevision, endpoint }));
+      watcher.buffer.fail(new ClientError('compacted', message, { compactRevision, endpoint }));
     } else if (text === '') {
       // A cancellation without a reason is not caused by the request, so retry.
       this.#retryLater([watcher]);
-    } else watcher.delivery.fail(errorOfStatus(status, text, { endpoint }));
+    } else watcher.buffer.fail(errorFromStatus(status, text, { endpoint }));
     if (stream.isEmpty) this.#drop(stream);
   }
 
@@ -145,25 +145,25 @@ export class WatchHub implements WatchStreamEvents {
     watchers: readonly Watcher[],
   ): void {
     this.#drop(stream);
-    if (stream.uptimeMs > STEADY_MS) this.#failures = 0;
-    const failure = errorOfStatus(status, message, { endpoint: stream.endpoint });
-    const again: Watcher[] = [];
+    if (stream.uptimeMs > STABLE_STREAM_MS) this.#failures = 0;
+    const failure = errorFromStatus(status, message, { endpoint: stream.endpoint });
+    const resumable: Watcher[] = [];
     for (const watcher of watchers) {
       this.#streams.delete(watcher);
-      const isFinal = FINAL.includes(status) || isTokenRefused(status, message);
+      const isFinal = NON_RETRYABLE.includes(status) || isTokenRejected(status, message);
       const resumes = isFinal
-        ? this.#hasOldToken(stream, watcher, status, message)
+        ? this.#retryWithNewToken(stream, watcher, status, message)
         : watcher.shouldResume(status);
-      if (resumes) again.push(watcher);
-      else watcher.delivery.fail(failure);
+      if (resumes) resumable.push(watcher);
+      else watcher.buffer.fail(failure);
     }
-    if (again.length > 0) this.#caller.lastFailure = failure;
-    this.#retryLater(again);
+    if (resumable.length > 0) this.#caller.lastFailure = failure;
+    this.#retryLater(resumable);
   }
 
   loginFailed(stream: WatchStream, error: unknown, watchers: readonly Watcher[]): void {
-    const isRefused = error instanceof ClientError && error.code === 'unauthenticated';
-    if (isRefused) return this.openFailed(stream, error, watchers);
+    const isRejected = error instanceof ClientError && error.code === 'unauthenticated';
+    if (isRejected) return this.openFailed(stream, error, watchers);
     this.#drop(stream);
     for (const watcher of watchers) this.#streams.delete(watcher);
     if (error instanceof ClientError) this.#caller.lastFailure = error;
@@ -173,19 +173,24 @@ export class WatchHub implements WatchStreamEvents {
   openFailed(stream: WatchStream, error: unknown, watchers: readonly Watcher[]): void {
     this.#drop(stream);
     for (const watcher of watchers) this.#streams.delete(watcher);
-    for (const watcher of watchers) watcher.delivery.fail(error);
+    for (const watcher of watchers) watcher.buffer.fail(error);
   }
 
   /**
    * Returns true if the token may have expired and a new one has not been tried yet. etcd 3.4 reports
    * an expired token as `permission denied`. The stream with the old token gets no new watchers.
    */
-  #hasOldToken(stream: WatchStream, watcher: Watcher, status: StatusCode, text: string): boolean {
+  #retryWithNewToken(
+    stream: WatchStream,
+    watcher: Watcher,
+    status: StatusCode,
+    text: string,
+  ): boolean {
     const { credentials } = this.#caller;
-    const isSuspect = status === Status.PERMISSION_DENIED || isTokenRefused(status, text);
+    const isSuspect = status === Status.PERMISSION_DENIED || isTokenRejected(status, text);
     if (!credentials.hasUser || !isSuspect || watcher.hasNewToken) return false;
     watcher.hasNewToken = true;
-    credentials.forget(stream.credentials);
+    credentials.invalidate(stream.credentials);
     if (this.#shared === stream) this.#shared = null;
     return true;
   }
@@ -206,7 +211,7 @@ export class WatchHub implements WatchStreamEvents {
         this.#timer = null;
         const waiting = [...this.#waiting];
         this.#waiting.clear();
-        for (const watcher of waiting) this.place(watcher);
+        for (const watcher of waiting) this.assign(watcher);
       },
       timerMs(backoffMs(this.#failures)),
     );

@@ -22,7 +22,7 @@ import type { Watcher } from './watcher.js';
 
 export interface WatchStreamEvents {
   /** The server rejected or canceled the watcher, which has been removed from the stream. */
-  refused(stream: WatchStream, watcher: Watcher, response: WatchResponse): void;
+  rejected(stream: WatchStream, watcher: Watcher, response: WatchResponse): void;
   /** The stream ended while `watchers` were still on it. */
   lost(
     stream: WatchStream,
@@ -94,7 +94,7 @@ export class WatchStream implements ClientCallEvents {
     if (this.#isOver) return;
     const { credentials, channels } = this.#caller;
     if (credentials.current === null) {
-      credentials.renewed().then(
+      credentials.ensureLoggedIn().then(
         () => this.open(),
         (error) => {
           if (!this.#isOver) this.#events.loginFailed(this, error, this.#finish());
@@ -111,7 +111,7 @@ export class WatchStream implements ClientCallEvents {
         ...REQUIRE_LEADER,
         ...this.credentials,
       ]);
-      call = channels.to(this.endpoint).open(WatchService.watch.path, metadata, null, this);
+      call = channels.get(this.endpoint).open(WatchService.watch.path, metadata, null, this);
     } catch (error) {
       return this.#events.openFailed(this, error, this.#finish());
     }
@@ -190,7 +190,7 @@ export class WatchStream implements ClientCallEvents {
     const { watcher, requestedId } = subscription;
     const isRemoved = this.#subscriptions.get(watcher) !== subscription;
     if (response.canceled) {
-      if (!isRemoved) this.#refuse(watcher, response);
+      if (!isRemoved) this.#reject(watcher, response);
     } else {
       this.#usesRequestedIds ??= response.watchId === requestedId;
       this.#establishedAt ??= performance.now();
@@ -208,13 +208,13 @@ export class WatchStream implements ClientCallEvents {
   #dispatch(response: WatchResponse): void {
     const watcher = this.#watchersById.get(response.watchId);
     if (watcher === undefined) return;
-    if (response.canceled) this.#refuse(watcher, response);
-    else watcher.take(response);
+    if (response.canceled) this.#reject(watcher, response);
+    else watcher.receive(response);
   }
 
-  #refuse(watcher: Watcher, response: WatchResponse): void {
+  #reject(watcher: Watcher, response: WatchResponse): void {
     this.#forget(watcher);
-    this.#events.refused(this, watcher, response);
+    this.#events.rejected(this, watcher, response);
   }
 
   /** Returns the id that the server assigned to the watcher, if it has one yet. */

@@ -26,13 +26,13 @@ afterAll(() => member.stop());
 async function take(watch: Watch, count: number): Promise<string[]> {
   const seen: string[] = [];
   for await (const event of watch) {
-    seen.push(told(event));
+    seen.push(format(event));
     if (seen.length === count) break;
   }
   return seen;
 }
 
-function told({ type, entry, previous }: WatchEvent): string {
+function format({ type, entry, previous }: WatchEvent): string {
   const before = previous === null ? '' : ` was ${previous.text()}`;
   return `${type} ${entry.key}=${entry.text()}${before}`;
 }
@@ -127,8 +127,8 @@ test('fails with code compacted and the oldest available revision', async () => 
   const { revision } = await client.kv.put('a', '1');
   await client.kv.put('a', '2');
   await client.kv.compact(revision + 1);
-  const fault = client.watch('a', { revision }).batches().next();
-  await expect(fault).rejects.toMatchObject({ code: 'compacted', compactRevision: revision + 1 });
+  const failure = client.watch('a', { revision }).batches().next();
+  await expect(failure).rejects.toMatchObject({ code: 'compacted', compactRevision: revision + 1 });
 });
 
 test("leaving the loop or closing the watch or the client removes the server's watcher", async () => {
@@ -182,13 +182,13 @@ test('delivers whole revisions in order and exactly once despite random stream f
   const channel = new FlakyChannel(member.channel, random);
   const clients = [1, 2, 3].map(() => new Client({ channel }));
   const { revision } = await client.kv.put('end/', 'begin');
-  const judged = Array.from({ length: 6 }, async (_, i) => {
+  const observed = Array.from({ length: 6 }, async (_, i) => {
     const range = prefix(['', 'a', 'b', 'ab', '', 'a'][i] as string);
     const bufferBytes = random.pick([500, 5_000, 1_000_000]);
     const watching = clients[i % 3] as Client;
     const seen: string[] = [];
     for await (const batch of watching.watch(range, { revision, bufferBytes }).batches()) {
-      seen.push(`${batch.revision}:${batch.events.map(told).join()}`);
+      seen.push(`${batch.revision}:${batch.events.map(format).join()}`);
       if (batch.events.some(({ entry }) => entry.text() === 'end')) break;
       if (random.chance(0.2)) await settled();
     }
@@ -224,7 +224,7 @@ test('delivers whole revisions in order and exactly once despite random stream f
       }))
       .filter(({ events }) => events.length > 0)
       .map((batch) => `${batch.revision}:${batch.events.join()}`);
-  const all = await Promise.all(judged);
+  const all = await Promise.all(observed);
   for (const [i, start] of ['', 'a', 'b', 'ab', '', 'a'].entries()) {
     expect(all[i]).toEqual(expected(start));
   }

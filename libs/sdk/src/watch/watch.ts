@@ -4,7 +4,12 @@ import { ClientError } from '../client-error.js';
 import { dispose } from '../disposal.js';
 import type { Key, KeyRange, KeySpace } from '../key-space.js';
 import { warnAboutUnknownOptions, warnOnce } from '../option-names.js';
-import { Delivery, type DeliveryEvents, type WatchBatch, type WatchEvent } from './delivery.js';
+import {
+  WatchBuffer,
+  type WatchBufferEvents,
+  type WatchBatch,
+  type WatchEvent,
+} from './delivery.js';
 import { EventWatcher } from './event-watcher.js';
 import type { WatchHub } from './watch-hub.js';
 
@@ -50,16 +55,16 @@ const WATCH_OPTIONS = [
 ];
 
 /** A stream of changes, read with `for await`. Leaving the loop closes the watch. */
-export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortable {
+export class Watch implements AsyncIterable<WatchEvent>, WatchBufferEvents, Abortable {
   /** Resolves when a server has established the watch, with the first revision that it covers. */
   readonly started: Promise<number>;
   readonly #hub: WatchHub;
   readonly #watcher: EventWatcher;
-  readonly #delivery = new Delivery(this);
+  readonly #buffer = new WatchBuffer(this);
   readonly #signal: AbortSignal | undefined;
   readonly #bufferBytes: number;
   readonly #timer: ReturnType<typeof setTimeout> | null;
-  #refuse: (reason: unknown) => void = nothing;
+  #rejectStarted: (reason: unknown) => void = noop;
 
   /** @internal */
   constructor(
@@ -78,7 +83,7 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
       );
     }
     const settings = {
-      range: space.rangeOf(range),
+      range: space.toStoredRange(range),
       previous: options.previous ?? false,
       only: options.only ?? null,
       progress: options.progress ?? false,
@@ -97,14 +102,14 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
     this.#hub = hub;
     this.#signal = signal;
     this.#bufferBytes = bufferBytes;
-    let begin: (first: number) => void = nothing;
+    let resolveStarted: (first: number) => void = noop;
     this.started = new Promise((resolve, reject) => {
-      begin = resolve;
-      this.#refuse = reject;
+      resolveStarted = resolve;
+      this.#rejectStarted = reject;
     });
     // The loop reports the same error, so awaiting `started` is optional.
-    this.started.catch(nothing);
-    this.#watcher = new EventWatcher(settings, space, revision, this.#delivery, begin);
+    this.started.catch(noop);
+    this.#watcher = new EventWatcher(settings, space, revision, this.#buffer, resolveStarted);
     this.#timer =
       timeoutMs === Infinity
         ? null
@@ -112,23 +117,23 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
     if (signal?.aborted === true) this.aborted(signal.reason);
     else {
       if (signal !== undefined) onAbort(signal, this);
-      hub.place(this.#watcher);
+      hub.assign(this.#watcher);
     }
   }
 
   // AsyncIterableIterator accepts a return type only from TypeScript 5.6.
   [Symbol.asyncIterator](): AsyncIterator<WatchEvent, undefined> & AsyncIterable<WatchEvent> {
-    return this.#iterate(() => this.#delivery.event());
+    return this.#iterate(() => this.#buffer.event());
   }
 
   /** Iterates by revision instead of by event, so that the changes of a transaction arrive together. */
   batches(): AsyncIterator<WatchBatch, undefined> & AsyncIterable<WatchBatch> {
-    return this.#iterate(() => this.#delivery.batch());
+    return this.#iterate(() => this.#buffer.batch());
   }
 
   /** Ends the watch. A loop over it finishes without an error. */
   close(): void {
-    this.#delivery.stop(null);
+    this.#buffer.stop(null);
   }
 
   [dispose](): void {
@@ -136,8 +141,8 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
   }
 
   /** @internal */
-  moved(): void {
-    this.#hub.limitBuffer(this.#watcher, this.#delivery.bytes, this.#bufferBytes);
+  bufferChanged(): void {
+    this.#hub.limitBuffer(this.#watcher, this.#buffer.bytes, this.#bufferBytes);
   }
 
   /** @internal */
@@ -145,14 +150,14 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
     if (this.#timer !== null) clearTimeout(this.#timer);
     if (this.#signal !== undefined) offAbort(this.#signal, this);
     this.#hub.remove(this.#watcher);
-    this.#refuse(
+    this.#rejectStarted(
       reason ?? new ClientError('closed', 'the watch was closed before it was established'),
     );
   }
 
   /** @internal */
   aborted(reason: unknown): void {
-    this.#delivery.stop({ reason });
+    this.#buffer.stop({ reason });
   }
 
   #iterate<T>(
@@ -171,13 +176,13 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
   }
 
   #timeOut(timeoutMs: number): void {
-    if (this.#watcher.hasBegun) return;
+    if (this.#watcher.hasStarted) return;
     const { lastFailure } = this.#hub;
     const detail = lastFailure === null ? '' : `: ${lastFailure.message}`;
     const message = `could not establish the watch within ${timeoutMs} ms${detail}`;
     const reason = new ClientError('unavailable', message, { cause: lastFailure });
-    this.#delivery.stop({ reason });
+    this.#buffer.stop({ reason });
   }
 }
 
-function nothing(): void {}
+function noop(): void {}

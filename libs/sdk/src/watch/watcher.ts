@@ -1,10 +1,10 @@
 /** The position of one watch, and the state that the hub needs to move it between streams. */
 import type { Metadata, StatusCode } from '@conclave/base';
 import { type WatchCreateRequest, WatchRequest, type WatchResponse } from '@conclave/wire';
-import type { Delivery } from './delivery.js';
+import type { WatchBuffer } from './delivery.js';
 
 export abstract class Watcher {
-  abstract readonly delivery: Pick<Delivery, 'fail' | 'stop'>;
+  abstract readonly buffer: Pick<WatchBuffer, 'fail' | 'stop'>;
   /** Metadata applies to a whole stream, so a watcher that has any cannot share one. */
   readonly metadata: Metadata;
   /** True if it has a dedicated stream, which is paused while its consumer is slow. */
@@ -14,7 +14,7 @@ export abstract class Watcher {
   /** True if it has already been retried with a new token. */
   hasNewToken = false;
   /** True once any server has accepted it. */
-  hasBegun = false;
+  hasStarted = false;
   /** The first revision not yet delivered; 0 means the next change. */
   protected next: number;
 
@@ -33,7 +33,7 @@ export abstract class Watcher {
   /** Called when a server accepts the watcher, with that server's current revision. */
   created(revision: number): void {
     this.hasNewToken = false;
-    this.hasBegun = true;
+    this.hasStarted = true;
     if (this.next === 0) this.next = revision + 1;
   }
 
@@ -48,7 +48,7 @@ export abstract class Watcher {
   }
 
   /** Receives a response with events, or a progress notification. */
-  abstract take(response: WatchResponse): void;
+  abstract receive(response: WatchResponse): void;
 
   /** Discards the fragments of an incomplete response, and returns the fields of a create request. */
   protected abstract restart(watchId: number): Omit<WatchCreateRequest, 'startRevision'>;
