@@ -44,7 +44,7 @@ export {
   type TransactionResult,
   when,
 } from './transaction.js';
-export type { WatchBatch, WatchEvent } from './watch/delivery.js';
+export type { WatchBatch, WatchEvent } from './watch/watch-buffer.js';
 export type { RawWatch, RawWatchOptions } from './watch/raw-watch.js';
 export type { Watch, WatchOptions } from './watch/watch.js';
 export type { Lease } from './lease/lease.js';

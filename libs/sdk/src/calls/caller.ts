@@ -8,7 +8,7 @@ import type { ClientError } from '../client-error.js';
 import type { Channels } from './channels.js';
 import { Credentials } from './credentials.js';
 import type { InternalRequestOptions, RequestOptions } from './request-options.js';
-import { UnaryRequest } from './single-request.js';
+import { UnaryRequest } from './unary-request.js';
 import { traceContext } from './trace-context.js';
 
 export interface CallerSettings {

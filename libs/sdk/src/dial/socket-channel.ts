@@ -16,7 +16,7 @@ import {
 import { CallOpener, type CallsOptions, type CallsPorts } from '@conclave/call-mux';
 import { CallFrames, DecodeError, decodeLinkFrames, encodeLinkFrames } from '@conclave/wire';
 import type { ClosableChannel } from '../calls/channels.js';
-import { createImmediateScheduler } from './next-turn.js';
+import { createImmediateScheduler } from './immediate-scheduler.js';
 import { type OpenWebSocket, WebSocketAdapter } from './web-socket.js';
 
 /** The path on the client port at which members and gateways accept WebSocket clients. */

@@ -1,7 +1,7 @@
 import { hexId, timerMs } from '@conclave/base';
 import { type LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
 import type { Caller } from '../calls/caller.js';
-import { backoffMs } from '../calls/single-request.js';
+import { backoffMs } from '../calls/unary-request.js';
 import { ClientError, closedError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
 import { Stopwatch } from './stopwatch.js';

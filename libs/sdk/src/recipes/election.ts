@@ -5,7 +5,7 @@ import { prefix, type Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
 import { put } from '../operations.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
-import type { RecipeClient } from './basis.js';
+import type { RecipeClient } from './recipe-client.js';
 import { isCompacted, type StreamOptions } from './follow.js';
 import { acquireTicket, Lock, TTL_DEFAULT } from './lock.js';
 import { lostError, type Ticket } from './lock-queue.js';

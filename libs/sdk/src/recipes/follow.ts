@@ -6,8 +6,8 @@ import { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
 import type { Key, KeyRange } from '../key-space.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
-import type { WatchEvent } from '../watch/delivery.js';
-import type { RecipeClient } from './basis.js';
+import type { WatchEvent } from '../watch/watch-buffer.js';
+import type { RecipeClient } from './recipe-client.js';
 import { checkCodec, type Codec, decodeOrReport } from './codec.js';
 import { LinkedAbortController } from './pause.js';
 

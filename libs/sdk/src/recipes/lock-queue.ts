@@ -13,11 +13,11 @@ import { type Key, prefix, type Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
 import { list, type ListOptions, put } from '../operations.js';
 import { when } from '../transaction.js';
-import type { RecipeClient } from './basis.js';
+import type { RecipeClient } from './recipe-client.js';
 import { isCompacted } from './follow.js';
 import { LinkedAbortController, type WaitOptions } from './pause.js';
 import { isTransient, retryTransient } from './retry.js';
-import { revokeQuietly } from './spare-leases.js';
+import { revokeQuietly } from './lease-pool.js';
 
 export interface TicketOptions {
   /** TTL of the ticket's lease, in seconds. */

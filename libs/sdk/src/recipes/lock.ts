@@ -4,7 +4,7 @@ import { asyncDispose } from '../disposal.js';
 import type { Value } from '../key-space.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
 import { type Condition, when } from '../transaction.js';
-import type { RecipeClient } from './basis.js';
+import type { RecipeClient } from './recipe-client.js';
 import { type Ticket, waitInQueue } from './lock-queue.js';
 import { LinkedAbortController, type WaitOptions } from './pause.js';
 

@@ -1,7 +1,7 @@
 /** Retries for recipes: after transient failures, and after conflicts with other writers. */
-import { backoffMs } from '../calls/single-request.js';
+import { backoffMs } from '../calls/unary-request.js';
 import { ClientError } from '../client-error.js';
-import type { RecipeClient } from './basis.js';
+import type { RecipeClient } from './recipe-client.js';
 import { LinkedAbortController, pause, type WaitOptions } from './pause.js';
 
 /** Long enough for a leader election or a restart, even if the client's request timeout is shorter. */

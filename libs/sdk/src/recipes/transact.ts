@@ -12,7 +12,7 @@ import { toBytes, type Key, type Value } from '../key-space.js';
 import { del, get, type Operation, put, type PutOptions } from '../operations.js';
 import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../option-names.js';
 import { when } from '../transaction.js';
-import type { RecipeClient } from './basis.js';
+import type { RecipeClient } from './recipe-client.js';
 import { pauseAfterConflict } from './retry.js';
 
 /** The number of attempts up to which the snapshot from a failed commit is reused. */

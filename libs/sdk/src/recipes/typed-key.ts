@@ -5,7 +5,7 @@ import type { Key } from '../key-space.js';
 import { put, type PutOptions } from '../operations.js';
 import { warnAboutUnknownOptions } from '../option-names.js';
 import { when } from '../transaction.js';
-import type { RecipeClient } from './basis.js';
+import type { RecipeClient } from './recipe-client.js';
 import { type Codec, decodeEntry, decodeOrReport, encodeValue } from './codec.js';
 import { listAndWatch, type StreamOptions } from './follow.js';
 import { pauseAfterConflict } from './retry.js';

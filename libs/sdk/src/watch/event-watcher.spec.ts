@@ -1,7 +1,7 @@
 import { EMPTY_METADATA } from '@conclave/base';
 import { WatchRequest, WatchResponse } from '@conclave/wire';
 import { KeySpace } from '../key-space.js';
-import { WatchBuffer } from './delivery.js';
+import { WatchBuffer } from './watch-buffer.js';
 import { EventWatcher } from './event-watcher.js';
 
 test('resumes at the revision after the highest progress notification', () => {

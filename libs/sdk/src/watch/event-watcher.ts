@@ -14,7 +14,7 @@ import {
   type WatchResponse,
 } from '@conclave/wire';
 import type { KeyRange, KeySpace } from '../key-space.js';
-import type { WatchBuffer, WatchEvent } from './delivery.js';
+import type { WatchBuffer, WatchEvent } from './watch-buffer.js';
 import { Watcher } from './watcher.js';
 
 export interface WatcherSettings {

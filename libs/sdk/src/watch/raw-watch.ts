@@ -2,7 +2,7 @@
 import { EMPTY_METADATA, type Metadata, Status, type StatusCode } from '@conclave/base';
 import type { Event, WatchCreateRequest, WatchResponse } from '@conclave/wire';
 import { type Abortable, offAbort, onAbort } from '../calls/abort.js';
-import { WatchBuffer, type WatchBufferEvents } from './delivery.js';
+import { WatchBuffer, type WatchBufferEvents } from './watch-buffer.js';
 import { eventBytes } from './event-watcher.js';
 import type { WatchHub } from './watch-hub.js';
 import { BUFFER_BYTES } from './watch.js';

@@ -9,7 +9,7 @@ import {
   type WatchBufferEvents,
   type WatchBatch,
   type WatchEvent,
-} from './delivery.js';
+} from './watch-buffer.js';
 import { EventWatcher } from './event-watcher.js';
 import type { WatchHub } from './watch-hub.js';
 

@@ -1,7 +1,7 @@
 /** The position of one watch, and the state that the hub needs to move it between streams. */
 import type { Metadata, StatusCode } from '@conclave/base';
 import { type WatchCreateRequest, WatchRequest, type WatchResponse } from '@conclave/wire';
-import type { WatchBuffer } from './delivery.js';
+import type { WatchBuffer } from './watch-buffer.js';
 
 export abstract class Watcher {
   abstract readonly buffer: Pick<WatchBuffer, 'fail' | 'stop'>;

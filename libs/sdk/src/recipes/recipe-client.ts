@@ -2,7 +2,7 @@ import type { Caller } from '../calls/caller.js';
 import type { Key, KeyRange } from '../key-space.js';
 import type { Kv } from '../kv.js';
 import type { Watch, WatchOptions } from '../watch/watch.js';
-import type { LeasePool } from './spare-leases.js';
+import type { LeasePool } from './lease-pool.js';
 
 /** The parts of a client that recipes use. A namespace has them too, so recipes work under a prefix. */
 export interface RecipeClient {
