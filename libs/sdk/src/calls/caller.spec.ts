@@ -45,7 +45,7 @@ afterEach(() => jest.useRealTimers());
 const respondOnlyAt =
   (url: string, otherwise: ScriptedReply) =>
   (call: RecordedCall): ScriptedReply =>
-    call.url === url ? { reply: {} } : otherwise;
+    call.url === url ? { response: {} } : otherwise;
 
 test('fails over an unsent write, and then prefers the endpoint that responded', async () => {
   endpoints.reply = respondOnlyAt('c', UNSENT);
@@ -128,9 +128,9 @@ test('shares one login between requests, and replaces a rejected token once per 
       .token;
   caller = createCaller({ logIn }, ['a']);
   endpoints.reply = ({ method, metadata }) => {
-    if (method === AuthService.authenticate.path) return { reply: { token: `t${token}` } };
+    if (method === AuthService.authenticate.path) return { response: { token: `t${token}` } };
     const isValid = metadata.get('token') === `t${token}`;
-    return isValid ? { reply: {} } : { end: Status.UNAUTHENTICATED, text: 'invalid auth token' };
+    return isValid ? { response: {} } : { end: Status.UNAUTHENTICATED, text: 'invalid auth token' };
   };
   const logins = (): number =>
     endpoints.calls.filter(({ method }) => method === AuthService.authenticate.path).length;
@@ -143,7 +143,7 @@ test('shares one login between requests, and replaces a rejected token once per 
   expect(logins()).toBe(2);
   endpoints.reply = ({ method }) =>
     method === AuthService.authenticate.path
-      ? { reply: { token: 'x' } }
+      ? { response: { token: 'x' } }
       : { end: Status.UNAUTHENTICATED, text: 'invalid auth token' };
   await expect(caller.call(KvService.put, WRITE)).rejects.toMatchObject({
     code: 'unauthenticated',

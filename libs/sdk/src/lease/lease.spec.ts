@@ -74,7 +74,7 @@ test('does not renew a lease that is granted while the client closes', async () 
   closing.reply = () => {
     // Close after the response arrives, but before the `Lease` is constructed.
     queueMicrotask(() => queueMicrotask(() => late.close()));
-    return { reply: { ID: 1n, TTL: 60 } };
+    return { response: { ID: 1n, TTL: 60 } };
   };
   expect((await late.lease({ ttl: 60 })).signal.reason).toMatchObject({ code: 'closed' });
 });
@@ -82,7 +82,7 @@ test('does not renew a lease that is granted while the client closes', async () 
 test('a forward clock jump does not shorten the timeout of a renewal', async () => {
   jest.useFakeTimers({ doNotFake: ['queueMicrotask', 'nextTick'] });
   const endpoints = new ScriptedEndpoints();
-  endpoints.reply = () => ({ reply: { ID: 1n, TTL: 30 } });
+  endpoints.reply = () => ({ response: { ID: 1n, TTL: 30 } });
   const clocked = new Client({ endpoints: 'a', dial: endpoints.dial });
   try {
     const lease = await clocked.lease({ ttl: 30 });

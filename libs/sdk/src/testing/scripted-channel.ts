@@ -14,7 +14,7 @@ import type { ClosableChannel } from '../calls/channels.js';
 /** A status without a response, the fields of a response, or no reply at all. */
 export type ScriptedReply =
   | { readonly end: StatusCode; readonly text?: string; readonly origin?: EndOrigin }
-  | { readonly reply: object }
+  | { readonly response: object }
   | 'silence';
 
 export interface RecordedCall {
@@ -26,13 +26,13 @@ export interface RecordedCall {
 
 export class ScriptedEndpoints {
   readonly calls: RecordedCall[] = [];
-  reply: (calls: RecordedCall) => ScriptedReply = () => ({ reply: {} });
+  reply: (call: RecordedCall) => ScriptedReply = () => ({ response: {} });
 
   readonly dial = (url: string): ClosableChannel => ({
     open: (method, metadata, timeoutMs, events) => {
-      const calls = { url, method, metadata, timeoutMs };
-      this.calls.push(calls);
-      return this.#play(calls, events);
+      const call = { url, method, metadata, timeoutMs };
+      this.calls.push(call);
+      return this.#play(call, events);
     },
     close() {},
   });
@@ -41,9 +41,9 @@ export class ScriptedEndpoints {
     return this.calls.map(({ url }) => url);
   }
 
-  #play(calls: RecordedCall, events: ClientCallEvents): ClientCall {
-    const { method, timeoutMs } = calls;
-    const reply = this.reply(calls);
+  #play(call: RecordedCall, events: ClientCallEvents): ClientCall {
+    const { method, timeoutMs } = call;
+    const reply = this.reply(call);
     const timeOut = (): void =>
       events.ended(Status.DEADLINE_EXCEEDED, 'context deadline exceeded', 'lost');
     if (reply === 'silence') {
@@ -52,7 +52,7 @@ export class ScriptedEndpoints {
       queueMicrotask(() => {
         if ('end' in reply) return events.ended(reply.end, reply.text ?? '', reply.origin);
         const codec = METHODS_BY_PATH.get(method)?.response;
-        events.message(codec?.encode(codec.create(reply.reply)) ?? new Uint8Array());
+        events.message(codec?.encode(codec.create(reply.response)) ?? new Uint8Array());
         events.ended(Status.OK, '');
       });
     }

@@ -126,7 +126,7 @@ export class WatchHub implements WatchStreamEvents {
     const status = STATUS_BY_NAME[name] ?? Status.INVALID_ARGUMENT;
     const { endpoint } = stream;
     const { compactRevision } = response;
-    if (this.#retryWithNewToken(stream, watcher, status, text)) this.assign(watcher);
+    if (this.#invalidateStaleToken(stream, watcher, status, text)) this.assign(watcher);
     else if (watcher.canceled(response)) this.remove(watcher);
     else if (compactRevision > 0) {
       const message = `the watch's revision has been compacted; the oldest available revision is ${compactRevision}`;
@@ -152,7 +152,7 @@ export class WatchHub implements WatchStreamEvents {
       this.#streams.delete(watcher);
       const isFinal = NON_RETRYABLE.includes(status) || isTokenRejected(status, message);
       const resumes = isFinal
-        ? this.#retryWithNewToken(stream, watcher, status, message)
+        ? this.#invalidateStaleToken(stream, watcher, status, message)
         : watcher.shouldResume(status);
       if (resumes) resumable.push(watcher);
       else watcher.buffer.fail(failure);
@@ -180,7 +180,7 @@ export class WatchHub implements WatchStreamEvents {
    * Returns true if the token may have expired and a new one has not been tried yet. etcd 3.4 reports
    * an expired token as `permission denied`. The stream with the old token gets no new watchers.
    */
-  #retryWithNewToken(
+  #invalidateStaleToken(
     stream: WatchStream,
     watcher: Watcher,
     status: StatusCode,
