@@ -20,7 +20,7 @@ import {
 import { changeMembership, memberIds, waitForRemoval } from '../testing/cluster/membership.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
-import { type MemberBuild, httpGet, run, startApp, until } from '../testing/process.js';
+import { type MemberBuild, httpGet, run, startApp, tool, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(180_000);
@@ -53,8 +53,8 @@ const RELEASE = 'e6a71f5';
 const isThere = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: REPO_ROOT }).status === 0;
 
 const BUILDS = [
-  ['a build without features', 'node-feature-0', 0, ['bundle.mjs', '--feature-max', '0']],
-  ['the first release', `node-${RELEASE}`, 2, ['release-build.mjs', RELEASE]],
+  ['a build without features', 'node-feature-0', 0, ['build/bundle.ts', '--feature-max', '0']],
+  ['the first release', `node-${RELEASE}`, 2, ['build/previous-release.ts', RELEASE]],
 ] as const;
 
 describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
@@ -67,8 +67,7 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
     );
 
     beforeAll(async () => {
-      const tool = join(REPO_ROOT, 'tools', script);
-      const built = await run(process.execPath, [tool, ...args], { timeoutMs: 50_000 });
+      const built = await run(process.execPath, [...tool(script), ...args], { timeoutMs: 50_000 });
       if (built.code !== 0) throw new Error(`the older build cannot be made: ${built.stderr}`);
       cluster = await TestCluster.start({ members: 4, gateways: 2, build: older });
     });
