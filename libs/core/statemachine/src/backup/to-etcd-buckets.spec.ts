@@ -1,5 +1,5 @@
 /**
- * The fields of a backup that etcd validates at start. `apps/e2e/src/etcd-takes-backups.spec.ts` checks
+ * The fields of a backup that etcd validates at start. `apps/e2e/src/backup/etcd-snapshots.spec.ts` checks
  * them against real etcd releases, where those are installed.
  */
 import { assertDefined, decodeUtf8 } from '@conclave/base';

@@ -1,5 +1,5 @@
 /**
- * The expected outcomes come from etcd's apply code at each release. `etcd-replay.spec.ts` runs
+ * The expected outcomes come from etcd's apply code at each release. `migration/wal-replay.spec.ts` runs
  * real etcd servers.
  */
 import * as fs from 'node:fs';

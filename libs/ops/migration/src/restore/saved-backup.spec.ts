@@ -1,6 +1,6 @@
 /**
  * Opens backups written by earlier releases, so `testdata/format-N.backup.gz` must never change.
- * Format 1 is part of the saved data of e6a71f5, which `release-data.spec.ts` opens.
+ * Format 1 is part of the saved data of e6a71f5, which `release/stored-data.spec.ts` opens.
  */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
