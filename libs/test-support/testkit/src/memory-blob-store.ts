@@ -44,7 +44,7 @@ export class MemoryBlobStore implements BlobStore {
     this.#change(name, null, done);
   }
 
-  /** What somebody who copies it now would get. */
+  /** Returns a copy of the durable contents. */
   copy(): MemoryBlobStore {
     const copy = new MemoryBlobStore(this.#scheduler);
     copy.#blobs = new Map(this.#blobs);

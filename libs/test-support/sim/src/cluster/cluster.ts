@@ -36,6 +36,7 @@ import { Trace } from './trace.js';
 import { V2Client } from './v2-client.js';
 import { WatchClient } from './watch-client.js';
 import { Worker } from './worker.js';
+import type { PeerMember } from './peer-network.js';
 
 export interface Failure {
   readonly exitCode: ExitCode;
@@ -411,7 +412,7 @@ export class Cluster {
     this.elections++;
   }
 
-  #acknowledges(member: SimMember, index: number): void {
+  #acknowledges(member: PeerMember, index: number): void {
     const term = member.log?.term(index) ?? null;
     if (term !== null) this.#acknowledged.says(member.host.name, index, term);
   }

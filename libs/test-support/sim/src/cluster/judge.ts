@@ -1,5 +1,5 @@
 /** Runs all checkers on the recorded history. The first finding becomes the run's failure. */
-import { encodeUtf8, toByteString } from '@conclave/base';
+import { encodeUtf8, prefixRangeEnd, toByteString } from '@conclave/base';
 import { DecodeError } from '@conclave/wire';
 import { ExitCode, type ExitCode as Code } from '../failure.js';
 import type { Cluster } from './cluster.js';
@@ -18,7 +18,7 @@ import { judgeTold } from './judges/told.js';
 import { judgeWatches } from './judges/watch.js';
 import type { SimMember } from './member.js';
 import type { LockRecord } from './lock-client.js';
-import { Method, prefixEnd } from './requests.js';
+import { Method } from './requests.js';
 import { QUEUE } from './v2-client.js';
 
 /** `atHead` means that every watcher has had time to catch up. */
@@ -76,7 +76,7 @@ function queueOf({ members }: Cluster): QueueItem[] {
 export function judgeLocks(store: ModelStore, records: readonly LockRecord[]): Finding[] {
   const findings: Finding[] = [];
   for (const { client, prefix, key, revision } of records) {
-    const waiting = store.list(encodeUtf8(prefix), prefixEnd(prefix), revision);
+    const waiting = store.list(encodeUtf8(prefix), prefixRangeEnd(encodeUtf8(prefix)), revision);
     waiting.sort((a, b) => a.createRevision - b.createRevision);
     const first = waiting[0];
     if (first !== undefined && toByteString(first.key) === key) continue;

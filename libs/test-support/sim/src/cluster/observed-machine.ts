@@ -2,20 +2,27 @@
 import type { Applied, StateMachineOptions, StateMachinePorts } from '@conclave/statemachine';
 import { StateMachine } from '@conclave/statemachine';
 import type { ConfState, Entry } from '@conclave/wire';
-import type { SimMember } from './member.js';
+import type { Host } from './host.js';
+
+/** The member that a state machine belongs to. */
+export interface ObservedMember {
+  readonly host: Host;
+  /** Identifies the member's current process. */
+  readonly door: string;
+}
 
 export interface ApplyObserver {
-  applied(member: SimMember, machine: ObservedMachine, entry: Entry, applied: Applied): void;
+  applied(member: ObservedMember, machine: ObservedMachine, entry: Entry, applied: Applied): void;
   /** Called when the last applied entry has changed the configuration. */
-  configured(member: SimMember, machine: ObservedMachine, confState: ConfState): void;
+  configured(member: ObservedMember, machine: ObservedMachine, confState: ConfState): void;
 }
 
 export class ObservedMachine extends StateMachine {
-  readonly #member: SimMember;
+  readonly #member: ObservedMember;
   readonly #observer: ApplyObserver;
 
   constructor(
-    member: SimMember,
+    member: ObservedMember,
     observer: ApplyObserver,
     options: StateMachineOptions,
     ports: StateMachinePorts,

@@ -24,8 +24,7 @@ import type { Commit, CommittedEvent, Compaction } from './judges/history.js';
 import type { LeaseEnd } from './judges/lease.js';
 import type { Rights } from './judges/rights.js';
 import { EffectLog } from './judges/told.js';
-import type { SimMember } from './member.js';
-import type { ApplyObserver, ObservedMachine } from './observed-machine.js';
+import type { ApplyObserver, ObservedMachine, ObservedMember } from './observed-machine.js';
 import type { Timeline } from './timeline.js';
 import type { Trace } from './trace.js';
 
@@ -88,7 +87,7 @@ export class Oracle implements ApplyObserver {
     return this.#leases.size;
   }
 
-  applied(member: SimMember, machine: ObservedMachine, entry: Entry, applied: Applied): void {
+  applied(member: ObservedMember, machine: ObservedMachine, entry: Entry, applied: Applied): void {
     const digest = digestOf(entry, applied);
     const { index } = entry;
     this.#trace.mix(digest);
@@ -111,7 +110,7 @@ export class Oracle implements ApplyObserver {
     }
   }
 
-  configured(member: SimMember, machine: ObservedMachine, confState: ConfState): void {
+  configured(member: ObservedMember, machine: ObservedMachine, confState: ConfState): void {
     const { appliedIndex } = machine;
     if (this.configurations.configured(member.host.name, appliedIndex, confState)) {
       this.#trace.note('log', `index ${appliedIndex} configuration ${textOf(confState)}`);
@@ -124,7 +123,7 @@ export class Oracle implements ApplyObserver {
   /**
    * Compares the state of `machine`, which has applied `index`, with that of other members (I14).
    */
-  hash(member: SimMember, machine: ObservedMachine, index: number): void {
+  hash(member: ObservedMember, machine: ObservedMachine, index: number): void {
     machine.stateHash((hash) => {
       const entry = this.#entries[index] as AppliedEntry;
       if (entry.hash === null) entry.hash = hash;
@@ -138,7 +137,7 @@ export class Oracle implements ApplyObserver {
     });
   }
 
-  #first(member: SimMember, entry: Entry, applied: Applied, digest: number): void {
+  #first(member: ObservedMember, entry: Entry, applied: Applied, digest: number): void {
     const { index } = entry;
     if (index !== this.#entries.length) {
       unsafe('I5', `${member.host.name} applied index ${index}, nobody ${this.#entries.length}`);

@@ -3,9 +3,11 @@
  * hellos with the production rules. Raft frames are datagrams in the production encoding; snapshots
  * and calls use connections.
  */
-import type { Channel } from '@conclave/base';
+import type { CallHandler, Channel } from '@conclave/base';
+import type { DurableLog } from '@conclave/log';
 import type { MemberPorts, PeerNetwork, PeerSide } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
+import type { StateMachine } from '@conclave/statemachine';
 import {
   type HelloAnswer,
   MessageType,
@@ -16,22 +18,34 @@ import {
   memberHello,
 } from '@conclave/wire';
 import { CallLink, type LinkWorld } from './call-link.js';
-import type { SimMember } from './member.js';
+import type { Host } from './host.js';
 import { SnapshotStream } from './snapshot-stream.js';
 import type { Trace } from './trace.js';
+
+/** A member as the peer network sees it. The nullable parts exist only while it runs. */
+export interface PeerMember {
+  readonly id: bigint;
+  readonly host: Host;
+  readonly handler: CallHandler;
+  readonly log: DurableLog | null;
+  readonly machine: StateMachine | null;
+  readonly network: SimPeerNetwork | null;
+  /** Called when the leader, term or member list changes. */
+  reported(): void;
+}
 
 export interface PeersWorld extends LinkWorld {
   readonly clusterId: bigint;
   readonly trace: Trace;
   /** Called when a member acknowledges that its log is durable up to `index`. */
-  acknowledged(member: SimMember, index: number): void;
+  acknowledged(member: PeerMember, index: number): void;
   /** Returns the member that advertises this peer URL, even if it is down. */
-  at(url: string): SimMember | undefined;
+  at(url: string): PeerMember | undefined;
 }
 
 /** A peer process with which a hello exchange has succeeded. */
 interface Session {
-  readonly member: SimMember;
+  readonly member: PeerMember;
   readonly life: number;
 }
 
@@ -51,13 +65,13 @@ const HELLO_MS = 1_000;
 
 export class SimPeerNetwork implements PeerNetwork {
   readonly #world: PeersWorld;
-  readonly #self: SimMember;
+  readonly #self: PeerMember;
   readonly #side: PeerSide;
   readonly #peers = new Map<bigint, Peer>();
   /** By member ID, the sessions whose frames are accepted. */
   readonly #incoming = new Map<bigint, Session>();
 
-  constructor(world: PeersWorld, self: SimMember, side: PeerSide) {
+  constructor(world: PeersWorld, self: PeerMember, side: PeerSide) {
     this.#world = world;
     this.#self = self;
     this.#side = side;
@@ -113,7 +127,7 @@ export class SimPeerNetwork implements PeerNetwork {
     return member.network?.hears(this.#self) === true;
   }
 
-  hears({ id, host }: SimMember): boolean {
+  hears({ id, host }: PeerMember): boolean {
     return this.#incoming.get(id)?.life === host.life;
   }
 
@@ -133,7 +147,7 @@ export class SimPeerNetwork implements PeerNetwork {
   }
 
   /** Returns the first reachable member at these URLs. */
-  #reached(urls: readonly string[]): SimMember | null {
+  #reached(urls: readonly string[]): PeerMember | null {
     for (const url of urls) {
       const target = this.#world.at(url);
       if (target?.network == null || target === this.#self || target.host.isPaused) continue;
@@ -142,7 +156,7 @@ export class SimPeerNetwork implements PeerNetwork {
     return null;
   }
 
-  #isOpen(target: SimMember): boolean {
+  #isOpen(target: PeerMember): boolean {
     const { network } = this.#world.links;
     const { host } = this.#self;
     return !network.isBlocked(host, target.host) && !network.isBlocked(target.host, host);
@@ -151,7 +165,7 @@ export class SimPeerNetwork implements PeerNetwork {
   /** Exchanges hellos. `done` is not called if a message is lost or the wrong member responds. */
   #greet(
     id: bigint,
-    target: SimMember,
+    target: PeerMember,
     path: string,
     done: (reason: RefusalReason | null) => void,
   ): void {

@@ -1,5 +1,5 @@
 /** Request builders for the workload. */
-import { encodeUtf8 } from '@conclave/base';
+import { encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import {
   Compare,
   CompareResult,
@@ -49,19 +49,12 @@ export const Method = {
 
 const NONE = new Uint8Array(0);
 
-/** End of the keys that begin with `prefix`, whose last character is no 0xff. */
-export function prefixEnd(prefix: string): Uint8Array {
-  const bytes = encodeUtf8(prefix);
-  bytes[bytes.length - 1] = (bytes[bytes.length - 1] as number) + 1;
-  return bytes;
-}
-
 export function getRequest(key: string, options: Partial<RangeRequest> = {}): RangeRequest {
   return RangeRequest.create({ key: encodeUtf8(key), ...options });
 }
 
 export function listRequest(prefix: string, options: Partial<RangeRequest> = {}): RangeRequest {
-  return getRequest(prefix, { rangeEnd: prefixEnd(prefix), ...options });
+  return getRequest(prefix, { rangeEnd: prefixRangeEnd(encodeUtf8(prefix)), ...options });
 }
 
 export function putRequest(key: string, value: string, lease = 0n): PutRequest {

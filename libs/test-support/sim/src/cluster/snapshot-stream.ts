@@ -1,5 +1,6 @@
 /** Both ends of a snapshot stream between two members. */
 import { assert } from '@conclave/base';
+import type { PeerSide } from '@conclave/member';
 import type {
   IncomingEvents,
   IncomingStream,
@@ -9,7 +10,12 @@ import type {
 import type { SnapshotAckFrame } from '@conclave/wire';
 import { Connection, type ConnectionPorts } from './connection.js';
 import type { Host } from './host.js';
-import type { SimMember } from './member.js';
+
+/** The receiving member. `network` is null unless it is listening. */
+interface SnapshotTarget {
+  readonly host: Host;
+  readonly network: { readonly side: PeerSide } | null;
+}
 
 /** The number of queued chunks at which the stream applies backpressure. */
 const CHUNKS_QUEUED_MAX = 4;
@@ -32,7 +38,7 @@ export class SnapshotStream implements OutgoingStream {
   }
 
   /** Called when the receiver has accepted the hello. */
-  connect(target: SimMember, from: bigint): void {
+  connect(target: SnapshotTarget, from: bigint): void {
     if (this.#isClosedHere) return;
     const connection = new Connection(this.#links, this.#sender, target.host, {
       openerClosed: () => this.#closedHere('connection lost'),

@@ -2,12 +2,12 @@
  * A client that opens watch streams with past, current and future start revisions. It sometimes
  * reads slowly, and resumes watchers whose stream was lost.
  */
-import { type ClientCall, encodeUtf8 } from '@conclave/base';
+import { type ClientCall, encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import { FilterType, WatchCreateRequest, WatchRequest, WatchResponse } from '@conclave/wire';
 import { unsafe } from '../failure.js';
 import type { SimClient } from './client.js';
 import type { WatchRecord } from './judges/history.js';
-import { Method, prefixEnd } from './requests.js';
+import { Method } from './requests.js';
 
 export interface WatchShape {
   readonly watchersMax: number;
@@ -110,7 +110,7 @@ export class WatchClient {
     const revision = isEdge ? compacted : this.#revision + random.below(200) - 100;
     return WatchCreateRequest.create({
       key: encodeUtf8(key),
-      rangeEnd: isPrefix ? prefixEnd(key) : new Uint8Array(0),
+      rangeEnd: isPrefix ? prefixRangeEnd(encodeUtf8(key)) : new Uint8Array(0),
       startRevision: random.chance(0.4) ? 0 : Math.max(1, revision),
       progressNotify: random.chance(0.3),
       prevKv: random.chance(0.4),

@@ -5,7 +5,7 @@
  * Invariants: a message that acknowledges a write is sent only after the write is durable; cut
  * index <= flushed index <= applied index.
  */
-import { assert, assertEq, assertLt, type Index } from '@conclave/base';
+import { assert, assertEq, assertLt } from '@conclave/base';
 import {
   type Append,
   RawNode,
@@ -16,12 +16,12 @@ import {
   type SlotSnapshotMeta,
 } from '@conclave/raft';
 import { type Entry, EntryType, type RaftMessage } from '@conclave/wire';
-import { commandClient, commandSequence, encodeCommand } from './command.js';
-import type { Operation } from './model-client.js';
+import { ClientRequests } from './client-requests.js';
 import { decodeChange, encodeChange, toSlotMeta, toWireMeta } from './conf-codec.js';
 import type { MemberStore, Recovered } from './disk.js';
 import { type Image, ModelMachine } from './machine.js';
 import { type MemberPorts, Work } from './ports.js';
+import { otherVersionConfig, raftConfig } from './raft-config.js';
 import type { Knobs } from './raft-scenario.js';
 
 /** The maximum number of received snapshots that await installation. */
@@ -30,19 +30,13 @@ const RECEIVED_MAX = 4;
 /** The maximum number of Readies that one event may cause. */
 const TURNS_MAX = 100_000;
 
-const EMPTY_ENTRY = Object.freeze({ type: EntryType.NORMAL, data: new Uint8Array(0) });
-
-interface WaitingRead {
-  readonly operation: Operation;
-  readonly index: Index;
-}
-
 export class RaftMember {
   readonly slot: number;
   readonly #knobs: Knobs;
   readonly #ports: MemberPorts;
   readonly store: MemberStore;
   readonly machine: ModelMachine;
+  readonly requests: ClientRequests;
   node: RawNode;
   /** The settings of the current process. */
   config: RaftConfig;
@@ -68,10 +62,6 @@ export class RaftMember {
   /** Durable appends whose completion has not been delivered yet. */
   #acks: Append[] = [];
   #received: Image[] = [];
-  readonly #writes = new Map<number, Operation>();
-  readonly #reads = new Map<number, Operation>();
-  #waiting: WaitingRead[] = [];
-  #nextContext = 1;
 
   constructor(
     slot: number,
@@ -89,6 +79,7 @@ export class RaftMember {
     this.flushed = flushed;
     this.machine = new ModelMachine(knobs.keys, knobs.clients, flushed.confState);
     this.machine.restore(flushed);
+    this.requests = new ClientRequests(knobs, this.machine, () => this.node, ports);
     this.config = this.#configure(seed);
     this.node = this.#begin(initial);
   }
@@ -119,38 +110,10 @@ export class RaftMember {
    */
   #configure(seed: number): RaftConfig {
     const k = this.#knobs;
-    const usual = this.#usual(seed);
+    const usual = raftConfig(this.slot, k, seed);
     if (k.mixed !== true || (seed & 1) === 0 || this.#ports.isCalm()) return usual;
     this.#ports.see('sim:other-settings');
-    return {
-      ...usual,
-      preVote: !k.preVote,
-      checkQuorum: !k.checkQuorum,
-      messageBytesMax: k.messageBytesMax === 1 ? 1_000 : 1,
-      cacheBytesMax: k.cacheBytesMax === 0 ? 5_000 : 0,
-      disableProposalForwarding: k.proposalForwarding,
-    };
-  }
-
-  #usual(seed: number): RaftConfig {
-    const k = this.#knobs;
-    return {
-      slot: this.slot,
-      electionTicks: k.electionTicks,
-      heartbeatTicks: k.heartbeatTicks,
-      preVote: k.preVote,
-      checkQuorum: k.checkQuorum,
-      messageBytesMax: k.messageBytesMax,
-      inflightMessagesMax: k.inflightMessagesMax,
-      inflightBytesMax: k.inflightBytesMax,
-      uncommittedBytesMax: k.uncommittedBytesMax,
-      committedBytesMax: k.committedBytesMax,
-      cacheBytesMax: k.cacheBytesMax,
-      diskStallTicks: k.diskStallTicks,
-      disableProposalForwarding: !k.proposalForwarding,
-      stepDownOnRemoval: k.stepDownOnRemoval,
-      seed,
-    };
+    return otherVersionConfig(usual, k);
   }
 
   /** Kills the process. Everything that is not durable is lost. */
@@ -170,12 +133,7 @@ export class RaftMember {
     this.#cutting = false;
     this.#acks = [];
     this.#received = [];
-    for (const operation of this.#writes.values()) this.#ports.finished(operation, false);
-    for (const operation of this.#reads.values()) this.#ports.finished(operation, false);
-    for (const { operation } of this.#waiting) this.#ports.finished(operation, false);
-    this.#writes.clear();
-    this.#reads.clear();
-    this.#waiting = [];
+    this.requests.failAll();
   }
 
   /** Restarts from durable state. Returns false if the log cannot be recovered. */
@@ -220,8 +178,8 @@ export class RaftMember {
     const { messages, append, committed } = ready;
     for (const message of messages) this.#ports.send(message);
     if (append !== null) this.#append(append);
-    for (const context of ready.readsDropped) this.#readDropped(context);
-    for (const { context, index } of ready.readStates) this.#readConfirmed(context, index);
+    for (const context of ready.readsDropped) this.requests.readDropped(context);
+    for (const { context, index } of ready.readStates) this.requests.readConfirmed(context, index);
     for (const { id, lo, hi, bytesMax } of ready.entriesRequests) {
       const bytes = this.#ports.readBytesMax(bytesMax);
       this.store.read(lo, hi, bytes, (entries) => this.node.entriesRead(id, entries));
@@ -299,7 +257,7 @@ export class RaftMember {
       this.#applyHead = 0;
     }
     this.node.appliedTo(this.machine.index);
-    this.#answerReads();
+    this.requests.completeReads();
     if (this.machine.index - this.flushed.index >= this.#knobs.flushEvery) this.flush();
   }
 
@@ -313,7 +271,7 @@ export class RaftMember {
     } else if (data.length === 0) machine.skip(index, term);
     else machine.apply(index, term, data);
     this.#ports.raftJudge.applied(this.slot, entry, machine.hash);
-    if (entry.type === EntryType.NORMAL && data.length > 0) this.#answerWrite(data);
+    if (entry.type === EntryType.NORMAL && data.length > 0) this.requests.completeWrite(data);
   }
 
   #applyChange(entry: Entry): void {
@@ -400,98 +358,8 @@ export class RaftMember {
       raftJudge.installed(this.slot, image.index, image.term, image.hash);
       this.machine.restore(image);
       this.node.snapshotInstalled(meta);
-      this.#answerReads();
+      this.requests.completeReads();
     });
-  }
-
-  // Clients.
-
-  /**
-   * Proposes a command. `finished` is called when it is applied or rejected, or the member crashes.
-   */
-  propose(operation: Operation, padding: number): void {
-    const data = encodeCommand(operation.command, padding);
-    const entries = [{ type: EntryType.NORMAL, data }];
-    while (entries.length < (this.#knobs.proposalEntries ?? 1)) entries.unshift(EMPTY_ENTRY);
-    const result = this.node.propose(entries);
-    if (!result.ok) {
-      this.#ports.finished(operation, false);
-      return;
-    }
-    this.#writes.set(operation.command.client, operation);
-  }
-
-  read(operation: Operation): void {
-    const context = this.#nextContext++;
-    this.#reads.set(context, operation);
-    if (this.node.readIndex(context)) return;
-    this.#reads.delete(context);
-    this.#ports.finished(operation, false);
-  }
-
-  readStale({ asked }: Operation): void {
-    const value = this.machine.values[asked.key] as number;
-    this.#ports.historyJudge.staleReadAnswered(asked, this.machine.revision, value);
-  }
-
-  /** Drops an operation whose client has timed out. */
-  forget(operation: Operation): void {
-    const { client } = operation.command;
-    if (this.#writes.get(client) === operation) this.#writes.delete(client);
-    for (const [context, read] of this.#reads) {
-      if (read === operation) this.#reads.delete(context);
-    }
-    this.#waiting = this.#waiting.filter((read) => read.operation !== operation);
-  }
-
-  #answerWrite(data: Uint8Array): void {
-    const client = commandClient(data);
-    const operation = this.#writes.get(client);
-    if (operation === undefined) return;
-    if (operation.command.sequence !== commandSequence(data)) return;
-    this.#writes.delete(client);
-    const { machine } = this;
-    this.#ports.historyJudge.writeAnswered(operation.asked, {
-      revision: machine.resultRevision(client),
-      value: machine.resultValue(client),
-      ok: machine.resultOk(client),
-      applied: machine.index,
-      writes: operation.writes,
-    });
-    this.#ports.finished(operation, true);
-  }
-
-  #readDropped(context: number): void {
-    const operation = this.#reads.get(context);
-    if (operation === undefined) return;
-    this.#reads.delete(context);
-    this.#ports.finished(operation, false);
-  }
-
-  #readConfirmed(context: number, index: Index): void {
-    const operation = this.#reads.get(context);
-    if (operation === undefined) return;
-    this.#reads.delete(context);
-    this.#ports.historyJudge.readConfirmed(operation.asked, index);
-    this.#waiting.push({ operation, index });
-    this.#answerReads();
-  }
-
-  #answerReads(): void {
-    if (this.#waiting.length === 0) return;
-    const { machine } = this;
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const read of waiting) {
-      if (read.index > machine.index) {
-        this.#waiting.push(read);
-        continue;
-      }
-      const { asked } = read.operation;
-      const value = machine.values[asked.key] as number;
-      this.#ports.historyJudge.readAnswered(asked, machine.revision, value);
-      this.#ports.finished(read.operation, true);
-    }
   }
 
   // Inputs from the simulation.

@@ -7,7 +7,9 @@
 import { assertDefined, Random } from '@conclave/base';
 import { type RaftEvent, Role, isJoint } from '@conclave/raft';
 import type { RaftMessage } from '@conclave/wire';
-import { ModelClient, type Operation, type Present } from './model-client.js';
+import { ClientDriver } from './client-driver.js';
+import { Kind, type WorldEvent } from './events.js';
+import type { Operation } from './model-client.js';
 import { DriftingClock, MS } from '../clock.js';
 import { Coverage } from '../coverage.js';
 import { EventQueue } from '../event-queue.js';
@@ -33,30 +35,8 @@ import type { Scenario } from './raft-scenario.js';
 import { TraceHash } from '../trace-hash.js';
 import { eventText, messageText, timeText } from './transcript.js';
 
-export const Kind = { MESSAGE: 1, TICK: 2, TASK: 3, SUBMIT: 4, CLIENT: 5, WORLD: 6 } as const;
-export type Kind = (typeof Kind)[keyof typeof Kind];
-
-interface WorldEvent {
-  readonly kind: Kind;
-  /** The member's slot, the client ID for CLIENT, or 0. */
-  readonly slot: number;
-  /**
-   * The process generation for TICK and TASK, the link epoch for MESSAGE, and the client's timer
-   * generation for CLIENT and SUBMIT.
-   */
-  readonly run: number;
-  /** The kind of work for TASK, the hash at send time for MESSAGE, and the client ID for SUBMIT. */
-  readonly mark: number;
-  readonly message: RaftMessage | null;
-  readonly operation: Operation | null;
-  readonly task: (() => void) | null;
-}
-
 /** Expensive checks run once every 64 events. */
 const SAMPLE_MASK = 63;
-
-/** The fraction of reads during recovery. It leaves enough writes to show progress. */
-const CALM_READ_SHARE = 0.4;
 
 export class World {
   readonly scenario: Scenario;
@@ -69,7 +49,6 @@ export class World {
   readonly coverage = new Coverage();
   readonly hash = new TraceHash();
   readonly members: (RaftMember | undefined)[] = [];
-  readonly clients: ModelClient[] = [];
   readonly clocks: DriftingClock[] = [];
   readonly random: {
     readonly disk: Random;
@@ -93,6 +72,7 @@ export class World {
   /** The slot that won the highest term. */
   #leader = 0;
   #leaderTerm = 0;
+  readonly #clients: ClientDriver;
   readonly #seeds: Random;
   readonly #around: Surroundings;
   #transfers = 0;
@@ -136,10 +116,7 @@ export class World {
     for (let slot = 1; slot <= knobs.voters; slot++) {
       this.#add(createFounder(founding, slot, this.#around));
     }
-    for (let id = 0; id < knobs.clients; id++) {
-      this.clients.push(new ModelClient(id, knobs, this.random.client.fork()));
-      this.#push(1 + this.random.client.below(500 * MS), Kind.CLIENT, id, 0);
-    }
+    this.#clients = new ClientDriver(this, this.random.client);
   }
 
   get now(): number {
@@ -157,7 +134,7 @@ export class World {
     return this.members.filter((member) => member !== undefined);
   }
 
-  #push(
+  push(
     at: number,
     kind: Kind,
     slot: number,
@@ -172,7 +149,7 @@ export class World {
 
   /** Schedules a task that belongs to no member. */
   at(time: number, task: () => void): void {
-    this.#push(time, Kind.WORLD, 0, 0, 0, null, null, task);
+    this.push(time, Kind.WORLD, 0, 0, 0, null, null, task);
   }
 
   #add(member: RaftMember): void {
@@ -188,7 +165,7 @@ export class World {
   #startTicking(member: RaftMember): void {
     // Members tick out of phase.
     const first = 1 + this.random.crash.below(this.scenario.knobs.tickMs * MS);
-    this.#push(this.now + first, Kind.TICK, member.slot, member.run);
+    this.push(this.now + first, Kind.TICK, member.slot, member.run);
   }
 
   freshSeed(): number {
@@ -210,7 +187,7 @@ export class World {
       diskLatencyUs: (slot) => this.#diskLatencyUs(slot),
       readBytesMax: (bytesMax) => this.#readBytesMax(bytesMax),
       transfer: (from, to, image, done) => this.#transfer(from, to, image, done),
-      finished: (operation, ok) => this.#finished(operation, ok),
+      finished: (operation, ok) => this.#clients.finished(operation, ok),
       fatal: (slot) => this.diskFailed(slot),
     };
   }
@@ -218,7 +195,7 @@ export class World {
   #later(slot: number, work: Work, delayUs: number, task: () => void): void {
     // A member that is still being constructed is in its first generation.
     const run = this.members[slot]?.run ?? 1;
-    this.#push(this.now + delayUs, Kind.TASK, slot, run, work, null, null, task);
+    this.push(this.now + delayUs, Kind.TASK, slot, run, work, null, null, task);
   }
 
   #diskLatencyUs(slot: number): number {
@@ -245,7 +222,7 @@ export class World {
         (event.task as () => void)();
         return true;
       case Kind.CLIENT:
-        this.#client(this.clients[event.slot] as ModelClient, event.run);
+        this.#clients.onTimer(event);
         return true;
       default:
         this.#memberEvent(event, assertDefined(this.members[event.slot], 'a born member'));
@@ -256,7 +233,7 @@ export class World {
   #memberEvent(event: WorldEvent, member: RaftMember): void {
     const { kind } = event;
     if (!member.alive) {
-      if (kind === Kind.SUBMIT) this.#refused(event);
+      if (kind === Kind.SUBMIT) this.#clients.refused(event);
       return;
     }
     if ((kind === Kind.TICK || kind === Kind.TASK) && event.run !== member.run) return;
@@ -270,7 +247,7 @@ export class World {
         break;
       case Kind.TICK:
         if (this.#ticks(member.slot)) member.node.tick();
-        this.#push(this.now + this.#tickUs(member.slot), Kind.TICK, member.slot, member.run);
+        this.push(this.now + this.#tickUs(member.slot), Kind.TICK, member.slot, member.run);
         break;
       case Kind.TASK:
         (event.task as () => void)();
@@ -278,7 +255,7 @@ export class World {
         if (event.run !== member.run) return;
         break;
       default:
-        if (!this.#submit(event, member)) return;
+        if (!this.#clients.submit(event, member)) return;
     }
     this.settle(member);
   }
@@ -343,7 +320,7 @@ export class World {
     const mark = markOf(message);
     this.hash.mix(mark);
     this.network.route(from, to, type, this.now, (at, epoch) => {
-      this.#push(at, Kind.MESSAGE, to, epoch, mark, message);
+      this.push(at, Kind.MESSAGE, to, epoch, mark, message);
     });
   }
 
@@ -372,77 +349,6 @@ export class World {
       if (sender && isJoint(sender.confState))
         this.coverage.count('sim:snapshot-accepted-in-joint');
     }
-  }
-
-  // Clients.
-
-  #present(): Present {
-    return {
-      answered: this.historyJudge.answered,
-      commit: this.oracle.commit,
-      revision: this.oracle.machine.revision,
-    };
-  }
-
-  #client(client: ModelClient, turn: number): void {
-    if (client.turn !== turn) return;
-    if (client.operation !== null) {
-      this.members[client.asking]?.forget(client.operation);
-      if (client.exhausted) {
-        client.operation = null;
-        this.coverage.count('sim:operation-abandoned');
-      }
-    }
-    if (client.operation === null) {
-      if (this.clientsStopped) return;
-      client.begin(this.#present(), this.calm ? CALM_READ_SHARE : this.scenario.knobs.readShare);
-    } else client.again(this.#present());
-    const members = this.born.filter((m) => m.alive).map((m) => m.slot);
-    client.attempts++;
-    client.turn++;
-    const { tickMs, electionTicks } = this.scenario.knobs;
-    const timeoutUs = (1 + this.random.client.below(2)) * tickMs * electionTicks * MS;
-    this.#push(this.now + timeoutUs, Kind.CLIENT, client.id, client.turn);
-    if (members.length === 0) return;
-    client.asking = client.choose(this.leader?.slot ?? 0, members);
-    const { asking, id, operation } = client;
-    this.#push(this.now + 50, Kind.SUBMIT, asking, client.turn, id, null, operation);
-  }
-
-  /** Fails the attempt immediately because the member is down. */
-  #refused(event: WorldEvent): void {
-    const operation = event.operation as Operation;
-    const client = this.clients[operation.command.client] as ModelClient;
-    if (client.turn === event.run) this.#finished(operation, false);
-  }
-
-  /** Returns false if the client has timed out in the meantime. */
-  #submit(event: WorldEvent, member: RaftMember): boolean {
-    const operation = event.operation as Operation;
-    const client = this.clients[operation.command.client] as ModelClient;
-    if (client.turn !== event.run) return false;
-    if (operation.read) {
-      member.readStale(operation);
-      member.read(operation);
-    } else member.propose(operation, client.padding());
-    return true;
-  }
-
-  #finished(operation: Operation, ok: boolean): void {
-    const client = this.clients[operation.command.client] as ModelClient;
-    if (client.operation !== operation) return;
-    if (ok) client.operation = null;
-    else if (operation.read) this.coverage.count('sim:reads-dropped');
-    client.turn++;
-    const pause = ok ? this.#thinkUs(client) : 5 * MS + this.random.client.below(100 * MS);
-    this.#push(this.now + pause, Kind.CLIENT, client.id, client.turn);
-  }
-
-  /** Clients slow down during recovery, because a few operations are enough to show progress. */
-  #thinkUs(client: ModelClient): number {
-    const { tickMs, electionTicks, clients } = this.scenario.knobs;
-    if (!this.calm) return client.thinkUs();
-    return 1 + this.random.client.below(Math.ceil((clients * tickMs * electionTicks * MS) / 4));
   }
 
   // Snapshots, crashes and restarts.

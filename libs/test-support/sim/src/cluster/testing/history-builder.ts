@@ -1,11 +1,10 @@
 /** Builds correct histories from the model store. Checker tests then corrupt one detail. */
-import { encodeUtf8, toByteString } from '@conclave/base';
+import { encodeUtf8 } from '@conclave/base';
 import {
   DeleteRangeRequest,
   DeleteRangeResponse,
   Event,
   EventType,
-  type KeyValue,
   PutRequest,
   PutResponse,
   RangeRequest,
@@ -140,7 +139,3 @@ export function alterRange(op: Mutable<Operation>, change: (r: RangeResponse) =>
 
 export const UNKNOWN: Outcome = { type: 'unknown', code: 14, message: 'connection lost' };
 export const REFUSED: Outcome = { type: 'refused', code: 3, message: 'no' };
-
-export function textOf(kv: KeyValue): string {
-  return toByteString(kv.value);
-}

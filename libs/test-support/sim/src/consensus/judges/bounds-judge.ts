@@ -6,7 +6,7 @@
 import type { RaftConfig, SlotConfState } from '@conclave/raft';
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import { unsafe } from '../../failure.js';
-import { isMember } from './raft-judge.js';
+import { isMember } from './picture.js';
 
 /** The unacknowledged, non-empty appends from one leader to one peer. */
 class Window {

@@ -1,7 +1,14 @@
 /** The Raft checker's model of a member, built from the member's writes and messages. */
-import type { SlotConfState, SlotHardState } from '@conclave/raft';
+import type { RawNode, SlotConfState, SlotHardState } from '@conclave/raft';
 import type { Entry } from '@conclave/wire';
 import { ShadowLog } from './shadow-log.js';
+
+/** The view of a member that a checker may inspect. */
+export interface Judged {
+  readonly slot: number;
+  readonly node: RawNode;
+  readonly confState: SlotConfState;
+}
 
 /** An append that was emitted but is not durable yet. */
 export interface Emitted {
@@ -40,4 +47,11 @@ export class Picture {
   votedDurably(term: number, vote: number): boolean {
     return this.durableTerm > term || (this.durableTerm === term && this.durableVote === vote);
   }
+}
+
+export function isMember(
+  { voters, votersOutgoing, learners }: SlotConfState,
+  slot: number,
+): boolean {
+  return voters.includes(slot) || learners.includes(slot) || votersOutgoing.includes(slot);
 }

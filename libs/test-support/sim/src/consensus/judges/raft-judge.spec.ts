@@ -9,8 +9,9 @@ import {
 import { type Entry, EntryType, MessageType, type RaftMessage } from '@conclave/wire';
 import { encodeCommand } from '../command.js';
 import { RaftOracle } from './raft-oracle.js';
-import { type Judged, RaftJudge } from './raft-judge.js';
+import { RaftJudge } from './raft-judge.js';
 import { EMPTY_CHAIN, chainOf } from './shadow-log.js';
+import type { Judged } from './picture.js';
 
 const THREE: SlotConfState = { ...EMPTY_CONF_STATE, voters: [1, 2, 3] };
 

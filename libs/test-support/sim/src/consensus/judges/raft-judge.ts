@@ -5,21 +5,16 @@
  * The cost is a few comparisons per event, and one small hash per entry and member.
  */
 import { assertDefined } from '@conclave/base';
-import type { Append, RawNode, SlotConfState, SlotHardState } from '@conclave/raft';
-import { type Entry, EntryType, MessageType, type RaftMessage } from '@conclave/wire';
+import type { Append, SlotConfState, SlotHardState } from '@conclave/raft';
+import { type Entry, EntryType, type RaftMessage } from '@conclave/wire';
 import { unsafe } from '../../failure.js';
 import { confText } from '../transcript.js';
 import type { RaftOracle } from './raft-oracle.js';
 import { quorumsOverlap, reachesQuorum } from '../../quorum-check.js';
-import { type Emitted, Picture } from './picture.js';
+import { matchRecovered, persist, recordHardState } from './durability.js';
+import { MessageChecker } from './message-checker.js';
+import { type Judged, Picture } from './picture.js';
 import { ShadowLog, chainOf } from './shadow-log.js';
-
-/** The view of a member that a checker may inspect. */
-export interface Judged {
-  readonly slot: number;
-  readonly node: RawNode;
-  readonly confState: SlotConfState;
-}
 
 /** Terms stay far below this, so (index, term) fits in one safe integer. */
 const TERMS_MAX = 1_000_000;
@@ -28,6 +23,7 @@ export class RaftJudge {
   readonly #oracle: RaftOracle;
   readonly #pictures: Picture[] = [];
   readonly #leaders = new Map<number, number>();
+  readonly #messages = new MessageChecker(this.#leaders, (slot) => this.#of(slot));
   readonly #chains = new Map<number, number>();
   /** The highest index that was acknowledged to a client. */
   acknowledged = 0;
@@ -47,7 +43,7 @@ export class RaftJudge {
     const p = this.#of(slot);
     p.log.copy(this.#oracle.log, this.#oracle.commit);
     p.durable.copy(this.#oracle.log, this.#oracle.commit);
-    this.#hardState(p, slot, hardState);
+    recordHardState(p, slot, hardState);
     p.term = hardState.term;
     p.commit = hardState.commit;
   }
@@ -59,7 +55,7 @@ export class RaftJudge {
     const p = this.#of(slot);
     const found = new ShadowLog();
     const before = last - entries.length;
-    this.#matchRecovered(p, slot, hardState, last, before, entries, found);
+    matchRecovered(p, slot, hardState, last, before, entries, found);
     p.log.copy(p.durable, p.durable.last);
     p.inFlight.length = 0;
     p.entries.length = 0;
@@ -74,40 +70,6 @@ export class RaftJudge {
     p.led = false;
     p.holding = false;
     p.elected = 0;
-  }
-
-  /** Determines how many of the writes in flight survived. They must form a prefix. */
-  #matchRecovered(
-    p: Picture,
-    slot: number,
-    hardState: SlotHardState,
-    last: number,
-    before: number,
-    entries: readonly Entry[],
-    found: ShadowLog,
-  ): void {
-    for (;;) {
-      if (
-        p.durable.last === last &&
-        p.durableTerm === hardState.term &&
-        p.durableVote === hardState.vote
-      ) {
-        found.copy(p.durable, Math.min(before, p.durable.last));
-        for (const entry of entries) {
-          found.push(chainOf(found.chain(found.last) as number, entry), entry.term);
-        }
-        if (found.last === last && found.chain(last) === p.durable.chain(last)) return;
-      }
-      const next = p.inFlight.shift();
-      if (next === undefined) {
-        unsafe(
-          'I8',
-          `member ${slot} came back with term ${hardState.term}, vote ${hardState.vote} and a log ` +
-            `to ${last}; durable were ${p.durableTerm}, ${p.durableVote} and ${p.durable.last}`,
-        );
-      }
-      this.#persist(p, slot, next);
-    }
   }
 
   /**
@@ -215,102 +177,11 @@ export class RaftJudge {
     if (next === undefined || next.sequence !== append.sequence) {
       unsafe('I8', `member ${slot}: writes became durable out of order`);
     }
-    this.#persist(p, slot, next);
+    persist(p, slot, next);
   }
 
-  #persist(p: Picture, slot: number, { hardState, first, chains, terms }: Emitted): void {
-    const { durable, durableTerm } = p;
-    let held = durable.last;
-    if (hardState !== null) this.#hardState(p, slot, hardState);
-    if (first > durable.last + 1) unsafe('I3', `member ${slot}: a gap on its disk`);
-    if (first > 0) durable.truncate(first - 1);
-    for (let i = 0; i < chains.length; i++) {
-      durable.push(chains[i] as number, terms[i] as number);
-      // A term may end in the same iteration in which its entries arrived.
-      if ((terms[i] as number) <= durableTerm && durable.last > held) held = durable.last;
-    }
-    if (p.durableTerm > durableTerm) p.heldIn.set(durableTerm, held);
-  }
-
-  #hardState(p: Picture, slot: number, { term, vote }: SlotHardState): void {
-    if (term < p.durableTerm) unsafe('I2', `member ${slot}: the durable term falls to ${term}`);
-    if (term === p.durableTerm && p.durableVote !== 0 && vote !== p.durableVote) {
-      unsafe('I1', `member ${slot} votes for ${p.durableVote} and for ${vote} in term ${term}`);
-    }
-    p.durableTerm = term;
-    p.durableVote = vote;
-    if (vote !== 0) this.#vote(p, slot, term, vote);
-  }
-
-  /** I1: a member votes at most once per term, even across restarts. */
-  #vote(p: Picture, slot: number, term: number, vote: number): void {
-    const before = p.votes.get(term);
-    if (before !== undefined && before !== vote) {
-      unsafe('I1', `member ${slot} votes for ${before} and for ${vote} in term ${term}`);
-    }
-    p.votes.set(term, vote);
-  }
-
-  /** I8, I26: a message must be backed by durable state, and a leader sends only to members. */
   sent(member: Judged, m: RaftMessage): void {
-    const p = this.#of(member.slot);
-    switch (m.type) {
-      case MessageType.VOTE:
-        this.#vote(p, member.slot, m.term, member.slot);
-        if (!p.votedDurably(m.term, member.slot)) {
-          unsafe('I8', `member ${member.slot} asks for votes; its own is not durable`);
-        }
-        return;
-      case MessageType.VOTE_RESPONSE:
-        if (m.reject) return;
-        this.#vote(p, member.slot, m.term, m.to);
-        if (!p.votedDurably(m.term, m.to)) {
-          unsafe('I8', `member ${member.slot} answers with a vote that is not durable`);
-        }
-        return;
-      case MessageType.APPEND_RESPONSE:
-        this.#acknowledged(p, member.slot, m);
-        return;
-      case MessageType.HEARTBEAT_RESPONSE:
-        if (p.durableTerm < m.term) {
-          unsafe('I8', `member ${member.slot} follows in term ${m.term}, which is not durable`);
-        }
-        return;
-      case MessageType.APPEND:
-      case MessageType.HEARTBEAT:
-      case MessageType.SNAPSHOT:
-        this.#checkLeader(member, m);
-    }
-  }
-
-  #acknowledged(p: Picture, slot: number, m: RaftMessage): void {
-    if (p.durableTerm < m.term) {
-      unsafe('I8', `member ${slot} acknowledges in term ${m.term}, which is not durable`);
-    }
-    if (m.reject || m.index === 0) return;
-    // The disk may be ahead of the process, so compare with what was durable in the message's term.
-    const isPast = m.term < p.durableTerm;
-    const held = (isPast ? p.heldIn.get(m.term) : undefined) ?? p.durable.last;
-    if (held < m.index) {
-      unsafe('I8', `member ${slot} acknowledges ${m.index}; durable up to ${held}`);
-    }
-    // If the recipient is still the leader, both logs must match at that index.
-    const leader = this.#leaders.get(m.term);
-    if (leader !== m.to || isPast || this.#of(leader).leading !== m.term) return;
-    if (this.#of(leader).log.chain(m.index) !== p.durable.chain(m.index)) {
-      unsafe('I11', `member ${slot} acknowledges ${m.index}, which differs from its leader's`);
-    }
-  }
-
-  #checkLeader({ slot, confState }: Judged, { term, to }: RaftMessage): void {
-    const { before, leading } = this.#of(slot);
-    // Messages are sent at the end of an iteration, when the recipient may just have been removed.
-    if (!isMember(confState, to) && (before === null || !isMember(before, to))) {
-      unsafe('I26', `leader ${slot} sends to ${to}, which is no member`);
-    }
-    if (leading !== term && this.#leaders.get(term) !== slot) {
-      unsafe('I1', `${slot} speaks as leader of term ${term}`);
-    }
+    this.#messages.check(member, m);
   }
 
   /** Records an election. The leader's log is checked once its Ready has been processed. */
@@ -497,11 +368,4 @@ export class RaftJudge {
     for (let i = p.commit + 1; i <= p.log.last; i++) bytes += p.entries[i]?.data.length ?? 0;
     return bytes;
   }
-}
-
-export function isMember(
-  { voters, votersOutgoing, learners }: SlotConfState,
-  slot: number,
-): boolean {
-  return voters.includes(slot) || learners.includes(slot) || votersOutgoing.includes(slot);
 }

@@ -1,0 +1,134 @@
+/** Schedules the operations, timeouts and retries of the model clients. */
+import type { Random } from '@conclave/base';
+import { MS } from '../clock.js';
+import type { Coverage } from '../coverage.js';
+import { Kind, type WorldEvent } from './events.js';
+import type { HistoryJudge } from './judges/history-judge.js';
+import type { RaftOracle } from './judges/raft-oracle.js';
+import { ModelClient, type Operation, type Present } from './model-client.js';
+import type { RaftMember } from './raft-member.js';
+import type { Scenario } from './raft-scenario.js';
+
+/** The fraction of reads during recovery. It leaves enough writes to show progress. */
+const CALM_READ_SHARE = 0.4;
+
+/** The parts of `RaftSimulation` that the driver uses. */
+interface ClientDriverContext {
+  readonly scenario: Scenario;
+  readonly now: number;
+  readonly calm: boolean;
+  readonly clientsStopped: boolean;
+  readonly members: readonly (RaftMember | undefined)[];
+  readonly born: readonly RaftMember[];
+  readonly leader: RaftMember | undefined;
+  readonly oracle: RaftOracle;
+  readonly historyJudge: HistoryJudge;
+  readonly coverage: Coverage;
+  push(
+    at: number,
+    kind: Kind,
+    slot: number,
+    run: number,
+    mark?: number,
+    message?: null,
+    operation?: Operation | null,
+  ): void;
+}
+
+export class ClientDriver {
+  readonly #simulation: ClientDriverContext;
+  readonly #random: Random;
+  readonly #clients: ModelClient[] = [];
+
+  constructor(simulation: ClientDriverContext, random: Random) {
+    this.#simulation = simulation;
+    this.#random = random;
+    const { knobs } = simulation.scenario;
+    for (let id = 0; id < knobs.clients; id++) {
+      this.#clients.push(new ModelClient(id, knobs, random.fork()));
+      simulation.push(1 + random.below(500 * MS), Kind.CLIENT, id, 0);
+    }
+  }
+
+  #present(): Present {
+    return {
+      answered: this.#simulation.historyJudge.answered,
+      commit: this.#simulation.oracle.commit,
+      revision: this.#simulation.oracle.machine.revision,
+    };
+  }
+
+  /** Starts the next operation of a client, or retries the current one. */
+  onTimer(event: WorldEvent): void {
+    const client = this.#clients[event.slot] as ModelClient;
+    if (client.turn !== event.run) return;
+    if (client.operation !== null) {
+      this.#simulation.members[client.asking]?.requests.forget(client.operation);
+      if (client.exhausted) {
+        client.operation = null;
+        this.#simulation.coverage.count('sim:operation-abandoned');
+      }
+    }
+    if (client.operation === null) {
+      if (this.#simulation.clientsStopped) return;
+      client.begin(
+        this.#present(),
+        this.#simulation.calm ? CALM_READ_SHARE : this.#simulation.scenario.knobs.readShare,
+      );
+    } else client.again(this.#present());
+    const members = this.#simulation.born.filter((m) => m.alive).map((m) => m.slot);
+    client.attempts++;
+    client.turn++;
+    const { tickMs, electionTicks } = this.#simulation.scenario.knobs;
+    const timeoutUs = (1 + this.#random.below(2)) * tickMs * electionTicks * MS;
+    this.#simulation.push(this.#simulation.now + timeoutUs, Kind.CLIENT, client.id, client.turn);
+    if (members.length === 0) return;
+    client.asking = client.choose(this.#simulation.leader?.slot ?? 0, members);
+    const { asking, id, operation } = client;
+    this.#simulation.push(
+      this.#simulation.now + 50,
+      Kind.SUBMIT,
+      asking,
+      client.turn,
+      id,
+      null,
+      operation,
+    );
+  }
+
+  /** Fails the attempt immediately because the member is down. */
+  refused(event: WorldEvent): void {
+    const operation = event.operation as Operation;
+    const client = this.#clients[operation.command.client] as ModelClient;
+    if (client.turn === event.run) this.finished(operation, false);
+  }
+
+  /** Returns false if the client has timed out in the meantime. */
+  submit(event: WorldEvent, member: RaftMember): boolean {
+    const operation = event.operation as Operation;
+    const client = this.#clients[operation.command.client] as ModelClient;
+    if (client.turn !== event.run) return false;
+    if (operation.read) {
+      member.requests.readStale(operation);
+      member.requests.read(operation);
+    } else member.requests.propose(operation, client.padding());
+    return true;
+  }
+
+  finished(operation: Operation, ok: boolean): void {
+    const client = this.#clients[operation.command.client] as ModelClient;
+    if (client.operation !== operation) return;
+    if (ok) client.operation = null;
+    else if (operation.read) this.#simulation.coverage.count('sim:reads-dropped');
+    client.turn++;
+    const pause = ok ? this.#thinkUs(client) : 5 * MS + this.#random.below(100 * MS);
+    this.#simulation.push(this.#simulation.now + pause, Kind.CLIENT, client.id, client.turn);
+  }
+
+  /** Clients slow down during recovery, because a few operations are enough to show progress. */
+  #thinkUs(client: ModelClient): number {
+    const { tickMs, electionTicks, clients } = this.#simulation.scenario.knobs;
+    if (!this.#simulation.calm) return client.thinkUs();
+    return 1 + this.#random.below(Math.ceil((clients * tickMs * electionTicks * MS) / 4));
+  }
+}
