@@ -7,8 +7,8 @@
  * `ALL=1` tests every operation. By default, a few evenly spaced ones are tested.
  */
 import type { CrashFate } from '@conclave/testkit';
-import type { SimMember } from './member.js';
-import { Stage } from './testing/stage.js';
+import type { SimMember } from './processes/member.js';
+import { Stage } from './testing/scripted-cluster.js';
 
 const FATES: readonly CrashFate[] = ['none', 'half', 'all'];
 const POINTS_MAX = process.env['ALL'] === undefined ? 4 : Number.POSITIVE_INFINITY;

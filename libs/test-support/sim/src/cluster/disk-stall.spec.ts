@@ -1,8 +1,8 @@
 /** An outage of the leader's disk or process must not cost a client the lease that it keeps renewing. */
 import { LeaseGrantRequest, LeaseKeepAliveRequest, LeaseKeepAliveResponse } from '@conclave/wire';
-import type { SimMember } from './member.js';
-import { Method } from './requests.js';
-import { Stage } from './testing/stage.js';
+import type { SimMember } from './processes/member.js';
+import { Method } from './workload/requests.js';
+import { Stage } from './testing/scripted-cluster.js';
 
 const TTL = 2;
 const OUTAGE_MS = 3 * TTL * 1_000;

@@ -4,4 +4,4 @@
 export { runScenario } from './run-cluster.js';
 export { type DrawOptions, type Fault, type Scenario, drawScenario } from './scenario.js';
 export { shrinkScenario } from './shrink-cluster.js';
-export { SOMETIMES } from './sometimes.js';
+export { SOMETIMES } from './coverage-goals.js';

@@ -19,12 +19,16 @@ import {
 } from '@conclave/wire';
 import { unsafe } from '../failure.js';
 import { ConfHistory, textOf } from './conf-history.js';
-import { GUEST, GUEST_KEYS } from './guest.js';
-import type { Commit, CommittedEvent, Compaction } from './judges/history.js';
-import type { LeaseEnd } from './judges/lease.js';
-import type { Rights } from './judges/rights.js';
-import { EffectLog } from './judges/told.js';
-import type { ApplyObserver, ObservedMachine, ObservedMember } from './observed-machine.js';
+import { GUEST, GUEST_KEYS } from './workload/guest.js';
+import type { Commit, CommittedEvent, Compaction } from './checkers/history.js';
+import type { LeaseEnd } from './checkers/lease.js';
+import type { Rights } from './checkers/permissions.js';
+import { EffectLog } from './checkers/unknown-outcomes.js';
+import type {
+  ApplyObserver,
+  ObservedMachine,
+  ObservedMember,
+} from './processes/observed-machine.js';
 import type { Timeline } from './timeline.js';
 import type { Trace } from './trace.js';
 

@@ -12,14 +12,14 @@ import {
   PutRequest,
 } from '@conclave/wire';
 import { ExitCode } from '../failure.js';
-import type { SimClient } from './client.js';
+import type { SimClient } from './workload/client.js';
 import type { Cluster } from './cluster.js';
 import { idsOf } from './conf-history.js';
-import { freeSpace } from './filler.js';
-import { judgeBounds } from './judges/bounds.js';
-import { SimMember } from './member.js';
-import { clientURLs, peerURL } from './member-shape.js';
-import { Method, putRequest } from './requests.js';
+import { freeSpace } from './workload/quota-client.js';
+import { judgeBounds } from './checkers/bounds.js';
+import { SimMember } from './processes/member.js';
+import { clientURLs, peerURL } from './processes/member-settings.js';
+import { Method, putRequest } from './workload/requests.js';
 import { QUICK } from './scenario.js';
 
 /** The time limit for each step, in true time. */

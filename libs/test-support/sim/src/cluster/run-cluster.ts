@@ -5,11 +5,11 @@
 import { ExitCode } from '../failure.js';
 import type { Outcome, RunOptions } from '../outcome.js';
 import { Cluster } from './cluster.js';
-import { FaultDriver } from './faults.js';
-import { judge } from './judge.js';
-import { Newcomers } from './newcomers.js';
+import { FaultDriver } from './fault-driver.js';
+import { judge } from './check-history.js';
+import { Newcomers } from './single-fault-driver.js';
 import { Recovery } from './recovery.js';
-import { Method } from './requests.js';
+import { Method } from './workload/requests.js';
 import type { Scenario } from './scenario.js';
 
 export function runScenario(scenario: Scenario, options: RunOptions = {}): Outcome {

@@ -4,9 +4,9 @@
  * run.
  */
 import { Random } from '@conclave/base';
-import type { MemberShape } from './member-shape.js';
-import type { NetworkShape } from './network.js';
-import type { WorkShape } from './worker.js';
+import type { MemberShape } from './processes/member-settings.js';
+import type { NetworkShape } from './network/network.js';
+import type { WorkShape } from './workload/worker.js';
 
 export const FAULTS = [
   'kill',

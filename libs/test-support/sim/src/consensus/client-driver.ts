@@ -3,10 +3,10 @@ import type { Random } from '@conclave/base';
 import { MS } from '../clock.js';
 import type { Coverage } from '../coverage.js';
 import { Kind, type WorldEvent } from './events.js';
-import type { HistoryJudge } from './judges/history-judge.js';
-import type { RaftOracle } from './judges/raft-oracle.js';
+import type { HistoryJudge } from './checkers/history-checker.js';
+import type { RaftOracle } from './checkers/raft-oracle.js';
 import { ModelClient, type Operation, type Present } from './model-client.js';
-import type { RaftMember } from './raft-member.js';
+import type { RaftMember } from './member/raft-member.js';
 import type { Scenario } from './raft-scenario.js';
 
 /** The fraction of reads during recovery. It leaves enough writes to show progress. */

@@ -2,9 +2,9 @@
 import { assert, unreachable } from '@conclave/base';
 import type { RawNode, SlotConfChange } from '@conclave/raft';
 import { MS } from '../clock.js';
-import type { RaftMember } from './raft-member.js';
+import type { RaftMember } from './member/raft-member.js';
 import type { Fault, Report } from './raft-scenario.js';
-import type { World } from './world.js';
+import type { World } from './simulation.js';
 
 /** The constructor schedules all faults. `stop` cancels those that have not started. */
 export class FaultPlan {

@@ -4,6 +4,6 @@
  */
 export { type DrawOptions, drawScenario } from './draw-scenario.js';
 export { type Fault, type HealShape, type Knobs, type Scenario } from './raft-scenario.js';
-export { SOMETIMES } from './raft-sometimes.js';
-export { runScenario } from './run-world.js';
-export { shrinkScenario } from './shrink-world.js';
+export { SOMETIMES } from './coverage-goals.js';
+export { runScenario } from './run-scenario.js';
+export { shrinkScenario } from './shrink-scenario.js';

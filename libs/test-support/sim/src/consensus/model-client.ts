@@ -4,7 +4,7 @@
  */
 import type { Random } from '@conclave/base';
 import { type Command, Op } from './command.js';
-import type { Asked } from './judges/history-judge.js';
+import type { Asked } from './checkers/history-checker.js';
 import type { Knobs } from './raft-scenario.js';
 
 /** A client operation, across all of its attempts. */

@@ -16,9 +16,9 @@ import {
   WatchCreateRequest,
   WatchResponse,
 } from '@conclave/wire';
-import type { Commit, Operation, Outcome, WatchRecord } from '../judges/history.js';
-import { type Effect, ModelStore } from '../judges/model-store.js';
-import { Method, deleteRequest, getRequest, putRequest } from '../requests.js';
+import type { Commit, Operation, Outcome, WatchRecord } from '../checkers/history.js';
+import { type Effect, ModelStore } from '../checkers/model-store.js';
+import { Method, deleteRequest, getRequest, putRequest } from '../workload/requests.js';
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 

@@ -1,0 +1,275 @@
+/**
+ * The simulated peer transport, which replaces `peer-links`. Members dial by URL and validate
+ * hellos with the production rules. Raft frames are datagrams in the production encoding; snapshots
+ * and calls use connections.
+ */
+import type { CallHandler, Channel } from '@conclave/base';
+import type { DurableLog } from '@conclave/log';
+import type { MemberPorts, PeerNetwork, PeerSide } from '@conclave/member';
+import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
+import type { StateMachine } from '@conclave/statemachine';
+import {
+  type HelloAnswer,
+  MessageType,
+  type RaftMessage,
+  type RefusalReason,
+  decodeRaftFrame,
+  encodeRaftFrames,
+  memberHello,
+} from '@conclave/wire';
+import { CallLink, type LinkWorld } from './call-link.js';
+import type { Host } from '../processes/host.js';
+import { SnapshotStream } from './snapshot-stream.js';
+import type { Trace } from '../trace.js';
+
+/** A member as the peer network sees it. The nullable parts exist only while it runs. */
+export interface PeerMember {
+  readonly id: bigint;
+  readonly host: Host;
+  readonly handler: CallHandler;
+  readonly log: DurableLog | null;
+  readonly machine: StateMachine | null;
+  readonly network: SimPeerNetwork | null;
+  /** Called when the leader, term or member list changes. */
+  reported(): void;
+}
+
+export interface PeersWorld extends LinkWorld {
+  readonly clusterId: bigint;
+  readonly trace: Trace;
+  /** Called when a member acknowledges that its log is durable up to `index`. */
+  acknowledged(member: PeerMember, index: number): void;
+  /** Returns the member that advertises this peer URL, even if it is down. */
+  at(url: string): PeerMember | undefined;
+}
+
+/** A peer process with which a hello exchange has succeeded. */
+interface Session {
+  readonly member: PeerMember;
+  readonly life: number;
+}
+
+interface Peer {
+  urls: readonly string[];
+  /** The session for outgoing frames. */
+  session: Session | null;
+  /** When the pending hello was sent. It is not repeated within `HELLO_MS`. */
+  greetedMs: number;
+  calls: CallLink | null;
+  /** The arrival time of the last frame. Unless it is reordered, the next frame arrives later. */
+  lastArrivalMs: number;
+}
+
+/** The timeout for a hello response. */
+const HELLO_MS = 1_000;
+
+export class SimPeerNetwork implements PeerNetwork {
+  readonly #world: PeersWorld;
+  readonly #self: PeerMember;
+  readonly #side: PeerSide;
+  readonly #peers = new Map<bigint, Peer>();
+  /** By member ID, the sessions whose frames are accepted. */
+  readonly #incoming = new Map<bigint, Session>();
+
+  constructor(world: PeersWorld, self: PeerMember, side: PeerSide) {
+    this.#world = world;
+    this.#self = self;
+    this.#side = side;
+  }
+
+  /** The member's handlers for gateways and peers. */
+  get side(): PeerSide {
+    return this.#side;
+  }
+
+  /** Whether one of these members is at a known peer URL. A member that moved may not be. */
+  findsOneOf(ids: readonly bigint[]): boolean {
+    const urls = [...this.#peers.values()].flatMap((peer) => peer.urls);
+    return urls.some((url) => ids.includes(this.#world.at(url)?.id ?? 0n));
+  }
+
+  setPeer(id: bigint, _name: string, urls: readonly string[]): void {
+    const known = this.#peers.get(id);
+    if (known !== undefined) {
+      known.urls = urls;
+      return;
+    }
+    const nothing = { session: null, calls: null, lastArrivalMs: 0 };
+    this.#peers.set(id, { urls, greetedMs: Number.NEGATIVE_INFINITY, ...nothing });
+    this.#self.host.scheduler.yieldTo(() => this.sweep());
+  }
+
+  removePeer(id: bigint): void {
+    this.#peers.get(id)?.calls?.close('the member was removed');
+    this.#peers.delete(id);
+    this.#incoming.delete(id);
+  }
+
+  changed(): void {
+    this.#self.reported();
+  }
+
+  /** Detects lost sessions and dials peers that are not connected. */
+  sweep(): void {
+    for (const [id, peer] of this.#peers) {
+      const { session } = peer;
+      if (session !== null && !this.#isThere(session)) {
+        peer.session = null;
+        this.#side.connected(id, false);
+      }
+      if (peer.session === null) this.#dial(id, peer);
+    }
+  }
+
+  /** Whether the peer's process is alive, is reachable and still accepts this member's frames. */
+  #isThere({ member, life }: Session): boolean {
+    if (member.host.life !== life || !this.#isOpen(member)) return false;
+    return member.network?.hears(this.#self) === true;
+  }
+
+  hears({ id, host }: PeerMember): boolean {
+    return this.#incoming.get(id)?.life === host.life;
+  }
+
+  #dial(id: bigint, peer: Peer): void {
+    const { nowMs } = this.#world.links.timeline;
+    if (nowMs - peer.greetedMs < HELLO_MS) return;
+    const target = this.#reached(peer.urls);
+    if (target === null) return;
+    peer.greetedMs = nowMs;
+    this.#greet(id, target, '/raft', (reason) => {
+      if (this.#peers.get(id) !== peer) return;
+      peer.greetedMs = Number.NEGATIVE_INFINITY;
+      if (reason !== null) return this.#side.refused(id, reason.code, reason.text);
+      peer.session = { member: target, life: target.host.life };
+      this.#side.connected(id, true);
+    });
+  }
+
+  /** Returns the first reachable member at these URLs. */
+  #reached(urls: readonly string[]): PeerMember | null {
+    for (const url of urls) {
+      const target = this.#world.at(url);
+      if (target?.network == null || target === this.#self || target.host.isPaused) continue;
+      if (this.#isOpen(target)) return target;
+    }
+    return null;
+  }
+
+  #isOpen(target: PeerMember): boolean {
+    const { network } = this.#world.links;
+    const { host } = this.#self;
+    return !network.isBlocked(host, target.host) && !network.isBlocked(target.host, host);
+  }
+
+  /** Exchanges hellos. `done` is not called if a message is lost or the wrong member responds. */
+  #greet(
+    id: bigint,
+    target: PeerMember,
+    path: string,
+    done: (reason: RefusalReason | null) => void,
+  ): void {
+    const { network } = this.#world.links;
+    const { host } = this.#self;
+    const hello = memberHello(this.#side.identity(), id);
+    network.send(host, target.host, network.latencyMs(), false, () => {
+      const other = target.network;
+      if (other === null) return;
+      other.#side.admit(hello, path, (reason) => {
+        const { peerURLs: _, ...identity } = other.#side.identity();
+        const answer: HelloAnswer = { type: 'hello-answer', ...identity };
+        const session = { member: this.#self, life: host.life };
+        if (reason === null && path === '/raft') other.#incoming.set(hello.from, session);
+        network.send(target.host, host, network.latencyMs(), false, () => {
+          if (reason !== null) done(reason);
+          else if (this.#side.judgeAnswer(answer, id) === null) done(null);
+        });
+      });
+    });
+  }
+
+  send(to: bigint, all: readonly RaftMessage[]): void {
+    const { trace, clusterId, links } = this.#world;
+    const { network, timeline } = links;
+    const { mutedType } = network;
+    const messages = mutedType < 0 ? all : all.filter((m) => m.type !== mutedType);
+    const peer = this.#peers.get(to);
+    if (messages.length === 0 || peer === undefined) return;
+    const { host, id: from } = this.#self;
+    for (const m of messages) {
+      const isYes = m.type === MessageType.APPEND_RESPONSE && !m.reject;
+      if (isYes) this.#world.acknowledged(this.#self, m.index);
+    }
+    const { session } = peer;
+    if (session === null) return host.scheduler.yieldTo(() => this.#side.unreachable(to));
+    const life = host.life;
+    for (const frame of encodeRaftFrames({ clusterId, from, to }, messages)) {
+      trace.mix(frame.length);
+      let atMs = timeline.nowMs + network.latencyMs();
+      if (!network.reorders) {
+        atMs = Math.max(atMs, peer.lastArrivalMs);
+        peer.lastArrivalMs = atMs;
+      }
+      if (trace.isOn) {
+        for (const m of messages) trace.line(host.name, `${describe(m)} to m${to}`);
+      }
+      // A real connection never duplicates a frame. Raft tolerates duplicates, except that a
+      // proposal would be applied twice.
+      const mayRepeat = messages.every((m) => m.type !== MessageType.PROPOSE);
+      network.send(host, session.member.host, atMs - timeline.nowMs, mayRepeat, () =>
+        session.member.network?.receive(from, life, frame),
+      );
+    }
+  }
+
+  /** Receives a frame, if the hello of that member and `generation` was accepted. */
+  receive(from: bigint, life: number, frame: Uint8Array): void {
+    const slot = this.#side.slotOf(from);
+    if (slot === 0 || this.#incoming.get(from)?.life !== life) return;
+    this.#side.messages(from, decodeRaftFrame(frame, slot, this.#side.slotOf(this.#self.id)));
+  }
+
+  channel(id: bigint): Channel | null {
+    const peer = this.#peers.get(id);
+    const target = peer?.session?.member;
+    if (peer === undefined || target === undefined) return null;
+    peer.calls ??= new CallLink(this.#world, this.#self.host, target.host, target.handler, {
+      members() {},
+      closed: () => void (peer.calls = null),
+    });
+    return peer.calls.opener;
+  }
+
+  /** Fetches the member list from the first reachable member, even if that list is stale. */
+  askMembers: MemberPorts['askMembers'] = (urls, done) => {
+    const { network } = this.#world.links;
+    const target = this.#reached(urls);
+    this.#self.host.after(2 * network.latencyMs(), () => {
+      const members = target?.machine?.members;
+      if (members === undefined) done('nobody answers', null);
+      else done(null, { clusterId: this.#world.clusterId, members });
+    });
+  };
+
+  openSnapshot(to: bigint, urls: readonly string[], events: OutgoingEvents): OutgoingStream {
+    const stream = new SnapshotStream(this.#world.links, this.#self.host, events);
+    const target = this.#reached(urls);
+    if (target === null) stream.close('not connected');
+    else {
+      this.#greet(to, target, '/raft/snapshot', (reason) => {
+        if (reason === null) stream.connect(target, this.#self.id);
+        else stream.close(reason.text);
+      });
+      this.#self.host.after(HELLO_MS, () => stream.giveUpUnlessConnected());
+    }
+    return stream;
+  }
+}
+
+/** Formats a Raft message for the transcript. */
+function describe(m: RaftMessage): string {
+  const entries = m.entries.length > 0 ? ` ${m.entries.length} entries` : '';
+  const snapshot = m.snapshot === null ? '' : ` snapshot ${m.snapshot.index}`;
+  const reject = m.reject ? ` reject hint ${m.rejectHint}` : '';
+  return `type ${m.type} term ${m.term} log ${m.logTerm}/${m.index} commit ${m.commit}${entries}${snapshot}${reject}`;
+}

@@ -1,0 +1,106 @@
+/**
+ * Connects a gateway to a member in the simulated network, replacing `gatewayDial` and `LinkHost`
+ * of `peer-links`. It redials one URL whenever the link closes, and forwards the member's status
+ * reports.
+ */
+import type { CallOpenerEvents } from '@conclave/call-mux';
+import type { DialOwner, Dialling, LinkOwner } from '@conclave/router';
+import { CallLink, type LinkWorld } from '../network/call-link.js';
+import type { Host } from './host.js';
+import type { SimMember } from './member.js';
+
+export interface DialWorld extends LinkWorld {
+  readonly clusterId: bigint;
+  /** Returns the member that advertises this peer URL. */
+  at(url: string): SimMember | undefined;
+}
+
+interface Link {
+  readonly member: SimMember;
+  readonly calls: CallLink;
+}
+
+const DIAL_MS = 200;
+const REPORT_MS = 250;
+
+export class SimDial implements Dialling {
+  readonly url: string;
+  readonly #world: DialWorld;
+  readonly #host: Host;
+  readonly #owner: DialOwner;
+  #link: Link | null = null;
+  isClosed = false;
+
+  constructor(world: DialWorld, host: Host, url: string, owner: DialOwner) {
+    this.url = url;
+    this.#world = world;
+    this.#host = host;
+    this.#owner = owner;
+    this.#dialIn(0);
+  }
+
+  close(reason: string): void {
+    this.isClosed = true;
+    // Deferred because the link may be on the stack.
+    this.#host.scheduler.yieldTo(() => this.#link?.calls.close(reason));
+  }
+
+  /** Sends a member's changed status. Runs in the member's process. */
+  report(member: SimMember): void {
+    if (this.#link?.member === member) this.#tell(this.#link, true);
+  }
+
+  #dialIn(ms: number): void {
+    this.#host.after(ms, () => {
+      if (!this.isClosed && !this.#dial()) this.#dialIn(DIAL_MS);
+    });
+  }
+
+  #dial(): boolean {
+    const member = this.#world.at(this.url);
+    if (member === undefined || !this.#reaches(member)) return false;
+    const { id: memberId, host, handler } = member;
+    const { clusterId } = this.#world;
+    const owner = this.#owner.met({ clusterId, memberId, name: host.name });
+    if (typeof owner === 'string') return false;
+    const calls = new CallLink(this.#world, this.#host, host, handler, this.#eventsFor(owner));
+    const link = { member, calls };
+    this.#link = link;
+    owner.up(calls.opener);
+    host.deliver(host.life, () => this.#tell(link, true));
+    this.#beat(link, host.life);
+    return true;
+  }
+
+  #eventsFor(owner: LinkOwner): CallOpenerEvents {
+    return {
+      members: (frame) => owner.members(frame),
+      closed: (reason) => {
+        this.#link = null;
+        owner.closed(reason);
+        this.#dialIn(DIAL_MS);
+      },
+    };
+  }
+
+  #reaches({ host, network: listening }: SimMember): boolean {
+    const { network } = this.#world.links;
+    if (!host.isUp || host.isPaused || listening === null) return false;
+    return !network.isBlocked(this.#host, host) && !network.isBlocked(host, this.#host);
+  }
+
+  #beat(link: Link, life: number): void {
+    const { host } = link.member;
+    if (!link.calls.connection.isOpen || host.life !== life) return;
+    this.#world.links.timeline.after(REPORT_MS, () => this.#beat(link, life));
+    // A paused member skips its heartbeats; they are not queued.
+    if (!host.isPaused) host.deliver(life, () => this.#tell(link, false));
+  }
+
+  /** Heartbeats omit the member list, which is sent immediately when it changes. */
+  #tell({ member, calls }: Link, isWhole: boolean): void {
+    const frame = member.network?.side.members();
+    if (frame === undefined) return;
+    calls.answerer.pushMembers(isWhole ? frame : { ...frame, members: [] });
+  }
+}

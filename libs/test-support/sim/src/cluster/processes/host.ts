@@ -1,0 +1,133 @@
+/**
+ * A process on its own machine. It is running, paused (as by SIGSTOP) or down.
+ *
+ * All of its code is entered through `deliver`. As a result, tasks of an earlier generation never
+ * run after a restart, tasks wait during a pause, and exceptions are attributed to this process.
+ * Its monotonic clock has its own rate and keeps running during a pause.
+ */
+import { type Scheduler, assert, assertLt } from '@conclave/base';
+import { DriftingClock } from '../../clock.js';
+import type { Timeline } from '../timeline.js';
+import type { Trace } from '../trace.js';
+
+/** The duration of an event-loop iteration. It is constant, so a process's tasks stay in order. */
+const TURN_MS = 0.02;
+/** The initial wall time, chosen so that time-based IDs look realistic. */
+const WALL_MS = 1_700_000_000_000;
+/** The maximum number of tasks queued for a paused process. */
+const BACKLOG_MAX = 200_000;
+
+export interface HostPorts {
+  readonly timeline: Timeline;
+  readonly trace: Trace;
+  /** Called when the process throws an exception. */
+  crashed(host: Host, error: unknown): void;
+}
+
+export class Host {
+  readonly name: string;
+  readonly clock: DriftingClock;
+  readonly scheduler: Scheduler;
+  readonly #ports: HostPorts;
+  #life = 0;
+  #state: 'down' | 'up' | 'paused' = 'down';
+  #backlog: (() => void)[] = [];
+
+  constructor(name: string, driftPpm: number, ports: HostPorts) {
+    this.name = name;
+    this.#ports = ports;
+    this.clock = new DriftingClock(ports.timeline, driftPpm, WALL_MS);
+    this.scheduler = { yieldTo: (task) => this.after(TURN_MS, task) };
+  }
+
+  /** Identifies the current process on this host. Changes at every start and kill. */
+  get life(): number {
+    return this.#life;
+  }
+
+  get isUp(): boolean {
+    return this.#state !== 'down';
+  }
+
+  get isPaused(): boolean {
+    return this.#state === 'paused';
+  }
+
+  start(): void {
+    assert(this.#state === 'down', 'a process starts once');
+    this.#life++;
+    this.#state = 'up';
+    this.#ports.trace.note(this.name, 'start');
+  }
+
+  kill(): void {
+    if (this.#state === 'down') return;
+    this.#state = 'down';
+    this.#life++;
+    this.#backlog = [];
+    this.#ports.trace.note(this.name, 'dies');
+  }
+
+  pause(): void {
+    if (this.#state !== 'up') return;
+    this.#state = 'paused';
+    this.#ports.trace.note(this.name, 'stands still');
+  }
+
+  resume(): void {
+    if (this.#state !== 'paused') return;
+    this.#state = 'up';
+    this.#ports.trace.note(this.name, 'goes on');
+    const backlog = this.#backlog;
+    this.#backlog = [];
+    for (const task of backlog) this.scheduler.yieldTo(task);
+  }
+
+  /** Runs `task` in process `generation`: now, after its pause, or never if it has died. */
+  deliver(life: number, task: () => void): void {
+    if (life !== this.#life || this.#state === 'down') return;
+    if (this.#state === 'paused') {
+      assertLt(this.#backlog.length, BACKLOG_MAX, 'Host: bound of what waits for a process');
+      this.#backlog.push(task);
+      return;
+    }
+    try {
+      task();
+    } catch (error) {
+      this.#ports.crashed(this, error);
+    }
+  }
+
+  /** Schedules a task in the current process. */
+  after(delayMs: number, task: () => void): void {
+    const life = this.#life;
+    this.#ports.timeline.after(delayMs, () => this.deliver(life, task));
+  }
+
+  /** Like `after`, but returns a function that cancels the task. */
+  later(delayMs: number, task: () => void): () => void {
+    let isOff = false;
+    this.after(delayMs, () => {
+      if (!isOff) task();
+    });
+    return () => void (isOff = true);
+  }
+
+  /** Starts an interval timer. Ticks that are missed during a pause are coalesced into one. */
+  every(periodMs: number, task: () => void): void {
+    const life = this.#life;
+    const { timeline } = this.#ports;
+    let isWaiting = false;
+    const fire = (): void => {
+      if (life !== this.#life) return;
+      timeline.after(periodMs, fire);
+      if (isWaiting) return;
+      isWaiting = true;
+      this.deliver(life, () => {
+        isWaiting = false;
+        task();
+      });
+    };
+    timeline.after(periodMs, fire);
+  }
+}

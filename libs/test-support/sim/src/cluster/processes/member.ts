@@ -1,0 +1,366 @@
+/**
+ * A member process: the production `Member` on simulated ports. `MemberDisk` holds its persistent
+ * state; `start` recreates everything else.
+ */
+import { type CallHandler, NO_PROBE, type Probe, Random, crc32c } from '@conclave/base';
+import {
+  type FoundingFlags,
+  JOINING,
+  type KnownPeer,
+  Member,
+  type MemberPorts,
+  NOT_READY,
+  type OpenedMember,
+  Pulse,
+  foundedWith,
+  foundersOf,
+  openMember,
+  swappedFor,
+} from '@conclave/member';
+import type { DurableLog } from '@conclave/log';
+import type { Replica } from '@conclave/replica';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import type { CrashFate } from '@conclave/testkit';
+import { Host, type HostPorts } from './host.js';
+import type { Holding } from '../checkers/bounds.js';
+import { type DiskImage, MemberDisk } from './member-disk.js';
+import { type MemberShape, memberOfURL, optionsOf, peerURL } from './member-settings.js';
+import { ObservedMachine, type ApplyObserver } from './observed-machine.js';
+import { type PeersWorld, SimPeerNetwork } from '../network/peer-network.js';
+
+export interface MemberWorld extends PeersWorld {
+  readonly hostPorts: HostPorts;
+  readonly shape: MemberShape;
+  /** Whether the workload includes large values. */
+  readonly isBulky: boolean;
+  readonly observer: ApplyObserver;
+  /**
+   * Returns the member list that a joining member would fetch, or null if no member is available.
+   */
+  knownMembers(): readonly KnownPeer[] | null;
+  wasRemoved(id: bigint): boolean;
+  /** Called when the member exits with a fatal error. It may be restarted. */
+  fatal(member: SimMember, message: string): void;
+  /** Called when the member fails to start. */
+  unbootable(member: SimMember, message: string): void;
+  /** Called for each log line. Crash triggers match on the message. */
+  logged(member: SimMember, message: string): void;
+  /** Called when the member's leader or term changes. */
+  reported(member: SimMember): void;
+  /** Called when the member has published itself and can serve clients and gateways. */
+  serving(member: SimMember): void;
+}
+
+/** An upper bound on the size of a workload row, including its previous value. */
+const ROW_BYTES = 3_000;
+/** An upper bound on the size of a bulk value. */
+export const BULK_ROW_BYTES = 100_000;
+const SWEEP_MS = 100;
+
+export class SimMember {
+  readonly id: bigint;
+  readonly host: Host;
+  readonly disk: MemberDisk;
+  /** Dispatches calls to the current process. */
+  readonly handler: CallHandler;
+  readonly #world: MemberWorld;
+  readonly #random: Random;
+  readonly #founders: readonly KnownPeer[] | null;
+  /** The bootstrap flags of the process. */
+  flags: FoundingFlags;
+  /** Whether its data directory was wiped. Its peers must reject it from then on. */
+  isWiped = false;
+  /** Whether its disk was replaced by an older image. The member must detect that and exit. */
+  wentBack = false;
+  /** Whether it was removed from the cluster. It never starts again. */
+  isRemoved = false;
+  /** Whether its machine and disk were destroyed. It never starts again. */
+  isLost = false;
+  /** Whether it started with an empty log and has not installed a snapshot yet. */
+  #isJoining: boolean;
+  #running: Member | null = null;
+  #network: SimPeerNetwork | null = null;
+  #isListening = false;
+  #wasServing = false;
+  #isInstalling = false;
+
+  /** `initialMembers` is null for a member that joins a running cluster. */
+  constructor(
+    world: MemberWorld,
+    id: bigint,
+    founders: readonly KnownPeer[] | null,
+    driftPpm: number,
+    random: Random,
+  ) {
+    this.#world = world;
+    this.id = id;
+    this.#random = random;
+    this.#founders = founders;
+    this.#isJoining = founders === null;
+    this.host = new Host(`m${id}`, driftPpm, world.hostPorts);
+    this.flags = { name: this.host.name, advertisePeerURLs: [peerURL(id)], initialCluster: [] };
+    const { timeline } = world.links;
+    this.disk = new MemberDisk(this.host, () => timeline.nowMs, world.shape.disk, random.fork());
+    this.handler = {
+      open: (call) => (this.#running?.api ?? NOT_READY).open(call),
+      unary: (head) => this.#running?.api.unary?.(head) ?? null,
+    };
+  }
+
+  get replica(): Replica | null {
+    return this.#running?.replica ?? null;
+  }
+
+  get log(): DurableLog | null {
+    return this.#running?.opened.log ?? null;
+  }
+
+  /** The replicated state of the running process. */
+  get machine(): ObservedMachine | null {
+    return (this.#running?.opened.machine ?? null) as ObservedMachine | null;
+  }
+
+  /** Its side of the peer network, or null until it listens. */
+  get network(): SimPeerNetwork | null {
+    return this.#isListening ? this.#network : null;
+  }
+
+  /** True once it may serve clients. */
+  get isServing(): boolean {
+    return this.replica?.published === true;
+  }
+
+  /** Identifies the current process in recorded operations. */
+  get door(): string {
+    return `${this.host.name} ${this.host.life}`;
+  }
+
+  /** Returns its memory use and the limits (I25) for the given number of clients. */
+  holdings(clients: number): Holding[] {
+    if (this.#running === null) return [];
+    const { replica, watches } = this.#running;
+    const { shape } = this.#world;
+    const who = this.host.name;
+    // A queue may exceed its limit by one history batch, plus one revision per watcher.
+    const rowBytes = this.#world.isBulky ? BULK_ROW_BYTES + ROW_BYTES : ROW_BYTES;
+    const slice = rowBytes * (shape.historyRowsMax + 100);
+    const queueMax = shape.streamQueueBytesMax + slice;
+    const overlayMax = shape.overlayBytesMax + 100 * rowBytes;
+    const proposalsMax = 100 + 20 * clients;
+    return [
+      { who, what: 'bytes for a watcher', amount: watches.queuedBytes, max: queueMax },
+      { who, what: 'bytes to be written', amount: replica.machine.overlayBytes, max: overlayMax },
+      { who, what: 'proposals', amount: replica.pendingProposals, max: proposalsMax },
+    ];
+  }
+
+  start(): void {
+    if (this.host.isUp || this.isRemoved || this.isLost) return;
+    this.host.start();
+    const { life } = this.host;
+    this.host.deliver(life, () => {
+      if (this.disk.home.identity === null) this.#beBorn();
+      else this.#open(null, []);
+    });
+  }
+
+  /**
+   * Kills the process, with a power loss if `power` is set. `fate` determines how much of each disk
+   * operation in flight survives; if it is null, that is random.
+   */
+  crash(power: boolean, fate: CrashFate | null = null): void {
+    if (!this.host.isUp) return;
+    if (this.#isInstalling) this.#world.coverage.count('killed while it installs');
+    this.#isInstalling = false;
+    this.host.kill();
+    this.#running = null;
+    this.#network = null;
+    this.#isListening = false;
+    this.#wasServing = false;
+    this.disk.crash(power, fate);
+  }
+
+  /** Crashes the member and deletes its data directory. */
+  wipe(): void {
+    this.crash(true);
+    this.disk.wipe();
+    this.isWiped = true;
+    this.#world.trace.note(this.host.name, 'is wiped');
+  }
+
+  /** Crashes the member and replaces its disk with an older image. */
+  goBack(image: DiskImage): void {
+    this.crash(true);
+    this.disk.restore(image);
+    this.wentBack = true;
+    this.#world.trace.note(this.host.name, 'has an earlier copy of its disk');
+  }
+
+  /** Such a member bootstraps a new cluster from an empty directory without contacting any peer. */
+  get foundedAlone(): boolean {
+    return this.#founders?.length === 1;
+  }
+
+  /** Restarts the member at other peer URLs with the same data directory. */
+  moveTo(advertisePeerURLs: readonly string[]): void {
+    this.crash(false);
+    this.flags = { ...this.flags, advertisePeerURLs };
+    this.#world.trace.note(this.host.name, `moves to ${advertisePeerURLs.join()}`);
+    this.#world.coverage.count('member moved');
+    this.start();
+  }
+
+  /** Permanently destroys the machine and its disk. */
+  lose(): void {
+    this.crash(true);
+    this.isLost = true;
+    this.#world.trace.note(this.host.name, 'is lost');
+  }
+
+  /** Whether it dials one of these members, and can therefore discover the others. */
+  knowsOneOf(ids: readonly bigint[]): boolean {
+    return this.#network?.findsOneOf(ids) === true;
+  }
+
+  /** Called when the leader, term or member list changes. */
+  reported(): void {
+    this.#world.reported(this);
+    if (this.#wasServing || !this.isServing) return;
+    this.#wasServing = true;
+    this.#world.serving(this);
+  }
+
+  /** Called when the member learns that it was removed. */
+  #toldRemoved(lastWordsMs: number): void {
+    if (this.isRemoved) return;
+    this.isRemoved = true;
+    this.#world.trace.note(this.host.name, 'is removed');
+    this.#world.coverage.count('member removed');
+    this.host.after(lastWordsMs, () => this.crash(false));
+  }
+
+  #beBorn(): void {
+    const known = this.#founders ?? this.#world.knownMembers();
+    if (known === null || !known.some((one) => one.id === this.id)) {
+      // The member is not in the list: it was either removed or not added yet.
+      if (this.#world.wasRemoved(this.id)) return this.#toldRemoved(0);
+      this.host.after(1_000, () => this.#beBorn());
+      return;
+    }
+    const initialCluster = known.map(({ id, peerURLs }) => ({ name: `m${id}`, peerURLs }));
+    const self = known.find((one) => one.id === this.id) as KnownPeer;
+    this.flags = { ...this.flags, initialCluster, advertisePeerURLs: self.peerURLs };
+    const identity = {
+      clusterId: this.#world.clusterId,
+      memberId: this.id,
+      incarnation: this.#random.uint64() | 1n,
+    };
+    const founders = foundersOf(this.flags, idOf);
+    const beginning = this.#founders === null ? JOINING : foundedWith(founders);
+    this.#open({ identity, beginning }, known);
+  }
+
+  #open(birth: Parameters<typeof openMember>[1], known: readonly KnownPeer[]): void {
+    const { shape, observer } = this.#world;
+    const { segmentBytes: logSegmentBytes, compactionBatchRows, cacheBytesMax } = shape;
+    const store = { compactionBatchRows, cacheBytesMax };
+    openMember(
+      this.disk.home,
+      birth,
+      { logSegmentBytes, store, featureSupported: FEATURE_SUPPORTED },
+      {
+        probe: NO_PROBE,
+        scheduler: this.host.scheduler,
+        fatal: (message) => this.#world.fatal(this, message),
+        newMachine: (options, ports) => new ObservedMachine(this, observer, options, ports),
+      },
+      (failure, opened) => {
+        if (opened === null) return this.#world.unbootable(this, failure?.message ?? 'no reason');
+        const swapped = swappedFor(opened, this.flags, opened.machine.members, idOf);
+        if (swapped === null) this.#run(opened, known);
+        else this.#world.unbootable(this, `the directory of m${swapped} was expected`);
+      },
+    );
+  }
+
+  #run(opened: OpenedMember, known: readonly KnownPeer[]): void {
+    const { host } = this;
+    const options = optionsOf(this.#world.shape, host.name, this.flags.advertisePeerURLs);
+    this.#running = new Member(opened, options, this.#portsOf(known));
+    const running = this.#running;
+    running.resume(() => {
+      this.#isListening = true;
+      new Pulse(running, {
+        clock: host.clock,
+        after: (ms, task) => host.later(ms, task),
+      }).start();
+      host.every(SWEEP_MS, () => this.#network?.sweep());
+    });
+  }
+
+  #portsOf(known: readonly KnownPeer[]): MemberPorts {
+    const { host } = this;
+    const told = this.flags.initialCluster;
+    const others = told.filter(({ name }) => name !== host.name);
+    return {
+      clock: host.clock,
+      scheduler: host.scheduler,
+      probe: this.#probe(),
+      random: this.#random.fork(),
+      later: (task, ms) => (ms > 0 ? host.after(ms, task) : host.scheduler.yieldTo(task)),
+      aboutPeers: this.disk.home.aboutPeers,
+      known,
+      told,
+      seeds: others.flatMap((one) => one.peerURLs),
+      network: (side) => {
+        this.#network = new SimPeerNetwork(this.#world, this, side);
+        return this.#network;
+      },
+      askMembers: (urls, done) => this.#network?.askMembers(urls, done),
+      sha256: checksum,
+      newBackupId: () => this.#random.uint64().toString(16),
+      newMemberId: (urls) => idOf(urls),
+      askHashes: (_revision, done) => done([]),
+      fatal: (message) => this.#world.fatal(this, message),
+      removed: (lastWordsMs) => this.#toldRemoved(lastWordsMs),
+    };
+  }
+
+  /**
+   * Returns a probe that copies log lines to the transcript and counts some of them for coverage.
+   */
+  #probe(): Probe {
+    const { trace, coverage } = this.#world;
+    return {
+      ...NO_PROBE,
+      log: (level, message, fields) => {
+        if (message === 'applying snapshot') this.#isInstalling = true;
+        else if (message === 'applied snapshot') {
+          this.#isInstalling = false;
+          coverage.count('snapshot installed');
+          if (this.#isJoining) coverage.count('joiner caught up by snapshot');
+          this.#isJoining = false;
+        } else if (message === 'found a partially received snapshot') {
+          coverage.count('half received state resumed');
+        } else if (message === 'resuming snapshot transfer')
+          coverage.count('snapshot gone on with');
+        this.#world.logged(this, message);
+        if (level === 'debug' || !trace.isOn) return;
+        const parts = Object.entries(fields ?? {}).map(([k, v]) => `${k}=${String(v)}`);
+        trace.line(this.host.name, `${message} ${parts.join(' ')}`);
+      },
+    };
+  }
+}
+
+/** A simulated member's ID is part of its address. */
+const idOf = (peerURLs: readonly string[]): bigint => memberOfURL(peerURLs[0] ?? '');
+
+/** A cheap substitute for SHA-256 that is good enough to detect a changed backup. */
+function checksum(): ReturnType<MemberPorts['sha256']> {
+  let crc = 0;
+  return {
+    update: (bytes) => void (crc = crc32c(bytes, crc)),
+    digest: () => new Uint8Array(32).fill(crc & 0xff),
+  };
+}

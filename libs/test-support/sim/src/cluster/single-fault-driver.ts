@@ -1,0 +1,168 @@
+/**
+ * Injects one fault at a time. New clients, and sometimes a new gateway, start after each fault.
+ * Their first write and first watch event must complete within a deadline (C7).
+ */
+import { Random, encodeUtf8 } from '@conclave/base';
+import { PutRequest, WatchCreateRequest, WatchRequest, WatchResponse } from '@conclave/wire';
+import { ExitCode } from '../failure.js';
+import type { SimClient } from './workload/client.js';
+import type { Cluster } from './cluster.js';
+import { type Endpoint, SimGateway } from './processes/gateway.js';
+import type { Host } from './processes/host.js';
+import { Method, putRequest } from './workload/requests.js';
+
+/** The number of election timeouts within which a new client must be served. */
+export const SERVED_WITHIN = 6;
+/**
+ * Election timeouts between faults. A fault lasts for half of them, and the rest is for recovery.
+ */
+const APART = 24;
+
+type LoneFault = 'kill' | 'power' | 'pause' | 'isolate' | 'gateway' | 'reset';
+const LONE_FAULTS: readonly LoneFault[] = [
+  'kill',
+  'kill',
+  'power',
+  'pause',
+  'isolate',
+  'gateway',
+  'reset',
+];
+
+export class Newcomers {
+  readonly #cluster: Cluster;
+  readonly #random: Random;
+  #isOver = false;
+  #count = 0;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#random = new Random(cluster.scenario.seed ^ 0x5eed_0003);
+    const { timeline, electionMs, scenario } = cluster;
+    for (let atMs = APART * electionMs; atMs < scenario.durationMs; atMs += APART * electionMs) {
+      timeline.after(atMs, () => {
+        if (!this.#isOver && this.#isWell()) this.#strike(this.#random.pick(LONE_FAULTS));
+      });
+    }
+  }
+
+  stop(): void {
+    this.#isOver = true;
+  }
+
+  #isWell(): boolean {
+    const { members, gateways } = this.#cluster;
+    const isLed = members.some((m) => m.replica?.isLeader === true);
+    return isLed && members.length > 2 && [...members, ...gateways].every((m) => m.isServing);
+  }
+
+  #strike(fault: LoneFault): void {
+    const { members, gateways, timeline, electionMs, coverage, connections } = this.#cluster;
+    coverage.count(`lone ${fault}`);
+    const leader = members.find((m) => m.replica?.isLeader === true);
+    const victim = this.#random.chance(0.7) && leader ? leader : this.#random.pick(members);
+    const healMs = (APART / 2) * electionMs;
+    if (fault === 'gateway' || this.#random.chance(0.3)) this.#replaceGateway(gateways);
+    if (fault === 'kill' || fault === 'power') {
+      victim.crash(fault === 'power');
+      timeline.after(healMs, () => victim.start());
+    } else if (fault === 'pause') {
+      victim.host.pause();
+      timeline.after(healMs, () => victim.host.resume());
+    } else if (fault === 'isolate') this.#isolate(victim.host, healMs);
+    else if (fault === 'reset') for (const one of connections) one.break();
+    this.#cluster.trace.note('sim', `lone ${fault} of ${victim.host.name}`);
+    const isHit = fault !== 'gateway' && fault !== 'reset';
+    const doors = [...members, ...gateways].filter((one) => !isHit || one !== victim);
+    const faultMs = timeline.nowMs;
+    for (let n = 0; n < 3; n++) {
+      const door = this.#random.pick(doors);
+      // Only a gateway can retry a write that was sent to a failed leader. A client that connects
+      // directly to a member therefore starts after the election.
+      const earliestMs = door instanceof SimGateway ? 0 : 3 * electionMs;
+      const delayMs = earliestMs + this.#random.below(3 * electionMs);
+      timeline.after(delayMs, () => this.#come(door, faultMs));
+    }
+  }
+
+  /** Restarts a gateway, which discards its knowledge of the cluster. */
+  #replaceGateway(gateways: readonly SimGateway[]): void {
+    if (gateways.length === 0) return;
+    const gateway = this.#random.pick(gateways);
+    gateway.crash();
+    gateway.start();
+  }
+
+  #isolate(victim: Host, forMs: number): void {
+    const { network, machines, timeline } = this.#cluster;
+    const others = machines.filter((host) => host !== victim);
+    for (const host of others) {
+      network.block(host, victim);
+      network.block(victim, host);
+    }
+    timeline.after(forMs, () => {
+      for (const host of others) {
+        network.unblock(host, victim);
+        network.unblock(victim, host);
+      }
+    });
+  }
+
+  #come(door: Endpoint, faultMs: number): void {
+    const { electionMs, timeline, trace } = this.#cluster;
+    if (this.#isOver || this.#cluster.failure !== null) return;
+    const name = `x${++this.#count}`;
+    const client = this.#cluster.newClient(name, (endpoint) => endpoint === door);
+    const awaited = new Set(['write', 'event']);
+    trace.note(name, `comes to ${door.host.name}`);
+    client.connect(() => {
+      this.#watch(client, () => awaited.delete('event'));
+      this.#write(client, 1, () => awaited.delete('write'));
+    });
+    const graceMs = SERVED_WITHIN * electionMs;
+    timeline.after(graceMs, () => {
+      if (this.#isOver || awaited.size === 0) return;
+      const sinceMs = Math.round(timeline.nowMs - faultMs);
+      const text = `${name} at ${door.host.name} has no ${[...awaited].join(', no ')} ${sinceMs} ms after a fault`;
+      this.#cluster.fail(ExitCode.LIVENESS, 'C7', text);
+    });
+  }
+
+  /** Retries with a new key until a write succeeds. */
+  #write(client: SimClient, round: number, done: () => void): void {
+    const key = `u/${client.host.name}/${round}`;
+    const body = PutRequest.encode(putRequest(key, `${client.host.name}-${round}`));
+    client.connect(() => {
+      client.unary('first write', Method.PUT, body, null, (outcome) => {
+        if (outcome.type === 'ok') done();
+        else client.host.after(50, () => this.#write(client, round + 1, done));
+      });
+    });
+  }
+
+  #watch(client: SimClient, done: () => void): void {
+    const key = encodeUtf8(`u/${client.host.name}/`);
+    const rangeEnd = encodeUtf8(`u/${client.host.name}0`);
+    const createRequest = WatchCreateRequest.create({ key, rangeEnd, startRevision: 1 });
+    const again = (): void => client.host.after(50, () => client.connect(watch));
+    const watch = (): void => {
+      const call = client.open(Method.WATCH, null, {
+        message: (bytes) => {
+          const { events, canceled, compactRevision } = WatchResponse.decode(bytes);
+          // If the start revision was compacted, there is no event to wait for.
+          if (events.length > 0 || (canceled && compactRevision > 0)) return done();
+          // A watch that began without a user is canceled when authentication is enabled.
+          if (!canceled) return;
+          call?.cancel();
+          again();
+        },
+        ended: again,
+        drained: () => undefined,
+      });
+      const requestUnion = { $case: 'createRequest', createRequest } as const;
+      if (call === null) again();
+      else call.send(WatchRequest.encode({ requestUnion }));
+    };
+    watch();
+  }
+}

@@ -1,0 +1,217 @@
+/**
+ * A client process. It has one connection at a time and records every unary call. It never retries
+ * a call; retries are the gateway's job.
+ */
+import {
+  type ClientCall,
+  type ClientCallEvents,
+  type Metadata,
+  type Random,
+  Status,
+  type StatusCode,
+} from '@conclave/base';
+import { CallConnection } from '../network/call-connection.js';
+import type { ConnectionPorts } from '../network/connection.js';
+import type { Coverage } from '../../coverage.js';
+import type { Endpoint } from '../processes/gateway.js';
+import { Host, type HostPorts } from '../processes/host.js';
+import type { Operation, Outcome } from '../checkers/history.js';
+import type { Trace } from '../trace.js';
+
+/** Revisions that clients share so that requests hit edge cases. */
+export interface Hints {
+  /** The revision of a recent deletion. */
+  deleted: number;
+  /** The revision of the last compaction. */
+  compacted: number;
+}
+
+export interface ClientWorld {
+  readonly hints: Hints;
+  readonly hostPorts: HostPorts;
+  readonly links: ConnectionPorts;
+  readonly trace: Trace;
+  readonly coverage: Coverage;
+  readonly operations: Operation[];
+  /** Flow-control credit per call on a client connection. */
+  readonly clientCreditBytes: number;
+  /** Returns the next stamp in the total order of calls and returns. */
+  stamp(): number;
+  /** Returns all endpoints, including those that are down. */
+  endpoints(): readonly Endpoint[];
+  /** Whether the run is ending. If so, clients start no new work. */
+  readonly isEnding: boolean;
+  readonly nowMs: number;
+}
+
+export class SimClient {
+  readonly host: Host;
+  readonly world: ClientWorld;
+  readonly random: Random;
+  /** Selects the endpoints that this client may connect to. */
+  readonly #accepts: (endpoint: Endpoint) => boolean;
+  /** The identity in the client's certificate. */
+  readonly #identity: Metadata;
+  #connection: CallConnection | null = null;
+  /** Identifies the process at the other end of the connection. */
+  #door = '';
+  readonly #whenConnected: (() => void)[] = [];
+  #pending = 0;
+
+  constructor(
+    world: ClientWorld,
+    name: string,
+    random: Random,
+    accepts: (endpoint: Endpoint) => boolean,
+    identity: Metadata,
+  ) {
+    this.world = world;
+    this.#identity = identity;
+    this.random = random;
+    this.#accepts = accepts;
+    this.host = new Host(name, 0, world.hostPorts);
+    this.host.start();
+  }
+
+  /** The number of unary calls in flight. */
+  get pending(): number {
+    return this.#pending;
+  }
+
+  get isConnected(): boolean {
+    return this.#connection !== null;
+  }
+
+  /** Runs `then` once there is a connection. */
+  connect(then: () => void): void {
+    if (this.#connection !== null) return then();
+    this.#whenConnected.push(then);
+    if (this.#whenConnected.length === 1) this.#dial();
+  }
+
+  /** Breaks the connection, so that the next `connect` picks an endpoint again. */
+  disconnect(): void {
+    this.#connection?.connection.break();
+  }
+
+  /** Opens a call. Returns null if the client is not connected. */
+  open(
+    method: string,
+    timeoutMs: number | null,
+    events: ClientCallEvents,
+    metadata: Metadata = this.#identity,
+  ): ClientCall | null {
+    return this.#connection?.open(method, metadata, timeoutMs, events) ?? null;
+  }
+
+  /** Makes a unary call and records it. `label` names the variant in coverage counters. */
+  unary(
+    label: string,
+    method: string,
+    request: Uint8Array,
+    timeoutMs: number | null,
+    done: (outcome: Outcome, callMs: number) => void,
+  ): void {
+    const { world } = this;
+    const call = world.stamp();
+    const callMs = world.nowMs;
+    const door = this.#door;
+    const connection = this.#connection;
+    let answer: Uint8Array | null = null;
+    let isOver = false;
+    this.#pending++;
+    const finish = (outcome: Outcome, isTold = false): void => {
+      if (isOver) return;
+      isOver = true;
+      this.#pending--;
+      world.coverage.count(`${label} ${describe(outcome)}`);
+      const id = world.operations.length;
+      const ret = outcome.type === 'unknown' ? Number.POSITIVE_INFINITY : world.stamp();
+      const client = this.host.name;
+      const told = isTold && outcome.type === 'unknown' ? { toldAt: connection?.saidAt ?? 0 } : {};
+      world.operations.push({ id, client, door, method, request, call, ret, outcome, ...told });
+      const took = (world.nowMs - callMs).toFixed(1);
+      world.trace.note(client, `${label} #${id} ${describe(outcome)} ${took} ms`);
+      done(outcome, callMs);
+    };
+    const opened = this.open(method, timeoutMs, {
+      message: (bytes) => void (answer ??= bytes),
+      ended: (code, message, origin) => {
+        // Excludes the client's own deadline.
+        const isTold = origin === 'handler' && message.startsWith('etcdserver: ');
+        finish(outcomeOf(code, message, answer, origin), isTold);
+      },
+      drained: () => undefined,
+    });
+    if (opened === null) {
+      return finish({ type: 'refused', code: Status.UNAVAILABLE, message: 'not connected' });
+    }
+    opened.send(request);
+    opened.halfClose();
+    // The client has its own timeout, so no call waits forever.
+    this.host.after((timeoutMs ?? 15_000) + 100, () => {
+      if (isOver) return;
+      opened.cancel();
+      finish({ type: 'unknown', code: Status.DEADLINE_EXCEEDED, message: 'gave up' });
+    });
+  }
+
+  #dial(): void {
+    const { world } = this;
+    const candidates = world.endpoints().filter((e) => e.isServing && this.#accepts(e));
+    const reachable = candidates.filter(
+      (e) =>
+        e.host.isUp &&
+        !world.links.network.isBlocked(this.host, e.host) &&
+        !world.links.network.isBlocked(e.host, this.host),
+    );
+    if (reachable.length === 0) {
+      this.host.after(100 + this.random.below(200), () => this.#dial());
+      return;
+    }
+    const endpoint = this.random.pick(reachable);
+    const options = { creditBytes: world.clientCreditBytes, peer: this.host.name };
+    const connection: CallConnection = new CallConnection(
+      world.links,
+      this.host,
+      endpoint.host,
+      endpoint.handler,
+      options,
+      () => {
+        if (this.#connection === connection) this.#connection = null;
+      },
+    );
+    this.#connection = connection;
+    this.#door = `${endpoint.host.name} ${endpoint.host.life}`;
+    for (const then of this.#whenConnected.splice(0)) then();
+  }
+}
+
+/** Classifies a finished call by whether it can have taken effect. */
+export function outcomeOf(
+  code: StatusCode,
+  message: string,
+  answer: Uint8Array | null,
+  origin: 'handler' | 'unsent' | 'lost' = 'handler',
+): Outcome {
+  if (code === Status.OK && answer !== null) return { type: 'ok', response: answer };
+  if (origin === 'unsent') return { type: 'refused', code, message };
+  switch (code) {
+    case Status.INVALID_ARGUMENT:
+    case Status.NOT_FOUND:
+    case Status.ALREADY_EXISTS:
+    case Status.PERMISSION_DENIED:
+    case Status.FAILED_PRECONDITION:
+    case Status.OUT_OF_RANGE:
+    case Status.RESOURCE_EXHAUSTED:
+    case Status.UNIMPLEMENTED:
+      return { type: 'refused', code, message };
+    default:
+      return { type: 'unknown', code, message };
+  }
+}
+
+function describe(outcome: Outcome): string {
+  if (outcome.type === 'ok') return 'ok';
+  return `${outcome.type} ${outcome.code} ${outcome.message}`;
+}

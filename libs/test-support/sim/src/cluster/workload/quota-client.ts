@@ -1,0 +1,91 @@
+/**
+ * A client that exceeds the quota and then follows the documented procedure: delete, compact,
+ * defragment and disarm the alarm. The store must accept writes again afterwards.
+ */
+import {
+  AlarmAction,
+  AlarmRequest,
+  AlarmResponse,
+  CompactionRequest,
+  DefragmentRequest,
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  PutRequest,
+} from '@conclave/wire';
+import type { SimClient } from './client.js';
+import type { Outcome } from '../checkers/history.js';
+import { Method, listRequest, putRequest } from './requests.js';
+
+const VALUE_BYTES = 2_000;
+const PREFIX = 'f/';
+
+export class Filler {
+  readonly #client: SimClient;
+  #sequence = 0;
+
+  constructor(client: SimClient) {
+    this.#client = client;
+    this.#later(() => this.#fill());
+  }
+
+  #later(next: () => void): void {
+    const { host, random, world } = this.#client;
+    host.after(1 + random.below(20), () => {
+      if (!world.isEnding) this.#client.connect(next);
+    });
+  }
+
+  #fill(): void {
+    const name = `${this.#client.host.name}-${++this.#sequence}`;
+    const body = PutRequest.encode(putRequest(`${PREFIX}${name}`, name.padEnd(VALUE_BYTES, '.')));
+    this.#client.unary('fill', Method.PUT, body, 5_000, (outcome) => {
+      const isFull = outcome.type === 'refused' && outcome.message.includes('space exceeded');
+      if (isFull) this.#client.world.coverage.count('store is full');
+      else if (outcome.type !== 'ok') this.#client.disconnect();
+      this.#later(() => (isFull ? freeSpace(this.#client, () => this.#fill()) : this.#fill()));
+    });
+  }
+}
+
+/** Retries each step until it succeeds, then calls `done`. */
+export function freeSpace(client: SimClient, done: () => void): void {
+  const insist = (
+    label: string,
+    method: string,
+    body: Uint8Array,
+    next: (outcome: Outcome) => void,
+  ): void => {
+    client.connect(() => {
+      client.unary(label, method, body, 5_000, (outcome) => {
+        const isOver = outcome.type === 'ok' || outcome.message.includes('compacted');
+        if (isOver) return next(outcome);
+        // A learner rejects the request, so try another endpoint.
+        client.disconnect();
+        client.host.after(100, () => insist(label, method, body, next));
+      });
+    });
+  };
+  const { key, rangeEnd } = listRequest(PREFIX);
+  const body = DeleteRangeRequest.encode(DeleteRangeRequest.create({ key, rangeEnd }));
+  insist('free', Method.DELETE, body, (outcome) => {
+    if (outcome.type !== 'ok') return;
+    const revision = DeleteRangeResponse.decode(outcome.response).header?.revision ?? 1;
+    const compaction = CompactionRequest.encode({ revision, physical: true });
+    insist('compact all', Method.COMPACT, compaction, () => {
+      const defragment = DefragmentRequest.encode(DefragmentRequest.create());
+      insist('defragment', Method.DEFRAGMENT, defragment, () => {
+        const all = AlarmRequest.encode(AlarmRequest.create());
+        insist('alarms', Method.ALARM, all, (answer) => {
+          const alarms = answer.type === 'ok' ? AlarmResponse.decode(answer.response).alarms : [];
+          const disarm = (): void => {
+            const one = alarms.pop();
+            if (one === undefined) return done();
+            const request = { ...one, action: AlarmAction.DEACTIVATE };
+            insist('disarm', Method.ALARM, AlarmRequest.encode(request), disarm);
+          };
+          disarm();
+        });
+      });
+    });
+  });
+}
