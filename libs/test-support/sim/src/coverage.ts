@@ -5,7 +5,7 @@
 export class Coverage {
   readonly counts = new Map<string, number>();
 
-  count(what: string, times = 1): void {
-    this.counts.set(what, (this.counts.get(what) ?? 0) + times);
+  count(name: string, times = 1): void {
+    this.counts.set(name, (this.counts.get(name) ?? 0) + times);
   }
 }

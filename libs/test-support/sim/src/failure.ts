@@ -18,27 +18,27 @@ export const ExitCode = {
 export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
 
 /** Thrown by a checker. `rule` is the ID of the invariant, such as `I5` or `C6`. */
-export class Verdict extends Error {
-  override readonly name = 'Verdict';
+export class Violation extends Error {
+  override readonly name = 'Violation';
   readonly exitCode: ExitCode;
   readonly rule: string;
 
-  constructor(exitCode: ExitCode, rule: string, what: string) {
-    super(`${rule}: ${what}`);
+  constructor(exitCode: ExitCode, rule: string, message: string) {
+    super(`${rule}: ${message}`);
     this.exitCode = exitCode;
     this.rule = rule;
   }
 }
 
-export function unsafe(rule: string, what: string): never {
-  throw new Verdict(ExitCode.SAFETY, rule, what);
+export function failSafety(rule: string, message: string): never {
+  throw new Violation(ExitCode.SAFETY, rule, message);
 }
 
 /** `rule` names the part of C5 that was violated. */
-export function stuck(rule: string, what: string): never {
-  throw new Verdict(ExitCode.LIVENESS, rule, what);
+export function failLiveness(rule: string, message: string): never {
+  throw new Violation(ExitCode.LIVENESS, rule, message);
 }
 
-export function wrongAnswer(rule: string, what: string): never {
-  throw new Verdict(ExitCode.CORRECTNESS, rule, what);
+export function failCorrectness(rule: string, message: string): never {
+  throw new Violation(ExitCode.CORRECTNESS, rule, message);
 }

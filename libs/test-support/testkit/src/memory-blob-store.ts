@@ -52,11 +52,11 @@ export class MemoryBlobStore implements BlobStore {
   }
 
   /** Simulates a crash. `fate` decides whether each change in flight took effect. */
-  crash(chance: Random | CrashFate): void {
+  crash(fate: Random | CrashFate): void {
     this.#epoch++;
     this.#failure = null;
     for (const { name, bytes } of this.#pending) {
-      const happened = typeof chance === 'string' ? chance === 'all' : chance.chance(0.5);
+      const happened = typeof fate === 'string' ? fate === 'all' : fate.chance(0.5);
       if (happened) this.#set(name, bytes);
     }
     this.#pending.length = 0;

@@ -102,9 +102,9 @@ export class MemoryDataDirectory implements DataDirectory {
    * Simulates a crash. Engines revert to their last flush, and `fate` decides whether operations in
    * flight took effect.
    */
-  crash(chance: Random | CrashFate): void {
+  crash(fate: Random | CrashFate): void {
     const happened = (): boolean => {
-      return typeof chance === 'string' ? chance === 'all' : chance.chance(0.5);
+      return typeof fate === 'string' ? fate === 'all' : fate.chance(0.5);
     };
     this.#epoch++;
     this.#failure = null;

@@ -9,16 +9,16 @@ const fives = (length: number): Uint8Array => new Uint8Array(length).fill(5);
 test('a completed write survives power loss, and each page of a write in flight may be lost or torn', () => {
   const seen = new Set<string>();
   for (let seed = 1; seed <= 200; seed++) {
-    const turns = new TaskQueue();
-    const disk = new MemoryLogDisk(turns, new Random(seed));
+    const tasks = new TaskQueue();
+    const disk = new MemoryLogDisk(tasks, new Random(seed));
     disk.createSync('a', 4 * 4096);
     disk.write('a', 0, [fives(100)], () => {});
-    turns.run();
+    tasks.run();
     disk.write('a', 4096, [fives(2 * 4096)], () => {
       throw new Error('must not complete');
     });
     disk.losePower();
-    turns.run();
+    tasks.run();
     const bytes = disk.readSync('a', 0, 4 * 4096);
     expect(bytes.subarray(0, 100)).toEqual(fives(100));
     expect(bytes.subarray(3 * 4096).every((byte) => byte === 0)).toBe(true);
@@ -37,8 +37,8 @@ test('data that a killed process left readable is durable only after a sync', ()
   let lost = 0;
   for (let seed = 1; seed <= 50; seed++) {
     for (const sync of [false, true]) {
-      const turns = new TaskQueue();
-      const disk = new MemoryLogDisk(turns, new Random(seed));
+      const tasks = new TaskQueue();
+      const disk = new MemoryLogDisk(tasks, new Random(seed));
       disk.createSync('a', 4096);
       disk.write('a', 0, [fives(100)], () => {});
       disk.kill();
@@ -54,15 +54,15 @@ test('data that a killed process left readable is durable only after a sync', ()
 });
 
 test('an injected failure is reported asynchronously', () => {
-  const turns = new TaskQueue();
-  const disk = new MemoryLogDisk(turns, new Random(1));
+  const tasks = new TaskQueue();
+  const disk = new MemoryLogDisk(tasks, new Random(1));
   disk.createSync('a', 4096);
   const failure: DiskFailure = { code: 'ENOSPC', message: 'no space left on device' };
   disk.inject = (operation) => (operation === 'write' ? failure : null);
   let answer: DiskFailure | null | undefined;
   disk.write('a', 0, [fives(10)], (found) => (answer = found));
   expect(answer).toBeUndefined();
-  turns.run();
+  tasks.run();
   expect(answer).toEqual(failure);
   expect(() => disk.readSync('b', 0, 1)).toThrow('no such file: b');
 });
@@ -70,48 +70,48 @@ test('an injected failure is reported asynchronously', () => {
 test('a blob is replaced atomically', () => {
   const seen = new Set<string>();
   for (let seed = 1; seed <= 20; seed++) {
-    const turns = new TaskQueue();
-    const blobs = new MemoryBlobStore(turns);
+    const tasks = new TaskQueue();
+    const blobs = new MemoryBlobStore(tasks);
     blobs.replaceSync('a', new Uint8Array([1]));
     blobs.replaceSync('d/b', new Uint8Array([1]));
     blobs.replace('a', new Uint8Array([2]), () => {
       throw new Error('must not complete');
     });
     blobs.crash(new Random(seed));
-    turns.run();
+    tasks.run();
     seen.add(String(blobs.readSync('a')));
     expect(blobs.listSync()).toEqual(['a', 'd']);
     blobs.remove('d', () => {});
-    turns.run();
+    tasks.run();
     expect(blobs.readSync('d/b')).toBeNull();
   }
   expect([...seen].sort()).toEqual(['1', '2']);
 });
 
 test('a crash leaves only the current state, as of its last flush', () => {
-  const turns = new TaskQueue();
-  const directory = new MemoryDataDirectory(turns, { stateNumber: 1, firstSegment: 1 });
+  const tasks = new TaskQueue();
+  const directory = new MemoryDataDirectory(tasks, { stateNumber: 1, firstSegment: 1 });
   for (const stateNumber of [1, 2]) {
     directory.openState(stateNumber, (_failure, engine) => {
       const key = new Uint8Array([stateNumber]);
       engine?.write([{ type: 'put', key, value: key }], () => engine.flush(() => {}));
     });
   }
-  turns.run();
+  tasks.run();
   directory.switchTo({ stateNumber: 2, firstSegment: 7 }, () => {});
-  turns.run();
+  tasks.run();
   directory.crash(new Random(1));
   expect(directory.current).toEqual({ stateNumber: 2, firstSegment: 7 });
   expect(directory.engine(1)).toBeNull();
   expect(directory.engine(2)?.dump()).toHaveLength(1);
   directory.openState(2, (failure) => expect(failure).toBeNull());
   expect(() => directory.openState(2, () => {})).toThrow('once at a time');
-  turns.run();
+  tasks.run();
 });
 
 test('a closed state reopens without its unflushed writes', () => {
-  const turns = new TaskQueue();
-  const directory = new MemoryDataDirectory(turns, { stateNumber: 1, firstSegment: 1 });
+  const tasks = new TaskQueue();
+  const directory = new MemoryDataDirectory(tasks, { stateNumber: 1, firstSegment: 1 });
   let rows = -1;
   directory.openState(1, (_failure, engine) => {
     const key = new Uint8Array([1]);
@@ -121,16 +121,16 @@ test('a closed state reopens without its unflushed writes', () => {
       ),
     );
   });
-  turns.run();
+  tasks.run();
   expect(rows).toBe(0);
 });
 
 test('endlessly scheduled tasks fail instead of hanging', () => {
-  const turns = new TaskQueue(10);
-  const breed = (): void => turns.yieldTo(breed);
+  const tasks = new TaskQueue(10);
+  const breed = (): void => tasks.yieldTo(breed);
   breed();
-  expect(() => turns.run(1000)).toThrow('no end in sight');
+  expect(() => tasks.run(1000)).toThrow('no end in sight');
   expect(() => {
-    for (let i = 0; i < 20; i++) turns.yieldTo(() => {});
+    for (let i = 0; i < 20; i++) tasks.yieldTo(() => {});
   }).toThrow('bound reached');
 });

@@ -9,8 +9,8 @@ const put = (key: string, value: string): EngineOp => ({
 });
 
 function setup() {
-  const turns = new TaskQueue();
-  const engine = new MemoryEngine(turns);
+  const tasks = new TaskQueue();
+  const engine = new MemoryEngine(tasks);
   const write = (...ops: EngineOp[]): void => {
     let finished = false;
     engine.write(ops, (failure) => {
@@ -18,19 +18,19 @@ function setup() {
       finished = true;
     });
     expect(finished).toBe(false);
-    turns.run();
+    tasks.run();
     expect(finished).toBe(true);
   };
   const flush = (): void => {
     engine.flush(() => {});
-    turns.run();
+    tasks.run();
   };
   const show = (): string =>
     engine
       .dump()
       .map((row) => `${Buffer.from(row.key)}=${Buffer.from(row.value)}`)
       .join(' ');
-  return { turns, engine, write, flush, show };
+  return { turns: tasks, engine, write, flush, show };
 }
 
 test('a batch applies its operations in order, and rows are returned in key order', () => {
@@ -41,7 +41,7 @@ test('a batch applies its operations in order, and rows are returned in key orde
 });
 
 test('a crash reverts to the last completed flush', () => {
-  const { turns, engine, write, flush, show } = setup();
+  const { turns: tasks, engine, write, flush, show } = setup();
   write(put('a', '1'));
   flush();
   write(put('a', '2'), put('b', '2'));
@@ -49,23 +49,23 @@ test('a crash reverts to the last completed flush', () => {
     throw new Error('must not complete');
   });
   engine.crash();
-  turns.run();
+  tasks.run();
   expect(show()).toBe('a=1');
 });
 
 test('a flush covers only the writes that completed before it was called', () => {
-  const { turns, engine, write, show } = setup();
+  const { turns: tasks, engine, write, show } = setup();
   write(put('a', '1'));
   engine.flush(() => {});
   engine.write([put('a', '2')], () => {});
-  turns.run();
+  tasks.run();
   expect(show()).toBe('a=2');
   engine.crash();
   expect(show()).toBe('a=1');
 });
 
 test('a snapshot does not see later writes', () => {
-  const { turns, engine, write } = setup();
+  const { turns: tasks, engine, write } = setup();
   write(put('a', '1'));
   const snapshot = engine.snapshot();
   write(put('a', '2'), put('b', '2'));
@@ -73,7 +73,7 @@ test('a snapshot does not see later writes', () => {
   snapshot.scan(new Uint8Array(0), null, 10, (_failure, rows) => {
     for (const row of rows) seen.push(`${Buffer.from(row.key)}=${Buffer.from(row.value)}`);
   });
-  turns.run();
+  tasks.run();
   expect(seen).toEqual(['a=1']);
   snapshot.release();
   expect(engine.openSnapshots).toBe(0);

@@ -165,12 +165,12 @@ export class MemoryLogDisk implements LogDisk {
 
   /** Simulates a process crash without power loss. */
   kill(): void {
-    for (const pending of this.#pending) this.#half(pending);
+    for (const pending of this.#pending) this.#interrupt(pending);
     this.#restart();
   }
 
   losePower(): void {
-    for (const pending of this.#pending) this.#half(pending);
+    for (const pending of this.#pending) this.#interrupt(pending);
     for (const file of this.#files.values()) this.#tear(file);
     this.#restart();
   }
@@ -244,7 +244,7 @@ export class MemoryLogDisk implements LogDisk {
   }
 
   /** Applies a random part of an operation that a crash interrupted. */
-  #half(pending: Pending): void {
+  #interrupt(pending: Pending): void {
     switch (pending.type) {
       case 'write':
         if (this.#files.has(pending.name)) {

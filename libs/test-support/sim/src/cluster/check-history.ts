@@ -4,65 +4,65 @@ import { DecodeError } from '@conclave/wire';
 import { ExitCode, type ExitCode as Code } from '../failure.js';
 import type { Cluster } from './cluster.js';
 import { GUEST } from './workload/guest.js';
-import { judgeExactlyOnce } from './checkers/exactly-once.js';
+import { checkExactlyOnce } from './checkers/exactly-once.js';
 import type { Finding } from './checkers/history.js';
-import { judgeLeases } from './checkers/lease.js';
-import { judgeLists } from './checkers/list-append.js';
-import { type QueueItem, judgeQueue } from './checkers/queue.js';
-import { judgeRegisters } from './checkers/linearizability.js';
+import { checkLeases } from './checkers/lease.js';
+import { checkLists } from './checkers/list-append.js';
+import { type QueueItem, checkQueue } from './checkers/queue.js';
+import { checkRegisters } from './checkers/linearizability.js';
 import { ModelStore } from './checkers/model-store.js';
-import { judgeRevisions } from './checkers/revision.js';
-import { judgeRights } from './checkers/permissions.js';
-import { judgeSeen } from './checkers/monotonic-revisions.js';
-import { judgeTold } from './checkers/unknown-outcomes.js';
-import { judgeWatches } from './checkers/watch.js';
+import { checkRevisions } from './checkers/revision.js';
+import { checkPermissions } from './checkers/permissions.js';
+import { checkMonotonicRevisions } from './checkers/monotonic-revisions.js';
+import { checkUnknownOutcomes } from './checkers/unknown-outcomes.js';
+import { checkWatches } from './checkers/watch.js';
 import type { SimMember } from './processes/member.js';
 import type { LockRecord } from './workload/lock-client.js';
 import { Method } from './workload/requests.js';
 import { QUEUE } from './workload/v2-client.js';
 
 /** `atHead` means that every watcher has had time to catch up. */
-export function judge(cluster: Cluster, atHead: boolean): void {
+export function checkHistory(cluster: Cluster, atHead: boolean): void {
   try {
-    judgeAll(cluster, atHead);
+    runCheckers(cluster, atHead);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     cluster.fail(ExitCode.CORRECTNESS, 'C6', `an answer that is none: ${error.message}`);
   }
 }
 
-function judgeAll(cluster: Cluster, atHead: boolean): void {
+function runCheckers(cluster: Cluster, atHead: boolean): void {
   const { operations, oracle, scenario, watchRecords, leaseRecords } = cluster;
   const { commits, compactions, leaseEnds } = oracle;
   const history = { operations, commits, compactions };
-  const ofGuest = operations.filter((op) => op.client.startsWith(GUEST));
-  const tell = (findings: readonly Finding[]): void => {
+  const guestOperations = operations.filter((op) => op.client.startsWith(GUEST));
+  const report = (findings: readonly Finding[]): void => {
     for (const { rule, text } of findings) {
       cluster.trace.note('sim', `finding ${rule}: ${text}`);
-      cluster.fail(codeOf(rule), rule, text);
+      cluster.fail(exitCodeFor(rule), rule, text);
     }
   };
-  tell(judgeRevisions(history));
-  tell(judgeExactlyOnce(operations, commits, (key) => key.startsWith('u/')));
-  tell(judgeRegisters(operations, (key) => key.startsWith('r/')));
-  tell(judgeLists(operations));
-  tell(judgeSeen(operations));
-  tell(judgeTold(operations, commits, oracle.effects));
-  tell(judgeRights(oracle.rights, ofGuest, cluster.sights));
-  tell(judgeWatches(history, watchRecords, atHead));
-  tell(judgeLeases(leaseRecords, leaseEnds, scenario.driftPpm / 1_000_000));
-  tell(judgeLocks(new ModelStore(commits), cluster.lockRecords));
+  report(checkRevisions(history));
+  report(checkExactlyOnce(operations, commits, (key) => key.startsWith('u/')));
+  report(checkRegisters(operations, (key) => key.startsWith('r/')));
+  report(checkLists(operations));
+  report(checkMonotonicRevisions(operations));
+  report(checkUnknownOutcomes(operations, commits, oracle.effects));
+  report(checkPermissions(oracle.permissions, guestOperations, cluster.observations));
+  report(checkWatches(history, watchRecords, atHead));
+  report(checkLeases(leaseRecords, leaseEnds, scenario.driftPpm / 1_000_000));
+  report(checkLocks(new ModelStore(commits), cluster.lockRecords));
   const appends = operations.filter((op) => op.method === Method.V2_DO);
-  if (atHead) tell(judgeQueue(appends, queueOf(cluster), cluster.queueSights));
+  if (atHead) report(checkQueue(appends, finalQueue(cluster), cluster.queueObservations));
 }
 
-function codeOf(rule: string): Code {
+function exitCodeFor(rule: string): Code {
   if (rule === 'C5' || rule === 'C7') return ExitCode.LIVENESS;
   return rule === 'C6' || rule === 'C8' || rule === 'I13' ? ExitCode.CORRECTNESS : ExitCode.SAFETY;
 }
 
 /** Reads the queue from the most up-to-date member. All members have converged by now. */
-function queueOf({ members }: Cluster): QueueItem[] {
+function finalQueue({ members }: Cluster): QueueItem[] {
   const applied = (member: SimMember): number => member.replica?.appliedIndex ?? -1;
   const [newest] = members.toSorted((a, b) => applied(b) - applied(a));
   const queue = newest?.replica?.machine.v2.tree.root.children?.get(QUEUE)?.children;
@@ -73,7 +73,7 @@ function queueOf({ members }: Cluster): QueueItem[] {
 }
 
 /** Checks that each client that acquired a lock owned the oldest key under the lock's prefix. */
-export function judgeLocks(store: ModelStore, records: readonly LockRecord[]): Finding[] {
+export function checkLocks(store: ModelStore, records: readonly LockRecord[]): Finding[] {
   const findings: Finding[] = [];
   for (const { client, prefix, key, revision } of records) {
     const waiting = store.list(encodeUtf8(prefix), prefixRangeEnd(encodeUtf8(prefix)), revision);

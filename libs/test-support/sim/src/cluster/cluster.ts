@@ -5,23 +5,23 @@
 import { CallerMetadata, Random } from '@conclave/base';
 import type { KnownPeer } from '@conclave/member';
 import { PutRequest } from '@conclave/wire';
-import { ExitCode, Verdict } from '../failure.js';
+import { ExitCode, Violation } from '../failure.js';
 import { Builds } from './network/builds.js';
-import { type LinkWorld, linkOptions } from './network/call-link.js';
-import { type ClientWorld, SimClient } from './workload/client.js';
+import { type LinkContext, linkOptions } from './network/call-link.js';
+import { type ClientContext, SimClient } from './workload/client.js';
 import type { Connection, ConnectionPorts } from './network/connection.js';
-import { canDecide, idsOf } from './conf-history.js';
+import { hasQuorum, memberIds } from './conf-history.js';
 import { Coverage } from '../coverage.js';
 import { type Endpoint, SimGateway } from './processes/gateway.js';
-import { GUEST, Guest, Warden, readGuestKeys } from './workload/guest.js';
-import { Filler } from './workload/quota-client.js';
+import { GUEST, Guest, AuthAdmin, readGuestKeys } from './workload/guest.js';
+import { QuotaClient } from './workload/quota-client.js';
 import type { Host, HostPorts } from './processes/host.js';
-import { Acknowledged } from './checkers/acknowledged.js';
-import { judgeBounds } from './checkers/bounds.js';
+import { AcknowledgedLogChecker } from './checkers/acknowledged.js';
+import { checkBounds } from './checkers/bounds.js';
 import type { Operation, WatchRecord } from './checkers/history.js';
 import type { LeaseRecord } from './checkers/lease.js';
-import type { QueueSight } from './checkers/queue.js';
-import type { Sight } from './checkers/permissions.js';
+import type { QueueObservation } from './checkers/queue.js';
+import type { GuestWatchEvent } from './checkers/permissions.js';
 import { LeaseClient } from './workload/lease-client.js';
 import { LockClient, type LockRecord } from './workload/lock-client.js';
 import { BULK_ROW_BYTES, SimMember } from './processes/member.js';
@@ -45,7 +45,7 @@ export interface Failure {
 }
 
 /** Crashes a member shortly after it logs `message`. */
-export interface Ambush {
+export interface CrashTrigger {
   /** The member to crash, or null for the first one that logs the message. */
   readonly member: SimMember | null;
   readonly message: string;
@@ -56,7 +56,7 @@ export interface Ambush {
 
 const SWEEP_MS = 200;
 /** Extra watch clients in scenarios where many clients watch the same range. */
-const CROWD = 5;
+const SHARED_WATCH_CLIENTS = 5;
 const CLUSTER_ID = 77n;
 
 export class Cluster {
@@ -75,8 +75,8 @@ export class Cluster {
   readonly watchRecords: WatchRecord[] = [];
   readonly leaseRecords: LeaseRecord[] = [];
   readonly lockRecords: LockRecord[] = [];
-  readonly queueSights: QueueSight[] = [];
-  readonly sights: Sight[] = [];
+  readonly queueObservations: QueueObservation[] = [];
+  readonly observations: GuestWatchEvent[] = [];
   operator: Operator | null = null;
   /** Called for each member that is added at run time, before its process starts. */
   onLaunch: (() => void) | null = null;
@@ -84,21 +84,21 @@ export class Cluster {
   failure: Failure | null = null;
   isEnding = false;
   /** Set while a fault must be the only one. Other faults and crash triggers are suppressed. */
-  isCalm = false;
+  isFaultExclusive = false;
   /** The number of terms that had a leader. */
   elections = 0;
   readonly #ledTerms = new Map<number, bigint>();
-  readonly #ambushes: Ambush[] = [];
-  readonly #acknowledged = new Acknowledged();
+  readonly #crashTriggers: CrashTrigger[] = [];
+  readonly #acknowledged = new AcknowledgedLogChecker();
   /** The last known member list, used to configure gateways when no member is available. */
   #lastKnown: readonly KnownPeer[] = [];
   /** Stops the run before this event. Used for replays. */
   untilEvent = Number.POSITIVE_INFINITY;
   #stamp = 0;
   readonly #links: ConnectionPorts;
-  readonly #linkWorld: LinkWorld;
+  readonly #linkContext: LinkContext;
   readonly #hostPorts: HostPorts;
-  readonly #clientWorld: ClientWorld;
+  readonly #clientContext: ClientContext;
 
   constructor(scenario: Scenario, print: ((line: string) => void) | null) {
     this.scenario = scenario;
@@ -112,7 +112,7 @@ export class Cluster {
       new Random(scenario.seed ^ 0x5eed_0005),
       scenario.mixesBuilds === true,
     );
-    this.#linkWorld = {
+    this.#linkContext = {
       links: this.#links,
       linkOptions: linkOptions(scenario.linkCreditBytes),
       coverage: this.coverage,
@@ -124,7 +124,7 @@ export class Cluster {
       trace: this.trace,
       crashed: (host, error) => this.#crashed(host.name, error),
     };
-    this.#clientWorld = this.#newClientWorld();
+    this.#clientContext = this.#newClientContext();
     this.#build();
     this.#sweep();
   }
@@ -175,23 +175,25 @@ export class Cluster {
   }
 
   /** Whether the member has permanently lost its machine or its data. */
-  isGone(id: bigint): boolean {
+  isPermanentlyLost(id: bigint): boolean {
     const member = this.member(id);
-    return member !== undefined && (member.isLost || member.isWiped || member.wentBack);
+    return member !== undefined && (member.isLost || member.isWiped || member.isRolledBack);
   }
 
   /** Whether the cluster keeps a quorum without `id` until that member is replaced. */
   canSpare(id: bigint): boolean {
     const { newest } = this.oracle.configurations;
     if (newest === null || this.operator?.isSettled === false) return false;
-    const ids = idsOf(newest);
-    return !ids.some((one) => this.isGone(one)) && canDecide(newest, (one) => one !== id);
+    const ids = memberIds(newest);
+    return (
+      !ids.some((one) => this.isPermanentlyLost(one)) && hasQuorum(newest, (one) => one !== id)
+    );
   }
 
   /** Restarts the member at the URLs in the member list, if it runs elsewhere. */
-  settle(id: bigint, peerURLs: readonly string[]): void {
+  relocate(id: bigint, peerURLs: readonly string[]): void {
     const member = this.member(id);
-    if (member === undefined || member.isRemoved || this.isGone(id)) return;
+    if (member === undefined || member.isRemoved || this.isPermanentlyLost(id)) return;
     if (member.flags.advertisePeerURLs.join() !== peerURLs.join()) member.moveTo(peerURLs);
   }
 
@@ -225,19 +227,19 @@ export class Cluster {
 
   newClient(name: string, accepts: (endpoint: Endpoint) => boolean, user = 'root'): SimClient {
     const identity = new Map([[CallerMetadata.COMMON_NAME, user]]);
-    const client = new SimClient(this.#clientWorld, name, this.random.fork(), accepts, identity);
+    const client = new SimClient(this.#clientContext, name, this.random.fork(), accepts, identity);
     this.clients.push(client);
     return client;
   }
 
   #build(): void {
     const { scenario } = this;
-    const founders: KnownPeer[] = [];
+    const initialMembers: KnownPeer[] = [];
     for (let i = 1n; i <= BigInt(scenario.members); i++) {
-      founders.push({ id: i, name: `m${i}`, peerURLs: [peerURL(i)] });
+      initialMembers.push({ id: i, name: `m${i}`, peerURLs: [peerURL(i)] });
     }
-    this.#lastKnown = founders;
-    for (const { id } of founders) this.#newMember(id, founders).start();
+    this.#lastKnown = initialMembers;
+    for (const { id } of initialMembers) this.#newMember(id, initialMembers).start();
     for (let i = 1; i <= scenario.gateways; i++) {
       const gateway = new SimGateway(
         {
@@ -246,7 +248,7 @@ export class Cluster {
           sharedBytesMax: scenario.crowdBytes ?? 0,
           readsAtLeader: scenario.readsAtLeader,
           fragmentBytesMax: scenario.member.fragmentBytesMax,
-          ...this.#linkWorld,
+          ...this.#linkContext,
           isAuthEnabled: () => this.oracle.isAuthEnabled,
           clusterId: CLUSTER_ID,
           at: (url) => this.at(url),
@@ -262,7 +264,7 @@ export class Cluster {
     this.#buildClients();
   }
 
-  #newClientWorld(): ClientWorld {
+  #newClientContext(): ClientContext {
     const isEnding = (): boolean => this.isEnding;
     const nowMs = (): number => this.timeline.nowMs;
     return {
@@ -290,13 +292,13 @@ export class Cluster {
     for (let i = 1; i <= scenario.workers; i++) {
       new Worker(this.newClient(`c${i}`, accepts), scenario.work);
     }
-    const isCrowd = (scenario.crowdBytes ?? 0) > 0;
+    const sharesWatches = (scenario.crowdBytes ?? 0) > 0;
     const watch = {
-      prefixes: isCrowd ? ['r/'] : ['r/', 'n/', 'u/', 'l/', 'lock/'],
+      prefixes: sharesWatches ? ['r/'] : ['r/', 'n/', 'u/', 'l/', 'lock/'],
       ...{ watchersMax: 3, stallChance: scenario.readerStallChance, stallMs: 6_000 },
       fragmentBytesMax: scenario.member.fragmentBytesMax,
     };
-    for (let i = 1; i <= scenario.watchers + (isCrowd ? CROWD : 0); i++) {
+    for (let i = 1; i <= scenario.watchers + (sharesWatches ? SHARED_WATCH_CLIENTS : 0); i++) {
       const client = this.newClient(`w${i}`, accepts);
       this.watchClients.push(new WatchClient(client, watch, this.watchRecords));
     }
@@ -307,10 +309,10 @@ export class Cluster {
     for (let i = 1; i <= scenario.lockers; i++) {
       new LockClient(this.newClient(`k${i}`, accepts), this.lockRecords);
     }
-    if ((scenario.member.quotaBytes ?? 0) > 0) new Filler(this.newClient('q1', accepts));
+    if ((scenario.member.quotaBytes ?? 0) > 0) new QuotaClient(this.newClient('q1', accepts));
     if (scenario.changesRights === true) {
-      new Warden(this.newClient('warden', accepts), () => {
-        new Guest(this.newClient(GUEST, accepts, GUEST), this.sights);
+      new AuthAdmin(this.newClient('warden', accepts), () => {
+        new Guest(this.newClient(GUEST, accepts, GUEST), this.observations);
         if (scenario.gateways === 0) return;
         const isGateway = (endpoint: Endpoint): boolean => endpoint instanceof SimGateway;
         readGuestKeys(this.newClient(`${GUEST}-reader`, isGateway, GUEST));
@@ -326,16 +328,16 @@ export class Cluster {
       paceMs: scenario.operatorPaceMs,
     };
     if (operator.changesMembers || operator.movesLeader || operator.movesMembers) {
-      const world = {
+      const context = {
         launch: (id: bigint) => this.launch(id),
-        isGone: (id: bigint) => this.isGone(id),
-        settle: (id: bigint, urls: readonly string[]) => this.settle(id, urls),
+        isPermanentlyLost: (id: bigint) => this.isPermanentlyLost(id),
+        relocate: (id: bigint, urls: readonly string[]) => this.relocate(id, urls),
       };
       const nextId = BigInt(scenario.members + 1);
-      this.operator = new Operator(this.newClient('o1', accepts), operator, world, nextId);
+      this.operator = new Operator(this.newClient('o1', accepts), operator, context, nextId);
     }
     for (let i = 1; i <= (scenario.v2Clients ?? 0); i++) {
-      new V2Client(this.newClient(`v${i}`, accepts), this.queueSights);
+      new V2Client(this.newClient(`v${i}`, accepts), this.queueObservations);
     }
   }
 
@@ -345,22 +347,22 @@ export class Cluster {
     return (access === 'gateways') === endpoint instanceof SimGateway;
   }
 
-  #newMember(id: bigint, founders: readonly KnownPeer[] | null): SimMember {
+  #newMember(id: bigint, initialMembers: readonly KnownPeer[] | null): SimMember {
     const member = new SimMember(
       {
-        ...this.#linkWorld,
+        ...this.#linkContext,
         clusterId: CLUSTER_ID,
         trace: this.trace,
         hostPorts: this.#hostPorts,
         shape: this.scenario.member,
         isBulky: (this.scenario.bulkBytes ?? 0) > 0,
-        acknowledged: (one, index) => this.#acknowledges(one, index),
+        acknowledged: (one, index) => this.#recordAcknowledgement(one, index),
         observer: this.oracle,
         at: (url) => this.at(url),
         knownMembers: () => this.knownMembers(),
         wasRemoved: (one) => this.oracle.configurations.removed.has(one),
         fatal: (one, message) => this.#fatal(one, message),
-        unbootable: (one, message) => {
+        startFailed: (one, message) => {
           if (message.includes('simulated I/O error')) return this.#fatal(one, message);
           this.fail(ExitCode.SAFETY, 'boot', `${one.host.name} cannot start: ${message}`);
         },
@@ -369,7 +371,7 @@ export class Cluster {
         serving: (one) => this.trace.note(one.host.name, 'serves'),
       },
       id,
-      founders,
+      initialMembers,
       this.#drift(),
       this.random.fork(),
     );
@@ -377,24 +379,24 @@ export class Cluster {
     return member;
   }
 
-  layAmbush(ambush: Ambush): void {
-    this.#ambushes.push(ambush);
+  addCrashTrigger(trigger: CrashTrigger): void {
+    this.#crashTriggers.push(trigger);
   }
 
   #logged(member: SimMember, message: string): void {
-    const at = this.#ambushes.findIndex((one) => {
+    const at = this.#crashTriggers.findIndex((one) => {
       // In Raft log lines, the text appears between member IDs.
-      const isSaid = message === one.message || message.includes(` ${one.message} `);
-      return isSaid && (one.member ?? member) === member;
+      const matches = message === one.message || message.includes(` ${one.message} `);
+      return matches && (one.member ?? member) === member;
     });
-    if (at < 0 || this.isEnding || this.isCalm) return;
-    const [ambush] = this.#ambushes.splice(at, 1) as [Ambush];
+    if (at < 0 || this.isEnding || this.isFaultExclusive) return;
+    const [trigger] = this.#crashTriggers.splice(at, 1) as [CrashTrigger];
     this.coverage.count(`ambush at "${message}"`);
-    const { life } = member.host;
-    this.timeline.after(ambush.delayMs, () => {
-      if (member.host.life !== life) return;
-      member.crash(ambush.power);
-      this.timeline.after(ambush.downMs, () => member.start());
+    const { generation } = member.host;
+    this.timeline.after(trigger.delayMs, () => {
+      if (member.host.generation !== generation) return;
+      member.crash(trigger.power);
+      this.timeline.after(trigger.downMs, () => member.start());
     });
   }
 
@@ -412,9 +414,9 @@ export class Cluster {
     this.elections++;
   }
 
-  #acknowledges(member: PeerMember, index: number): void {
+  #recordAcknowledgement(member: PeerMember, index: number): void {
     const term = member.log?.term(index) ?? null;
-    if (term !== null) this.#acknowledged.says(member.host.name, index, term);
+    if (term !== null) this.#acknowledged.record(member.host.name, index, term);
   }
 
   #drift(): number {
@@ -427,7 +429,8 @@ export class Cluster {
     let newest: SimMember | null = null;
     for (const member of this.members) {
       const { host, replica } = member;
-      if (!host.isUp || host.isPaused || replica === null || this.isGone(member.id)) continue;
+      if (!host.isUp || host.isPaused || replica === null || this.isPermanentlyLost(member.id))
+        continue;
       if (replica.appliedIndex > (newest?.replica?.appliedIndex ?? 0)) newest = member;
     }
     const members = newest?.replica?.machine.members ?? [];
@@ -441,7 +444,7 @@ export class Cluster {
       this.timeline.after(0, () => member.crash(false));
       return;
     }
-    if (member.wentBack && message.includes('was rolled back')) {
+    if (member.isRolledBack && message.includes('was rolled back')) {
       this.coverage.count('a member whose disk went back found out');
       this.timeline.after(0, () => member.lose());
       return;
@@ -451,25 +454,25 @@ export class Cluster {
       return;
     }
     this.coverage.count('member ended by its disk');
-    const { life } = member.host;
+    const { generation } = member.host;
     // The member's code is still on the stack, so kill the process in a separate event.
     this.timeline.after(0, () => {
-      if (member.host.life === life) member.crash(this.random.chance(0.5));
+      if (member.host.generation === generation) member.crash(this.random.chance(0.5));
       this.timeline.after(100, () => member.start());
     });
   }
 
-  #crashed(who: string, error: unknown): void {
-    if (error instanceof Verdict) return this.fail(error.exitCode, error.rule, error.message);
+  #crashed(owner: string, error: unknown): void {
+    if (error instanceof Violation) return this.fail(error.exitCode, error.rule, error.message);
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    this.fail(ExitCode.CRASH, 'crash', `${who}: ${text}`);
+    this.fail(ExitCode.CRASH, 'crash', `${owner}: ${text}`);
   }
 
   /** Checks that the member still has every entry that it acknowledged. */
-  #judgeMemory({ isServing, isWiped, log, host: { name } }: SimMember): void {
+  #checkAcknowledged({ isServing, isWiped, log, host: { name } }: SimMember): void {
     if (!isServing || isWiped || log === null) return;
     const { lastIndex } = log;
-    const finding = this.#acknowledged.judge({ name, lastIndex }, (index) =>
+    const finding = this.#acknowledged.check({ name, lastIndex }, (index) =>
       this.oracle.termAt(index),
     );
     if (finding !== null) this.fail(ExitCode.SAFETY, finding.rule, finding.text);
@@ -479,9 +482,9 @@ export class Cluster {
     this.#lastKnown = this.knownMembers() ?? this.#lastKnown;
     for (const connection of [...this.connections]) connection.sweep();
     for (const member of this.members) {
-      const [finding] = judgeBounds(member.holdings(this.clients.length));
+      const [finding] = checkBounds(member.resourceUsage(this.clients.length));
       if (finding !== undefined) this.fail(ExitCode.SAFETY, finding.rule, finding.text);
-      this.#judgeMemory(member);
+      this.#checkAcknowledged(member);
     }
     this.timeline.after(SWEEP_MS, () => this.#sweep());
   }

@@ -4,7 +4,7 @@
  * returns (I26).
  */
 import type { ConfState } from '@conclave/wire';
-import { unsafe } from '../failure.js';
+import { failSafety } from '../failure.js';
 import { quorumsOverlap } from '../quorum-check.js';
 
 type Slots = Parameters<typeof quorumsOverlap>[0];
@@ -32,53 +32,62 @@ export class ConfHistory {
    * Records that `memberName` applied the entry at `index`. Returns true if it is the first to do
    * so.
    */
-  configured(who: string, index: number, confState: ConfState): boolean {
-    const text = textOf(confState);
+  configured(owner: string, index: number, confState: ConfState): boolean {
+    const text = formatConfState(confState);
     const known = this.#at.get(index);
     if (known !== undefined) {
       if (known === text) return false;
-      unsafe('I5', `at index ${index} ${who} has the configuration ${text}, another had ${known}`);
+      failSafety(
+        'I5',
+        `at index ${index} ${owner} has the configuration ${text}, another had ${known}`,
+      );
     }
     const before = this.#last;
     if (before !== null && index < before.index) {
-      unsafe('I5', `${who} changes the configuration at index ${index}, where nobody else did`);
+      failSafety(
+        'I5',
+        `${owner} changes the configuration at index ${index}, where nobody else did`,
+      );
     }
-    const conf = slotsOf(confState);
+    const conf = toSlots(confState);
     if (before !== null && !quorumsOverlap(before.conf, conf)) {
-      unsafe('I10', `the configuration ${text} at index ${index} can do without the one before`);
+      failSafety(
+        'I10',
+        `the configuration ${text} at index ${index} can do without the one before`,
+      );
     }
     this.#at.set(index, text);
     this.#last = { index, conf };
     this.newest = confState;
-    this.#follow(index, confState);
+    this.#trackMembers(index, confState);
     return true;
   }
 
-  #follow(index: number, confState: ConfState): void {
-    const present = new Set(idsOf(confState));
+  #trackMembers(index: number, confState: ConfState): void {
+    const present = new Set(memberIds(confState));
     for (const id of present) {
       if (this.#removed.has(id))
-        unsafe('I26', `index ${index} brings back ${id}, which was removed`);
+        failSafety('I26', `index ${index} brings back ${id}, which was removed`);
       this.#members.add(id);
     }
     for (const id of this.#members) if (!present.has(id)) this.#removed.add(id);
   }
 }
 
-export function idsOf(confState: ConfState): bigint[] {
+export function memberIds(confState: ConfState): bigint[] {
   const { voters, learners, votersOutgoing, learnersNext } = confState;
   return [...voters, ...learners, ...votersOutgoing, ...learnersNext];
 }
 
 /** Whether the members that satisfy `has` form a majority of both voter sets. */
-export function canDecide({ voters, votersOutgoing }: ConfState, has: (id: bigint) => boolean) {
+export function hasQuorum({ voters, votersOutgoing }: ConfState, has: (id: bigint) => boolean) {
   return [voters, votersOutgoing].every((half) => {
     return half.length === 0 || 2 * half.filter(has).length > half.length;
   });
 }
 
 /** Simulated member IDs are small enough to serve as slots. */
-function slotsOf(confState: ConfState): Slots {
+function toSlots(confState: ConfState): Slots {
   const small = (ids: readonly bigint[]): number[] => ids.map(Number);
   return {
     voters: small(confState.voters),
@@ -89,7 +98,12 @@ function slotsOf(confState: ConfState): Slots {
   };
 }
 
-export function textOf({ voters, learners, votersOutgoing, learnersNext }: ConfState): string {
+export function formatConfState({
+  voters,
+  learners,
+  votersOutgoing,
+  learnersNext,
+}: ConfState): string {
   const list = (ids: readonly bigint[]): string => [...ids].sort().join(',');
   return `(${list(voters)})(${list(votersOutgoing)}) learners (${list(learners)})(${list(learnersNext)})`;
 }

@@ -8,159 +8,161 @@
  */
 import type { CrashFate } from '@conclave/testkit';
 import type { SimMember } from './processes/member.js';
-import { Stage } from './testing/scripted-cluster.js';
+import { ScriptedCluster } from './testing/scripted-cluster.js';
 
 const FATES: readonly CrashFate[] = ['none', 'half', 'all'];
 const POINTS_MAX = process.env['ALL'] === undefined ? 4 : Number.POSITIVE_INFINITY;
 const SEED = Number(process.env['SEED'] ?? 7);
 const DOWN_MS = 120;
 
-interface Play {
+interface CrashScript {
   readonly members: number;
   /** Setup whose disk operations are not counted. If null, counting includes the bootstrap. */
-  readonly before: ((stage: Stage) => void) | null;
-  readonly victim: (stage: Stage) => SimMember | undefined;
-  readonly act: (stage: Stage) => void;
+  readonly before: ((scripted: ScriptedCluster) => void) | null;
+  readonly victim: (scripted: ScriptedCluster) => SimMember | undefined;
+  readonly act: (scripted: ScriptedCluster) => void;
 }
 
 /** Runs the script and crashes the victim after operation `point`. Returns the operation count. */
-function perform(play: Play, point: number, fate: CrashFate): number {
-  const stage = new Stage(SEED, play.members);
-  if (play.before !== null) play.before(stage);
+function perform(script: CrashScript, point: number, fate: CrashFate): number {
+  const scripted = new ScriptedCluster(SEED, script.members);
+  if (script.before !== null) script.before(scripted);
   let operations = 0;
   let victim: SimMember | null = null;
   const watch = (): void => {
-    const member = victim ?? play.victim(stage);
+    const member = victim ?? script.victim(scripted);
     if (member === undefined) return;
     victim = member;
     member.disk.afterOperation = () => {
       if (operations++ !== point) return;
       member.crash(true, fate);
-      stage.cluster.timeline.after(DOWN_MS, () => member.start());
+      scripted.cluster.timeline.after(DOWN_MS, () => member.start());
     };
   };
   watch();
   // The victim is a new member that does not exist yet.
-  if (victim === null) stage.cluster.onLaunch = watch;
-  play.act(stage);
+  if (victim === null) scripted.cluster.onLaunch = watch;
+  script.act(scripted);
   if (victim !== null) (victim as SimMember).disk.afterOperation = null;
-  const wrong = stage.verdict();
-  if (wrong !== '') throw new Error(`SEED=${SEED} operation ${point}, ${fate} of it: ${wrong}`);
+  const failure = scripted.recoverAndCheck();
+  if (failure !== '') throw new Error(`SEED=${SEED} operation ${point}, ${fate} of it: ${failure}`);
   return operations;
 }
 
-function enumerate(play: Play): { readonly operations: number; readonly deaths: number } {
-  const operations = perform(play, -1, 'none');
+function enumerate(script: CrashScript): { readonly operations: number; readonly crashes: number } {
+  const operations = perform(script, -1, 'none');
   const points = Math.min(operations, POINTS_MAX);
-  let deaths = 0;
+  let crashes = 0;
   for (let i = 0; i < points; i++) {
     const point = Math.floor((i * operations) / points);
     for (const fate of FATES) {
-      if (perform(play, point, fate) > point) deaths++;
+      if (perform(script, point, fate) > point) crashes++;
     }
   }
-  return { operations, deaths };
+  return { operations, crashes };
 }
 
-function serving(stage: Stage): void {
-  stage.until('all serve', () => stage.cluster.members.every((m) => m.isServing));
+function waitUntilServing(scripted: ScriptedCluster): void {
+  scripted.until('all serve', () => scripted.cluster.members.every((m) => m.isServing));
 }
 
-function loaded(stage: Stage): void {
-  serving(stage);
-  for (let i = 0; i < 4; i++) stage.put(`k/${i}`);
+function loadKeys(scripted: ScriptedCluster): void {
+  waitUntilServing(scripted);
+  for (let i = 0; i < 4; i++) scripted.put(`k/${i}`);
 }
 
 /** Leaves one follower so far behind that it needs a snapshot. */
-function behind(stage: Stage): SimMember {
-  loaded(stage);
-  const away = stage.follower as SimMember;
+function leaveFollowerBehind(scripted: ScriptedCluster): SimMember {
+  loadKeys(scripted);
+  const away = scripted.follower as SimMember;
   away.crash(false);
-  stage.pass(600);
-  for (let i = 0; i < 14; i++) stage.put(`missed/${i}`);
-  stage.pass(100);
+  scripted.advance(600);
+  for (let i = 0; i < 14; i++) scripted.put(`missed/${i}`);
+  scripted.advance(100);
   return away;
 }
 
-function changes(stage: Stage): void {
-  stage.addLearner(4n);
-  const joiner = (): SimMember | undefined => stage.cluster.member(4n);
-  stage.until('it has caught up', () => (joiner()?.replica?.appliedIndex ?? 0) > 0);
-  stage.promote(4n);
-  stage.put('k/during');
-  const leaving = stage.cluster.members.find((m) => m.id !== 4n && m !== stage.leader) as SimMember;
-  stage.remove(leaving.id);
-  stage.put('k/after');
+function changeMembers(scripted: ScriptedCluster): void {
+  scripted.addLearner(4n);
+  const joiner = (): SimMember | undefined => scripted.cluster.member(4n);
+  scripted.until('it has caught up', () => (joiner()?.replica?.appliedIndex ?? 0) > 0);
+  scripted.promote(4n);
+  scripted.put('k/during');
+  const leaving = scripted.cluster.members.find(
+    (m) => m.id !== 4n && m !== scripted.leader,
+  ) as SimMember;
+  scripted.remove(leaving.id);
+  scripted.put('k/after');
 }
 
-const PLAYS: Readonly<Record<string, Play>> = {
+const SCRIPTS: Readonly<Record<string, CrashScript>> = {
   'the first boot of a member alone': {
-    ...{ members: 1, before: null, act: (stage) => stage.put('k/first') },
+    ...{ members: 1, before: null, act: (scripted) => scripted.put('k/first') },
     victim: ({ cluster }) => cluster.members[0],
   },
   'the first boot of one of three': {
-    ...{ members: 3, before: null, act: (stage) => stage.put('k/first') },
+    ...{ members: 3, before: null, act: (scripted) => scripted.put('k/first') },
     victim: ({ cluster }) => cluster.members[1],
   },
   'votes: each of two that are left': {
     members: 3,
-    before: (stage) => {
-      loaded(stage);
-      const { leader } = stage;
+    before: (scripted) => {
+      loadKeys(scripted);
+      const { leader } = scripted;
       leader?.crash(false);
-      stage.cluster.timeline.after(1_500, () => leader?.start());
+      scripted.cluster.timeline.after(1_500, () => leader?.start());
     },
-    victim: (stage) => stage.follower,
-    act: (stage) => stage.put('k/elected'),
+    victim: (scripted) => scripted.follower,
+    act: (scripted) => scripted.put('k/elected'),
   },
   'appends of a leader': {
-    ...{ members: 3, before: loaded, victim: (stage) => stage.leader },
-    act: (stage) => {
-      for (let i = 0; i < 6; i++) stage.put(`k/${i % 3}`);
+    ...{ members: 3, before: loadKeys, victim: (scripted) => scripted.leader },
+    act: (scripted) => {
+      for (let i = 0; i < 6; i++) scripted.put(`k/${i % 3}`);
     },
   },
   'appends of a follower': {
-    ...{ members: 3, before: loaded, victim: (stage) => stage.follower },
-    act: (stage) => {
-      for (let i = 0; i < 6; i++) stage.put(`k/${i % 3}`);
+    ...{ members: 3, before: loadKeys, victim: (scripted) => scripted.follower },
+    act: (scripted) => {
+      for (let i = 0; i < 6; i++) scripted.put(`k/${i % 3}`);
     },
   },
   'the install of a snapshot': {
-    ...{ members: 3, before: behind },
+    ...{ members: 3, before: leaveFollowerBehind },
     victim: ({ cluster }) => cluster.members.find((m) => !m.host.isUp),
-    act: (stage) => {
-      const away = stage.cluster.members.find((m) => !m.host.isUp) as SimMember;
+    act: (scripted) => {
+      const away = scripted.cluster.members.find((m) => !m.host.isUp) as SimMember;
       away.start();
-      stage.until('it is up to date', () => {
-        const { appliedIndex } = stage.cluster.oracle;
+      scripted.until('it is up to date', () => {
+        const { appliedIndex } = scripted.cluster.oracle;
         return away.replica?.appliedIndex === appliedIndex && away.isServing;
       });
     },
   },
   'a compaction': {
-    ...{ members: 3, before: loaded, victim: (stage) => stage.leader },
-    act: (stage) => {
-      for (let i = 0; i < 3; i++) stage.put('k/1');
-      stage.compact(5);
-      stage.pass(150);
+    ...{ members: 3, before: loadKeys, victim: (scripted) => scripted.leader },
+    act: (scripted) => {
+      for (let i = 0; i < 3; i++) scripted.put('k/1');
+      scripted.compact(5);
+      scripted.advance(150);
     },
   },
   'changes of members, on the leader': {
-    ...{ members: 3, before: loaded, victim: (stage) => stage.leader, act: changes },
+    ...{ members: 3, before: loadKeys, victim: (scripted) => scripted.leader, act: changeMembers },
   },
   'changes of members, on the one that joins': {
-    ...{ members: 3, before: loaded, act: changes },
+    ...{ members: 3, before: loadKeys, act: changeMembers },
     victim: ({ cluster }) => cluster.member(4n),
   },
 };
 
-test.each(Object.keys(PLAYS))(
+test.each(Object.keys(SCRIPTS))(
   'loses nothing after a crash at any disk operation: %s',
   (name) => {
-    const { operations, deaths } = enumerate(PLAYS[name] as Play);
-    console.log(`SEED=${SEED} ${name}: ${operations} operations, ${deaths} deaths`);
+    const { operations, crashes } = enumerate(SCRIPTS[name] as CrashScript);
+    console.log(`SEED=${SEED} ${name}: ${operations} operations, ${crashes} deaths`);
     expect(operations).toBeGreaterThan(4);
-    expect(deaths).toBe(3 * Math.min(operations, POINTS_MAX));
+    expect(crashes).toBe(3 * Math.min(operations, POINTS_MAX));
   },
   600_000,
 );

@@ -3,65 +3,70 @@
  * lacks acknowledged writes, which would be lost if the rolled-back member voted.
  */
 import type { SimMember } from './processes/member.js';
-import { Stage } from './testing/scripted-cluster.js';
+import { ScriptedCluster } from './testing/scripted-cluster.js';
 
 const SEED = Number(process.env['SEED'] ?? 11);
 
-interface Act {
-  readonly stage: Stage;
+interface Rollback {
+  readonly scripted: ScriptedCluster;
   readonly leader: SimMember;
   readonly lagging: SimMember;
-  readonly back: SimMember;
+  readonly rolledBack: SimMember;
 }
 
 /** Runs until `rolledBack` starts from an old disk image and can reach both other members. */
-function act(between: (act: Act) => void): Act {
-  const stage = new Stage(SEED, 3);
-  const { cluster } = stage;
-  stage.until('all serve', () => cluster.members.every((m) => m.isServing));
-  for (let i = 0; i < 4; i++) stage.put(`k/${i}`);
-  stage.pass(200);
-  const leader = stage.leader as SimMember;
-  const [lagging, back] = cluster.members.filter((m) => m !== leader) as [SimMember, SimMember];
-  const image = back.disk.image();
+function act(between: (act: Rollback) => void): Rollback {
+  const scripted = new ScriptedCluster(SEED, 3);
+  const { cluster } = scripted;
+  scripted.until('all serve', () => cluster.members.every((m) => m.isServing));
+  for (let i = 0; i < 4; i++) scripted.put(`k/${i}`);
+  scripted.advance(200);
+  const leader = scripted.leader as SimMember;
+  const [lagging, rolledBack] = cluster.members.filter((m) => m !== leader) as [
+    SimMember,
+    SimMember,
+  ];
+  const image = rolledBack.disk.image();
   for (const host of cluster.machines) {
     cluster.network.block(host, lagging.host);
     cluster.network.block(lagging.host, host);
   }
-  for (let i = 0; i < 20; i++) stage.put(`acknowledged/${i}`);
-  back.goBack(image);
-  const all = { stage, leader, lagging, back };
+  for (let i = 0; i < 20; i++) scripted.put(`acknowledged/${i}`);
+  rolledBack.rollBack(image);
+  const all = { scripted, leader, lagging, rolledBack };
   between(all);
-  cluster.network.unblock(back.host, lagging.host);
-  cluster.network.unblock(lagging.host, back.host);
-  back.start();
+  cluster.network.unblock(rolledBack.host, lagging.host);
+  cluster.network.unblock(lagging.host, rolledBack.host);
+  rolledBack.start();
   return all;
 }
 
-function found({ stage, back }: Act): void {
-  stage.until('it found out', () => back.isLost);
-  expect(stage.cluster.elections).toBeLessThanOrEqual(2);
-  expect(stage.verdict()).toBe('');
+function expectRollbackDetected({ scripted, rolledBack }: Rollback): void {
+  scripted.until('it found out', () => rolledBack.isLost);
+  expect(scripted.cluster.elections).toBeLessThanOrEqual(2);
+  expect(scripted.recoverAndCheck()).toBe('');
 }
 
 test('a rolled-back member exits and no acknowledged write is lost', () => {
-  found(act(() => undefined));
+  expectRollbackDetected(act(() => undefined));
 });
 
 test('a rolled-back member exits after the leader has stepped down', () => {
-  found(act(({ stage, leader }) => stage.until('no leader', () => !leader.replica?.isLeader)));
+  expectRollbackDetected(
+    act(({ scripted, leader }) => scripted.until('no leader', () => !leader.replica?.isLeader)),
+  );
 });
 
 test('a rolled-back member exits after all other members have restarted', () => {
-  found(
-    act(({ stage, leader, lagging }) => {
+  expectRollbackDetected(
+    act(({ scripted, leader, lagging }) => {
       // Gives the leader time to notice that the member is down.
-      stage.pass(100);
+      scripted.advance(100);
       leader.crash(true);
       lagging.crash(true);
       leader.start();
       lagging.start();
-      stage.until('it runs again', () => leader.replica !== null);
+      scripted.until('it runs again', () => leader.replica !== null);
     }),
   );
 });

@@ -7,7 +7,7 @@ import type { Cluster } from './cluster.js';
 import type { FaultKind } from './scenario.js';
 
 /** Log messages that mark interesting moments for a crash. */
-const POINTS: readonly string[] = [
+const CRASH_POINTS: readonly string[] = [
   'receiving snapshot',
   'flushed partial snapshot',
   'received snapshot',
@@ -22,14 +22,14 @@ const POINTS: readonly string[] = [
   'lost leader',
 ];
 
-const POINTS_OF_A_RECEIVER: readonly string[] = [
+const SNAPSHOT_RECEIVER_CRASH_POINTS: readonly string[] = [
   'flushed partial snapshot',
   'received snapshot',
   'applying snapshot',
   'applied snapshot',
 ];
 const DAY_MS = 86_400_000;
-const MUTABLE: readonly MessageType[] = [
+const DROPPABLE_TYPES: readonly MessageType[] = [
   MessageType.APPEND,
   MessageType.APPEND_RESPONSE,
   MessageType.HEARTBEAT,
@@ -46,13 +46,13 @@ export class FaultDriver {
   readonly #cluster: Cluster;
   /** Seeded from the salt of the fault that is being injected. */
   #random = new Random(0);
-  #isOver = false;
+  #isStopped = false;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     for (const { atMs, kind, salt } of cluster.scenario.faults) {
       cluster.timeline.after(atMs, () => {
-        if (this.#isOver || cluster.isCalm) return;
+        if (this.#isStopped || cluster.isFaultExclusive) return;
         this.#random = new Random(salt);
         this.#inject(kind);
       });
@@ -61,7 +61,7 @@ export class FaultDriver {
 
   /** Stops injecting faults. `Recovery` undoes those that are still active. */
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
   }
 
   #inject(fault: FaultKind): void {
@@ -78,7 +78,7 @@ export class FaultDriver {
         for (const one of alive) if (this.#random.chance(0.8)) this.#crash(one, true);
         return;
       case 'ambush':
-        return this.#ambush();
+        return this.#addCrashTriggers();
       case 'pause':
         if (member !== null) this.#pause(member.host);
         return;
@@ -101,7 +101,7 @@ export class FaultDriver {
       case 'stall':
         if (member === null) return;
         trace.note(member.host.name, 'disk stalls');
-        member.disk.stall(this.#span(500, 6_000));
+        member.disk.stall(this.#between(500, 6_000));
         return;
       case 'disk-error':
         if (member === null) return;
@@ -142,13 +142,13 @@ export class FaultDriver {
     return leader !== undefined && this.#random.chance(0.35) ? leader : this.#random.pick(alive);
   }
 
-  #span(lo: number, hi: number): number {
+  #between(lo: number, hi: number): number {
     return lo + this.#random.below(hi - lo);
   }
 
   #crash(member: SimMember, power: boolean): void {
     member.crash(power);
-    const delay = this.#random.chance(0.5) ? this.#span(1, 50) : this.#span(50, 6_000);
+    const delay = this.#random.chance(0.5) ? this.#between(1, 50) : this.#between(50, 6_000);
     this.#cluster.timeline.after(delay, () => member.start());
   }
 
@@ -166,45 +166,46 @@ export class FaultDriver {
     member.start();
   }
 
-  #ambush(): void {
-    for (let n = 0; n < 3; n++) this.#lieInWait(this.#random.pick(POINTS), null);
+  #addCrashTriggers(): void {
+    for (let n = 0; n < 3; n++) this.#crashAtLogMessage(this.#random.pick(CRASH_POINTS), null);
   }
 
-  #lieInWait(message: string, member: SimMember | null): void {
+  #crashAtLogMessage(message: string, member: SimMember | null): void {
     this.#cluster.trace.note('sim', `lies in wait for "${message}"`);
-    this.#cluster.layAmbush({
+    this.#cluster.addCrashTrigger({
       member,
       message,
-      delayMs: this.#random.chance(0.7) ? this.#random.fraction() * 3 : this.#span(3, 200),
-      downMs: this.#span(1, 1_500),
+      delayMs: this.#random.chance(0.7) ? this.#random.fraction() * 3 : this.#between(3, 200),
+      downMs: this.#between(1, 1_500),
       power: this.#random.chance(0.5),
     });
   }
 
   #disk(fault: 'disk-full' | 'state-error' | 'slow-state', { disk, host }: SimMember): void {
     this.#cluster.trace.note(host.name, fault);
-    if (fault === 'disk-full') disk.fillUp(this.#span(100, 6_000));
-    else if (fault === 'slow-state') disk.slowState(this.#span(2, 200), this.#span(500, 6_000));
+    if (fault === 'disk-full') disk.fillUp(this.#between(100, 6_000));
+    else if (fault === 'slow-state')
+      disk.slowState(this.#between(2, 200), this.#between(500, 6_000));
     else disk.failState(this.#random.pick(['flush', 'flush', 'write', 'get', 'scan', 'close']));
   }
 
   /** Isolates a follower until it needs a snapshot, and may crash it during the transfer. */
   #lag(): void {
     const { members, machines, network, timeline, trace } = this.#cluster;
-    const able = members.filter((m) => m.replica !== null && !m.replica.isLeader);
-    if (able.length === 0) return;
-    const member = this.#random.pick(able);
+    const followers = members.filter((m) => m.replica !== null && !m.replica.isLeader);
+    if (followers.length === 0) return;
+    const member = this.#random.pick(followers);
     trace.note('net', `${member.host.name} is left behind`);
     const links: [Host, Host][] = [];
     for (const other of machines) {
       if (other !== member.host) links.push([member.host, other], [other, member.host]);
     }
     for (const [from, to] of links) network.block(from, to);
-    for (const message of POINTS_OF_A_RECEIVER) {
-      if (this.#random.chance(0.35)) this.#lieInWait(message, member);
+    for (const message of SNAPSHOT_RECEIVER_CRASH_POINTS) {
+      if (this.#random.chance(0.35)) this.#crashAtLogMessage(message, member);
     }
     this.#cluster.writeBulk();
-    timeline.after(this.#span(1_000, 6_000), () => {
+    timeline.after(this.#between(1_000, 6_000), () => {
       trace.note('net', `${member.host.name} is back`);
       for (const [from, to] of links) network.unblock(from, to);
     });
@@ -213,10 +214,10 @@ export class FaultDriver {
   /** Drops one Raft message type between all members. */
   #mute(): void {
     const { network, timeline, trace } = this.#cluster;
-    const type = this.#random.pick(MUTABLE);
+    const type = this.#random.pick(DROPPABLE_TYPES);
     trace.note('net', `messages of type ${type} get lost`);
     network.mutedType = type;
-    timeline.after(this.#span(300, 5_000), () => {
+    timeline.after(this.#between(300, 5_000), () => {
       if (network.mutedType === type) network.mutedType = -1;
     });
   }
@@ -231,12 +232,12 @@ export class FaultDriver {
     }
     trace.note(name, 'clock stands still');
     clock.freeze();
-    timeline.after(this.#span(200, 8_000), () => clock.thaw());
+    timeline.after(this.#between(200, 8_000), () => clock.thaw());
   }
 
   #pause(host: Host): void {
     host.pause();
-    this.#cluster.timeline.after(this.#span(50, 8_000), () => host.resume());
+    this.#cluster.timeline.after(this.#between(50, 8_000), () => host.resume());
   }
 
   /**
@@ -251,15 +252,15 @@ export class FaultDriver {
     if (leader === undefined || member === leader || this.#random.chance(0.3)) {
       return this.#wipeOne(member);
     }
-    this.#wipeAtWorst(leader, member);
+    this.#wipeWorstCase(leader, member);
   }
 
   #wipeOne(member: SimMember): void {
     if (member.replica?.published !== true || !this.#cluster.canSpare(member.id)) return;
-    if (member.foundedAlone) return;
+    if (member.bootstrappedAlone) return;
     member.wipe();
     this.#cluster.coverage.count('member wiped');
-    this.#cluster.timeline.after(this.#span(1, 500), () => member.start());
+    this.#cluster.timeline.after(this.#between(1, 500), () => member.start());
   }
 
   /** Destroys a machine, but only in scenarios where an operator replaces it. */
@@ -273,7 +274,7 @@ export class FaultDriver {
    * A minority misses some writes; then an up-to-date member is wiped and the leader crashes. If
    * the wiped member voted, the minority could win the election and lose acknowledged writes.
    */
-  #wipeAtWorst(leader: SimMember, member: SimMember): void {
+  #wipeWorstCase(leader: SimMember, member: SimMember): void {
     const { members, machines, timeline, trace } = this.#cluster;
     const others = members.filter((m) => m !== leader && m !== member);
     const behind = others.slice(0, (members.length - 1) >> 1);
@@ -281,11 +282,11 @@ export class FaultDriver {
     const cut = (some: readonly SimMember[], isCut: boolean): void => {
       this.#cut(some, machines, isCut);
     };
-    const [wipeMs, healMs, downMs] = [this.#span(400, 1_500), this.#span(1, 50), 4_000];
+    const [wipeMs, healMs, downMs] = [this.#between(400, 1_500), this.#between(1, 50), 4_000];
     trace.note('net', `${behind.map((m) => m.host.name).join(' ')} fall behind`);
     cut(behind, true);
     timeline.after(wipeMs, () => {
-      if (this.#isOver) return;
+      if (this.#isStopped) return;
       this.#wipeOne(member);
       leader.crash(false);
       cut(ahead, true);
@@ -319,8 +320,8 @@ export class FaultDriver {
     const cluster = this.#cluster;
     const { members, machines, network, timeline, trace, scenario } = cluster;
     const leader = members.find((m) => m.replica?.isLeader === true);
-    const isWell = members.every((m) => m.isServing && !m.host.isPaused);
-    if (leader === undefined || !isWell || !network.isWhole(scenario.network)) return;
+    const isHealthy = members.every((m) => m.isServing && !m.host.isPaused);
+    if (leader === undefined || !isHealthy || !network.isHealthy(scenario.network)) return;
     if (members.length < 3 || scenario.changesMembers) return;
     // A starting member waits only one election timeout for its peers, so one lost hello could hide
     // the rollback.
@@ -330,27 +331,27 @@ export class FaultDriver {
     if (!cluster.canSpare(member.id)) return;
     const behind = others.filter((m) => m !== member).slice(0, (members.length - 1) >> 1);
     const image = member.disk.image();
-    const life = leader.host.life;
+    const generation = leader.host.generation;
     const held = member.replica?.lastIndex;
-    cluster.isCalm = true;
+    cluster.isFaultExclusive = true;
     trace.note('net', `${behind.map((m) => m.host.name).join(' ')} fall behind`);
     this.#cut(behind, machines, true);
-    timeline.after(this.#span(400, 1_500), () => {
+    timeline.after(this.#between(400, 1_500), () => {
       // The image is not a rollback unless the member has written since.
       const isOlder = member.replica?.lastIndex !== held;
-      if (!this.#isOver && isOlder && leader.host.life === life) {
+      if (!this.#isStopped && isOlder && leader.host.generation === generation) {
         cluster.coverage.count('disk went back');
-        member.goBack(image);
+        member.rollBack(image);
         if (this.#random.chance(0.3)) this.#restartFirst(leader, member, behind);
         else {
           this.#cut(behind, [member.host], false);
-          timeline.after(this.#span(1, 3_000), () => member.start());
+          timeline.after(this.#between(1, 3_000), () => member.start());
         }
       }
     });
     timeline.after(8_000, () => {
       this.#cut(behind, machines, false);
-      cluster.isCalm = false;
+      cluster.isFaultExclusive = false;
     });
   }
 
@@ -374,7 +375,7 @@ export class FaultDriver {
     if (gateways.length === 0) return;
     const gateway = this.#random.pick(gateways);
     gateway.crash();
-    this.#cluster.timeline.after(this.#span(1, 2_000), () => gateway.start());
+    this.#cluster.timeline.after(this.#between(1, 2_000), () => gateway.start());
   }
 
   #partition(fault: 'isolate' | 'halves' | 'one-way'): void {
@@ -401,7 +402,7 @@ export class FaultDriver {
       }
     }
     for (const [from, to] of cut) network.block(from, to);
-    timeline.after(this.#span(50, 8_000), () => {
+    timeline.after(this.#between(50, 8_000), () => {
       trace.note('net', `heals ${names}`);
       for (const [from, to] of cut) network.unblock(from, to);
     });
@@ -412,8 +413,8 @@ export class FaultDriver {
     trace.note('net', 'slow and lossy');
     const meanMs = 50 + this.#random.below(150);
     network.shape = { ...scenario.network, meanMs, lossChance: 0.2 };
-    timeline.after(this.#span(500, 5_000), () => {
-      if (!this.#isOver) network.shape = scenario.network;
+    timeline.after(this.#between(500, 5_000), () => {
+      if (!this.#isStopped) network.shape = scenario.network;
     });
   }
 }

@@ -17,12 +17,12 @@ import {
   RequestField,
   decodeInternalRaftRequest,
 } from '@conclave/wire';
-import { unsafe } from '../failure.js';
-import { ConfHistory, textOf } from './conf-history.js';
+import { failSafety } from '../failure.js';
+import { ConfHistory, formatConfState } from './conf-history.js';
 import { GUEST, GUEST_KEYS } from './workload/guest.js';
 import type { Commit, CommittedEvent, Compaction } from './checkers/history.js';
 import type { LeaseEnd } from './checkers/lease.js';
-import type { Rights } from './checkers/permissions.js';
+import type { GuestPermissions } from './checkers/permissions.js';
 import { EffectLog } from './checkers/unknown-outcomes.js';
 import type {
   ApplyObserver,
@@ -34,7 +34,7 @@ import type { Trace } from './trace.js';
 
 const HASH_EVERY = 50;
 const ALL = new Set<string>(GUEST_KEYS);
-const EVERYTHING: Rights = { at: 0, revision: 0, read: ALL, write: ALL };
+const ALL_PERMISSIONS: GuestPermissions = { at: 0, revision: 0, read: ALL, write: ALL };
 
 interface AppliedEntry {
   readonly term: number;
@@ -53,7 +53,7 @@ export class Oracle implements ApplyObserver {
   readonly compactions: Compaction[] = [];
   readonly leaseEnds: LeaseEnd[] = [];
   /** Every change of the guest's permissions. */
-  readonly rights: Rights[] = [EVERYTHING];
+  readonly permissions: GuestPermissions[] = [ALL_PERMISSIONS];
   /** The auth revision, and whether authentication is enabled. */
   #authState = '';
   /** The current leases and their attached keys (I16). */
@@ -96,17 +96,20 @@ export class Oracle implements ApplyObserver {
     const { index } = entry;
     this.#trace.mix(digest);
     if (applied.events.length > 0) {
-      this.effects.revision(member.door, applied.revision, this.#stamp());
+      this.effects.revision(member.serverProcess, applied.revision, this.#stamp());
     }
     const known = this.#entries[index];
     if (known === undefined) {
-      this.#first(member, entry, applied, digest);
+      this.#recordFirstApply(member, entry, applied, digest);
       const { revision, enabled } = machine.auth;
       const state = `${revision} ${enabled}`;
-      if (state !== this.#authState) this.#noteRights(machine);
+      if (state !== this.#authState) this.#recordPermissions(machine);
       this.#authState = state;
     } else if (known.digest !== digest) {
-      unsafe('I5', `${member.host.name} applied index ${index} otherwise than another member did`);
+      failSafety(
+        'I5',
+        `${member.host.name} applied index ${index} otherwise than another member did`,
+      );
     }
     // A configuration entry is not fully applied until Raft has returned the new configuration.
     if (index % HASH_EVERY === 0 && entry.type === EntryType.NORMAL) {
@@ -117,10 +120,10 @@ export class Oracle implements ApplyObserver {
   configured(member: ObservedMember, machine: ObservedMachine, confState: ConfState): void {
     const { appliedIndex } = machine;
     if (this.configurations.configured(member.host.name, appliedIndex, confState)) {
-      this.#trace.note('log', `index ${appliedIndex} configuration ${textOf(confState)}`);
+      this.#trace.note('log', `index ${appliedIndex} configuration ${formatConfState(confState)}`);
     }
     for (const id of this.configurations.removed) {
-      if (machine.isRemoved(id)) this.effects.removal(member.door, id, this.#stamp());
+      if (machine.isRemoved(id)) this.effects.removal(member.serverProcess, id, this.#stamp());
     }
   }
 
@@ -135,36 +138,39 @@ export class Oracle implements ApplyObserver {
         this.hashesCompared++;
         if (entry.hash !== hash) {
           const text = `the state of ${member.host.name} at index ${index} is ${hash}`;
-          unsafe('I14', `${text}, that of another member ${entry.hash}`);
+          failSafety('I14', `${text}, that of another member ${entry.hash}`);
         }
       }
     });
   }
 
-  #first(member: ObservedMember, entry: Entry, applied: Applied, digest: number): void {
+  #recordFirstApply(member: ObservedMember, entry: Entry, applied: Applied, digest: number): void {
     const { index } = entry;
     if (index !== this.#entries.length) {
-      unsafe('I5', `${member.host.name} applied index ${index}, nobody ${this.#entries.length}`);
+      failSafety(
+        'I5',
+        `${member.host.name} applied index ${index}, nobody ${this.#entries.length}`,
+      );
     }
     const before = this.#entries[index - 1] as AppliedEntry;
     const grown = applied.events.length > 0 ? 1 : 0;
     if (applied.revision !== before.revision + grown) {
-      unsafe('I15', `revision ${before.revision} became ${applied.revision} at index ${index}`);
+      failSafety('I15', `revision ${before.revision} became ${applied.revision} at index ${index}`);
     }
     this.#entries.push({ term: entry.term, digest, revision: applied.revision, hash: null });
     if (applied.compacted !== null) {
       const last = this.compactions.at(-1)?.revision ?? 0;
       if (applied.compacted <= last || applied.compacted > applied.revision) {
-        unsafe('I15', `compacted at ${applied.compacted} after ${last} of ${applied.revision}`);
+        failSafety('I15', `compacted at ${applied.compacted} after ${last} of ${applied.revision}`);
       }
       this.compactions.push({ revision: applied.compacted, at: this.#stamp() });
     }
     const field = this.#leaseCommand(entry, applied);
     if (grown > 0) this.#commit(applied, field);
-    this.#judgeLeases();
+    this.#checkEndedLeases();
   }
 
-  #noteRights({ auth, store: { revision } }: ObservedMachine): void {
+  #recordPermissions({ auth, store: { revision } }: ObservedMachine): void {
     const held = auth.keyRights({ username: GUEST, revision: auth.revision });
     const keysIn = (right: 'read' | 'write'): ReadonlySet<string> => {
       if (!auth.enabled) return ALL;
@@ -173,7 +179,7 @@ export class Oracle implements ApplyObserver {
       );
     };
     const [read, write] = [keysIn('read'), keysIn('write')];
-    this.rights.push({ at: this.#stamp(), revision, read, write });
+    this.permissions.push({ at: this.#stamp(), revision, read, write });
     const text = `auth revision ${auth.revision}, guest reads ${[...read]}, writes ${[...write]}`;
     this.#trace.note('log', text);
   }
@@ -181,7 +187,7 @@ export class Oracle implements ApplyObserver {
   #commit(applied: Applied, field: number): void {
     const events = applied.events.map((event): CommittedEvent => {
       if (event.main !== applied.revision) {
-        unsafe('I15', `an event of revision ${event.main} in revision ${applied.revision}`);
+        failSafety('I15', `an event of revision ${event.main} in revision ${applied.revision}`);
       }
       return { type: event.type, key: event.key, kv: KeyValue.decode(event.kv) };
     });
@@ -204,7 +210,8 @@ export class Oracle implements ApplyObserver {
       return;
     }
     const keys = this.#leases.get(lease);
-    if (keys === undefined) unsafe('I16', `${key} was put on lease ${lease}, which is not there`);
+    if (keys === undefined)
+      failSafety('I16', `${key} was put on lease ${lease}, which is not there`);
     keys.add(key);
     this.#leaseOfKey.set(key, lease);
   }
@@ -239,21 +246,21 @@ export class Oracle implements ApplyObserver {
   readonly #ended = new Set<bigint>();
   readonly #ending: bigint[] = [];
 
-  #end(id: bigint, byTime: boolean, isQuiet: boolean): void {
+  #end(id: bigint, byTime: boolean, hasNoEvents: boolean): void {
     const keys = this.#leases.get(id);
     if (keys === undefined) return;
-    if (isQuiet && keys.size > 0) unsafe('I16', `lease ${id} ended and left its keys`);
+    if (hasNoEvents && keys.size > 0) failSafety('I16', `lease ${id} ended and left its keys`);
     this.#ended.add(id);
     this.#ending.push(id);
     this.leaseEnds.push({ id, atMs: this.#timeline.nowMs, byTime });
   }
 
   /** Checks that no keys remain attached to a lease that this entry ended. */
-  #judgeLeases(): void {
+  #checkEndedLeases(): void {
     for (const id of this.#ending) {
       const keys = this.#leases.get(id);
       if (keys !== undefined && keys.size > 0) {
-        unsafe('I16', `lease ${id} ended and ${[...keys].join(' ')} is still there`);
+        failSafety('I16', `lease ${id} ended and ${[...keys].join(' ')} is still there`);
       }
       this.#leases.delete(id);
     }
@@ -263,12 +270,12 @@ export class Oracle implements ApplyObserver {
 
 function digestOf(entry: Entry, applied: Applied): number {
   const { result } = applied;
-  const head = `${entry.index} ${entry.term} ${entry.type} ${applied.requestId} ${applied.revision} ${
+  const summary = `${entry.index} ${entry.term} ${entry.type} ${applied.requestId} ${applied.revision} ${
     applied.compacted ?? 'none'
   } ${result.revision} ${result.ok ? 'ok' : result.code} ${
     applied.confChange === null ? '' : applied.confChange.change === null ? 'refused' : 'change'
   }`;
-  let crc = crc32c(entry.data, crc32c(encodeUtf8(head)));
+  let crc = crc32c(entry.data, crc32c(encodeUtf8(summary)));
   if (result.ok && result.body !== null) crc = crc32c(result.body, crc);
   for (const event of applied.events) crc = crc32c(event.kv, crc);
   return crc;

@@ -14,17 +14,17 @@ import {
 import { ExitCode } from '../failure.js';
 import type { SimClient } from './workload/client.js';
 import type { Cluster } from './cluster.js';
-import { idsOf } from './conf-history.js';
+import { memberIds } from './conf-history.js';
 import { freeSpace } from './workload/quota-client.js';
-import { judgeBounds } from './checkers/bounds.js';
+import { checkBounds } from './checkers/bounds.js';
 import { SimMember } from './processes/member.js';
 import { clientURLs, peerURL } from './processes/member-settings.js';
 import { Method, putRequest } from './workload/requests.js';
-import { QUICK } from './scenario.js';
+import { HEALTHY_NETWORK } from './scenario.js';
 
 /** The time limit for each step, in true time. */
 const SETTLE_MS = 60_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 export class Recovery {
   readonly #cluster: Cluster;
@@ -45,8 +45,10 @@ export class Recovery {
       this.#until('every member of the configuration serves', SETTLE_MS, () => this.#allServe()) &&
       this.#replaceLost() &&
       this.#takesWritesAgain() &&
-      this.#until('the list tells where everybody is', SETTLE_MS, () => this.#allFound()) &&
-      this.#until('members that were removed have stopped', SETTLE_MS, () => this.#leftStopped()) &&
+      this.#until('the list tells where everybody is', SETTLE_MS, () => this.#allUrlsPublished()) &&
+      this.#until('members that were removed have stopped', SETTLE_MS, () =>
+        this.#removedMembersStopped(),
+      ) &&
       this.#probes() &&
       this.#until('all calls of clients have ended', SETTLE_MS, () =>
         cluster.clients.every((client) => client.pending === 0),
@@ -55,14 +57,14 @@ export class Recovery {
         return cluster.oracle.leaseCount === 0;
       }) &&
       this.#until('all members have applied the same', SETTLE_MS, () => this.#allEqual()) &&
-      this.#staysWell()
+      this.#staysStable()
     );
   }
 
   #heal(): void {
     const { network, members, gateways, trace, watchClients } = this.#cluster;
     trace.note('sim', 'heals');
-    network.shape = QUICK;
+    network.shape = HEALTHY_NETWORK;
     network.heal();
     for (const member of members) {
       member.disk.heal();
@@ -89,10 +91,10 @@ export class Recovery {
         cluster.fail(ExitCode.LIVENESS, 'C5', text);
         return false;
       }
-      const nextMs = cluster.timeline.nowMs + LOOK_MS;
-      let isLooking = true;
-      cluster.timeline.after(LOOK_MS, () => void (isLooking = false));
-      while (isLooking) if (!cluster.runUntil(nextMs + 1)) return false;
+      const nextMs = cluster.timeline.nowMs + POLL_MS;
+      let isWaiting = true;
+      cluster.timeline.after(POLL_MS, () => void (isWaiting = false));
+      while (isWaiting) if (!cluster.runUntil(nextMs + 1)) return false;
     }
     return true;
   }
@@ -111,7 +113,7 @@ export class Recovery {
   /** Returns the IDs in the newest applied configuration. */
   #configuredIds(): readonly bigint[] {
     const { newest } = this.#cluster.oracle.configurations;
-    return newest === null ? [] : idsOf(newest);
+    return newest === null ? [] : memberIds(newest);
   }
 
   /** Returns the members of that configuration, except those that are permanently lost. */
@@ -119,7 +121,7 @@ export class Recovery {
     const cluster = this.#cluster;
     const ids = this.#configuredIds();
     for (const id of ids) if (cluster.member(id) === undefined) cluster.launch(id);
-    return cluster.members.filter((m) => ids.includes(m.id) && !cluster.isGone(m.id));
+    return cluster.members.filter((m) => ids.includes(m.id) && !cluster.isPermanentlyLost(m.id));
   }
 
   #hasLeader(): boolean {
@@ -148,15 +150,15 @@ export class Recovery {
     return this.#until('the store has space again', SETTLE_MS, () => isFree);
   }
 
-  #allFound(): boolean {
+  #allUrlsPublished(): boolean {
     const all = this.#configured();
     const listed = this.#cluster.knownMembers() ?? [];
-    for (const { id, peerURLs } of listed) this.#cluster.settle(id, peerURLs);
+    for (const { id, peerURLs } of listed) this.#cluster.relocate(id, peerURLs);
     return all.every(({ machine }) => {
       return all.every(({ id, flags }) => {
-        const told = machine?.members.find((one) => one.id === id);
-        const isThere = told?.peerURLs.join() === flags.advertisePeerURLs.join();
-        return isThere && told.clientURLs.join() === clientURLs(told.peerURLs).join();
+        const published = machine?.members.find((one) => one.id === id);
+        const isThere = published?.peerURLs.join() === flags.advertisePeerURLs.join();
+        return isThere && published.clientURLs.join() === clientURLs(published.peerURLs).join();
       });
     });
   }
@@ -165,17 +167,20 @@ export class Recovery {
   #replaceLost(): boolean {
     const cluster = this.#cluster;
     if (!cluster.scenario.changesMembers) return true;
-    const lost = this.#configuredIds().filter((id) => cluster.isGone(id));
+    const lost = this.#configuredIds().filter((id) => cluster.isPermanentlyLost(id));
     if (lost.length === 0) return true;
     cluster.coverage.count('replaced at the end');
     const client = cluster.newClient('replacer', (endpoint) => {
       return endpoint instanceof SimMember && endpoint.replica?.isLearner === false;
     });
     const id = cluster.members.reduce((max, m) => (m.id > max ? m.id : max), 0n) + 100n;
-    this.#operate(client, lost, id);
+    this.#advanceReplacement(client, lost, id);
     return this.#until('a new member in place of the lost one', SETTLE_MS, () => {
       const { newest } = cluster.oracle.configurations;
-      if (newest?.voters.includes(id) !== true || lost.some((one) => idsOf(newest).includes(one))) {
+      if (
+        newest?.voters.includes(id) !== true ||
+        lost.some((one) => memberIds(newest).includes(one))
+      ) {
         return false;
       }
       return this.#hasLeader() && this.#allServe();
@@ -183,9 +188,10 @@ export class Recovery {
   }
 
   /** Performs the next step of the replacement, and repeats until it is complete. */
-  #operate(client: SimClient, lost: readonly bigint[], id: bigint): void {
-    const again = (): void => client.host.after(300, () => this.#operate(client, lost, id));
-    const ask = (label: string, method: string, body: Uint8Array): void =>
+  #advanceReplacement(client: SimClient, lost: readonly bigint[], id: bigint): void {
+    const again = (): void =>
+      client.host.after(300, () => this.#advanceReplacement(client, lost, id));
+    const send = (label: string, method: string, body: Uint8Array): void =>
       client.unary(label, method, body, 8_000, again);
     client.connect(() => {
       const list = MemberListRequest.encode({ linearizable: true });
@@ -193,19 +199,19 @@ export class Recovery {
         if (outcome.type !== 'ok') return again();
         const { members } = MemberListResponse.decode(outcome.response);
         const gone = members.find((m) => lost.includes(m.ID));
-        const learner = members.find((m) => m.isLearner && !this.#cluster.isGone(m.ID));
+        const learner = members.find((m) => m.isLearner && !this.#cluster.isPermanentlyLost(m.ID));
         if (gone !== undefined) {
-          return ask('replace', Method.MEMBER_REMOVE, MemberRemoveRequest.encode({ ID: gone.ID }));
+          return send('replace', Method.MEMBER_REMOVE, MemberRemoveRequest.encode({ ID: gone.ID }));
         }
         // An earlier learner may count against the learner limit, so promote it first.
         if (learner !== undefined) {
           this.#cluster.launch(learner.ID);
           const body = MemberPromoteRequest.encode({ ID: learner.ID });
-          return ask('promote', Method.MEMBER_PROMOTE, body);
+          return send('promote', Method.MEMBER_PROMOTE, body);
         }
         if (members.some((m) => m.ID === id)) return;
         const body = MemberAddRequest.encode({ peerURLs: [peerURL(id)], isLearner: true });
-        ask('add learner', Method.MEMBER_ADD, body);
+        send('add learner', Method.MEMBER_ADD, body);
       });
     });
   }
@@ -215,7 +221,7 @@ export class Recovery {
    * moved cannot learn of its removal. It may keep running, because it has no leader and accepts no
    * writes.
    */
-  #leftStopped(): boolean {
+  #removedMembersStopped(): boolean {
     const { removed } = this.#cluster.oracle.configurations;
     const present = this.#configuredIds();
     return this.#cluster.members.every((m) => {
@@ -227,24 +233,24 @@ export class Recovery {
   /** Writes through every gateway and every voter. */
   #probes(): boolean {
     const cluster = this.#cluster;
-    const doors = [...cluster.gateways, ...this.#configured().filter((m) => this.#isVoter(m))];
+    const endpoints = [...cluster.gateways, ...this.#configured().filter((m) => this.#isVoter(m))];
     const written = new Set<string>();
-    doors.forEach((door, i) => {
-      const client = cluster.newClient(`p${i}`, (endpoint) => endpoint === door);
-      this.#write(client, door.host.name, 1, written);
+    endpoints.forEach((endpoint, i) => {
+      const client = cluster.newClient(`p${i}`, (one) => one === endpoint);
+      this.#write(client, endpoint.host.name, 1, written);
     });
     // An earlier removal request may take effect only now.
-    const isDone = (door: (typeof doors)[number]): boolean =>
-      written.has(door.host.name) || (door instanceof SimMember && door.isRemoved);
-    return this.#until('a write at every door', SETTLE_MS, () => doors.every(isDone));
+    const isDone = (endpoint: (typeof endpoints)[number]): boolean =>
+      written.has(endpoint.host.name) || (endpoint instanceof SimMember && endpoint.isRemoved);
+    return this.#until('a write at every door', SETTLE_MS, () => endpoints.every(isDone));
   }
 
-  #write(client: SimClient, door: string, round: number, written: Set<string>): void {
+  #write(client: SimClient, endpoint: string, round: number, written: Set<string>): void {
     client.connect(() => {
-      const request = putRequest(`u/probe/${door}/${round}`, `probe-${door}-${round}`);
+      const request = putRequest(`u/probe/${endpoint}/${round}`, `probe-${endpoint}-${round}`);
       client.unary('probe', Method.PUT, PutRequest.encode(request), null, (outcome) => {
-        if (outcome.type === 'ok') written.add(door);
-        else client.host.after(100, () => this.#write(client, door, round + 1, written));
+        if (outcome.type === 'ok') written.add(endpoint);
+        else client.host.after(100, () => this.#write(client, endpoint, round + 1, written));
       });
     });
   }
@@ -266,7 +272,7 @@ export class Recovery {
   /**
    * Checks that the term is stable and all states are equal, and gives watchers time to catch up.
    */
-  #staysWell(): boolean {
+  #staysStable(): boolean {
     const cluster = this.#cluster;
     const term = this.#term();
     if (!cluster.runUntil(cluster.timeline.nowMs + 3 * cluster.electionMs + 8_000)) return false;
@@ -279,8 +285,10 @@ export class Recovery {
       if (machine === null) continue;
       cluster.oracle.hash(member, machine, machine.appliedIndex);
       const held = member.replica?.pendingProposals ?? 0;
-      const who = member.host.name;
-      const [finding] = judgeBounds([{ who, what: 'proposals of nobody', amount: held, max: 0 }]);
+      const owner = member.host.name;
+      const [finding] = checkBounds([
+        { owner, resource: 'proposals of nobody', amount: held, max: 0 },
+      ]);
       if (finding !== undefined) cluster.fail(ExitCode.SAFETY, finding.rule, finding.text);
     }
     return cluster.runUntil(cluster.timeline.nowMs + 1_000);

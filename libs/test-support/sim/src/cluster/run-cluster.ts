@@ -6,8 +6,8 @@ import { ExitCode } from '../failure.js';
 import type { Outcome, RunOptions } from '../outcome.js';
 import { Cluster } from './cluster.js';
 import { FaultDriver } from './fault-driver.js';
-import { judge } from './check-history.js';
-import { Newcomers } from './single-fault-driver.js';
+import { checkHistory } from './check-history.js';
+import { SingleFaultDriver } from './single-fault-driver.js';
 import { Recovery } from './recovery.js';
 import { Method } from './workload/requests.js';
 import type { Scenario } from './scenario.js';
@@ -16,17 +16,18 @@ export function runScenario(scenario: Scenario, options: RunOptions = {}): Outco
   const cluster = new Cluster(scenario, options.trace ?? null);
   const { until } = options;
   if (until !== undefined) cluster.untilEvent = until;
-  const faults = scenario.newcomers === true ? new Newcomers(cluster) : new FaultDriver(cluster);
-  let isWell = false;
+  const faults =
+    scenario.newcomers === true ? new SingleFaultDriver(cluster) : new FaultDriver(cluster);
+  let isHealthy = false;
   if (cluster.runUntil(scenario.durationMs)) {
     faults.stop();
-    isWell = new Recovery(cluster).run();
+    isHealthy = new Recovery(cluster).run();
   }
   const stuck = cluster.failure;
   if (until === undefined && (stuck === null || stuck.exitCode === ExitCode.LIVENESS)) {
     // A safety violation is more informative than the liveness failure that followed it.
     cluster.failure = null;
-    judge(cluster, isWell);
+    checkHistory(cluster, isHealthy);
     cluster.failure ??= stuck;
   }
   return outcomeOf(cluster);

@@ -4,9 +4,9 @@
  * run.
  */
 import { Random } from '@conclave/base';
-import type { MemberShape } from './processes/member-settings.js';
-import type { NetworkShape } from './network/network.js';
-import type { WorkShape } from './workload/worker.js';
+import type { DrawnMemberSettings } from './processes/member-settings.js';
+import type { NetworkSettings } from './network/network.js';
+import type { WorkloadSettings } from './workload/worker.js';
 
 export const FAULTS = [
   'kill',
@@ -71,9 +71,9 @@ export interface Scenario {
   readonly durationMs: number;
   /** Sorted by time. */
   readonly faults: readonly Fault[];
-  readonly network: NetworkShape;
-  readonly member: MemberShape;
-  readonly work: WorkShape;
+  readonly network: NetworkSettings;
+  readonly member: DrawnMemberSettings;
+  readonly work: WorkloadSettings;
   /** The maximum clock drift, in parts per million. */
   readonly driftPpm: number;
   readonly clientCreditBytes: number;
@@ -100,12 +100,12 @@ export interface DrawOptions {
   readonly durationMsMax?: number;
   /** Overrides drawn values, to make a particular situation more likely. */
   readonly override?: Partial<Omit<Scenario, 'member' | 'faults'>>;
-  readonly member?: Partial<MemberShape>;
+  readonly member?: Partial<DrawnMemberSettings>;
   readonly kinds?: readonly FaultKind[];
 }
 
 /** Makes even a short outage require a snapshot of many chunks. */
-const LAGGING: Partial<MemberShape> = {
+const LAGGING: Partial<DrawnMemberSettings> = {
   snapshotCount: 5,
   catchUpEntries: 5,
   flushIntervalMs: 50,
@@ -113,11 +113,11 @@ const LAGGING: Partial<MemberShape> = {
 };
 
 /** Larger chunks and segments for a state of several megabytes. */
-const BULKY: Partial<MemberShape> = {
+const BULKY: Partial<DrawnMemberSettings> = {
   ...{ chunkBytes: 128 * 1024, segmentBytes: 1024 * 1024, quotaBytes: 0 },
 };
 
-export const QUICK: NetworkShape = {
+export const HEALTHY_NETWORK: NetworkSettings = {
   minMs: 0.1,
   meanMs: 0.3,
   lossChance: 0,
@@ -190,10 +190,10 @@ export function drawScenario(seed: number, options: DrawOptions = {}): Scenario 
     readsAtLeader: late.pick([0, 0, 2, 256]),
     ...override,
   };
-  return scenario.newcomers === true ? calm(scenario) : scenario;
+  return scenario.newcomers === true ? withoutScheduledFaults(scenario) : scenario;
 }
 
-function drawMember(random: Random, late: Random): MemberShape {
+function drawMember(random: Random, late: Random): DrawnMemberSettings {
   return {
     tickMs: random.pick([50, 100, 100]),
     electionTicks: random.pick([5, 10, 10]),
@@ -217,7 +217,7 @@ function drawMember(random: Random, late: Random): MemberShape {
 }
 
 /** Disables all faults except those of `SingleFaultDriver`. */
-function calm(scenario: Scenario): Scenario {
+function withoutScheduledFaults(scenario: Scenario): Scenario {
   return {
     ...scenario,
     ...{
@@ -233,7 +233,7 @@ function calm(scenario: Scenario): Scenario {
       60 * scenario.member.tickMs * scenario.member.electionTicks,
     ),
     faults: [],
-    network: { ...QUICK },
+    network: { ...HEALTHY_NETWORK },
     member: { ...scenario.member, quotaBytes: 0, disk: { minMs: 0.05, meanMs: 0.2 } },
   };
 }

@@ -7,7 +7,7 @@ import { runScenario } from './run-cluster.js';
 import type { Scenario } from './scenario.js';
 
 /** Simpler settings, each tried separately. */
-const CALMER: readonly Partial<Scenario>[] = [
+const SIMPLER: readonly Partial<Scenario>[] = [
   { changesMembers: false },
   { movesLeader: false },
   { changesRights: false },
@@ -18,14 +18,14 @@ const CALMER: readonly Partial<Scenario>[] = [
   { linkCreditBytes: 256 * 1024 },
   { access: 'both' },
 ];
-const CALMER_NETWORK: readonly Partial<Scenario['network']>[] = [
+const SIMPLER_NETWORK: readonly Partial<Scenario['network']>[] = [
   { lossChance: 0 },
   { duplicateChance: 0 },
   { reorderChance: 0 },
   { replayChance: 0 },
   { minMs: 0.1, meanMs: 0.2 },
 ];
-const CALMER_MEMBER: readonly Partial<Scenario['member']>[] = [
+const SIMPLER_MEMBER: readonly Partial<Scenario['member']>[] = [
   { disk: { minMs: 0.05, meanMs: 0.2 } },
   { snapshotCount: 10_000 },
   { catchUpEntries: 5_000 },
@@ -35,7 +35,10 @@ const CALMER_MEMBER: readonly Partial<Scenario['member']>[] = [
   { overlayBytesMax: 1 << 26 },
   { flushBytes: 1 << 20 },
 ];
-const CALMER_WORK: readonly Partial<Scenario['work']>[] = [{ compacts: false }, { paddingMax: 0 }];
+const SIMPLER_WORKLOAD: readonly Partial<Scenario['work']>[] = [
+  { compacts: false },
+  { paddingMax: 0 },
+];
 
 export function shrinkScenario(
   first: Scenario,
@@ -46,8 +49,8 @@ export function shrinkScenario(
   return shrinker.repeat(() => {
     shorten(shrinker, shrinker.outcome.virtualUs / 1_000);
     shrinker.dropFaults();
-    fewer(shrinker);
-    calmer(shrinker);
+    reduceCounts(shrinker);
+    simplifySettings(shrinker);
     for (let part = 0.5; part > 0.05; part /= 2) {
       shorten(shrinker, shrinker.scenario.durationMs * (1 - part));
     }
@@ -60,7 +63,7 @@ function shorten(shrinker: Shrinker<Scenario>, atMs: number): void {
   shrinker.attempt({ durationMs, faults });
 }
 
-function fewer(shrinker: Shrinker<Scenario>): void {
+function reduceCounts(shrinker: Shrinker<Scenario>): void {
   const least = { lockers: 0, leases: 0, watchers: 0, gateways: 0, workers: 0, members: 1 };
   for (const [field, min] of Object.entries(least) as [keyof typeof least, number][]) {
     while (
@@ -70,15 +73,15 @@ function fewer(shrinker: Shrinker<Scenario>): void {
   }
 }
 
-function calmer(shrinker: Shrinker<Scenario>): void {
-  for (const change of CALMER) shrinker.attempt(change);
-  for (const change of CALMER_NETWORK) {
+function simplifySettings(shrinker: Shrinker<Scenario>): void {
+  for (const change of SIMPLER) shrinker.attempt(change);
+  for (const change of SIMPLER_NETWORK) {
     shrinker.attempt({ network: { ...shrinker.scenario.network, ...change } });
   }
-  for (const change of CALMER_MEMBER) {
+  for (const change of SIMPLER_MEMBER) {
     shrinker.attempt({ member: { ...shrinker.scenario.member, ...change } });
   }
-  for (const change of CALMER_WORK) {
+  for (const change of SIMPLER_WORKLOAD) {
     shrinker.attempt({ work: { ...shrinker.scenario.work, ...change } });
   }
 }

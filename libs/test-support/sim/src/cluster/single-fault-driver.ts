@@ -16,10 +16,10 @@ export const SERVED_WITHIN = 6;
 /**
  * Election timeouts between faults. A fault lasts for half of them, and the rest is for recovery.
  */
-const APART = 24;
+const FAULT_INTERVAL = 24;
 
-type LoneFault = 'kill' | 'power' | 'pause' | 'isolate' | 'gateway' | 'reset';
-const LONE_FAULTS: readonly LoneFault[] = [
+type SingleFault = 'kill' | 'power' | 'pause' | 'isolate' | 'gateway' | 'reset';
+const SINGLE_FAULTS: readonly SingleFault[] = [
   'kill',
   'kill',
   'power',
@@ -29,39 +29,43 @@ const LONE_FAULTS: readonly LoneFault[] = [
   'reset',
 ];
 
-export class Newcomers {
+export class SingleFaultDriver {
   readonly #cluster: Cluster;
   readonly #random: Random;
-  #isOver = false;
+  #isStopped = false;
   #count = 0;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     this.#random = new Random(cluster.scenario.seed ^ 0x5eed_0003);
     const { timeline, electionMs, scenario } = cluster;
-    for (let atMs = APART * electionMs; atMs < scenario.durationMs; atMs += APART * electionMs) {
+    for (
+      let atMs = FAULT_INTERVAL * electionMs;
+      atMs < scenario.durationMs;
+      atMs += FAULT_INTERVAL * electionMs
+    ) {
       timeline.after(atMs, () => {
-        if (!this.#isOver && this.#isWell()) this.#strike(this.#random.pick(LONE_FAULTS));
+        if (!this.#isStopped && this.#isHealthy()) this.#inject(this.#random.pick(SINGLE_FAULTS));
       });
     }
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
   }
 
-  #isWell(): boolean {
+  #isHealthy(): boolean {
     const { members, gateways } = this.#cluster;
-    const isLed = members.some((m) => m.replica?.isLeader === true);
-    return isLed && members.length > 2 && [...members, ...gateways].every((m) => m.isServing);
+    const hasLeader = members.some((m) => m.replica?.isLeader === true);
+    return hasLeader && members.length > 2 && [...members, ...gateways].every((m) => m.isServing);
   }
 
-  #strike(fault: LoneFault): void {
+  #inject(fault: SingleFault): void {
     const { members, gateways, timeline, electionMs, coverage, connections } = this.#cluster;
     coverage.count(`lone ${fault}`);
     const leader = members.find((m) => m.replica?.isLeader === true);
     const victim = this.#random.chance(0.7) && leader ? leader : this.#random.pick(members);
-    const healMs = (APART / 2) * electionMs;
+    const healMs = (FAULT_INTERVAL / 2) * electionMs;
     if (fault === 'gateway' || this.#random.chance(0.3)) this.#replaceGateway(gateways);
     if (fault === 'kill' || fault === 'power') {
       victim.crash(fault === 'power');
@@ -73,15 +77,15 @@ export class Newcomers {
     else if (fault === 'reset') for (const one of connections) one.break();
     this.#cluster.trace.note('sim', `lone ${fault} of ${victim.host.name}`);
     const isHit = fault !== 'gateway' && fault !== 'reset';
-    const doors = [...members, ...gateways].filter((one) => !isHit || one !== victim);
+    const endpoints = [...members, ...gateways].filter((one) => !isHit || one !== victim);
     const faultMs = timeline.nowMs;
     for (let n = 0; n < 3; n++) {
-      const door = this.#random.pick(doors);
+      const endpoint = this.#random.pick(endpoints);
       // Only a gateway can retry a write that was sent to a failed leader. A client that connects
       // directly to a member therefore starts after the election.
-      const earliestMs = door instanceof SimGateway ? 0 : 3 * electionMs;
+      const earliestMs = endpoint instanceof SimGateway ? 0 : 3 * electionMs;
       const delayMs = earliestMs + this.#random.below(3 * electionMs);
-      timeline.after(delayMs, () => this.#come(door, faultMs));
+      timeline.after(delayMs, () => this.#startClient(endpoint, faultMs));
     }
   }
 
@@ -108,22 +112,22 @@ export class Newcomers {
     });
   }
 
-  #come(door: Endpoint, faultMs: number): void {
+  #startClient(endpoint: Endpoint, faultMs: number): void {
     const { electionMs, timeline, trace } = this.#cluster;
-    if (this.#isOver || this.#cluster.failure !== null) return;
+    if (this.#isStopped || this.#cluster.failure !== null) return;
     const name = `x${++this.#count}`;
-    const client = this.#cluster.newClient(name, (endpoint) => endpoint === door);
+    const client = this.#cluster.newClient(name, (one) => one === endpoint);
     const awaited = new Set(['write', 'event']);
-    trace.note(name, `comes to ${door.host.name}`);
+    trace.note(name, `comes to ${endpoint.host.name}`);
     client.connect(() => {
       this.#watch(client, () => awaited.delete('event'));
       this.#write(client, 1, () => awaited.delete('write'));
     });
     const graceMs = SERVED_WITHIN * electionMs;
     timeline.after(graceMs, () => {
-      if (this.#isOver || awaited.size === 0) return;
+      if (this.#isStopped || awaited.size === 0) return;
       const sinceMs = Math.round(timeline.nowMs - faultMs);
-      const text = `${name} at ${door.host.name} has no ${[...awaited].join(', no ')} ${sinceMs} ms after a fault`;
+      const text = `${name} at ${endpoint.host.name} has no ${[...awaited].join(', no ')} ${sinceMs} ms after a fault`;
       this.#cluster.fail(ExitCode.LIVENESS, 'C7', text);
     });
   }

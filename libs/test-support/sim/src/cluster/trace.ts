@@ -29,19 +29,19 @@ export class Trace {
   }
 
   /** Adds a line to the transcript and to the hash. Changing its text changes trace hashes. */
-  note(who: string, what: string): void {
-    for (let i = 0; i < who.length; i++) this.mix(who.charCodeAt(i));
-    for (let i = 0; i < what.length; i++) this.mix(what.charCodeAt(i));
+  note(owner: string, text: string): void {
+    for (let i = 0; i < owner.length; i++) this.mix(owner.charCodeAt(i));
+    for (let i = 0; i < text.length; i++) this.mix(text.charCodeAt(i));
     this.#hash.mixTime(this.#timeline.now);
-    this.line(who, what);
+    this.line(owner, text);
   }
 
   /** Adds a line to the transcript only. */
-  line(who: string, what: string): void {
+  line(owner: string, text: string): void {
     if (this.#print === null) return;
     const { executed, nowMs } = this.#timeline;
     this.#print(
-      `${String(executed).padStart(8)} ${nowMs.toFixed(3).padStart(10)} ${who.padEnd(4)} ${what}`,
+      `${String(executed).padStart(8)} ${nowMs.toFixed(3).padStart(10)} ${owner.padEnd(4)} ${text}`,
     );
   }
 }

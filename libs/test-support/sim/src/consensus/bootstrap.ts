@@ -9,10 +9,10 @@ import type { TrueTime } from '../clock.js';
 import { encodeChange } from './conf-codec.js';
 import { ModelDisk, type MemberStore, type Recovered } from './member/disk.js';
 import { RaftOracle } from './checkers/raft-oracle.js';
-import { RaftJudge } from './checkers/raft-checker.js';
-import { chainOf } from './checkers/shadow-log.js';
+import { RaftChecker } from './checkers/raft-checker.js';
+import { extendChain } from './checkers/shadow-log.js';
 import { LogStore } from './member/log-store.js';
-import { type Image, ModelMachine } from './machine.js';
+import { type MachineImage, ModelMachine } from './machine.js';
 import { RaftMember } from './member/raft-member.js';
 import type { NetworkOptions } from './raft-network.js';
 import { type MemberPorts, Work } from './member/ports.js';
@@ -35,7 +35,7 @@ function votersOf(knobs: Knobs): SlotConfState {
 }
 
 /** Returns the initial log, with one entry that adds each initial member. */
-function foundersLog(knobs: Knobs): Entry[] {
+function bootstrapLog(knobs: Knobs): Entry[] {
   const entries: Entry[] = [];
   for (let slot = 1; slot <= knobs.voters; slot++) {
     const data = encodeChange({ transition: 0, changes: [{ type: 0, slot }] });
@@ -45,27 +45,27 @@ function foundersLog(knobs: Knobs): Entry[] {
 }
 
 /** The state that all initial members start from, and the checkers initialized with it. */
-export interface Founding {
+export interface Bootstrap {
   readonly oracle: RaftOracle;
-  readonly judge: RaftJudge;
+  readonly checker: RaftChecker;
   readonly initial: Recovered;
-  readonly image: Image;
+  readonly image: MachineImage;
 }
 
-export function found(scenario: Scenario): Founding {
+export function createBootstrap(scenario: Scenario): Bootstrap {
   checkScenario(scenario);
   const { knobs } = scenario;
   const confState = knobs.foundersInLog ? EMPTY_CONF_STATE : votersOf(knobs);
   const oracle = new RaftOracle(knobs.keys, knobs.clients, confState);
-  const judge = new RaftJudge(oracle, knobs.voters + knobs.spares);
-  const entries = knobs.foundersInLog ? foundersLog(knobs) : [];
+  const checker = new RaftChecker(oracle, knobs.voters + knobs.spares);
+  const entries = knobs.foundersInLog ? bootstrapLog(knobs) : [];
   const machine = new ModelMachine(knobs.keys, knobs.clients, confState);
   if (!knobs.foundersInLog) {
     oracle.begin(1);
     machine.skip(1, 1);
   }
   for (const entry of entries) {
-    const chain = chainOf(oracle.log.chain(oracle.commit) as number, entry);
+    const chain = extendChain(oracle.log.chain(oracle.commit) as number, entry);
     oracle.commitEntry(entry, chain, 1);
   }
   const cutIndex = knobs.foundersInLog ? 0 : 1;
@@ -74,50 +74,50 @@ export function found(scenario: Scenario): Founding {
     cut: { index: cutIndex, term: cutIndex, confState },
     entries,
   };
-  return { oracle, judge, initial, image: machine.image() };
+  return { oracle, checker, initial, image: machine.image() };
 }
 
 /** The parts of the simulation that are needed to create a member. */
-export interface Surroundings {
+export interface MemberEnvironment {
   readonly scenario: Scenario;
   readonly seeds: Random;
   readonly time: TrueTime;
   readonly ports: MemberPorts;
 }
 
-export function createFounder(
-  { judge, initial, image }: Founding,
+export function createInitialMember(
+  { checker, initial, image }: Bootstrap,
   slot: number,
-  around: Surroundings,
+  environment: MemberEnvironment,
 ): RaftMember {
-  judge.born(slot, initial.hardState);
-  return createMember(slot, initial, image, around);
+  checker.initMember(slot, initial.hardState);
+  return createMember(slot, initial, image, environment);
 }
 
 /** Creates a member with no configuration and an empty log. */
-export function createNewcomer(slot: number, around: Surroundings): RaftMember {
-  const { keys, clients } = around.scenario.knobs;
+export function createEmptyMember(slot: number, environment: MemberEnvironment): RaftMember {
+  const { keys, clients } = environment.scenario.knobs;
   const initial: Recovered = {
     hardState: { term: 0, vote: 0, commit: 0 },
     cut: { index: 0, term: 0, confState: EMPTY_CONF_STATE },
     entries: [],
   };
   const image = new ModelMachine(keys, clients, EMPTY_CONF_STATE).image();
-  return createMember(slot, initial, image, around);
+  return createMember(slot, initial, image, environment);
 }
 
 function createMember(
   slot: number,
   initial: Recovered,
-  image: Image,
-  { scenario, seeds, time, ports }: Surroundings,
+  image: MachineImage,
+  { scenario, seeds, time, ports }: MemberEnvironment,
 ): RaftMember {
   const { knobs } = scenario;
   const diskPorts = {
     later: (delayUs: number, task: () => void) => ports.later(slot, Work.DISK, delayUs, task),
     latencyUs: () => ports.diskLatencyUs(slot),
     fatal: () => ports.fatal(slot),
-    see: (name: string) => ports.see(name),
+    count: (name: string) => ports.count(name),
   };
   const random = seeds.fork();
   const store: MemberStore = knobs.realLog

@@ -2,31 +2,31 @@
 import type { Random } from '@conclave/base';
 import { MS } from '../clock.js';
 import type { Coverage } from '../coverage.js';
-import { Kind, type WorldEvent } from './events.js';
-import type { HistoryJudge } from './checkers/history-checker.js';
+import { EventKind, type SimulationEvent } from './events.js';
+import type { HistoryChecker } from './checkers/history-checker.js';
 import type { RaftOracle } from './checkers/raft-oracle.js';
-import { ModelClient, type Operation, type Present } from './model-client.js';
+import { ModelClient, type Operation, type ClusterProgress } from './model-client.js';
 import type { RaftMember } from './member/raft-member.js';
 import type { Scenario } from './raft-scenario.js';
 
 /** The fraction of reads during recovery. It leaves enough writes to show progress. */
-const CALM_READ_SHARE = 0.4;
+const RECOVERY_READ_SHARE = 0.4;
 
 /** The parts of `RaftSimulation` that the driver uses. */
 interface ClientDriverContext {
   readonly scenario: Scenario;
   readonly now: number;
-  readonly calm: boolean;
+  readonly isRecovering: boolean;
   readonly clientsStopped: boolean;
   readonly members: readonly (RaftMember | undefined)[];
-  readonly born: readonly RaftMember[];
+  readonly createdMembers: readonly RaftMember[];
   readonly leader: RaftMember | undefined;
   readonly oracle: RaftOracle;
-  readonly historyJudge: HistoryJudge;
+  readonly historyChecker: HistoryChecker;
   readonly coverage: Coverage;
   push(
     at: number,
-    kind: Kind,
+    kind: EventKind,
     slot: number,
     run: number,
     mark?: number,
@@ -46,24 +46,24 @@ export class ClientDriver {
     const { knobs } = simulation.scenario;
     for (let id = 0; id < knobs.clients; id++) {
       this.#clients.push(new ModelClient(id, knobs, random.fork()));
-      simulation.push(1 + random.below(500 * MS), Kind.CLIENT, id, 0);
+      simulation.push(1 + random.below(500 * MS), EventKind.CLIENT, id, 0);
     }
   }
 
-  #present(): Present {
+  #progress(): ClusterProgress {
     return {
-      answered: this.#simulation.historyJudge.answered,
+      highestSeen: this.#simulation.historyChecker.highestSeen,
       commit: this.#simulation.oracle.commit,
       revision: this.#simulation.oracle.machine.revision,
     };
   }
 
   /** Starts the next operation of a client, or retries the current one. */
-  onTimer(event: WorldEvent): void {
+  onTimer(event: SimulationEvent): void {
     const client = this.#clients[event.slot] as ModelClient;
-    if (client.turn !== event.run) return;
+    if (client.timerGeneration !== event.generation) return;
     if (client.operation !== null) {
-      this.#simulation.members[client.asking]?.requests.forget(client.operation);
+      this.#simulation.members[client.target]?.requests.forget(client.operation);
       if (client.exhausted) {
         client.operation = null;
         this.#simulation.coverage.count('sim:operation-abandoned');
@@ -72,24 +72,31 @@ export class ClientDriver {
     if (client.operation === null) {
       if (this.#simulation.clientsStopped) return;
       client.begin(
-        this.#present(),
-        this.#simulation.calm ? CALM_READ_SHARE : this.#simulation.scenario.knobs.readShare,
+        this.#progress(),
+        this.#simulation.isRecovering
+          ? RECOVERY_READ_SHARE
+          : this.#simulation.scenario.knobs.readShare,
       );
-    } else client.again(this.#present());
-    const members = this.#simulation.born.filter((m) => m.alive).map((m) => m.slot);
+    } else client.retry(this.#progress());
+    const members = this.#simulation.createdMembers.filter((m) => m.alive).map((m) => m.slot);
     client.attempts++;
-    client.turn++;
+    client.timerGeneration++;
     const { tickMs, electionTicks } = this.#simulation.scenario.knobs;
     const timeoutUs = (1 + this.#random.below(2)) * tickMs * electionTicks * MS;
-    this.#simulation.push(this.#simulation.now + timeoutUs, Kind.CLIENT, client.id, client.turn);
+    this.#simulation.push(
+      this.#simulation.now + timeoutUs,
+      EventKind.CLIENT,
+      client.id,
+      client.timerGeneration,
+    );
     if (members.length === 0) return;
-    client.asking = client.choose(this.#simulation.leader?.slot ?? 0, members);
-    const { asking, id, operation } = client;
+    client.target = client.choose(this.#simulation.leader?.slot ?? 0, members);
+    const { target, id, operation } = client;
     this.#simulation.push(
       this.#simulation.now + 50,
-      Kind.SUBMIT,
-      asking,
-      client.turn,
+      EventKind.SUBMIT,
+      target,
+      client.timerGeneration,
       id,
       null,
       operation,
@@ -97,17 +104,17 @@ export class ClientDriver {
   }
 
   /** Fails the attempt immediately because the member is down. */
-  refused(event: WorldEvent): void {
+  refused(event: SimulationEvent): void {
     const operation = event.operation as Operation;
     const client = this.#clients[operation.command.client] as ModelClient;
-    if (client.turn === event.run) this.finished(operation, false);
+    if (client.timerGeneration === event.generation) this.finished(operation, false);
   }
 
   /** Returns false if the client has timed out in the meantime. */
-  submit(event: WorldEvent, member: RaftMember): boolean {
+  submit(event: SimulationEvent, member: RaftMember): boolean {
     const operation = event.operation as Operation;
     const client = this.#clients[operation.command.client] as ModelClient;
-    if (client.turn !== event.run) return false;
+    if (client.timerGeneration !== event.generation) return false;
     if (operation.read) {
       member.requests.readStale(operation);
       member.requests.read(operation);
@@ -120,15 +127,20 @@ export class ClientDriver {
     if (client.operation !== operation) return;
     if (ok) client.operation = null;
     else if (operation.read) this.#simulation.coverage.count('sim:reads-dropped');
-    client.turn++;
+    client.timerGeneration++;
     const pause = ok ? this.#thinkUs(client) : 5 * MS + this.#random.below(100 * MS);
-    this.#simulation.push(this.#simulation.now + pause, Kind.CLIENT, client.id, client.turn);
+    this.#simulation.push(
+      this.#simulation.now + pause,
+      EventKind.CLIENT,
+      client.id,
+      client.timerGeneration,
+    );
   }
 
   /** Clients slow down during recovery, because a few operations are enough to show progress. */
   #thinkUs(client: ModelClient): number {
     const { tickMs, electionTicks, clients } = this.#simulation.scenario.knobs;
-    if (!this.#simulation.calm) return client.thinkUs();
+    if (!this.#simulation.isRecovering) return client.thinkUs();
     return 1 + this.#random.below(Math.ceil((clients * tickMs * electionTicks * MS) / 4));
   }
 }

@@ -9,7 +9,7 @@ import { EventQueue } from '../event-queue.js';
 import { quorumsOverlap, reachesQuorum } from '../quorum-check.js';
 import { LogStore } from './member/log-store.js';
 import { ModelMachine } from './machine.js';
-import { CALM_NETWORK, RaftNetwork } from './raft-network.js';
+import { HEALTHY_NETWORK, RaftNetwork } from './raft-network.js';
 
 describe('EventQueue', () => {
   test('orders events by time and then by insertion', () => {
@@ -67,7 +67,7 @@ describe('RaftNetwork', () => {
   };
 
   test('cuts one direction until every cut is undone', () => {
-    const network = new RaftNetwork(3, CALM_NETWORK, new Random(1));
+    const network = new RaftNetwork(3, HEALTHY_NETWORK, new Random(1));
     network.cut(1, 2);
     network.cut(1, 2);
     network.join(1, 2);
@@ -78,16 +78,16 @@ describe('RaftNetwork', () => {
   });
 
   test('preserves order on a link unless reordering is enabled', () => {
-    const ordered = new RaftNetwork(2, { ...CALM_NETWORK, delayMean: 1_000 }, new Random(3));
+    const ordered = new RaftNetwork(2, { ...HEALTHY_NETWORK, delayMean: 1_000 }, new Random(3));
     const times = Array.from({ length: 200 }, (_, i) => arrivals(ordered, i)[0] as number);
     expect(times).toEqual([...times].sort((a, b) => a - b));
-    const mixed = new RaftNetwork(2, { ...CALM_NETWORK, reorder: true }, new Random(3));
+    const mixed = new RaftNetwork(2, { ...HEALTHY_NETWORK, reorder: true }, new Random(3));
     const loose = Array.from({ length: 200 }, (_, i) => arrivals(mixed, i)[0] as number);
     expect(loose).not.toEqual([...loose].sort((a, b) => a - b));
   });
 
   test('delays clogged links, drops message types, duplicates messages and counts epochs', () => {
-    const network = new RaftNetwork(2, { ...CALM_NETWORK, duplicate: 1 }, new Random(1));
+    const network = new RaftNetwork(2, { ...HEALTHY_NETWORK, duplicate: 1 }, new Random(1));
     network.clog(1, 2, 9_000_000);
     expect(arrivals(network, 0)).toEqual([9_000_000, 9_000_000]);
     network.cutTypes(1, 2, 1 << 4);
@@ -117,7 +117,7 @@ describe('ModelDisk', () => {
       later: (_delay, task) => tasks.push(task),
       latencyUs: () => 1,
       fatal: () => died++,
-      see: () => undefined,
+      count: () => undefined,
     });
     const append = (index: number, done: () => void): void => {
       const hardState = { term: index, vote: 0, commit: 0 };
@@ -157,7 +157,7 @@ describe('ModelDisk', () => {
     const { disk, tasks, append, died } = make(1);
     append(1, () => undefined);
     tasks.shift()?.();
-    disk.spoilNextRead('flip');
+    disk.corruptNextRead('flip');
     disk.read(1, 2, 100, () => {
       throw new Error('served');
     });
@@ -193,7 +193,7 @@ describe('LogStore', () => {
       later: (_delay, task) => tasks.push(task),
       latencyUs: () => 1,
       fatal: () => seen.push('died'),
-      see: (name) => seen.push(name),
+      count: (name) => seen.push(name),
     });
     const run = (): void => {
       for (let n = 0; n < 50; n++) {
@@ -210,7 +210,7 @@ describe('LogStore', () => {
 
   test.each(['flip', 'stale', 'misplaced'] as const)('detects a corrupt read (%s)', (how) => {
     const { store, run, seen } = make(3);
-    store.spoilNextRead(how);
+    store.corruptNextRead(how);
     store.read(1, 5, 1_000, () => {
       throw new Error('served');
     });
@@ -225,9 +225,9 @@ describe('LogStore', () => {
       const { store } = make(seed);
       store.crash(true);
       store.damage(how);
-      const found = store.recover();
-      outcomes.add(found === null ? 'refused' : 'opened');
-      for (const { index, data } of found?.entries ?? []) {
+      const recoveredLog = store.recover();
+      outcomes.add(recoveredLog === null ? 'refused' : 'opened');
+      for (const { index, data } of recoveredLog?.entries ?? []) {
         expect(data).toEqual(entry(index).data);
       }
     }

@@ -63,7 +63,7 @@ export const SOMETIMES = [
   'sim:heal-one-link',
 ] as const;
 
-export function nameOf(e: RaftEvent): string {
+export function coverageName(e: RaftEvent): string {
   switch (e.kind) {
     case 'role':
       return `role:${e.role}`;

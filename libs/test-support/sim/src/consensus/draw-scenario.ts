@@ -60,21 +60,21 @@ export function drawScenario(seed: number, options: DrawOptions = {}): Scenario 
     types: knobRandom.chance(0.25),
   };
   const moreRandom = root.fork();
-  const turnRandom = root.fork();
+  const batchingRandom = root.fork();
   const usual = drawKnobs(knobRandom, families, options);
   if (options.plain === true) {
     return { seed, knobs: usual, faults: drawFaults(faultRandom, usual, families) };
   }
-  const knobs = { ...usual, ...drawMore(moreRandom), ...drawTurns(turnRandom) };
+  const knobs = { ...usual, ...drawMore(moreRandom), ...drawBatching(batchingRandom) };
   const faults = drawFaults(faultRandom, knobs, families);
   const more = drawMoreFaults(moreRandom, knobs, families);
-  const reports = drawReports(turnRandom, knobs);
+  const reports = drawReports(batchingRandom, knobs);
   const all = [...faults, ...more, ...reports].sort((a, b) => a.at - b.at);
   return { seed, knobs, faults: all };
 }
 
 /** Draws how much input a member batches before it processes a Ready. */
-function drawTurns(r: Random) {
+function drawBatching(r: Random) {
   return {
     turnUs: r.chance(0.25) ? r.pick([100, 5_000, 50_000]) : 0,
     proposalEntries: r.chance(0.2) ? 3 : 1,

@@ -4,18 +4,18 @@ import type { RawNode, SlotConfChange } from '@conclave/raft';
 import { MS } from '../clock.js';
 import type { RaftMember } from './member/raft-member.js';
 import type { Fault, Report } from './raft-scenario.js';
-import type { World } from './simulation.js';
+import type { RaftSimulation } from './simulation.js';
 
 /** The constructor schedules all faults. `stop` cancels those that have not started. */
 export class FaultPlan {
-  readonly #world: World;
+  readonly #simulation: RaftSimulation;
   #stopped = false;
 
-  constructor(world: World) {
-    this.#world = world;
-    for (const fault of world.scenario.faults) {
-      world.at(fault.at * MS, () => {
-        if (!this.#stopped) this.#strike(fault);
+  constructor(simulation: RaftSimulation) {
+    this.#simulation = simulation;
+    for (const fault of simulation.scenario.faults) {
+      simulation.at(fault.at * MS, () => {
+        if (!this.#stopped) this.#inject(fault);
       });
     }
   }
@@ -27,14 +27,14 @@ export class FaultPlan {
 
   /** Schedules the end of a fault, unless the plan is stopped first. */
   #later(ms: number, task: () => void): void {
-    this.#world.at(this.#world.now + ms * MS, () => {
+    this.#simulation.at(this.#simulation.now + ms * MS, () => {
       if (!this.#stopped) task();
     });
   }
 
-  #strike(fault: Fault): void {
-    const world = this.#world;
-    world.trace?.(`=== ${JSON.stringify(fault)}`);
+  #inject(fault: Fault): void {
+    const simulation = this.#simulation;
+    simulation.trace?.(`=== ${JSON.stringify(fault)}`);
     switch (fault.type) {
       case 'crash': {
         const member = this.#target(fault.node);
@@ -42,14 +42,14 @@ export class FaultPlan {
         return;
       }
       case 'power-loss':
-        world.coverage.count('sim:power-loss');
-        for (const member of world.born) this.#down(member, fault.downMs, true);
+        simulation.coverage.count('sim:power-loss');
+        for (const member of simulation.createdMembers) this.#down(member, fault.downMs, true);
         return;
       case 'pause': {
         const member = this.#target(fault.node);
         if (member === undefined) return;
-        world.coverage.count('sim:pause');
-        member.pausedUntil = world.now + fault.forMs * MS;
+        simulation.coverage.count('sim:pause');
+        member.pausedUntil = simulation.now + fault.forMs * MS;
         return;
       }
       case 'cut':
@@ -65,18 +65,18 @@ export class FaultPlan {
         this.#cutTypes(fault.mask, fault.forMs);
         return;
       case 'clog':
-        world.network.clog(fault.from, fault.to, world.now + fault.forMs * MS);
+        simulation.network.clog(fault.from, fault.to, simulation.now + fault.forMs * MS);
         return;
       case 'reset':
-        world.network.reset(fault.a, fault.b);
+        simulation.network.reset(fault.a, fault.b);
         return;
       default:
-        this.#strikeMember(fault);
+        this.#injectAtMember(fault);
     }
   }
 
   // oxlint-disable-next-line max-lines-per-function -- one case a fault
-  #strikeMember(
+  #injectAtMember(
     fault: Exclude<
       Fault,
       {
@@ -93,42 +93,42 @@ export class FaultPlan {
       }
     >,
   ): void {
-    const world = this.#world;
+    const simulation = this.#simulation;
     const member =
       fault.type === 'transfer' || fault.type === 'conf-change'
-        ? world.leader
+        ? simulation.leader
         : this.#target(fault.node);
-    if (member === undefined || member.pausedUntil > world.now) return;
+    if (member === undefined || member.pausedUntil > simulation.now) return;
     switch (fault.type) {
       case 'disk-stall':
-        world.stalls[member.slot] = world.now + fault.forMs * MS;
+        simulation.stalls[member.slot] = simulation.now + fault.forMs * MS;
         return;
       case 'eio':
         member.store.failNextWrite();
         return;
       case 'enospc':
-        world.coverage.count('sim:disk-full');
-        world.fullUntil[member.slot] = world.now + fault.forMs * MS;
+        simulation.coverage.count('sim:disk-full');
+        simulation.fullUntil[member.slot] = simulation.now + fault.forMs * MS;
         member.store.failNextWrite();
         return;
       case 'lose-log':
-        world.crash(member, true);
-        world.coverage.count('sim:log-damaged');
+        simulation.crash(member, true);
+        simulation.coverage.count('sim:log-damaged');
         member.store.damage(fault.how ?? 'hole');
-        this.#later(500, () => world.restart(member));
+        this.#later(500, () => simulation.restart(member));
         return;
       case 'bad-read':
-        member.store.spoilNextRead(fault.how);
+        member.store.corruptNextRead(fault.how);
         return;
       case 'freeze-clock':
-        world.coverage.count('sim:clock-frozen');
-        world.frozenUntil[member.slot] = world.now + fault.forMs * MS;
+        simulation.coverage.count('sim:clock-frozen');
+        simulation.frozenUntil[member.slot] = simulation.now + fault.forMs * MS;
         return;
       case 'clock-rate':
-        world.clocks[member.slot]?.drift(fault.ppm);
+        simulation.clocks[member.slot]?.drift(fault.ppm);
         return;
       case 'transfer':
-        if (fault.to <= world.members.length) member.node.transferLeader(fault.to);
+        if (fault.to <= simulation.members.length) member.node.transferLeader(fault.to);
         break;
       case 'ask-transfer':
         member.node.transferLeader(member.slot);
@@ -151,12 +151,12 @@ export class FaultPlan {
       default:
         unreachable(fault);
     }
-    world.settle(member);
+    simulation.settle(member);
   }
 
   #changeMembers(member: RaftMember, change: SlotConfChange): void {
-    const world = this.#world;
-    const { leader } = world;
+    const simulation = this.#simulation;
+    const { leader } = simulation;
     const voters = leader?.confState.voters ?? [];
     const leaves = change.changes.some(({ type, slot }) => type === 1 && slot === leader?.slot);
     const other = voters.find((slot) => slot !== leader?.slot);
@@ -166,27 +166,30 @@ export class FaultPlan {
       leader?.node.transferLeader(other);
       return;
     }
-    for (const { type, slot } of change.changes) if (type !== 1) world.join(slot);
+    for (const { type, slot } of change.changes) if (type !== 1) simulation.join(slot);
     member.changeMembers(change);
   }
 
   /** Node 0 selects the leader, or the first running member if there is none. */
   #target(node: number): RaftMember | undefined {
-    const world = this.#world;
-    const member = node === 0 ? (world.leader ?? world.born.find((m) => m.alive)) : undefined;
-    const found = node === 0 ? member : world.members[node];
+    const simulation = this.#simulation;
+    const member =
+      node === 0
+        ? (simulation.leader ?? simulation.createdMembers.find((m) => m.alive))
+        : undefined;
+    const found = node === 0 ? member : simulation.members[node];
     return found?.alive ? found : undefined;
   }
 
   #down(member: RaftMember, downMs: number, power: boolean): void {
     if (!member.alive) return;
-    const world = this.#world;
-    world.crash(member, power);
-    this.#later(downMs, () => world.restart(member));
+    const simulation = this.#simulation;
+    simulation.crash(member, power);
+    this.#later(downMs, () => simulation.restart(member));
   }
 
   #cut(links: readonly (readonly [number, number])[], forMs: number): void {
-    const { network } = this.#world;
+    const { network } = this.#simulation;
     for (const [from, to] of links) network.cut(from, to);
     this.#later(forMs, () => {
       for (const [from, to] of links) network.join(from, to);
@@ -194,10 +197,10 @@ export class FaultPlan {
   }
 
   #isolateLeader(side: 'both' | 'in' | 'out', forMs: number): void {
-    const { leader, born } = this.#world;
+    const { leader, createdMembers } = this.#simulation;
     if (leader === undefined) return;
     const links: [number, number][] = [];
-    for (const { slot } of born) {
+    for (const { slot } of createdMembers) {
       if (slot === leader.slot) continue;
       if (side !== 'out') links.push([slot, leader.slot]);
       if (side !== 'in') links.push([leader.slot, slot]);
@@ -207,24 +210,25 @@ export class FaultPlan {
 
   /** Delays responses to an old leader, which must not match them to its newer requests. */
   #strandLeader(forMs: number): void {
-    const world = this.#world;
-    const { leader, born, network } = world;
+    const simulation = this.#simulation;
+    const { leader, createdMembers, network } = simulation;
     if (leader === undefined) return;
     const outward: [number, number][] = [];
-    for (const { slot } of born) {
+    for (const { slot } of createdMembers) {
       if (slot === leader.slot) continue;
-      network.clog(slot, leader.slot, world.now + forMs * MS);
+      network.clog(slot, leader.slot, simulation.now + forMs * MS);
       outward.push([leader.slot, slot]);
     }
-    const heardMs = Math.floor(forMs / 10);
-    this.#later(heardMs, () => this.#cut(outward, forMs - heardMs));
+    const cutAfterMs = Math.floor(forMs / 10);
+    this.#later(cutAfterMs, () => this.#cut(outward, forMs - cutAfterMs));
   }
 
   #cutTypes(mask: number, forMs: number): void {
-    const { born, network } = this.#world;
+    const { createdMembers, network } = this.#simulation;
     assert(mask !== 0, 'cut-types: some type');
     const pairs: [number, number][] = [];
-    for (const a of born) for (const b of born) if (a !== b) pairs.push([a.slot, b.slot]);
+    for (const a of createdMembers)
+      for (const b of createdMembers) if (a !== b) pairs.push([a.slot, b.slot]);
     for (const [a, b] of pairs) network.cutTypes(a, b, mask);
     this.#later(forMs, () => {
       for (const [a, b] of pairs) network.cutTypes(a, b, 0);

@@ -10,7 +10,7 @@ import type { SlotConfState } from '@conclave/raft';
 import { COMMAND_BYTES, Op, get32 } from './command.js';
 
 /** An immutable copy of the state at one applied index. */
-export interface Image {
+export interface MachineImage {
   readonly index: number;
   readonly term: number;
   readonly confState: SlotConfState;
@@ -135,7 +135,7 @@ export class ModelMachine {
     return h;
   }
 
-  image(): Image {
+  image(): MachineImage {
     return {
       index: this.index,
       term: this.term,
@@ -150,7 +150,7 @@ export class ModelMachine {
     };
   }
 
-  restore(image: Image): void {
+  restore(image: MachineImage): void {
     this.index = image.index;
     this.term = image.term;
     this.confState = image.confState;

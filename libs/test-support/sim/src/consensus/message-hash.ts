@@ -1,7 +1,7 @@
 /** Hashes a message, to detect modification between sending and delivery. */
 import type { RaftMessage } from '@conclave/wire';
 
-export function markOf(m: RaftMessage): number {
+export function hashMessage(m: RaftMessage): number {
   const { entries } = m;
   const n = entries.length;
   let h = Math.imul(m.term ^ (m.type << 20), 0x9e3779b1) ^ m.index;

@@ -4,21 +4,21 @@
  */
 import type { Random } from '@conclave/base';
 import { type Command, Op } from './command.js';
-import type { Asked } from './checkers/history-checker.js';
+import type { RequestRecord } from './checkers/history-checker.js';
 import type { Knobs } from './raft-scenario.js';
 
 /** A client operation, across all of its attempts. */
 export interface Operation {
   readonly command: Command;
-  readonly asked: Asked;
+  readonly request: RequestRecord;
   readonly read: boolean;
   /** Whether it increments the revision if it succeeds. */
   readonly writes: boolean;
 }
 
 /** The cluster's progress when an operation starts. */
-export interface Present {
-  readonly answered: number;
+export interface ClusterProgress {
+  readonly highestSeen: number;
   readonly commit: number;
   readonly revision: number;
 }
@@ -33,10 +33,10 @@ export class ModelClient {
   #sequence = 0;
   operation: Operation | null = null;
   /** The slot that received the last attempt, or 0. */
-  asking = 0;
+  target = 0;
   attempts = 0;
   /** Incremented to invalidate the timers of earlier attempts. */
-  turn = 0;
+  timerGeneration = 0;
 
   constructor(id: number, knobs: Knobs, random: Random) {
     this.id = id;
@@ -49,48 +49,48 @@ export class ModelClient {
   }
 
   /** Starts the next operation, which is a read with probability `readShare`. */
-  begin(present: Present, readShare: number): Operation {
+  begin(progress: ClusterProgress, readShare: number): Operation {
     const k = this.#knobs;
     const r = this.#random;
     const read = r.chance(readShare);
     const key = r.below(k.keys);
-    const asked = {
+    const request = {
       client: this.id,
       sequence: read ? 0 : ++this.#sequence,
       key,
-      answeredBefore: present.answered,
-      commitBefore: present.commit,
+      highestSeenBefore: progress.highestSeen,
+      commitBefore: progress.commit,
     };
     const op = read ? Op.PUT : r.pick(OPS);
     const command = {
       op,
       client: this.id,
-      sequence: asked.sequence,
+      sequence: request.sequence,
       key,
-      value: this.#value(op, present),
-      expected: op === Op.CAS ? Math.max(0, present.revision - r.below(4)) : 0,
+      value: this.#value(op, progress),
+      expected: op === Op.CAS ? Math.max(0, progress.revision - r.below(4)) : 0,
     };
-    this.operation = { command, asked, read, writes: op !== Op.COMPACT };
+    this.operation = { command, request, read, writes: op !== Op.COMPACT };
     this.attempts = 0;
     return this.operation;
   }
 
   /** Prepares a retry. A read counts as a new request; a write is unchanged. */
-  again(present: Present): Operation {
+  retry(progress: ClusterProgress): Operation {
     const operation = this.operation as Operation;
     if (!operation.read) return operation;
-    const asked = {
-      ...operation.asked,
-      answeredBefore: present.answered,
-      commitBefore: present.commit,
+    const request = {
+      ...operation.request,
+      highestSeenBefore: progress.highestSeen,
+      commitBefore: progress.commit,
     };
-    this.operation = { ...operation, asked };
+    this.operation = { ...operation, request };
     return this.operation;
   }
 
-  #value(op: Op, present: Present): number {
+  #value(op: Op, progress: ClusterProgress): number {
     if (op === Op.ADD) return 1;
-    if (op === Op.COMPACT) return Math.max(1, present.revision - this.#random.below(20));
+    if (op === Op.COMPACT) return Math.max(1, progress.revision - this.#random.below(20));
     return (this.id << 16) | (this.#sequence & 0xffff);
   }
 

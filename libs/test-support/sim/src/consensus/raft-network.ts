@@ -175,7 +175,7 @@ export class RaftNetwork {
 }
 
 /** The options of a healthy network. */
-export const CALM_NETWORK: NetworkOptions = Object.freeze({
+export const HEALTHY_NETWORK: NetworkOptions = Object.freeze({
   delayMin: 100,
   delayMean: 1 * MS,
   drop: 0,

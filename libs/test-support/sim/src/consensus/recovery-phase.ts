@@ -5,14 +5,14 @@
  */
 import { type SlotConfState, isJoint } from '@conclave/raft';
 import { MS, SECOND } from '../clock.js';
-import { stuck } from '../failure.js';
+import { failLiveness } from '../failure.js';
 import type { FaultPlan } from './fault-plan.js';
 import { reachesQuorum } from '../quorum-check.js';
 import type { RaftMember } from './member/raft-member.js';
-import { CALM_NETWORK } from './raft-network.js';
+import { HEALTHY_NETWORK } from './raft-network.js';
 import type { HealShape } from './raft-scenario.js';
 import { confText } from './transcript.js';
-import type { World } from './simulation.js';
+import type { RaftSimulation } from './simulation.js';
 
 const LEADER_TIMEOUTS = 10;
 const WRITE_TIMEOUTS = 20;
@@ -26,8 +26,8 @@ const QUIET_TIMEOUTS = 6;
 const QUIET_WITHIN_TIMEOUTS = 40;
 const EQUAL_WITHIN = 60 * SECOND;
 
-export class Healing {
-  readonly #world: World;
+export class RecoveryPhase {
+  readonly #simulation: RaftSimulation;
   /** The longest randomized election timeout. */
   readonly #timeoutUs: number;
   readonly #begun: number;
@@ -48,29 +48,29 @@ export class Healing {
    * Timeouts during which the backlog shrank. A long backlog is slow with a window of one small
    * message.
    */
-  #excused = 0;
+  #catchUpTimeouts = 0;
 
-  constructor(world: World, plan: FaultPlan) {
-    const { knobs } = world.scenario;
-    this.#world = world;
+  constructor(simulation: RaftSimulation, plan: FaultPlan) {
+    const { knobs } = simulation.scenario;
+    this.#simulation = simulation;
     this.#timeoutUs = 2 * knobs.electionTicks * knobs.tickMs * MS;
-    this.#begun = world.now;
-    this.#appliedBefore = world.oracle.applied;
+    this.#begun = simulation.now;
+    this.#appliedBefore = simulation.oracle.applied;
     plan.stop();
-    world.calm = true;
-    world.network.heal(CALM_NETWORK);
-    world.stalls.fill(0);
-    world.fullUntil.fill(0);
-    world.frozenUntil.fill(0);
-    for (const member of world.born) member.pausedUntil = 0;
+    simulation.isRecovering = true;
+    simulation.network.heal(HEALTHY_NETWORK);
+    simulation.stalls.fill(0);
+    simulation.fullUntil.fill(0);
+    simulation.frozenUntil.fill(0);
+    for (const member of simulation.createdMembers) member.pausedUntil = 0;
     if (knobs.mixed === true) {
       // Finish the upgrade by restarting every process.
-      for (const member of world.born) world.crash(member, false);
+      for (const member of simulation.createdMembers) simulation.crash(member, false);
     }
-    for (const member of world.born) world.restart(member);
+    for (const member of simulation.createdMembers) simulation.restart(member);
     this.#choose();
-    world.coverage.count(`sim:heal-${this.#shape}`);
-    world.trace?.(`=== heals: ${this.#shape}, broken: ${[...this.#broken].join(' ')}`);
+    simulation.coverage.count(`sim:heal-${this.#shape}`);
+    simulation.trace?.(`=== heals: ${this.#shape}, broken: ${[...this.#broken].join(' ')}`);
     this.#break();
     this.#poll();
   }
@@ -81,21 +81,24 @@ export class Healing {
 
   /** Chooses what remains faulty. Every configuration in use must keep its quorum. */
   #choose(): void {
-    const world = this.#world;
-    const { healShape, preVote, checkQuorum } = world.scenario.knobs;
+    const simulation = this.#simulation;
+    const { healShape, preVote, checkQuorum } = simulation.scenario.knobs;
     const needsLease = healShape !== 'minority-dead' && healShape !== 'minority-cut';
     if (healShape === 'all' || (needsLease && !(preVote && checkQuorum))) return;
-    if (world.raftJudge.isChanging) return;
-    const confs = world.born.filter((m) => m.confState.voters.length > 0).map((m) => m.confState);
-    const slots = world.born.map((m) => m.slot);
+    if (simulation.raftChecker.isChanging) return;
+    const confs = simulation.createdMembers
+      .filter((m) => m.confState.voters.length > 0)
+      .map((m) => m.confState);
+    const slots = simulation.createdMembers.map((m) => m.slot);
     if (confs.some(isJoint)) return;
     if (healShape === 'one-link') {
-      if (confs.some((c) => c.voters.length < 3) || world.born.some((m) => m.lost)) return;
+      if (confs.some((c) => c.voters.length < 3) || simulation.createdMembers.some((m) => m.lost))
+        return;
       this.#shape = healShape;
       return;
     }
-    const lost = new Set(world.born.filter((m) => m.lost).map((m) => m.slot));
-    const r = world.random.heal;
+    const lost = new Set(simulation.createdMembers.filter((m) => m.lost).map((m) => m.slot));
+    const r = simulation.random.heal;
     for (let tries = 0; tries < slots.length; tries++) {
       const slot = r.pick(slots);
       if (this.#broken.has(slot)) continue;
@@ -109,24 +112,25 @@ export class Healing {
   }
 
   #break(): void {
-    const { network, born, random } = this.#world;
+    const { network, createdMembers, random } = this.#simulation;
     if (this.#shape === 'all') return;
     // Messages in flight would mask the faults that start now.
-    for (const { slot } of born) network.resetAll(slot, true);
+    for (const { slot } of createdMembers) network.resetAll(slot, true);
     if (this.#shape === 'minority-dead') {
-      for (const slot of this.#broken) this.#endFor(this.#world.members[slot] as RaftMember);
+      for (const slot of this.#broken)
+        this.#stopPermanently(this.#simulation.members[slot] as RaftMember);
       return;
     }
     if (this.#shape === 'one-link') {
-      const a = random.heal.pick(born).slot;
-      const b = random.heal.pick(born).slot;
+      const a = random.heal.pick(createdMembers).slot;
+      const b = random.heal.pick(createdMembers).slot;
       if (a === b) return;
       network.cut(a, b);
       if (random.heal.chance(0.5)) network.cut(b, a);
       return;
     }
     for (const slot of this.#broken) {
-      for (const { slot: other } of born) {
+      for (const { slot: other } of createdMembers) {
         if (other === slot || this.#broken.has(other)) continue;
         if (this.#shape !== 'minority-mute') network.cut(other, slot);
         if (this.#shape !== 'minority-deaf') network.cut(slot, other);
@@ -135,45 +139,45 @@ export class Healing {
   }
 
   /** Stops a member permanently, even if a restart is already scheduled. */
-  #endFor(member: RaftMember): void {
-    this.#world.crash(member, false);
-    this.#world.keptDown.add(member.slot);
+  #stopPermanently(member: RaftMember): void {
+    this.#simulation.crash(member, false);
+    this.#simulation.keptDown.add(member.slot);
   }
 
   #poll(): void {
-    const world = this.#world;
+    const simulation = this.#simulation;
     this.#check();
-    if (!this.done) world.at(world.now + this.#timeoutUs, () => this.#poll());
+    if (!this.done) simulation.at(simulation.now + this.#timeoutUs, () => this.#poll());
   }
 
   #check(): void {
-    const world = this.#world;
-    const waited = Math.floor((world.now - this.#begun) / this.#timeoutUs);
+    const simulation = this.#simulation;
+    const waited = Math.floor((simulation.now - this.#begun) / this.#timeoutUs);
     const leader = this.#leader();
-    const patience = world.scenario.knobs.preVote ? 1 : WITHOUT_PRE_VOTE;
+    const limitFactor = simulation.scenario.knobs.preVote ? 1 : WITHOUT_PRE_VOTE;
     if (leader !== undefined) this.#leaveJoint(leader);
     this.#stopRemoved();
     switch (this.#phase) {
       case 'leader':
         if (leader !== undefined) this.#phase = 'write';
-        else if (waited > LEADER_TIMEOUTS * patience)
-          this.#stuck('C5-leader', `no leader after ${waited} election timeouts`);
+        else if (waited > LEADER_TIMEOUTS * limitFactor)
+          this.#fail('C5-leader', `no leader after ${waited} election timeouts`);
         return;
       case 'write':
-        if (world.oracle.applied > this.#appliedBefore) this.#startQuiet();
-        else if (waited - this.#catchUp() > WRITE_TIMEOUTS * patience)
-          this.#stuck('C5-write', `no write after ${waited} election timeouts`);
+        if (simulation.oracle.applied > this.#appliedBefore) this.#startQuiet();
+        else if (waited - this.#catchUp() > WRITE_TIMEOUTS * limitFactor)
+          this.#fail('C5-write', `no write after ${waited} election timeouts`);
         return;
       case 'quiet':
-        this.#checkQuiet(Math.floor(waited / patience));
+        this.#checkQuiet(Math.floor(waited / limitFactor));
         return;
       case 'equal':
         if (leader !== undefined && this.#isEqual(leader)) this.#phase = 'done';
         else if (
-          world.now - this.#begun >
-          EQUAL_WITHIN + QUIET_WITHIN_TIMEOUTS * patience * this.#timeoutUs
+          simulation.now - this.#begun >
+          EQUAL_WITHIN + QUIET_WITHIN_TIMEOUTS * limitFactor * this.#timeoutUs
         ) {
-          this.#stuck('C5-equal', `members differ after ${EQUAL_WITHIN / SECOND} s`);
+          this.#fail('C5-equal', `members differ after ${EQUAL_WITHIN / SECOND} s`);
         }
         return;
       case 'done':
@@ -183,19 +187,19 @@ export class Healing {
 
   /** Returns the number of timeouts in which the backlog shrank, which is bounded by its length. */
   #catchUp(): number {
-    const logs = this.#core().map((m) => m.node.lastIndex);
+    const logs = this.#healthyMembers().map((m) => m.node.lastIndex);
     if (this.#backlogEnd === 0) this.#backlogEnd = Math.max(...logs, 1);
     const caughtUp = logs.reduce((sum, last) => sum + Math.min(last, this.#backlogEnd), 0);
-    if (caughtUp > this.#caughtUp) this.#excused++;
+    if (caughtUp > this.#caughtUp) this.#catchUpTimeouts++;
     this.#caughtUp = caughtUp;
-    return this.#excused;
+    return this.#catchUpTimeouts;
   }
 
   /**
    * Returns a leader that a quorum follows. A member that it cannot reach may have a later term.
    */
   #leader(): RaftMember | undefined {
-    const core = this.#core();
+    const core = this.#healthyMembers();
     return core.find(({ slot, node, confState }) => {
       const follows = core.filter((m) => m.node.leader === slot && m.node.term === node.term);
       return node.isLeader && reachesQuorum(confState, (s) => follows.some((m) => m.slot === s));
@@ -203,10 +207,10 @@ export class Healing {
   }
 
   /** Returns the running, healthy members of the newest applied configuration. */
-  #core(): readonly RaftMember[] {
-    const { born } = this.#world;
+  #healthyMembers(): readonly RaftMember[] {
+    const { createdMembers } = this.#simulation;
     let newest: RaftMember | undefined;
-    for (const member of born) {
+    for (const member of createdMembers) {
       if (newest === undefined || member.machine.index > newest.machine.index) newest = member;
     }
     const slots = new Set<number>();
@@ -214,7 +218,7 @@ export class Healing {
       const { voters, votersOutgoing, learners } = newest.confState;
       for (const list of [voters, votersOutgoing, learners]) for (const s of list) slots.add(s);
     }
-    return born.filter((m) => m.alive && slots.has(m.slot) && !this.#broken.has(m.slot));
+    return createdMembers.filter((m) => m.alive && slots.has(m.slot) && !this.#broken.has(m.slot));
   }
 
   /**
@@ -223,17 +227,17 @@ export class Healing {
    * forever (Raft thesis, 4.2.3). Other removed members may keep running.
    */
   #stopRemoved(): void {
-    const world = this.#world;
-    const { stepDownOnRemoval, checkQuorum } = world.scenario.knobs;
+    const simulation = this.#simulation;
+    const { stepDownOnRemoval, checkQuorum } = simulation.scenario.knobs;
     if (stepDownOnRemoval && checkQuorum) return;
-    const core = new Set(this.#core());
-    for (const member of world.born) {
+    const core = new Set(this.#healthyMembers());
+    for (const member of simulation.createdMembers) {
       if (!member.alive || member.confState.voters.length === 0) continue;
       const { voters, votersOutgoing } = member.confState;
       const removed = !voters.includes(member.slot) && !votersOutgoing.includes(member.slot);
       const leads = !stepDownOnRemoval && removed && member.node.isLeader;
       const disturbs = !checkQuorum && this.#phase === 'quiet' && !core.has(member);
-      if (leads || disturbs) this.#endFor(member);
+      if (leads || disturbs) this.#stopPermanently(member);
     }
   }
 
@@ -241,38 +245,38 @@ export class Healing {
   #leaveJoint(leader: RaftMember): void {
     if (!isJoint(leader.confState) || leader.confState.autoLeave) return;
     leader.changeMembers({ transition: 0, changes: [] });
-    this.#world.settle(leader);
+    this.#simulation.settle(leader);
   }
 
   #startQuiet(): void {
     this.#phase = 'quiet';
     this.#quietTerm = this.#highestTerm();
-    this.#quietSince = this.#world.now;
+    this.#quietSince = this.#simulation.now;
   }
 
   #highestTerm(): number {
     let term = 0;
-    for (const { node } of this.#core()) if (node.term > term) term = node.term;
+    for (const { node } of this.#healthyMembers()) if (node.term > term) term = node.term;
     return term;
   }
 
   #checkQuiet(waited: number): void {
-    const world = this.#world;
+    const simulation = this.#simulation;
     const term = this.#highestTerm();
     if (term !== this.#quietTerm) {
-      if (waited > QUIET_WITHIN_TIMEOUTS) this.#stuck('C5-terms', `terms still grow: ${term}`);
+      if (waited > QUIET_WITHIN_TIMEOUTS) this.#fail('C5-terms', `terms still grow: ${term}`);
       this.#quietTerm = term;
-      this.#quietSince = world.now;
+      this.#quietSince = simulation.now;
       return;
     }
-    if (world.now - this.#quietSince < QUIET_TIMEOUTS * this.#timeoutUs) return;
-    world.clientsStopped = true;
+    if (simulation.now - this.#quietSince < QUIET_TIMEOUTS * this.#timeoutUs) return;
+    simulation.clientsStopped = true;
     this.#phase = 'equal';
   }
 
   /** Whether all members that the leader can reach have converged on the oracle's state. */
   #isEqual(leader: RaftMember): boolean {
-    const { oracle } = this.#world;
+    const { oracle } = this.#simulation;
     if (leader.node.commit !== oracle.commit) return false;
     const hash = oracle.machine.stateHash();
     return this.#reachable(leader).every(
@@ -281,24 +285,27 @@ export class Healing {
   }
 
   #reachable(leader: RaftMember): readonly RaftMember[] {
-    const { network } = this.#world;
+    const { network } = this.#simulation;
     const { voters, learners } = leader.confState;
-    return this.#core().filter(({ slot }) => {
+    return this.#healthyMembers().filter(({ slot }) => {
       if (slot === leader.slot) return true;
       if (!voters.includes(slot) && !learners.includes(slot)) return false;
       return !network.isCut(slot, leader.slot) && !network.isCut(leader.slot, slot);
     });
   }
 
-  #stuck(rule: string, what: string): never {
-    const { oracle, born } = this.#world;
-    const parts = born.map((m) => {
+  #fail(rule: string, what: string): never {
+    const { oracle, createdMembers } = this.#simulation;
+    const parts = createdMembers.map((m) => {
       const { term, role, leader, commit, lastIndex } = m.node;
       const state = m.lost ? 'lost' : m.alive ? role : 'down';
       const broken = this.#broken.has(m.slot) ? ' broken' : '';
       const log = `applied ${m.machine.index} commit ${commit} last ${lastIndex}`;
       return `${m.slot}${broken} ${state} term ${term} follows ${leader} ${log} (${confText(m.confState)})`;
     });
-    stuck(rule, `${what}; ${this.#shape}; committed ${oracle.commit}\n  ${parts.join('\n  ')}`);
+    failLiveness(
+      rule,
+      `${what}; ${this.#shape}; committed ${oracle.commit}\n  ${parts.join('\n  ')}`,
+    );
   }
 }

@@ -7,7 +7,7 @@ import type { Knobs, Scenario } from './raft-scenario.js';
 import { runScenario } from './run-scenario.js';
 
 /** Simpler values for each knob, tried in this order. */
-const CALMER: readonly (readonly [keyof Knobs, readonly Knobs[keyof Knobs][]])[] = [
+const SIMPLER: readonly (readonly [keyof Knobs, readonly Knobs[keyof Knobs][]])[] = [
   ['clients', [1, 2, 4]],
   ['voters', [1, 2, 3, 5]],
   ['spares', [0, 1, 2]],
@@ -58,17 +58,17 @@ export function shrinkScenario(
     const atMs = Math.ceil(shrinker.outcome.virtualUs / 1_000);
     shrinker.attempt({ faults: shrinker.scenario.faults.filter((fault) => fault.at <= atMs) });
     shrinker.dropFaults();
-    calmKnobs(shrinker);
+    simplifyKnobs(shrinker);
   });
 }
 
-function calmKnobs(shrinker: Shrinker<Scenario>): void {
-  for (const [name, values] of CALMER) {
+function simplifyKnobs(shrinker: Shrinker<Scenario>): void {
+  for (const [name, values] of SIMPLER) {
     for (const value of values) {
       const { knobs } = shrinker.scenario;
       const present = knobs[name];
       if (present === value) break;
-      if (typeof present === 'number' && name !== 'thinkMs' && !isCalmer(name, value, present)) {
+      if (typeof present === 'number' && name !== 'thinkMs' && !isSimpler(name, value, present)) {
         continue;
       }
       if (shrinker.attempt({ knobs: { ...knobs, [name]: value } })) break;
@@ -83,7 +83,7 @@ function calmKnobs(shrinker: Shrinker<Scenario>): void {
 }
 
 /** Smaller counts and probabilities are simpler, and so are larger limits. */
-function isCalmer(name: keyof Knobs, value: Knobs[keyof Knobs], present: number): boolean {
+function isSimpler(name: keyof Knobs, value: Knobs[keyof Knobs], present: number): boolean {
   const isBound = name.endsWith('Max') && name !== 'paddingMax' && name !== 'diskGroupMax';
   const grows = isBound || name === 'flushEvery' || name === 'keepEntries';
   return grows ? Number(value) > present : Number(value) < present;

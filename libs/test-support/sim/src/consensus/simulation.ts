@@ -8,29 +8,29 @@ import { assertDefined, Random } from '@conclave/base';
 import { type RaftEvent, Role, isJoint } from '@conclave/raft';
 import type { RaftMessage } from '@conclave/wire';
 import { ClientDriver } from './client-driver.js';
-import { Kind, type WorldEvent } from './events.js';
+import { EventKind, type SimulationEvent } from './events.js';
 import type { Operation } from './model-client.js';
 import { DriftingClock, MS } from '../clock.js';
 import { Coverage } from '../coverage.js';
 import { EventQueue } from '../event-queue.js';
-import { unsafe } from '../failure.js';
+import { failSafety } from '../failure.js';
 import {
-  type Surroundings,
-  createFounder,
-  createNewcomer,
-  found,
+  type MemberEnvironment,
+  createInitialMember,
+  createEmptyMember,
+  createBootstrap,
   networkOptions,
 } from './bootstrap.js';
-import { BoundsJudge } from './checkers/bounds-checker.js';
-import { HistoryJudge } from './checkers/history-checker.js';
+import { BoundsChecker } from './checkers/bounds-checker.js';
+import { HistoryChecker } from './checkers/history-checker.js';
 import type { RaftOracle } from './checkers/raft-oracle.js';
-import type { RaftJudge } from './checkers/raft-checker.js';
-import type { Image } from './machine.js';
+import type { RaftChecker } from './checkers/raft-checker.js';
+import type { MachineImage } from './machine.js';
 import type { RaftMember } from './member/raft-member.js';
-import { markOf } from './message-hash.js';
+import { hashMessage } from './message-hash.js';
 import { RaftNetwork } from './raft-network.js';
 import { type MemberPorts, Work } from './member/ports.js';
-import { nameOf } from './coverage-goals.js';
+import { coverageName } from './coverage-goals.js';
 import type { Scenario } from './raft-scenario.js';
 import { TraceHash } from '../trace-hash.js';
 import { eventText, messageText, timeText } from './transcript.js';
@@ -38,14 +38,14 @@ import { eventText, messageText, timeText } from './transcript.js';
 /** Expensive checks run once every 64 events. */
 const SAMPLE_MASK = 63;
 
-export class World {
+export class RaftSimulation {
   readonly scenario: Scenario;
-  readonly queue = new EventQueue<WorldEvent>();
+  readonly queue = new EventQueue<SimulationEvent>();
   readonly network: RaftNetwork;
   readonly oracle: RaftOracle;
-  readonly raftJudge: RaftJudge;
-  readonly historyJudge: HistoryJudge;
-  readonly boundsJudge: BoundsJudge;
+  readonly raftChecker: RaftChecker;
+  readonly historyChecker: HistoryChecker;
+  readonly boundsChecker: BoundsChecker;
   readonly coverage = new Coverage();
   readonly hash = new TraceHash();
   readonly members: (RaftMember | undefined)[] = [];
@@ -68,20 +68,20 @@ export class World {
   clientsStopped = false;
   /** Slots that are permanently down. Scheduled restarts are ignored. */
   readonly keptDown = new Set<number>();
-  calm = false;
+  isRecovering = false;
   /** The slot that won the highest term. */
   #leader = 0;
   #leaderTerm = 0;
   readonly #clients: ClientDriver;
   readonly #seeds: Random;
-  readonly #around: Surroundings;
+  readonly #environment: MemberEnvironment;
   #transfers = 0;
-  readonly #turnUs: number;
+  readonly #iterationUs: number;
 
   constructor(scenario: Scenario) {
     const { knobs, seed } = scenario;
     this.scenario = scenario;
-    this.#turnUs = knobs.turnUs ?? 0;
+    this.#iterationUs = knobs.turnUs ?? 0;
     const root = new Random(seed);
     const network = root.fork();
     this.random = {
@@ -102,19 +102,19 @@ export class World {
       this.fullUntil.push(0);
       this.frozenUntil.push(0);
     }
-    const founding = found(scenario);
-    this.oracle = founding.oracle;
-    this.raftJudge = founding.judge;
-    this.historyJudge = new HistoryJudge(this.oracle, this.raftJudge);
-    this.boundsJudge = new BoundsJudge(slots);
-    this.#around = {
+    const initialState = createBootstrap(scenario);
+    this.oracle = initialState.oracle;
+    this.raftChecker = initialState.checker;
+    this.historyChecker = new HistoryChecker(this.oracle, this.raftChecker);
+    this.boundsChecker = new BoundsChecker(slots);
+    this.#environment = {
       scenario,
       seeds: this.#seeds,
       time: this.queue,
       ports: this.#createPorts(),
     };
     for (let slot = 1; slot <= knobs.voters; slot++) {
-      this.#add(createFounder(founding, slot, this.#around));
+      this.#add(createInitialMember(initialState, slot, this.#environment));
     }
     this.#clients = new ClientDriver(this, this.random.client);
   }
@@ -130,26 +130,26 @@ export class World {
   }
 
   /** The initial members and those that have joined since, whether or not they are running. */
-  get born(): readonly RaftMember[] {
+  get createdMembers(): readonly RaftMember[] {
     return this.members.filter((member) => member !== undefined);
   }
 
   push(
     at: number,
-    kind: Kind,
+    kind: EventKind,
     slot: number,
-    run: number,
+    generation: number,
     mark = 0,
     message: RaftMessage | null = null,
     operation: Operation | null = null,
     task: (() => void) | null = null,
   ): void {
-    this.queue.push(at, { kind, slot, run, mark, message, operation, task });
+    this.queue.push(at, { kind, slot, generation, mark, message, operation, task });
   }
 
   /** Schedules a task that belongs to no member. */
   at(time: number, task: () => void): void {
-    this.push(time, Kind.WORLD, 0, 0, 0, null, null, task);
+    this.push(time, EventKind.GLOBAL, 0, 0, 0, null, null, task);
   }
 
   #add(member: RaftMember): void {
@@ -159,13 +159,13 @@ export class World {
 
   /** Creates an empty member in `slot`, unless one exists. */
   join(slot: number): void {
-    if (this.members[slot] === undefined) this.#add(createNewcomer(slot, this.#around));
+    if (this.members[slot] === undefined) this.#add(createEmptyMember(slot, this.#environment));
   }
 
   #startTicking(member: RaftMember): void {
     // Members tick out of phase.
     const first = 1 + this.random.crash.below(this.scenario.knobs.tickMs * MS);
-    this.push(this.now + first, Kind.TICK, member.slot, member.run);
+    this.push(this.now + first, EventKind.TICK, member.slot, member.generation);
   }
 
   freshSeed(): number {
@@ -175,15 +175,15 @@ export class World {
   #createPorts(): MemberPorts {
     const { scenario } = this;
     return {
-      raftJudge: this.raftJudge,
-      historyJudge: this.historyJudge,
-      boundsJudge: this.boundsJudge,
-      see: (name) => this.coverage.count(name),
-      isCalm: () => this.calm,
+      raftChecker: this.raftChecker,
+      historyChecker: this.historyChecker,
+      boundsChecker: this.boundsChecker,
+      count: (name) => this.coverage.count(name),
+      isRecovering: () => this.isRecovering,
       send: (message) => this.#send(message),
       event: (slot, e) => this.#raftEvent(slot, e),
       later: (slot, work, delayUs, task) => this.#later(slot, work, delayUs, task),
-      applyDelayUs: () => (this.calm ? 0 : scenario.knobs.applyDelayUs),
+      applyDelayUs: () => (this.isRecovering ? 0 : scenario.knobs.applyDelayUs),
       diskLatencyUs: (slot) => this.#diskLatencyUs(slot),
       readBytesMax: (bytesMax) => this.#readBytesMax(bytesMax),
       transfer: (from, to, image, done) => this.#transfer(from, to, image, done),
@@ -194,12 +194,12 @@ export class World {
 
   #later(slot: number, work: Work, delayUs: number, task: () => void): void {
     // A member that is still being constructed is in its first generation.
-    const run = this.members[slot]?.run ?? 1;
-    this.push(this.now + delayUs, Kind.TASK, slot, run, work, null, null, task);
+    const generation = this.members[slot]?.generation ?? 1;
+    this.push(this.now + delayUs, EventKind.TASK, slot, generation, work, null, null, task);
   }
 
   #diskLatencyUs(slot: number): number {
-    const mean = this.calm ? 500 : this.scenario.knobs.diskMeanUs;
+    const mean = this.isRecovering ? 500 : this.scenario.knobs.diskMeanUs;
     const stall = this.stalls[slot] as number;
     const latency = 1 + this.random.disk.below(2 * mean);
     return stall > this.now ? stall - this.now + latency : latency;
@@ -218,41 +218,50 @@ export class World {
     this.hash.mixTime(this.now);
     this.hash.mix((event.kind << 24) ^ (event.slot << 16) ^ event.mark);
     switch (event.kind) {
-      case Kind.WORLD:
+      case EventKind.GLOBAL:
         (event.task as () => void)();
         return true;
-      case Kind.CLIENT:
+      case EventKind.CLIENT:
         this.#clients.onTimer(event);
         return true;
       default:
-        this.#memberEvent(event, assertDefined(this.members[event.slot], 'a born member'));
+        this.#memberEvent(event, assertDefined(this.members[event.slot], 'the member exists'));
         return true;
     }
   }
 
-  #memberEvent(event: WorldEvent, member: RaftMember): void {
+  #memberEvent(event: SimulationEvent, member: RaftMember): void {
     const { kind } = event;
     if (!member.alive) {
-      if (kind === Kind.SUBMIT) this.#clients.refused(event);
+      if (kind === EventKind.SUBMIT) this.#clients.refused(event);
       return;
     }
-    if ((kind === Kind.TICK || kind === Kind.TASK) && event.run !== member.run) return;
+    if (
+      (kind === EventKind.TICK || kind === EventKind.TASK) &&
+      event.generation !== member.generation
+    )
+      return;
     if (member.pausedUntil > this.now) {
       this.queue.push(member.pausedUntil, event);
       return;
     }
     switch (kind) {
-      case Kind.MESSAGE:
+      case EventKind.MESSAGE:
         if (!this.#deliver(event, member)) return;
         break;
-      case Kind.TICK:
+      case EventKind.TICK:
         if (this.#ticks(member.slot)) member.node.tick();
-        this.push(this.now + this.#tickUs(member.slot), Kind.TICK, member.slot, member.run);
+        this.push(
+          this.now + this.#tickUs(member.slot),
+          EventKind.TICK,
+          member.slot,
+          member.generation,
+        );
         break;
-      case Kind.TASK:
+      case EventKind.TASK:
         (event.task as () => void)();
         // The task may have crashed the process.
-        if (event.run !== member.run) return;
+        if (event.generation !== member.generation) return;
         break;
       default:
         if (!this.#clients.submit(event, member)) return;
@@ -262,27 +271,29 @@ export class World {
 
   /** Processes a member's pending Readies, immediately or at the end of its iteration. */
   settle(member: RaftMember): void {
-    if (this.#turnUs === 0 || this.calm) {
-      this.#act(member);
-    } else if (member.node.hasReady() && member.turnEnd <= this.now) {
-      member.turnEnd = this.now + this.#turnUs;
-      this.#later(member.slot, Work.TURN, this.#turnUs, () => this.#act(member));
+    if (this.#iterationUs === 0 || this.isRecovering) {
+      this.#processReadies(member);
+    } else if (member.node.hasReady() && member.iterationEnd <= this.now) {
+      member.iterationEnd = this.now + this.#iterationUs;
+      this.#later(member.slot, Work.ITERATION, this.#iterationUs, () =>
+        this.#processReadies(member),
+      );
     }
   }
 
   /** Processes all Readies and runs the checkers. */
-  #act(member: RaftMember): void {
+  #processReadies(member: RaftMember): void {
     member.drain();
-    this.raftJudge.observe(member);
+    this.raftChecker.observe(member);
     if ((this.events & SAMPLE_MASK) === 0) this.#sample(member);
   }
 
   #sample(member: RaftMember): void {
-    this.raftJudge.checkProgress(member);
+    this.raftChecker.checkProgress(member);
     if (!member.node.isLeader) return;
     const { uncommittedBytesMax, paddingMax } = this.scenario.knobs;
-    const bytes = this.raftJudge.uncommittedBytes(member.slot);
-    this.boundsJudge.uncommitted(member.slot, bytes, uncommittedBytesMax, paddingMax + 64);
+    const bytes = this.raftChecker.uncommittedBytes(member.slot);
+    this.boundsChecker.uncommitted(member.slot, bytes, uncommittedBytesMax, paddingMax + 64);
   }
 
   /** A frozen clock produces no ticks. */
@@ -294,18 +305,18 @@ export class World {
     return (this.clocks[slot] as DriftingClock).trueUs(this.scenario.knobs.tickMs * MS);
   }
 
-  #deliver(event: WorldEvent, member: RaftMember): boolean {
+  #deliver(event: SimulationEvent, member: RaftMember): boolean {
     const message = event.message as RaftMessage;
-    if (event.run !== this.network.epoch(message.from, message.to)) {
+    if (event.generation !== this.network.epoch(message.from, message.to)) {
       this.coverage.count('sim:stale-frame-dropped');
       return false;
     }
-    const mark = markOf(message);
+    const mark = hashMessage(message);
     if (mark !== event.mark) {
-      unsafe('I3', `a message ${message.from}->${message.to} was changed after it was sent`);
+      failSafety('I3', `a message ${message.from}->${message.to} was changed after it was sent`);
     }
     this.trace?.(`${timeText(this.now)} #${this.events} ${messageText(message)}`);
-    this.boundsJudge.delivered(message);
+    this.boundsChecker.delivered(message);
     member.step(message);
     return true;
   }
@@ -313,23 +324,23 @@ export class World {
   #send(message: RaftMessage): void {
     const { from, to, type } = message;
     const sender = assertDefined(this.members[from], 'a sender');
-    if (!(to > 0)) unsafe('I26', `member ${from} sends to nobody`);
-    this.raftJudge.sent(sender, message);
-    this.boundsJudge.sent(sender.config, message);
+    if (!(to > 0)) failSafety('I26', `member ${from} sends to nobody`);
+    this.raftChecker.sent(sender, message);
+    this.boundsChecker.sent(sender.config, message);
     if (this.members[to] === undefined) return;
-    const mark = markOf(message);
+    const mark = hashMessage(message);
     this.hash.mix(mark);
     this.network.route(from, to, type, this.now, (at, epoch) => {
-      this.push(at, Kind.MESSAGE, to, epoch, mark, message);
+      this.push(at, EventKind.MESSAGE, to, epoch, mark, message);
     });
   }
 
   #raftEvent(slot: number, e: RaftEvent): void {
-    this.coverage.count(nameOf(e));
+    this.coverage.count(coverageName(e));
     this.trace?.(`${timeText(this.now)} #${this.events} ${eventText(slot, e)}`);
     const member = this.members[slot];
     if (e.kind === 'role' && e.role === Role.LEADER) {
-      this.raftJudge.elected(slot, e.term);
+      this.raftChecker.elected(slot, e.term);
       if (e.term > this.#leaderTerm) {
         this.#leader = slot;
         this.#leaderTerm = e.term;
@@ -338,9 +349,9 @@ export class World {
     } else if (e.kind === 'went-back') {
       // A member that lost part of its log never restarts at level 1, so this event is always
       // wrong.
-      unsafe('I11', `member ${slot} is told that it lost entries up to ${e.held}`);
+      failSafety('I11', `member ${slot} is told that it lost entries up to ${e.held}`);
     } else if (e.kind === 'log-truncated') {
-      this.raftJudge.truncated(slot, e.index);
+      this.raftChecker.truncated(slot, e.index);
       if (member && member.store.appendsInFlight > 0) {
         this.coverage.count('sim:truncated-with-writes-in-flight');
       }
@@ -353,14 +364,14 @@ export class World {
 
   // Snapshots, crashes and restarts.
 
-  #transfer(from: number, to: number, image: Image, done: (ok: boolean) => void): void {
+  #transfer(from: number, to: number, image: MachineImage, done: (ok: boolean) => void): void {
     const { snapshotMs } = this.scenario.knobs;
-    const delay = 1 + this.random.snapshot.below(2 * (this.calm ? 5 : snapshotMs) * MS);
+    const delay = 1 + this.random.snapshot.below(2 * (this.isRecovering ? 5 : snapshotMs) * MS);
     if (++this.#transfers > 1) this.coverage.count('sim:snapshots-to-two-at-once');
     this.#later(from, Work.SNAPSHOT, delay, () => {
       const receiver = this.members[to];
       const reached = receiver?.alive === true && !this.network.isCut(from, to);
-      const ok = reached && (this.calm || !this.random.snapshot.chance(0.1));
+      const ok = reached && (this.isRecovering || !this.random.snapshot.chance(0.1));
       if (ok) (receiver as RaftMember).receiveSnapshot(image);
       done(ok);
     });
@@ -400,7 +411,7 @@ export class World {
     const member = this.members[slot] as RaftMember;
     this.coverage.count('sim:disk-failed');
     this.crash(member, false);
-    const down = 1 + this.random.crash.below((this.calm ? 10 : 2_000) * MS);
+    const down = 1 + this.random.crash.below((this.isRecovering ? 10 : 2_000) * MS);
     this.at(this.now + down, () => this.restart(member));
   }
 }

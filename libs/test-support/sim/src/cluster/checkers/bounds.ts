@@ -5,18 +5,21 @@
 import type { Finding } from './history.js';
 
 /** The current use of one resource, and its limit. */
-export interface Holding {
-  readonly who: string;
-  readonly what: string;
+export interface ResourceUsage {
+  readonly owner: string;
+  readonly resource: string;
   readonly amount: number;
   readonly max: number;
 }
 
-export function judgeBounds(holdings: readonly Holding[]): Finding[] {
+export function checkBounds(resourceUsage: readonly ResourceUsage[]): Finding[] {
   const findings: Finding[] = [];
-  for (const { who, what, amount, max } of holdings) {
+  for (const { owner, resource, amount, max } of resourceUsage) {
     if (amount <= max) continue;
-    findings.push({ rule: 'I25', text: `${who} holds ${amount} ${what}, ${max} are allowed` });
+    findings.push({
+      rule: 'I25',
+      text: `${owner} holds ${amount} ${resource}, ${max} are allowed`,
+    });
   }
   return findings;
 }

@@ -9,7 +9,7 @@ import { toByteString } from '@conclave/base';
 import { PutRequest, TxnRequest, TxnResponse } from '@conclave/wire';
 import type { Commit, Finding, Operation } from './history.js';
 
-export function judgeExactlyOnce(
+export function checkExactlyOnce(
   operations: readonly Operation[],
   commits: readonly Commit[],
   isPutOnce: (key: string) => boolean,
@@ -56,9 +56,9 @@ function valuesOf(op: Operation): string[] {
   }
   if (op.method !== '/etcdserverpb.KV/Txn') return [];
   const { success, failure } = TxnRequest.decode(op.request);
-  const answer = op.outcome.type === 'ok' ? TxnResponse.decode(op.outcome.response) : null;
+  const response = op.outcome.type === 'ok' ? TxnResponse.decode(op.outcome.response) : null;
   const branches =
-    answer === null ? [...success, ...failure] : answer.succeeded ? success : failure;
+    response === null ? [...success, ...failure] : response.succeeded ? success : failure;
   const values: string[] = [];
   for (const { request } of branches) {
     if (request?.$case === 'requestPut') values.push(toByteString(request.requestPut.value));

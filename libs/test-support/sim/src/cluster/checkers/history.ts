@@ -18,7 +18,7 @@ export interface Operation {
   readonly id: number;
   readonly client: string;
   /** The server process that received the call, if known. It changes at every restart. */
-  readonly door?: string;
+  readonly serverProcess?: string;
   /** Full gRPC path. */
   readonly method: string;
   readonly request: Uint8Array;
@@ -28,7 +28,7 @@ export interface Operation {
   readonly ret: number;
   readonly outcome: Outcome;
   /** The stamp at which the server itself reported an unknown outcome, if it did. */
-  readonly toldAt?: number;
+  readonly reportedAt?: number;
 }
 
 export interface CommittedEvent {

@@ -6,7 +6,7 @@ import type { Finding } from './history.js';
 
 export interface Renewal {
   /** The true time at which the client sent the request. */
-  readonly askedMs: number;
+  readonly sentMs: number;
   /** In seconds. 0 means that the lease no longer exists. */
   readonly ttl: number;
 }
@@ -26,7 +26,7 @@ export interface LeaseEnd {
 }
 
 /** `clockError` is the fraction by which a member's clock may run fast, for example 0.1. */
-export function judgeLeases(
+export function checkLeases(
   records: readonly LeaseRecord[],
   ends: readonly LeaseEnd[],
   clockError: number,
@@ -40,13 +40,13 @@ export function judgeLeases(
     for (const renewal of renewals) {
       if (renewal.ttl <= 0) continue;
       // A response must reflect everything that happened before the request was sent.
-      if (renewal.askedMs > end.atMs) {
-        const text = `${name} ended at ${end.atMs} ms and was renewed at ${renewal.askedMs} ms`;
+      if (renewal.sentMs > end.atMs) {
+        const text = `${name} ended at ${end.atMs} ms and was renewed at ${renewal.sentMs} ms`;
         findings.push({ rule: 'I16', text });
       }
-      const dueMs = renewal.askedMs + (ttl * 1_000) / (1 + clockError);
+      const dueMs = renewal.sentMs + (ttl * 1_000) / (1 + clockError);
       if (end.byTime && end.atMs < dueMs) {
-        const text = `${name} of ${ttl} s ended at ${end.atMs} ms, renewed at ${renewal.askedMs} ms`;
+        const text = `${name} of ${ttl} s ended at ${end.atMs} ms, renewed at ${renewal.sentMs} ms`;
         findings.push({ rule: 'I16', text });
       }
     }

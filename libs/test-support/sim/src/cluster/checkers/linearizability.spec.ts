@@ -1,7 +1,7 @@
 import { Random } from '@conclave/base';
 import { casByValue } from '../workload/requests.js';
 import { HistoryBuilder, UNKNOWN, alterRange } from '../testing/history-builder.js';
-import { type RegisterOperation, judgeRegister, judgeRegisters } from './linearizability.js';
+import { type RegisterOperation, checkRegister, checkRegisters } from './linearizability.js';
 
 let id = 0;
 
@@ -14,7 +14,7 @@ const read = (value: string | null) => ({ type: 'read', value }) as const;
 
 test('accepts the old or the new value from a read that overlaps a write', () => {
   const seen = (value: string | null): string =>
-    judgeRegister([op(1, 2, write('1')), op(3, 6, write('2')), op(4, 5, read(value))]);
+    checkRegister([op(1, 2, write('1')), op(3, 6, write('2')), op(4, 5, read(value))]);
   expect(seen('1')).toBe('linearizable');
   expect(seen('2')).toBe('linearizable');
   expect(seen(null)).toBe('not');
@@ -22,7 +22,7 @@ test('accepts the old or the new value from a read that overlaps a write', () =>
 
 test('rejects a stale read after a completed write', () => {
   const history = [op(1, 2, write('1')), op(3, 4, write('2')), op(5, 6, read('1'))];
-  expect(judgeRegister(history)).toBe('not');
+  expect(checkRegister(history)).toBe('not');
 });
 
 test('rejects reads that observe two writes in opposite orders', () => {
@@ -33,24 +33,24 @@ test('rejects reads that observe two writes in opposite orders', () => {
     op(5, 6, read('2')),
     op(7, 8, read('1')),
   ];
-  expect(judgeRegister(history)).toBe('not');
-  expect(judgeRegister(history.slice(0, 4))).toBe('linearizable');
+  expect(checkRegister(history)).toBe('not');
+  expect(checkRegister(history.slice(0, 4))).toBe('linearizable');
 });
 
 test('allows a write with an unknown outcome to take effect late or never', () => {
   const lost = op(1, Number.POSITIVE_INFINITY, write('1'));
-  expect(judgeRegister([lost, op(2, 3, read(null))])).toBe('linearizable');
-  expect(judgeRegister([lost, op(2, 3, read(null)), op(4, 5, read('1'))])).toBe('linearizable');
+  expect(checkRegister([lost, op(2, 3, read(null))])).toBe('linearizable');
+  expect(checkRegister([lost, op(2, 3, read(null)), op(4, 5, read('1'))])).toBe('linearizable');
   const back = [lost, op(2, 3, read('1')), op(4, 5, read(null))];
-  expect(judgeRegister(back)).toBe('not');
+  expect(checkRegister(back)).toBe('not');
 });
 
 test('rejects two successful compare-and-swaps on the same value', () => {
   const cas = (value: string) =>
     ({ type: 'cas', expected: '1', value, succeeded: true, seen: undefined }) as const;
   const history = [op(1, 2, write('1')), op(3, 6, cas('2')), op(4, 5, cas('3'))];
-  expect(judgeRegister(history)).toBe('not');
-  expect(judgeRegister(history.slice(0, 2))).toBe('linearizable');
+  expect(checkRegister(history)).toBe('not');
+  expect(checkRegister(history.slice(0, 2))).toBe('linearizable');
 });
 
 test('accepts random histories of a correct register and rejects them with one wrong read', () => {
@@ -69,9 +69,9 @@ test('accepts random histories of a correct register and rejects them with one w
         history.push(op(call, ret, write(value)));
       } else history.push(op(call, ret, read(value)));
     }
-    expect(judgeRegister(history)).toBe('linearizable');
+    expect(checkRegister(history)).toBe('linearizable');
     const wrong = [...history, op(3_000, 3_001, read(value === '10' ? '20' : '10'))];
-    expect(judgeRegister(wrong)).toBe('not');
+    expect(checkRegister(wrong)).toBe('not');
   }
 });
 
@@ -84,9 +84,9 @@ test('splits a recorded history by key and reports a stale response', () => {
   builder.put('c2', 'r/2', 'v').outcome = UNKNOWN;
   const last = builder.get('c2', 'r/1');
   const isRegister = (key: string): boolean => key.startsWith('r/');
-  expect(judgeRegisters(builder.operations, isRegister)).toEqual([]);
+  expect(checkRegisters(builder.operations, isRegister)).toEqual([]);
   alterRange(last, ({ kvs }) => {
     for (const kv of kvs) kv.value = Uint8Array.of('x'.charCodeAt(0));
   });
-  expect(judgeRegisters(builder.operations, isRegister)).toMatchObject([{ rule: 'C6' }]);
+  expect(checkRegisters(builder.operations, isRegister)).toMatchObject([{ rule: 'C6' }]);
 });

@@ -46,13 +46,13 @@ const STEPS_MAX = 2_000_000;
 const CACHE_MAX = 500_000;
 
 /** Checks every key that satisfies `isRegister`. */
-export function judgeRegisters(
+export function checkRegisters(
   operations: readonly Operation[],
   isRegister: (key: ByteString) => boolean,
 ): Finding[] {
   const findings: Finding[] = [];
   for (const [key, ops] of registersOf(operations, isRegister)) {
-    const verdict = judgeRegister(ops);
+    const verdict = checkRegister(ops);
     if (verdict === 'linearizable') continue;
     const why = verdict === 'bound' ? 'took too many steps to judge' : 'is not linearizable';
     findings.push({ rule: 'C6', text: `the history of ${key} (${ops.length} operations) ${why}` });
@@ -70,7 +70,7 @@ interface Node {
 }
 
 /** Checks the history of one register, which starts out absent. */
-export function judgeRegister(
+export function checkRegister(
   operations: readonly RegisterOperation[],
 ): 'linearizable' | 'not' | 'bound' {
   const head = linked(operations);
@@ -251,7 +251,7 @@ function txnActions(
   { compare, success, failure }: TxnRequest,
   response: Uint8Array | null,
 ): [ByteString, RegisterAction][] {
-  const answer = response === null ? null : TxnResponse.decode(response);
+  const result = response === null ? null : TxnResponse.decode(response);
   const [first] = compare;
   if (compare.length === 0) {
     const actions: [ByteString, RegisterAction][] = [];
@@ -274,12 +274,12 @@ function txnActions(
   const expected =
     first.targetUnion?.$case === 'value' ? toByteString(first.targetUnion.value) : null;
   let seen: string | null | undefined;
-  if (answer !== null && !answer.succeeded && failure[0]?.request?.$case === 'requestRange') {
-    const one = answer.responses[0]?.response;
+  if (result !== null && !result.succeeded && failure[0]?.request?.$case === 'requestRange') {
+    const one = result.responses[0]?.response;
     const kv = one?.$case === 'responseRange' ? one.responseRange.kvs[0] : undefined;
     seen = kv === undefined ? null : toByteString(kv.value);
   }
   const value = toByteString(put.requestPut.value);
-  const succeeded = answer?.succeeded ?? null;
+  const succeeded = result?.succeeded ?? null;
   return [[key, { type: 'cas', expected, value, succeeded, seen }]];
 }

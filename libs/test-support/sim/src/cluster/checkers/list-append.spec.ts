@@ -2,7 +2,7 @@ import { encodeUtf8 } from '@conclave/base';
 import { putAllUnchanged } from '../workload/requests.js';
 import { HistoryBuilder, UNKNOWN, alterRange } from '../testing/history-builder.js';
 import { TxnResponse } from '@conclave/wire';
-import { judgeLists } from './list-append.js';
+import { checkLists } from './list-append.js';
 
 type Appended = ReturnType<HistoryBuilder['txn']>;
 
@@ -16,7 +16,7 @@ class Lists extends HistoryBuilder {
   }
 
   findings(): string[] {
-    return judgeLists(this.operations).map(({ rule, text }) => `${rule}: ${text}`);
+    return checkLists(this.operations).map(({ rule, text }) => `${rule}: ${text}`);
   }
 }
 

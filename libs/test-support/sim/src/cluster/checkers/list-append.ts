@@ -43,12 +43,12 @@ export function elementsOf(value: string): readonly string[] {
   return value === '' ? [] : value.split(' ');
 }
 
-export function judgeLists(operations: readonly Operation[]): Finding[] {
-  const judge = new ListJudge(operations);
-  return judge.run();
+export function checkLists(operations: readonly Operation[]): Finding[] {
+  const checker = new ListAppendChecker(operations);
+  return checker.run();
 }
 
-class ListJudge {
+class ListAppendChecker {
   readonly #findings: Finding[] = [];
   readonly #nodes: Node[] = [];
   /** By key, the longest list that a successful operation read or wrote. */
@@ -74,7 +74,7 @@ class ListJudge {
     return this.#findings.slice(0, 20);
   }
 
-  #find(text: string, op?: Operation): void {
+  #report(text: string, op?: Operation): void {
     const at = op === undefined ? '' : ` (operation ${op.id} of ${op.client})`;
     this.#findings.push({ rule: 'C6', text: text + at });
   }
@@ -86,13 +86,13 @@ class ListJudge {
       for (const { key, seen, appended } of accesses) {
         const list = appended === null ? seen : [...seen, appended];
         if (new Set(list).size !== list.length) {
-          this.#find(`${key} has an element twice: ${list.join(' ')}`, op);
+          this.#report(`${key} has an element twice: ${list.join(' ')}`, op);
           continue;
         }
         const longest = this.#longest.get(key) ?? [];
         const [short, long] = list.length < longest.length ? [list, longest] : [longest, list];
         if (!short.every((element, i) => element === long[i])) {
-          this.#find(`${key} was seen as ${list.join(' ')} and as ${longest.join(' ')}`, op);
+          this.#report(`${key} was seen as ${list.join(' ')} and as ${longest.join(' ')}`, op);
         } else this.#longest.set(key, long);
       }
     }
@@ -115,7 +115,7 @@ class ListJudge {
     if (left === 0) return;
     // The remaining nodes are on a cycle or after one. Walk back through them to find it.
     const names = this.#walk((at) => (waits[at] as number) > 0);
-    this.#find(`no order explains operations ${names.join(' before ')}`);
+    this.#report(`no order explains operations ${names.join(' before ')}`);
   }
 
   #link(): void {
@@ -144,10 +144,10 @@ class ListJudge {
 
   /** Adds real-time edges through a chain of marker nodes, one after each response. */
   #linkTime(): void {
-    const answered: number[] = [];
-    this.#nodes.forEach(({ isDone }, at) => isDone && answered.push(at));
-    answered.sort((a, b) => this.#op(a).ret - this.#op(b).ret);
-    const marks = answered.map((at, i) => {
+    const returned: number[] = [];
+    this.#nodes.forEach(({ isDone }, at) => isDone && returned.push(at));
+    returned.sort((a, b) => this.#op(a).ret - this.#op(b).ret);
+    const marks = returned.map((at, i) => {
       const mark = this.#after.length;
       this.#after.push([]);
       this.#after[at]?.push(mark);
@@ -156,10 +156,10 @@ class ListJudge {
     });
     this.#nodes.forEach(({ op }, at) => {
       let lo = 0;
-      let hi = answered.length;
+      let hi = returned.length;
       while (lo < hi) {
         const mid = (lo + hi) >> 1;
-        if (this.#op(answered[mid] as number).ret < op.call) lo = mid + 1;
+        if (this.#op(returned[mid] as number).ret < op.call) lo = mid + 1;
         else hi = mid;
       }
       if (lo > 0) this.#after[marks[lo - 1] as number]?.push(at);
@@ -205,10 +205,10 @@ function accessesOf(op: Operation): Access[] {
   const { succeeded, responses } = TxnResponse.decode(op.outcome.response);
   const accesses = succeeded ? appends(success) : [];
   (succeeded ? success : failure).forEach(({ request }, i) => {
-    const answer = responses[i]?.response;
-    if (request?.$case !== 'requestRange' || answer?.$case !== 'responseRange') return;
+    const response = responses[i]?.response;
+    if (request?.$case !== 'requestRange' || response?.$case !== 'responseRange') return;
     const name = toByteString(request.requestRange.key);
-    if (isList(name)) accesses.push(seen(name, answer.responseRange.kvs));
+    if (isList(name)) accesses.push(seen(name, response.responseRange.kvs));
   });
   return accesses;
 }

@@ -19,7 +19,7 @@ import {
 import type { Commit, CommittedEvent } from './history.js';
 
 /** The result of one operation in a transaction. `prevKv` is null if the key was absent. */
-export type ModelAnswer =
+export type ModelResult =
   | {
       readonly type: 'range';
       readonly kvs: readonly KeyValue[];
@@ -28,10 +28,10 @@ export type ModelAnswer =
     }
   | { readonly type: 'put'; readonly prevKv: KeyValue | null }
   | { readonly type: 'delete'; readonly deleted: number; readonly prevKvs: readonly KeyValue[] }
-  | { readonly type: 'txn'; readonly succeeded: boolean; readonly answers: readonly ModelAnswer[] };
+  | { readonly type: 'txn'; readonly succeeded: boolean; readonly results: readonly ModelResult[] };
 
 export interface Effect {
-  readonly answer: ModelAnswer;
+  readonly result: ModelResult;
   readonly events: readonly CommittedEvent[];
 }
 
@@ -96,11 +96,11 @@ export class ModelStore {
     return out;
   }
 
-  range(request: RangeRequest, revision: number): ModelAnswer {
+  range(request: RangeRequest, revision: number): ModelResult {
     const all = this.list(request.key, request.rangeEnd, revision);
     const { countOnly, limit, sortOrder, sortTarget, keysOnly } = request;
     if (countOnly) return { type: 'range', kvs: [], count: all.length, more: false };
-    const wanted = all.filter((kv) => isWanted(kv, request));
+    const wanted = all.filter((kv) => matchesFilters(kv, request));
     if (sortOrder !== SortOrder.NONE || sortTarget !== SortTarget.KEY) {
       const sign = sortOrder === SortOrder.DESCEND ? -1 : 1;
       wanted.sort((a, b) => sign * compareBy(sortTarget, a, b));
@@ -117,20 +117,20 @@ export class ModelStore {
   /** Evaluates a transaction on the store at `base`. Its writes get revision `base + 1`. */
   txn(request: TxnRequest, base: number): Effect {
     const run = new TxnRun(this, base);
-    const answer = run.txn(request);
-    return { answer, events: run.events };
+    const result = run.txn(request);
+    return { result, events: run.events };
   }
 
   put(request: PutRequest, base: number): Effect {
     const run = new TxnRun(this, base);
-    const answer = run.put(request);
-    return { answer, events: run.events };
+    const result = run.put(request);
+    return { result, events: run.events };
   }
 
   deleteRange(request: DeleteRangeRequest, base: number): Effect {
     const run = new TxnRun(this, base);
-    const answer = run.deleteRange(request);
-    return { answer, events: run.events };
+    const result = run.deleteRange(request);
+    return { result, events: run.events };
   }
 }
 
@@ -154,13 +154,13 @@ class TxnRun {
     this.#base = base;
   }
 
-  txn({ compare, success, failure }: TxnRequest): ModelAnswer {
+  txn({ compare, success, failure }: TxnRequest): ModelResult {
     const succeeded = compare.every((c) => this.#holds(c));
-    const answers = (succeeded ? success : failure).map((op) => this.#op(op));
-    return { type: 'txn', succeeded, answers };
+    const results = (succeeded ? success : failure).map((op) => this.#op(op));
+    return { type: 'txn', succeeded, results };
   }
 
-  put({ key, value, lease }: PutRequest): ModelAnswer {
+  put({ key, value, lease }: PutRequest): ModelResult {
     const name = toByteString(key);
     const before = this.#get(name);
     const revision = this.#base + 1;
@@ -177,7 +177,7 @@ class TxnRun {
     return { type: 'put', prevKv: before };
   }
 
-  deleteRange({ key, rangeEnd }: DeleteRangeRequest): ModelAnswer {
+  deleteRange({ key, rangeEnd }: DeleteRangeRequest): ModelResult {
     const gone = this.#list(key, rangeEnd);
     for (const kv of gone) {
       const name = toByteString(kv.key);
@@ -195,7 +195,7 @@ class TxnRun {
     return { type: 'delete', deleted: gone.length, prevKvs: gone };
   }
 
-  #op({ request }: RequestOp): ModelAnswer {
+  #op({ request }: RequestOp): ModelResult {
     assert(request !== null, 'an operation of a history is one');
     switch (request.$case) {
       case 'requestRange': {
@@ -218,20 +218,23 @@ class TxnRun {
   }
 
   #list(key: Uint8Array, rangeEnd: Uint8Array): KeyValue[] {
-    const kept = this.#store
+    const visible = this.#store
       .list(key, rangeEnd, this.#base)
       .filter((kv) => !this.#written.has(toByteString(kv.key)));
     for (const [name, kv] of this.#written) {
-      if (kv !== null && isInRange(name, key, rangeEnd)) kept.push(kv);
+      if (kv !== null && isInRange(name, key, rangeEnd)) visible.push(kv);
     }
-    return kept.sort((a, b) => compareText(toByteString(a.key), toByteString(b.key)));
+    return visible.sort((a, b) => compareText(toByteString(a.key), toByteString(b.key)));
   }
 
   #holds({ key, target, result, targetUnion }: Compare): boolean {
     const kv = this.#get(toByteString(key));
     if (target === CompareTarget.VALUE) {
       if (kv === null || targetUnion?.$case !== 'value') return false;
-      return judge(result, compareText(toByteString(kv.value), toByteString(targetUnion.value)));
+      return satisfies(
+        result,
+        compareText(toByteString(kv.value), toByteString(targetUnion.value)),
+      );
     }
     const [actual, wanted] = ((): [number, number] => {
       switch (target) {
@@ -251,7 +254,7 @@ class TxnRun {
           return [0, 1];
       }
     })();
-    return judge(result, actual - wanted);
+    return satisfies(result, actual - wanted);
   }
 }
 
@@ -263,7 +266,7 @@ export function isInRange(name: ByteString, key: Uint8Array, rangeEnd: Uint8Arra
   return name < toByteString(rangeEnd);
 }
 
-function isWanted(kv: KeyValue, request: RangeRequest): boolean {
+function matchesFilters(kv: KeyValue, request: RangeRequest): boolean {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   if (minModRevision > 0 && kv.modRevision < minModRevision) return false;
   if (maxModRevision > 0 && kv.modRevision > maxModRevision) return false;
@@ -286,7 +289,7 @@ function compareBy(target: SortTarget, a: KeyValue, b: KeyValue): number {
   }
 }
 
-function judge(result: CompareResult, difference: number): boolean {
+function satisfies(result: CompareResult, difference: number): boolean {
   switch (result) {
     case CompareResult.EQUAL:
       return difference === 0;

@@ -1,9 +1,9 @@
 import { HistoryBuilder, alterRange } from '../testing/history-builder.js';
 import type { Operation } from './history.js';
-import { judgeSeen } from './monotonic-revisions.js';
+import { checkMonotonicRevisions } from './monotonic-revisions.js';
 
 /** Two writes through one gateway, followed by a stale read through `serverProcess`. */
-function history(door: string): Operation[] {
+function history(serverProcess: string): Operation[] {
   const builder = new HistoryBuilder();
   builder.put('c1', 'a', '1');
   builder.put('c1', 'a', '2');
@@ -11,15 +11,21 @@ function history(door: string): Operation[] {
   alterRange(read, (answer) => {
     if (answer.header !== null) answer.header.revision--;
   });
-  return builder.operations.map((op) => ({ ...op, door: op.id === read.id ? door : 'g1 1' }));
+  return builder.operations.map((op) => ({
+    ...op,
+    serverProcess: op.id === read.id ? serverProcess : 'g1 1',
+  }));
 }
 
 test('reports a response older than one that the same gateway returned earlier', () => {
-  expect(judgeSeen(history('g1 1'))).toEqual([
+  expect(checkMonotonicRevisions(history('g1 1'))).toEqual([
     { rule: 'C6', text: expect.stringMatching(/at revision 2 by g1 1, which had shown 3$/) },
   ]);
 });
 
 test('allows an older response from another gateway or after a restart', () => {
-  expect([judgeSeen(history('g2 1')), judgeSeen(history('g1 2'))]).toEqual([[], []]);
+  expect([
+    checkMonotonicRevisions(history('g2 1')),
+    checkMonotonicRevisions(history('g1 2')),
+  ]).toEqual([[], []]);
 });

@@ -9,35 +9,38 @@ import type { Finding, Operation } from './history.js';
 
 const METHODS: ReadonlySet<string> = new Set([Method.RANGE, Method.PUT, Method.DELETE, Method.TXN]);
 
-interface Answer {
+interface ObservedResponse {
   readonly op: Operation;
   readonly revision: number;
 }
 
-export function judgeSeen(operations: readonly Operation[]): Finding[] {
-  const byDoor = new Map<string, Answer[]>();
+export function checkMonotonicRevisions(operations: readonly Operation[]): Finding[] {
+  const byProcess = new Map<string, ObservedResponse[]>();
   for (const op of operations) {
-    if (op.outcome.type !== 'ok' || op.door === undefined || !METHODS.has(op.method)) continue;
+    if (op.outcome.type !== 'ok' || op.serverProcess === undefined || !METHODS.has(op.method))
+      continue;
     // Decodes only the header, which is field 1 of every response.
     const revision = LeaseRevokeResponse.decode(op.outcome.response).header?.revision ?? 0;
-    const answers = byDoor.get(op.door) ?? [];
-    answers.push({ op, revision });
-    byDoor.set(op.door, answers);
+    const responses = byProcess.get(op.serverProcess) ?? [];
+    responses.push({ op, revision });
+    byProcess.set(op.serverProcess, responses);
   }
-  return [...byDoor].flatMap(([door, answers]) => judgeDoor(door, answers));
+  return [...byProcess].flatMap(([serverProcess, responses]) =>
+    checkProcess(serverProcess, responses),
+  );
 }
 
-function judgeDoor(door: string, answers: readonly Answer[]): Finding[] {
+function checkProcess(serverProcess: string, responses: readonly ObservedResponse[]): Finding[] {
   const findings: Finding[] = [];
-  const returned = [...answers].sort((a, b) => a.op.ret - b.op.ret);
+  const returned = [...responses].sort((a, b) => a.op.ret - b.op.ret);
   let next = 0;
   let seen = 0;
-  for (const { op, revision } of [...answers].sort((a, b) => a.op.call - b.op.call)) {
-    for (; (returned[next] as Answer).op.ret < op.call; next++) {
-      seen = Math.max(seen, (returned[next] as Answer).revision);
+  for (const { op, revision } of [...responses].sort((a, b) => a.op.call - b.op.call)) {
+    for (; (returned[next] as ObservedResponse).op.ret < op.call; next++) {
+      seen = Math.max(seen, (returned[next] as ObservedResponse).revision);
     }
     if (revision >= seen) continue;
-    const text = `operation ${op.id} of ${op.client} was answered at revision ${revision} by ${door}, which had shown ${seen}`;
+    const text = `operation ${op.id} of ${op.client} was answered at revision ${revision} by ${serverProcess}, which had shown ${seen}`;
     findings.push({ rule: 'C6', text });
   }
   return findings;

@@ -1,13 +1,13 @@
-import { judgeLocks } from '../check-history.js';
+import { checkLocks } from '../check-history.js';
 import { casByRevision } from '../workload/requests.js';
 import { HistoryBuilder, REFUSED, UNKNOWN } from '../testing/history-builder.js';
-import { judgeExactlyOnce } from './exactly-once.js';
-import { type LeaseRecord, judgeLeases } from './lease.js';
+import { checkExactlyOnce } from './exactly-once.js';
+import { type LeaseRecord, checkLeases } from './lease.js';
 
 const isOnce = (key: string): boolean => key.startsWith('u/');
 
 function once(builder: HistoryBuilder): string[] {
-  return judgeExactlyOnce(builder.operations, builder.commits, isOnce).map((f) => f.rule);
+  return checkExactlyOnce(builder.operations, builder.commits, isOnce).map((f) => f.rule);
 }
 
 /** Two successful increments of a counter, a failed one, and a key that is written once. */
@@ -47,30 +47,30 @@ test('reports a lost acknowledged write and an applied rejected write (I24)', ()
 });
 
 describe('leases (I16)', () => {
-  const record = (...askedMs: number[]): LeaseRecord => ({
+  const record = (...sentMs: number[]): LeaseRecord => ({
     id: 7n,
     ttl: 2,
-    renewals: askedMs.map((ms) => ({ askedMs: ms, ttl: 2 })),
+    renewals: sentMs.map((ms) => ({ sentMs: ms, ttl: 2 })),
   });
   const end = (atMs: number, byTime = true) => [{ id: 7n, atMs, byTime }];
 
   test('accepts a revocation, and an expiry one TTL after the last renewal', () => {
-    expect(judgeLeases([record(0, 1_000)], end(3_000), 0)).toEqual([]);
-    expect(judgeLeases([record(0, 1_000)], end(1_500, false), 0)).toEqual([]);
-    expect(judgeLeases([record(0)], [], 0)).toEqual([]);
+    expect(checkLeases([record(0, 1_000)], end(3_000), 0)).toEqual([]);
+    expect(checkLeases([record(0, 1_000)], end(1_500, false), 0)).toEqual([]);
+    expect(checkLeases([record(0)], [], 0)).toEqual([]);
   });
 
   test('reports an early expiry', () => {
-    expect(judgeLeases([record(0, 1_000)], end(2_900), 0)).toMatchObject([{ rule: 'I16' }]);
+    expect(checkLeases([record(0, 1_000)], end(2_900), 0)).toMatchObject([{ rule: 'I16' }]);
   });
 
   test('allows 10% of slack for a clock that may run 10% fast', () => {
-    expect(judgeLeases([record(0, 1_000)], end(2_900), 0.1)).toEqual([]);
-    expect(judgeLeases([record(0, 1_000)], end(2_700), 0.1)).toMatchObject([{ rule: 'I16' }]);
+    expect(checkLeases([record(0, 1_000)], end(2_900), 0.1)).toEqual([]);
+    expect(checkLeases([record(0, 1_000)], end(2_700), 0.1)).toMatchObject([{ rule: 'I16' }]);
   });
 
   test('reports a renewal after the lease has ended', () => {
-    expect(judgeLeases([record(0, 5_000)], end(4_000), 0)).not.toEqual([]);
+    expect(checkLeases([record(0, 5_000)], end(4_000), 0)).not.toEqual([]);
   });
 });
 
@@ -84,9 +84,9 @@ test('reports a lock granted to the second waiter', () => {
     key,
     revision,
   });
-  expect(judgeLocks(builder.store, [held('lock/1/a', 3)])).toEqual([]);
-  expect(judgeLocks(builder.store, [held('lock/1/b', 3)])).toMatchObject([{ rule: 'C6' }]);
+  expect(checkLocks(builder.store, [held('lock/1/a', 3)])).toEqual([]);
+  expect(checkLocks(builder.store, [held('lock/1/b', 3)])).toMatchObject([{ rule: 'C6' }]);
   builder.delete('c1', 'lock/1/a');
-  expect(judgeLocks(builder.store, [held('lock/1/b', 4)])).toEqual([]);
-  expect(judgeLocks(builder.store, [held('lock/1/a', 4)])).toMatchObject([{ rule: 'C6' }]);
+  expect(checkLocks(builder.store, [held('lock/1/b', 4)])).toEqual([]);
+  expect(checkLocks(builder.store, [held('lock/1/a', 4)])).toMatchObject([{ rule: 'C6' }]);
 });

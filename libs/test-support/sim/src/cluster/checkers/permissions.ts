@@ -9,7 +9,7 @@ import { Method } from '../workload/requests.js';
 import type { Finding, Operation } from './history.js';
 
 /** The guest's permissions from one point in time onward. */
-export interface Rights {
+export interface GuestPermissions {
   /** The stamp at which they took effect. */
   readonly at: number;
   /** The store's revision at that time. */
@@ -19,7 +19,7 @@ export interface Rights {
 }
 
 /** A watch event that the guest received. */
-export interface Sight {
+export interface GuestWatchEvent {
   readonly key: string;
   readonly revision: number;
   /** The stamp at which it arrived. */
@@ -29,15 +29,15 @@ export interface Sight {
 export const PERMISSION_DENIED = 'etcdserver: permission denied';
 
 /** `log` is in time order and starts with the initial permissions. */
-export function judgeRights(
-  log: readonly Rights[],
+export function checkPermissions(
+  log: readonly GuestPermissions[],
   operations: readonly Operation[],
-  sights: readonly Sight[],
+  observations: readonly GuestWatchEvent[],
 ): Finding[] {
   return [
-    ...operations.flatMap((op) => judgeOperation(log, op)),
-    ...sights.flatMap(({ key, revision, at }) => {
-      const isSeen = whileSince(log, (one) => one.revision < revision, at).some((one) =>
+    ...operations.flatMap((op) => checkOperation(log, op)),
+    ...observations.flatMap(({ key, revision, at }) => {
+      const isSeen = permissionsDuring(log, (one) => one.revision < revision, at).some((one) =>
         one.read.has(key),
       );
       const text = `the guest was shown ${key} of revision ${revision}, without a right to it since`;
@@ -46,11 +46,13 @@ export function judgeRights(
   ];
 }
 
-function judgeOperation(log: readonly Rights[], op: Operation): Finding[] {
-  const asked = askedOf(op);
-  if (asked === null) return [];
-  const { key, right } = asked;
-  const held = whileSince(log, (one) => one.at < op.call, op.ret).map((one) => one[right].has(key));
+function checkOperation(log: readonly GuestPermissions[], op: Operation): Finding[] {
+  const required = requiredPermission(op);
+  if (required === null) return [];
+  const { key, right } = required;
+  const held = permissionsDuring(log, (one) => one.at < op.call, op.ret).map((one) =>
+    one[right].has(key),
+  );
   const what = `operation ${op.id}, to ${right} ${key},`;
   if (op.outcome.type === 'ok' && !held.includes(true)) {
     return [{ rule: 'I28', text: `${what} was carried out without a right to it` }];
@@ -63,16 +65,19 @@ function judgeOperation(log: readonly Rights[], op: Operation): Finding[] {
 }
 
 /** Returns the last permissions that satisfy `isBefore`, and all later ones up to `end`. */
-function whileSince(
-  log: readonly Rights[],
-  isBefore: (one: Rights) => boolean,
+function permissionsDuring(
+  log: readonly GuestPermissions[],
+  isBefore: (one: GuestPermissions) => boolean,
   end: number,
-): readonly Rights[] {
+): readonly GuestPermissions[] {
   const first = Math.max(0, log.findLastIndex(isBefore));
   return log.slice(first).filter((one, i) => i === 0 || one.at <= end);
 }
 
-function askedOf({ method, request }: Operation): { key: string; right: 'read' | 'write' } | null {
+function requiredPermission({
+  method,
+  request,
+}: Operation): { key: string; right: 'read' | 'write' } | null {
   switch (method) {
     case Method.RANGE:
       return { key: toByteString(RangeRequest.decode(request).key), right: 'read' };

@@ -1,7 +1,7 @@
 import { Status, encodeUtf8 } from '@conclave/base';
 import { V2Request, V2Response } from '@conclave/wire';
 import type { Operation, Outcome } from './history.js';
-import { judgeQueue } from './queue.js';
+import { checkQueue } from './queue.js';
 
 function append(
   id: number,
@@ -17,19 +17,28 @@ function append(
       ? { type: 'ok', response: V2Response.encode(V2Response.create({ etcdIndex: at, event })) }
       : { type: at, code: Status.UNAVAILABLE, message: '' };
   const request = V2Request.encode(V2Request.create({ method: 'POST', path: '/q', val }));
-  return { id, client: 'v', door: '', method: 'POST', request, call, ret: call + 5, outcome };
+  return {
+    id,
+    client: 'v',
+    serverProcess: '',
+    method: 'POST',
+    request,
+    call,
+    ret: call + 5,
+    outcome,
+  };
 }
 
 const ITEMS = [4, 5, 6].map((index) => ({ index, value: `v${index}` }));
 const HISTORY = [append(1, 'v4', 4), append(2, 'v5', 'unknown'), append(3, 'v6', 6)];
-const sight = (indexes: number[]) => ({ client: 'w', from: 4, to: 6, indexes });
+const observation = (indexes: number[]) => ({ client: 'w', from: 4, to: 6, indexes });
 
-function rules(...given: Parameters<typeof judgeQueue>): string[] {
-  return judgeQueue(...given).map(({ rule }) => rule);
+function rules(...given: Parameters<typeof checkQueue>): string[] {
+  return checkQueue(...given).map(({ rule }) => rule);
 }
 
 test('accepts a correct queue whether or not an unknown append took effect', () => {
-  expect(rules(HISTORY, ITEMS, [sight([4, 5, 6])])).toEqual([]);
+  expect(rules(HISTORY, ITEMS, [observation([4, 5, 6])])).toEqual([]);
   expect(rules([...HISTORY, append(4, 'lost', 'unknown')], ITEMS, [])).toEqual([]);
 });
 
@@ -44,8 +53,8 @@ test.each([
     [],
     'C6',
   ],
-  ['an event missed', HISTORY, ITEMS, [sight([4, 6])], 'I17'],
-  ['an event twice', HISTORY, ITEMS, [sight([4, 5, 5, 6])], 'I17'],
-])('reports %s', (_name, operations, items, sights, rule) => {
-  expect(rules(operations, items, sights)).toEqual([rule]);
+  ['an event missed', HISTORY, ITEMS, [observation([4, 6])], 'I17'],
+  ['an event twice', HISTORY, ITEMS, [observation([4, 5, 5, 6])], 'I17'],
+])('reports %s', (_name, operations, items, observations, rule) => {
+  expect(rules(operations, items, observations)).toEqual([rule]);
 });

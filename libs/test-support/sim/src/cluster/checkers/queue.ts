@@ -8,7 +8,7 @@ import { V2Request, V2Response } from '@conclave/wire';
 import type { Finding, Operation } from './history.js';
 
 /** The events that one client received in a continuous watch of indexes `from` to `to`. */
-export interface QueueSight {
+export interface QueueObservation {
   readonly client: string;
   readonly from: number;
   to: number;
@@ -22,38 +22,38 @@ export interface QueueItem {
 }
 
 /** `operations` are the appends; `items` is the final queue after recovery. */
-export function judgeQueue(
+export function checkQueue(
   operations: readonly Operation[],
   items: readonly QueueItem[],
-  sights: readonly QueueSight[],
+  observations: readonly QueueObservation[],
 ): Finding[] {
   const findings: Finding[] = [];
-  const places = new Map<string, number>();
+  const indexByValue = new Map<string, number>();
   for (const { index, value } of items) {
-    if (places.has(value)) {
+    if (indexByValue.has(value)) {
       findings.push({
         rule: 'I24',
-        text: `${value} is in the queue at ${places.get(value)} and ${index}`,
+        text: `${value} is in the queue at ${indexByValue.get(value)} and ${index}`,
       });
     }
-    places.set(value, index);
+    indexByValue.set(value, index);
   }
   const done: (Operation & { readonly index: number })[] = [];
   for (const op of operations) {
     const { val } = V2Request.decode(op.request);
-    const place = places.get(val);
-    if (op.outcome.type === 'refused' && place !== undefined) {
+    const position = indexByValue.get(val);
+    if (op.outcome.type === 'refused' && position !== undefined) {
       findings.push({ rule: 'I24', text: `${val} was refused and is in the queue` });
     }
     if (op.outcome.type !== 'ok') continue;
     const { event, etcdIndex } = V2Response.decode(op.outcome.response);
-    const isTold = decodeUtf8(event).includes(`"modifiedIndex":${place},`);
-    if (place === undefined || !isTold || etcdIndex !== place) {
+    const isReported = decodeUtf8(event).includes(`"modifiedIndex":${position},`);
+    if (position === undefined || !isReported || etcdIndex !== position) {
       findings.push({
         rule: 'I24',
-        text: `${val} was told to be at ${etcdIndex}, and is at ${place}`,
+        text: `${val} was told to be at ${etcdIndex}, and is at ${position}`,
       });
-    } else done.push({ ...op, index: place });
+    } else done.push({ ...op, index: position });
   }
   done.sort((a, b) => a.call - b.call);
   const returned = done.toSorted((a, b) => a.ret - b.ret);
@@ -69,7 +69,7 @@ export function judgeQueue(
       text: `operation ${id} is at ${index}, ${highest} was there before`,
     });
   }
-  for (const { client, from, to, indexes } of sights) {
+  for (const { client, from, to, indexes } of observations) {
     const there = items.map(({ index }) => index).filter((index) => index >= from && index <= to);
     if (indexes.join() === there.join()) continue;
     const text = `${client} saw ${indexes.join()} from ${from} on, where ${there.join()} are`;

@@ -1,10 +1,10 @@
 import { encodeUtf8 } from '@conclave/base';
 import { casByRevision, casByValue } from '../workload/requests.js';
 import { HistoryBuilder, REFUSED, UNKNOWN, alterRange } from '../testing/history-builder.js';
-import { judgeRevisions } from './revision.js';
+import { checkRevisions } from './revision.js';
 
 function rules(builder: HistoryBuilder): string[] {
-  return [...new Set(judgeRevisions(builder).map((finding) => finding.rule))];
+  return [...new Set(checkRevisions(builder).map((finding) => finding.rule))];
 }
 
 /** A serial history of two clients, with revisions 2 to 6. */
@@ -24,7 +24,7 @@ function history(): HistoryBuilder {
 }
 
 test('accepts a correct history', () => {
-  expect(judgeRevisions(history())).toEqual([]);
+  expect(checkRevisions(history())).toEqual([]);
 });
 
 test('accepts a write with an unknown outcome whether or not it took effect', () => {
@@ -32,9 +32,9 @@ test('accepts a write with an unknown outcome whether or not it took effect', ()
   const op = builder.put('c1', 'c', '6');
   op.outcome = UNKNOWN;
   op.ret = Number.POSITIVE_INFINITY;
-  expect(judgeRevisions(builder)).toEqual([]);
+  expect(checkRevisions(builder)).toEqual([]);
   builder.commits.pop();
-  expect(judgeRevisions(builder)).toEqual([]);
+  expect(checkRevisions(builder)).toEqual([]);
 });
 
 test('matches two deletions with unknown outcomes by call order', () => {
@@ -51,7 +51,7 @@ test('matches two deletions with unknown outcomes by call order', () => {
   // The later call timed out sooner, so it was recorded first.
   builder.operations.splice(builder.operations.indexOf(second), 1);
   builder.operations.unshift(second);
-  expect(judgeRevisions(builder)).toEqual([]);
+  expect(checkRevisions(builder)).toEqual([]);
 });
 
 test('reports an acknowledged write that is not in the log (I12)', () => {
@@ -91,7 +91,7 @@ test('accepts a stale serializable read', () => {
   const stale = builder.get('c2', 'a', { serializable: true });
   const write = builder.put('c1', 'a', '2');
   [stale.call, stale.ret] = [write.ret + 1, write.ret + 2];
-  expect(judgeRevisions(builder)).toEqual([]);
+  expect(checkRevisions(builder)).toEqual([]);
 });
 
 test('reports two writes that violate real-time order', () => {
@@ -125,9 +125,9 @@ test.each<[string, (builder: HistoryBuilder) => void]>([
     'stale value at a revision that has another',
     (b) => alterRange(b.get('c1', 'b', { serializable: true }), (r) => r.kvs.pop()),
   ],
-])('reports a wrong response: %s', (_what, plant) => {
+])('reports a wrong response: %s', (_what, corrupt) => {
   const builder = history();
-  plant(builder);
+  corrupt(builder);
   expect(rules(builder)).toEqual(['C6']);
 });
 
@@ -156,5 +156,5 @@ test('accepts a compaction error only after a compaction (C6)', () => {
   op.outcome = { type: 'refused', code: 11, message };
   expect(rules(builder)).toEqual(['C6']);
   builder.compactions.push({ revision: 3, at: 1 });
-  expect(judgeRevisions(builder)).toEqual([]);
+  expect(checkRevisions(builder)).toEqual([]);
 });

@@ -21,7 +21,7 @@ import {
   TxnResponse,
 } from '@conclave/wire';
 import type { Commit, CommittedEvent, Finding, History, Operation } from './history.js';
-import { type Effect, type ModelAnswer, ModelStore, withoutValues } from './model-store.js';
+import { type Effect, type ModelResult, ModelStore, withoutValues } from './model-store.js';
 
 const RANGE = '/etcdserverpb.KV/Range';
 const PUT = '/etcdserverpb.KV/Put';
@@ -29,21 +29,21 @@ const DELETE = '/etcdserverpb.KV/DeleteRange';
 const TXN = '/etcdserverpb.KV/Txn';
 
 /** An operation's position in the revision order. */
-interface Placed {
+interface OrderedOperation {
   readonly op: Operation;
   readonly revision: number;
   readonly kind: 'write' | 'read' | 'stale';
 }
 
-export function judgeRevisions(history: History): Finding[] {
-  return new RevisionJudge(history).run();
+export function checkRevisions(history: History): Finding[] {
+  return new RevisionChecker(history).run();
 }
 
-class RevisionJudge {
+class RevisionChecker {
   readonly #history: History;
   readonly #store: ModelStore;
   readonly #findings: Finding[] = [];
-  readonly #placed: Placed[] = [];
+  readonly #ordered: OrderedOperation[] = [];
   /** By revision, the operation that created it. */
   readonly #cause = new Map<number, Operation>();
 
@@ -54,75 +54,75 @@ class RevisionJudge {
 
   run(): Finding[] {
     this.#history.commits.forEach((commit, i) => {
-      if (commit.revision !== i + 2) this.#find('I15', `revision ${i + 2} is missing`);
+      if (commit.revision !== i + 2) this.#report('I15', `revision ${i + 2} is missing`);
     });
     for (const op of this.#history.operations) {
-      if (op.outcome.type === 'ok') this.#answered(op, op.outcome.response);
+      if (op.outcome.type === 'ok') this.#checkResponse(op, op.outcome.response);
       else if (op.outcome.type === 'refused') this.#refused(op, op.outcome.message);
     }
-    this.#explain();
-    this.#judgeTime();
+    this.#attributeCommits();
+    this.#checkRealTime();
     return this.#findings;
   }
 
-  #find(rule: string, text: string, op?: Operation): void {
+  #report(rule: string, text: string, op?: Operation): void {
     const at = op === undefined ? '' : ` (operation ${op.id} of ${op.client}, ${op.method})`;
     if (this.#findings.length < 20) this.#findings.push({ rule, text: text + at });
   }
 
-  #answered(op: Operation, response: Uint8Array): void {
+  #checkResponse(op: Operation, response: Uint8Array): void {
     switch (op.method) {
       case RANGE:
         return this.#range(op, RangeRequest.decode(op.request), RangeResponse.decode(response));
       case PUT: {
-        const answer = PutResponse.decode(response);
+        const actual = PutResponse.decode(response);
         const request = PutRequest.decode(op.request);
         const model: Matcher = (effect) =>
-          effect.answer.type === 'put' &&
-          sameKv(answer.prevKv, request.prevKv ? effect.answer.prevKv : null);
+          effect.result.type === 'put' &&
+          sameKv(actual.prevKv, request.prevKv ? effect.result.prevKv : null);
         const effect = (base: number): Effect => this.#store.put(request, base);
-        return this.#write(op, answer.header?.revision ?? 0, effect, model);
+        return this.#write(op, actual.header?.revision ?? 0, effect, model);
       }
       case DELETE: {
-        const answer = DeleteRangeResponse.decode(response);
+        const actual = DeleteRangeResponse.decode(response);
         const request = DeleteRangeRequest.decode(op.request);
         const model: Matcher = (effect) =>
-          effect.answer.type === 'delete' &&
-          effect.answer.deleted === answer.deleted &&
-          sameKvs(answer.prevKvs, request.prevKv ? effect.answer.prevKvs : []);
+          effect.result.type === 'delete' &&
+          effect.result.deleted === actual.deleted &&
+          sameKvs(actual.prevKvs, request.prevKv ? effect.result.prevKvs : []);
         const effect = (base: number): Effect => this.#store.deleteRange(request, base);
-        return this.#write(op, answer.header?.revision ?? 0, effect, model);
+        return this.#write(op, actual.header?.revision ?? 0, effect, model);
       }
       case TXN: {
-        const answer = TxnResponse.decode(response);
+        const actual = TxnResponse.decode(response);
         const request = TxnRequest.decode(op.request);
         const effect = (base: number): Effect => this.#store.txn(request, base);
-        const model: Matcher = ({ answer: wanted }) =>
-          wanted.type === 'txn' && sameTxn(answer, wanted);
+        const model: Matcher = ({ result: expected }) =>
+          expected.type === 'txn' && sameTxn(actual, expected);
         const isReadOnly = [...request.success, ...request.failure].every(
           (one) => one.request?.$case === 'requestRange',
         );
-        return this.#write(op, answer.header?.revision ?? 0, effect, model, isReadOnly);
+        return this.#write(op, actual.header?.revision ?? 0, effect, model, isReadOnly);
       }
       default:
     }
   }
 
-  #range(op: Operation, request: RangeRequest, answer: RangeResponse): void {
-    const revision = answer.header?.revision ?? 0;
+  #range(op: Operation, request: RangeRequest, actual: RangeResponse): void {
+    const revision = actual.header?.revision ?? 0;
     if (revision < 1 || revision > this.#store.revision) {
-      return this.#find('C6', `an answer at revision ${revision} that never was`, op);
+      return this.#report('C6', `an answer at revision ${revision} that never was`, op);
     }
     const at = request.revision > 0 ? request.revision : revision;
-    if (at > revision) this.#find('C6', `read at ${at} when the store was at ${revision}`, op);
+    if (at > revision) this.#report('C6', `read at ${at} when the store was at ${revision}`, op);
     const model = this.#store.range(request, at);
-    const told = request.keysOnly ? { ...answer, kvs: withoutValues(answer.kvs) } : answer;
-    if (!sameRange(told, model)) {
-      const seen = answer.kvs.map(describe).join(' ');
-      const wanted = model.type === 'range' ? model.kvs.map(describe).join(' ') : '';
-      this.#find('C6', `read at revision ${at} [${seen}] should be [${wanted}]`, op);
+    const normalized = request.keysOnly ? { ...actual, kvs: withoutValues(actual.kvs) } : actual;
+    if (!sameRange(normalized, model)) {
+      const seen = actual.kvs.map(describe).join(' ');
+      const expected = model.type === 'range' ? model.kvs.map(describe).join(' ') : '';
+      this.#report('C6', `read at revision ${at} [${seen}] should be [${expected}]`, op);
     }
-    this.#placed.push({ op, revision, kind: request.serializable ? 'stale' : 'read' });
+    this.#ordered.push({ op, revision, kind: request.serializable ? 'stale' : 'read' });
   }
 
   /** A write that had no effect counts as a read at its revision. */
@@ -130,36 +130,36 @@ class RevisionJudge {
     op: Operation,
     revision: number,
     effectAt: (base: number) => Effect,
-    isAnswer: Matcher,
+    matchesResponse: Matcher,
     isReadOnly = false,
   ): void {
     if (revision < 1 || revision > this.#store.revision) {
-      return this.#find('I12', `acknowledged at revision ${revision}, which is lost`, op);
+      return this.#report('I12', `acknowledged at revision ${revision}, which is lost`, op);
     }
     const written = effectAt(revision - 1);
     const commit = this.#store.commit(revision);
     if (!isReadOnly && written.events.length > 0 && commit !== undefined) {
-      if (sameEvents(written.events, commit.events) && isAnswer(written)) {
+      if (sameEvents(written.events, commit.events) && matchesResponse(written)) {
         return this.#caused(op, revision);
       }
     }
     const read = effectAt(revision);
-    if (read.events.length > 0 || !isAnswer(read)) {
+    if (read.events.length > 0 || !matchesResponse(read)) {
       const seen = commit === undefined ? 'nothing' : describeEvents(commit.events);
-      const wanted = describeEvents(written.events);
-      const text = `answer at revision ${revision} is not the model's: ${seen} was committed, ${wanted} expected`;
-      return this.#find('C6', text, op);
+      const expected = describeEvents(written.events);
+      const text = `answer at revision ${revision} is not the model's: ${seen} was committed, ${expected} expected`;
+      return this.#report('C6', text, op);
     }
-    this.#placed.push({ op, revision, kind: 'read' });
+    this.#ordered.push({ op, revision, kind: 'read' });
   }
 
   #caused(op: Operation, revision: number): void {
     const other = this.#cause.get(revision);
     if (other !== undefined) {
-      return this.#find('I24', `revision ${revision} answers operation ${other.id} as well`, op);
+      return this.#report('I24', `revision ${revision} answers operation ${other.id} as well`, op);
     }
     this.#cause.set(revision, op);
-    this.#placed.push({ op, revision, kind: 'write' });
+    this.#ordered.push({ op, revision, kind: 'write' });
   }
 
   #refused(op: Operation, message: string): void {
@@ -168,14 +168,14 @@ class RevisionJudge {
     const { revision } = RangeRequest.decode(op.request);
     const { compactions } = this.#history;
     if (compactions.some((c) => c.revision > revision && c.at < op.ret)) return;
-    this.#find('C6', `refused as compacted at ${revision}, which was not`, op);
+    this.#report('C6', `refused as compacted at ${revision}, which was not`, op);
   }
 
   /**
    * Checks that each revision without an acknowledged operation comes from one with an unknown
    * outcome.
    */
-  #explain(): void {
+  #attributeCommits(): void {
     const unknown = new Map<string, Operation[]>();
     for (const op of this.#history.operations) {
       if (op.outcome.type === 'ok') continue;
@@ -192,12 +192,12 @@ class RevisionJudge {
       if (op === null) {
         const twice = this.#valueTwice(commit);
         const text = `revision ${commit.revision}: ${describeEvents(commit.events)}`;
-        this.#find('I24', `${text} is nobody's operation${twice}`);
+        this.#report('I24', `${text} is nobody's operation${twice}`);
         continue;
       }
       used.add(op);
       if (op.outcome.type === 'refused') {
-        this.#find('I24', `was refused and has happened at revision ${commit.revision}`, op);
+        this.#report('I24', `was refused and has happened at revision ${commit.revision}`, op);
       }
       this.#cause.set(commit.revision, op);
     }
@@ -250,17 +250,17 @@ class RevisionJudge {
     return '';
   }
 
-  #judgeTime(): void {
-    const byReturn = this.#placed
+  #checkRealTime(): void {
+    const byReturn = this.#ordered
       .filter((p) => p.kind !== 'stale' && p.op.ret !== Number.POSITIVE_INFINITY)
       .sort((a, b) => a.op.ret - b.op.ret);
-    const byCall = [...this.#placed].sort((a, b) => a.op.call - b.op.call);
+    const byCall = [...this.#ordered].sort((a, b) => a.op.call - b.op.call);
     let completed = 0;
     let by: Operation | null = null;
     let next = 0;
     for (const { op, revision, kind } of byCall) {
       for (; next < byReturn.length; next++) {
-        const done = byReturn[next] as Placed;
+        const done = byReturn[next] as OrderedOperation;
         if (done.op.ret >= op.call) break;
         if (done.revision > completed) {
           completed = done.revision;
@@ -272,22 +272,22 @@ class RevisionJudge {
       if (isLate) {
         const rule = kind === 'read' ? 'I13' : 'C6';
         const text = `${kind} at revision ${revision} after operation ${by?.id} returned ${completed}`;
-        this.#find(rule, text, op);
+        this.#report(rule, text, op);
       }
     }
-    this.#judgeFuture();
+    this.#checkNoFutureReads();
   }
 
   /** Checks that no response reflects an operation that had not been called yet. */
-  #judgeFuture(): void {
+  #checkNoFutureReads(): void {
     const calledBy: number[] = [0, 0];
     for (const { revision } of this.#history.commits) {
       const call = this.#cause.get(revision)?.call ?? 0;
       calledBy[revision] = Math.max(calledBy[revision - 1] ?? 0, call);
     }
-    for (const { op, revision } of this.#placed) {
+    for (const { op, revision } of this.#ordered) {
       if ((calledBy[revision] ?? 0) > op.ret) {
-        this.#find('C6', `tells of revision ${revision} before its operation was called`, op);
+        this.#report('C6', `tells of revision ${revision} before its operation was called`, op);
       }
     }
   }
@@ -341,24 +341,24 @@ function sameEvents(a: readonly CommittedEvent[], b: readonly CommittedEvent[]):
   );
 }
 
-function sameRange(answer: RangeResponse, model: ModelAnswer): boolean {
+function sameRange(actual: RangeResponse, model: ModelResult): boolean {
   return (
     model.type === 'range' &&
-    answer.count === model.count &&
-    answer.more === model.more &&
-    sameKvs(answer.kvs, model.kvs)
+    actual.count === model.count &&
+    actual.more === model.more &&
+    sameKvs(actual.kvs, model.kvs)
   );
 }
 
-function sameTxn(answer: TxnResponse, model: Extract<ModelAnswer, { type: 'txn' }>): boolean {
+function sameTxn(actual: TxnResponse, model: Extract<ModelResult, { type: 'txn' }>): boolean {
   return (
-    answer.succeeded === model.succeeded &&
-    answer.responses.length === model.answers.length &&
-    answer.responses.every((one, i) => sameOp(one, model.answers[i] as ModelAnswer))
+    actual.succeeded === model.succeeded &&
+    actual.responses.length === model.results.length &&
+    actual.responses.every((one, i) => sameOp(one, model.results[i] as ModelResult))
   );
 }
 
-function sameOp({ response }: ResponseOp, model: ModelAnswer): boolean {
+function sameOp({ response }: ResponseOp, model: ModelResult): boolean {
   switch (response?.$case) {
     case 'responseRange':
       return sameRange(response.responseRange, model);

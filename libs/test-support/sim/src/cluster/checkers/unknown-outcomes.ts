@@ -9,11 +9,11 @@ import type { Commit, Finding, Operation } from './history.js';
 
 /** Returns the stamp at which a member process applied a change, or null if it did not. */
 export interface Effects {
-  revisionAt(door: string, revision: number): number | null;
-  removalAt(door: string, id: bigint): number | null;
+  revisionAt(serverProcess: string, revision: number): number | null;
+  removalAt(serverProcess: string, id: bigint): number | null;
 }
 
-export function judgeTold(
+export function checkUnknownOutcomes(
   operations: readonly Operation[],
   commits: readonly Commit[],
   effects: Effects,
@@ -28,24 +28,24 @@ export function judgeTold(
     const { ID } = MemberRemoveRequest.decode(request);
     removals.set(ID, (removals.get(ID) ?? 0) + 1);
   }
-  const doneAt = ({ door = '', method, request }: Operation): number | null => {
+  const doneAt = ({ serverProcess = '', method, request }: Operation): number | null => {
     if (method === Method.MEMBER_REMOVE) {
       const { ID } = MemberRemoveRequest.decode(request);
       // If the removal was requested twice, the effect cannot be attributed to either request.
-      return removals.get(ID) === 1 ? effects.removalAt(door, ID) : null;
+      return removals.get(ID) === 1 ? effects.removalAt(serverProcess, ID) : null;
     }
     if (method !== Method.PUT) return null;
     const { key, value } = PutRequest.decode(request);
     const revision = revisions.get(`${toByteString(key)} ${toByteString(value)}`);
-    return revision === undefined ? null : effects.revisionAt(door, revision);
+    return revision === undefined ? null : effects.revisionAt(serverProcess, revision);
   };
   const findings: Finding[] = [];
   for (const operation of operations) {
-    const { outcome, toldAt = null, door, id } = operation;
-    if (outcome.type !== 'unknown' || toldAt === null) continue;
+    const { outcome, reportedAt = null, serverProcess, id } = operation;
+    if (outcome.type !== 'unknown' || reportedAt === null) continue;
     const done = doneAt(operation);
-    if (done === null || done >= toldAt) continue;
-    const text = `operation ${id} was done at ${door}, which then said "${outcome.message}"`;
+    if (done === null || done >= reportedAt) continue;
+    const text = `operation ${id} was done at ${serverProcess}, which then said "${outcome.message}"`;
     findings.push({ rule: 'C8', text });
   }
   return findings;
@@ -56,22 +56,22 @@ export class EffectLog implements Effects {
   readonly #revisions = new Map<string, Map<number, number>>();
   readonly #removals = new Map<string, number>();
 
-  revision(door: string, revision: number, stamp: number): void {
-    const seen = this.#revisions.get(door) ?? new Map<number, number>();
-    this.#revisions.set(door, seen);
+  revision(serverProcess: string, revision: number, stamp: number): void {
+    const seen = this.#revisions.get(serverProcess) ?? new Map<number, number>();
+    this.#revisions.set(serverProcess, seen);
     if (!seen.has(revision)) seen.set(revision, stamp);
   }
 
-  removal(door: string, id: bigint, stamp: number): void {
-    const key = `${door} ${id}`;
+  removal(serverProcess: string, id: bigint, stamp: number): void {
+    const key = `${serverProcess} ${id}`;
     if (!this.#removals.has(key)) this.#removals.set(key, stamp);
   }
 
-  revisionAt(door: string, revision: number): number | null {
-    return this.#revisions.get(door)?.get(revision) ?? null;
+  revisionAt(serverProcess: string, revision: number): number | null {
+    return this.#revisions.get(serverProcess)?.get(revision) ?? null;
   }
 
-  removalAt(door: string, id: bigint): number | null {
-    return this.#removals.get(`${door} ${id}`) ?? null;
+  removalAt(serverProcess: string, id: bigint): number | null {
+    return this.#removals.get(`${serverProcess} ${id}`) ?? null;
   }
 }

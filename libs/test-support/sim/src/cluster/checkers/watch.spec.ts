@@ -3,7 +3,7 @@ import { TxnRequest } from '@conclave/wire';
 import { putOp } from '../workload/requests.js';
 import { HistoryBuilder } from '../testing/history-builder.js';
 import type { WatchRecord } from './history.js';
-import { judgeWatches } from './watch.js';
+import { checkWatches } from './watch.js';
 
 /** Revisions 2 to 7; revision 5 has two events. */
 function history(): HistoryBuilder {
@@ -18,15 +18,15 @@ function history(): HistoryBuilder {
 }
 
 function rules(builder: HistoryBuilder, record: WatchRecord): string[] {
-  const findings = judgeWatches(builder, [record], true);
+  const findings = checkWatches(builder, [record], true);
   return [...new Set(findings.map((finding) => finding.rule))];
 }
 
 test('accepts a watch that receives every event from its start revision', () => {
   const builder = history();
   for (const start of [1, 2, 4, 7, 8]) {
-    expect(judgeWatches(builder, [builder.watch(start)], true)).toEqual([]);
-    expect(judgeWatches(builder, [builder.watch(start, { prevKv: true })], true)).toEqual([]);
+    expect(checkWatches(builder, [builder.watch(start)], true)).toEqual([]);
+    expect(checkWatches(builder, [builder.watch(start, { prevKv: true })], true)).toEqual([]);
   }
 });
 
@@ -43,10 +43,10 @@ test.each<[string, string, (record: WatchRecord) => void]>([
   ['progress before its events', 'I21', (r) => swap(r, 5, 6)],
   ['progress that falls', 'I21', (r) => insert(r, 7, progress(3))],
   ['a foreign event', 'I20', (r) => alter(r, 2, 'x')],
-])('reports %s (%s)', (_what, rule, plant) => {
+])('reports %s (%s)', (_what, rule, corrupt) => {
   const builder = history();
   const record = builder.watch(2);
-  plant(record);
+  corrupt(record);
   expect(rules(builder, record)).toContain(rule);
 });
 
@@ -60,10 +60,10 @@ test('reports a wrong, missing or unrequested previous value (I23)', () => {
   const bare = missing.responses[2]?.events[0] as Event;
   bare.prevKv = null;
   expect(rules(builder, missing)).toEqual(['I23']);
-  const unasked = builder.watch(2);
-  const other = unasked.responses[2]?.events[0] as Event;
+  const unrequested = builder.watch(2);
+  const other = unrequested.responses[2]?.events[0] as Event;
   other.prevKv = other.kv;
-  expect(rules(builder, unasked)).toEqual(['I23']);
+  expect(rules(builder, unrequested)).toEqual(['I23']);
 });
 
 test('requires a filter to drop exactly the filtered events (I23, I20)', () => {
@@ -81,7 +81,7 @@ test('reports an open watcher that never catches up (C5), but not a lost one', (
   const record = builder.watch(2);
   record.responses.splice(5);
   expect(rules(builder, record)).toEqual(['C5']);
-  expect(judgeWatches(builder, [record], false)).toEqual([]);
+  expect(checkWatches(builder, [record], false)).toEqual([]);
   record.state = 'lost';
   expect(rules(builder, record)).toEqual([]);
 });

@@ -16,7 +16,7 @@ export interface WatchHistory {
 }
 
 /** `atHead` means that every open watcher has had time to catch up with the last commit. */
-export function judgeWatches(
+export function checkWatches(
   history: WatchHistory,
   records: readonly WatchRecord[],
   atHead: boolean,
@@ -24,19 +24,19 @@ export function judgeWatches(
   const store = new ModelStore(history.commits);
   const findings: Finding[] = [];
   for (const record of records) {
-    const judge = new WatchJudge(history, store, record, (rule, text) => {
+    const checker = new WatchChecker(history, store, record, (rule, text) => {
       findings.push({ rule, text: `${record.name}: ${text}` });
     });
-    judge.run(atHead);
+    checker.run(atHead);
   }
   return findings.slice(0, 20);
 }
 
-class WatchJudge {
+class WatchChecker {
   readonly #history: WatchHistory;
   readonly #store: ModelStore;
   readonly #record: WatchRecord;
-  readonly #find: (rule: string, text: string) => void;
+  readonly #report: (rule: string, text: string) => void;
   /** All matching events below this revision have been delivered. */
   #next: number;
   #lastProgress = 0;
@@ -45,12 +45,12 @@ class WatchJudge {
     history: WatchHistory,
     store: ModelStore,
     record: WatchRecord,
-    find: (rule: string, text: string) => void,
+    report: (rule: string, text: string) => void,
   ) {
     this.#history = history;
     this.#store = store;
     this.#record = record;
-    this.#find = find;
+    this.#report = report;
     const { startRevision } = record.create;
     this.#next = startRevision > 0 ? startRevision : record.createdRevision + 1;
   }
@@ -66,12 +66,12 @@ class WatchJudge {
         return;
       }
       if (response.events.length === 0) {
-        if (open !== null) this.#find('I19', 'progress in the middle of a fragmented response');
+        if (open !== null) this.#report('I19', 'progress in the middle of a fragmented response');
         this.#progress(response.header?.revision ?? 0);
         continue;
       }
       if (response.fragment && !create.fragment) {
-        this.#find('I19', 'a fragment that was not asked for');
+        this.#report('I19', 'a fragment that was not asked for');
       }
       const events: Event[] = open ?? [];
       for (const event of response.events) events.push(event);
@@ -90,7 +90,7 @@ class WatchJudge {
       while (end < events.length && modRevision(events[end] as Event) === revision) end++;
       if (revision < this.#next) {
         const rule = revision === this.#next - 1 ? 'I18' : 'I17';
-        this.#find(rule, `revision ${revision} again or too late, at ${this.#next} already`);
+        this.#report(rule, `revision ${revision} again or too late, at ${this.#next} already`);
         return;
       }
       this.#skipped(revision);
@@ -104,56 +104,60 @@ class WatchJudge {
   #skipped(revision: number): void {
     for (let r = this.#next; r < revision; r++) {
       if (this.#matching(r).length === 0) continue;
-      this.#find('I20', `revision ${r} is missing, ${revision} came`);
+      this.#report('I20', `revision ${r} is missing, ${revision} came`);
       return;
     }
   }
 
   #revision(revision: number, events: readonly Event[]): void {
-    const wanted = this.#matching(revision);
-    if (events.length !== wanted.length) {
-      const text = `revision ${revision} came with ${events.length} of ${wanted.length} events`;
-      this.#find(wanted.length === 0 ? 'I23' : 'I19', text);
+    const expected = this.#matching(revision);
+    if (events.length !== expected.length) {
+      const text = `revision ${revision} came with ${events.length} of ${expected.length} events`;
+      this.#report(expected.length === 0 ? 'I23' : 'I19', text);
       return;
     }
     events.forEach((event, i) => {
-      this.#event(revision, event, wanted[i] as CommittedEvent);
+      this.#event(revision, event, expected[i] as CommittedEvent);
     });
   }
 
-  #event(revision: number, event: Event, wanted: CommittedEvent): void {
+  #event(revision: number, event: Event, expected: CommittedEvent): void {
     const isPut = event.type === EventType.PUT;
-    if (isPut !== (wanted.type === 'put') || event.kv === null) {
-      return this.#find('I20', `revision ${revision} has another event than was committed`);
+    if (isPut !== (expected.type === 'put') || event.kv === null) {
+      return this.#report('I20', `revision ${revision} has another event than was committed`);
     }
-    if (!sameKv(event.kv, wanted.kv)) {
-      return this.#find('I20', `revision ${revision} has another key or value than was committed`);
+    if (!sameKv(event.kv, expected.kv)) {
+      return this.#report(
+        'I20',
+        `revision ${revision} has another key or value than was committed`,
+      );
     }
     const { prevKv } = this.#record.create;
     if (!prevKv) {
-      if (event.prevKv !== null) this.#find('I23', `revision ${revision} has an unasked prev_kv`);
+      if (event.prevKv !== null) this.#report('I23', `revision ${revision} has an unasked prev_kv`);
       return;
     }
     const before = this.#store.get(toByteString(event.kv.key), revision - 1);
     if (event.prevKv === null) {
       // The previous value is omitted if it was compacted.
       const isCompacted = this.#history.compactions.some((c) => c.revision >= revision - 1);
-      if (before !== null && !isCompacted) this.#find('I23', `revision ${revision} lacks prev_kv`);
+      if (before !== null && !isCompacted)
+        this.#report('I23', `revision ${revision} lacks prev_kv`);
       return;
     }
     if (!sameKv(event.prevKv, before)) {
-      this.#find('I23', `revision ${revision} has the wrong prev_kv`);
+      this.#report('I23', `revision ${revision} has the wrong prev_kv`);
     }
   }
 
   #progress(revision: number): void {
     if (revision < this.#lastProgress) {
-      this.#find('I21', `progress fell from ${this.#lastProgress} to ${revision}`);
+      this.#report('I21', `progress fell from ${this.#lastProgress} to ${revision}`);
     }
     this.#lastProgress = Math.max(this.#lastProgress, revision);
     for (let r = this.#next; r <= Math.min(revision, this.#store.revision); r++) {
       if (this.#matching(r).length === 0) continue;
-      this.#find('I21', `progress to ${revision} before revision ${r} was told`);
+      this.#report('I21', `progress to ${revision} before revision ${r} was told`);
       return;
     }
   }
@@ -161,17 +165,17 @@ class WatchJudge {
   #canceled(compactRevision: number, reason: string): void {
     if (compactRevision === 0) return;
     const isTrue = this.#history.compactions.some((c) => c.revision === compactRevision);
-    if (!isTrue) this.#find('I20', `canceled by compaction ${compactRevision}, which never was`);
+    if (!isTrue) this.#report('I20', `canceled by compaction ${compactRevision}, which never was`);
     if (this.#next > compactRevision) {
       const text = `canceled (${reason}) at compaction ${compactRevision}, needing only ${this.#next}`;
-      this.#find('I20', text);
+      this.#report('I20', text);
     }
   }
 
   #atHead(): void {
     for (let r = this.#next; r <= this.#store.revision; r++) {
       if (this.#matching(r).length === 0) continue;
-      this.#find('C5', `is open and never told revision ${r} of ${this.#store.revision}`);
+      this.#report('C5', `is open and never told revision ${r} of ${this.#store.revision}`);
       return;
     }
   }

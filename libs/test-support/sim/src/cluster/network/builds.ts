@@ -16,9 +16,9 @@ export class Builds {
     this.#isMixed = isMixed;
   }
 
-  hasUnaryFrames({ name, life }: Host): boolean {
+  hasUnaryFrames({ name, generation }: Host): boolean {
     if (!this.#isMixed) return true;
-    const process = `${name} ${life}`;
+    const process = `${name} ${generation}`;
     const isNewest = this.#hasUnaryFrames.get(process) ?? this.#random.pick([false, true]);
     this.#hasUnaryFrames.set(process, isNewest);
     return isNewest;

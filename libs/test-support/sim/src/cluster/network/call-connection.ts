@@ -36,7 +36,7 @@ export class CallConnection implements Channel {
   readonly #calls = new Set<SimCall>();
   #isOpen = true;
   /** The stamp at which the server ended the call whose end is being delivered to the client. */
-  saidAt = 0;
+  endedAt = 0;
 
   constructor(
     ports: ConnectionPorts,
@@ -261,9 +261,9 @@ class SimCall {
     if (this.#serverState === 'over') return;
     this.#serverState = 'over';
     this.#serverEvents = null;
-    const saidAt = this.#channel.stamp();
+    const endedAt = this.#channel.stamp();
     this.#down.inOrder(() => {
-      this.#channel.saidAt = saidAt;
+      this.#channel.endedAt = endedAt;
       const events = this.#clientEvents;
       this.#clientEvents = null;
       this.#forget();

@@ -17,7 +17,7 @@ import { Connection, type ConnectionPorts } from './connection.js';
 import type { Host } from '../processes/host.js';
 import type { Pipe } from './network.js';
 
-export interface LinkWorld {
+export interface LinkContext {
   readonly links: ConnectionPorts;
   readonly linkOptions: CallsOptions;
   readonly coverage: Coverage;
@@ -47,19 +47,19 @@ export class CallLink {
   readonly #openerEnd: SimSocket;
 
   constructor(
-    world: LinkWorld,
+    context: LinkContext,
     opener: Host,
     server: Host,
     handler: CallHandler,
     events: CallOpenerEvents,
   ) {
-    const { links, linkOptions: options } = world;
+    const { links, linkOptions: options } = context;
     const connection = new Connection(links, opener, server, {
       openerClosed: () => near.lost(),
       serverClosed: () => far.lost(),
     });
     const { there, back } = connection;
-    const fellBehind = (): void => world.coverage.count('link fell behind');
+    const fellBehind = (): void => context.coverage.count('link fell behind');
     const near = new SimSocket(connection, there, back, fellBehind);
     const far = new SimSocket(connection, back, there, fellBehind);
     const portsOf = ({ scheduler }: Host) => ({ scheduler, deadlines: null });
@@ -68,12 +68,14 @@ export class CallLink {
     const peer = peerAt(opener.name);
     const ended = (): void => undefined;
     this.answerer = new CallAnswerer(far, options, handler, peer, ended, portsOf(server));
-    near.meet(far, this.opener);
-    far.meet(near, this.answerer);
+    near.pair(far, this.opener);
+    far.pair(near, this.answerer);
     this.#openerEnd = near;
-    const knowsWhole = [opener, server].map((host) => world.hasUnaryFrames(host)).every(Boolean);
-    world.coverage.count(`link with${knowsWhole ? '' : 'out'} whole calls`);
-    if (!knowsWhole) return;
+    const hasUnaryFrames = [opener, server]
+      .map((host) => context.hasUnaryFrames(host))
+      .every(Boolean);
+    context.coverage.count(`link with${hasUnaryFrames ? '' : 'out'} whole calls`);
+    if (!hasUnaryFrames) return;
     this.opener.allowUnary();
     this.answerer.allowUnary();
   }
@@ -103,7 +105,7 @@ class SimSocket implements MessageSocket {
     this.#fellBehind = fellBehind;
   }
 
-  meet(other: SimSocket, events: FrameSocketEvents): void {
+  pair(other: SimSocket, events: FrameSocketEvents): void {
     this.#other = other;
     this.#events = events;
   }
@@ -117,12 +119,12 @@ class SimSocket implements MessageSocket {
     this.#send(bytes, true);
   }
 
-  #send(bytes: Uint8Array, tells: boolean): void {
+  #send(bytes: Uint8Array, notifiesDrain: boolean): void {
     if (this.isClosed) return;
     this.bufferedBytes += bytes.length;
     this.#out.send(() => {
       this.bufferedBytes -= bytes.length;
-      if (tells) this.#in.send(() => !this.isClosed && this.#events?.drained());
+      if (notifiesDrain) this.#in.send(() => !this.isClosed && this.#events?.drained());
       this.#other?.receive(bytes);
     });
   }

@@ -31,8 +31,8 @@ export class Connection {
   readonly back: Pipe;
   readonly #ports: ConnectionPorts;
   readonly #ends: ConnectionEnds;
-  readonly #openerLife: number;
-  readonly #serverLife: number;
+  readonly #openerGeneration: number;
+  readonly #serverGeneration: number;
   readonly #stopListening: () => void;
   #isOpen = true;
   #blockedSinceMs = -1;
@@ -41,8 +41,8 @@ export class Connection {
     this.#ports = ports;
     this.opener = opener;
     this.server = server;
-    this.#openerLife = opener.life;
-    this.#serverLife = server.life;
+    this.#openerGeneration = opener.generation;
+    this.#serverGeneration = server.generation;
     this.#ends = ends;
     this.there = new Pipe(ports.network, ports.timeline, opener, server);
     this.back = new Pipe(ports.network, ports.timeline, server, opener);
@@ -61,7 +61,9 @@ export class Connection {
   sweep(): void {
     if (!this.#isOpen) return;
     const { network, timeline } = this.#ports;
-    const isDead = this.opener.life !== this.#openerLife || this.server.life !== this.#serverLife;
+    const isDead =
+      this.opener.generation !== this.#openerGeneration ||
+      this.server.generation !== this.#serverGeneration;
     const there = network.isBlocked(this.opener, this.server);
     const isBlocked = there || network.isBlocked(this.server, this.opener);
     if (isDead && !isBlocked) return this.break();
@@ -83,10 +85,10 @@ export class Connection {
     const { timeline, network, connections } = this.#ports;
     connections.delete(this);
     timeline.after(network.latencyMs(), () => {
-      this.opener.deliver(this.#openerLife, () => this.#ends.openerClosed());
+      this.opener.deliver(this.#openerGeneration, () => this.#ends.openerClosed());
     });
     timeline.after(network.latencyMs(), () => {
-      this.server.deliver(this.#serverLife, () => this.#ends.serverClosed());
+      this.server.deliver(this.#serverGeneration, () => this.#ends.serverClosed());
     });
   }
 }

@@ -9,7 +9,7 @@ import type { Random } from '@conclave/base';
 import type { Host } from '../processes/host.js';
 import type { Timeline } from '../timeline.js';
 
-export interface NetworkShape {
+export interface NetworkSettings {
   readonly minMs: number;
   readonly meanMs: number;
   /** Probabilities per datagram. */
@@ -35,11 +35,11 @@ export class Network {
   readonly #random: Random;
   readonly #blocked = new Set<string>();
   readonly #listeners = new Set<() => void>();
-  shape: NetworkShape;
+  shape: NetworkSettings;
   /** The Raft message type to drop, or -1 for none. */
   mutedType = -1;
 
-  constructor(timeline: Timeline, random: Random, shape: NetworkShape) {
+  constructor(timeline: Timeline, random: Random, shape: NetworkSettings) {
     this.#timeline = timeline;
     this.#random = random;
     this.shape = shape;
@@ -55,7 +55,7 @@ export class Network {
   }
 
   /** Whether no network fault is active. */
-  isWhole(usual: NetworkShape): boolean {
+  isHealthy(usual: NetworkSettings): boolean {
     return this.#blocked.size === 0 && this.mutedType < 0 && this.shape === usual;
   }
 
@@ -84,9 +84,9 @@ export class Network {
   send(from: Host, to: Host, delayMs: number, mayRepeat: boolean, arrive: () => void): void {
     const { lossChance, duplicateChance, replayChance } = this.shape;
     if (this.isBlocked(from, to) || this.#random.chance(lossChance)) return;
-    const life = to.life;
+    const generation = to.generation;
     const hop = (): void => {
-      if (!this.isBlocked(from, to)) to.deliver(life, arrive);
+      if (!this.isBlocked(from, to)) to.deliver(generation, arrive);
     };
     this.#timeline.after(delayMs, hop);
     if (mayRepeat && this.#random.chance(duplicateChance)) {
@@ -112,7 +112,7 @@ export class Pipe {
   readonly #timeline: Timeline;
   readonly #from: Host;
   readonly #to: Host;
-  readonly #life: number;
+  readonly #generation: number;
   #queue: { readonly atMs: number; readonly run: () => void }[] = [];
   #lastMs = 0;
   #closed = false;
@@ -122,7 +122,7 @@ export class Pipe {
     this.#timeline = timeline;
     this.#from = from;
     this.#to = to;
-    this.#life = to.life;
+    this.#generation = to.generation;
   }
 
   send(run: () => void): void {
@@ -140,7 +140,7 @@ export class Pipe {
       if (first.atMs > this.#timeline.nowMs + 0.001) return;
       if (this.#network.isBlocked(this.#from, this.#to)) return;
       this.#queue.shift();
-      this.#to.deliver(this.#life, first.run);
+      this.#to.deliver(this.#generation, first.run);
     }
   }
 

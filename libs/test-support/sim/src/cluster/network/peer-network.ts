@@ -17,7 +17,7 @@ import {
   encodeRaftFrames,
   memberHello,
 } from '@conclave/wire';
-import { CallLink, type LinkWorld } from './call-link.js';
+import { CallLink, type LinkContext } from './call-link.js';
 import type { Host } from '../processes/host.js';
 import { SnapshotStream } from './snapshot-stream.js';
 import type { Trace } from '../trace.js';
@@ -34,7 +34,7 @@ export interface PeerMember {
   reported(): void;
 }
 
-export interface PeersWorld extends LinkWorld {
+export interface PeerContext extends LinkContext {
   readonly clusterId: bigint;
   readonly trace: Trace;
   /** Called when a member acknowledges that its log is durable up to `index`. */
@@ -46,7 +46,7 @@ export interface PeersWorld extends LinkWorld {
 /** A peer process with which a hello exchange has succeeded. */
 interface Session {
   readonly member: PeerMember;
-  readonly life: number;
+  readonly generation: number;
 }
 
 interface Peer {
@@ -54,7 +54,7 @@ interface Peer {
   /** The session for outgoing frames. */
   session: Session | null;
   /** When the pending hello was sent. It is not repeated within `HELLO_MS`. */
-  greetedMs: number;
+  helloSentMs: number;
   calls: CallLink | null;
   /** The arrival time of the last frame. Unless it is reordered, the next frame arrives later. */
   lastArrivalMs: number;
@@ -64,15 +64,15 @@ interface Peer {
 const HELLO_MS = 1_000;
 
 export class SimPeerNetwork implements PeerNetwork {
-  readonly #world: PeersWorld;
+  readonly #context: PeerContext;
   readonly #self: PeerMember;
   readonly #side: PeerSide;
   readonly #peers = new Map<bigint, Peer>();
   /** By member ID, the sessions whose frames are accepted. */
   readonly #incoming = new Map<bigint, Session>();
 
-  constructor(world: PeersWorld, self: PeerMember, side: PeerSide) {
-    this.#world = world;
+  constructor(context: PeerContext, self: PeerMember, side: PeerSide) {
+    this.#context = context;
     this.#self = self;
     this.#side = side;
   }
@@ -85,7 +85,7 @@ export class SimPeerNetwork implements PeerNetwork {
   /** Whether one of these members is at a known peer URL. A member that moved may not be. */
   findsOneOf(ids: readonly bigint[]): boolean {
     const urls = [...this.#peers.values()].flatMap((peer) => peer.urls);
-    return urls.some((url) => ids.includes(this.#world.at(url)?.id ?? 0n));
+    return urls.some((url) => ids.includes(this.#context.at(url)?.id ?? 0n));
   }
 
   setPeer(id: bigint, _name: string, urls: readonly string[]): void {
@@ -95,7 +95,7 @@ export class SimPeerNetwork implements PeerNetwork {
       return;
     }
     const nothing = { session: null, calls: null, lastArrivalMs: 0 };
-    this.#peers.set(id, { urls, greetedMs: Number.NEGATIVE_INFINITY, ...nothing });
+    this.#peers.set(id, { urls, helloSentMs: Number.NEGATIVE_INFINITY, ...nothing });
     this.#self.host.scheduler.yieldTo(() => this.sweep());
   }
 
@@ -113,7 +113,7 @@ export class SimPeerNetwork implements PeerNetwork {
   sweep(): void {
     for (const [id, peer] of this.#peers) {
       const { session } = peer;
-      if (session !== null && !this.#isThere(session)) {
+      if (session !== null && !this.#isAlive(session)) {
         peer.session = null;
         this.#side.connected(id, false);
       }
@@ -122,34 +122,34 @@ export class SimPeerNetwork implements PeerNetwork {
   }
 
   /** Whether the peer's process is alive, is reachable and still accepts this member's frames. */
-  #isThere({ member, life }: Session): boolean {
-    if (member.host.life !== life || !this.#isOpen(member)) return false;
-    return member.network?.hears(this.#self) === true;
+  #isAlive({ member, generation }: Session): boolean {
+    if (member.host.generation !== generation || !this.#isOpen(member)) return false;
+    return member.network?.acceptsFramesFrom(this.#self) === true;
   }
 
-  hears({ id, host }: PeerMember): boolean {
-    return this.#incoming.get(id)?.life === host.life;
+  acceptsFramesFrom({ id, host }: PeerMember): boolean {
+    return this.#incoming.get(id)?.generation === host.generation;
   }
 
   #dial(id: bigint, peer: Peer): void {
-    const { nowMs } = this.#world.links.timeline;
-    if (nowMs - peer.greetedMs < HELLO_MS) return;
-    const target = this.#reached(peer.urls);
+    const { nowMs } = this.#context.links.timeline;
+    if (nowMs - peer.helloSentMs < HELLO_MS) return;
+    const target = this.#firstReachable(peer.urls);
     if (target === null) return;
-    peer.greetedMs = nowMs;
-    this.#greet(id, target, '/raft', (reason) => {
+    peer.helloSentMs = nowMs;
+    this.#exchangeHellos(id, target, '/raft', (reason) => {
       if (this.#peers.get(id) !== peer) return;
-      peer.greetedMs = Number.NEGATIVE_INFINITY;
+      peer.helloSentMs = Number.NEGATIVE_INFINITY;
       if (reason !== null) return this.#side.refused(id, reason.code, reason.text);
-      peer.session = { member: target, life: target.host.life };
+      peer.session = { member: target, generation: target.host.generation };
       this.#side.connected(id, true);
     });
   }
 
   /** Returns the first reachable member at these URLs. */
-  #reached(urls: readonly string[]): PeerMember | null {
+  #firstReachable(urls: readonly string[]): PeerMember | null {
     for (const url of urls) {
-      const target = this.#world.at(url);
+      const target = this.#context.at(url);
       if (target?.network == null || target === this.#self || target.host.isPaused) continue;
       if (this.#isOpen(target)) return target;
     }
@@ -157,19 +157,19 @@ export class SimPeerNetwork implements PeerNetwork {
   }
 
   #isOpen(target: PeerMember): boolean {
-    const { network } = this.#world.links;
+    const { network } = this.#context.links;
     const { host } = this.#self;
     return !network.isBlocked(host, target.host) && !network.isBlocked(target.host, host);
   }
 
   /** Exchanges hellos. `done` is not called if a message is lost or the wrong member responds. */
-  #greet(
+  #exchangeHellos(
     id: bigint,
     target: PeerMember,
     path: string,
     done: (reason: RefusalReason | null) => void,
   ): void {
-    const { network } = this.#world.links;
+    const { network } = this.#context.links;
     const { host } = this.#self;
     const hello = memberHello(this.#side.identity(), id);
     network.send(host, target.host, network.latencyMs(), false, () => {
@@ -178,7 +178,7 @@ export class SimPeerNetwork implements PeerNetwork {
       other.#side.admit(hello, path, (reason) => {
         const { peerURLs: _, ...identity } = other.#side.identity();
         const answer: HelloAnswer = { type: 'hello-answer', ...identity };
-        const session = { member: this.#self, life: host.life };
+        const session = { member: this.#self, generation: host.generation };
         if (reason === null && path === '/raft') other.#incoming.set(hello.from, session);
         network.send(target.host, host, network.latencyMs(), false, () => {
           if (reason !== null) done(reason);
@@ -189,7 +189,7 @@ export class SimPeerNetwork implements PeerNetwork {
   }
 
   send(to: bigint, all: readonly RaftMessage[]): void {
-    const { trace, clusterId, links } = this.#world;
+    const { trace, clusterId, links } = this.#context;
     const { network, timeline } = links;
     const { mutedType } = network;
     const messages = mutedType < 0 ? all : all.filter((m) => m.type !== mutedType);
@@ -197,12 +197,12 @@ export class SimPeerNetwork implements PeerNetwork {
     if (messages.length === 0 || peer === undefined) return;
     const { host, id: from } = this.#self;
     for (const m of messages) {
-      const isYes = m.type === MessageType.APPEND_RESPONSE && !m.reject;
-      if (isYes) this.#world.acknowledged(this.#self, m.index);
+      const isAcknowledgement = m.type === MessageType.APPEND_RESPONSE && !m.reject;
+      if (isAcknowledgement) this.#context.acknowledged(this.#self, m.index);
     }
     const { session } = peer;
     if (session === null) return host.scheduler.yieldTo(() => this.#side.unreachable(to));
-    const life = host.life;
+    const generation = host.generation;
     for (const frame of encodeRaftFrames({ clusterId, from, to }, messages)) {
       trace.mix(frame.length);
       let atMs = timeline.nowMs + network.latencyMs();
@@ -217,15 +217,15 @@ export class SimPeerNetwork implements PeerNetwork {
       // proposal would be applied twice.
       const mayRepeat = messages.every((m) => m.type !== MessageType.PROPOSE);
       network.send(host, session.member.host, atMs - timeline.nowMs, mayRepeat, () =>
-        session.member.network?.receive(from, life, frame),
+        session.member.network?.receive(from, generation, frame),
       );
     }
   }
 
   /** Receives a frame, if the hello of that member and `generation` was accepted. */
-  receive(from: bigint, life: number, frame: Uint8Array): void {
+  receive(from: bigint, generation: number, frame: Uint8Array): void {
     const slot = this.#side.slotOf(from);
-    if (slot === 0 || this.#incoming.get(from)?.life !== life) return;
+    if (slot === 0 || this.#incoming.get(from)?.generation !== generation) return;
     this.#side.messages(from, decodeRaftFrame(frame, slot, this.#side.slotOf(this.#self.id)));
   }
 
@@ -233,7 +233,7 @@ export class SimPeerNetwork implements PeerNetwork {
     const peer = this.#peers.get(id);
     const target = peer?.session?.member;
     if (peer === undefined || target === undefined) return null;
-    peer.calls ??= new CallLink(this.#world, this.#self.host, target.host, target.handler, {
+    peer.calls ??= new CallLink(this.#context, this.#self.host, target.host, target.handler, {
       members() {},
       closed: () => void (peer.calls = null),
     });
@@ -242,21 +242,21 @@ export class SimPeerNetwork implements PeerNetwork {
 
   /** Fetches the member list from the first reachable member, even if that list is stale. */
   askMembers: MemberPorts['askMembers'] = (urls, done) => {
-    const { network } = this.#world.links;
-    const target = this.#reached(urls);
+    const { network } = this.#context.links;
+    const target = this.#firstReachable(urls);
     this.#self.host.after(2 * network.latencyMs(), () => {
       const members = target?.machine?.members;
       if (members === undefined) done('nobody answers', null);
-      else done(null, { clusterId: this.#world.clusterId, members });
+      else done(null, { clusterId: this.#context.clusterId, members });
     });
   };
 
   openSnapshot(to: bigint, urls: readonly string[], events: OutgoingEvents): OutgoingStream {
-    const stream = new SnapshotStream(this.#world.links, this.#self.host, events);
-    const target = this.#reached(urls);
+    const stream = new SnapshotStream(this.#context.links, this.#self.host, events);
+    const target = this.#firstReachable(urls);
     if (target === null) stream.close('not connected');
     else {
-      this.#greet(to, target, '/raft/snapshot', (reason) => {
+      this.#exchangeHellos(to, target, '/raft/snapshot', (reason) => {
         if (reason === null) stream.connect(target, this.#self.id);
         else stream.close(reason.text);
       });

@@ -5,11 +5,11 @@
  */
 import type { CallOpenerEvents } from '@conclave/call-mux';
 import type { DialOwner, Dialling, LinkOwner } from '@conclave/router';
-import { CallLink, type LinkWorld } from '../network/call-link.js';
+import { CallLink, type LinkContext } from '../network/call-link.js';
 import type { Host } from './host.js';
 import type { SimMember } from './member.js';
 
-export interface DialWorld extends LinkWorld {
+export interface DialContext extends LinkContext {
   readonly clusterId: bigint;
   /** Returns the member that advertises this peer URL. */
   at(url: string): SimMember | undefined;
@@ -25,15 +25,15 @@ const REPORT_MS = 250;
 
 export class SimDial implements Dialling {
   readonly url: string;
-  readonly #world: DialWorld;
+  readonly #context: DialContext;
   readonly #host: Host;
   readonly #owner: DialOwner;
   #link: Link | null = null;
   isClosed = false;
 
-  constructor(world: DialWorld, host: Host, url: string, owner: DialOwner) {
+  constructor(context: DialContext, host: Host, url: string, owner: DialOwner) {
     this.url = url;
-    this.#world = world;
+    this.#context = context;
     this.#host = host;
     this.#owner = owner;
     this.#dialIn(0);
@@ -47,7 +47,7 @@ export class SimDial implements Dialling {
 
   /** Sends a member's changed status. Runs in the member's process. */
   report(member: SimMember): void {
-    if (this.#link?.member === member) this.#tell(this.#link, true);
+    if (this.#link?.member === member) this.#sendStatus(this.#link, true);
   }
 
   #dialIn(ms: number): void {
@@ -57,18 +57,18 @@ export class SimDial implements Dialling {
   }
 
   #dial(): boolean {
-    const member = this.#world.at(this.url);
+    const member = this.#context.at(this.url);
     if (member === undefined || !this.#reaches(member)) return false;
     const { id: memberId, host, handler } = member;
-    const { clusterId } = this.#world;
+    const { clusterId } = this.#context;
     const owner = this.#owner.met({ clusterId, memberId, name: host.name });
     if (typeof owner === 'string') return false;
-    const calls = new CallLink(this.#world, this.#host, host, handler, this.#eventsFor(owner));
+    const calls = new CallLink(this.#context, this.#host, host, handler, this.#eventsFor(owner));
     const link = { member, calls };
     this.#link = link;
     owner.up(calls.opener);
-    host.deliver(host.life, () => this.#tell(link, true));
-    this.#beat(link, host.life);
+    host.deliver(host.generation, () => this.#sendStatus(link, true));
+    this.#heartbeat(link, host.generation);
     return true;
   }
 
@@ -84,23 +84,23 @@ export class SimDial implements Dialling {
   }
 
   #reaches({ host, network: listening }: SimMember): boolean {
-    const { network } = this.#world.links;
+    const { network } = this.#context.links;
     if (!host.isUp || host.isPaused || listening === null) return false;
     return !network.isBlocked(this.#host, host) && !network.isBlocked(host, this.#host);
   }
 
-  #beat(link: Link, life: number): void {
+  #heartbeat(link: Link, generation: number): void {
     const { host } = link.member;
-    if (!link.calls.connection.isOpen || host.life !== life) return;
-    this.#world.links.timeline.after(REPORT_MS, () => this.#beat(link, life));
+    if (!link.calls.connection.isOpen || host.generation !== generation) return;
+    this.#context.links.timeline.after(REPORT_MS, () => this.#heartbeat(link, generation));
     // A paused member skips its heartbeats; they are not queued.
-    if (!host.isPaused) host.deliver(life, () => this.#tell(link, false));
+    if (!host.isPaused) host.deliver(generation, () => this.#sendStatus(link, false));
   }
 
   /** Heartbeats omit the member list, which is sent immediately when it changes. */
-  #tell({ member, calls }: Link, isWhole: boolean): void {
+  #sendStatus({ member, calls }: Link, includesMembers: boolean): void {
     const frame = member.network?.side.members();
     if (frame === undefined) return;
-    calls.answerer.pushMembers(isWhole ? frame : { ...frame, members: [] });
+    calls.answerer.pushMembers(includesMembers ? frame : { ...frame, members: [] });
   }
 }

@@ -8,11 +8,11 @@ import {
   rejectCall,
 } from '@conclave/base';
 import { GatewayCore, gatewayOptions } from '@conclave/router';
-import { type DialWorld, SimDial } from './gateway-dial.js';
+import { type DialContext, SimDial } from './gateway-dial.js';
 import { Host, type HostPorts } from './host.js';
 import type { SimMember } from './member.js';
 
-export interface GatewayWorld extends DialWorld {
+export interface GatewayContext extends DialContext {
   readonly hostPorts: HostPorts;
   readonly electionMs: number;
   /** The buffer limit for shared watches. 0 selects the production default. */
@@ -37,15 +37,15 @@ export interface Endpoint {
 export class SimGateway implements Endpoint {
   readonly host: Host;
   readonly handler: CallHandler;
-  readonly #world: GatewayWorld;
+  readonly #context: GatewayContext;
   readonly #random: Random;
   #core: GatewayCore | null = null;
   #dials: SimDial[] = [];
 
-  constructor(world: GatewayWorld, number: number, driftPpm: number, random: Random) {
-    this.#world = world;
+  constructor(context: GatewayContext, number: number, driftPpm: number, random: Random) {
+    this.#context = context;
     this.#random = random;
-    this.host = new Host(`g${number}`, driftPpm, world.hostPorts);
+    this.host = new Host(`g${number}`, driftPpm, context.hostPorts);
     this.handler = {
       open: (call) => {
         const router = this.#core?.router;
@@ -63,10 +63,10 @@ export class SimGateway implements Endpoint {
     const { host } = this;
     if (host.isUp) return;
     host.start();
-    const world = this.#world;
-    const usual = gatewayOptions(world.electionMs);
-    const sharedBytesMax = world.sharedBytesMax || usual.sharedBytesMax;
-    const { fragmentBytesMax, readsAtLeader = usual.readsAtLeader } = world;
+    const context = this.#context;
+    const usual = gatewayOptions(context.electionMs);
+    const sharedBytesMax = context.sharedBytesMax || usual.sharedBytesMax;
+    const { fragmentBytesMax, readsAtLeader = usual.readsAtLeader } = context;
     const options = {
       ...{ ...usual, idleProgressMs: 3_000 },
       ...{ sharedBytesMax, readsAtLeader, fragmentBytesMax },
@@ -81,13 +81,13 @@ export class SimGateway implements Endpoint {
         random: this.#random.fork(),
         probe: this.#probe(),
         dial: (url, owner) => {
-          const dial = new SimDial(world, host, url, owner);
+          const dial = new SimDial(context, host, url, owner);
           this.#dials = [...this.#dials.filter((one) => !one.isClosed), dial];
           return dial;
         },
-        ready: () => world.hostPorts.trace.note(host.name, 'is ready'),
+        ready: () => context.hostPorts.trace.note(host.name, 'is ready'),
       },
-      world.endpoints(),
+      context.endpoints(),
     );
     this.#core = core;
     host.every(options.tickMs, () => core.tick());
@@ -95,7 +95,7 @@ export class SimGateway implements Endpoint {
 
   /** Returns a probe that turns selected metrics into coverage counters. */
   #probe(): Probe {
-    const { coverage } = this.#world;
+    const { coverage } = this.#context;
     return {
       ...NO_PROBE,
       count: (name, amount = 1) => {
@@ -107,7 +107,7 @@ export class SimGateway implements Endpoint {
         }
         if (name === 'conclave_router_gets_kept_total' && amount > 0) {
           coverage.count('get of what a gateway kept');
-          if (this.#world.isAuthEnabled()) coverage.count('cached get with authentication');
+          if (this.#context.isAuthEnabled()) coverage.count('cached get with authentication');
         }
       },
     };
@@ -121,7 +121,7 @@ export class SimGateway implements Endpoint {
 
   /** Whether the gateway dials one of these members, and can therefore discover the others. */
   knowsOneOf(ids: readonly bigint[]): boolean {
-    const known = this.#dials.map((dial) => !dial.isClosed && this.#world.at(dial.url)?.id);
+    const known = this.#dials.map((dial) => !dial.isClosed && this.#context.at(dial.url)?.id);
     return ids.some((id) => known.includes(id));
   }
 

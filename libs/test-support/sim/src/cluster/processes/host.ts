@@ -11,7 +11,7 @@ import type { Timeline } from '../timeline.js';
 import type { Trace } from '../trace.js';
 
 /** The duration of an event-loop iteration. It is constant, so a process's tasks stay in order. */
-const TURN_MS = 0.02;
+const ITERATION_MS = 0.02;
 /** The initial wall time, chosen so that time-based IDs look realistic. */
 const WALL_MS = 1_700_000_000_000;
 /** The maximum number of tasks queued for a paused process. */
@@ -29,7 +29,7 @@ export class Host {
   readonly clock: DriftingClock;
   readonly scheduler: Scheduler;
   readonly #ports: HostPorts;
-  #life = 0;
+  #generation = 0;
   #state: 'down' | 'up' | 'paused' = 'down';
   #backlog: (() => void)[] = [];
 
@@ -37,12 +37,12 @@ export class Host {
     this.name = name;
     this.#ports = ports;
     this.clock = new DriftingClock(ports.timeline, driftPpm, WALL_MS);
-    this.scheduler = { yieldTo: (task) => this.after(TURN_MS, task) };
+    this.scheduler = { yieldTo: (task) => this.after(ITERATION_MS, task) };
   }
 
   /** Identifies the current process on this host. Changes at every start and kill. */
-  get life(): number {
-    return this.#life;
+  get generation(): number {
+    return this.#generation;
   }
 
   get isUp(): boolean {
@@ -55,7 +55,7 @@ export class Host {
 
   start(): void {
     assert(this.#state === 'down', 'a process starts once');
-    this.#life++;
+    this.#generation++;
     this.#state = 'up';
     this.#ports.trace.note(this.name, 'start');
   }
@@ -63,7 +63,7 @@ export class Host {
   kill(): void {
     if (this.#state === 'down') return;
     this.#state = 'down';
-    this.#life++;
+    this.#generation++;
     this.#backlog = [];
     this.#ports.trace.note(this.name, 'dies');
   }
@@ -84,8 +84,8 @@ export class Host {
   }
 
   /** Runs `task` in process `generation`: now, after its pause, or never if it has died. */
-  deliver(life: number, task: () => void): void {
-    if (life !== this.#life || this.#state === 'down') return;
+  deliver(generation: number, task: () => void): void {
+    if (generation !== this.#generation || this.#state === 'down') return;
     if (this.#state === 'paused') {
       assertLt(this.#backlog.length, BACKLOG_MAX, 'Host: bound of what waits for a process');
       this.#backlog.push(task);
@@ -100,30 +100,30 @@ export class Host {
 
   /** Schedules a task in the current process. */
   after(delayMs: number, task: () => void): void {
-    const life = this.#life;
-    this.#ports.timeline.after(delayMs, () => this.deliver(life, task));
+    const generation = this.#generation;
+    this.#ports.timeline.after(delayMs, () => this.deliver(generation, task));
   }
 
   /** Like `after`, but returns a function that cancels the task. */
   later(delayMs: number, task: () => void): () => void {
-    let isOff = false;
+    let isCanceled = false;
     this.after(delayMs, () => {
-      if (!isOff) task();
+      if (!isCanceled) task();
     });
-    return () => void (isOff = true);
+    return () => void (isCanceled = true);
   }
 
   /** Starts an interval timer. Ticks that are missed during a pause are coalesced into one. */
   every(periodMs: number, task: () => void): void {
-    const life = this.#life;
+    const generation = this.#generation;
     const { timeline } = this.#ports;
     let isWaiting = false;
     const fire = (): void => {
-      if (life !== this.#life) return;
+      if (generation !== this.#generation) return;
       timeline.after(periodMs, fire);
       if (isWaiting) return;
       isWaiting = true;
-      this.deliver(life, () => {
+      this.deliver(generation, () => {
         isWaiting = false;
         task();
       });

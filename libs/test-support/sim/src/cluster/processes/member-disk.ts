@@ -8,7 +8,7 @@ import { type CrashFate, type EngineOperation, MemoryHome } from '@conclave/test
 import type { Host } from './host.js';
 import { EXPONENTIAL } from '../network/network.js';
 
-export interface DiskShape {
+export interface DiskLatency {
   /** The latency of one durable write. */
   readonly minMs: number;
   readonly meanMs: number;
@@ -22,7 +22,7 @@ const FULL: DiskFailure = { code: 'ENOSPC', message: 'simulated I/O error: no sp
 export class MemberDisk {
   readonly host: Host;
   readonly #random: Random;
-  readonly #shape: DiskShape;
+  readonly #settings: DiskLatency;
   #stallEndMs = 0;
   #slowEndMs = 0;
   #slowByMs = 0;
@@ -32,11 +32,11 @@ export class MemberDisk {
   /** Called after each completed operation. */
   afterOperation: (() => void) | null = null;
 
-  constructor(host: Host, nowMs: () => number, shape: DiskShape, random: Random) {
+  constructor(host: Host, nowMs: () => number, shape: DiskLatency, random: Random) {
     this.host = host;
     this.#nowMs = nowMs;
     this.#random = random;
-    this.#shape = shape;
+    this.#settings = shape;
     this.home = new MemoryHome({
       log: { yieldTo: (task) => this.#later(1, task) },
       state: { yieldTo: (task) => this.#later(0.5, task, this.#slowMs()) },
@@ -124,7 +124,7 @@ export class MemberDisk {
   }
 
   #later(factor: number, task: () => void, slowMs = 0): void {
-    const { minMs, meanMs } = this.#shape;
+    const { minMs, meanMs } = this.#settings;
     const latency = minMs + meanMs * factor * this.#random.pick(EXPONENTIAL);
     const stall = Math.max(0, this.#stallEndMs - this.#nowMs());
     this.host.after(stall + slowMs + latency, () => {

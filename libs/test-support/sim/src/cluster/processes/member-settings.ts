@@ -6,10 +6,10 @@ import {
   SETTINGS_DEFAULT,
   memberOptions,
 } from '@conclave/member';
-import type { DiskShape } from './member-disk.js';
+import type { DiskLatency } from './member-disk.js';
 
 /** Settings drawn from the seed. They are the same on every member. */
-export interface MemberShape {
+export interface DrawnMemberSettings {
   readonly tickMs: number;
   readonly electionTicks: number;
   readonly snapshotCount: number;
@@ -29,12 +29,12 @@ export interface MemberShape {
   readonly maxLearners: number;
   /** Absent or 0: no quota. */
   readonly quotaBytes?: number;
-  readonly disk: DiskShape;
+  readonly disk: DiskLatency;
 }
 
 /** Returns the production options, overridden by the drawn settings. */
-export function optionsOf(
-  shape: MemberShape,
+export function toMemberOptions(
+  shape: DrawnMemberSettings,
   name: string,
   advertisePeerURLs: readonly string[],
 ): MemberOptions {
@@ -54,15 +54,15 @@ export function optionsOf(
     // The minimum interval, so that leases of a few seconds get checkpoints.
     leaseCheckpointMs: 1_000,
   };
-  const usual = memberOptions(settings, '3.6.9');
+  const defaults = memberOptions(settings, '3.6.9');
   const { flushBytes, flushIntervalMs, overlayBytesMax, chunkBytes } = shape;
   const { fragmentBytesMax, historyRowsMax, streamQueueBytesMax } = shape;
   return {
-    ...usual,
-    replica: { ...usual.replica, flushBytes, flushIntervalMs, overlayBytesMax },
-    watch: { ...usual.watch, fragmentBytesMax, historyRowsMax, streamQueueBytesMax },
+    ...defaults,
+    replica: { ...defaults.replica, flushBytes, flushIntervalMs, overlayBytesMax },
+    watch: { ...defaults.watch, fragmentBytesMax, historyRowsMax, streamQueueBytesMax },
     snapshots: {
-      sender: { ...usual.snapshots.sender, chunkBytes, keptTicks: 50, silenceTicksMax: 50 },
+      sender: { ...defaults.snapshots.sender, chunkBytes, keptTicks: 50, silenceTicksMax: 50 },
       receiver: {
         rowBytesMax: 1 << 20,
         creditChunks: 4,

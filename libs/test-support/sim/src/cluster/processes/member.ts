@@ -22,15 +22,20 @@ import type { Replica } from '@conclave/replica';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import type { CrashFate } from '@conclave/testkit';
 import { Host, type HostPorts } from './host.js';
-import type { Holding } from '../checkers/bounds.js';
+import type { ResourceUsage } from '../checkers/bounds.js';
 import { type DiskImage, MemberDisk } from './member-disk.js';
-import { type MemberShape, memberOfURL, optionsOf, peerURL } from './member-settings.js';
+import {
+  type DrawnMemberSettings,
+  memberOfURL,
+  toMemberOptions,
+  peerURL,
+} from './member-settings.js';
 import { ObservedMachine, type ApplyObserver } from './observed-machine.js';
-import { type PeersWorld, SimPeerNetwork } from '../network/peer-network.js';
+import { type PeerContext, SimPeerNetwork } from '../network/peer-network.js';
 
-export interface MemberWorld extends PeersWorld {
+export interface MemberContext extends PeerContext {
   readonly hostPorts: HostPorts;
-  readonly shape: MemberShape;
+  readonly shape: DrawnMemberSettings;
   /** Whether the workload includes large values. */
   readonly isBulky: boolean;
   readonly observer: ApplyObserver;
@@ -42,7 +47,7 @@ export interface MemberWorld extends PeersWorld {
   /** Called when the member exits with a fatal error. It may be restarted. */
   fatal(member: SimMember, message: string): void;
   /** Called when the member fails to start. */
-  unbootable(member: SimMember, message: string): void;
+  startFailed(member: SimMember, message: string): void;
   /** Called for each log line. Crash triggers match on the message. */
   logged(member: SimMember, message: string): void;
   /** Called when the member's leader or term changes. */
@@ -63,15 +68,15 @@ export class SimMember {
   readonly disk: MemberDisk;
   /** Dispatches calls to the current process. */
   readonly handler: CallHandler;
-  readonly #world: MemberWorld;
+  readonly #context: MemberContext;
   readonly #random: Random;
-  readonly #founders: readonly KnownPeer[] | null;
+  readonly #initialMembers: readonly KnownPeer[] | null;
   /** The bootstrap flags of the process. */
   flags: FoundingFlags;
   /** Whether its data directory was wiped. Its peers must reject it from then on. */
   isWiped = false;
   /** Whether its disk was replaced by an older image. The member must detect that and exit. */
-  wentBack = false;
+  isRolledBack = false;
   /** Whether it was removed from the cluster. It never starts again. */
   isRemoved = false;
   /** Whether its machine and disk were destroyed. It never starts again. */
@@ -86,21 +91,21 @@ export class SimMember {
 
   /** `initialMembers` is null for a member that joins a running cluster. */
   constructor(
-    world: MemberWorld,
+    context: MemberContext,
     id: bigint,
-    founders: readonly KnownPeer[] | null,
+    initialMembers: readonly KnownPeer[] | null,
     driftPpm: number,
     random: Random,
   ) {
-    this.#world = world;
+    this.#context = context;
     this.id = id;
     this.#random = random;
-    this.#founders = founders;
-    this.#isJoining = founders === null;
-    this.host = new Host(`m${id}`, driftPpm, world.hostPorts);
+    this.#initialMembers = initialMembers;
+    this.#isJoining = initialMembers === null;
+    this.host = new Host(`m${id}`, driftPpm, context.hostPorts);
     this.flags = { name: this.host.name, advertisePeerURLs: [peerURL(id)], initialCluster: [] };
-    const { timeline } = world.links;
-    this.disk = new MemberDisk(this.host, () => timeline.nowMs, world.shape.disk, random.fork());
+    const { timeline } = context.links;
+    this.disk = new MemberDisk(this.host, () => timeline.nowMs, context.shape.disk, random.fork());
     this.handler = {
       open: (call) => (this.#running?.api ?? NOT_READY).open(call),
       unary: (head) => this.#running?.api.unary?.(head) ?? null,
@@ -131,35 +136,40 @@ export class SimMember {
   }
 
   /** Identifies the current process in recorded operations. */
-  get door(): string {
-    return `${this.host.name} ${this.host.life}`;
+  get serverProcess(): string {
+    return `${this.host.name} ${this.host.generation}`;
   }
 
   /** Returns its memory use and the limits (I25) for the given number of clients. */
-  holdings(clients: number): Holding[] {
+  resourceUsage(clients: number): ResourceUsage[] {
     if (this.#running === null) return [];
     const { replica, watches } = this.#running;
-    const { shape } = this.#world;
-    const who = this.host.name;
+    const { shape } = this.#context;
+    const owner = this.host.name;
     // A queue may exceed its limit by one history batch, plus one revision per watcher.
-    const rowBytes = this.#world.isBulky ? BULK_ROW_BYTES + ROW_BYTES : ROW_BYTES;
+    const rowBytes = this.#context.isBulky ? BULK_ROW_BYTES + ROW_BYTES : ROW_BYTES;
     const slice = rowBytes * (shape.historyRowsMax + 100);
     const queueMax = shape.streamQueueBytesMax + slice;
     const overlayMax = shape.overlayBytesMax + 100 * rowBytes;
     const proposalsMax = 100 + 20 * clients;
     return [
-      { who, what: 'bytes for a watcher', amount: watches.queuedBytes, max: queueMax },
-      { who, what: 'bytes to be written', amount: replica.machine.overlayBytes, max: overlayMax },
-      { who, what: 'proposals', amount: replica.pendingProposals, max: proposalsMax },
+      { owner, resource: 'bytes for a watcher', amount: watches.queuedBytes, max: queueMax },
+      {
+        owner,
+        resource: 'bytes to be written',
+        amount: replica.machine.overlayBytes,
+        max: overlayMax,
+      },
+      { owner, resource: 'proposals', amount: replica.pendingProposals, max: proposalsMax },
     ];
   }
 
   start(): void {
     if (this.host.isUp || this.isRemoved || this.isLost) return;
     this.host.start();
-    const { life } = this.host;
-    this.host.deliver(life, () => {
-      if (this.disk.home.identity === null) this.#beBorn();
+    const { generation } = this.host;
+    this.host.deliver(generation, () => {
+      if (this.disk.home.identity === null) this.#bootstrap();
       else this.#open(null, []);
     });
   }
@@ -170,7 +180,7 @@ export class SimMember {
    */
   crash(power: boolean, fate: CrashFate | null = null): void {
     if (!this.host.isUp) return;
-    if (this.#isInstalling) this.#world.coverage.count('killed while it installs');
+    if (this.#isInstalling) this.#context.coverage.count('killed while it installs');
     this.#isInstalling = false;
     this.host.kill();
     this.#running = null;
@@ -185,28 +195,28 @@ export class SimMember {
     this.crash(true);
     this.disk.wipe();
     this.isWiped = true;
-    this.#world.trace.note(this.host.name, 'is wiped');
+    this.#context.trace.note(this.host.name, 'is wiped');
   }
 
   /** Crashes the member and replaces its disk with an older image. */
-  goBack(image: DiskImage): void {
+  rollBack(image: DiskImage): void {
     this.crash(true);
     this.disk.restore(image);
-    this.wentBack = true;
-    this.#world.trace.note(this.host.name, 'has an earlier copy of its disk');
+    this.isRolledBack = true;
+    this.#context.trace.note(this.host.name, 'has an earlier copy of its disk');
   }
 
   /** Such a member bootstraps a new cluster from an empty directory without contacting any peer. */
-  get foundedAlone(): boolean {
-    return this.#founders?.length === 1;
+  get bootstrappedAlone(): boolean {
+    return this.#initialMembers?.length === 1;
   }
 
   /** Restarts the member at other peer URLs with the same data directory. */
   moveTo(advertisePeerURLs: readonly string[]): void {
     this.crash(false);
     this.flags = { ...this.flags, advertisePeerURLs };
-    this.#world.trace.note(this.host.name, `moves to ${advertisePeerURLs.join()}`);
-    this.#world.coverage.count('member moved');
+    this.#context.trace.note(this.host.name, `moves to ${advertisePeerURLs.join()}`);
+    this.#context.coverage.count('member moved');
     this.start();
   }
 
@@ -214,7 +224,7 @@ export class SimMember {
   lose(): void {
     this.crash(true);
     this.isLost = true;
-    this.#world.trace.note(this.host.name, 'is lost');
+    this.#context.trace.note(this.host.name, 'is lost');
   }
 
   /** Whether it dials one of these members, and can therefore discover the others. */
@@ -224,69 +234,70 @@ export class SimMember {
 
   /** Called when the leader, term or member list changes. */
   reported(): void {
-    this.#world.reported(this);
+    this.#context.reported(this);
     if (this.#wasServing || !this.isServing) return;
     this.#wasServing = true;
-    this.#world.serving(this);
+    this.#context.serving(this);
   }
 
   /** Called when the member learns that it was removed. */
-  #toldRemoved(lastWordsMs: number): void {
+  #onRemoved(exitDelayMs: number): void {
     if (this.isRemoved) return;
     this.isRemoved = true;
-    this.#world.trace.note(this.host.name, 'is removed');
-    this.#world.coverage.count('member removed');
-    this.host.after(lastWordsMs, () => this.crash(false));
+    this.#context.trace.note(this.host.name, 'is removed');
+    this.#context.coverage.count('member removed');
+    this.host.after(exitDelayMs, () => this.crash(false));
   }
 
-  #beBorn(): void {
-    const known = this.#founders ?? this.#world.knownMembers();
+  #bootstrap(): void {
+    const known = this.#initialMembers ?? this.#context.knownMembers();
     if (known === null || !known.some((one) => one.id === this.id)) {
       // The member is not in the list: it was either removed or not added yet.
-      if (this.#world.wasRemoved(this.id)) return this.#toldRemoved(0);
-      this.host.after(1_000, () => this.#beBorn());
+      if (this.#context.wasRemoved(this.id)) return this.#onRemoved(0);
+      this.host.after(1_000, () => this.#bootstrap());
       return;
     }
     const initialCluster = known.map(({ id, peerURLs }) => ({ name: `m${id}`, peerURLs }));
     const self = known.find((one) => one.id === this.id) as KnownPeer;
     this.flags = { ...this.flags, initialCluster, advertisePeerURLs: self.peerURLs };
     const identity = {
-      clusterId: this.#world.clusterId,
+      clusterId: this.#context.clusterId,
       memberId: this.id,
       incarnation: this.#random.uint64() | 1n,
     };
-    const founders = foundersOf(this.flags, idOf);
-    const beginning = this.#founders === null ? JOINING : foundedWith(founders);
+    const initialMembers = foundersOf(this.flags, idOf);
+    const beginning = this.#initialMembers === null ? JOINING : foundedWith(initialMembers);
     this.#open({ identity, beginning }, known);
   }
 
-  #open(birth: Parameters<typeof openMember>[1], known: readonly KnownPeer[]): void {
-    const { shape, observer } = this.#world;
+  #open(bootstrap: Parameters<typeof openMember>[1], known: readonly KnownPeer[]): void {
+    const { shape, observer } = this.#context;
     const { segmentBytes: logSegmentBytes, compactionBatchRows, cacheBytesMax } = shape;
     const store = { compactionBatchRows, cacheBytesMax };
     openMember(
       this.disk.home,
-      birth,
+      bootstrap,
       { logSegmentBytes, store, featureSupported: FEATURE_SUPPORTED },
       {
         probe: NO_PROBE,
         scheduler: this.host.scheduler,
-        fatal: (message) => this.#world.fatal(this, message),
+        fatal: (message) => this.#context.fatal(this, message),
         newMachine: (options, ports) => new ObservedMachine(this, observer, options, ports),
       },
       (failure, opened) => {
-        if (opened === null) return this.#world.unbootable(this, failure?.message ?? 'no reason');
+        if (opened === null)
+          return this.#context.startFailed(this, failure?.message ?? 'no reason');
         const swapped = swappedFor(opened, this.flags, opened.machine.members, idOf);
         if (swapped === null) this.#run(opened, known);
-        else this.#world.unbootable(this, `the directory of m${swapped} was expected`);
+        else this.#context.startFailed(this, `the directory of m${swapped} was expected`);
       },
     );
   }
 
   #run(opened: OpenedMember, known: readonly KnownPeer[]): void {
     const { host } = this;
-    const options = optionsOf(this.#world.shape, host.name, this.flags.advertisePeerURLs);
-    this.#running = new Member(opened, options, this.#portsOf(known));
+    const options = toMemberOptions(this.#context.shape, host.name, this.flags.advertisePeerURLs);
+    this.#running = new Member(opened, options, this.#createPorts(known));
     const running = this.#running;
     running.resume(() => {
       this.#isListening = true;
@@ -298,7 +309,7 @@ export class SimMember {
     });
   }
 
-  #portsOf(known: readonly KnownPeer[]): MemberPorts {
+  #createPorts(known: readonly KnownPeer[]): MemberPorts {
     const { host } = this;
     const told = this.flags.initialCluster;
     const others = told.filter(({ name }) => name !== host.name);
@@ -313,7 +324,7 @@ export class SimMember {
       told,
       seeds: others.flatMap((one) => one.peerURLs),
       network: (side) => {
-        this.#network = new SimPeerNetwork(this.#world, this, side);
+        this.#network = new SimPeerNetwork(this.#context, this, side);
         return this.#network;
       },
       askMembers: (urls, done) => this.#network?.askMembers(urls, done),
@@ -321,8 +332,8 @@ export class SimMember {
       newBackupId: () => this.#random.uint64().toString(16),
       newMemberId: (urls) => idOf(urls),
       askHashes: (_revision, done) => done([]),
-      fatal: (message) => this.#world.fatal(this, message),
-      removed: (lastWordsMs) => this.#toldRemoved(lastWordsMs),
+      fatal: (message) => this.#context.fatal(this, message),
+      removed: (exitDelayMs) => this.#onRemoved(exitDelayMs),
     };
   }
 
@@ -330,7 +341,7 @@ export class SimMember {
    * Returns a probe that copies log lines to the transcript and counts some of them for coverage.
    */
   #probe(): Probe {
-    const { trace, coverage } = this.#world;
+    const { trace, coverage } = this.#context;
     return {
       ...NO_PROBE,
       log: (level, message, fields) => {
@@ -344,7 +355,7 @@ export class SimMember {
           coverage.count('half received state resumed');
         } else if (message === 'resuming snapshot transfer')
           coverage.count('snapshot gone on with');
-        this.#world.logged(this, message);
+        this.#context.logged(this, message);
         if (level === 'debug' || !trace.isOn) return;
         const parts = Object.entries(fields ?? {}).map(([k, v]) => `${k}=${String(v)}`);
         trace.line(this.host.name, `${message} ${parts.join(' ')}`);

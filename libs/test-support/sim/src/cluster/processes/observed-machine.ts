@@ -8,7 +8,7 @@ import type { Host } from './host.js';
 export interface ObservedMember {
   readonly host: Host;
   /** Identifies the member's current process. */
-  readonly door: string;
+  readonly serverProcess: string;
 }
 
 export interface ApplyObserver {

@@ -47,7 +47,7 @@ export class HistoryBuilder {
     const request = deleteRequest(key);
     const effect = this.store.deleteRange(request, this.revision);
     if (effect.events.length > 0) this.#commit(effect);
-    const deleted = effect.answer.type === 'delete' ? effect.answer.deleted : 0;
+    const deleted = effect.result.type === 'delete' ? effect.result.deleted : 0;
     const answer = { header: this.#header(), deleted, prevKvs: [] };
     const response = DeleteRangeResponse.encode(answer);
     return this.#record(client, Method.DELETE, DeleteRangeRequest.encode(request), response);
@@ -67,10 +67,10 @@ export class HistoryBuilder {
   txn(client: string, request: TxnRequest): Mutable<Operation> {
     const effect = this.store.txn(request, this.revision);
     if (effect.events.length > 0) this.#commit(effect);
-    const { answer } = effect;
+    const { result: answer } = effect;
     if (answer.type !== 'txn') throw new Error('a transaction answers as one');
     const header = this.#header();
-    const responses = answer.answers.map((one): TxnResponse['responses'][number] => {
+    const responses = answer.results.map((one): TxnResponse['responses'][number] => {
       if (one.type === 'range') {
         const responseRange = { header: null, kvs: [...one.kvs], more: one.more, count: one.count };
         return { response: { $case: 'responseRange', responseRange } };
@@ -132,9 +132,9 @@ export class HistoryBuilder {
 /** Modifies the response of a range operation. */
 export function alterRange(op: Mutable<Operation>, change: (r: RangeResponse) => void): void {
   if (op.outcome.type !== 'ok') throw new Error('only an answer can be changed');
-  const answer = RangeResponse.decode(op.outcome.response);
-  change(answer);
-  op.outcome = { type: 'ok', response: RangeResponse.encode(answer) };
+  const response = RangeResponse.decode(op.outcome.response);
+  change(response);
+  op.outcome = { type: 'ok', response: RangeResponse.encode(response) };
 }
 
 export const UNKNOWN: Outcome = { type: 'unknown', code: 14, message: 'connection lost' };

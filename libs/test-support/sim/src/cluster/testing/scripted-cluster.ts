@@ -6,7 +6,7 @@ import { MemberAddRequest, MemberPromoteRequest, MemberRemoveRequest } from '@co
 import { CompactionRequest, PutRequest } from '@conclave/wire';
 import type { SimClient } from '../workload/client.js';
 import { Cluster } from '../cluster.js';
-import { judge } from '../check-history.js';
+import { checkHistory } from '../check-history.js';
 import type { SimMember } from '../processes/member.js';
 import { peerURL } from '../processes/member-settings.js';
 import { Recovery } from '../recovery.js';
@@ -14,7 +14,7 @@ import { Method, putRequest } from '../workload/requests.js';
 import { type Scenario, drawScenario } from '../scenario.js';
 
 const STEP_MS = 1;
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** A small, fast scenario with a snapshot every five entries and 256-byte chunks. */
 export function quietScenario(seed: number, members: number): Scenario {
@@ -45,7 +45,7 @@ export function quietScenario(seed: number, members: number): Scenario {
   return scenario;
 }
 
-export class Stage {
+export class ScriptedCluster {
   readonly cluster: Cluster;
   readonly #client: SimClient;
   #values = 0;
@@ -66,14 +66,14 @@ export class Stage {
 
   until(what: { toString(): string }, check: () => boolean): void {
     const { cluster } = this;
-    const endMs = cluster.timeline.nowMs + PATIENCE_MS;
+    const endMs = cluster.timeline.nowMs + TIMEOUT_MS;
     while (!check()) {
       if (cluster.timeline.nowMs >= endMs) throw new Error(`still not: ${what}`);
-      this.pass(STEP_MS);
+      this.advance(STEP_MS);
     }
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     const { cluster } = this;
     let isOver = false;
     const endMs = cluster.timeline.nowMs + ms;
@@ -84,37 +84,37 @@ export class Stage {
   }
 
   put(key: string): void {
-    this.#insist('put', Method.PUT, () => {
+    this.#retry('put', Method.PUT, () => {
       return PutRequest.encode(putRequest(key, `value-${++this.#values}-${'.'.repeat(40)}`));
     });
   }
 
   compact(revision: number): void {
     const body = CompactionRequest.encode(CompactionRequest.create({ revision }));
-    this.#insist('compact', Method.COMPACT, () => body, 'has been compacted');
+    this.#retry('compact', Method.COMPACT, () => body, 'has been compacted');
   }
 
   addLearner(id: bigint): void {
     const body = MemberAddRequest.encode({ peerURLs: [peerURL(id)], isLearner: true });
-    this.#insist('add learner', Method.MEMBER_ADD, () => body, 'member ID already exist');
+    this.#retry('add learner', Method.MEMBER_ADD, () => body, 'member ID already exist');
     this.cluster.launch(id);
   }
 
   promote(ID: bigint): void {
     const body = MemberPromoteRequest.encode({ ID });
-    this.#insist('promote', Method.MEMBER_PROMOTE, () => body, 'can only promote a learner member');
+    this.#retry('promote', Method.MEMBER_PROMOTE, () => body, 'can only promote a learner member');
   }
 
   remove(ID: bigint): void {
     const body = MemberRemoveRequest.encode({ ID });
-    this.#insist('remove', Method.MEMBER_REMOVE, () => body, 'not found');
+    this.#retry('remove', Method.MEMBER_REMOVE, () => body, 'not found');
   }
 
   /** Runs recovery and all checkers. Returns the failure, or an empty string. */
-  verdict(): string {
+  recoverAndCheck(): string {
     const { cluster } = this;
-    const isWell = new Recovery(cluster).run();
-    judge(cluster, isWell);
+    const isHealthy = new Recovery(cluster).run();
+    checkHistory(cluster, isHealthy);
     return cluster.failure === null ? '' : `${cluster.failure.rule}: ${cluster.failure.text}`;
   }
 
@@ -122,17 +122,17 @@ export class Stage {
    * Retries until the request succeeds or its error ends with `done`, which means that an earlier
    * attempt took effect.
    */
-  #insist(label: string, method: string, body: () => Uint8Array, done = '\0'): void {
+  #retry(label: string, method: string, body: () => Uint8Array, done = '\0'): void {
     let isDone = false;
-    let isAsking = false;
+    let isInFlight = false;
     let last = 'no answer';
     const what = { toString: () => `${label} (${last})` };
     this.until(what, () => {
-      if (isDone || isAsking) return isDone;
-      isAsking = true;
+      if (isDone || isInFlight) return isDone;
+      isInFlight = true;
       this.#client.connect(() => {
         this.#client.unary(label, method, body(), 1_000, (outcome) => {
-          isAsking = false;
+          isInFlight = false;
           last = outcome.type === 'ok' ? 'ok' : outcome.message;
           isDone = outcome.type === 'ok' || outcome.message.endsWith(done);
           if (!isDone) this.#client.disconnect();

@@ -26,7 +26,7 @@ export interface Hints {
   compacted: number;
 }
 
-export interface ClientWorld {
+export interface ClientContext {
   readonly hints: Hints;
   readonly hostPorts: HostPorts;
   readonly links: ConnectionPorts;
@@ -46,7 +46,7 @@ export interface ClientWorld {
 
 export class SimClient {
   readonly host: Host;
-  readonly world: ClientWorld;
+  readonly context: ClientContext;
   readonly random: Random;
   /** Selects the endpoints that this client may connect to. */
   readonly #accepts: (endpoint: Endpoint) => boolean;
@@ -54,22 +54,22 @@ export class SimClient {
   readonly #identity: Metadata;
   #connection: CallConnection | null = null;
   /** Identifies the process at the other end of the connection. */
-  #door = '';
+  #serverProcess = '';
   readonly #whenConnected: (() => void)[] = [];
   #pending = 0;
 
   constructor(
-    world: ClientWorld,
+    context: ClientContext,
     name: string,
     random: Random,
     accepts: (endpoint: Endpoint) => boolean,
     identity: Metadata,
   ) {
-    this.world = world;
+    this.context = context;
     this.#identity = identity;
     this.random = random;
     this.#accepts = accepts;
-    this.host = new Host(name, 0, world.hostPorts);
+    this.host = new Host(name, 0, context.hostPorts);
     this.host.start();
   }
 
@@ -112,34 +112,45 @@ export class SimClient {
     timeoutMs: number | null,
     done: (outcome: Outcome, callMs: number) => void,
   ): void {
-    const { world } = this;
-    const call = world.stamp();
-    const callMs = world.nowMs;
-    const door = this.#door;
+    const { context } = this;
+    const call = context.stamp();
+    const callMs = context.nowMs;
+    const serverProcess = this.#serverProcess;
     const connection = this.#connection;
-    let answer: Uint8Array | null = null;
+    let response: Uint8Array | null = null;
     let isOver = false;
     this.#pending++;
-    const finish = (outcome: Outcome, isTold = false): void => {
+    const finish = (outcome: Outcome, isReported = false): void => {
       if (isOver) return;
       isOver = true;
       this.#pending--;
-      world.coverage.count(`${label} ${describe(outcome)}`);
-      const id = world.operations.length;
-      const ret = outcome.type === 'unknown' ? Number.POSITIVE_INFINITY : world.stamp();
+      context.coverage.count(`${label} ${describe(outcome)}`);
+      const id = context.operations.length;
+      const ret = outcome.type === 'unknown' ? Number.POSITIVE_INFINITY : context.stamp();
       const client = this.host.name;
-      const told = isTold && outcome.type === 'unknown' ? { toldAt: connection?.saidAt ?? 0 } : {};
-      world.operations.push({ id, client, door, method, request, call, ret, outcome, ...told });
-      const took = (world.nowMs - callMs).toFixed(1);
-      world.trace.note(client, `${label} #${id} ${describe(outcome)} ${took} ms`);
+      const reported =
+        isReported && outcome.type === 'unknown' ? { reportedAt: connection?.endedAt ?? 0 } : {};
+      context.operations.push({
+        id,
+        client,
+        serverProcess,
+        method,
+        request,
+        call,
+        ret,
+        outcome,
+        ...reported,
+      });
+      const took = (context.nowMs - callMs).toFixed(1);
+      context.trace.note(client, `${label} #${id} ${describe(outcome)} ${took} ms`);
       done(outcome, callMs);
     };
     const opened = this.open(method, timeoutMs, {
-      message: (bytes) => void (answer ??= bytes),
+      message: (bytes) => void (response ??= bytes),
       ended: (code, message, origin) => {
         // Excludes the client's own deadline.
-        const isTold = origin === 'handler' && message.startsWith('etcdserver: ');
-        finish(outcomeOf(code, message, answer, origin), isTold);
+        const isReported = origin === 'handler' && message.startsWith('etcdserver: ');
+        finish(outcomeOf(code, message, response, origin), isReported);
       },
       drained: () => undefined,
     });
@@ -157,22 +168,22 @@ export class SimClient {
   }
 
   #dial(): void {
-    const { world } = this;
-    const candidates = world.endpoints().filter((e) => e.isServing && this.#accepts(e));
+    const { context } = this;
+    const candidates = context.endpoints().filter((e) => e.isServing && this.#accepts(e));
     const reachable = candidates.filter(
       (e) =>
         e.host.isUp &&
-        !world.links.network.isBlocked(this.host, e.host) &&
-        !world.links.network.isBlocked(e.host, this.host),
+        !context.links.network.isBlocked(this.host, e.host) &&
+        !context.links.network.isBlocked(e.host, this.host),
     );
     if (reachable.length === 0) {
       this.host.after(100 + this.random.below(200), () => this.#dial());
       return;
     }
     const endpoint = this.random.pick(reachable);
-    const options = { creditBytes: world.clientCreditBytes, peer: this.host.name };
+    const options = { creditBytes: context.clientCreditBytes, peer: this.host.name };
     const connection: CallConnection = new CallConnection(
-      world.links,
+      context.links,
       this.host,
       endpoint.host,
       endpoint.handler,
@@ -182,7 +193,7 @@ export class SimClient {
       },
     );
     this.#connection = connection;
-    this.#door = `${endpoint.host.name} ${endpoint.host.life}`;
+    this.#serverProcess = `${endpoint.host.name} ${endpoint.host.generation}`;
     for (const then of this.#whenConnected.splice(0)) then();
   }
 }
@@ -191,10 +202,10 @@ export class SimClient {
 export function outcomeOf(
   code: StatusCode,
   message: string,
-  answer: Uint8Array | null,
+  response: Uint8Array | null,
   origin: 'handler' | 'unsent' | 'lost' = 'handler',
 ): Outcome {
-  if (code === Status.OK && answer !== null) return { type: 'ok', response: answer };
+  if (code === Status.OK && response !== null) return { type: 'ok', response };
   if (origin === 'unsent') return { type: 'refused', code, message };
   switch (code) {
     case Status.INVALID_ARGUMENT:

@@ -23,7 +23,7 @@ import {
   WatchResponse,
 } from '@conclave/wire';
 import type { SimClient } from './client.js';
-import type { Sight } from '../checkers/permissions.js';
+import type { GuestWatchEvent } from '../checkers/permissions.js';
 import { Method, deleteRequest, getRequest, putRequest } from './requests.js';
 
 export const GUEST = 'guest';
@@ -61,7 +61,7 @@ const DELETE_GUEST: Step = [
 const ENABLE: Step = ['enable auth', Method.AUTH_ENABLE, AuthEnableRequest.encode({})];
 const DISABLE: Step = ['disable auth', Method.AUTH_DISABLE, AuthDisableRequest.encode({})];
 
-export class Warden {
+export class AuthAdmin {
   readonly #client: SimClient;
 
   /** Calls `ready` once the guest user exists. */
@@ -76,12 +76,12 @@ export class Warden {
       ready();
       return this.#again();
     }
-    this.#ask(step, (isDone) => this.#setUp(isDone ? steps.slice(1) : steps, ready));
+    this.#send(step, (isDone) => this.#setUp(isDone ? steps.slice(1) : steps, ready));
   }
 
   #again(): void {
-    if (!this.#client.random.chance(0.05)) return this.#ask(this.#draw(), () => this.#again());
-    this.#ask(DELETE_GUEST, () => this.#setUp([addUser(GUEST), GRANT_GUEST_ROLE], () => {}));
+    if (!this.#client.random.chance(0.05)) return this.#send(this.#draw(), () => this.#again());
+    this.#send(DELETE_GUEST, () => this.#setUp([addUser(GUEST), GRANT_GUEST_ROLE], () => {}));
   }
 
   #draw(): Step {
@@ -99,10 +99,10 @@ export class Warden {
     return ['grant right', Method.ROLE_GRANT, AuthRoleGrantPermissionRequest.encode(request)];
   }
 
-  #ask([label, method, body]: Step, done: (isDone: boolean) => void): void {
-    const { host, random, world } = this.#client;
+  #send([label, method, body]: Step, done: (isDone: boolean) => void): void {
+    const { host, random, context } = this.#client;
     host.after(20 + random.below(400), () => {
-      if (world.isEnding) return;
+      if (context.isEnding) return;
       this.#client.connect(() => {
         this.#client.unary(label, method, body, 5_000, (outcome) => {
           if (outcome.type === 'unknown') this.#client.disconnect();
@@ -118,9 +118,9 @@ export class Warden {
  * change. One reader runs as the guest. Another runs as root, and caches keys that the guest may not read.
  */
 export function readGuestKeys(client: SimClient): void {
-  const { host, random, world } = client;
+  const { host, random, context } = client;
   host.after(1 + random.below(40), () => {
-    if (world.isEnding) return;
+    if (context.isEnding) return;
     client.connect(() => {
       const request = RangeRequest.encode(getRequest(random.pick(GUEST_KEYS)));
       client.unary('reader get', Method.RANGE, request, 5_000, (outcome) => {
@@ -133,28 +133,28 @@ export function readGuestKeys(client: SimClient): void {
 
 export class Guest {
   readonly #client: SimClient;
-  readonly #sights: Sight[];
+  readonly #observations: GuestWatchEvent[];
   #isWatching = false;
   #sequence = 0;
 
-  constructor(client: SimClient, sights: Sight[]) {
+  constructor(client: SimClient, observations: GuestWatchEvent[]) {
     this.#client = client;
-    this.#sights = sights;
+    this.#observations = observations;
     this.#again();
   }
 
   #again(): void {
-    const { host, random, world } = this.#client;
+    const { host, random, context } = this.#client;
     host.after(1 + random.below(100), () => {
-      if (world.isEnding) return;
+      if (context.isEnding) return;
       this.#client.connect(() => {
         if (!this.#isWatching && random.chance(0.3)) this.#watch();
-        this.#ask();
+        this.#send();
       });
     });
   }
 
-  #ask(): void {
+  #send(): void {
     const { random } = this.#client;
     const key = random.pick(GUEST_KEYS);
     const [label, method, body] = random.pick<() => Step>([
@@ -170,7 +170,7 @@ export class Guest {
 
   /** The watch ends when the permission is revoked or the connection closes. */
   #watch(): void {
-    const { random, world } = this.#client;
+    const { random, context } = this.#client;
     const key = encodeUtf8(random.pick(GUEST_KEYS));
     this.#isWatching = true;
     const call = this.#client.open(Method.WATCH, null, {
@@ -179,11 +179,11 @@ export class Guest {
         for (const { kv } of events) {
           if (kv === null) continue;
           const [seen, revision] = [toByteString(kv.key), kv.modRevision];
-          this.#sights.push({ key: seen, revision, at: world.stamp() });
-          world.coverage.count('guest watch event');
+          this.#observations.push({ key: seen, revision, at: context.stamp() });
+          context.coverage.count('guest watch event');
         }
         if (!canceled) return;
-        world.coverage.count('guest watch cut');
+        context.coverage.count('guest watch cut');
         call?.cancel();
         this.#isWatching = false;
       },

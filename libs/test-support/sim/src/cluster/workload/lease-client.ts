@@ -31,11 +31,11 @@ export class LeaseClient {
   }
 
   #again(): void {
-    const { random, host, world } = this.#client;
+    const { random, host, context } = this.#client;
     this.#stream?.cancel();
     this.#stream = null;
     host.after(100 + random.below(1_500), () => {
-      if (!world.isEnding) this.#client.connect(() => this.#grant());
+      if (!context.isEnding) this.#client.connect(() => this.#grant());
     });
   }
 
@@ -46,9 +46,9 @@ export class LeaseClient {
     this.#client.unary('grant', Method.GRANT, body, 5_000, (outcome, callMs) => {
       if (outcome.type !== 'ok') return this.#again();
       const { ID, TTL: ttl } = LeaseGrantResponse.decode(outcome.response);
-      const renewals: Renewal[] = [{ askedMs: callMs, ttl }];
+      const renewals: Renewal[] = [{ sentMs: callMs, ttl }];
       this.#records.push({ id: ID, ttl, renewals });
-      this.#put(ID, () => this.#live(ID, ttl, renewals));
+      this.#put(ID, () => this.#keepAlive(ID, ttl, renewals));
     });
   }
 
@@ -63,22 +63,22 @@ export class LeaseClient {
     });
   }
 
-  #live(id: bigint, ttl: number, renewals: Renewal[]): void {
-    const { random, world, host } = this.#client;
+  #keepAlive(id: bigint, ttl: number, renewals: Renewal[]): void {
+    const { random, context, host } = this.#client;
     // Send times of pending keepalives. Responses arrive in request order.
-    const asked: number[] = [];
-    let isGone = false;
+    const sendTimes: number[] = [];
+    let isPermanentlyLost = false;
     const call = this.#client.open(Method.KEEP_ALIVE, null, {
       message: (bytes) => {
-        const answer = LeaseKeepAliveResponse.decode(bytes);
-        const askedMs = asked.shift() ?? world.nowMs;
-        renewals.push({ askedMs, ttl: answer.TTL });
-        world.trace.mix(answer.TTL);
-        world.coverage.count(answer.TTL > 0 ? 'keepalive ok' : 'keepalive gone');
-        if (answer.TTL <= 0) isGone = true;
+        const response = LeaseKeepAliveResponse.decode(bytes);
+        const sentMs = sendTimes.shift() ?? context.nowMs;
+        renewals.push({ sentMs, ttl: response.TTL });
+        context.trace.mix(response.TTL);
+        context.coverage.count(response.TTL > 0 ? 'keepalive ok' : 'keepalive gone');
+        if (response.TTL <= 0) isPermanentlyLost = true;
       },
       ended: (code) => {
-        world.coverage.count(`keepalive ended ${code}`);
+        context.coverage.count(`keepalive ended ${code}`);
         this.#stream = null;
       },
       drained: () => undefined,
@@ -86,14 +86,14 @@ export class LeaseClient {
     this.#stream = call;
     let rounds = 1 + random.below(8);
     const round = (): void => {
-      if (isGone) return this.#again();
-      if (rounds-- <= 0 || world.isEnding) return this.#leave(id);
+      if (isPermanentlyLost) return this.#again();
+      if (rounds-- <= 0 || context.isEnding) return this.#leave(id);
       if (this.#stream === null) {
         // The stream broke, so open a new one.
-        this.#client.connect(() => this.#live(id, ttl, renewals));
+        this.#client.connect(() => this.#keepAlive(id, ttl, renewals));
         return;
       }
-      asked.push(world.nowMs);
+      sendTimes.push(context.nowMs);
       this.#stream.send(LeaseKeepAliveRequest.encode({ ID: id }));
       if (random.chance(0.2)) this.#put(id, () => undefined);
       // Some keepalives are sent after the TTL has passed.
@@ -104,19 +104,19 @@ export class LeaseClient {
   }
 
   #leave(id: bigint): void {
-    const { random, world } = this.#client;
+    const { random, context } = this.#client;
     if (random.chance(0.3)) {
       const body = LeaseTimeToLiveRequest.encode(
         LeaseTimeToLiveRequest.create({ ID: id, keys: true }),
       );
       this.#client.unary('time to live', Method.TIME_TO_LIVE, body, 5_000, () => undefined);
     }
-    if (random.chance(0.4) && !world.isEnding) {
+    if (random.chance(0.4) && !context.isEnding) {
       const body = LeaseRevokeRequest.encode({ ID: id });
       this.#client.unary('revoke', Method.REVOKE, body, 5_000, () => this.#again());
       return;
     }
-    world.coverage.count('lease left to expire');
+    context.coverage.count('lease left to expire');
     this.#again();
   }
 }

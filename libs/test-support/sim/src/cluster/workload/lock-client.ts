@@ -29,9 +29,9 @@ export class LockClient {
   }
 
   #again(): void {
-    const { host, random, world } = this.#client;
+    const { host, random, context } = this.#client;
     host.after(200 + random.below(1_000), () => {
-      if (!world.isEnding) this.#client.connect(() => this.#grant());
+      if (!context.isEnding) this.#client.connect(() => this.#grant());
     });
   }
 

@@ -20,7 +20,7 @@ import type { SimClient } from './client.js';
 import { Method } from './requests.js';
 import { nextURL, peerURL } from '../processes/member-settings.js';
 
-export interface OperatorShape {
+export interface OperatorSettings {
   readonly changesMembers: boolean;
   readonly movesLeader: boolean;
   readonly movesMembers: boolean;
@@ -29,27 +29,32 @@ export interface OperatorShape {
   readonly paceMs: number;
 }
 
-export interface OperatorWorld {
+export interface OperatorContext {
   /** Starts the process of a member that was added. */
   launch(id: bigint): void;
   /** Whether the member has permanently lost its machine or its data. */
-  isGone(id: bigint): boolean;
+  isPermanentlyLost(id: bigint): boolean;
   /** Restarts the member at the URLs in the member list, if it runs elsewhere. */
-  settle(id: bigint, peerURLs: readonly string[]): void;
+  relocate(id: bigint, peerURLs: readonly string[]): void;
 }
 
 export class Operator {
   readonly #client: SimClient;
-  readonly #shape: OperatorShape;
-  readonly #world: OperatorWorld;
+  readonly #settings: OperatorSettings;
+  readonly #context: OperatorContext;
   #nextId: bigint;
   /** Requested removals that may still take effect. */
   #openRemovals = 0;
 
-  constructor(client: SimClient, shape: OperatorShape, world: OperatorWorld, nextId: bigint) {
+  constructor(
+    client: SimClient,
+    shape: OperatorSettings,
+    context: OperatorContext,
+    nextId: bigint,
+  ) {
     this.#client = client;
-    this.#shape = shape;
-    this.#world = world;
+    this.#settings = shape;
+    this.#context = context;
     this.#nextId = nextId;
     this.#again();
   }
@@ -63,15 +68,15 @@ export class Operator {
   }
 
   #again(): void {
-    const { host, random, world } = this.#client;
-    host.after(this.#shape.paceMs / 2 + random.below(this.#shape.paceMs), () => {
+    const { host, random, context } = this.#client;
+    host.after(this.#settings.paceMs / 2 + random.below(this.#settings.paceMs), () => {
       this.#client.connect(() => {
-        if (!world.isEnding) this.#look();
+        if (!context.isEnding) this.#listMembers();
       });
     });
   }
 
-  #look(): void {
+  #listMembers(): void {
     const body = MemberListRequest.encode({ linearizable: true });
     this.#client.unary('member list', Method.MEMBER_LIST, body, 5_000, (outcome) => {
       if (outcome.type !== 'ok') {
@@ -87,21 +92,22 @@ export class Operator {
     const { random } = this.#client;
     const learner = members.find((m) => m.isLearner);
     const voters = members.filter((m) => !m.isLearner);
-    if (random.chance(0.7)) for (const m of members) this.#world.settle(m.ID, m.peerURLs);
-    if (this.#shape.movesLeader && random.chance(0.4)) return this.#moveLeader(voters);
+    if (random.chance(0.7)) for (const m of members) this.#context.relocate(m.ID, m.peerURLs);
+    if (this.#settings.movesLeader && random.chance(0.4)) return this.#moveLeader(voters);
     if (random.chance(0.1)) return this.#hash();
-    if (this.#shape.movesMembers && random.chance(0.15)) return this.#update(random.pick(members));
-    if (!this.#shape.changesMembers) return this.#again();
-    const gone = members.filter((m) => this.#world.isGone(m.ID));
+    if (this.#settings.movesMembers && random.chance(0.15))
+      return this.#update(random.pick(members));
+    if (!this.#settings.changesMembers) return this.#again();
+    const gone = members.filter((m) => this.#context.isPermanentlyLost(m.ID));
     if (gone.length > 0) return this.#replace(random.pick(gone), voters);
     if (learner !== undefined) {
-      this.#world.launch(learner.ID);
+      this.#context.launch(learner.ID);
       return random.chance(0.9) ? this.#promote(learner.ID) : this.#remove(learner.ID);
     }
-    for (const { ID } of voters) this.#world.launch(ID);
+    for (const { ID } of voters) this.#context.launch(ID);
     if (random.chance(0.05)) return this.#update(random.pick(members));
-    if (voters.length >= this.#shape.membersMax) return this.#remove(random.pick(voters).ID);
-    if (voters.length > this.#shape.membersMin && random.chance(0.4)) {
+    if (voters.length >= this.#settings.membersMax) return this.#remove(random.pick(voters).ID);
+    if (voters.length > this.#settings.membersMin && random.chance(0.4)) {
       return this.#remove(random.pick(voters).ID);
     }
     this.#add();
@@ -111,14 +117,14 @@ export class Operator {
    * Either removes the lost member or first adds a new one. No other member is removed meanwhile.
    */
   #replace(lost: Member, voters: readonly Member[]): void {
-    const isSpare = voters.length > this.#shape.membersMax;
+    const isSpare = voters.length > this.#settings.membersMax;
     if (!isSpare && this.#client.random.chance(0.3)) return this.#add();
     this.#remove(lost.ID, 'replace');
   }
 
   /** Updates a member's peer URL. An unchanged URL still exercises the path through the log. */
   #update({ ID, peerURLs: [url = ''] }: Member): void {
-    const isMoved = this.#shape.movesMembers && this.#client.random.chance(0.8);
+    const isMoved = this.#settings.movesMembers && this.#client.random.chance(0.8);
     const peerURLs = [isMoved ? nextURL(url) : url];
     const body = MemberUpdateRequest.encode({ ID, peerURLs });
     this.#client.unary('update', Method.MEMBER_UPDATE, body, 8_000, () => this.#again());
@@ -131,8 +137,8 @@ export class Operator {
 
   #moveLeader(voters: readonly Member[]): void {
     const { random } = this.#client;
-    const ask = StatusRequest.encode(StatusRequest.create());
-    this.#client.unary('status', Method.STATUS, ask, 2_000, (outcome) => {
+    const request = StatusRequest.encode(StatusRequest.create());
+    this.#client.unary('status', Method.STATUS, request, 2_000, (outcome) => {
       if (outcome.type !== 'ok') return this.#again();
       const { leader } = StatusResponse.decode(outcome.response);
       const others = voters.filter((m) => m.ID !== leader);
@@ -148,7 +154,7 @@ export class Operator {
     const label = request.isLearner ? 'add learner' : 'add voter';
     const body = MemberAddRequest.encode(request);
     this.#client.unary(label, Method.MEMBER_ADD, body, 8_000, (outcome) => {
-      if (outcome.type === 'ok') this.#world.launch(id);
+      if (outcome.type === 'ok') this.#context.launch(id);
       this.#again();
     });
   }

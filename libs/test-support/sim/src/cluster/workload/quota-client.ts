@@ -19,7 +19,7 @@ import { Method, listRequest, putRequest } from './requests.js';
 const VALUE_BYTES = 2_000;
 const PREFIX = 'f/';
 
-export class Filler {
+export class QuotaClient {
   readonly #client: SimClient;
   #sequence = 0;
 
@@ -29,9 +29,9 @@ export class Filler {
   }
 
   #later(next: () => void): void {
-    const { host, random, world } = this.#client;
+    const { host, random, context } = this.#client;
     host.after(1 + random.below(20), () => {
-      if (!world.isEnding) this.#client.connect(next);
+      if (!context.isEnding) this.#client.connect(next);
     });
   }
 
@@ -40,7 +40,7 @@ export class Filler {
     const body = PutRequest.encode(putRequest(`${PREFIX}${name}`, name.padEnd(VALUE_BYTES, '.')));
     this.#client.unary('fill', Method.PUT, body, 5_000, (outcome) => {
       const isFull = outcome.type === 'refused' && outcome.message.includes('space exceeded');
-      if (isFull) this.#client.world.coverage.count('store is full');
+      if (isFull) this.#client.context.coverage.count('store is full');
       else if (outcome.type !== 'ok') this.#client.disconnect();
       this.#later(() => (isFull ? freeSpace(this.#client, () => this.#fill()) : this.#fill()));
     });
@@ -49,7 +49,7 @@ export class Filler {
 
 /** Retries each step until it succeeds, then calls `done`. */
 export function freeSpace(client: SimClient, done: () => void): void {
-  const insist = (
+  const retry = (
     label: string,
     method: string,
     body: Uint8Array,
@@ -61,27 +61,27 @@ export function freeSpace(client: SimClient, done: () => void): void {
         if (isOver) return next(outcome);
         // A learner rejects the request, so try another endpoint.
         client.disconnect();
-        client.host.after(100, () => insist(label, method, body, next));
+        client.host.after(100, () => retry(label, method, body, next));
       });
     });
   };
   const { key, rangeEnd } = listRequest(PREFIX);
   const body = DeleteRangeRequest.encode(DeleteRangeRequest.create({ key, rangeEnd }));
-  insist('free', Method.DELETE, body, (outcome) => {
+  retry('free', Method.DELETE, body, (outcome) => {
     if (outcome.type !== 'ok') return;
     const revision = DeleteRangeResponse.decode(outcome.response).header?.revision ?? 1;
     const compaction = CompactionRequest.encode({ revision, physical: true });
-    insist('compact all', Method.COMPACT, compaction, () => {
+    retry('compact all', Method.COMPACT, compaction, () => {
       const defragment = DefragmentRequest.encode(DefragmentRequest.create());
-      insist('defragment', Method.DEFRAGMENT, defragment, () => {
+      retry('defragment', Method.DEFRAGMENT, defragment, () => {
         const all = AlarmRequest.encode(AlarmRequest.create());
-        insist('alarms', Method.ALARM, all, (answer) => {
-          const alarms = answer.type === 'ok' ? AlarmResponse.decode(answer.response).alarms : [];
+        retry('alarms', Method.ALARM, all, (result) => {
+          const alarms = result.type === 'ok' ? AlarmResponse.decode(result.response).alarms : [];
           const disarm = (): void => {
             const one = alarms.pop();
             if (one === undefined) return done();
             const request = { ...one, action: AlarmAction.DEACTIVATE };
-            insist('disarm', Method.ALARM, AlarmRequest.encode(request), disarm);
+            retry('disarm', Method.ALARM, AlarmRequest.encode(request), disarm);
           };
           disarm();
         });

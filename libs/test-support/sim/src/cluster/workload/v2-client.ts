@@ -5,27 +5,27 @@
 import { Status, decodeUtf8 } from '@conclave/base';
 import { V2Request, V2Response } from '@conclave/wire';
 import type { SimClient } from './client.js';
-import type { QueueSight } from '../checkers/queue.js';
+import type { QueueObservation } from '../checkers/queue.js';
 import { Method } from './requests.js';
 
 export const QUEUE = 'q';
 
 export class V2Client {
   readonly #client: SimClient;
-  readonly #sights: QueueSight[];
+  readonly #observations: QueueObservation[];
   #sequence = 0;
 
-  constructor(client: SimClient, sights: QueueSight[]) {
+  constructor(client: SimClient, observations: QueueObservation[]) {
     this.#client = client;
-    this.#sights = sights;
+    this.#observations = observations;
     this.#append();
     this.#watch(null);
   }
 
   #append(): void {
-    const { host, random, world } = this.#client;
+    const { host, random, context } = this.#client;
     host.after(10 + random.below(300), () => {
-      if (world.isEnding) return;
+      if (context.isEnding) return;
       this.#client.connect(() => {
         const val = `${host.name}-${++this.#sequence}`;
         const request = V2Request.create({ method: 'POST', path: `/${QUEUE}`, val });
@@ -39,35 +39,35 @@ export class V2Client {
   }
 
   /** Resumes after `observation`, or starts a new watch at the current index if it is null. */
-  #watch(sight: QueueSight | null): void {
-    this.#client.connect(() => this.#open(sight));
+  #watch(observation: QueueObservation | null): void {
+    this.#client.connect(() => this.#open(observation));
   }
 
-  #open(sight: QueueSight | null): void {
-    const { host, random, world } = this.#client;
-    let seen = sight;
+  #open(observation: QueueObservation | null): void {
+    const { host, random, context } = this.#client;
+    let seen = observation;
     const call = this.#client.open(Method.V2_WAIT, null, {
       message: (bytes) => {
         const { etcdIndex, event, error } = V2Response.decode(bytes);
         if (error !== null) {
-          world.coverage.count(`v2 wait ${error.code}`);
+          context.coverage.count(`v2 wait ${error.code}`);
           seen = null;
         } else if (event.length === 0) {
           if (seen !== null) return;
           seen = { client: host.name, from: etcdIndex + 1, to: etcdIndex, indexes: [] };
-          this.#sights.push(seen);
+          this.#observations.push(seen);
         } else if (seen !== null) {
-          world.trace.mix(etcdIndex);
-          world.coverage.count('v2 event');
+          context.trace.mix(etcdIndex);
+          context.coverage.count('v2 event');
           seen.indexes.push(etcdIndex);
           seen.to = etcdIndex;
           if (!decodeUtf8(event).startsWith('{"action":"create"')) seen.indexes.push(-1);
         }
       },
       ended: (code) => {
-        if (code !== Status.OK) world.coverage.count('v2 wait resumed');
+        if (code !== Status.OK) context.coverage.count('v2 wait resumed');
         host.after(50 + random.below(200), () => {
-          if (!world.isEnding) this.#watch(seen);
+          if (!context.isEnding) this.#watch(seen);
         });
       },
       drained: () => undefined,

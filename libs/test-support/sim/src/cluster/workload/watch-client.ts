@@ -4,12 +4,12 @@
  */
 import { type ClientCall, encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import { FilterType, WatchCreateRequest, WatchRequest, WatchResponse } from '@conclave/wire';
-import { unsafe } from '../../failure.js';
+import { failSafety } from '../../failure.js';
 import type { SimClient } from './client.js';
 import type { WatchRecord } from '../checkers/history.js';
 import { Method } from './requests.js';
 
-export interface WatchShape {
+export interface WatchClientSettings {
   readonly watchersMax: number;
   /** The key prefixes to watch. */
   readonly prefixes: readonly string[];
@@ -22,20 +22,20 @@ export interface WatchShape {
 
 /** The maximum random lifetime of a stream. */
 const STREAM_MS = 20_000;
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 export class WatchClient {
   readonly #client: SimClient;
-  readonly #shape: WatchShape;
+  readonly #settings: WatchClientSettings;
   readonly #records: WatchRecord[];
   /** The highest revision seen. New watchers start near it. */
   #revision = 1;
   #stream: Stream | null = null;
   #count = 0;
 
-  constructor(client: SimClient, shape: WatchShape, records: WatchRecord[]) {
+  constructor(client: SimClient, shape: WatchClientSettings, records: WatchRecord[]) {
     this.#client = client;
-    this.#shape = shape;
+    this.#settings = shape;
     this.#records = records;
     this.#begin();
   }
@@ -48,64 +48,64 @@ export class WatchClient {
   #begin(): void {
     const { random, host } = this.#client;
     host.after(random.below(500), () => {
-      if (this.#client.world.isEnding) return;
+      if (this.#client.context.isEnding) return;
       this.#client.connect(() => this.#open());
     });
   }
 
   #open(): void {
-    const { random, host, world } = this.#client;
+    const { random, host, context } = this.#client;
     const creates: WatchCreateRequest[] = [];
     const before = this.#stream;
-    for (let n = 1 + random.below(this.#shape.watchersMax); n > 0; n--) {
-      creates.push(before?.resumeOf() ?? this.#drawCreate());
+    for (let n = 1 + random.below(this.#settings.watchersMax); n > 0; n--) {
+      creates.push(before?.takeResumeRequest() ?? this.#drawCreate());
     }
     const name = `${host.name} stream ${++this.#count}`;
     const stream = new Stream(this.#client, name, creates, this.#records, (revision) => {
       this.#revision = Math.max(this.#revision, revision);
     });
-    stream.fragmentBytesMax = this.#shape.fragmentBytesMax;
+    stream.fragmentBytesMax = this.#settings.fragmentBytesMax;
     this.#stream = stream;
     if (!stream.isOpen) {
-      world.coverage.count('watch failed');
+      context.coverage.count('watch failed');
       return this.#begin();
     }
-    const endMs = world.nowMs + 1_000 + random.below(STREAM_MS);
-    const look = (): void => {
+    const endMs = context.nowMs + 1_000 + random.below(STREAM_MS);
+    const poll = (): void => {
       if (this.#stream !== stream) return;
       if (!stream.isOpen) {
-        world.coverage.count(`watch ended ${stream.endText}`);
+        context.coverage.count(`watch ended ${stream.endText}`);
         return this.#begin();
       }
-      if (world.isEnding) return stream.resume();
-      if (world.nowMs >= endMs) {
+      if (context.isEnding) return stream.resume();
+      if (context.nowMs >= endMs) {
         stream.close();
         if (random.chance(0.3)) this.#client.disconnect();
         return this.#begin();
       }
-      if (random.chance(this.#shape.stallChance)) {
+      if (random.chance(this.#settings.stallChance)) {
         stream.pause();
         if (random.chance(0.5)) host.after(random.below(1_000), () => stream.progress());
-        host.after(random.below(this.#shape.stallMs), () => stream.resume());
+        host.after(random.below(this.#settings.stallMs), () => stream.resume());
       }
       if (random.chance(0.05)) stream.progress();
       if (random.chance(0.02)) stream.cancelOne();
-      host.after(LOOK_MS, look);
+      host.after(POLL_MS, poll);
     };
-    host.after(LOOK_MS, look);
+    host.after(POLL_MS, poll);
   }
 
   #drawCreate(): WatchCreateRequest {
     const { random } = this.#client;
     const isPrefix = random.chance(0.7);
-    const prefix = random.pick(this.#shape.prefixes);
+    const prefix = random.pick(this.#settings.prefixes);
     const key = isPrefix ? prefix : `r/${random.below(4)}`;
     const isWithoutPuts = random.chance(0.1);
     const isWithoutDeletes = !isWithoutPuts && random.chance(0.1);
     const filters: FilterType[] = [];
     if (isWithoutPuts) filters.push(FilterType.NOPUT);
     if (isWithoutDeletes) filters.push(FilterType.NODELETE);
-    const { compacted } = this.#client.world.hints;
+    const { compacted } = this.#client.context.hints;
     const isEdge = compacted > 0 && random.chance(0.3);
     const revision = isEdge ? compacted : this.#revision + random.below(200) - 100;
     return WatchCreateRequest.create({
@@ -149,7 +149,7 @@ class Stream {
       {
         message: (bytes) => {
           const response = WatchResponse.decode(bytes);
-          this.#judgeSize(response, bytes.length);
+          this.#checkSize(response, bytes.length);
           this.#response(response);
         },
         ended: (code, message) => this.#ended(`${code} ${message}`),
@@ -181,7 +181,7 @@ class Stream {
    * Returns a request that resumes a lost watcher after its last response, or null if there is
    * none.
    */
-  resumeOf(): WatchCreateRequest | null {
+  takeResumeRequest(): WatchCreateRequest | null {
     const lost = [...this.#records.values()].find((r) => r.state === 'lost');
     if (lost === undefined) return null;
     const id = [...this.#records].find(([, r]) => r === lost)?.[0] as number;
@@ -225,23 +225,23 @@ class Stream {
   }
 
   #response(response: WatchResponse): void {
-    const { world, host } = this.#client;
+    const { context, host } = this.#client;
     const revision = response.header?.revision ?? 0;
     this.#seen(revision);
-    world.trace.mix(revision);
-    world.trace.mix(response.events.length);
-    if (world.trace.isOn) {
+    context.trace.mix(revision);
+    context.trace.mix(response.events.length);
+    if (context.trace.isOn) {
       const { watchId, created, canceled, fragment, events } = response;
       const marks = `${created ? ' created' : ''}${canceled ? ' canceled' : ''}${fragment ? ' part' : ''}`;
       const first = events[0]?.kv?.modRevision ?? '';
       const last = events.at(-1)?.kv?.modRevision ?? '';
       const text = `watch ${watchId}${marks} at ${revision}, ${events.length} events ${first}-${last}`;
-      world.trace.line(host.name, text);
+      context.trace.line(host.name, text);
     }
     if (response.created) return this.#created(response, revision);
     if (response.watchId === -1) {
       // A progress notification for the whole stream.
-      world.coverage.count('watch progress of all');
+      context.coverage.count('watch progress of all');
       for (const record of this.#records.values()) this.#take(record, response);
       return;
     }
@@ -253,12 +253,12 @@ class Stream {
    * Checks the response size (I25). Only a single event, or a single revision if fragments are
    * disabled, may exceed the limit.
    */
-  #judgeSize({ watchId, events }: WatchResponse, bytes: number): void {
+  #checkSize({ watchId, events }: WatchResponse, bytes: number): void {
     if (bytes <= this.fragmentBytesMax) return;
     const isInFragments = this.#records.get(watchId)?.create.fragment === true;
     const revisions = new Set(events.map(({ kv }) => kv?.modRevision));
     if ((isInFragments ? events.length : revisions.size) < 2) return;
-    unsafe(
+    failSafety(
       'I25',
       `${this.#client.host.name} got ${bytes} bytes, it can take ${this.fragmentBytesMax}`,
     );
@@ -269,21 +269,21 @@ class Stream {
     if (record === undefined) return;
     if (response.canceled) {
       record.state = 'canceled';
-      this.#client.world.coverage.count('watch refused');
+      this.#client.context.coverage.count('watch refused');
       return;
     }
     record.createdRevision = revision;
     this.#records.set(response.watchId, record);
     const { startRevision } = record.create;
     const kind = startRevision === 0 ? 'now' : startRevision > revision ? 'future' : 'past';
-    this.#client.world.coverage.count(`watch from ${kind}`);
+    this.#client.context.coverage.count(`watch from ${kind}`);
     this.#next.set(record, startRevision === 0 ? revision + 1 : startRevision);
   }
 
   #take(record: WatchRecord, response: WatchResponse): void {
     if (record.state !== 'open') return;
     record.responses.push(response);
-    const { coverage } = this.#client.world;
+    const { coverage } = this.#client.context;
     if (response.canceled) {
       record.state = 'canceled';
       coverage.count(response.compactRevision > 0 ? 'watch compacted' : 'watch canceled');

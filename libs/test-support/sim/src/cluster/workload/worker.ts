@@ -31,7 +31,7 @@ import {
   putRequest,
 } from './requests.js';
 
-export interface WorkShape {
+export interface WorkloadSettings {
   readonly registers: number;
   readonly counters: number;
   readonly thinkMs: number;
@@ -64,7 +64,7 @@ const LIST_BYTES_MAX = 600;
 
 export class Worker {
   readonly #client: SimClient;
-  readonly #shape: WorkShape;
+  readonly #settings: WorkloadSettings;
   #sequence = 0;
   /** The highest revision it has seen. */
   #revision = 1;
@@ -77,19 +77,19 @@ export class Worker {
   #again: string | null = null;
   readonly #counters = new Map<string, { readonly n: number; readonly modRevision: number }>();
 
-  constructor(client: SimClient, shape: WorkShape) {
+  constructor(client: SimClient, shape: WorkloadSettings) {
     this.#client = client;
-    this.#shape = shape;
+    this.#settings = shape;
     this.#later();
   }
 
   #later(): void {
     const { random, host } = this.#client;
-    host.after(1 + random.below(2 * this.#shape.thinkMs), () => this.#next());
+    host.after(1 + random.below(2 * this.#settings.thinkMs), () => this.#next());
   }
 
   #next(): void {
-    if (this.#client.world.isEnding) return;
+    if (this.#client.context.isEnding) return;
     this.#client.connect(() => {
       if (this.#client.random.chance(0.01)) {
         this.#client.disconnect();
@@ -141,17 +141,17 @@ export class Worker {
       case 'append':
         return this.#append();
       default:
-        return this.#shape.compacts ? this.#compact() : this.#get({});
+        return this.#settings.compacts ? this.#compact() : this.#get({});
     }
   }
 
   #register(): string {
-    return `r/${this.#client.random.below(this.#shape.registers)}`;
+    return `r/${this.#client.random.below(this.#settings.registers)}`;
   }
 
   #value(): string {
     const { random, host } = this.#client;
-    const padding = '.'.repeat(random.below(this.#shape.paddingMax + 1));
+    const padding = '.'.repeat(random.below(this.#settings.paddingMax + 1));
     return `${host.name}-${++this.#sequence}${padding}`;
   }
 
@@ -212,7 +212,7 @@ export class Worker {
   #history(): void {
     const { random } = this.#client;
     const back = random.below(120) - 5;
-    const { compacted } = this.#client.world.hints;
+    const { compacted } = this.#client.context.hints;
     const isEdge = compacted > 0 && random.chance(0.2);
     const revision = isEdge ? compacted : Math.max(1, this.#revision - back);
     const isAhead = revision > this.#revision;
@@ -221,14 +221,14 @@ export class Worker {
   }
 
   #rangeStream(): void {
-    const { world } = this.#client;
+    const { context } = this.#client;
     let messages = 0;
     let isOver = false;
     const finish = (end: string): void => {
       if (isOver) return;
       isOver = true;
-      world.coverage.count(`stream ${end}`);
-      world.trace.note(this.#client.host.name, `stream ${end} ${messages} messages`);
+      context.coverage.count(`stream ${end}`);
+      context.trace.note(this.#client.host.name, `stream ${end} ${messages} messages`);
       this.#later();
     };
     const call = this.#client.open(Method.RANGE_STREAM, this.#timeoutMs, {
@@ -266,7 +266,7 @@ export class Worker {
       this.#seen.set(key, null);
       if (outcome.type !== 'ok') return;
       const { header, deleted } = DeleteRangeResponse.decode(outcome.response);
-      if (deleted > 0) this.#client.world.hints.deleted = header?.revision ?? 0;
+      if (deleted > 0) this.#client.context.hints.deleted = header?.revision ?? 0;
     });
   }
 
@@ -317,7 +317,7 @@ export class Worker {
 
   /** Increments a shared counter. Its value is the count followed by a unique suffix. */
   #count(): void {
-    const key = `n/${this.#client.random.below(this.#shape.counters)}`;
+    const key = `n/${this.#client.random.below(this.#settings.counters)}`;
     const seen = this.#counters.get(key) ?? { n: 0, modRevision: 0 };
     const value = `${seen.n + 1} ${this.#value()}`;
     const request = casByRevision(key, seen.modRevision, value);
@@ -381,16 +381,16 @@ export class Worker {
   }
 
   #compact(): void {
-    const { random, world } = this.#client;
+    const { random, context } = this.#client;
     // Compacting exactly at a deletion is an edge case: the tombstone must be retained.
-    const isEdge = world.hints.deleted > 0 && random.chance(0.5);
+    const isEdge = context.hints.deleted > 0 && random.chance(0.5);
     const back = Math.max(1, this.#revision - random.below(60));
-    const revision = isEdge ? world.hints.deleted : back;
+    const revision = isEdge ? context.hints.deleted : back;
     const physical = random.chance(0.3);
     const request = CompactionRequest.create({ revision, physical });
     const label = physical ? 'compact physical' : 'compact';
     this.#call(label, Method.COMPACT, CompactionRequest.encode(request), (outcome) => {
-      if (outcome.type === 'ok') world.hints.compacted = revision;
+      if (outcome.type === 'ok') context.hints.compacted = revision;
     });
   }
 }

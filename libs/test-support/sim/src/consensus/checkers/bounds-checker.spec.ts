@@ -1,7 +1,7 @@
 /** Tests each bound (I25) with a history at the limit and one beyond it. */
 import { EMPTY_CONF_STATE, type RaftConfig } from '@conclave/raft';
 import { type Entry, EntryType, MessageType, type RaftMessage } from '@conclave/wire';
-import { BoundsJudge } from './bounds-checker.js';
+import { BoundsChecker } from './bounds-checker.js';
 
 const CONFIG = {
   messageBytesMax: 100,
@@ -29,61 +29,61 @@ function acknowledgement(index: number): RaftMessage {
 
 describe('BoundsChecker (I25)', () => {
   test('limits the bytes waiting to be applied', () => {
-    const judge = new BoundsJudge(3);
-    expect(() => judge.toApply(1, 600, 100, 100)).not.toThrow();
-    expect(() => judge.toApply(1, 601, 100, 100)).toThrow(/^I25: member 1: 601 bytes wait/);
+    const checker = new BoundsChecker(3);
+    expect(() => checker.toApply(1, 600, 100, 100)).not.toThrow();
+    expect(() => checker.toApply(1, 601, 100, 100)).toThrow(/^I25: member 1: 601 bytes wait/);
   });
 
   test('limits the uncommitted bytes of a leader', () => {
-    const judge = new BoundsJudge(3);
-    expect(() => judge.uncommitted(1, 600, 100, 100)).not.toThrow();
-    expect(() => judge.uncommitted(1, 601, 100, 100)).toThrow(/^I25: leader 1 holds 601/);
+    const checker = new BoundsChecker(3);
+    expect(() => checker.uncommitted(1, 600, 100, 100)).not.toThrow();
+    expect(() => checker.uncommitted(1, 601, 100, 100)).toThrow(/^I25: leader 1 holds 601/);
   });
 
   test('limits the size of an append, unless it has a single entry', () => {
-    const judge = new BoundsJudge(3);
-    expect(() => judge.sent(CONFIG, append(0, [50, 50]))).not.toThrow();
-    expect(() => judge.sent(CONFIG, append(2, [500]))).not.toThrow();
-    expect(() => judge.sent(CONFIG, append(0, [50, 51]))).toThrow(/^I25: leader 1 sends 101/);
+    const checker = new BoundsChecker(3);
+    expect(() => checker.sent(CONFIG, append(0, [50, 50]))).not.toThrow();
+    expect(() => checker.sent(CONFIG, append(2, [500]))).not.toThrow();
+    expect(() => checker.sent(CONFIG, append(0, [50, 51]))).toThrow(/^I25: leader 1 sends 101/);
   });
 
   test('limits the number of appends in flight', () => {
-    const judge = new BoundsJudge(3);
-    for (const index of [0, 1, 2]) judge.sent(CONFIG, append(index, [1]));
-    expect(() => judge.sent(CONFIG, append(3, [1]))).toThrow(/^I25: leader 1 has 3 appends/);
+    const checker = new BoundsChecker(3);
+    for (const index of [0, 1, 2]) checker.sent(CONFIG, append(index, [1]));
+    expect(() => checker.sent(CONFIG, append(3, [1]))).toThrow(/^I25: leader 1 has 3 appends/);
   });
 
   test('limits the bytes in flight', () => {
-    const judge = new BoundsJudge(3);
-    for (const index of [0, 1]) judge.sent(CONFIG, append(index, [125]));
-    expect(() => judge.sent(CONFIG, append(2, [1]))).toThrow(/^I25: leader 1 has 2 appends, 250/);
+    const checker = new BoundsChecker(3);
+    for (const index of [0, 1]) checker.sent(CONFIG, append(index, [125]));
+    expect(() => checker.sent(CONFIG, append(2, [1]))).toThrow(/^I25: leader 1 has 2 appends, 250/);
   });
 
   test('frees the window on an acknowledgement of the same term only', () => {
-    const judge = new BoundsJudge(3);
-    for (const index of [0, 1, 2]) judge.sent(CONFIG, append(index, [1]));
-    judge.delivered({ ...acknowledgement(1), term: 4 });
-    judge.delivered({ ...acknowledgement(1), reject: true });
-    expect(() => judge.sent(CONFIG, append(3, [1]))).toThrow(/^I25/);
-    judge.delivered(acknowledgement(1));
-    expect(() => judge.sent(CONFIG, append(3, [1]))).not.toThrow();
-    expect(() => judge.sent(CONFIG, append(4, [1]))).toThrow(/^I25/);
+    const checker = new BoundsChecker(3);
+    for (const index of [0, 1, 2]) checker.sent(CONFIG, append(index, [1]));
+    checker.delivered({ ...acknowledgement(1), term: 4 });
+    checker.delivered({ ...acknowledgement(1), reject: true });
+    expect(() => checker.sent(CONFIG, append(3, [1]))).toThrow(/^I25/);
+    checker.delivered(acknowledgement(1));
+    expect(() => checker.sent(CONFIG, append(3, [1]))).not.toThrow();
+    expect(() => checker.sent(CONFIG, append(4, [1]))).toThrow(/^I25/);
   });
 
   test('starts a new window after a snapshot or a non-contiguous append', () => {
-    const judge = new BoundsJudge(3);
-    for (let n = 0; n < 9; n++) judge.sent(CONFIG, append(7, [1]));
-    for (const index of [8, 9]) judge.sent(CONFIG, append(index, [1]));
-    judge.sent(CONFIG, message({ type: MessageType.SNAPSHOT }));
-    expect(() => judge.sent(CONFIG, append(10, [1]))).not.toThrow();
+    const checker = new BoundsChecker(3);
+    for (let n = 0; n < 9; n++) checker.sent(CONFIG, append(7, [1]));
+    for (const index of [8, 9]) checker.sent(CONFIG, append(index, [1]));
+    checker.sent(CONFIG, message({ type: MessageType.SNAPSHOT }));
+    expect(() => checker.sent(CONFIG, append(10, [1]))).not.toThrow();
   });
 
   test('starts a new window for a peer that was removed and added again', () => {
-    const judge = new BoundsJudge(3);
-    for (const index of [0, 1, 2]) judge.sent(CONFIG, append(index, [1]));
-    judge.confChanged(1, { ...EMPTY_CONF_STATE, voters: [1, 2] });
-    expect(() => judge.sent(CONFIG, append(3, [1]))).toThrow(/^I25/);
-    judge.confChanged(1, { ...EMPTY_CONF_STATE, voters: [1, 3] });
-    expect(() => judge.sent(CONFIG, append(3, [1]))).not.toThrow();
+    const checker = new BoundsChecker(3);
+    for (const index of [0, 1, 2]) checker.sent(CONFIG, append(index, [1]));
+    checker.confChanged(1, { ...EMPTY_CONF_STATE, voters: [1, 2] });
+    expect(() => checker.sent(CONFIG, append(3, [1]))).toThrow(/^I25/);
+    checker.confChanged(1, { ...EMPTY_CONF_STATE, voters: [1, 3] });
+    expect(() => checker.sent(CONFIG, append(3, [1]))).not.toThrow();
   });
 });

@@ -5,7 +5,7 @@
  */
 import type { RaftConfig, SlotConfState } from '@conclave/raft';
 import { MessageType, type RaftMessage } from '@conclave/wire';
-import { unsafe } from '../../failure.js';
+import { failSafety } from '../../failure.js';
 import { isMember } from './member-model.js';
 
 /** The unacknowledged, non-empty appends from one leader to one peer. */
@@ -27,7 +27,7 @@ class Window {
   }
 }
 
-export class BoundsJudge {
+export class BoundsChecker {
   readonly #size: number;
   /** By sender and receiver. */
   readonly #windows: (Window | undefined)[] = [];
@@ -44,7 +44,7 @@ export class BoundsJudge {
   /** Raft emits at most two batches, and each may exceed its limit by one entry. */
   toApply(slot: number, bytes: number, batchMax: number, largest: number): void {
     if (bytes > 3 * (batchMax + largest)) {
-      unsafe('I25', `member ${slot}: ${bytes} bytes wait to be applied`);
+      failSafety('I25', `member ${slot}: ${bytes} bytes wait to be applied`);
     }
   }
 
@@ -53,7 +53,7 @@ export class BoundsJudge {
    */
   uncommitted(slot: number, bytes: number, bytesMax: number, largest: number): void {
     if (bytes > 2 * bytesMax + 4 * largest) {
-      unsafe('I25', `leader ${slot} holds ${bytes} uncommitted bytes`);
+      failSafety('I25', `leader ${slot} holds ${bytes} uncommitted bytes`);
     }
   }
 
@@ -64,24 +64,24 @@ export class BoundsJudge {
     let bytes = 0;
     for (const { data } of m.entries) bytes += data.length;
     if (m.entries.length > 1 && bytes > config.messageBytesMax) {
-      unsafe('I25', `leader ${m.from} sends ${bytes} bytes at once to ${m.to}`);
+      failSafety('I25', `leader ${m.from} sends ${bytes} bytes at once to ${m.to}`);
     }
     const w = this.#window(m.from, m.to);
     // An append that does not continue the previous one starts a new window.
     if (m.term !== w.term || m.index !== w.last) w.clear(m.term);
     const last = m.index + m.entries.length;
     // The peer acknowledged these entries while the message was waiting to be sent.
-    const isAnswered = last <= w.acknowledged;
+    const isAcknowledged = last <= w.acknowledged;
     const count = w.lasts.length;
     const isFull = count >= config.inflightMessagesMax || w.bytes >= config.inflightBytesMax;
-    if (isFull && !isAnswered) {
-      unsafe(
+    if (isFull && !isAcknowledged) {
+      failSafety(
         'I25',
         `leader ${m.from} has ${count} appends, ${w.bytes} bytes, under way to ${m.to}`,
       );
     }
     w.last = last;
-    if (isAnswered) return;
+    if (isAcknowledged) return;
     w.lasts.push(last);
     w.sizes.push(bytes);
     w.bytes += bytes;

@@ -6,22 +6,22 @@
  *
  * Invariant: `answered` is the highest revision that any client has seen; it never decreases.
  */
-import { wrongAnswer } from '../../failure.js';
+import { failCorrectness } from '../../failure.js';
 import type { RaftOracle } from './raft-oracle.js';
-import type { RaftJudge } from './raft-checker.js';
+import type { RaftChecker } from './raft-checker.js';
 
 /** A client request, and the state of the cluster when it was sent. */
-export interface Asked {
+export interface RequestRecord {
   readonly client: number;
   readonly sequence: number;
   readonly key: number;
   /** The highest revision that any client had seen. */
-  readonly answeredBefore: number;
+  readonly highestSeenBefore: number;
   /** The highest index that any member had committed. */
   readonly commitBefore: number;
 }
 
-export interface WriteAnswer {
+export interface WriteResponse {
   readonly revision: number;
   readonly value: number;
   readonly ok: boolean;
@@ -31,80 +31,91 @@ export interface WriteAnswer {
   readonly writes: boolean;
 }
 
-export class HistoryJudge {
+export class HistoryChecker {
   readonly #oracle: RaftOracle;
-  readonly #raft: RaftJudge;
+  readonly #raft: RaftChecker;
   /** By client, the sequence number of the last acknowledged write. */
   readonly #acknowledged: number[] = [];
-  answered = 1;
+  highestSeen = 1;
   writes = 0;
   reads = 0;
 
-  constructor(oracle: RaftOracle, raft: RaftJudge) {
+  constructor(oracle: RaftOracle, raft: RaftChecker) {
     this.#oracle = oracle;
     this.#raft = raft;
   }
 
-  writeAnswered(asked: Asked, answer: WriteAnswer): void {
-    const { client, sequence, key } = asked;
-    const { revision, applied } = answer;
+  checkWrite(request: RequestRecord, response: WriteResponse): void {
+    const { client, sequence, key } = request;
+    const { revision, applied } = response;
     this.writes++;
     if (applied > this.#oracle.commit) {
-      wrongAnswer('I12', `client ${client} was answered from ${applied}, which is not committed`);
+      failCorrectness(
+        'I12',
+        `client ${client} was answered from ${applied}, which is not committed`,
+      );
     }
     const times = this.#oracle.effects(client, sequence);
-    if (times !== 1) wrongAnswer('I24', `write ${client}/${sequence} was applied ${times} times`);
+    if (times !== 1)
+      failCorrectness('I24', `write ${client}/${sequence} was applied ${times} times`);
     const before = this.#acknowledged[client] ?? 0;
-    if (sequence <= before) wrongAnswer('I24', `write ${client}/${sequence} was answered twice`);
+    if (sequence <= before)
+      failCorrectness('I24', `write ${client}/${sequence} was answered twice`);
     this.#acknowledged[client] = sequence;
-    if (answer.writes && answer.ok && revision <= asked.answeredBefore) {
-      wrongAnswer(
+    if (response.writes && response.ok && revision <= request.highestSeenBefore) {
+      failCorrectness(
         'C6',
-        `write ${client}/${sequence} has revision ${revision}; ${asked.answeredBefore} was ` +
+        `write ${client}/${sequence} has revision ${revision}; ${request.highestSeenBefore} was ` +
           'answered before it was asked',
       );
     }
-    if (answer.writes && this.#oracle.valueAt(key, revision) !== answer.value) {
-      wrongAnswer('C6', `write ${client}/${sequence} left another value at ${revision}`);
+    if (response.writes && this.#oracle.valueAt(key, revision) !== response.value) {
+      failCorrectness('C6', `write ${client}/${sequence} left another value at ${revision}`);
     }
-    this.#answer(revision);
+    this.#recordRevision(revision);
     if (applied > this.#raft.acknowledged) this.#raft.acknowledged = applied;
   }
 
   /** I13: a read index covers everything that was committed before the request. */
-  readConfirmed(asked: Asked, index: number): void {
-    if (index < asked.commitBefore) {
-      wrongAnswer(
+  readConfirmed(request: RequestRecord, index: number): void {
+    if (index < request.commitBefore) {
+      failCorrectness(
         'I13',
-        `client ${asked.client} reads at ${index}; ${asked.commitBefore} was committed before`,
+        `client ${request.client} reads at ${index}; ${request.commitBefore} was committed before`,
       );
     }
   }
 
-  readAnswered(asked: Asked, revision: number, value: number): void {
+  checkRead(request: RequestRecord, revision: number, value: number): void {
     this.reads++;
-    if (revision < asked.answeredBefore) {
-      wrongAnswer(
+    if (revision < request.highestSeenBefore) {
+      failCorrectness(
         'C6',
-        `client ${asked.client} reads revision ${revision}; ${asked.answeredBefore} was seen before`,
+        `client ${request.client} reads revision ${revision}; ${request.highestSeenBefore} was seen before`,
       );
     }
-    this.staleReadAnswered(asked, revision, value);
-    this.#answer(revision);
+    this.checkStaleRead(request, revision, value);
+    this.#recordRevision(revision);
   }
 
   /** A serializable read may be stale, but must match a revision that exists. */
-  staleReadAnswered({ client, key }: Asked, revision: number, value: number): void {
+  checkStaleRead({ client, key }: RequestRecord, revision: number, value: number): void {
     if (revision > this.#oracle.machine.revision) {
-      wrongAnswer('C6', `client ${client} reads revision ${revision}, which does not exist yet`);
+      failCorrectness(
+        'C6',
+        `client ${client} reads revision ${revision}, which does not exist yet`,
+      );
     }
     const right = this.#oracle.valueAt(key, revision);
     if (value !== right) {
-      wrongAnswer('C6', `client ${client} reads ${value} of key ${key} at ${revision}: ${right}`);
+      failCorrectness(
+        'C6',
+        `client ${client} reads ${value} of key ${key} at ${revision}: ${right}`,
+      );
     }
   }
 
-  #answer(revision: number): void {
-    if (revision > this.answered) this.answered = revision;
+  #recordRevision(revision: number): void {
+    if (revision > this.highestSeen) this.highestSeen = revision;
   }
 }

@@ -4,14 +4,14 @@ import type { Entry } from '@conclave/wire';
 import { ShadowLog } from './shadow-log.js';
 
 /** The view of a member that a checker may inspect. */
-export interface Judged {
+export interface CheckedMember {
   readonly slot: number;
   readonly node: RawNode;
   readonly confState: SlotConfState;
 }
 
 /** An append that was emitted but is not durable yet. */
-export interface Emitted {
+export interface EmittedAppend {
   readonly sequence: number;
   readonly hardState: SlotHardState | null;
   /** Index of the first entry; 0 without entries. */
@@ -20,7 +20,7 @@ export interface Emitted {
   readonly terms: readonly number[];
 }
 
-export class Picture {
+export class MemberModel {
   term = 0;
   vote = 0;
   commit = 0;
@@ -33,7 +33,7 @@ export class Picture {
   readonly durable = new ShadowLog();
   /** By index: entries not yet known to be committed. */
   readonly entries: (Entry | undefined)[] = [];
-  readonly inFlight: Emitted[] = [];
+  readonly inFlight: EmittedAppend[] = [];
   readonly votes = new Map<number, number>();
   elected = 0;
   /** Whether it is a leader that has committed entries that it has not emitted for writing yet. */

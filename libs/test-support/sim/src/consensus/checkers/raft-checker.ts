@@ -7,23 +7,23 @@
 import { assertDefined } from '@conclave/base';
 import type { Append, SlotConfState, SlotHardState } from '@conclave/raft';
 import { type Entry, EntryType, type RaftMessage } from '@conclave/wire';
-import { unsafe } from '../../failure.js';
+import { failSafety } from '../../failure.js';
 import { confText } from '../transcript.js';
 import type { RaftOracle } from './raft-oracle.js';
 import { quorumsOverlap, reachesQuorum } from '../../quorum-check.js';
 import { matchRecovered, persist, recordHardState } from './durability.js';
 import { MessageChecker } from './message-checker.js';
-import { type Judged, Picture } from './member-model.js';
-import { ShadowLog, chainOf } from './shadow-log.js';
+import { type CheckedMember, MemberModel } from './member-model.js';
+import { ShadowLog, extendChain } from './shadow-log.js';
 
 /** Terms stay far below this, so (index, term) fits in one safe integer. */
 const TERMS_MAX = 1_000_000;
 
-export class RaftJudge {
+export class RaftChecker {
   readonly #oracle: RaftOracle;
-  readonly #pictures: Picture[] = [];
+  readonly #models: MemberModel[] = [];
   readonly #leaders = new Map<number, number>();
-  readonly #messages = new MessageChecker(this.#leaders, (slot) => this.#of(slot));
+  readonly #messages = new MessageChecker(this.#leaders, (slot) => this.#model(slot));
   readonly #chains = new Map<number, number>();
   /** The highest index that was acknowledged to a client. */
   acknowledged = 0;
@@ -31,45 +31,45 @@ export class RaftJudge {
 
   constructor(oracle: RaftOracle, members: number) {
     this.#oracle = oracle;
-    for (let slot = 0; slot <= members; slot++) this.#pictures.push(new Picture());
+    for (let slot = 0; slot <= members; slot++) this.#models.push(new MemberModel());
   }
 
-  #of(slot: number): Picture {
-    return assertDefined(this.#pictures[slot], 'RaftJudge: a known member');
+  #model(slot: number): MemberModel {
+    return assertDefined(this.#models[slot], 'RaftJudge: a known member');
   }
 
   /** Initializes a member with the oracle's committed log. */
-  born(slot: number, hardState: SlotHardState): void {
-    const p = this.#of(slot);
-    p.log.copy(this.#oracle.log, this.#oracle.commit);
-    p.durable.copy(this.#oracle.log, this.#oracle.commit);
-    recordHardState(p, slot, hardState);
-    p.term = hardState.term;
-    p.commit = hardState.commit;
+  initMember(slot: number, hardState: SlotHardState): void {
+    const model = this.#model(slot);
+    model.log.copy(this.#oracle.log, this.#oracle.commit);
+    model.durable.copy(this.#oracle.log, this.#oracle.commit);
+    recordHardState(model, slot, hardState);
+    model.term = hardState.term;
+    model.commit = hardState.commit;
   }
 
   /**
    * I2, I8: a recovered log contains everything that was durable, and nothing that was not written.
    */
   recovered(slot: number, hardState: SlotHardState, last: number, entries: readonly Entry[]): void {
-    const p = this.#of(slot);
-    const found = new ShadowLog();
+    const model = this.#model(slot);
+    const recoveredLog = new ShadowLog();
     const before = last - entries.length;
-    matchRecovered(p, slot, hardState, last, before, entries, found);
-    p.log.copy(p.durable, p.durable.last);
-    p.inFlight.length = 0;
-    p.entries.length = 0;
+    matchRecovered(model, slot, hardState, last, before, entries, recoveredLog);
+    model.log.copy(model.durable, model.durable.last);
+    model.inFlight.length = 0;
+    model.entries.length = 0;
     for (const entry of entries) {
-      if (entry.index > this.#oracle.commit) p.entries[entry.index] = entry;
+      if (entry.index > this.#oracle.commit) model.entries[entry.index] = entry;
     }
-    p.term = p.durableTerm;
-    p.vote = p.durableVote;
-    p.commit = 0;
-    p.applied = 0;
-    p.leading = 0;
-    p.led = false;
-    p.holding = false;
-    p.elected = 0;
+    model.term = model.durableTerm;
+    model.vote = model.durableVote;
+    model.commit = 0;
+    model.applied = 0;
+    model.leading = 0;
+    model.led = false;
+    model.holding = false;
+    model.elected = 0;
   }
 
   /**
@@ -77,43 +77,43 @@ export class RaftJudge {
    * an earlier state of the same history, which peers would detect. An entry that was never written
    * is a violation.
    */
-  isWhole(
+  isComplete(
     slot: number,
     hardState: SlotHardState,
     last: number,
     entries: readonly Entry[],
   ): boolean {
-    const p = this.#of(slot);
+    const model = this.#model(slot);
     const { log } = this.#oracle;
     let at = last - entries.length;
     let chain = at <= log.last ? log.chain(at) : undefined;
     for (const entry of entries) {
       at++;
-      if (entry.index !== at) unsafe('I3', `member ${slot}: entry ${entry.index} at ${at}`);
-      chain = chainOf(chain as number, entry);
+      if (entry.index !== at) failSafety('I3', `member ${slot}: entry ${entry.index} at ${at}`);
+      chain = extendChain(chain as number, entry);
       const written = at <= log.last && log.chain(at) === chain;
       if (!written && this.#chains.get(at * TERMS_MAX + entry.term) !== chain) {
-        unsafe('I3', `member ${slot} came back from a damaged disk with another entry ${at}`);
+        failSafety('I3', `member ${slot} came back from a damaged disk with another entry ${at}`);
       }
     }
     const { term, vote } = hardState;
-    const same = term === p.durableTerm && vote === p.durableVote;
-    return same && last === p.durable.last && chain === p.durable.chain(last);
+    const same = term === model.durableTerm && vote === model.durableVote;
+    return same && last === model.durable.last && chain === model.durable.chain(last);
   }
 
   /** Records the append of a Ready, which updates the in-memory log. */
-  emitted(member: Judged, append: Append): void {
-    const p = this.#of(member.slot);
+  emitted(member: CheckedMember, append: Append): void {
+    const model = this.#model(member.slot);
     const { entries } = append;
     const first = entries[0];
     const chains: number[] = [];
     const terms: number[] = [];
     if (first !== undefined) {
-      this.#checkPlace(p, member, first);
-      p.log.truncate(first.index - 1);
-      for (const entry of entries) this.#push(p, member.slot, entry, chains, terms);
+      this.#checkAppendPosition(model, member, first);
+      model.log.truncate(first.index - 1);
+      for (const entry of entries) this.#push(model, member.slot, entry, chains, terms);
     }
-    p.inFlight.push({
+    model.inFlight.push({
       sequence: append.sequence,
       hardState: append.hardState,
       first: first === undefined ? 0 : first.index,
@@ -127,155 +127,160 @@ export class RaftJudge {
    * emitted later.
    */
   truncated(slot: number, index: number): void {
-    const p = this.#of(slot);
-    if (index <= p.commit) unsafe('I9', `member ${slot} drops ${index}, committed to ${p.commit}`);
-    if (index <= p.log.last) p.log.truncate(index - 1);
+    const model = this.#model(slot);
+    if (index <= model.commit)
+      failSafety('I9', `member ${slot} drops ${index}, committed to ${model.commit}`);
+    if (index <= model.log.last) model.log.truncate(index - 1);
   }
 
-  #checkPlace(p: Picture, { slot, node }: Judged, first: Entry): void {
-    if (first.index > p.log.last + 1) unsafe('I3', `member ${slot} leaves a gap`);
-    if (first.index <= p.commit) {
-      unsafe('I9', `member ${slot} replaces ${first.index}, committed up to ${p.commit}`);
+  #checkAppendPosition(model: MemberModel, { slot, node }: CheckedMember, first: Entry): void {
+    if (first.index > model.log.last + 1) failSafety('I3', `member ${slot} leaves a gap`);
+    if (first.index <= model.commit) {
+      failSafety('I9', `member ${slot} replaces ${first.index}, committed up to ${model.commit}`);
     }
-    if (node.isLeader && p.leading === node.term && first.index !== p.log.last + 1) {
-      unsafe('I6', `leader ${slot} of term ${node.term} replaces ${first.index} of its own log`);
+    if (node.isLeader && model.leading === node.term && first.index !== model.log.last + 1) {
+      failSafety(
+        'I6',
+        `leader ${slot} of term ${node.term} replaces ${first.index} of its own log`,
+      );
     }
   }
 
-  #push(p: Picture, slot: number, entry: Entry, chains: number[], terms: number[]): void {
-    const { log } = p;
+  #push(model: MemberModel, slot: number, entry: Entry, chains: number[], terms: number[]): void {
+    const { log } = model;
     const last = log.last;
-    if (entry.index !== last + 1) unsafe('I3', `member ${slot}: an entry out of order`);
-    const chain = chainOf(log.chain(last) as number, entry);
-    if (entry.term < log.term(last)) unsafe('I3', `member ${slot}: the term falls in its log`);
+    if (entry.index !== last + 1) failSafety('I3', `member ${slot}: an entry out of order`);
+    const chain = extendChain(log.chain(last) as number, entry);
+    if (entry.term < log.term(last)) failSafety('I3', `member ${slot}: the term falls in its log`);
     const key = entry.index * TERMS_MAX + entry.term;
     const known = this.#chains.get(key);
     if (known === undefined) this.#chains.set(key, chain);
     else if (known !== chain) {
-      unsafe('I3', `member ${slot}: other log at index ${entry.index}, term ${entry.term}`);
+      failSafety('I3', `member ${slot}: other log at index ${entry.index}, term ${entry.term}`);
     }
     log.push(chain, entry.term);
-    if (entry.index > this.#oracle.commit) p.entries[entry.index] = entry;
+    if (entry.index > this.#oracle.commit) model.entries[entry.index] = entry;
     chains.push(chain);
     terms.push(entry.term);
-    if (entry.type === EntryType.CONF_CHANGE) this.#checkOneChange(p, slot, entry.index);
+    if (entry.type === EntryType.CONF_CHANGE) this.#checkOneChange(model, slot, entry.index);
   }
 
   /** I10: a log holds at most one uncommitted configuration change. */
-  #checkOneChange(p: Picture, slot: number, index: number): void {
+  #checkOneChange(model: MemberModel, slot: number, index: number): void {
     for (let i = this.#oracle.commit + 1; i < index; i++) {
-      if (p.entries[i]?.type === EntryType.CONF_CHANGE && p.log.term(i) !== 0) {
-        unsafe('I10', `member ${slot}: changes ${i} and ${index}, neither committed`);
+      if (model.entries[i]?.type === EntryType.CONF_CHANGE && model.log.term(i) !== 0) {
+        failSafety('I10', `member ${slot}: changes ${i} and ${index}, neither committed`);
       }
     }
   }
 
   /** Records that an append is durable. Appends must complete in order. */
   persisted(slot: number, append: Append): void {
-    const p = this.#of(slot);
-    const next = p.inFlight.shift();
+    const model = this.#model(slot);
+    const next = model.inFlight.shift();
     if (next === undefined || next.sequence !== append.sequence) {
-      unsafe('I8', `member ${slot}: writes became durable out of order`);
+      failSafety('I8', `member ${slot}: writes became durable out of order`);
     }
-    persist(p, slot, next);
+    persist(model, slot, next);
   }
 
-  sent(member: Judged, m: RaftMessage): void {
+  sent(member: CheckedMember, m: RaftMessage): void {
     this.#messages.check(member, m);
   }
 
   /** Records an election. The leader's log is checked once its Ready has been processed. */
   elected(slot: number, term: number): void {
-    const p = this.#of(slot);
+    const model = this.#model(slot);
     const other = this.#leaders.get(term);
     if (other !== undefined && other !== slot) {
-      unsafe('I1', `${other} and ${slot} both lead in term ${term}`);
+      failSafety('I1', `${other} and ${slot} both lead in term ${term}`);
     }
     this.#leaders.set(term, slot);
-    p.elected = term;
-    p.led = true;
+    model.elected = term;
+    model.led = true;
     this.electedCount++;
   }
 
   /** Checks a member after each event, once its Ready has been processed. */
-  observe(member: Judged): void {
+  observe(member: CheckedMember): void {
     const { node, slot } = member;
-    const p = this.#of(slot);
+    const model = this.#model(slot);
     const { term, commit, applied } = node;
-    if (term !== p.term) {
-      if (term < p.term) unsafe('I2', `member ${slot}: the term falls to ${term}`);
-      p.term = term;
+    if (term !== model.term) {
+      if (term < model.term) failSafety('I2', `member ${slot}: the term falls to ${term}`);
+      model.term = term;
     }
-    p.leading = node.isLeader ? term : 0;
-    if (p.elected !== 0) this.#checkElected(p, slot);
-    if (commit !== p.commit) this.#checkCommit(p, member, commit);
-    p.led = p.leading !== 0;
-    if (p.before !== null) p.before = null;
-    if (applied !== p.applied) {
-      if (applied < p.applied) unsafe('I2', `member ${slot}: applied falls to ${applied}`);
-      p.applied = applied;
+    model.leading = node.isLeader ? term : 0;
+    if (model.elected !== 0) this.#checkElected(model, slot);
+    if (commit !== model.commit) this.#checkCommit(model, member, commit);
+    model.led = model.leading !== 0;
+    if (model.before !== null) model.before = null;
+    if (applied !== model.applied) {
+      if (applied < model.applied) failSafety('I2', `member ${slot}: applied falls to ${applied}`);
+      model.applied = applied;
     }
-    if (applied > commit) unsafe('I7', `member ${slot}: applied ${applied} beyond ${commit}`);
+    if (applied > commit) failSafety('I7', `member ${slot}: applied ${applied} beyond ${commit}`);
   }
 
   /**
    * I4, I12: a new leader has every entry committed in earlier terms. An election may finish after
    * a later term already has a leader.
    */
-  #checkElected(p: Picture, slot: number): void {
-    const term = p.elected;
-    p.elected = 0;
+  #checkElected(model: MemberModel, slot: number): void {
+    const term = model.elected;
+    model.elected = 0;
     const { log } = this.#oracle;
     const commit = this.#oracle.committedBefore(term);
-    if (p.log.chain(commit) !== log.chain(commit)) {
+    if (model.log.chain(commit) !== log.chain(commit)) {
       const rule = commit > 0 && commit <= this.acknowledged ? 'I12' : 'I4';
-      unsafe(rule, `leader ${slot} of term ${term} lacks what is committed up to ${commit}`);
+      failSafety(rule, `leader ${slot} of term ${term} lacks what is committed up to ${commit}`);
     }
   }
 
   /** Called before a configuration change, to check earlier commits against the old quorum. */
-  confChanging(member: Judged): void {
-    const p = this.#of(member.slot);
-    if (member.node.commit !== p.commit) this.#checkCommit(p, member, member.node.commit);
+  confChanging(member: CheckedMember): void {
+    const model = this.#model(member.slot);
+    if (member.node.commit !== model.commit) this.#checkCommit(model, member, member.node.commit);
   }
 
-  #checkCommit(p: Picture, member: Judged, commit: number): void {
+  #checkCommit(model: MemberModel, member: CheckedMember, commit: number): void {
     const { slot, node } = member;
-    if (commit < p.commit) unsafe('I2', `member ${slot}: commit falls to ${commit}`);
-    p.holding = node.isLeader && commit > p.log.last;
-    if (commit > p.log.last) {
+    if (commit < model.commit) failSafety('I2', `member ${slot}: commit falls to ${commit}`);
+    model.holding = node.isLeader && commit > model.log.last;
+    if (commit > model.log.last) {
       // With the maximum number of writes in flight, Raft holds entries that it has not emitted
       // yet.
-      if (commit > node.lastIndex) unsafe('I7', `member ${slot}: commit ${commit} beyond its log`);
-      this.#checkCommitTo(p, member, p.log.last);
-    } else this.#checkCommitTo(p, member, commit);
+      if (commit > node.lastIndex)
+        failSafety('I7', `member ${slot}: commit ${commit} beyond its log`);
+      this.#checkCommitTo(model, member, model.log.last);
+    } else this.#checkCommitTo(model, member, commit);
   }
 
-  #checkCommitTo(p: Picture, member: Judged, commit: number): void {
+  #checkCommitTo(model: MemberModel, member: CheckedMember, commit: number): void {
     const { slot } = member;
     const oracle = this.#oracle;
     const known = commit < oracle.commit ? commit : oracle.commit;
-    if (p.log.chain(known) !== oracle.log.chain(known)) {
-      unsafe('I5', `member ${slot} has another entry committed at or before ${known}`);
+    if (model.log.chain(known) !== oracle.log.chain(known)) {
+      failSafety('I5', `member ${slot} has another entry committed at or before ${known}`);
     }
     if (commit > oracle.commit) {
-      if (!p.led && !this.#pictures.some((other) => other.holding)) {
-        unsafe('I7', `member ${slot} commits ${commit}, which no leader did`);
+      if (!model.led && !this.#models.some((other) => other.holding)) {
+        failSafety('I7', `member ${slot} commits ${commit}, which no leader did`);
       }
-      if (!this.#isDurable(member.confState, commit, p.log.chain(commit) as number)) {
-        unsafe('I7', `leader ${slot} commits ${commit}, which no quorum has durably`);
+      if (!this.#isDurable(member.confState, commit, model.log.chain(commit) as number)) {
+        failSafety('I7', `leader ${slot} commits ${commit}, which no quorum has durably`);
       }
       for (let i = oracle.commit + 1; i <= commit; i++) {
-        const entry = assertDefined(p.entries[i], 'RaftJudge: the entry was seen');
-        oracle.commitEntry(entry, p.log.chain(i) as number, p.term);
+        const entry = assertDefined(model.entries[i], 'RaftJudge: the entry was seen');
+        oracle.commitEntry(entry, model.log.chain(i) as number, model.term);
       }
     }
-    for (let i = p.commit + 1; i <= commit; i++) p.entries[i] = undefined;
-    p.commit = commit;
+    for (let i = model.commit + 1; i <= commit; i++) model.entries[i] = undefined;
+    model.commit = commit;
   }
 
   #isDurable(confState: SlotConfState, index: number, chain: number): boolean {
-    const has = (slot: number): boolean => this.#of(slot).durable.chain(index) === chain;
+    const has = (slot: number): boolean => this.#model(slot).durable.chain(index) === chain;
     return reachesQuorum(confState, has);
   }
 
@@ -283,89 +288,95 @@ export class RaftJudge {
   applied(slot: number, entry: Entry, hash: number): void {
     const { log, hashes } = this.#oracle;
     const { index } = entry;
-    if (index > log.last) unsafe('I7', `member ${slot} applies ${index}, which is not committed`);
-    if (chainOf(log.chain(index - 1) as number, entry) !== log.chain(index)) {
-      unsafe('I5', `member ${slot} applies another entry at ${index}`);
+    if (index > log.last)
+      failSafety('I7', `member ${slot} applies ${index}, which is not committed`);
+    if (extendChain(log.chain(index - 1) as number, entry) !== log.chain(index)) {
+      failSafety('I5', `member ${slot} applies another entry at ${index}`);
     }
-    if (hash !== hashes[index]) unsafe('I14', `member ${slot}: other state after ${index}`);
+    if (hash !== hashes[index]) failSafety('I14', `member ${slot}: other state after ${index}`);
   }
 
   /** I10: a change has the same result on every member, and old and new quorums intersect. */
   confChanged(slot: number, index: number, before: SlotConfState, after: SlotConfState): void {
-    this.#of(slot).before = before;
+    this.#model(slot).before = before;
     const known = this.#oracle.confStates.get(index);
     if (known !== undefined) {
       if (confText(known) !== confText(after)) {
-        unsafe('I10', `member ${slot}: another configuration after ${index}`);
+        failSafety('I10', `member ${slot}: another configuration after ${index}`);
       }
       return;
     }
     this.#oracle.confStates.set(index, after);
     if (before.voters.length > 0 && !quorumsOverlap(before, after)) {
-      unsafe('I10', `quorums before and after ${index} need not meet`);
+      failSafety('I10', `quorums before and after ${index} need not meet`);
     }
   }
 
   /** Checks that an installed snapshot matches the committed log. */
   installed(slot: number, index: number, term: number, hash: number): void {
-    const p = this.#of(slot);
+    const model = this.#model(slot);
     const { log, hashes } = this.#oracle;
     if (index > log.last || log.term(index) !== term) {
-      unsafe('I5', `member ${slot} installs a snapshot of ${index} that is not committed`);
+      failSafety('I5', `member ${slot} installs a snapshot of ${index} that is not committed`);
     }
-    if (index <= p.commit) unsafe('I2', `member ${slot} installs ${index}, behind ${p.commit}`);
-    if (hash !== hashes[index]) unsafe('I14', `member ${slot}: the snapshot is another state`);
-    p.log.copy(log, index);
-    p.entries.length = 0;
-    p.commit = index;
-    p.applied = index;
+    if (index <= model.commit)
+      failSafety('I2', `member ${slot} installs ${index}, behind ${model.commit}`);
+    if (hash !== hashes[index]) failSafety('I14', `member ${slot}: the snapshot is another state`);
+    model.log.copy(log, index);
+    model.entries.length = 0;
+    model.commit = index;
+    model.applied = index;
   }
 
   /**
    * Records that the switch to a snapshot is durable. The process may crash before it is notified.
    */
   published(slot: number, index: number): void {
-    this.#of(slot).durable.copy(this.#oracle.log, index);
+    this.#model(slot).durable.copy(this.#oracle.log, index);
   }
 
   /** I11: checks a leader's view of its followers. This allocates, so it is only sampled. */
-  checkProgress(member: Judged): void {
+  checkProgress(member: CheckedMember): void {
     const { node, slot } = member;
     if (!node.isLeader) return;
     const status = node.status();
     for (const { slot: peer, match, next } of status.progress) {
-      if (next <= match) unsafe('I11', `leader ${slot}: next ${next} <= match ${match}`);
+      if (next <= match) failSafety('I11', `leader ${slot}: next ${next} <= match ${match}`);
       if (peer === slot) continue;
-      const f = this.#of(peer);
+      const f = this.#model(peer);
       if (f.durableTerm === status.term && match > f.durable.last) {
-        unsafe('I11', `leader ${slot} believes ${peer} to hold ${match}; it has ${f.durable.last}`);
+        failSafety(
+          'I11',
+          `leader ${slot} believes ${peer} to hold ${match}; it has ${f.durable.last}`,
+        );
       }
     }
-    if (status.durableIndex > this.#of(slot).durable.last) {
-      unsafe('I8', `leader ${slot} believes itself durable up to ${status.durableIndex}`);
+    if (status.durableIndex > this.#model(slot).durable.last) {
+      failSafety('I8', `leader ${slot} believes itself durable up to ${status.durableIndex}`);
     }
   }
 
   /** The term of `index` in a member's log. */
   termAt(slot: number, index: number): number {
-    return this.#of(slot).log.term(index);
+    return this.#model(slot).log.term(index);
   }
 
   /** Whether some log holds a configuration change that not every member has applied. */
   get isChanging(): boolean {
     const { confIndexes, commit } = this.#oracle;
     const newest = confIndexes[confIndexes.length - 1] ?? 0;
-    return this.#pictures.some((p) => {
-      if (p.log.last > 0 && p.applied < newest) return true;
-      return p.entries.some((e, i) => i > commit && e?.type === EntryType.CONF_CHANGE);
+    return this.#models.some((model) => {
+      if (model.log.last > 0 && model.applied < newest) return true;
+      return model.entries.some((e, i) => i > commit && e?.type === EntryType.CONF_CHANGE);
     });
   }
 
   /** Returns the size of the uncommitted entries in a member's log. */
   uncommittedBytes(slot: number): number {
-    const p = this.#of(slot);
+    const model = this.#model(slot);
     let bytes = 0;
-    for (let i = p.commit + 1; i <= p.log.last; i++) bytes += p.entries[i]?.data.length ?? 0;
+    for (let i = model.commit + 1; i <= model.log.last; i++)
+      bytes += model.entries[i]?.data.length ?? 0;
     return bytes;
   }
 }

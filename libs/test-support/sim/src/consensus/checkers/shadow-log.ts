@@ -9,7 +9,7 @@ import { assertEq } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
 
 /** Extends the chain hash `before` with `entry`. */
-export function chainOf(before: number, entry: Entry): number {
+export function extendChain(before: number, entry: Entry): number {
   let h = Math.imul(before ^ entry.term, 0x9e3779b1) ^ (entry.type << 8);
   const { data } = entry;
   const n = data.length < 32 ? data.length : 32;

@@ -69,9 +69,9 @@ export class ClientRequests {
     this.#ports.finished(operation, false);
   }
 
-  readStale({ asked }: Operation): void {
-    const value = this.#machine.values[asked.key] as number;
-    this.#ports.historyJudge.staleReadAnswered(asked, this.#machine.revision, value);
+  readStale({ request }: Operation): void {
+    const value = this.#machine.values[request.key] as number;
+    this.#ports.historyChecker.checkStaleRead(request, this.#machine.revision, value);
   }
 
   /** Drops an operation whose client has timed out. */
@@ -91,7 +91,7 @@ export class ClientRequests {
     if (operation.command.sequence !== commandSequence(data)) return;
     this.#writes.delete(client);
     const machine = this.#machine;
-    this.#ports.historyJudge.writeAnswered(operation.asked, {
+    this.#ports.historyChecker.checkWrite(operation.request, {
       revision: machine.resultRevision(client),
       value: machine.resultValue(client),
       ok: machine.resultOk(client),
@@ -112,7 +112,7 @@ export class ClientRequests {
     const operation = this.#reads.get(context);
     if (operation === undefined) return;
     this.#reads.delete(context);
-    this.#ports.historyJudge.readConfirmed(operation.asked, index);
+    this.#ports.historyChecker.readConfirmed(operation.request, index);
     this.#waiting.push({ operation, index });
     this.completeReads();
   }
@@ -127,9 +127,9 @@ export class ClientRequests {
         this.#waiting.push(read);
         continue;
       }
-      const { asked } = read.operation;
-      const value = machine.values[asked.key] as number;
-      this.#ports.historyJudge.readAnswered(asked, machine.revision, value);
+      const { request } = read.operation;
+      const value = machine.values[request.key] as number;
+      this.#ports.historyChecker.checkRead(request, machine.revision, value);
       this.#ports.finished(read.operation, true);
     }
   }

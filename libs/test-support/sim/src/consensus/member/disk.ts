@@ -40,7 +40,7 @@ export interface MemberStore {
   /** Set by `damage`. The member clears it after recovering a complete log. */
   damaged: Damage | null;
   /** Corrupts the next read. The member must detect that and exit. */
-  spoilNextRead(how: BadRead): void;
+  corruptNextRead(how: BadRead): void;
 }
 
 export interface DiskPorts {
@@ -51,7 +51,7 @@ export interface DiskPorts {
   /** Reports a failed write or a corrupt read. */
   fatal(): void;
   /** Increments a coverage counter. */
-  see(name: string): void;
+  count(name: string): void;
 }
 
 type Write =
@@ -77,7 +77,7 @@ export class ModelDisk implements MemberStore {
   #group: Write[] = [];
   #failing = false;
   damaged: Damage | null = null;
-  #spoiled = false;
+  #corruptsNextRead = false;
   appendsInFlight = 0;
 
   /** `groupMax` is the maximum number of writes in a group. */
@@ -112,10 +112,10 @@ export class ModelDisk implements MemberStore {
 
   read(lo: Index, hi: Index, bytesMax: number, done: (entries: readonly Entry[]) => void): void {
     this.#ports.later(this.#ports.latencyUs(), () => {
-      if (this.#spoiled) {
-        this.#spoiled = false;
+      if (this.#corruptsNextRead) {
+        this.#corruptsNextRead = false;
         // Every record carries a checksum.
-        this.#ports.see('sim:bad-read-noticed');
+        this.#ports.count('sim:bad-read-noticed');
         this.#ports.fatal();
         return;
       }
@@ -198,7 +198,7 @@ export class ModelDisk implements MemberStore {
     this.#group = [];
     this.#queue = [];
     this.#failing = false;
-    this.#spoiled = false;
+    this.#corruptsNextRead = false;
     this.appendsInFlight = 0;
   }
 
@@ -216,7 +216,7 @@ export class ModelDisk implements MemberStore {
     this.damaged = how;
   }
 
-  spoilNextRead(_how: BadRead): void {
-    this.#spoiled = true;
+  corruptNextRead(_how: BadRead): void {
+    this.#corruptsNextRead = true;
   }
 }

@@ -22,7 +22,7 @@ import type { BadRead, Damage } from '../raft-scenario.js';
 const SEGMENT_BYTES = 64 * 1024;
 const ENTRY_BYTES_MAX = 16 * 1024;
 /** The size of the segment header, which precedes the first group. */
-const HEAD_BYTES = 4096;
+const HEADER_BYTES = 4096;
 /** One page of the file system cache. */
 const MISPLACED_BYTES = 4096;
 const TICK_US = 25 * MS;
@@ -133,7 +133,7 @@ export class LogStore implements MemberStore {
         done(entries);
         return;
       }
-      if (failure.code === 'ECORRUPT') this.#ports.see('sim:bad-read-noticed');
+      if (failure.code === 'ECORRUPT') this.#ports.count('sim:bad-read-noticed');
       this.#ports.fatal();
     });
   }
@@ -211,7 +211,7 @@ export class LogStore implements MemberStore {
       this.#disk.list().find((file) => file.endsWith('.log')),
       'LogStore: a segment',
     );
-    for (let at = HEAD_BYTES; at < HEAD_BYTES + 64; at++) this.#disk.flip(name, at, 0xff);
+    for (let at = HEADER_BYTES; at < HEADER_BYTES + 64; at++) this.#disk.flip(name, at, 0xff);
   }
 
   /** Returns a random offset in the written part of a file, with a bias toward the header. */
@@ -220,14 +220,14 @@ export class LogStore implements MemberStore {
     let end = bytes.length;
     while (end > 1 && bytes[end - 1] === 0) end--;
     const r = this.#damageRandom;
-    return r.below(r.chance(0.5) ? Math.min(end, HEAD_BYTES / 8) : end);
+    return r.below(r.chance(0.5) ? Math.min(end, HEADER_BYTES / 8) : end);
   }
 
   #bytes(name: string): Uint8Array {
     return this.#disk.readSync(name, 0, this.#disk.size(name));
   }
 
-  spoilNextRead(how: BadRead): void {
+  corruptNextRead(how: BadRead): void {
     const r = this.#damageRandom;
     this.#disk.alter = (name, offset, bytes) => {
       this.#disk.alter = null;

@@ -19,7 +19,7 @@ import { type Entry, EntryType, type RaftMessage } from '@conclave/wire';
 import { ClientRequests } from './client-requests.js';
 import { decodeChange, encodeChange, toSlotMeta, toWireMeta } from '../conf-codec.js';
 import type { MemberStore, Recovered } from './disk.js';
-import { type Image, ModelMachine } from '../machine.js';
+import { type MachineImage, ModelMachine } from '../machine.js';
 import { type MemberPorts, Work } from './ports.js';
 import { otherVersionConfig, raftConfig } from './raft-config.js';
 import type { Knobs } from '../raft-scenario.js';
@@ -28,7 +28,7 @@ import type { Knobs } from '../raft-scenario.js';
 const RECEIVED_MAX = 4;
 
 /** The maximum number of Readies that one event may cause. */
-const TURNS_MAX = 100_000;
+const READIES_MAX = 100_000;
 
 export class RaftMember {
   readonly slot: number;
@@ -41,33 +41,33 @@ export class RaftMember {
   /** The settings of the current process. */
   config: RaftConfig;
   /** The last flushed state, which survives a crash. */
-  flushed: Image;
+  flushed: MachineImage;
   alive = true;
   /** Whether its log could not be recovered. It never restarts. */
   lost = false;
   /** Incremented at each crash, which invalidates pending work. */
-  run = 1;
+  generation = 1;
   /** The process is paused, as by SIGSTOP, until this time. */
   pausedUntil = 0;
   /** Input that arrives before this time is processed in one batch at this time. */
-  turnEnd = 0;
+  iterationEnd = 0;
   #applyQueue: Entry[] = [];
   #applyHead = 0;
   #applyQueueBytes = 0;
   #applyScheduled = false;
   #installing: SlotSnapshotMeta | null = null;
   /** The image to switch to once all earlier appends have completed. */
-  #switching: Image | null = null;
+  #switching: MachineImage | null = null;
   #cutting = false;
   /** Durable appends whose completion has not been delivered yet. */
   #acks: Append[] = [];
-  #received: Image[] = [];
+  #received: MachineImage[] = [];
 
   constructor(
     slot: number,
     knobs: Knobs,
     initial: Recovered,
-    flushed: Image,
+    flushed: MachineImage,
     seed: number,
     store: MemberStore,
     ports: MemberPorts,
@@ -111,8 +111,8 @@ export class RaftMember {
   #configure(seed: number): RaftConfig {
     const k = this.#knobs;
     const usual = raftConfig(this.slot, k, seed);
-    if (k.mixed !== true || (seed & 1) === 0 || this.#ports.isCalm()) return usual;
-    this.#ports.see('sim:other-settings');
+    if (k.mixed !== true || (seed & 1) === 0 || this.#ports.isRecovering()) return usual;
+    this.#ports.count('sim:other-settings');
     return otherVersionConfig(usual, k);
   }
 
@@ -120,9 +120,9 @@ export class RaftMember {
   crash(power: boolean): void {
     assert(this.alive, 'crash: it runs');
     this.alive = false;
-    this.run++;
+    this.generation++;
     this.pausedUntil = 0;
-    this.turnEnd = 0;
+    this.iterationEnd = 0;
     this.store.crash(power);
     this.#applyQueue = [];
     this.#applyHead = 0;
@@ -141,9 +141,9 @@ export class RaftMember {
     assert(!this.alive, 'restart: it is down');
     const { damaged } = this.store;
     // A hole before later writes is always detected, so a log that opens gets the normal checks.
-    const doubtful = damaged !== null && damaged !== 'hole';
+    const mayBeIncomplete = damaged !== null && damaged !== 'hole';
     const recovered = this.store.recover();
-    if (recovered === null || (doubtful && !this.#isWhole(recovered))) {
+    if (recovered === null || (mayBeIncomplete && !this.#isComplete(recovered))) {
       this.lost = true;
       return false;
     }
@@ -151,7 +151,7 @@ export class RaftMember {
     const { hardState, cut, entries } = recovered;
     this.machine.restore(this.flushed);
     const last = cut.index + entries.length;
-    this.#ports.raftJudge.recovered(this.slot, hardState, last, entries);
+    this.#ports.raftChecker.recovered(this.slot, hardState, last, entries);
     this.alive = true;
     this.config = this.#configure(seed);
     this.node = this.#begin(recovered, true);
@@ -159,17 +159,17 @@ export class RaftMember {
   }
 
   /** A damaged log that opens is either complete or an earlier state, which peers would detect. */
-  #isWhole({ hardState, cut, entries }: Recovered): boolean {
+  #isComplete({ hardState, cut, entries }: Recovered): boolean {
     const last = cut.index + entries.length;
-    const whole = this.#ports.raftJudge.isWhole(this.slot, hardState, last, entries);
-    this.#ports.see(whole ? 'sim:damage-harmless' : 'sim:damage-cut-short');
-    return whole;
+    const complete = this.#ports.raftChecker.isComplete(this.slot, hardState, last, entries);
+    this.#ports.count(complete ? 'sim:damage-harmless' : 'sim:damage-cut-short');
+    return complete;
   }
 
   /** Processes Readies until there are none left. */
   drain(): void {
-    for (let turns = 0; this.node.hasReady(); turns++) {
-      assertLt(turns, TURNS_MAX, 'drain: an end in sight');
+    for (let readies = 0; this.node.hasReady(); readies++) {
+      assertLt(readies, READIES_MAX, 'drain: an end in sight');
       this.#handle(this.node.ready());
     }
   }
@@ -186,7 +186,7 @@ export class RaftMember {
     }
     if (committed.length > 0) {
       // Check the commit before it has any effect.
-      this.#ports.raftJudge.observe(this);
+      this.#ports.raftChecker.observe(this);
       this.#toApply(committed);
     }
     for (const to of ready.snapshotsToSend) this.#sendSnapshot(to);
@@ -199,9 +199,9 @@ export class RaftMember {
   }
 
   #append(append: Append): void {
-    this.#ports.raftJudge.emitted(this, append);
+    this.#ports.raftChecker.emitted(this, append);
     this.store.append(append, () => {
-      this.#ports.raftJudge.persisted(this.slot, append);
+      this.#ports.raftChecker.persisted(this.slot, append);
       const { ackDelayUs = 0 } = this.#knobs;
       if (ackDelayUs === 0) {
         this.#appended(append);
@@ -229,8 +229,8 @@ export class RaftMember {
       this.#applyQueueBytes += entry.data.length;
     }
     const { committedBytesMax, paddingMax } = this.#knobs;
-    const { boundsJudge } = this.#ports;
-    boundsJudge.toApply(this.slot, this.#applyQueueBytes, committedBytesMax, paddingMax + 64);
+    const { boundsChecker } = this.#ports;
+    boundsChecker.toApply(this.slot, this.#applyQueueBytes, committedBytesMax, paddingMax + 64);
     if (this.#ports.applyDelayUs() === 0) this.#applySome(Number.MAX_SAFE_INTEGER);
     else this.#scheduleApply();
   }
@@ -270,12 +270,12 @@ export class RaftMember {
       this.#applyChange(entry);
     } else if (data.length === 0) machine.skip(index, term);
     else machine.apply(index, term, data);
-    this.#ports.raftJudge.applied(this.slot, entry, machine.hash);
+    this.#ports.raftChecker.applied(this.slot, entry, machine.hash);
     if (entry.type === EntryType.NORMAL && data.length > 0) this.requests.completeWrite(data);
   }
 
   #applyChange(entry: Entry): void {
-    this.#ports.raftJudge.confChanging(this);
+    this.#ports.raftChecker.confChanging(this);
     const before = this.machine.confState;
     const change = decodeChange(entry.data);
     if (this.node.checkConfChange(change) === null) {
@@ -283,8 +283,8 @@ export class RaftMember {
     } else {
       this.node.rejectConfChange();
     }
-    this.#ports.raftJudge.confChanged(this.slot, entry.index, before, this.machine.confState);
-    this.#ports.boundsJudge.confChanged(this.slot, this.machine.confState);
+    this.#ports.raftChecker.confChanged(this.slot, entry.index, before, this.machine.confState);
+    this.#ports.boundsChecker.confChanged(this.slot, this.machine.confState);
   }
 
   /** Makes the applied state durable and compacts the log. */
@@ -298,7 +298,7 @@ export class RaftMember {
     const index = this.flushed.index - this.#knobs.keepEntries;
     if (this.#cutting || index <= 0) return;
     const { slot } = this;
-    const term = this.#ports.raftJudge.termAt(slot, index);
+    const term = this.#ports.raftChecker.termAt(slot, index);
     this.#cutting = true;
     // The cut stores the configuration as of the flush, because it is only read together with that
     // state.
@@ -318,7 +318,7 @@ export class RaftMember {
     });
   }
 
-  receiveSnapshot(image: Image): void {
+  receiveSnapshot(image: MachineImage): void {
     if (this.#received.length >= RECEIVED_MAX) this.#received.shift();
     this.#received.push(image);
   }
@@ -344,10 +344,10 @@ export class RaftMember {
     if (this.store.appendsInFlight > 0 || this.#acks.length > 0) return;
     this.#switching = null;
     assertEq(image.term, meta.term, 'a snapshot is of the log');
-    const { raftJudge } = this.#ports;
+    const { raftChecker } = this.#ports;
     const publish = (): void => {
       this.flushed = image;
-      raftJudge.published(this.slot, image.index);
+      raftChecker.published(this.slot, image.index);
     };
     this.store.reset(meta, publish, () => {
       this.#installing = null;
@@ -355,7 +355,7 @@ export class RaftMember {
       this.#applyQueue = [];
       this.#applyHead = 0;
       this.#applyQueueBytes = 0;
-      raftJudge.installed(this.slot, image.index, image.term, image.hash);
+      raftChecker.installed(this.slot, image.index, image.term, image.hash);
       this.machine.restore(image);
       this.node.snapshotInstalled(meta);
       this.requests.completeReads();
