@@ -24,7 +24,7 @@ export class DriftingClock implements Clock {
 
   /** `driftPpm` in (-500,000, 500,000): +100,000 is a clock that runs 10 % fast. */
   constructor(time: TrueTime, driftPpm: number, wallOffsetMs = 0) {
-    assert(Math.abs(driftPpm) < 500_000, 'DriftingClock: drift is below one half');
+    assert(Math.abs(driftPpm) < 500_000, 'DriftingClock: drift must be below 50%');
     this.#time = time;
     this.#rate = 1_000_000 + driftPpm;
     this.#wallOffsetMs = wallOffsetMs;

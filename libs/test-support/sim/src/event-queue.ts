@@ -35,7 +35,7 @@ export class EventQueue<E> {
   /** `at` is in whole microseconds and must not be before `now`. */
   push(at: number, event: E): void {
     assert(this.#events.length < this.#eventsMax, 'EventQueue: bound reached');
-    assertLe(this.#now, at, 'EventQueue: nothing happens in the past');
+    assertLe(this.#now, at, 'EventQueue: cannot schedule an event in the past');
     const times = this.#times;
     const sequences = this.#sequences;
     const events = this.#events;

@@ -10,7 +10,7 @@ export function localPorts(
   given: Pick<MemberPorts, Given>,
 ): MemberPorts {
   const never = (): never => {
-    throw new Error('nobody asks for this here');
+    throw new Error('not supported by localPorts');
   };
   return {
     ...given,
@@ -19,7 +19,7 @@ export function localPorts(
     later: (task) => given.scheduler.yieldTo(task),
     told: [],
     seeds: [],
-    askMembers: (_urls, done) => done('nobody is asked here', null),
+    askMembers: (_urls, done) => done('localPorts cannot fetch the member list', null),
     askHashes: (_revision, done) => done([]),
     sha256: never,
     newBackupId: never,

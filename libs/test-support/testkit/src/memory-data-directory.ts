@@ -57,7 +57,7 @@ export class MemoryDataDirectory implements DataDirectory {
     stateNumber: number,
     done: (failure: DiskFailure | null, engine: Engine | null) => void,
   ): void {
-    assert(!this.#open.has(stateNumber), 'a state is opened once at a time');
+    assert(!this.#open.has(stateNumber), 'the state is already open');
     this.#open.add(stateNumber);
     this.#later((failure) => {
       if (failure !== null) {
@@ -81,8 +81,8 @@ export class MemoryDataDirectory implements DataDirectory {
   }
 
   removeState(stateNumber: number, done: DiskDone): void {
-    assert(stateNumber !== this.#current.stateNumber, 'the current state stays');
-    assert(!this.#open.has(stateNumber), 'an open state stays');
+    assert(stateNumber !== this.#current.stateNumber, 'cannot remove the current state');
+    assert(!this.#open.has(stateNumber), 'cannot remove an open state');
     this.#later((failure) => {
       if (failure === null) this.#engines.delete(stateNumber);
       done(failure);

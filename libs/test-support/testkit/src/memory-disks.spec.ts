@@ -59,11 +59,11 @@ test('an injected failure is reported asynchronously', () => {
   disk.createSync('a', 4096);
   const failure: DiskFailure = { code: 'ENOSPC', message: 'no space left on device' };
   disk.inject = (operation) => (operation === 'write' ? failure : null);
-  let answer: DiskFailure | null | undefined;
-  disk.write('a', 0, [fives(10)], (found) => (answer = found));
-  expect(answer).toBeUndefined();
+  let result: DiskFailure | null | undefined;
+  disk.write('a', 0, [fives(10)], (found) => (result = found));
+  expect(result).toBeUndefined();
   tasks.run();
-  expect(answer).toEqual(failure);
+  expect(result).toEqual(failure);
   expect(() => disk.readSync('b', 0, 1)).toThrow('no such file: b');
 });
 
@@ -105,7 +105,7 @@ test('a crash leaves only the current state, as of its last flush', () => {
   expect(directory.engine(1)).toBeNull();
   expect(directory.engine(2)?.dump()).toHaveLength(1);
   directory.openState(2, (failure) => expect(failure).toBeNull());
-  expect(() => directory.openState(2, () => {})).toThrow('once at a time');
+  expect(() => directory.openState(2, () => {})).toThrow('already open');
   tasks.run();
 });
 
@@ -127,9 +127,9 @@ test('a closed state reopens without its unflushed writes', () => {
 
 test('endlessly scheduled tasks fail instead of hanging', () => {
   const tasks = new TaskQueue(10);
-  const breed = (): void => tasks.yieldTo(breed);
-  breed();
-  expect(() => tasks.run(1000)).toThrow('no end in sight');
+  const reschedule = (): void => tasks.yieldTo(reschedule);
+  reschedule();
+  expect(() => tasks.run(1000)).toThrow('step limit exceeded');
   expect(() => {
     for (let i = 0; i < 20; i++) tasks.yieldTo(() => {});
   }).toThrow('bound reached');

@@ -36,7 +36,7 @@ export class TaskQueue implements Scheduler {
     let steps = 0;
     while (this.runOne()) {
       steps++;
-      assert(steps < stepsMax, 'TaskQueue: no end in sight');
+      assert(steps < stepsMax, 'TaskQueue: step limit exceeded');
     }
     return steps;
   }

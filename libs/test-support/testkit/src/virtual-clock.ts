@@ -44,7 +44,7 @@ export class VirtualClock implements Clock {
   run(ms: number): void {
     const endMs = this.nowMs + ms;
     for (let steps = 0; (this.#tasks[0]?.atMs ?? Infinity) <= endMs; steps++) {
-      assert(steps < STEPS_MAX, 'VirtualClock: no end in sight');
+      assert(steps < STEPS_MAX, 'VirtualClock: step limit exceeded');
       const task = this.#tasks.shift() as Task;
       this.nowMs = task.atMs;
       task.run();

@@ -45,7 +45,7 @@ function perform(script: CrashScript, point: number, fate: CrashFate): number {
   script.act(scripted);
   if (victim !== null) (victim as SimMember).disk.afterOperation = null;
   const failure = scripted.recoverAndCheck();
-  if (failure !== '') throw new Error(`SEED=${SEED} operation ${point}, ${fate} of it: ${failure}`);
+  if (failure !== '') throw new Error(`SEED=${SEED} operation ${point}, fate ${fate}: ${failure}`);
   return operations;
 }
 
@@ -63,7 +63,7 @@ function enumerate(script: CrashScript): { readonly operations: number; readonly
 }
 
 function waitUntilServing(scripted: ScriptedCluster): void {
-  scripted.until('all serve', () => scripted.cluster.members.every((m) => m.isServing));
+  scripted.until('all members serve', () => scripted.cluster.members.every((m) => m.isServing));
 }
 
 function loadKeys(scripted: ScriptedCluster): void {
@@ -85,7 +85,7 @@ function leaveFollowerBehind(scripted: ScriptedCluster): SimMember {
 function changeMembers(scripted: ScriptedCluster): void {
   scripted.addLearner(4n);
   const joiner = (): SimMember | undefined => scripted.cluster.member(4n);
-  scripted.until('it has caught up', () => (joiner()?.replica?.appliedIndex ?? 0) > 0);
+  scripted.until('the learner has caught up', () => (joiner()?.replica?.appliedIndex ?? 0) > 0);
   scripted.promote(4n);
   scripted.put('k/during');
   const leaving = scripted.cluster.members.find(
@@ -96,15 +96,15 @@ function changeMembers(scripted: ScriptedCluster): void {
 }
 
 const SCRIPTS: Readonly<Record<string, CrashScript>> = {
-  'the first boot of a member alone': {
+  'bootstrap of a single member': {
     ...{ members: 1, before: null, act: (scripted) => scripted.put('k/first') },
     victim: ({ cluster }) => cluster.members[0],
   },
-  'the first boot of one of three': {
+  'bootstrap of one of three members': {
     ...{ members: 3, before: null, act: (scripted) => scripted.put('k/first') },
     victim: ({ cluster }) => cluster.members[1],
   },
-  'votes: each of two that are left': {
+  'voting after a leader crash': {
     members: 3,
     before: (scripted) => {
       loadKeys(scripted);
@@ -115,25 +115,25 @@ const SCRIPTS: Readonly<Record<string, CrashScript>> = {
     victim: (scripted) => scripted.follower,
     act: (scripted) => scripted.put('k/elected'),
   },
-  'appends of a leader': {
+  'appends on a leader': {
     ...{ members: 3, before: loadKeys, victim: (scripted) => scripted.leader },
     act: (scripted) => {
       for (let i = 0; i < 6; i++) scripted.put(`k/${i % 3}`);
     },
   },
-  'appends of a follower': {
+  'appends on a follower': {
     ...{ members: 3, before: loadKeys, victim: (scripted) => scripted.follower },
     act: (scripted) => {
       for (let i = 0; i < 6; i++) scripted.put(`k/${i % 3}`);
     },
   },
-  'the install of a snapshot': {
+  'snapshot installation': {
     ...{ members: 3, before: leaveFollowerBehind },
     victim: ({ cluster }) => cluster.members.find((m) => !m.host.isUp),
     act: (scripted) => {
       const away = scripted.cluster.members.find((m) => !m.host.isUp) as SimMember;
       away.start();
-      scripted.until('it is up to date', () => {
+      scripted.until('the follower has caught up', () => {
         const { appliedIndex } = scripted.cluster.oracle;
         return away.replica?.appliedIndex === appliedIndex && away.isServing;
       });
@@ -147,10 +147,10 @@ const SCRIPTS: Readonly<Record<string, CrashScript>> = {
       scripted.advance(150);
     },
   },
-  'changes of members, on the leader': {
+  'membership changes, on the leader': {
     ...{ members: 3, before: loadKeys, victim: (scripted) => scripted.leader, act: changeMembers },
   },
-  'changes of members, on the one that joins': {
+  'membership changes, on the new member': {
     ...{ members: 3, before: loadKeys, act: changeMembers },
     victim: ({ cluster }) => cluster.member(4n),
   },
@@ -160,7 +160,7 @@ test.each(Object.keys(SCRIPTS))(
   'loses nothing after a crash at any disk operation: %s',
   (name) => {
     const { operations, crashes } = enumerate(SCRIPTS[name] as CrashScript);
-    console.log(`SEED=${SEED} ${name}: ${operations} operations, ${crashes} deaths`);
+    console.log(`SEED=${SEED} ${name}: ${operations} operations, ${crashes} crashes`);
     expect(operations).toBeGreaterThan(4);
     expect(crashes).toBe(3 * Math.min(operations, POINTS_MAX));
   },

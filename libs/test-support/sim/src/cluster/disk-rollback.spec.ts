@@ -18,7 +18,7 @@ interface Rollback {
 function act(between: (act: Rollback) => void): Rollback {
   const scripted = new ScriptedCluster(SEED, 3);
   const { cluster } = scripted;
-  scripted.until('all serve', () => cluster.members.every((m) => m.isServing));
+  scripted.until('all members serve', () => cluster.members.every((m) => m.isServing));
   for (let i = 0; i < 4; i++) scripted.put(`k/${i}`);
   scripted.advance(200);
   const leader = scripted.leader as SimMember;
@@ -42,7 +42,7 @@ function act(between: (act: Rollback) => void): Rollback {
 }
 
 function expectRollbackDetected({ scripted, rolledBack }: Rollback): void {
-  scripted.until('it found out', () => rolledBack.isLost);
+  scripted.until('the member has detected the rollback', () => rolledBack.isLost);
   expect(scripted.cluster.elections).toBeLessThanOrEqual(2);
   expect(scripted.recoverAndCheck()).toBe('');
 }
@@ -66,7 +66,7 @@ test('a rolled-back member exits after all other members have restarted', () => 
       lagging.crash(true);
       leader.start();
       lagging.start();
-      scripted.until('it runs again', () => leader.replica !== null);
+      scripted.until('the leader has restarted', () => leader.replica !== null);
     }),
   );
 });

@@ -23,7 +23,10 @@ export const COMMAND_BYTES = 13;
 /** Appends `padding` zero bytes, so that entries vary in size. */
 export function encodeCommand(command: Command, padding: number): Uint8Array {
   const { op, client, sequence, key, value, expected } = command;
-  assert(client < 0x100 && sequence < 0x1_0000 && key < 0x100, 'encodeCommand: fields fit');
+  assert(
+    client < 0x100 && sequence < 0x1_0000 && key < 0x100,
+    'encodeCommand: a field is out of range',
+  );
   const bytes = new Uint8Array(COMMAND_BYTES + padding);
   bytes[0] = op;
   bytes[1] = client;
@@ -36,7 +39,7 @@ export function encodeCommand(command: Command, padding: number): Uint8Array {
 }
 
 export function decodeCommand(bytes: Uint8Array): Command {
-  assert(bytes.length >= COMMAND_BYTES, 'decodeCommand: a whole command');
+  assert(bytes.length >= COMMAND_BYTES, 'decodeCommand: the command is truncated');
   return {
     op: bytes[0] as Op,
     client: bytes[1] as number,

@@ -75,7 +75,7 @@ export class FaultPlan {
     }
   }
 
-  // oxlint-disable-next-line max-lines-per-function -- one case a fault
+  // oxlint-disable-next-line max-lines-per-function -- one case per fault
   #injectAtMember(
     fault: Exclude<
       Fault,
@@ -225,7 +225,7 @@ export class FaultPlan {
 
   #cutTypes(mask: number, forMs: number): void {
     const { createdMembers, network } = this.#simulation;
-    assert(mask !== 0, 'cut-types: some type');
+    assert(mask !== 0, 'cut-types: the mask must not be empty');
     const pairs: [number, number][] = [];
     for (const a of createdMembers)
       for (const b of createdMembers) if (a !== b) pairs.push([a.slot, b.slot]);

@@ -56,7 +56,7 @@ export class ModelMachine {
   /** Applies an encoded command. Returns false if it is a duplicate. */
   apply(index: number, term: number, data: Uint8Array): boolean {
     this.#advance(index, term);
-    assertLe(COMMAND_BYTES, data.length, 'ModelMachine.apply: a whole command');
+    assertLe(COMMAND_BYTES, data.length, 'ModelMachine.apply: the command is truncated');
     const client = data[1] as number;
     const sequence = ((data[2] as number) << 8) | (data[3] as number);
     if (sequence <= (this.sequences[client] as number)) {
@@ -115,7 +115,7 @@ export class ModelMachine {
   }
 
   #advance(index: number, term: number): void {
-    assertLe(this.term, term, 'ModelMachine: terms do not fall');
+    assertLe(this.term, term, 'ModelMachine: terms must not decrease');
     this.index = index;
     this.term = term;
   }

@@ -63,7 +63,7 @@ export class RaftNetwork {
   #link(from: number, to: number): number {
     assert(
       from > 0 && to > 0 && from < this.#size && to < this.#size,
-      'RaftNetwork: a known member',
+      'RaftNetwork: unknown member',
     );
     return from * this.#size + to;
   }
@@ -80,7 +80,7 @@ export class RaftNetwork {
 
   join(from: number, to: number): void {
     const link = this.#link(from, to);
-    assert((this.#cuts[link] as number) > 0, 'RaftNetwork.join: it was cut');
+    assert((this.#cuts[link] as number) > 0, 'RaftNetwork.join: the link must be cut');
     this.#cuts[link] = (this.#cuts[link] as number) - 1;
   }
 

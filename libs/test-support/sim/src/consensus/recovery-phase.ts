@@ -264,7 +264,8 @@ export class RecoveryPhase {
     const simulation = this.#simulation;
     const term = this.#highestTerm();
     if (term !== this.#quietTerm) {
-      if (waited > QUIET_WITHIN_TIMEOUTS) this.#fail('C5-terms', `terms still grow: ${term}`);
+      if (waited > QUIET_WITHIN_TIMEOUTS)
+        this.#fail('C5-terms', `the term is still increasing: ${term}`);
       this.#quietTerm = term;
       this.#quietSince = simulation.now;
       return;

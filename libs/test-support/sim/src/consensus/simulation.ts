@@ -324,7 +324,7 @@ export class RaftSimulation {
   #send(message: RaftMessage): void {
     const { from, to, type } = message;
     const sender = assertDefined(this.members[from], 'a sender');
-    if (!(to > 0)) failSafety('I26', `member ${from} sends to nobody`);
+    if (!(to > 0)) failSafety('I26', `member ${from} sends a message without a recipient`);
     this.raftChecker.sent(sender, message);
     this.boundsChecker.sent(sender.config, message);
     if (this.members[to] === undefined) return;
@@ -349,7 +349,7 @@ export class RaftSimulation {
     } else if (e.kind === 'went-back') {
       // A member that lost part of its log never restarts at level 1, so this event is always
       // wrong.
-      failSafety('I11', `member ${slot} is told that it lost entries up to ${e.held}`);
+      failSafety('I11', `member ${slot} was wrongly notified that it lost entries up to ${e.held}`);
     } else if (e.kind === 'log-truncated') {
       this.raftChecker.truncated(slot, e.index);
       if (member && member.store.appendsInFlight > 0) {

@@ -72,11 +72,11 @@ test('reports write skew between two transactions', () => {
   first.ret = second.ret + 1;
   second.call = first.call + 0.5;
   expect(lists.findings()).toEqual([]);
-  if (second.outcome.type !== 'ok') throw new Error('it was answered');
-  const answer = TxnResponse.decode(second.outcome.response);
-  const read = answer.responses[0]?.response;
-  if (read?.$case !== 'responseRange') throw new Error('it reads first');
+  if (second.outcome.type !== 'ok') throw new Error('expected a successful operation');
+  const response = TxnResponse.decode(second.outcome.response);
+  const read = response.responses[0]?.response;
+  if (read?.$case !== 'responseRange') throw new Error('expected a range response');
   read.responseRange.kvs.length = 0;
-  second.outcome = { type: 'ok', response: TxnResponse.encode(answer) };
+  second.outcome = { type: 'ok', response: TxnResponse.encode(response) };
   expect(lists.findings()).toEqual([expect.stringContaining('no order explains operations')]);
 });

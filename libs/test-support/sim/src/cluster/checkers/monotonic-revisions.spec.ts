@@ -8,8 +8,8 @@ function history(serverProcess: string): Operation[] {
   builder.put('c1', 'a', '1');
   builder.put('c1', 'a', '2');
   const read = builder.get('c2', 'a', { serializable: true });
-  alterRange(read, (answer) => {
-    if (answer.header !== null) answer.header.revision--;
+  alterRange(read, (response) => {
+    if (response.header !== null) response.header.revision--;
   });
   return builder.operations.map((op) => ({
     ...op,

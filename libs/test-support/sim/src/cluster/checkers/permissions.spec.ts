@@ -40,10 +40,10 @@ test('reports success without the permission and denial with it', () => {
 });
 
 test.each([
-  ['while there was a right', 6, 25, 0],
-  ['from before it, while it lasts', 3, 15, 0],
-  ['from before it, not sent before it', 3, 9, 1],
-  ['after it was lost', 8, 25, 1],
-])('checks an event %s', (_when, revision, at, faults) => {
-  expect(checkPermissions(LOG, [], [{ key: 's/0', revision, at }])).toHaveLength(faults);
+  ['that happened while the permission was held', 6, 25, 0],
+  ['from before the grant, delivered while the permission is held', 3, 15, 0],
+  ['delivered before the grant', 3, 9, 1],
+  ['that happened after the revocation', 8, 25, 1],
+])('checks an event %s', (_when, revision, at, count) => {
+  expect(checkPermissions(LOG, [], [{ key: 's/0', revision, at }])).toHaveLength(count);
 });

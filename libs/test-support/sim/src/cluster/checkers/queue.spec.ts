@@ -43,8 +43,8 @@ test('accepts a correct queue whether or not an unknown append took effect', () 
 });
 
 test.each([
-  ['a value twice', HISTORY, [...ITEMS, { index: 7, value: 'v5' }], [], 'I24'],
-  ['an acknowledged value nowhere', HISTORY, ITEMS.slice(0, 2), [], 'I24'],
+  ['a duplicate value', HISTORY, [...ITEMS, { index: 7, value: 'v5' }], [], 'I24'],
+  ['a lost acknowledged value', HISTORY, ITEMS.slice(0, 2), [], 'I24'],
   ['a refused value', [append(1, 'v4', 'refused')], ITEMS, [], 'I24'],
   [
     'a later value before an earlier one',
@@ -53,8 +53,8 @@ test.each([
     [],
     'C6',
   ],
-  ['an event missed', HISTORY, ITEMS, [observation([4, 6])], 'I17'],
-  ['an event twice', HISTORY, ITEMS, [observation([4, 5, 5, 6])], 'I17'],
+  ['a missed event', HISTORY, ITEMS, [observation([4, 6])], 'I17'],
+  ['a duplicate event', HISTORY, ITEMS, [observation([4, 5, 5, 6])], 'I17'],
 ])('reports %s', (_name, operations, items, observations, rule) => {
   expect(rules(operations, items, observations)).toEqual([rule]);
 });

@@ -122,7 +122,7 @@ test.each<[string, (builder: HistoryBuilder) => void]>([
   ['missing key', (b) => alterRange(b.get('c1', 'a'), (r) => r.kvs.pop())],
   ['count', (b) => alterRange(b.get('c1', 'a'), (r) => void (r.count = 2))],
   [
-    'stale value at a revision that has another',
+    'serializable read that does not match its revision',
     (b) => alterRange(b.get('c1', 'b', { serializable: true }), (r) => r.kvs.pop()),
   ],
 ])('reports a wrong response: %s', (_what, corrupt) => {

@@ -32,17 +32,17 @@ test('accepts a watch that receives every event from its start revision', () => 
 
 test.each<[string, string, (record: WatchRecord) => void]>([
   ['events out of order', 'I20', (r) => swap(r, 1, 2)],
-  ['a revision twice', 'I18', (r) => insert(r, 2, r.responses[1] as WatchResponse)],
+  ['a duplicate revision', 'I18', (r) => insert(r, 2, r.responses[1] as WatchResponse)],
   [
     'an old revision again (time travel)',
     'I17',
     (r) => insert(r, 4, r.responses[1] as WatchResponse),
   ],
   ['half of a revision', 'I19', (r) => void r.responses[3]?.events.pop()],
-  ['a revision left out', 'I20', (r) => void r.responses.splice(2, 1)],
+  ['a missing revision', 'I20', (r) => void r.responses.splice(2, 1)],
   ['progress before its events', 'I21', (r) => swap(r, 5, 6)],
-  ['progress that falls', 'I21', (r) => insert(r, 7, progress(3))],
-  ['a foreign event', 'I20', (r) => alter(r, 2, 'x')],
+  ['decreasing progress', 'I21', (r) => insert(r, 7, progress(3))],
+  ['an event that was never committed', 'I20', (r) => alter(r, 2, 'x')],
 ])('reports %s (%s)', (_what, rule, corrupt) => {
   const builder = history();
   const record = builder.watch(2);

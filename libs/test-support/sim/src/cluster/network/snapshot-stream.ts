@@ -90,7 +90,7 @@ export class SnapshotStream implements OutgoingStream {
   #incoming(connection: Connection): IncomingStream {
     return {
       ack: (frame: SnapshotAckFrame) => {
-        assert(frame.type === 'snapshot-ack', 'an answer');
+        assert(frame.type === 'snapshot-ack', 'expected a snapshot-ack frame');
         connection.back.send(() => {
           if (!this.#isClosedHere) this.#events.ack(frame);
         });

@@ -48,16 +48,16 @@ export class HistoryBuilder {
     const effect = this.store.deleteRange(request, this.revision);
     if (effect.events.length > 0) this.#commit(effect);
     const deleted = effect.result.type === 'delete' ? effect.result.deleted : 0;
-    const answer = { header: this.#header(), deleted, prevKvs: [] };
-    const response = DeleteRangeResponse.encode(answer);
+    const result = { header: this.#header(), deleted, prevKvs: [] };
+    const response = DeleteRangeResponse.encode(result);
     return this.#record(client, Method.DELETE, DeleteRangeRequest.encode(request), response);
   }
 
   get(client: string, key: string, options: Partial<RangeRequest> = {}): Mutable<Operation> {
     const request = getRequest(key, options);
-    const answer = this.store.range(request, this.revision);
-    const kvs = answer.type === 'range' ? [...answer.kvs] : [];
-    const count = answer.type === 'range' ? answer.count : 0;
+    const result = this.store.range(request, this.revision);
+    const kvs = result.type === 'range' ? [...result.kvs] : [];
+    const count = result.type === 'range' ? result.count : 0;
     const response = { header: this.#header(), kvs, more: false, count };
     const body = RangeResponse.encode(response);
     return this.#record(client, Method.RANGE, RangeRequest.encode(request), body);
@@ -67,17 +67,17 @@ export class HistoryBuilder {
   txn(client: string, request: TxnRequest): Mutable<Operation> {
     const effect = this.store.txn(request, this.revision);
     if (effect.events.length > 0) this.#commit(effect);
-    const { result: answer } = effect;
-    if (answer.type !== 'txn') throw new Error('a transaction answers as one');
+    const { result } = effect;
+    if (result.type !== 'txn') throw new Error('expected a transaction result');
     const header = this.#header();
-    const responses = answer.results.map((one): TxnResponse['responses'][number] => {
+    const responses = result.results.map((one): TxnResponse['responses'][number] => {
       if (one.type === 'range') {
         const responseRange = { header: null, kvs: [...one.kvs], more: one.more, count: one.count };
         return { response: { $case: 'responseRange', responseRange } };
       }
       return { response: { $case: 'responsePut', responsePut: PutResponse.create() } };
     });
-    const response = { header, succeeded: answer.succeeded, responses };
+    const response = { header, succeeded: result.succeeded, responses };
     const body = TxnRequestCodec.encode(request);
     return this.#record(client, Method.TXN, body, TxnResponse.encode(response));
   }
@@ -131,7 +131,7 @@ export class HistoryBuilder {
 
 /** Modifies the response of a range operation. */
 export function alterRange(op: Mutable<Operation>, change: (r: RangeResponse) => void): void {
-  if (op.outcome.type !== 'ok') throw new Error('only an answer can be changed');
+  if (op.outcome.type !== 'ok') throw new Error('expected a successful operation');
   const response = RangeResponse.decode(op.outcome.response);
   change(response);
   op.outcome = { type: 'ok', response: RangeResponse.encode(response) };

@@ -68,7 +68,7 @@ export class ScriptedCluster {
     const { cluster } = this;
     const endMs = cluster.timeline.nowMs + TIMEOUT_MS;
     while (!check()) {
-      if (cluster.timeline.nowMs >= endMs) throw new Error(`still not: ${what}`);
+      if (cluster.timeline.nowMs >= endMs) throw new Error(`timed out waiting for: ${what}`);
       this.advance(STEP_MS);
     }
   }
@@ -125,7 +125,7 @@ export class ScriptedCluster {
   #retry(label: string, method: string, body: () => Uint8Array, done = '\0'): void {
     let isDone = false;
     let isInFlight = false;
-    let last = 'no answer';
+    let last = 'no response';
     const what = { toString: () => `${label} (${last})` };
     this.until(what, () => {
       if (isDone || isInFlight) return isDone;

@@ -31,7 +31,9 @@ describe('BoundsChecker (I25)', () => {
   test('limits the bytes waiting to be applied', () => {
     const checker = new BoundsChecker(3);
     expect(() => checker.toApply(1, 600, 100, 100)).not.toThrow();
-    expect(() => checker.toApply(1, 601, 100, 100)).toThrow(/^I25: member 1: 601 bytes wait/);
+    expect(() => checker.toApply(1, 601, 100, 100)).toThrow(
+      /^I25: member 1: 601 bytes are waiting/,
+    );
   });
 
   test('limits the uncommitted bytes of a leader', () => {

@@ -44,7 +44,7 @@ export class BoundsChecker {
   /** Raft emits at most two batches, and each may exceed its limit by one entry. */
   toApply(slot: number, bytes: number, batchMax: number, largest: number): void {
     if (bytes > 3 * (batchMax + largest)) {
-      failSafety('I25', `member ${slot}: ${bytes} bytes wait to be applied`);
+      failSafety('I25', `member ${slot}: ${bytes} bytes are waiting to be applied`);
     }
   }
 
@@ -64,7 +64,7 @@ export class BoundsChecker {
     let bytes = 0;
     for (const { data } of m.entries) bytes += data.length;
     if (m.entries.length > 1 && bytes > config.messageBytesMax) {
-      failSafety('I25', `leader ${m.from} sends ${bytes} bytes at once to ${m.to}`);
+      failSafety('I25', `leader ${m.from} sends ${bytes} bytes in one append to ${m.to}`);
     }
     const w = this.#window(m.from, m.to);
     // An append that does not continue the previous one starts a new window.
@@ -77,7 +77,7 @@ export class BoundsChecker {
     if (isFull && !isAcknowledged) {
       failSafety(
         'I25',
-        `leader ${m.from} has ${count} appends, ${w.bytes} bytes, under way to ${m.to}`,
+        `leader ${m.from} has ${count} appends, ${w.bytes} bytes, in flight to ${m.to}`,
       );
     }
     w.last = last;

@@ -35,8 +35,8 @@ export function matchRecovered(
     if (next === undefined) {
       failSafety(
         'I8',
-        `member ${slot} came back with term ${hardState.term}, vote ${hardState.vote} and a log ` +
-          `to ${last}; durable were ${model.durableTerm}, ${model.durableVote} and ${model.durable.last}`,
+        `member ${slot} recovered term ${hardState.term}, vote ${hardState.vote} and a log ` +
+          `to ${last}; the durable term, vote and last index were ${model.durableTerm}, ${model.durableVote} and ${model.durable.last}`,
       );
     }
     persist(model, slot, next);
@@ -51,7 +51,7 @@ export function persist(
   const { durable, durableTerm } = model;
   let held = durable.last;
   if (hardState !== null) recordHardState(model, slot, hardState);
-  if (first > durable.last + 1) failSafety('I3', `member ${slot}: a gap on its disk`);
+  if (first > durable.last + 1) failSafety('I3', `member ${slot}: the durable log has a gap`);
   if (first > 0) durable.truncate(first - 1);
   for (let i = 0; i < chains.length; i++) {
     durable.push(chains[i] as number, terms[i] as number);
@@ -67,7 +67,7 @@ export function recordHardState(
   { term, vote }: SlotHardState,
 ): void {
   if (term < model.durableTerm)
-    failSafety('I2', `member ${slot}: the durable term falls to ${term}`);
+    failSafety('I2', `member ${slot}: the durable term decreased to ${term}`);
   if (term === model.durableTerm && model.durableVote !== 0 && vote !== model.durableVote) {
     failSafety(
       'I1',

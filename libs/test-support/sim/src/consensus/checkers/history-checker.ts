@@ -4,7 +4,7 @@
  * follows every request that completed before it began, and a read is at least as recent as those requests.
  * If the reported revisions are correct, this implies strict serializability.
  *
- * Invariant: `answered` is the highest revision that any client has seen; it never decreases.
+ * Invariant: `highestSeen` is the highest revision that any client has seen; it never decreases.
  */
 import { failCorrectness } from '../../failure.js';
 import type { RaftOracle } from './raft-oracle.js';
@@ -52,7 +52,7 @@ export class HistoryChecker {
     if (applied > this.#oracle.commit) {
       failCorrectness(
         'I12',
-        `client ${client} was answered from ${applied}, which is not committed`,
+        `client ${client} got a response from index ${applied}, which is not committed`,
       );
     }
     const times = this.#oracle.effects(client, sequence);
@@ -60,17 +60,20 @@ export class HistoryChecker {
       failCorrectness('I24', `write ${client}/${sequence} was applied ${times} times`);
     const before = this.#acknowledged[client] ?? 0;
     if (sequence <= before)
-      failCorrectness('I24', `write ${client}/${sequence} was answered twice`);
+      failCorrectness('I24', `write ${client}/${sequence} was acknowledged twice`);
     this.#acknowledged[client] = sequence;
     if (response.writes && response.ok && revision <= request.highestSeenBefore) {
       failCorrectness(
         'C6',
         `write ${client}/${sequence} has revision ${revision}; ${request.highestSeenBefore} was ` +
-          'answered before it was asked',
+          'returned before the request was sent',
       );
     }
     if (response.writes && this.#oracle.valueAt(key, revision) !== response.value) {
-      failCorrectness('C6', `write ${client}/${sequence} left another value at ${revision}`);
+      failCorrectness(
+        'C6',
+        `write ${client}/${sequence} returned the wrong value for revision ${revision}`,
+      );
     }
     this.#recordRevision(revision);
     if (applied > this.#raft.acknowledged) this.#raft.acknowledged = applied;
@@ -81,7 +84,7 @@ export class HistoryChecker {
     if (index < request.commitBefore) {
       failCorrectness(
         'I13',
-        `client ${request.client} reads at ${index}; ${request.commitBefore} was committed before`,
+        `client ${request.client} got read index ${index}; ${request.commitBefore} was committed before the request`,
       );
     }
   }
@@ -91,7 +94,7 @@ export class HistoryChecker {
     if (revision < request.highestSeenBefore) {
       failCorrectness(
         'C6',
-        `client ${request.client} reads revision ${revision}; ${request.highestSeenBefore} was seen before`,
+        `client ${request.client} reads revision ${revision}; ${request.highestSeenBefore} was seen before the request`,
       );
     }
     this.checkStaleRead(request, revision, value);
@@ -110,7 +113,7 @@ export class HistoryChecker {
     if (value !== right) {
       failCorrectness(
         'C6',
-        `client ${client} reads ${value} of key ${key} at ${revision}: ${right}`,
+        `client ${client} reads ${value} of key ${key} at revision ${revision}, expected ${right}`,
       );
     }
   }

@@ -21,14 +21,14 @@ export class MessageChecker {
       case MessageType.VOTE:
         recordVote(model, member.slot, m.term, member.slot);
         if (!model.votedDurably(m.term, member.slot)) {
-          failSafety('I8', `member ${member.slot} asks for votes; its own is not durable`);
+          failSafety('I8', `member ${member.slot} requests votes before its own vote is durable`);
         }
         return;
       case MessageType.VOTE_RESPONSE:
         if (m.reject) return;
         recordVote(model, member.slot, m.term, m.to);
         if (!model.votedDurably(m.term, m.to)) {
-          failSafety('I8', `member ${member.slot} answers with a vote that is not durable`);
+          failSafety('I8', `member ${member.slot} grants a vote that is not durable`);
         }
         return;
       case MessageType.APPEND_RESPONSE:
@@ -69,10 +69,10 @@ export class MessageChecker {
     const { before, leading } = this.#model(slot);
     // Messages are sent at the end of an iteration, when the recipient may just have been removed.
     if (!isMember(confState, to) && (before === null || !isMember(before, to))) {
-      failSafety('I26', `leader ${slot} sends to ${to}, which is no member`);
+      failSafety('I26', `leader ${slot} sends to ${to}, which is not a member`);
     }
     if (leading !== term && this.#leaders.get(term) !== slot) {
-      failSafety('I1', `${slot} speaks as leader of term ${term}`);
+      failSafety('I1', `${slot} sends as the leader of term ${term} without being elected`);
     }
   }
 }

@@ -105,7 +105,7 @@ describe('RaftChecker', () => {
 
   test('I1: a leader message from a member that was not elected', () => {
     const heartbeat = { type: MessageType.HEARTBEAT, to: 2 };
-    expect(() => new Fixture().send(1, heartbeat)).toThrow(/^I1: 1 speaks as leader/);
+    expect(() => new Fixture().send(1, heartbeat)).toThrow(/^I1: 1 sends as the leader/);
   });
 
   test('I1: two votes by one member in one term, across a restart', () => {
@@ -127,7 +127,7 @@ describe('RaftChecker', () => {
 
   test('I3: different entries with the same index and term', () => {
     const fixture = committed();
-    expect(() => fixture.write(3, [entry(1, 2, 99)])).toThrow(/^I3: member 3: other log/);
+    expect(() => fixture.write(3, [entry(1, 2, 99)])).toThrow(/^I3: member 3: log mismatch/);
   });
 
   test('I3: a gap in the log', () => {
@@ -187,7 +187,7 @@ describe('RaftChecker', () => {
     const vote = { type: MessageType.VOTE_RESPONSE, term: 4, to: 2 };
     const fixture = new Fixture();
     const write = fixture.write(3, [], { term: 4, vote: 2, commit: 0 });
-    expect(() => fixture.send(3, vote)).toThrow(/^I8: member 3 answers with a vote/);
+    expect(() => fixture.send(3, vote)).toThrow(/^I8: member 3 grants a vote/);
     fixture.checker.persisted(3, write);
     expect(() => fixture.send(3, vote)).not.toThrow();
     const early = new Fixture();
@@ -195,7 +195,7 @@ describe('RaftChecker', () => {
     const acknowledgement = { type: MessageType.APPEND_RESPONSE, index: 1 };
     expect(() => early.send(3, acknowledgement)).toThrow(/^I8: member 3 acknowledges 1/);
     const candidate = { type: MessageType.VOTE, term: 9 };
-    expect(() => new Fixture().send(2, candidate)).toThrow(/^I8: member 2 asks for votes/);
+    expect(() => new Fixture().send(2, candidate)).toThrow(/^I8: member 2 requests votes/);
   });
 
   test('I8: an acknowledgement in an earlier term is limited to what was durable in that term', () => {
@@ -237,7 +237,7 @@ describe('RaftChecker', () => {
       fixture.checker.isComplete(3, hardState, entries.length, entries);
     expect(complete([entry(1, 1), entry(2, 1)])).toBe(true);
     expect(complete([entry(1, 1)])).toBe(false);
-    expect(() => complete([entry(1, 1), entry(2, 1, 99)])).toThrow(/^I3: member 3 came back/);
+    expect(() => complete([entry(1, 1), entry(2, 1, 99)])).toThrow(/^I3: member 3 recovered entry/);
     const older = { ...hardState, term: 0 };
     expect(fixture.checker.isComplete(3, older, 2, [entry(1, 1), entry(2, 1)])).toBe(false);
   });

@@ -35,7 +35,7 @@ export class RaftChecker {
   }
 
   #model(slot: number): MemberModel {
-    return assertDefined(this.#models[slot], 'RaftJudge: a known member');
+    return assertDefined(this.#models[slot], 'RaftChecker: unknown member');
   }
 
   /** Initializes a member with the oracle's committed log. */
@@ -89,11 +89,15 @@ export class RaftChecker {
     let chain = at <= log.last ? log.chain(at) : undefined;
     for (const entry of entries) {
       at++;
-      if (entry.index !== at) failSafety('I3', `member ${slot}: entry ${entry.index} at ${at}`);
+      if (entry.index !== at)
+        failSafety('I3', `member ${slot}: recovered entry ${entry.index} at index ${at}`);
       chain = extendChain(chain as number, entry);
       const written = at <= log.last && log.chain(at) === chain;
       if (!written && this.#chains.get(at * TERMS_MAX + entry.term) !== chain) {
-        failSafety('I3', `member ${slot} came back from a damaged disk with another entry ${at}`);
+        failSafety(
+          'I3',
+          `member ${slot} recovered entry ${at} from a damaged disk, but it was never written`,
+        );
       }
     }
     const { term, vote } = hardState;
@@ -129,14 +133,21 @@ export class RaftChecker {
   truncated(slot: number, index: number): void {
     const model = this.#model(slot);
     if (index <= model.commit)
-      failSafety('I9', `member ${slot} drops ${index}, committed to ${model.commit}`);
+      failSafety(
+        'I9',
+        `member ${slot} truncates at index ${index}, but has committed up to ${model.commit}`,
+      );
     if (index <= model.log.last) model.log.truncate(index - 1);
   }
 
   #checkAppendPosition(model: MemberModel, { slot, node }: CheckedMember, first: Entry): void {
-    if (first.index > model.log.last + 1) failSafety('I3', `member ${slot} leaves a gap`);
+    if (first.index > model.log.last + 1)
+      failSafety('I3', `member ${slot} leaves a gap in its log`);
     if (first.index <= model.commit) {
-      failSafety('I9', `member ${slot} replaces ${first.index}, committed up to ${model.commit}`);
+      failSafety(
+        'I9',
+        `member ${slot} replaces ${first.index}, but has committed up to ${model.commit}`,
+      );
     }
     if (node.isLeader && model.leading === node.term && first.index !== model.log.last + 1) {
       failSafety(
@@ -149,14 +160,15 @@ export class RaftChecker {
   #push(model: MemberModel, slot: number, entry: Entry, chains: number[], terms: number[]): void {
     const { log } = model;
     const last = log.last;
-    if (entry.index !== last + 1) failSafety('I3', `member ${slot}: an entry out of order`);
+    if (entry.index !== last + 1) failSafety('I3', `member ${slot}: an entry is out of order`);
     const chain = extendChain(log.chain(last) as number, entry);
-    if (entry.term < log.term(last)) failSafety('I3', `member ${slot}: the term falls in its log`);
+    if (entry.term < log.term(last))
+      failSafety('I3', `member ${slot}: entry terms decrease in its log`);
     const key = entry.index * TERMS_MAX + entry.term;
     const known = this.#chains.get(key);
     if (known === undefined) this.#chains.set(key, chain);
     else if (known !== chain) {
-      failSafety('I3', `member ${slot}: other log at index ${entry.index}, term ${entry.term}`);
+      failSafety('I3', `member ${slot}: log mismatch at index ${entry.index}, term ${entry.term}`);
     }
     log.push(chain, entry.term);
     if (entry.index > this.#oracle.commit) model.entries[entry.index] = entry;
@@ -169,7 +181,10 @@ export class RaftChecker {
   #checkOneChange(model: MemberModel, slot: number, index: number): void {
     for (let i = this.#oracle.commit + 1; i < index; i++) {
       if (model.entries[i]?.type === EntryType.CONF_CHANGE && model.log.term(i) !== 0) {
-        failSafety('I10', `member ${slot}: changes ${i} and ${index}, neither committed`);
+        failSafety(
+          'I10',
+          `member ${slot}: configuration changes ${i} and ${index} are both uncommitted`,
+        );
       }
     }
   }
@@ -207,7 +222,7 @@ export class RaftChecker {
     const model = this.#model(slot);
     const { term, commit, applied } = node;
     if (term !== model.term) {
-      if (term < model.term) failSafety('I2', `member ${slot}: the term falls to ${term}`);
+      if (term < model.term) failSafety('I2', `member ${slot}: the term decreased to ${term}`);
       model.term = term;
     }
     model.leading = node.isLeader ? term : 0;
@@ -216,10 +231,12 @@ export class RaftChecker {
     model.led = model.leading !== 0;
     if (model.before !== null) model.before = null;
     if (applied !== model.applied) {
-      if (applied < model.applied) failSafety('I2', `member ${slot}: applied falls to ${applied}`);
+      if (applied < model.applied)
+        failSafety('I2', `member ${slot}: the applied index decreased to ${applied}`);
       model.applied = applied;
     }
-    if (applied > commit) failSafety('I7', `member ${slot}: applied ${applied} beyond ${commit}`);
+    if (applied > commit)
+      failSafety('I7', `member ${slot}: applied index ${applied} exceeds commit index ${commit}`);
   }
 
   /**
@@ -233,7 +250,10 @@ export class RaftChecker {
     const commit = this.#oracle.committedBefore(term);
     if (model.log.chain(commit) !== log.chain(commit)) {
       const rule = commit > 0 && commit <= this.acknowledged ? 'I12' : 'I4';
-      failSafety(rule, `leader ${slot} of term ${term} lacks what is committed up to ${commit}`);
+      failSafety(
+        rule,
+        `leader ${slot} of term ${term} lacks entries that are committed up to ${commit}`,
+      );
     }
   }
 
@@ -245,13 +265,14 @@ export class RaftChecker {
 
   #checkCommit(model: MemberModel, member: CheckedMember, commit: number): void {
     const { slot, node } = member;
-    if (commit < model.commit) failSafety('I2', `member ${slot}: commit falls to ${commit}`);
+    if (commit < model.commit)
+      failSafety('I2', `member ${slot}: the commit index decreased to ${commit}`);
     model.holding = node.isLeader && commit > model.log.last;
     if (commit > model.log.last) {
       // With the maximum number of writes in flight, Raft holds entries that it has not emitted
       // yet.
       if (commit > node.lastIndex)
-        failSafety('I7', `member ${slot}: commit ${commit} beyond its log`);
+        failSafety('I7', `member ${slot}: commit index ${commit} exceeds its last index`);
       this.#checkCommitTo(model, member, model.log.last);
     } else this.#checkCommitTo(model, member, commit);
   }
@@ -261,17 +282,20 @@ export class RaftChecker {
     const oracle = this.#oracle;
     const known = commit < oracle.commit ? commit : oracle.commit;
     if (model.log.chain(known) !== oracle.log.chain(known)) {
-      failSafety('I5', `member ${slot} has another entry committed at or before ${known}`);
+      failSafety('I5', `member ${slot} committed a conflicting entry at or before ${known}`);
     }
     if (commit > oracle.commit) {
       if (!model.led && !this.#models.some((other) => other.holding)) {
-        failSafety('I7', `member ${slot} commits ${commit}, which no leader did`);
+        failSafety('I7', `member ${slot} commits ${commit}, which no leader has committed`);
       }
       if (!this.#isDurable(member.confState, commit, model.log.chain(commit) as number)) {
-        failSafety('I7', `leader ${slot} commits ${commit}, which no quorum has durably`);
+        failSafety('I7', `leader ${slot} commits ${commit}, which is not durable on a quorum`);
       }
       for (let i = oracle.commit + 1; i <= commit; i++) {
-        const entry = assertDefined(model.entries[i], 'RaftJudge: the entry was seen');
+        const entry = assertDefined(
+          model.entries[i],
+          'RaftChecker: a committed entry was never emitted',
+        );
         oracle.commitEntry(entry, model.log.chain(i) as number, model.term);
       }
     }
@@ -291,9 +315,10 @@ export class RaftChecker {
     if (index > log.last)
       failSafety('I7', `member ${slot} applies ${index}, which is not committed`);
     if (extendChain(log.chain(index - 1) as number, entry) !== log.chain(index)) {
-      failSafety('I5', `member ${slot} applies another entry at ${index}`);
+      failSafety('I5', `member ${slot} applies a conflicting entry at ${index}`);
     }
-    if (hash !== hashes[index]) failSafety('I14', `member ${slot}: other state after ${index}`);
+    if (hash !== hashes[index])
+      failSafety('I14', `member ${slot}: state mismatch after index ${index}`);
   }
 
   /** I10: a change has the same result on every member, and old and new quorums intersect. */
@@ -302,13 +327,13 @@ export class RaftChecker {
     const known = this.#oracle.confStates.get(index);
     if (known !== undefined) {
       if (confText(known) !== confText(after)) {
-        failSafety('I10', `member ${slot}: another configuration after ${index}`);
+        failSafety('I10', `member ${slot}: configuration mismatch after index ${index}`);
       }
       return;
     }
     this.#oracle.confStates.set(index, after);
     if (before.voters.length > 0 && !quorumsOverlap(before, after)) {
-      failSafety('I10', `quorums before and after ${index} need not meet`);
+      failSafety('I10', `quorums before and after ${index} do not always intersect`);
     }
   }
 
@@ -320,8 +345,12 @@ export class RaftChecker {
       failSafety('I5', `member ${slot} installs a snapshot of ${index} that is not committed`);
     }
     if (index <= model.commit)
-      failSafety('I2', `member ${slot} installs ${index}, behind ${model.commit}`);
-    if (hash !== hashes[index]) failSafety('I14', `member ${slot}: the snapshot is another state`);
+      failSafety(
+        'I2',
+        `member ${slot} installs a snapshot at ${index}, not after commit index ${model.commit}`,
+      );
+    if (hash !== hashes[index])
+      failSafety('I14', `member ${slot}: the snapshot's state does not match the oracle`);
     model.log.copy(log, index);
     model.entries.length = 0;
     model.commit = index;
@@ -347,12 +376,15 @@ export class RaftChecker {
       if (f.durableTerm === status.term && match > f.durable.last) {
         failSafety(
           'I11',
-          `leader ${slot} believes ${peer} to hold ${match}; it has ${f.durable.last}`,
+          `leader ${slot} has match index ${match} for ${peer}, whose durable log ends at ${f.durable.last}`,
         );
       }
     }
     if (status.durableIndex > this.#model(slot).durable.last) {
-      failSafety('I8', `leader ${slot} believes itself durable up to ${status.durableIndex}`);
+      failSafety(
+        'I8',
+        `leader ${slot} reports durable index ${status.durableIndex}, beyond its durable log`,
+      );
     }
   }
 

@@ -40,7 +40,7 @@ export class RaftOracle {
   /** Appends the next committed entry. `term` is the term of the leader that committed it. */
   commitEntry(entry: Entry, chain: number, term: number): void {
     const { machine } = this;
-    assertEq(entry.index, this.log.last + 1, 'RaftOracle: in order');
+    assertEq(entry.index, this.log.last + 1, 'RaftOracle: entries must be committed in order');
     this.log.push(chain, entry.term);
     this.commitTerms.push(term);
     if (entry.type === EntryType.CONF_CHANGE) this.confIndexes.push(entry.index);

@@ -49,7 +49,7 @@ export class ShadowLog {
 
   /** Becomes a copy of the first `last` entries of `other`. */
   copy(other: ShadowLog, last: number): void {
-    assertEq(Math.min(last, other.last), last, 'ShadowLog.copy: reaches so far');
+    assertEq(Math.min(last, other.last), last, 'ShadowLog.copy: the source is too short');
     this.chains = other.chains.slice(0, last + 1);
     this.terms = other.terms.slice(0, last + 1);
   }

@@ -166,7 +166,7 @@ export class ModelDisk implements MemberStore {
       case 'cut': {
         const { index } = write.cut;
         if (index <= this.#cut.index) return;
-        assertLe(index, this.lastIndex, 'ModelDisk: a cut lies in the log');
+        assertLe(index, this.lastIndex, 'ModelDisk: a cut must be within the log');
         this.#entries.splice(0, index - this.#cut.index);
         this.#cut = write.cut;
         return;
@@ -186,8 +186,8 @@ export class ModelDisk implements MemberStore {
     if (hardState !== null) this.#hardState = hardState;
     const first = entries[0];
     if (first === undefined) return;
-    assert(first.index > this.#cut.index, 'ModelDisk: an append lies behind the cut');
-    assert(first.index <= this.lastIndex + 1, 'ModelDisk: an append leaves no gap');
+    assert(first.index > this.#cut.index, 'ModelDisk: an append must start after the cut');
+    assert(first.index <= this.lastIndex + 1, 'ModelDisk: an append must not leave a gap');
     this.#entries.length = first.index - this.#cut.index - 1;
     for (const entry of entries) this.#entries.push(entry);
   }

@@ -152,7 +152,7 @@ export class LogStore implements MemberStore {
     const entries: Entry[] = [];
     while (cut.index + entries.length < lastIndex) {
       const part = log.readSync(cut.index + entries.length + 1, lastIndex + 1, READ_BYTES_MAX);
-      assert(part.length > 0, 'LogStore: the log gives what it has');
+      assert(part.length > 0, 'LogStore: a read must return at least one entry');
       for (const entry of part) entries.push(entry);
     }
     const { term, vote, commit } = log.hardState;

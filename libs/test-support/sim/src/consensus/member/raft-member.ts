@@ -118,7 +118,7 @@ export class RaftMember {
 
   /** Kills the process. Everything that is not durable is lost. */
   crash(power: boolean): void {
-    assert(this.alive, 'crash: it runs');
+    assert(this.alive, 'crash: the member must be running');
     this.alive = false;
     this.generation++;
     this.pausedUntil = 0;
@@ -138,7 +138,7 @@ export class RaftMember {
 
   /** Restarts from durable state. Returns false if the log cannot be recovered. */
   restart(seed: number): boolean {
-    assert(!this.alive, 'restart: it is down');
+    assert(!this.alive, 'restart: the member must be down');
     const { damaged } = this.store;
     // A hole before later writes is always detected, so a log that opens gets the normal checks.
     const mayBeIncomplete = damaged !== null && damaged !== 'hole';
@@ -169,7 +169,7 @@ export class RaftMember {
   /** Processes Readies until there are none left. */
   drain(): void {
     for (let readies = 0; this.node.hasReady(); readies++) {
-      assertLt(readies, READIES_MAX, 'drain: an end in sight');
+      assertLt(readies, READIES_MAX, 'drain: too many Readies for one event');
       this.#handle(this.node.ready());
     }
   }
@@ -343,7 +343,7 @@ export class RaftMember {
     if (meta === null || image === null) return;
     if (this.store.appendsInFlight > 0 || this.#acks.length > 0) return;
     this.#switching = null;
-    assertEq(image.term, meta.term, 'a snapshot is of the log');
+    assertEq(image.term, meta.term, 'the snapshot term must match its metadata');
     const { raftChecker } = this.#ports;
     const publish = (): void => {
       this.flushed = image;
