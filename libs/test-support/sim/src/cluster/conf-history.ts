@@ -23,11 +23,6 @@ export class ConfHistory {
     return this.#removed;
   }
 
-  /** The number of configurations so far. */
-  get count(): number {
-    return this.#at.size;
-  }
-
   /**
    * Records that `memberName` applied the entry at `index`. Returns true if it is the first to do
    * so.

@@ -59,7 +59,6 @@ export class Oracle implements ApplyObserver {
   /** The current leases and their attached keys (I16). */
   readonly #leases = new Map<bigint, Set<ByteString>>();
   readonly #leaseOfKey = new Map<ByteString, bigint>();
-  hashesCompared = 0;
   /** What each process has applied, and when. */
   readonly effects = new EffectLog();
   readonly configurations = new ConfHistory();
@@ -134,12 +133,9 @@ export class Oracle implements ApplyObserver {
     machine.stateHash((hash) => {
       const entry = this.#entries[index] as AppliedEntry;
       if (entry.hash === null) entry.hash = hash;
-      else {
-        this.hashesCompared++;
-        if (entry.hash !== hash) {
-          const text = `the state of ${member.host.name} at index ${index} is ${hash}`;
-          failSafety('I14', `${text}, that of another member ${entry.hash}`);
-        }
+      else if (entry.hash !== hash) {
+        const text = `the state of ${member.host.name} at index ${index} is ${hash}`;
+        failSafety('I14', `${text}, that of another member ${entry.hash}`);
       }
     });
   }

@@ -12,7 +12,7 @@ import type { Host } from './processes/host.js';
 import { Method, putRequest } from './workload/requests.js';
 
 /** The number of election timeouts within which a new client must be served. */
-export const SERVED_WITHIN = 6;
+const SERVED_WITHIN = 6;
 /**
  * Election timeouts between faults. A fault lasts for half of them, and the rest is for recovery.
  */

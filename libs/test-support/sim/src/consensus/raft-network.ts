@@ -44,8 +44,6 @@ export class RaftNetwork {
   readonly #clogs: Float64Array;
   readonly #epochs: Int32Array;
   readonly #lastArrival: Float64Array;
-  dropped = 0;
-  duplicated = 0;
 
   /** Members are numbered 1 to `members`. */
   constructor(members: number, options: NetworkOptions, random: Random) {
@@ -136,21 +134,17 @@ export class RaftNetwork {
     const { drop, duplicate, replay } = this.options;
     const cut = (this.#cuts[link] as number) > 0;
     if (cut || ((this.#typeCuts[link] as number) & (1 << type)) !== 0) {
-      this.dropped++;
       return;
     }
     if (drop > 0 && this.#random.chance(drop)) {
-      this.dropped++;
       return;
     }
     const epoch = this.#epochs[link] as number;
     arrive(this.#arrival(link, now), epoch);
     if (duplicate > 0 && this.#random.chance(duplicate)) {
-      this.duplicated++;
       arrive(this.#arrival(link, now), epoch);
     }
     if (replay > 0 && this.#random.chance(replay)) {
-      this.duplicated++;
       arrive(now + this.#random.below(REPLAY_MAX), epoch);
     }
   }

@@ -70,10 +70,6 @@ export class CallConnection implements Channel {
     return this.#ports.stamp();
   }
 
-  get openCalls(): number {
-    return this.#calls.size;
-  }
-
   open(
     method: string,
     metadata: Metadata,

@@ -17,7 +17,7 @@ const STEP_MS = 1;
 const TIMEOUT_MS = 60_000;
 
 /** A small, fast scenario with a snapshot every five entries and 256-byte chunks. */
-export function quietScenario(seed: number, members: number): Scenario {
+function quietScenario(seed: number, members: number): Scenario {
   const scenario = drawScenario(seed, {
     durationMsMax: 1,
     kinds: [],

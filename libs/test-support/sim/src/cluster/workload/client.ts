@@ -78,10 +78,6 @@ export class SimClient {
     return this.#pending;
   }
 
-  get isConnected(): boolean {
-    return this.#connection !== null;
-  }
-
   /** Runs `then` once there is a connection. */
   connect(then: () => void): void {
     if (this.#connection !== null) return then();
