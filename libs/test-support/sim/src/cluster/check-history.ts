@@ -48,7 +48,7 @@ function runCheckers(cluster: Cluster, atHead: boolean): void {
   report(checkLists(operations));
   report(checkMonotonicRevisions(operations));
   report(checkUnknownOutcomes(operations, commits, oracle.effects));
-  report(checkPermissions(oracle.permissions, guestOperations, cluster.observations));
+  report(checkPermissions(oracle.permissions, guestOperations, cluster.guestEvents));
   report(checkWatches(history, watchRecords, atHead));
   report(checkLeases(leaseRecords, leaseEnds, scenario.driftPpm / 1_000_000));
   report(checkLocks(new ModelStore(commits), cluster.lockRecords));

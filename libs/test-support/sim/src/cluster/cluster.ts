@@ -13,8 +13,6 @@ import type { Connection, ConnectionPorts } from './network/connection.js';
 import { hasQuorum, memberIds } from './conf-history.js';
 import { Coverage } from '../coverage.js';
 import { type Endpoint, SimGateway } from './processes/gateway.js';
-import { GUEST, Guest, AuthAdmin, readGuestKeys } from './workload/guest.js';
-import { QuotaClient } from './workload/quota-client.js';
 import type { Host, HostPorts } from './processes/host.js';
 import { AcknowledgedLogChecker } from './checkers/acknowledged.js';
 import { checkBounds } from './checkers/bounds.js';
@@ -22,21 +20,19 @@ import type { Operation, WatchRecord } from './checkers/history.js';
 import type { LeaseRecord } from './checkers/lease.js';
 import type { QueueObservation } from './checkers/queue.js';
 import type { GuestWatchEvent } from './checkers/permissions.js';
-import { LeaseClient } from './workload/lease-client.js';
-import { LockClient, type LockRecord } from './workload/lock-client.js';
+import type { LockRecord } from './workload/lock-client.js';
 import { BULK_ROW_BYTES, SimMember } from './processes/member.js';
 import { peerURL } from './processes/member-settings.js';
 import { Network } from './network/network.js';
-import { Operator } from './workload/operator.js';
+import type { Operator } from './workload/operator.js';
 import { Oracle } from './oracle.js';
 import { Method, putRequest } from './workload/requests.js';
 import type { Scenario } from './scenario.js';
 import { Timeline } from './timeline.js';
 import { Trace } from './trace.js';
-import { V2Client } from './workload/v2-client.js';
-import { WatchClient } from './workload/watch-client.js';
-import { Worker } from './workload/worker.js';
+import type { WatchClient } from './workload/watch-client.js';
 import type { PeerMember } from './network/peer-network.js';
+import { startClients } from './start-clients.js';
 
 export interface Failure {
   readonly exitCode: ExitCode;
@@ -55,8 +51,6 @@ export interface CrashTrigger {
 }
 
 const SWEEP_MS = 200;
-/** Extra watch clients in scenarios where many clients watch the same range. */
-const SHARED_WATCH_CLIENTS = 5;
 const CLUSTER_ID = 77n;
 
 export class Cluster {
@@ -76,7 +70,7 @@ export class Cluster {
   readonly leaseRecords: LeaseRecord[] = [];
   readonly lockRecords: LockRecord[] = [];
   readonly queueObservations: QueueObservation[] = [];
-  readonly observations: GuestWatchEvent[] = [];
+  readonly guestEvents: GuestWatchEvent[] = [];
   operator: Operator | null = null;
   /** Called for each member that is added at run time, before its process starts. */
   onLaunch: (() => void) | null = null;
@@ -261,7 +255,7 @@ export class Cluster {
       this.gateways.push(gateway);
       gateway.start();
     }
-    this.#buildClients();
+    startClients(this);
   }
 
   #newClientContext(): ClientContext {
@@ -284,67 +278,6 @@ export class Cluster {
         return nowMs();
       },
     };
-  }
-
-  #buildClients(): void {
-    const { scenario } = this;
-    const accepts = (endpoint: Endpoint): boolean => this.#isAllowed(endpoint);
-    for (let i = 1; i <= scenario.workers; i++) {
-      new Worker(this.newClient(`c${i}`, accepts), scenario.work);
-    }
-    const sharesWatches = (scenario.crowdBytes ?? 0) > 0;
-    const watch = {
-      prefixes: sharesWatches ? ['r/'] : ['r/', 'n/', 'u/', 'l/', 'lock/'],
-      ...{ watchersMax: 3, stallChance: scenario.readerStallChance, stallMs: 6_000 },
-      fragmentBytesMax: scenario.member.fragmentBytesMax,
-    };
-    for (let i = 1; i <= scenario.watchers + (sharesWatches ? SHARED_WATCH_CLIENTS : 0); i++) {
-      const client = this.newClient(`w${i}`, accepts);
-      this.watchClients.push(new WatchClient(client, watch, this.watchRecords));
-    }
-    const minTtl = Math.ceil((1.5 * this.electionMs) / 1_000);
-    for (let i = 1; i <= scenario.leases; i++) {
-      new LeaseClient(this.newClient(`l${i}`, accepts), minTtl, this.leaseRecords);
-    }
-    for (let i = 1; i <= scenario.lockers; i++) {
-      new LockClient(this.newClient(`k${i}`, accepts), this.lockRecords);
-    }
-    if ((scenario.member.quotaBytes ?? 0) > 0) new QuotaClient(this.newClient('q1', accepts));
-    if (scenario.changesRights === true) {
-      new AuthAdmin(this.newClient('warden', accepts), () => {
-        new Guest(this.newClient(GUEST, accepts, GUEST), this.observations);
-        if (scenario.gateways === 0) return;
-        const isGateway = (endpoint: Endpoint): boolean => endpoint instanceof SimGateway;
-        readGuestKeys(this.newClient(`${GUEST}-reader`, isGateway, GUEST));
-        readGuestKeys(this.newClient('root-reader', isGateway));
-      });
-    }
-    const operator = {
-      changesMembers: scenario.changesMembers,
-      movesLeader: scenario.movesLeader,
-      movesMembers: scenario.movesMembers === true,
-      membersMin: Math.min(2, scenario.members),
-      membersMax: Math.max(3, scenario.members),
-      paceMs: scenario.operatorPaceMs,
-    };
-    if (operator.changesMembers || operator.movesLeader || operator.movesMembers) {
-      const context = {
-        launch: (id: bigint) => this.launch(id),
-        isPermanentlyLost: (id: bigint) => this.isPermanentlyLost(id),
-        relocate: (id: bigint, urls: readonly string[]) => this.relocate(id, urls),
-      };
-      const nextId = BigInt(scenario.members + 1);
-      this.operator = new Operator(this.newClient('o1', accepts), operator, context, nextId);
-    }
-    for (let i = 1; i <= (scenario.v2Clients ?? 0); i++) {
-      new V2Client(this.newClient(`v${i}`, accepts), this.queueObservations);
-    }
-  }
-
-  #isAllowed(endpoint: Endpoint): boolean {
-    const { access } = this.scenario;
-    if (access === 'both') return true;
-    return (access === 'gateways') === endpoint instanceof SimGateway;
   }
 
   #newMember(id: bigint, initialMembers: readonly KnownPeer[] | null): SimMember {
