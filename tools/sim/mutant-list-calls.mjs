@@ -16,7 +16,7 @@ export const CALLS = [
     draw: ofWholeCalls,
     patches: [
       patch(
-        'libs/protocol/call-mux/src/call-opener.ts',
+        'libs/protocol/call-mux/src/mux-client.ts',
         'const whole = this.#take(callId);\n    if (whole === undefined) return this.#calls.get(callId)?.answer(',
         'const whole = this.#take(callId + 1) ?? this.#take(callId);\n' +
           '    if (whole === undefined) return this.#calls.get(callId)?.answer(',
@@ -58,7 +58,7 @@ export const CALLS = [
     draw: ofWholeCalls,
     patches: [
       patch(
-        'libs/protocol/call-mux/src/call-answerer.ts',
+        'libs/protocol/call-mux/src/mux-server.ts',
         'entrance.handle(this, callId, message, timeoutMs, place)',
         'entrance.handle(this, callId, message, timeoutMs,\n' +
           '        place && { ...place, sequence: place.sequence + (callId % 8 ? 0 : 1) })',
@@ -72,7 +72,7 @@ export const CALLS = [
     draw: { override: { ...ofWholeCalls.override, changesRights: true } },
     patches: [
       patch(
-        'libs/protocol/call-mux/src/heads.ts',
+        'libs/protocol/call-mux/src/header-table.ts',
         'for (const [name, value] of known) if (metadata.get(name) !== value) return false;',
         '',
       ),

@@ -26,13 +26,13 @@ export const MUTANTS_TWO = [
     draw: SNAPSHOTS,
     patches: [
       patch(
-        'libs/server/replica/src/snapshot-switch.ts',
+        'libs/server/replica/src/snapshots/snapshot-installer.ts',
         'this.#log.reset(\n      meta,',
         'const { firstSegment: old } = directory.current;\n' +
           '    directory.switchTo({ stateNumber, firstSegment: old }, () => this.#log.reset(\n      meta,',
       ),
       patch(
-        'libs/server/replica/src/snapshot-switch.ts',
+        'libs/server/replica/src/snapshots/snapshot-installer.ts',
         "finish('installed');\n        });\n      },\n    );",
         "finish('installed');\n        });\n      },\n    ));",
       ),
@@ -44,12 +44,12 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'libs/server/replica/src/state-writer.ts',
+        'libs/server/replica/src/apply/state-writer.ts',
         'this.#engine.write(ops, (failure) => {',
         'this.#engine.write(ops.slice(-4), () => this.#engine.write(ops.slice(0, -4), (failure) => {',
       ),
       patch(
-        'libs/server/replica/src/state-writer.ts',
+        'libs/server/replica/src/apply/state-writer.ts',
         'this.#settle();\n    });\n  }\n\n  /** Time passes: what waits',
         'this.#settle();\n    }));\n  }\n\n  /** Time passes: what waits',
       ),
@@ -73,7 +73,7 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'libs/core/statemachine/src/applier.ts',
+        'libs/core/statemachine/src/apply/applier.ts',
         'leases.grant(request.ID, request.TTL, nowMs, index);',
         'leases.grant(request.ID, request.TTL + (Math.floor(nowMs) % 7 === 0 ? 1 : 0), nowMs, index);',
       ),
@@ -85,7 +85,7 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'libs/core/statemachine/src/applier.ts',
+        'libs/core/statemachine/src/apply/applier.ts',
         'const result = store.write(request, this.#leaseExists);',
         'const result = store.write(request, (id) => !leases.primary || this.#leaseExists(id));',
       ),
@@ -97,7 +97,7 @@ export const MUTANTS_TWO = [
     limit: 500,
     patches: [
       patch(
-        'libs/core/statemachine/src/applier.ts',
+        'libs/core/statemachine/src/apply/applier.ts',
         'const result = store.write(request, this.#leaseExists);',
         "const bare = request.type === 'txn' && !leases.primary\n" +
           '      ? { ...request, request: { ...request.request, compare: [] } }\n      : request;\n' +
@@ -112,7 +112,7 @@ export const MUTANTS_TWO = [
     draw: { override: { leases: 6, movesLeader: true, operatorPaceMs: 300 } },
     patches: [
       patch(
-        'libs/core/statemachine/src/applier.ts',
+        'libs/core/statemachine/src/apply/applier.ts',
         'if (request.term !== entry.term) return this.#ok();\n    const present',
         'if (request.term > entry.term) return this.#ok();\n    const present',
       ),
@@ -136,17 +136,17 @@ export const MUTANTS_TWO = [
     limit: 300,
     patches: [
       patch(
-        'libs/core/watch/src/catch-up.ts',
+        'libs/core/watch/src/unsynced-watchers.ts',
         'if (watcher.next < compactRevision) this.#host.overtaken(watcher, compactRevision);\n      else this.add(watcher);',
         'watcher.next = Math.max(watcher.next, compactRevision);\n      this.add(watcher);',
       ),
       patch(
-        'libs/core/watch/src/catch-up.ts',
+        'libs/core/watch/src/unsynced-watchers.ts',
         'if (watcher.next < compactRevision) this.#host.overtaken(watcher, compactRevision);\n      }',
         '}',
       ),
       patch(
-        'libs/core/watch/src/watch-room.ts',
+        'libs/core/watch/src/watch-dispatcher.ts',
         'else if (watcher.next < this.#ports.store.compactRevision) {\n      this.#compact(watcher, this.#ports.store.compactRevision);\n    } else {',
         'else {',
       ),
@@ -158,7 +158,7 @@ export const MUTANTS_TWO = [
     limit: 300,
     patches: [
       patch(
-        'libs/core/watch/src/stream.ts',
+        'libs/core/watch/src/server-watch-stream.ts',
         'if (this.#watchers.size === 0 || this.lagging > 0 || this.compacted > 0) return;',
         'if (this.#watchers.size === 0) return;',
       ),
@@ -170,7 +170,7 @@ export const MUTANTS_TWO = [
     limit: 300,
     patches: [
       patch(
-        'libs/core/watch/src/watch-room.ts',
+        'libs/core/watch/src/watch-dispatcher.ts',
         'if (watcher.stream.outbox.full) this.#fallBack(watcher, revision);',
         'if (watcher.stream.outbox.full) this.#fallBack(watcher, revision + 1);',
       ),
@@ -183,7 +183,7 @@ export const MUTANTS_TWO = [
     draw: SNAPSHOTS,
     patches: [
       patch(
-        'libs/core/watch/src/watch-room.ts',
+        'libs/core/watch/src/watch-dispatcher.ts',
         'this.#fallBack(watcher, Math.max(watcher.next, missed));',
         'watcher.next = revision + 1;',
       ),
@@ -220,7 +220,7 @@ export const MUTANTS_TWO = [
     limit: 1_000,
     patches: [
       patch(
-        'libs/core/mvcc/src/key-history.ts',
+        'libs/core/mvcc/src/key-index/key-history.ts',
         'let first = last;\n    while (first > 0',
         'if (this.tombstoneAt(last)) return last + 1;\n    let first = last;\n    while (first > 0',
       ),
@@ -257,7 +257,7 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'libs/server/replica/src/read-queue.ts',
+        'libs/server/replica/src/reads/read-queue.ts',
         'if (this.#ports.applied() >= index) {',
         'if (index > 0) {',
       ),
@@ -293,7 +293,7 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'libs/server/replica/src/state-writer.ts',
+        'libs/server/replica/src/apply/state-writer.ts',
         'const noted = this.#written;',
         'const noted = this.machine.appliedIndex;',
       ),

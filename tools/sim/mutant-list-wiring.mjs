@@ -66,12 +66,12 @@ export const WIRING = [
     draw: small({ changesMembers: false }, { kinds: ['wipe', 'kill', 'isolate', 'halves'] }),
     patches: [
       patch(
-        'libs/server/member/src/handshake.ts',
+        'libs/server/member/src/peers/handshake.ts',
         'known.incarnation !== null && ',
         'known.incarnation === 0n && ',
       ),
       patch(
-        'libs/server/member/src/handshake.ts',
+        'libs/server/member/src/peers/handshake.ts',
         'if (incarnation !== null && ',
         'if (incarnation === 0n && ',
       ),
@@ -98,7 +98,7 @@ export const WIRING = [
     draw: small({}, { member: { quotaBytes: 200_000 } }),
     patches: [
       patch(
-        'libs/server/replica/src/physical-compaction.ts',
+        'libs/server/replica/src/maintenance/physical-compaction.ts',
         'this.#ports.writer.space.compacted();',
         '',
       ),
@@ -109,7 +109,7 @@ export const WIRING = [
     what: 'what others held is forgotten at a restart',
     limit: 100,
     draw: ROLL_BACK,
-    patches: [patch('libs/server/member/src/held.ts', 'known: table.rows,', 'known: new Map(),')],
+    patches: [patch('libs/server/member/src/peers/watermark-store.ts', 'known: table.rows,', 'known: new Map(),')],
   },
   {
     id: '43',
@@ -118,12 +118,12 @@ export const WIRING = [
     draw: small(MOVES, { kinds: ['kill', 'isolate'] }),
     patches: [
       patch(
-        'libs/server/replica/src/configuration.ts',
+        'libs/server/replica/src/membership/configuration.ts',
         'if (this.#ports.machine.members !== this.#linked) this.#linkSoon();',
         '',
       ),
       patch(
-        'libs/server/member/src/peers.ts',
+        'libs/server/member/src/peers/peers.ts',
         'this.#saysWhereItIs(hello.from, hello.peerURLs);',
         '',
       ),
@@ -195,7 +195,7 @@ export const WIRING = [
     draw: small({}, { kinds: ['other-flags', 'kill'] }),
     patches: [
       patch(
-        'libs/server/member/src/founding.ts',
+        'libs/server/member/src/startup/initial-log.ts',
         'if (here.some(',
         'const named = foundersOf(flags, idOf).map((m) => m.id);\n' +
           '  if (!members.every((m) => named.includes(m.id))) return identity.memberId;\n' +
@@ -210,7 +210,7 @@ export const WIRING = [
     draw: small(MOVES, { kinds: ['kill', 'isolate'] }),
     patches: [
       patch(
-        'libs/server/member/src/peers.ts',
+        'libs/server/member/src/peers/peers.ts',
         'this.#saysWhereItIs(hello.from, hello.peerURLs);',
         '',
       ),
@@ -227,7 +227,7 @@ export const WIRING = [
     },
     patches: [
       patch(
-        'libs/server/member/src/peers.ts',
+        'libs/server/member/src/peers/peers.ts',
         "if (reason?.code === 'unknown-member') this.#askWhoIsThere(hello.peerURLs);",
         '',
       ),
@@ -260,7 +260,7 @@ export const WIRING = [
     draw: small(CHANGES, { kinds: ['kill', 'isolate'] }),
     patches: [
       patch(
-        'libs/server/member/src/peers.ts',
+        'libs/server/member/src/peers/peers.ts',
         "return { state: 'removed', incarnation: null };",
         "return { state: 'unknown', incarnation: null };",
       ),
@@ -273,12 +273,12 @@ export const WIRING = [
     draw: small(CHANGES),
     patches: [
       patch(
-        'libs/server/member/src/open-member.ts',
+        'libs/server/member/src/startup/open-member.ts',
         "import type { Beginning } from './founding.js';",
         "import { type Beginning, foundedWith } from './founding.js';",
       ),
       patch(
-        'libs/server/member/src/open-member.ts',
+        'libs/server/member/src/startup/open-member.ts',
         'const { cut, hardState, entries } = beginning;',
         "const self = { id: identity.memberId, name: '', peerURLs: [] };\n" +
           '  const isFirst = beginning.entries.length === 0 && beginning.cut.index === 0;\n' +
@@ -300,7 +300,7 @@ export const WIRING = [
     draw: small(CHANGES, { kinds: ['kill', 'isolate'] }),
     patches: [
       patch(
-        'libs/server/member/src/peers.ts',
+        'libs/server/member/src/peers/peers.ts',
         "if (code === 'removed') this.#ports.removed(0);",
         "if (code === 'removed') return;",
       ),
@@ -313,7 +313,7 @@ export const WIRING = [
     draw: ROLL_BACK,
     patches: [
       patch(
-        'libs/server/member/src/peers.ts',
+        'libs/server/member/src/peers/peers.ts',
         'this.#ports.replica()?.peerState(to, isUp);',
         'if (isUp) this.#ports.replica()?.peerState(to, isUp);',
       ),

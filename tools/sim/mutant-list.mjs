@@ -10,7 +10,7 @@ export const MUTANTS = [
     limit: 50,
     patches: [
       patch(
-        'libs/core/raft/src/election.ts',
+        'libs/core/raft/src/election/election.ts',
         'r.sendAfterTerm(voteResponse(VOTE_RESPONSE, m.from, r.slot, r.term, false, 0, 0));',
         'r.send(voteResponse(VOTE_RESPONSE, m.from, r.slot, r.term, false, 0, 0));',
       ),
@@ -28,7 +28,7 @@ export const MUTANTS = [
     limit: 300,
     patches: [
       patch(
-        'libs/core/raft/src/raft-log.ts',
+        'libs/core/raft/src/log/raft-log.ts',
         'return term > lastTerm || (term === lastTerm && index >= this.lastIndex);',
         'return index >= this.lastIndex || term > lastTerm + 1_000_000;',
       ),
@@ -41,7 +41,7 @@ export const MUTANTS = [
     draw: { plain: true },
     patches: [
       patch(
-        'libs/core/raft/src/commit.ts',
+        'libs/core/raft/src/replication/commit.ts',
         'if (index <= r.log.commit || r.log.term(index) !== r.term) return false;',
         'if (index <= r.log.commit) return false;',
       ),
@@ -53,7 +53,7 @@ export const MUTANTS = [
     limit: 100,
     patches: [
       patch(
-        'libs/core/raft/src/step-follower.ts',
+        'libs/core/raft/src/step/step-follower.ts',
         'const from = log.findNew(m.entries);',
         'const from = m.index >= log.commit ? 0 : log.findNew(m.entries);',
       ),
@@ -67,7 +67,7 @@ export const MUTANTS = [
     limit: 300,
     patches: [
       patch(
-        'libs/core/raft/src/step-follower.ts',
+        'libs/core/raft/src/step/step-follower.ts',
         'r.sendAfterAppend(appendResponse(m.from, r.slot, r.term, agreed, false, 0, 0));',
         'r.sendAfterTerm(appendResponse(m.from, r.slot, r.term, log.lastIndex, false, 0, 0));',
       ),
@@ -79,7 +79,7 @@ export const MUTANTS = [
     limit: 3_000,
     patches: [
       patch(
-        'libs/core/raft/src/unstable.ts',
+        'libs/core/raft/src/log/unstable.ts',
         'for (const append of this.#inFlight) if (append.vouches > kept) append.vouches = kept;',
         '',
       ),
@@ -91,7 +91,7 @@ export const MUTANTS = [
     limit: 100,
     patches: [
       patch(
-        'libs/core/raft/src/election.ts',
+        'libs/core/raft/src/election/election.ts',
         'r.uncommittedBytes += data.length;\n  r.unstable.touch(r.tick);',
         'r.uncommittedBytes += data.length;\n  r.unstable.touch(r.tick);\n' +
           '  r.tracker.get(r.slot)?.acknowledge(entry.index);',
@@ -104,7 +104,7 @@ export const MUTANTS = [
     limit: 300,
     patches: [
       patch(
-        'libs/core/raft/src/commit.ts',
+        'libs/core/raft/src/replication/commit.ts',
         'const index = commit < agreed ? commit : agreed;',
         'const index = commit;',
       ),
@@ -116,7 +116,7 @@ export const MUTANTS = [
     limit: 300,
     patches: [
       patch(
-        'libs/core/raft/src/replication.ts',
+        'libs/core/raft/src/replication/replication.ts',
         'const commit = Math.min(peer.match, r.log.commit);',
         'const commit = r.log.commit;',
       ),
@@ -128,7 +128,7 @@ export const MUTANTS = [
     limit: 300,
     patches: [
       patch(
-        'libs/core/raft/src/snapshot.ts',
+        'libs/core/raft/src/replication/snapshot.ts',
         'if (meta.index <= r.log.commit) {',
         'if (meta.index < 0) {',
       ),
@@ -153,7 +153,7 @@ export const MUTANTS = [
     limit: 1_000,
     patches: [
       patch(
-        'libs/core/raft/src/reads.ts',
+        'libs/core/raft/src/reads/reads.ts',
         'const added = r.reads.add(from, context, hasCommittedInTerm(r) ? r.log.commit : -1);\n' +
           '  if (added && hasCommittedInTerm(r)) answerReads(r);',
         'const added = r.reads.add(from, context, r.log.commit);\n  if (added) answerReads(r);',
@@ -166,7 +166,7 @@ export const MUTANTS = [
     limit: 10_000,
     patches: [
       patch(
-        'libs/core/raft/src/read-only.ts',
+        'libs/core/raft/src/reads/read-only.ts',
         'this.round++;\n    for (const',
         'if (this.#pending.length === 0) this.round++;\n    for (const',
       ),
@@ -178,7 +178,7 @@ export const MUTANTS = [
     limit: 100,
     patches: [
       patch(
-        'libs/core/raft/src/read-only.ts',
+        'libs/core/raft/src/reads/read-only.ts',
         'dropped.push(r.context);\n    this.#fresh = [];\n    this.#waiting',
         'dropped.push(r.context);\n    this.#waiting',
       ),
@@ -190,7 +190,7 @@ export const MUTANTS = [
     limit: 10_000,
     patches: [
       patch(
-        'libs/core/raft/src/election.ts',
+        'libs/core/raft/src/election/election.ts',
         'r.pendingConfIndex = r.termFirstIndex;',
         'r.pendingConfIndex = 0;',
       ),
@@ -202,7 +202,7 @@ export const MUTANTS = [
     limit: 10_000,
     patches: [
       patch(
-        'libs/core/raft/src/membership.ts',
+        'libs/core/raft/src/membership/membership.ts',
         'if (r.pendingConfIndex > r.log.applied) return true;\n  return isJoint',
         'return isJoint',
       ),
@@ -214,7 +214,7 @@ export const MUTANTS = [
     limit: 100,
     patches: [
       patch(
-        'libs/core/raft/src/raft-log.ts',
+        'libs/core/raft/src/log/raft-log.ts',
         'return this.#entries.slice(lo + offset, end + offset);',
         'const scratch = ((this as any).scratch ??= []);\n    scratch.length = 0;\n' +
           '    for (let i = lo + offset; i < end + offset; i++) scratch.push(this.#entries[i]);\n' +
@@ -228,7 +228,7 @@ export const MUTANTS = [
     limit: 300,
     patches: [
       patch(
-        'libs/core/raft/src/propose.ts',
+        'libs/core/raft/src/replication/propose.ts',
         'bytes += entry.data.length;\n    if (entry.type',
         'bytes = entries[0]?.data.length ?? 0;\n    if (entry.type',
       ),
@@ -240,12 +240,12 @@ export const MUTANTS = [
     limit: 100,
     patches: [
       patch(
-        'libs/core/raft/src/quorum.ts',
+        'libs/core/raft/src/tracker/quorum.ts',
         'sorted[n >> 1] as Index',
         'sorted[(n - 1) >> 1] as Index',
       ),
       patch(
-        'libs/core/raft/src/quorum.ts',
+        'libs/core/raft/src/tracker/quorum.ts',
         'const needed = (n >> 1) + 1;',
         'const needed = (n + 1) >> 1;',
       ),
@@ -256,9 +256,9 @@ export const MUTANTS = [
     what: 'a joint configuration counts one half only',
     limit: 100,
     patches: [
-      patch('libs/core/raft/src/quorum.ts', 'return a < b ? a : b;', 'return a;'),
+      patch('libs/core/raft/src/tracker/quorum.ts', 'return a < b ? a : b;', 'return a;'),
       patch(
-        'libs/core/raft/src/quorum.ts',
+        'libs/core/raft/src/tracker/quorum.ts',
         'if (a === b) return a;',
         'if (outgoing.length > 0) return a;',
       ),
@@ -270,7 +270,7 @@ export const MUTANTS = [
     limit: 300,
     patches: [
       patch(
-        'libs/core/raft/src/step.ts',
+        'libs/core/raft/src/step/step.ts',
         'becomeFollower(r, m.term, isFromLeader(m) ? m.from : 0);',
         'if (r.role === Role.LEADER || r.role === Role.CANDIDATE) return false;\n' +
           '  becomeFollower(r, m.term, isFromLeader(m) ? m.from : 0);',
@@ -295,7 +295,7 @@ export const MUTANTS = [
     limit: 4000,
     patches: [
       patch(
-        'libs/core/raft/src/election.ts',
+        'libs/core/raft/src/election/election.ts',
         'if (!r.config.checkQuorum || r.leader === 0 || r.leader === asker) return false;',
         'if (r.slot > 0) return false;',
       ),
@@ -307,7 +307,7 @@ export const MUTANTS = [
     limit: 500,
     patches: [
       patch(
-        'libs/core/raft/src/tracker.ts',
+        'libs/core/raft/src/tracker/tracker.ts',
         'peer.slot === self || peer.recentActive);',
         'peer.slot > 0 || self > 0);',
       ),
@@ -333,12 +333,12 @@ export const MUTANTS = [
     draw: { realLogShare: 1 },
     patches: [
       patch(
-        'libs/server/log/src/segment-walk.ts',
+        'libs/server/log/src/recovery/segment-scan.ts',
         'if (head === null || head.previousEnd <= end) continue;',
         'if (head === null || head.previousEnd >= 0) continue;',
       ),
       patch(
-        'libs/server/log/src/recovery.ts',
+        'libs/server/log/src/recovery/recovery.ts',
         'const mark = this.#mark;\n    const shorter',
         'const mark = this.#mark;\n    if (mark.group >= 0) return;\n    const shorter',
       ),
@@ -350,7 +350,7 @@ export const MUTANTS = [
     limit: 500,
     patches: [
       patch(
-        'libs/core/raft/src/step-leader.ts',
+        'libs/core/raft/src/step/step-leader.ts',
         "peer.paused = false;\n  if (peer.state === 'snapshot')",
         "if (peer.state === 'snapshot')",
       ),
