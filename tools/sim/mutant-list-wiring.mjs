@@ -109,7 +109,13 @@ export const WIRING = [
     what: 'what others held is forgotten at a restart',
     limit: 100,
     draw: ROLL_BACK,
-    patches: [patch('libs/server/member/src/peers/watermark-store.ts', 'known: table.rows,', 'known: new Map(),')],
+    patches: [
+      patch(
+        'libs/server/member/src/peers/watermark-store.ts',
+        'known: table.rows,',
+        'known: new Map(),',
+      ),
+    ],
   },
   {
     id: '43',
@@ -197,7 +203,7 @@ export const WIRING = [
       patch(
         'libs/server/member/src/startup/initial-log.ts',
         'if (here.some(',
-        'const named = foundersOf(flags, idOf).map((m) => m.id);\n' +
+        'const named = resolveInitialMembers(flags, idOf).map((m) => m.id);\n' +
           '  if (!members.every((m) => named.includes(m.id))) return identity.memberId;\n' +
           '  if (here.some(',
       ),
@@ -275,14 +281,14 @@ export const WIRING = [
       patch(
         'libs/server/member/src/startup/open-member.ts',
         "import type { Beginning } from './founding.js';",
-        "import { type Beginning, foundedWith } from './founding.js';",
+        "import { type Beginning, newClusterLog } from './founding.js';",
       ),
       patch(
         'libs/server/member/src/startup/open-member.ts',
         'const { cut, hardState, entries } = beginning;',
         "const self = { id: identity.memberId, name: '', peerURLs: [] };\n" +
           '  const isFirst = beginning.entries.length === 0 && beginning.cut.index === 0;\n' +
-          '  const { cut, hardState, entries } = isFirst ? foundedWith([self]) : beginning;',
+          '  const { cut, hardState, entries } = isFirst ? newClusterLog([self]) : beginning;',
       ),
     ],
   },

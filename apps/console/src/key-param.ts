@@ -2,12 +2,12 @@
  * Encodes keys as URL parameters. Valid UTF-8 is left as it is, other bytes are written as `%ff`,
  * and `%` is written as `%25`.
  */
-import { encodeUtf8, textOf } from '@conclave/base';
+import { encodeUtf8, decodeStrictUtf8 } from '@conclave/base';
 
 const HEX = /%([0-9a-f]{2})/gi;
 
 export function keyToParam(key: Uint8Array): string {
-  const text = textOf(key);
+  const text = decodeStrictUtf8(key);
   if (text !== null) return text.replaceAll('%', '%25');
   let out = '';
   for (const byte of key) {
@@ -29,7 +29,7 @@ export function paramToKey(param: string): Uint8Array {
 
 /** Returns the text to show in an input field. A key that is not valid UTF-8 stays encoded. */
 export function paramToField(param: string): string {
-  return textOf(paramToKey(param)) ?? param;
+  return decodeStrictUtf8(paramToKey(param)) ?? param;
 }
 
 /**
@@ -37,6 +37,6 @@ export function paramToField(param: string): string {
  * valid UTF-8.
  */
 export function fieldToParam(text: string, before = ''): string {
-  const isText = textOf(paramToKey(before)) !== null;
+  const isText = decodeStrictUtf8(paramToKey(before)) !== null;
   return keyToParam(isText ? encodeUtf8(text) : paramToKey(text));
 }

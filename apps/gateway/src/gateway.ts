@@ -7,7 +7,7 @@ import { Tls } from '@conclave/sockets';
 import { Random, type Tracer } from '@conclave/base';
 import { GatewayCore, gatewayOptions } from '@conclave/router';
 import { MemberFinder } from '@conclave/discovery';
-import { CONSOLE_FOLDER, ClientEdge } from '@conclave/client-endpoints';
+import { CONSOLE_FOLDER, ClientEndpoints } from '@conclave/client-endpoints';
 import { Feed } from '@conclave/feed';
 import { type Beat, DEFAULT_LINK_OPTIONS, gatewayDial, startBeat } from '@conclave/peer-links';
 import { SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from '@conclave/process';
@@ -32,7 +32,7 @@ export class Gateway {
   readonly #config: GatewayConfig;
   readonly #telemetry: Telemetry;
   readonly #core: GatewayCore;
-  readonly #endpoints: ClientEdge;
+  readonly #endpoints: ClientEndpoints;
   readonly #view: ClusterView;
   readonly #beat: Beat;
   #feed: Feed | null = null;
@@ -68,7 +68,7 @@ export class Gateway {
             found: (urls) => core.links.suggest(urls),
             isLinked: () => core.links.size > 0,
           });
-    this.#endpoints = new ClientEdge(
+    this.#endpoints = new ClientEndpoints(
       {
         limits: config.limits,
         cors: config.cors,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { BackupDirectory, BackupSchedule, verifyBackupInWorker } from '@conclave/backup';
 import { Random, hexId } from '@conclave/base';
 import { type NodeView, debugVars } from '@conclave/client-endpoints';
-import { Member, type MemberPorts, type Pulse, memberOptions } from '@conclave/member';
+import { Member, type MemberPorts, type PollLoop, memberOptions } from '@conclave/member';
 import { SharedBeats } from '@conclave/peer-links';
 import { ETCD_VERSION, SYSTEM_CLOCK as clock, SYSTEM_SCHEDULER } from '@conclave/process';
 import type { Sha256 } from '@conclave/snapshot';
@@ -27,7 +27,7 @@ export interface MemberParts {
   readonly member: Member;
   readonly network: LinkNetwork;
   /** Drives all periodic work. It has not been started. */
-  readonly heartbeat: Pulse;
+  readonly heartbeat: PollLoop;
   readonly view: NodeView;
   readonly traffic: TrafficCounter;
   readonly top: TopReporter;
@@ -77,10 +77,10 @@ export function assembleMember(context: NodeContext): MemberParts {
     return probe.exposition(prefixes);
   };
   const periodic = {
-    nextBeatMs: (wake: () => void) => member.nextBeatMs(wake),
-    beat: () => {
+    nextPollMs: (wake: () => void) => member.nextPollMs(wake),
+    poll: () => {
       const nowMs = clock.monotonicMs();
-      member.beat();
+      member.poll();
       backups?.schedule.tick(nowMs);
       gauges.tick(nowMs);
       beats.pass(nowMs);
@@ -100,18 +100,18 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process
     tracer: context.tracer,
     random: newRandom(),
     later: (task, ms) => void (ms > 0 ? setTimeout(task, ms) : setImmediate(task)),
-    aboutPeers: new FileBlobStore(join(opened.home.path, 'member', 'peers')),
-    trailFile: new RollingFiles(join(opened.home.path, 'member'), 'trail'),
+    peerFiles: new FileBlobStore(join(opened.home.path, 'member', 'peers')),
+    auditFile: new RollingFiles(join(opened.home.path, 'member'), 'trail'),
     known: opened.known,
-    told: opened.initialMembers,
+    configuredMembers: opened.initialMembers,
     seeds: opened.seeds,
-    askMembers: (urls, done) => {
+    fetchMembers: (urls, done) => {
       fetchCluster(urls, tls).then(
         (cluster) => done(null, cluster),
         (error: unknown) => done((error as Error).message, null),
       );
     },
-    askHashes: (revision, done) => {
+    requestHashes: (revision, done) => {
       const others = opened.machine.members.filter(({ id }) => id !== opened.memberId);
       const request = { clusterId: opened.clusterId, revision, timeoutMs: HASH_TIMEOUT_MS, tls };
       void fetchHashes(others, request, probe).then(done);

@@ -1,5 +1,5 @@
 /** The client side of a member: the gRPC, HTTP and WebSocket endpoints, and the debug pages. */
-import { CONSOLE_FOLDER, ClientEdge } from '@conclave/client-endpoints';
+import { CONSOLE_FOLDER, ClientEndpoints } from '@conclave/client-endpoints';
 import { PortListener, type Tls } from '@conclave/sockets';
 import { PROCESS_FILES, pprofPage } from '@conclave/telemetry';
 import type { MemberParts } from './assemble-member.js';
@@ -10,9 +10,9 @@ import { topPage } from './monitoring/top.js';
 export function createClientEndpoints(
   { config, telemetry, tracer, clientTls }: NodeContext,
   { member, view, traffic, top, exposition }: MemberParts,
-): ClientEdge {
+): ClientEndpoints {
   const pages = [topPage(config.debugTop ? top : null), ...(config.pprof ? [pprofPage()] : [])];
-  return new ClientEdge(
+  return new ClientEndpoints(
     {
       limits: config.limits,
       cors: config.cors,

@@ -1,5 +1,5 @@
 import type { Clock, Probe } from '@conclave/base';
-import { Pulse, type PulseMember } from '@conclave/member';
+import { PollLoop, type PollableMember } from '@conclave/member';
 import { StallReporter } from './monitoring/stall-report.js';
 
 /**
@@ -8,10 +8,10 @@ import { StallReporter } from './monitoring/stall-report.js';
  * heartbeats as missed that are waiting in a socket buffer.
  */
 export function heartbeat(
-  member: PulseMember,
+  member: PollableMember,
   heartbeatMs: number,
   { clock, probe }: { readonly clock: Clock; readonly probe: Probe },
-): Pulse {
+): PollLoop {
   const stalls = new StallReporter(heartbeatMs, probe);
   const after = (ms: number, task: () => void): (() => void) => {
     let immediate: NodeJS.Immediate | null = null;
@@ -23,5 +23,5 @@ export function heartbeat(
       else if (timer !== null) clearTimeout(timer);
     };
   };
-  return new Pulse(member, { clock, after }, (lateMs, nowMs) => stalls.record(lateMs, nowMs));
+  return new PollLoop(member, { clock, after }, (lateMs, nowMs) => stalls.record(lateMs, nowMs));
 }

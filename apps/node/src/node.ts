@@ -1,6 +1,6 @@
 /** Starts and stops one member. The order of the steps is described in README.md. */
 import { type Tracer, hexId } from '@conclave/base';
-import type { ClientEdge } from '@conclave/client-endpoints';
+import type { ClientEndpoints } from '@conclave/client-endpoints';
 import { Feed } from '@conclave/feed';
 import { CONCLAVE_VERSION, SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from '@conclave/process';
 import type { Replica } from '@conclave/replica';
@@ -27,7 +27,7 @@ const WELCOME_MS = 1_000;
 export class ConclaveNode {
   readonly #context: NodeContext;
   readonly #parts: MemberParts;
-  readonly #clients: ClientEdge;
+  readonly #clients: ClientEndpoints;
   readonly #peers: PeerServer;
   #feed: Feed | null = null;
 
@@ -56,7 +56,7 @@ export class ConclaveNode {
     const ports = { probe, scheduler: SYSTEM_SCHEDULER, fatal, featureSupported, peerTls };
     const opened = await openMember(config, ports);
     hooks.failpoints?.member(opened);
-    if (config.initialCorruptCheck && !opened.born) {
+    if (config.initialCorruptCheck && !opened.bootstrapped) {
       await checkInitialHash(opened, requestTimeoutMs(config), probe, peerTls);
     }
     const context = { config, telemetry, tracer, hooks, clientTls, peerTls, auth, opened };
@@ -68,14 +68,18 @@ export class ConclaveNode {
   async #serve(): Promise<void> {
     const { config, telemetry, opened } = this.#context;
     const { member, heartbeat } = this.#parts;
-    telemetry.log('info', opened.born ? 'starting a new member' : 'restarting local member', {
-      'cluster-id': hexId(opened.clusterId),
-      'local-member-id': hexId(opened.memberId),
-      'commit-index': member.replica.commitIndex,
-      name: config.name,
-      version: CONCLAVE_VERSION,
-      'data-dir': opened.home.path,
-    });
+    telemetry.log(
+      'info',
+      opened.bootstrapped ? 'starting a new member' : 'restarting local member',
+      {
+        'cluster-id': hexId(opened.clusterId),
+        'local-member-id': hexId(opened.memberId),
+        'commit-index': member.replica.commitIndex,
+        name: config.name,
+        version: CONCLAVE_VERSION,
+        'data-dir': opened.home.path,
+      },
+    );
     await new Promise<void>((resolve) => member.resume(resolve));
     for (const url of config.listenPeerURLs) {
       await this.#peers.listen(url);
@@ -90,7 +94,7 @@ export class ConclaveNode {
     // Scripts connect as soon as they see this line, so every listener must be bound first.
     telemetry.log('info', 'ready to serve client requests');
     this.#startFeed();
-    if (opened.born && config.allowsWelcome && process.stderr.isTTY) {
+    if (opened.bootstrapped && config.allowsWelcome && process.stderr.isTTY) {
       setTimeout(() => this.#welcome(), WELCOME_MS).unref();
     }
   }

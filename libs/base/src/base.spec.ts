@@ -154,21 +154,21 @@ describe('BoundedQueue', () => {
 });
 
 describe('seriesOf', () => {
-  const told: unknown[] = [];
+  const recorded: unknown[] = [];
   const byName: Probe = {
     ...NO_PROBE,
-    count: (...all) => void told.push(['count', ...all]),
-    observe: (...all) => void told.push(['observe', ...all]),
+    count: (...all) => void recorded.push(['count', ...all]),
+    observe: (...all) => void recorded.push(['observe', ...all]),
   };
   const labels = { op: 'Put' };
-  beforeEach(() => told.splice(0));
+  beforeEach(() => recorded.splice(0));
 
   test('records by name and labels if the probe has no series', () => {
     const series = seriesOf(byName, 'etcd_mvcc_put_total', labels);
     series.add(2);
     series.observe(0.5);
     const wanted = ['etcd_mvcc_put_total', 2, labels];
-    expect(told).toEqual([
+    expect(recorded).toEqual([
       ['count', ...wanted],
       ['observe', 'etcd_mvcc_put_total', 0.5, labels],
     ]);
@@ -182,6 +182,6 @@ describe('seriesOf', () => {
     };
     expect(seriesOf(probe, 'etcd_mvcc_put_total')).toBe(own);
     seriesOf(probe, 'etcd_mvcc_txn_total').add(1);
-    expect(told).toEqual([['count', 'etcd_mvcc_txn_total', 1, undefined]]);
+    expect(recorded).toEqual([['count', 'etcd_mvcc_txn_total', 1, undefined]]);
   });
 });

@@ -46,7 +46,7 @@ const SHORT = 64;
  * Up to this length, concatenation is the fastest. V8 represents longer concatenations as ropes,
  * which triples the cost of a Map lookup.
  */
-const PIECED = 12;
+const CONCAT_MAX = 12;
 /** Scratch arrays, indexed by length. */
 const CODES = Array.from({ length: SHORT + 1 }, (_, length) => new Array<number>(length).fill(0));
 
@@ -65,7 +65,7 @@ export function toByteString(bytes: Uint8Array, lo = 0, hi = bytes.length): Byte
 }
 
 function shortString(bytes: Uint8Array, lo: number, hi: number): ByteString {
-  if (hi - lo > PIECED) {
+  if (hi - lo > CONCAT_MAX) {
     const codes = CODES[hi - lo] as number[];
     for (let i = 0; i < codes.length; i++) codes[i] = bytes[lo + i] as number;
     return String.fromCharCode(...codes);

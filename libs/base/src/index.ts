@@ -26,14 +26,20 @@ export { DeadlineWheel, type Expiring, type Ticker } from './collections/deadlin
 export { editDistance } from './text/edit-distance.js';
 export { type FileText, fileText } from './text/file-text.js';
 export { jsonText, quoteText } from './text/quote-text.js';
-export { KeptAnswers, keyHash } from './collections/response-cache.js';
-export { LongMessage } from './calls/chunked-message.js';
+export { ResponseCache, keyHash } from './collections/response-cache.js';
+export { ChunkedMessage } from './calls/chunked-message.js';
 export { NumberMap } from './collections/number-map.js';
 export { parsePeerUrls } from './text/peer-urls.js';
 export { Random } from './random.js';
-export { cutText, linesTextOf, shownBytes, shownText, textOf } from './text/display-text.js';
+export {
+  truncateText,
+  decodeEditableText,
+  escapeBytes,
+  escapeText,
+  decodeStrictUtf8,
+} from './text/display-text.js';
 export { shellWord } from './text/shell-word.js';
-export { bytesText, countText } from './text/size-text.js';
+export { formatBytes, formatCount } from './text/size-text.js';
 export { sortSliced } from './collections/sliced-sort.js';
 export { STATUS_NAMES } from './calls/status.js';
 export { TIMER_MS_MAX, timerMs } from './timer-ms.js';
@@ -57,12 +63,12 @@ export {
   type ServerCallEvents,
   NO_CALL,
   rejectCall,
-  sendLong,
+  sendChunked,
 } from './calls/call.js';
 export { type EndOrigin, Status, type StatusCode } from './calls/status.js';
-export { MESSAGE_HEAD_BYTES, putMessageHead, sendFramed } from './calls/framed-messages.js';
+export { MESSAGE_PREFIX_BYTES, putMessagePrefix, sendFramed } from './calls/framed-messages.js';
 export { AS_ROOT, CallerMetadata } from './calls/caller.js';
-export type { Current, DataDirectory } from './ports/data-directory.js';
+export type { CurrentState, DataDirectory } from './ports/data-directory.js';
 export type { Clock, Scheduler } from './ports/clock.js';
 export type {
   Engine,
@@ -70,10 +76,10 @@ export type {
   EngineReader,
   EngineRow,
   EngineSnapshot,
-  HeldRows,
+  EngineSize,
 } from './ports/engine.js';
 export type { DiskDone, DiskFailure, LogDisk } from './ports/log-disk.js';
-export type { PasswordRefusal, Passwords } from './ports/passwords.js';
+export type { PasswordError, Passwords } from './ports/passwords.js';
 export {
   type LogFields,
   type LogValue,
@@ -88,10 +94,10 @@ export {
   SESSION_CLOSE_METHOD,
   SESSION_OPEN_METHOD,
   SESSION_UNKNOWN,
-  STORE_FILLING,
+  IMPORT_IN_PROGRESS,
   SESSION_WINDOW,
   SessionMetadata,
-  withPlace,
+  withWriteSequence,
 } from './calls/session.js';
 export type {
   UnaryServerCall,
@@ -130,5 +136,5 @@ export {
   type TraceSpan,
   type TraceValue,
 } from './ports/trace.js';
-export { type Tracer, tracedHead } from './ports/tracer.js';
+export { type Tracer, withTraceSpan } from './ports/tracer.js';
 export { prefixEnd, prefixRangeEnd } from './prefix.js';

@@ -16,10 +16,10 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import {
   type CertificatePair,
-  type CertificateWish,
+  type CertificateSpec,
   type PairFiles,
-  makeAuthority,
-  makeCertificate,
+  createCa,
+  createCertificate,
   readCertificate,
   readPair,
   writePair,
@@ -85,7 +85,7 @@ export async function initCertificates(options: CertificateOptions): Promise<Iss
     throw new CertificateError(`${join(directory, found)} already exists; ${advice}`);
   }
   const subject = { commonName: 'conclave authority', organization: ORGANIZATION };
-  const ca = await makeAuthority(subject, CA_DAYS);
+  const ca = await createCa(subject, CA_DAYS);
   writePair(filesOf(directory, 'ca'), ca);
   return sign(ca, options, options.hosts ?? []);
 }
@@ -126,7 +126,7 @@ async function sign(
   { directory, users, days }: CertificateOptions,
   hosts: readonly string[],
 ): Promise<IssuedCertificates> {
-  const requests = new Map<string, CertificateWish>();
+  const requests = new Map<string, CertificateSpec>();
   for (const [name, isPeer] of Object.entries(SERVERS)) {
     const subject = { commonName: '', organization: `${ORGANIZATION} ${name}` };
     const all = [...new Set([...hosts, ...LOCAL])].filter((host) => host !== PEER_NAME);
@@ -138,7 +138,7 @@ async function sign(
     requests.set(`user-${user}`, { subject, hosts: [], isServer: false, isClient: true, days });
   }
   for (const [name, request] of requests) {
-    writePair(filesOf(directory, name), await makeCertificate(request, ca));
+    writePair(filesOf(directory, name), await createCertificate(request, ca));
   }
   const member = readFileSync(filesOf(directory, 'member').certFile, 'utf8');
   return { directory, users, validTo: readCertificate(member).validTo };

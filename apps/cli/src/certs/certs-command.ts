@@ -1,6 +1,6 @@
 /** `conclavectl certs init|renew|revoke`. Each prints the flags that use the resulting files. */
 import { resolve } from 'node:path';
-import { countText } from '@conclave/base';
+import { formatCount } from '@conclave/base';
 import { failureText, orUsageError } from '../subcommand/errors.js';
 import type { CommandCall } from '../commands/command.js';
 import { withFileErrors } from '../subcommand/report-errors.js';
@@ -93,7 +93,7 @@ function readDays(flags: Flags): number | string {
 
 function revocationText({ file, count }: RevocationSummary): string {
   return [
-    `${file} lists ${countText(count, 'revoked certificate')}`,
+    `${file} lists ${formatCount(count, 'revoked certificate')}`,
     `conclave-node: --client-crl-file=${file} --peer-crl-file=${file}`,
     `conclave-gateway: --client-crl-file=${file}`,
     'With these flags, later revocations apply without a restart. Existing connections stay open.',

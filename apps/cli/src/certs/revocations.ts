@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import {
   type CertificatePair,
   type Revocation,
-  makeRevocationList,
+  createRevocationList,
   readRevocationList,
-  writeWhole,
+  writeFileAtomically,
 } from '@conclave/certs';
 import {
   CERTIFICATES,
@@ -87,7 +87,7 @@ async function write(
   ca: CertificatePair,
   days: number,
 ): Promise<void> {
-  writeWhole(listIn(directory), await makeRevocationList(revoked, ca, days));
+  writeFileAtomically(listIn(directory), await createRevocationList(revoked, ca, days));
 }
 
 function serialOf(directory: string, name: string): string {

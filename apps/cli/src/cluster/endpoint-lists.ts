@@ -2,7 +2,7 @@
  * The output of `endpoint health`, `status` and `hashkv`: one row per endpoint, in etcdctl's
  * formats.
  */
-import { bytesText, hexId } from '@conclave/base';
+import { formatBytes, hexId } from '@conclave/base';
 import { HashKVResponse, StatusResponse } from '@conclave/wire';
 import { headerFields } from '../print/fields.js';
 import { goQuote } from '../print/go-quote.js';
@@ -68,8 +68,8 @@ export const STATUS_LIST: ListFormats<EndpointResponse<StatusResponse>> = {
     const inUse = dbSize === 0 ? 100 : Math.trunc((dbSizeInUse * 100) / dbSize);
     return [
       ...[endpoint, hexId(header?.memberId ?? 0n), response.version, response.storageVersion],
-      ...[bytesText(dbSize), bytesText(dbSizeInUse), `${100 - inUse}%`],
-      ...[bytesText(response.dbSizeQuota), String(response.leader === header?.memberId)],
+      ...[formatBytes(dbSize), formatBytes(dbSizeInUse), `${100 - inUse}%`],
+      ...[formatBytes(response.dbSizeQuota), String(response.leader === header?.memberId)],
       ...[response.isLearner, response.raftTerm, response.raftIndex, response.raftAppliedIndex].map(
         String,
       ),

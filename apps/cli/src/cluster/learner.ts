@@ -3,7 +3,7 @@
  * printed only when it changes.
  */
 import { hexId } from '@conclave/base';
-import { newcomerState } from '@conclave/diagnostics';
+import { learnerProgress } from '@conclave/diagnostics';
 import {
   ClusterService,
   EtcdError,
@@ -114,7 +114,7 @@ async function pollLearner(endpoints: Endpoints, id: bigint): Promise<LearnerSta
   const seen = isStarted
     ? await fetchStatuses(endpoints, members)
     : members.map((member) => ({ member, status: null }));
-  const state = newcomerState(id, seen);
+  const state = learnerProgress(id, seen);
   if (state.type === 'removed') throw new Error(`member ${hexId(id)} was removed from the cluster`);
   return state.type === 'voter' ? { ...state, header } : state;
 }

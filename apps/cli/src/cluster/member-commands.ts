@@ -3,7 +3,7 @@
  * `add`, are Conclave's own.
  */
 import { decodeUtf8 } from '@conclave/base';
-import { joiningText } from '@conclave/diagnostics';
+import { joinEnvironment } from '@conclave/diagnostics';
 import { parseWaitMs } from '@conclave/process';
 import { ClusterService, MemberAddResponse } from '@conclave/wire';
 import { MEMBER } from '../flags/flag-table.js';
@@ -76,7 +76,7 @@ export const memberAddCommand = etcdctlCommand<MemberAddOptions>({
     if (member === null) throw new Error('the MemberAdd response contains no member');
     printer.show(MemberAddResponse, response);
     if (printer.format === 'simple') {
-      out.print(`\n${joiningText(name, member, response.members)}`);
+      out.print(`\n${joinEnvironment(name, member, response.members)}`);
     }
     if (learner || plain) return;
     context.err.print(

@@ -12,7 +12,7 @@
  * shows which steps are complete, so the same command resumes after an interruption.
  */
 import { hexId } from '@conclave/base';
-import { newcomerOf, replaceFault } from '@conclave/diagnostics';
+import { findReplacement, replacementBlocker } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { ClusterService, EtcdError, type Member } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
@@ -71,7 +71,7 @@ async function replaceOnce(
   const { id } = options;
   const members = await listMembers(endpoints);
   const dead = members.find((m) => m.ID === id);
-  let learner = newcomerOf(options, members);
+  let learner = findReplacement(options, members);
   if (dead === undefined && learner?.isLearner === false) {
     return printer.print(
       `Member ${hexId(id)} was already replaced by voting member ${hexId(learner.ID)}; nothing to do`,
@@ -82,7 +82,7 @@ async function replaceOnce(
   const alive = seen.filter((s) => s.status !== null && s.member.ID !== id);
   endpoints.use([...endpoints.urls, ...alive.flatMap((s) => s.member.clientURLs)]);
   const force = options.force || progress.removalRequested;
-  const rejection = replaceFault({ ...options, force }, seen);
+  const rejection = replacementBlocker({ ...options, force }, seen);
   if (rejection !== null) throw new Error(rejection);
   if (dead !== undefined) {
     progress.removalRequested = true;

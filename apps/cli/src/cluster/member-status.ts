@@ -1,11 +1,14 @@
 /** Requests the status of all members concurrently, at their client URLs. */
-import type { Seen } from '@conclave/diagnostics';
+import type { MemberStatusFacts } from '@conclave/diagnostics';
 import { MaintenanceService, type Member, type StatusResponse } from '@conclave/wire';
 import { type Endpoints, isRefused } from '../connection/endpoints.js';
 import { LoginError } from '../subcommand/errors.js';
 
 const STATUS_MS = 2_000;
-export function fetchStatuses(endpoints: Endpoints, members: readonly Member[]): Promise<Seen[]> {
+export function fetchStatuses(
+  endpoints: Endpoints,
+  members: readonly Member[],
+): Promise<MemberStatusFacts[]> {
   return Promise.all(
     members.map(async (member) => ({ member, status: await statusOf(endpoints, member) })),
   );

@@ -1,5 +1,5 @@
 /** The messages of `member add` and `member replace`, other than the server's responses. */
-import { startingLines } from '@conclave/diagnostics';
+import { startCommandLines } from '@conclave/diagnostics';
 import type { Member } from '@conclave/wire';
 
 export interface MemberOutput {
@@ -17,6 +17,6 @@ export function startingText(name: string, added: Member, members: readonly Memb
   const start = { name, dataDirectory: 'DIR', clientURLs: 'CLIENT_URL' };
   return [
     'Start the new member with an empty data directory and its own client URLs:',
-    ...startingLines(start, added, members).map((line) => `  ${line}`),
+    ...startCommandLines(start, added, members).map((line) => `  ${line}`),
   ].join('\n');
 }

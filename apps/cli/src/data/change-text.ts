@@ -1,10 +1,10 @@
 /** Formats a change to a key, as a unified diff or as one line of JSON. */
-import { assertDefined, shownBytes } from '@conclave/base';
+import { assertDefined, escapeBytes } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
 import {
   bytesFields,
-  type KeyChange,
-  kindOf,
+  type KeyDifference,
+  differenceKind,
   safeJson,
   valueDiff,
   valueFields,
@@ -12,10 +12,11 @@ import {
 import type { Colours } from '../terminal/colour.js';
 
 /** If `keysOnly` is true, the values were not read. */
-export function changeText(change: KeyChange, keysOnly: boolean, colours: Colours): string {
+export function changeText(change: KeyDifference, keysOnly: boolean, colours: Colours): string {
   const { before, after } = change;
-  const key = shownBytes(keyOf(change));
-  const head = colours.strong(`${kindOf(change)} ${key}`) + colours.faint(revisions(change));
+  const key = escapeBytes(keyOf(change));
+  const head =
+    colours.strong(`${differenceKind(change)} ${key}`) + colours.faint(revisions(change));
   if (keysOnly) return head;
   return [head, ...valueLines(before, after, colours), ''].join('\n');
 }
@@ -31,7 +32,7 @@ export function valueLines(
   return (isSame ? ['(value unchanged)'] : lines).map((line) => paintedLine(line, colours));
 }
 
-export function changeJson(change: KeyChange, keysOnly: boolean): string {
+export function changeJson(change: KeyDifference, keysOnly: boolean): string {
   const of = (kv: KeyValue | null): object | null => {
     if (kv === null) return null;
     const { value, value_base64, ...rest } = valueFields(kv);
@@ -39,7 +40,7 @@ export function changeJson(change: KeyChange, keysOnly: boolean): string {
   };
   const { before, after } = change;
   const key = bytesFields('key', keyOf(change));
-  return safeJson({ change: kindOf(change), ...key, before: of(before), after: of(after) });
+  return safeJson({ change: differenceKind(change), ...key, before: of(before), after: of(after) });
 }
 
 function paintedLine(line: string, colours: Colours): string {
@@ -48,11 +49,11 @@ function paintedLine(line: string, colours: Colours): string {
   return line.startsWith('@') || line.startsWith('(') ? colours.faint(line) : line;
 }
 
-function keyOf({ before, after }: KeyChange): Uint8Array {
+function keyOf({ before, after }: KeyDifference): Uint8Array {
   return assertDefined((before ?? after)?.key, 'a change has a key');
 }
 
-function revisions({ before, after }: KeyChange): string {
+function revisions({ before, after }: KeyDifference): string {
   if (before === null) return ` (revision ${after?.modRevision})`;
   if (after === null) return ` (last modified at revision ${before.modRevision})`;
   const again = before.createRevision === after.createRevision ? '' : ', deleted and recreated';

@@ -5,7 +5,7 @@
  * It reads only the keys at both revisions, and fetches values only for keys that differ. It holds
  * one page of each revision in memory.
  */
-import { changesBetween, kindOf } from '@conclave/diff-export';
+import { changesBetween, differenceKind } from '@conclave/diff-export';
 import type { KeyValue } from '@conclave/wire';
 import { UsageError } from '../subcommand/errors.js';
 import { DIFF } from '../flags/flag-table.js';
@@ -43,7 +43,7 @@ export const diffCommand = nativeCommand(DIFF, async (context) => {
     },
   );
   for await (const change of changes) {
-    counts[kindOf(change)]++;
+    counts[differenceKind(change)]++;
     if (isJson) out.line(changeJson(change, keysOnly));
     else out.line(changeText(change, keysOnly, colours));
     if (out.gone) return;

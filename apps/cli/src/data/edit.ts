@@ -5,13 +5,13 @@
  * Invariant: edits are never lost. The temporary file is removed only if it was saved or is
  * unchanged.
  */
-import { EMPTY_BYTES, equalBytes, shownBytes } from '@conclave/base';
+import { EMPTY_BYTES, equalBytes, escapeBytes } from '@conclave/base';
 import {
   type EditForm,
-  fromEdit,
+  fromEditorText,
   indentedJson,
-  joined,
-  toEdit,
+  mergeEdits,
+  toEditorText,
   unchangedSince,
 } from '@conclave/diff-export';
 import { type KeyValue, KvService, PutRequest, RangeRequest } from '@conclave/wire';
@@ -29,7 +29,7 @@ export const editCommand = nativeCommand([], async (context) => {
   const hex = context.flags.bool('hex');
   const editContext = { ...context, colours: coloursFor(process.stderr.isTTY, environment) };
   const found = await keyAt(endpoints, key, 0);
-  const edit = toEdit(found?.value ?? null, hex);
+  const edit = toEditorText(found?.value ?? null, hex);
   if (edit === null) {
     const size = found?.value.length ?? 0;
     throw new Error(
@@ -37,7 +37,7 @@ export const editCommand = nativeCommand([], async (context) => {
     );
   }
   const isJson = !hex && indentedJson(edit.text) !== null;
-  const file = new EditFile(`${shownBytes(key)}${isJson ? '.json' : ''}`);
+  const file = new EditFile(`${escapeBytes(key)}${isJson ? '.json' : ''}`);
   file.text = edit.text;
   const session = new EditSession({ key, file, form: edit.form, isJson }, editContext);
   await session.run({ kv: found, text: edit.text });
@@ -107,7 +107,7 @@ class EditSession {
     for (;;) {
       await openEditor(file.path, this.#context.environment);
       const { text } = file;
-      const value = fromEdit(text, form);
+      const value = fromEditorText(text, form);
       if (typeof value !== 'string') {
         if (!isJson || indentedJson(text) !== null) return value;
         const result = this.#prompt(
@@ -130,7 +130,7 @@ class EditSession {
     for (;;) {
       const result = await this.#compareAndSwap(value, seen);
       if (typeof result === 'number') {
-        this.#context.out.print(`${shownBytes(key)} saved at revision ${result}`);
+        this.#context.out.print(`${escapeBytes(key)} saved at revision ${result}`);
         return true;
       }
       this.#showOther(seen, result.kv);
@@ -138,8 +138,8 @@ class EditSession {
       const choice = this.#prompt('not saved yet', 'e: edit again, o: overwrite');
       if (choice === 'o') continue;
       if (choice !== 'e') return false;
-      const theirs = toEdit(seen?.value ?? null, this.#edited.form.hex)?.text ?? null;
-      const both = theirs === null ? null : joined(base.text, file.text, theirs);
+      const theirs = toEditorText(seen?.value ?? null, this.#edited.form.hex)?.text ?? null;
+      const both = theirs === null ? null : mergeEdits(base.text, file.text, theirs);
       if (both !== null) file.text = both;
       this.#context.err.print(
         both === null
@@ -172,7 +172,7 @@ class EditSession {
 
   #showOther(seen: KeyValue | null, now: KeyValue | null): void {
     const { colours } = this.#context;
-    const key = shownBytes(this.#edited.key);
+    const key = escapeBytes(this.#edited.key);
     const what = now === null ? 'deleted' : `changed (revision ${now.modRevision})`;
     this.#context.err.print(
       colours.strong(`${key} was ${what} by another client while you were editing:`),

@@ -2,8 +2,8 @@
  * `conclavectl export [KEY] [--prefix] [--rev N]`: prints keys and values at one revision as JSON
  * Lines.
  */
-import { countText } from '@conclave/base';
-import { entryLine, headLine } from '@conclave/diff-export';
+import { formatCount } from '@conclave/base';
+import { entryLine, exportHeaderLine } from '@conclave/diff-export';
 import { EXPORT } from '../flags/flag-table.js';
 import { suggestPrefix } from '../hints/prefix-hint.js';
 import { ALL_KEYS, type KeyRange } from '../keys/key-range.js';
@@ -16,7 +16,7 @@ export const exportCommand = nativeCommand(EXPORT, async ({ flags, endpoints, ou
   const revision = readRevision(flags.given('rev'));
   const isWatched = process.stderr.isTTY && !process.stdout.isTTY;
   const bar = new ProgressBar('exporting', isWatched ? err : null, (keys) =>
-    countText(keys, 'key'),
+    formatCount(keys, 'key'),
   );
   try {
     let all = -1;
@@ -24,7 +24,7 @@ export const exportCommand = nativeCommand(EXPORT, async ({ flags, endpoints, ou
     for await (const page of keyPages(endpoints, range, { revision, keysOnly: false })) {
       if (all < 0) {
         all = page.count;
-        out.line(headLine({ revision: page.revision, keys: all, prefix: prefixOf(range) }));
+        out.line(exportHeaderLine({ revision: page.revision, keys: all, prefix: prefixOf(range) }));
       }
       for (const kv of page.kvs) out.line(entryLine(kv));
       out.flush();

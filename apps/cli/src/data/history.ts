@@ -1,5 +1,5 @@
 /** `conclavectl history KEY`: every retained revision of a key, oldest first, with its author and diff. */
-import { hexId, shownBytes } from '@conclave/base';
+import { hexId, escapeBytes } from '@conclave/base';
 import { bytesFields, safeJson, valueFields } from '@conclave/diff-export';
 import type { KeyValue } from '@conclave/wire';
 import type { Colours } from '../terminal/colour.js';
@@ -24,7 +24,7 @@ export const historyCommand = nativeCommand([], async (context) => {
     before = event.type === 'delete' ? null : event.kv;
   }
   if (isKnown) return;
-  err.print(`${shownBytes(key)}: key not found in any retained revision`);
+  err.print(`${escapeBytes(key)}: key not found in any retained revision`);
 });
 
 function eventJson({ event, author }: AuthoredEvent, key: Uint8Array): string {

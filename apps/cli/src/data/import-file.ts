@@ -3,34 +3,34 @@
  * file changes nothing, and then to write its keys. Standard input can be read only once.
  */
 import { createReadStream } from 'node:fs';
-import { shownBytes } from '@conclave/base';
+import { escapeBytes } from '@conclave/base';
 import {
   type ImportEntry,
-  type LinesFacts,
-  type Renaming,
+  type ImportFileSummary,
+  type PrefixMapping,
   readImportFile,
-  renamed,
+  mapKey,
   validateImportFile,
 } from '@conclave/diff-export';
 import { describeFileError } from '../subcommand/report-errors.js';
 
 const CHUNK_BYTES = 256 * 1024;
 
-export function fileFacts(path: string): Promise<LinesFacts> {
+export function fileFacts(path: string): Promise<ImportFileSummary> {
   return validateImportFile(path, chunksOf(path));
 }
 
 /** Yields the selected keys under their new names. A null `path` means standard input. */
 export async function* entriesOf(
   path: string | null,
-  renaming: Renaming,
+  renaming: PrefixMapping,
 ): AsyncGenerator<ImportEntry, void> {
   const chunks = path === null ? process.stdin : chunksOf(path);
   for await (const entry of readImportFile(path ?? 'standard input', chunks)) {
-    const key = renamed(entry.key, renaming);
+    const key = mapKey(entry.key, renaming);
     if (key === null) continue;
     if (key.length === 0) {
-      const name = shownBytes(entry.key);
+      const name = escapeBytes(entry.key);
       throw new Error(`line ${entry.line}: removing --prefix from ${name} leaves an empty key`);
     }
     yield { ...entry, key };

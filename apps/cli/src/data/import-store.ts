@@ -1,6 +1,6 @@
 /** The cluster that `import` writes to. Requests are retried while members are unavailable. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { compareBytes, equalBytes, shownBytes } from '@conclave/base';
+import { compareBytes, equalBytes, escapeBytes } from '@conclave/base';
 import type { FileEntry, ImportStore } from '@conclave/diff-export';
 import { isTransient } from '@conclave/migration/online';
 import {
@@ -24,7 +24,7 @@ export class RetryingImportStore implements ImportStore {
     this.#endpoints = endpoints;
   }
 
-  keyNow(key: Uint8Array): Promise<KeyValue | null> {
+  getKey(key: Uint8Array): Promise<KeyValue | null> {
     return this.#withRetries(() => keyAt(this.#endpoints, key, 0));
   }
 
@@ -38,7 +38,7 @@ export class RetryingImportStore implements ImportStore {
       }
       const first = entries[0];
       if (first === undefined || !message.includes('too large')) throw error;
-      const text = `${shownBytes(first.key)}: ${message} (${first.value.length} bytes)`;
+      const text = `${escapeBytes(first.key)}: ${message} (${first.value.length} bytes)`;
       throw new Error(text, { cause: error });
     }
   }

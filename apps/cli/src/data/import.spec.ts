@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
-import type { Renaming } from '@conclave/diff-export';
+import type { PrefixMapping } from '@conclave/diff-export';
 import { entriesOf, fileFacts } from './import-file.js';
 import { rangeOfFile } from './import.js';
 
@@ -13,9 +13,9 @@ afterAll(() => rmSync(directory, { recursive: true }));
 const head = (keys: number): string =>
   `{"format":"conclave-keys","version":1,"revision":9,"keys":${keys},"prefix":"app/"}`;
 const line = (key: string): string => JSON.stringify({ key, value: key });
-const AS_THEY_ARE: Renaming = { prefix: new Uint8Array(0), destination: null };
+const AS_THEY_ARE: PrefixMapping = { prefix: new Uint8Array(0), destination: null };
 
-function renaming(prefix: string, destination: string | null): Renaming {
+function renaming(prefix: string, destination: string | null): PrefixMapping {
   return {
     prefix: encodeUtf8(prefix),
     destination: destination === null ? null : encodeUtf8(destination),

@@ -4,15 +4,15 @@
  * A file is validated completely first, so a damaged or truncated one changes nothing. Only keys
  * that differ are written, so running the command again resumes an interrupted import.
  */
-import { countText, encodeUtf8, prefixRangeEnd, shownBytes } from '@conclave/base';
+import { formatCount, encodeUtf8, prefixRangeEnd, escapeBytes } from '@conclave/base';
 import {
   type ImportRules,
   Importer,
-  type LinesFacts,
-  type Renaming,
+  type ImportFileSummary,
+  type PrefixMapping,
   beginsWith,
   bytesFields,
-  renamed,
+  mapKey,
   safeJson,
 } from '@conclave/diff-export';
 import { UsageError } from '../subcommand/errors.js';
@@ -27,7 +27,7 @@ import { nativeCommand } from '../subcommand/native-command.js';
 interface ImportOptions {
   /** Null means standard input. */
   readonly path: string | null;
-  readonly renaming: Renaming;
+  readonly renaming: PrefixMapping;
   readonly rules: ImportRules;
   readonly deletesOthers: boolean;
   readonly txnOps: number;
@@ -74,13 +74,15 @@ export const importCommand = nativeCommand(IMPORT, async (context) => {
     if (!rules.dryRun) return;
     const text = isJson
       ? safeJson({ change, ...bytesFields('key', key) })
-      : `would ${change} ${shownBytes(key)}`;
+      : `would ${change} ${escapeBytes(key)}`;
     out.line(text);
   };
   try {
     const width = facts?.isSorted === true ? CONCURRENCY : 1;
     const store = new RetryingImportStore(endpoints);
-    const importer = new Importer(store, rules, { txnOps, width }, (key) => report('put', key));
+    const importer = new Importer(store, rules, { txnOps, concurrency: width }, (key) =>
+      report('put', key),
+    );
     for await (const entry of entriesOf(path, renaming)) {
       await importer.add(entry);
       bar.show(entry.bytesRead, facts?.bytes ?? 0);
@@ -116,11 +118,11 @@ interface ImportCounts {
 
 function countsText({ written, left, deleted }: ImportCounts, rules: ImportRules): string {
   const parts = [
-    `${countText(written, 'key')} ${rules.dryRun ? 'would be written' : 'written'}`,
-    `${countText(left)} ${rules.onlyAbsent ? 'already present' : 'unchanged'}`,
+    `${formatCount(written, 'key')} ${rules.dryRun ? 'would be written' : 'written'}`,
+    `${formatCount(left)} ${rules.onlyAbsent ? 'already present' : 'unchanged'}`,
     ...(deleted === 0
       ? []
-      : [`${countText(deleted)} ${rules.dryRun ? 'would be deleted' : 'deleted'}`]),
+      : [`${formatCount(deleted)} ${rules.dryRun ? 'would be deleted' : 'deleted'}`]),
   ];
   return parts.join(', ') + (rules.dryRun ? ' (dry run)' : '');
 }
@@ -128,7 +130,7 @@ function countsText({ written, left, deleted }: ImportCounts, rules: ImportRules
 /**
  * Returns the range that the file covers, after renaming. Throws if the file does not determine it.
  */
-export function rangeOfFile(facts: LinesFacts | null, renaming: Renaming): KeyRange {
+export function rangeOfFile(facts: ImportFileSummary | null, renaming: PrefixMapping): KeyRange {
   const error = (reason: string): Error =>
     new Error(`--delete-others: ${reason}. Nothing was changed`);
   const exported = facts?.head?.prefix ?? null;
@@ -145,6 +147,6 @@ export function rangeOfFile(facts: LinesFacts | null, renaming: Renaming): KeyRa
       ? prefix
       : null;
   if (common === null) throw error('--prefix does not overlap the prefix of the file');
-  const key = renamed(common, renaming) ?? common;
+  const key = mapKey(common, renaming) ?? common;
   return key.length === 0 ? ALL_KEYS : { key, rangeEnd: prefixRangeEnd(key) };
 }

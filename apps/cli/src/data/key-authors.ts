@@ -1,5 +1,5 @@
 /** Adds the author and time to the events of a key, from the members' audit logs. */
-import { Status, shownText } from '@conclave/base';
+import { Status, escapeText } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { type Author, InsightService } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
@@ -66,7 +66,7 @@ export function authorText({ timeMs, user, address, gateway, method }: Author): 
     address && `from ${address}`,
     gateway && `via gateway ${gateway}`,
   ];
-  return shownText(parts.filter((part) => part !== '').join(' '));
+  return escapeText(parts.filter((part) => part !== '').join(' '));
 }
 
 /** Omits the fields that are unknown. */

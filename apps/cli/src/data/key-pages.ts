@@ -48,7 +48,7 @@ export async function* keyPages(
     const last = kvs.at(-1);
     if (!more || last === undefined) return;
     from = keyAfter(last);
-    limit.learn(kvs);
+    limit.adjust(kvs);
     if (!isFirst) continue;
     const fields = { key: from, rangeEnd, revision: at, keysOnly };
     const rest = yield* streamedPages(endpoints, fields, { revision: at, count });

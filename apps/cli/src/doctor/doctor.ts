@@ -7,11 +7,11 @@ import {
   type ClusterFacts,
   type Finding,
   LEVELS,
-  type Level,
-  findingsOf,
+  type FindingLevel,
+  diagnoseCluster,
   levelLabel,
   plural,
-  writeOutageOf,
+  describeWriteOutage,
 } from '@conclave/diagnostics';
 import { safeJson } from '@conclave/diff-export';
 import type { Colours } from '../terminal/colour.js';
@@ -29,15 +29,15 @@ async function runDoctor(context: NativeContext): Promise<number> {
   const [word] = flags.words;
   if (word !== undefined) throw new UsageError(`unexpected argument ${word}`);
   const facts = await inspectCluster(endpoints, connection, { hashes: flags.bool('hash') });
-  const findings = findingsOf(facts);
-  const writesRejected = writeOutageOf(findings) !== null;
+  const findings = diagnoseCluster(facts);
+  const writesRejected = describeWriteOutage(findings) !== null;
   if (isJson) out.line(safeJson({ status: worstOf(findings), writesRejected, findings }));
   else out.line(reportOf(facts, findings, colours));
   out.flush();
   return Math.max(0, LEVELS.indexOf(worstOf(findings) ?? 'note'));
 }
 
-function worstOf(findings: readonly Finding[]): Level | null {
+function worstOf(findings: readonly Finding[]): FindingLevel | null {
   return findings[0]?.level ?? null;
 }
 
@@ -63,10 +63,11 @@ function summaryOf(
   const members = plural(facts.members.length, 'member');
   const worst = worstOf(findings) ?? 'note';
   if (worst === 'note') return colours.good(`healthy: ${members}`);
-  const count = (level: Level): number => findings.filter((one) => one.level === level).length;
+  const count = (level: FindingLevel): number =>
+    findings.filter((one) => one.level === level).length;
   const warnings = plural(count('warning'), 'warning');
   if (worst === 'warning') return `warning: ${members}, ${warnings}`;
   const counts = `${members}, ${plural(count('trouble'), 'critical finding')}, ${warnings}`;
-  const outage = writeOutageOf(findings);
+  const outage = describeWriteOutage(findings);
   return colours.bad(`critical: ${outage === null ? counts : `${outage} (${counts})`}`);
 }

@@ -8,8 +8,8 @@ import {
   type ClusterFacts,
   type MemberFacts,
   type PrefixFacts,
-  byName,
-  isShortOfSpace,
+  compareMemberNames,
+  isLowOnSpace,
 } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import {
@@ -64,7 +64,7 @@ export async function inspectCluster(
   const facts = { members, silent, readFault, writeFault, alarms, authEnabled, leases };
   return {
     ...facts,
-    prefixes: isShortOfSpace(members, alarms) ? await prefixesOf(members, connection) : null,
+    prefixes: isLowOnSpace(members, alarms) ? await prefixesOf(members, connection) : null,
     backup: null,
     showedCertificate: (connection.tls?.files.certFile ?? '') !== '',
     nowMs: Date.now(),
@@ -99,7 +99,7 @@ async function inspectMembers(
       members.map((member) => inspectMember(endpoints, connection, member, known)),
     );
     const isLed = seen.every(({ status }) => status?.leader !== 0n);
-    if (isLed || attempt === ELECTION_TRIES) return seen.toSorted(byName);
+    if (isLed || attempt === ELECTION_TRIES) return seen.toSorted(compareMemberNames);
     await pause(ELECTION_MS);
     known = (await queryEndpoints(endpoints, connection)).statuses;
   }

@@ -4,7 +4,7 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { bytesText } from '@conclave/base';
+import { formatBytes } from '@conclave/base';
 import {
   type FileHash,
   STORAGE_MINOR_MIN,
@@ -102,7 +102,7 @@ export async function defragData(dataDir: string, err: Output): Promise<void> {
     const { file, before, after } = await defragmentDataDirectory(dataDir, bar.show).finally(() =>
       bar.end(),
     );
-    err.print(`defragmented ${file} from ${bytesText(before)} to ${bytesText(after)}`);
+    err.print(`defragmented ${file} from ${formatBytes(before)} to ${formatBytes(after)}`);
   } catch (error) {
     throw new Error(`Failed to defragment etcd data[${dataDir}] (${failureText(error)})`);
   }

@@ -1,4 +1,4 @@
-import { countText, prefixRangeEnd, shownBytes } from '@conclave/base';
+import { formatCount, prefixRangeEnd, escapeBytes } from '@conclave/base';
 import { KvService } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
 import type { KeyRange } from '../keys/key-range.js';
@@ -17,6 +17,6 @@ export async function suggestPrefix(
   const response = await endpoints.request(KvService.range, request).catch(() => null);
   const first = response?.kvs[0];
   if (response === null || first === undefined || first.key.length === key.length) return;
-  const keys = countText(response.count, 'key');
-  printHint(err, `${shownBytes(key)} is not a key. Add --prefix to select the ${keys} under it.`);
+  const keys = formatCount(response.count, 'key');
+  printHint(err, `${escapeBytes(key)} is not a key. Add --prefix to select the ${keys} under it.`);
 }

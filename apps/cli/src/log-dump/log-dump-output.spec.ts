@@ -57,10 +57,10 @@ class Member {
     const parent = fs.mkdtempSync(path.join(tmpdir(), 'conclave-cli-'));
     const dataDir = path.join(parent, 'data');
     const directory = await MemberDirectory.open(dataDir);
-    directory.beginBirthSync();
+    directory.beginBootstrapSync();
     const cut = { index: 0, term: 0, confState: CONF };
     createLogSync(directory.logDisk, LOG_OPTIONS, { term: 0, vote: 0n, commit: 0 }, cut);
-    directory.finishBirthSync(IDENTITY, { stateNumber: 1, firstSegment: FIRST_SEGMENT });
+    directory.finishBootstrapSync(IDENTITY, { stateNumber: 1, firstSegment: FIRST_SEGMENT });
     const opened = openLog(directory.logDisk, LOG_OPTIONS, FIRST_SEGMENT);
     if (!opened.ok) throw new Error(opened.message);
     return new Member(dataDir, directory, opened.log);

@@ -1,7 +1,7 @@
 import { mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { bytesText } from '@conclave/base';
+import { formatBytes } from '@conclave/base';
 import { dispatch } from '../commands/dispatch.js';
 import { describeFileError } from '../subcommand/report-errors.js';
 import { RESTORE } from '../flags/flag-table.js';
@@ -80,7 +80,7 @@ test.each([
 });
 
 test('formats sizes as etcdctl does', () => {
-  expect([0, 999, 1_500, 20_480, 268_435_456].map(bytesText)).toEqual([
+  expect([0, 999, 1_500, 20_480, 268_435_456].map(formatBytes)).toEqual([
     '0 B',
     '999 B',
     '1.5 kB',

@@ -1,5 +1,5 @@
 /** The output of `snapshot status`. */
-import { bytesText } from '@conclave/base';
+import { formatBytes } from '@conclave/base';
 import type { DatabaseStatus } from '@conclave/migration/offline';
 import type { CheckedBackup } from '@conclave/storage';
 import { tableLines } from '../print/table.js';
@@ -31,7 +31,7 @@ export function etcdLines(status: DatabaseStatus, format: StatusFormat): readonl
 const HEADERS = ['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE', 'VERSION'];
 
 function cellsOf({ hash, revision, totalKey, totalSize, version }: DatabaseStatus): string[] {
-  return [hash.toString(16), String(revision), String(totalKey), bytesText(totalSize), version];
+  return [hash.toString(16), String(revision), String(totalKey), formatBytes(totalSize), version];
 }
 
 /**

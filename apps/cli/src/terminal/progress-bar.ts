@@ -1,5 +1,5 @@
 /** A one-line progress bar for a terminal. */
-import { bytesText } from '@conclave/base';
+import { formatBytes } from '@conclave/base';
 import type { Output } from './output.js';
 
 const WIDTH = 30;
@@ -24,7 +24,7 @@ export class ProgressBar {
   #drawn = false;
 
   /** Draws nothing if `out` is null. `format` formats an amount. */
-  constructor(label: string, out: Output | null, format: (amount: number) => string = bytesText) {
+  constructor(label: string, out: Output | null, format: (amount: number) => string = formatBytes) {
     this.#label = label;
     this.#format = format;
     this.#out = out;

@@ -3,14 +3,14 @@ import { Status, hexId } from '@conclave/base';
 import {
   type MemberFacts,
   type MetricsText,
-  type TopLook,
+  type MemberTopSample,
   type TopPage,
   busiestClients,
   busiestPrefixes,
   busiestWatches,
-  byName,
-  nameOf,
-  toTenth,
+  compareMemberNames,
+  memberDisplayName,
+  roundToTenth,
 } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { ClusterService, InsightService } from '@conclave/wire';
@@ -23,7 +23,7 @@ export interface TopSample {
   /** Taken before the metrics are requested, so that a slow member does not distort the rates. */
   readonly atMs: number;
   readonly members: readonly MemberFacts[];
-  readonly snapshots: readonly TopLook[];
+  readonly snapshots: readonly MemberTopSample[];
   /** Why members that are reachable reported no prefixes, clients and watches. */
   readonly reasons: readonly string[];
 }
@@ -58,8 +58,8 @@ async function fetchTop(
   endpoints: Endpoints,
   connection: ConnectionSettings,
   { member, url }: MemberFacts,
-): Promise<TopLook | string | null> {
-  const lookOf = (json: string): TopLook => {
+): Promise<MemberTopSample | string | null> {
+  const lookOf = (json: string): MemberTopSample => {
     return { member: hexId(member.ID), atMs: performance.now(), page: JSON.parse(json) as TopPage };
   };
   const request = { memberID: member.ID, limit: ROWS_MAX };
@@ -83,7 +83,7 @@ async function fetchTop(
 /** If `before` is null, there are no rates yet. */
 export function viewOf(now: TopSample, before: TopSample | null): TopView {
   const seconds = before === null ? 0 : (now.atMs - before.atMs) / 1_000;
-  const silent = now.members.filter(({ url }) => url === null).map(nameOf);
+  const silent = now.members.filter(({ url }) => url === null).map(memberDisplayName);
   const pages = now.snapshots.map(({ page }) => page);
   const notes = [
     ...(silent.length === 0 ? [] : [`no response from ${silent.join(', ')}`]),
@@ -92,7 +92,7 @@ export function viewOf(now: TopSample, before: TopSample | null): TopView {
   return {
     members: now.members
       .filter(({ url }) => url !== null)
-      .toSorted(byName)
+      .toSorted(compareMemberNames)
       .map((one) => memberRow(one, before, seconds)),
     prefixes: busiestPrefixes(pages),
     clients: busiestClients(pages),
@@ -108,10 +108,10 @@ function memberRow(one: MemberFacts, before: TopSample | null, seconds: number):
     const [to, from] = [sumOf(metrics, names), sumOf(old, names)];
     // Counters reset when a member restarts.
     const isKnown = to !== null && from !== null && to >= from && seconds > 0;
-    return isKnown ? toTenth((to - from) / seconds) : null;
+    return isKnown ? roundToTenth((to - from) / seconds) : null;
   };
   return {
-    name: nameOf(one),
+    name: memberDisplayName(one),
     isLeader: status?.leader === member.ID,
     puts: rate('etcd_mvcc_put_total'),
     reads: rate('etcd_mvcc_range_total'),

@@ -1,5 +1,5 @@
 /** Renders the tables of `conclavectl top` to fit a terminal. */
-import { cutText, bytesText } from '@conclave/base';
+import { truncateText, formatBytes } from '@conclave/base';
 import type { Colours } from '../terminal/colour.js';
 import type { ClientRow, PrefixRow, WatchRow } from '@conclave/diagnostics';
 
@@ -39,7 +39,7 @@ export function topLines(
   colours: Colours,
 ): readonly string[] {
   const tables = tablesOf(view).filter((table) => table.rows.length > 0);
-  const notes = view.note === '' ? [] : ['', cutText(view.note, columns)];
+  const notes = view.note === '' ? [] : ['', truncateText(view.note, columns)];
   // Each table needs a header and a separating line. The first table is never truncated.
   const taken = notes.length + 2 * tables.length - 1 + (tables[0]?.rows.length ?? 0);
   const freeRows = rows === null ? Number.POSITIVE_INFINITY : rows - taken;
@@ -103,7 +103,7 @@ function tableLines(
   while (shown > 1 && least + others() > columns) shown--;
   const nameWidth = Math.min(wanted, columns - others());
   const line = (cells: readonly string[]): string => {
-    const name = cutText(cells[0] ?? '', nameWidth);
+    const name = truncateText(cells[0] ?? '', nameWidth);
     const padded = name + ' '.repeat(Math.max(0, nameWidth - [...name].length));
     const rest = cells.slice(1, shown).map((cell, i) => cell.padStart(widths[i + 1] ?? 0));
     return [padded, ...rest].join(GAP);
@@ -117,5 +117,5 @@ function numberText(value: number | null): string {
 }
 
 function sizeText(bytes: number | null): string {
-  return bytes === null ? '-' : bytesText(bytes);
+  return bytes === null ? '-' : formatBytes(bytes);
 }

@@ -5,7 +5,7 @@
  * The interval starts when a sample is complete, so a slow cluster is sampled less often.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { cutText } from '@conclave/base';
+import { truncateText } from '@conclave/base';
 import { safeJson } from '@conclave/diff-export';
 import { parseWaitMs } from '@conclave/process';
 import type { Colours } from '../terminal/colour.js';
@@ -70,7 +70,10 @@ async function live(first: TopSample, { sample, intervalMs, out, colours }: Scre
     // A terminal of unknown size reports 0.
     const [columns, rows] = [stdout.columns || COLUMNS, stdout.rows || ROWS];
     const head = failure === '' ? 'Press q to quit' : `Press q to quit. Error: ${failure}`;
-    const lines = [cutText(head, columns), ...topLines(view, { columns, rows: rows - 1 }, colours)];
+    const lines = [
+      truncateText(head, columns),
+      ...topLines(view, { columns, rows: rows - 1 }, colours),
+    ];
     const text = lines.map((text) => text + REST_OF_LINE).join('\n');
     out.text(HOME + text + REST_OF_SCREEN);
   };

@@ -1,5 +1,5 @@
 /** Key ranges and their descriptions, such as `keys with prefix app/`. */
-import { compareBytes, encodeUtf8, equalBytes, shownBytes } from '@conclave/base';
+import { compareBytes, encodeUtf8, equalBytes, escapeBytes } from '@conclave/base';
 import { prefix } from '@conclave/sdk';
 
 /** A key or range, as encoded in requests and permissions. */
@@ -34,13 +34,13 @@ function startsBeforeEnd({ key }: KeySelection, { key: first, rangeEnd }: KeySel
 export type RangeDescription = readonly (string | { readonly key: string })[];
 
 export function describeRange({ key, rangeEnd }: KeySelection): RangeDescription {
-  const name = { key: shownBytes(key) };
+  const name = { key: escapeBytes(key) };
   if (rangeEnd.length === 0) return [name];
   const isOpen = equalBytes(rangeEnd, ALL.end);
   if (isOpen && (key.length === 0 || equalBytes(key, ALL.key))) return ['all keys'];
   if (equalBytes(rangeEnd, prefix(key).end)) return ['keys with prefix ', name];
   if (isOpen) return ['keys from ', name, ' onward'];
-  return ['keys in range [', name, ', ', { key: shownBytes(rangeEnd) }, ')'];
+  return ['keys in range [', name, ', ', { key: escapeBytes(rangeEnd) }, ')'];
 }
 
 export function rangeText(range: KeySelection): string {

@@ -122,7 +122,7 @@ function explainDenied(
 function rolesAllow(roles: readonly RoleRecord[], request: KeyRequest): boolean {
   const probe = { name: '', password: new Uint8Array(0), noPassword: true };
   const user = { ...probe, roles: roles.map(({ name }) => name) };
-  const permissions = toAuthStore({ enabled: true, users: [user], roles }).rightsOf('');
+  const permissions = toAuthStore({ enabled: true, users: [user], roles }).userPermissions('');
   return permissions !== null && allows(permissions, request, NO_KEYS);
 }
 
@@ -197,7 +197,7 @@ function lostAccess(name: string, before: AuthStore, after: AuthStore): string[]
     return losses;
   }
   if (user.roles.includes(ROOT)) losses.push('administer the cluster');
-  const permissions = after.rightsOf(name);
+  const permissions = after.userPermissions(name);
   for (const role of user.roles) {
     for (const permission of before.role(role)?.permissions ?? []) {
       const lost = allowedOperations(permission.permType).filter((operation) => {

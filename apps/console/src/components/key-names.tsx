@@ -1,6 +1,6 @@
 /** Lists the first keys that an operation affects, and the number of others. */
 import type { VNode } from 'preact';
-import { shownBytes } from '@conclave/base';
+import { escapeBytes } from '@conclave/base';
 import { countText } from '../format/units.js';
 
 interface KeyNamesProps {
@@ -14,7 +14,7 @@ export function KeyNames({ of: keys, count }: KeyNamesProps): VNode {
   return (
     <ul class="names" tabIndex={0} aria-label="Affected keys">
       {keys.map((key) => (
-        <li key={shownBytes(key)}>{shownBytes(key)}</li>
+        <li key={escapeBytes(key)}>{escapeBytes(key)}</li>
       ))}
       {more > 0 && <li class="muted">and {countText(more)} more</li>}
     </ul>

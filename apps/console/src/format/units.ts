@@ -1,5 +1,5 @@
 /** Formats counts, durations and times for display. */
-export { bytesText } from '@conclave/base';
+export { formatBytes } from '@conclave/base';
 
 const STEPS: readonly (readonly [ms: number, unit: string])[] = [
   [86_400_000, 'day'],

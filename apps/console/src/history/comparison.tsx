@@ -1,7 +1,7 @@
 /** Compares the keys with a prefix at two revisions. */
 import { useMemo, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import { shownBytes } from '@conclave/base';
+import { escapeBytes } from '@conclave/base';
 import type { KeyChange } from '@conclave/wire';
 import { useQuery } from '../query.js';
 import { fieldToParam, keyToParam, paramToField, paramToKey } from '../key-param.js';
@@ -213,7 +213,7 @@ function Row({ change, from, to, isLatest }: RowProps): VNode {
       <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
         <summary>
           <Icon name="open" />
-          <Tag tone={tone}>{word}</Tag> <code>{shownBytes(change.key)}</code>
+          <Tag tone={tone}>{word}</Tag> <code>{escapeBytes(change.key)}</code>
         </summary>
         {isOpen && <Difference name={change.key} from={from} to={to} isLatest={isLatest} />}
       </details>

@@ -1,6 +1,6 @@
 /** The History page, for one key or for a prefix. */
 import type { VNode } from 'preact';
-import { shownBytes } from '@conclave/base';
+import { escapeBytes } from '@conclave/base';
 import { OwnPermissionsProvider } from '../access/own-permissions.js';
 import { fieldToParam, paramToKey } from '../key-param.js';
 import { Page } from '../components/layout.js';
@@ -22,7 +22,7 @@ function KeyHistoryPage({ name }: { readonly name: string }): VNode {
       title="History"
       description={
         <a href={routeHref('keys', { at: parentFolder(name), key: name })}>
-          <code class="key">{shownBytes(key)}</code>
+          <code class="key">{escapeBytes(key)}</code>
         </a>
       }
       actions={

@@ -1,7 +1,7 @@
 /** Restores a previous value, unless the key changes after the preview. */
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import { shownBytes } from '@conclave/base';
+import { escapeBytes } from '@conclave/base';
 import { type Client, ClientError, type Entry, put, when } from '@conclave/sdk';
 import { useQuery } from '../query.js';
 import { Dialog } from '../components/dialog.js';
@@ -21,7 +21,7 @@ export function RestoreDialog({ entry, onClose, onDone }: RestoreProps): VNode {
   const [tries, setTries] = useState(0);
   const now = useQuery(
     async (client) => ({ entry: await client.kv.get(entry.keyBytes) }),
-    [shownBytes(entry.keyBytes), tries],
+    [escapeBytes(entry.keyBytes), tries],
   );
   const run = async (): Promise<void> => {
     if (now.value === null) return;
@@ -40,7 +40,7 @@ export function RestoreDialog({ entry, onClose, onDone }: RestoreProps): VNode {
       onClose={onClose}
     >
       <p>
-        This sets <code>{shownBytes(entry.keyBytes)}</code> to its value at revision{' '}
+        This sets <code>{escapeBytes(entry.keyBytes)}</code> to its value at revision{' '}
         {countText(entry.revision)}.
         {isDeleted &&
           entry.lease !== 0n &&

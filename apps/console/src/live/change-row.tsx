@@ -1,10 +1,10 @@
 /** A row of the live feed: a one-line summary that expands to the full diff. */
 import { useMemo } from 'preact/hooks';
 import type { VNode } from 'preact';
-import { shownBytes } from '@conclave/base';
+import { escapeBytes } from '@conclave/base';
 import { keyToParam } from '../key-param.js';
 import { Tag, type Tone } from '../components/layout.js';
-import { bytesText, countText, timeText } from '../format/units.js';
+import { formatBytes, countText, timeText } from '../format/units.js';
 import { useAuthor } from '../authors/use-author.js';
 import { keyHref, routeHref } from '../route.js';
 import { authorName, authorAddress } from '../authors/author-text.js';
@@ -37,7 +37,7 @@ export function ChangeRow({ change, isOpen, onToggle }: RowProps): VNode {
         <summary>
           <time title={timeMs === 0 ? 'Time unknown' : timeText(timeMs)}>{clockText(timeMs)}</time>
           <Tag tone={TONES[kind]}>{kind}</Tag>
-          <code class="key">{shownBytes(key)}</code>
+          <code class="key">{escapeBytes(key)}</code>
           <ChangeSummary change={change} />
           <span class="muted revision" title="Revision">
             {countText(revision)}
@@ -96,7 +96,7 @@ function Detail({ change }: { readonly change: LoggedChange }): VNode {
         <ValueDiff before={before} after={after} />
       )}
       {isTruncated && (
-        <p class="muted">Only the first {bytesText(VALUE_BYTES_MAX)} are compared.</p>
+        <p class="muted">Only the first {formatBytes(VALUE_BYTES_MAX)} are compared.</p>
       )}
       <div class="actions">
         <a class="button" href={keyHref(key)}>

@@ -2,7 +2,13 @@
  * Summarizes a change to a value in one line: the changed fields of JSON, or the changed part of
  * other text.
  */
-import { cutText, equalBytes, shownBytes, shownText, textOf } from '@conclave/base';
+import {
+  truncateText,
+  equalBytes,
+  escapeBytes,
+  escapeText,
+  decodeStrictUtf8,
+} from '@conclave/base';
 
 export interface ChangeSummaryPart {
   /** The field path, or the preceding text. May be empty. */
@@ -24,7 +30,7 @@ const DEPTH_MAX = 8;
 const LONG_NUMBER = /[:[,]\s*-?[\d.]{16}/;
 
 export function summarizeValue(value: Uint8Array): string {
-  return cutText(shownBytes(sliceUtf8(value, 0, VALUE_CHARS_MAX * 4)), VALUE_CHARS_MAX);
+  return truncateText(escapeBytes(sliceUtf8(value, 0, VALUE_CHARS_MAX * 4)), VALUE_CHARS_MAX);
 }
 
 /** `parts` is empty if the values are equal. `more` is set if further fields changed. */
@@ -47,7 +53,7 @@ export function summarizeChange(
 function parseJson(value: Uint8Array): object | undefined {
   const isLikely = value[0] === 0x7b || value[0] === 0x5b;
   if (!isLikely || value.length > JSON_BYTES_MAX) return undefined;
-  const text = textOf(value) ?? '';
+  const text = decodeStrictUtf8(value) ?? '';
   if (LONG_NUMBER.test(text)) return undefined;
   try {
     return JSON.parse(text) as object;
@@ -61,7 +67,7 @@ function compare(before: unknown, after: unknown, where: string, parts: ChangeSu
   const depth = where.split('.').length;
   if (!isObject(before) || !isObject(after) || depth > DEPTH_MAX) {
     const [old, now] = [fieldText(before), fieldText(after)];
-    const name = cutText(shownText(where), PART_MAX);
+    const name = truncateText(escapeText(where), PART_MAX);
     if (old !== now) parts.push({ where: name, before: old, after: now });
     return;
   }
@@ -83,7 +89,7 @@ function fieldOf(value: Record<string, unknown>, name: string): unknown {
 function fieldText(value: unknown): string | null {
   if (value === undefined) return null;
   const text = typeof value === 'string' ? value : JSON.stringify(value);
-  return cutText(shownText(text), PART_MAX);
+  return truncateText(escapeText(text), PART_MAX);
 }
 
 function textChange(before: Uint8Array, after: Uint8Array): ChangeSummaryPart {
@@ -91,8 +97,8 @@ function textChange(before: Uint8Array, after: Uint8Array): ChangeSummaryPart {
   while (start < before.length && before[start] === after[start]) start++;
   // Start shortly before the first difference.
   const from = Math.max(0, start - CONTEXT_CHARS_MAX * 4);
-  const old = [...shownBytes(sliceUtf8(before, from, TEXT_BYTES_MAX))];
-  const now = [...shownBytes(sliceUtf8(after, from, TEXT_BYTES_MAX))];
+  const old = [...escapeBytes(sliceUtf8(before, from, TEXT_BYTES_MAX))];
+  const now = [...escapeBytes(sliceUtf8(after, from, TEXT_BYTES_MAX))];
   let same = 0;
   while (same < old.length && old[same] === now[same]) same++;
   // Extend the difference to word boundaries.
@@ -105,7 +111,7 @@ function textChange(before: Uint8Array, after: Uint8Array): ChangeSummaryPart {
   while (splitsTail && tail > 0 && isWordCharacter(old.at(-tail))) tail--;
   const part = (text: readonly string[]): string | null => {
     const found = text.slice(same, text.length - tail).join('');
-    return found === '' ? null : cutText(found, PART_MAX);
+    return found === '' ? null : truncateText(found, PART_MAX);
   };
   const context = old.slice(Math.max(0, same - CONTEXT_CHARS_MAX), same).join('');
   const where = from > 0 || same > CONTEXT_CHARS_MAX ? `…${context}` : context;

@@ -1,7 +1,7 @@
 /** The live feed of changes, filtered by prefix or glob, from any start revision. */
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import { shownBytes } from '@conclave/base';
+import { escapeBytes } from '@conclave/base';
 import type { ClientError } from '@conclave/sdk';
 import { fieldToParam, paramToField, paramToKey } from '../key-param.js';
 import { ErrorNotice } from '../components/query-view.js';
@@ -46,7 +46,7 @@ function filterFromParams(params: Readonly<Record<string, string>>): WatchFilter
 
 function describeFilter({ at, pattern }: WatchFilter): string {
   if (pattern !== '') return `keys that match ${pattern}`;
-  return at === '' ? 'all keys' : `keys with prefix ${shownBytes(paramToKey(at))}`;
+  return at === '' ? 'all keys' : `keys with prefix ${escapeBytes(paramToKey(at))}`;
 }
 
 /** Text that contains `*` is a glob. Any other text is a prefix. */

@@ -1,7 +1,7 @@
 /** Lists leases with their remaining TTLs and attached keys. */
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import { encodeUtf8, hexId, shownBytes } from '@conclave/base';
+import { encodeUtf8, hexId, escapeBytes } from '@conclave/base';
 import { InsightService, type LeaseRow, type LeasesResponse } from '@conclave/wire';
 import { useQuery } from '../query.js';
 import { QueryView } from '../components/query-view.js';
@@ -136,9 +136,9 @@ const KEYS_SHOWN = 3;
 function Keys({ keys, keyCount }: Pick<LeaseRow, 'keys' | 'keyCount'>): VNode {
   if (keyCount === 0) return <span class="muted">none</span>;
   const links = keys.map((key) => (
-    <li key={shownBytes(key)}>
+    <li key={escapeBytes(key)}>
       <a href={keyHref(key)}>
-        <code>{shownBytes(key)}</code>
+        <code>{escapeBytes(key)}</code>
       </a>
     </li>
   ));

@@ -1,11 +1,11 @@
 /** Describes the holders and waiters of a lock. */
-import { decodeUtf8, hexId, shownBytes, textOf } from '@conclave/base';
+import { decodeUtf8, hexId, escapeBytes, decodeStrictUtf8 } from '@conclave/base';
 import type { Author, LockPlace, LockQueue } from '@conclave/wire';
 import { countText } from '../format/units.js';
 
 /** Prefers the key's value, then the key's author, then the lease ID. */
 export function describeOwner({ value, lease }: LockPlace, author: Author | null): string {
-  if (value.length > 0) return shownBytes(value);
+  if (value.length > 0) return escapeBytes(value);
   const { user = '', address = '' } = author ?? {};
   if (user !== '' || address !== '')
     return [user, address].filter((part) => part !== '').join(' at ');
@@ -22,7 +22,7 @@ export function isLeaseOverdue({ lease, ttl, grantedTtl }: LockPlace): boolean {
 
 /** Reports whether the key is not named `<lock>/<lease>`, and so is probably unrelated data. */
 export function isForeignKey({ name }: LockQueue, { key, lease }: LockPlace): boolean {
-  const text = textOf(key);
+  const text = decodeStrictUtf8(key);
   return text === null || text !== `${decodeUtf8(name)}/${lease.toString(16)}`;
 }
 
@@ -52,7 +52,7 @@ export class HolderTracker {
     for (const { name, places, maxHolders } of locks) {
       // The new first entry of a semaphore was probably a holder already.
       if (maxHolders > 1) continue;
-      const lock = shownBytes(name);
+      const lock = escapeBytes(name);
       const revision = places[0]?.createRevision ?? 0;
       const last = this.#holders.get(lock);
       names.add(lock);
@@ -65,6 +65,6 @@ export class HolderTracker {
 
   /** Returns the Unix time in milliseconds of the last handover, or 0 if none was observed. */
   since({ name }: LockQueue): number {
-    return this.#holders.get(shownBytes(name))?.sinceMs ?? 0;
+    return this.#holders.get(escapeBytes(name))?.sinceMs ?? 0;
   }
 }

@@ -1,7 +1,7 @@
 /** Lists the holders and waiters of each lock. An election is a lock whose holder is the leader. */
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import { encodeUtf8, hexId, shownBytes } from '@conclave/base';
+import { encodeUtf8, hexId, escapeBytes } from '@conclave/base';
 import { InsightService, type LockPlace, type LockQueue, type LocksResponse } from '@conclave/wire';
 import { useQuery } from '../query.js';
 import { Command } from '../components/command.js';
@@ -72,7 +72,7 @@ function Locks({ response, find, onRevoke }: LocksProps): VNode {
     <>
       {locks.map((lock) => (
         <Lock
-          key={shownBytes(lock.name)}
+          key={escapeBytes(lock.name)}
           lock={lock}
           sinceMs={tracker.since(lock)}
           findAuthor={findAuthor}
@@ -140,7 +140,7 @@ function Lock({ lock, sinceMs, findAuthor, onRevoke }: LockProps): VNode {
     <Card class="lock">
       <header>
         <h2>
-          <code>{shownBytes(name)}</code>
+          <code>{escapeBytes(name)}</code>
         </h2>
         <span class="muted">{queueSummary(lock)}</span>
       </header>

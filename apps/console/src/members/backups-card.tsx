@@ -1,15 +1,15 @@
 /** Lists, takes, verifies and downloads backups, and explains how to restore one. */
-import { nameOf } from '@conclave/diagnostics';
+import { memberDisplayName } from '@conclave/diagnostics';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { hexId, shownText } from '@conclave/base';
+import { hexId, escapeText } from '@conclave/base';
 import { ClientError, type Client } from '@conclave/sdk';
 import { InsightService, type Member } from '@conclave/wire';
 import { toClientError, useQuery } from '../query.js';
 import { Select } from '../components/controls.js';
 import { ErrorNotice, QueryView } from '../components/query-view.js';
 import { Card, Notice, Tag } from '../components/layout.js';
-import { agoText, bytesText, countOf, countText, spanText, timeText } from '../format/units.js';
+import { agoText, formatBytes, countOf, countText, spanText, timeText } from '../format/units.js';
 import { session } from '../session.js';
 import {
   type BackupRow,
@@ -108,7 +108,7 @@ function Backups({ of, members, start }: BackupsProps): VNode {
       <ul class="safety-rows">
         {taking.map(({ member, work }) => (
           <li key={`taking ${member.ID}`}>
-            <p>Backup in progress on {nameOf({ member })}…</p>
+            <p>Backup in progress on {memberDisplayName({ member })}…</p>
             <Progress label="Backup progress" {...work} />
           </li>
         ))}
@@ -138,7 +138,7 @@ function scheduleText({ configured, unconfigured, intervalMs, retention }: Backu
 }
 
 function namesOf(members: readonly Member[]): string {
-  return members.map((member) => nameOf({ member })).join(', ');
+  return members.map((member) => memberDisplayName({ member })).join(', ');
 }
 
 function BackupFailures({ of }: { readonly of: readonly MemberBackups[] }): VNode {
@@ -152,9 +152,9 @@ function BackupFailures({ of }: { readonly of: readonly MemberBackups[] }): VNod
         <Notice
           key={member.ID}
           tone="bad"
-          title={`The last backup on ${nameOf({ member })} failed ${agoText(response.faultMs)}`}
+          title={`The last backup on ${memberDisplayName({ member })} failed ${agoText(response.faultMs)}`}
         >
-          {shownText(response.fault)}
+          {escapeText(response.fault)}
         </Notice>
       ))}
     </>
@@ -178,7 +178,7 @@ function BackUpNow({
         <Select
           label="Member to back up"
           value={member === undefined ? '' : hexId(member.ID)}
-          options={configured.map((one) => [hexId(one.ID), nameOf({ member: one })])}
+          options={configured.map((one) => [hexId(one.ID), memberDisplayName({ member: one })])}
           onChange={setChosen}
         />
       )}
@@ -217,7 +217,7 @@ function Row({ of, checking, start }: RowProps): VNode {
           <VerificationTag of={of} />
         </h3>
         <p class="muted">
-          Revision {countText(of.revision)} · {bytesText(of.bytes)} on {namesOf(of.at)}
+          Revision {countText(of.revision)} · {formatBytes(of.bytes)} on {namesOf(of.at)}
         </p>
       </div>
       {work !== undefined && <Progress label="Verification progress" {...work} />}
@@ -249,7 +249,7 @@ function Row({ of, checking, start }: RowProps): VNode {
 
 function VerificationTag({ of: { check } }: { readonly of: BackupRow }): VNode | null {
   if (check === null) return null;
-  if (check.fault !== '') return <Tag tone="bad">corrupt: {shownText(check.fault)}</Tag>;
+  if (check.fault !== '') return <Tag tone="bad">corrupt: {escapeText(check.fault)}</Tag>;
   const title = `Verified ${agoText(check.timeMs)}: ${countOf(check.versions, 'key version')}`;
   return (
     <span title={title}>

@@ -1,7 +1,7 @@
 /** Shows when the TLS certificates of members and gateways expire, and how to renew them. */
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { MetricsText, nameOf } from '@conclave/diagnostics';
+import { MetricsText, memberDisplayName } from '@conclave/diagnostics';
 import type { ClusterSnapshot } from '../overview/cluster-snapshot.js';
 import { Command } from '../components/command.js';
 import { Card, Tag } from '../components/layout.js';
@@ -16,7 +16,7 @@ interface CertificateHolder {
 export function CertificatesCard({ of: { cluster } }: { readonly of: ClusterSnapshot }): VNode {
   const gateway = useGatewayMetrics();
   const holders: CertificateHolder[] = cluster.members.map((one) => ({
-    name: nameOf(one),
+    name: memberDisplayName(one),
     expiries: certificateExpiries(one.metrics, cluster.nowMs),
   }));
   if (gateway !== null) {

@@ -1,14 +1,14 @@
 /** Dialogs that confirm membership changes and describe their risks. */
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { hexId, parsePeerUrls, shownText } from '@conclave/base';
+import { hexId, parsePeerUrls, escapeText } from '@conclave/base';
 import {
   type MemberFacts,
   type MembershipRisk,
   membershipChangeBlocker,
-  nameOf,
+  memberDisplayName,
   removalRisk,
-  replaceFault,
+  replacementBlocker,
 } from '@conclave/diagnostics';
 import { InsightService } from '@conclave/wire';
 import type { ClusterSnapshot } from '../overview/cluster-snapshot.js';
@@ -120,7 +120,7 @@ function AddDialog({ snapshot, onClose }: ChangeProps): VNode {
         affected. The next step shows the command to start it.
       </p>
       {other !== undefined && (
-        <Notice tone="warn" title={`${nameOf(other)} is already a learner`}>
+        <Notice tone="warn" title={`${memberDisplayName(other)} is already a learner`}>
           By default, a cluster allows only one learner. Promote or remove it first.
         </Notice>
       )}
@@ -182,7 +182,7 @@ function NewMemberFields({
 type MemberChangeProps = ChangeProps & { readonly of: MemberFacts };
 
 function TransferLeadershipDialog({ of, onClose, onDone }: MemberChangeProps): VNode {
-  const name = nameOf(of);
+  const name = memberDisplayName(of);
   return (
     <Dialog
       title={`Transfer leadership to ${name}`}
@@ -211,10 +211,10 @@ function ReplaceDialog({ of, snapshot, onClose }: MemberChangeProps): VNode {
   const removed = useRef(false);
   const peerURLs = [newMember.peer.trim()];
   const wanted = { id: member.ID, peerURLs, force: false };
-  const problem = removed.current ? null : replaceFault(wanted, snapshot.cluster.members);
+  const problem = removed.current ? null : replacementBlocker(wanted, snapshot.cluster.members);
   return (
     <Dialog
-      title={`Replace ${nameOf(of)}`}
+      title={`Replace ${memberDisplayName(of)}`}
       onClose={onClose}
       isReady={problem === null && isComplete(newMember)}
       action={{
@@ -234,7 +234,7 @@ function ReplaceDialog({ of, snapshot, onClose }: MemberChangeProps): VNode {
       <NewMemberFields of={newMember} onInput={setNewMember} />
       {problem !== null && (
         <Notice tone="warn" title="Cannot replace this member">
-          {shownText(problem)}
+          {escapeText(problem)}
         </Notice>
       )}
     </Dialog>
@@ -243,7 +243,7 @@ function ReplaceDialog({ of, snapshot, onClose }: MemberChangeProps): VNode {
 
 function RemoveDialog({ of, snapshot, onClose, onDone }: MemberChangeProps): VNode {
   const [isConfirmed, setConfirmed] = useState(false);
-  const name = nameOf(of);
+  const name = memberDisplayName(of);
   const risk = removalRisk(of, snapshot.cluster.members);
   const isServing = of.member.clientURLs.some((url) => url.startsWith(location.origin));
   return (

@@ -2,7 +2,7 @@
  * Membership changes, as in `conclavectl member`. Transient errors are retried, and a retry first
  * checks whether the previous attempt succeeded.
  */
-import { newcomerOf } from '@conclave/diagnostics';
+import { findReplacement } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import { EtcdError, ClusterService, type Member } from '@conclave/wire';
 
@@ -33,7 +33,7 @@ async function withRetries<T>(attempt: (isRetry: boolean) => Promise<T>): Promis
 export function addLearner(client: RequestClient, peerURLs: readonly string[]): Promise<bigint> {
   return withRetries(async (isRetry) => {
     const addition = { id: 0n, peerURLs, force: false };
-    const known = isRetry ? newcomerOf(addition, await listMembers(client)) : undefined;
+    const known = isRetry ? findReplacement(addition, await listMembers(client)) : undefined;
     if (known !== undefined) return known.ID;
     const request = { peerURLs: [...peerURLs], isLearner: true };
     return (await client.request(ClusterService.memberAdd, request)).member?.ID ?? 0n;

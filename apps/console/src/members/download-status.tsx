@@ -1,7 +1,7 @@
 /** The snapshot download button and the status of the current download. */
 import type { VNode } from 'preact';
 import { Notice } from '../components/layout.js';
-import { bytesText } from '../format/units.js';
+import { formatBytes } from '../format/units.js';
 import { session } from '../session.js';
 import { percentOf } from './backup-rows.js';
 import { type Download, download, dismissDownload, startDownload } from './download.js';
@@ -28,7 +28,7 @@ export function DownloadStatus(): VNode | null {
   const close = (
     <button onClick={dismissDownload}>{now.state === 'downloading' ? 'Cancel' : 'OK'}</button>
   );
-  const size = `${bytesText(now.doneBytes)}${now.totalBytes > now.doneBytes ? ` of ${bytesText(now.totalBytes)}` : ''}`;
+  const size = `${formatBytes(now.doneBytes)}${now.totalBytes > now.doneBytes ? ` of ${formatBytes(now.totalBytes)}` : ''}`;
   switch (now.state) {
     case 'failed':
       return (

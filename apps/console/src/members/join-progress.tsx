@@ -4,13 +4,13 @@
  */
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { hexId, shownText } from '@conclave/base';
+import { hexId, escapeText } from '@conclave/base';
 import {
   type MemberFacts,
   type LearnerProgress,
-  newcomerState,
+  learnerProgress,
   promotionRisk,
-  startingLines,
+  startCommandLines,
   faultTolerance,
 } from '@conclave/diagnostics';
 import type { ClientError } from '@conclave/sdk';
@@ -36,13 +36,13 @@ export function JoinProgress({ id, snapshot, mayPromote }: JoinProgressProps): V
   const all = snapshot.cluster.members;
   const one = all.find(({ member }) => hexId(member.ID) === id);
   const state: LearnerProgress =
-    one === undefined ? { type: 'removed' } : newcomerState(one.member.ID, all);
+    one === undefined ? { type: 'removed' } : learnerProgress(one.member.ID, all);
   const stays = params['stays'] === 'learner';
   const failure = usePromotion(
     mayPromote && !stays && state.type === 'ready' ? one : undefined,
     snapshot,
   );
-  const name = shownText(one?.member.name || params['name'] || 'new member');
+  const name = escapeText(one?.member.name || params['name'] || 'new member');
   const close = <button onClick={hideJoinProgress}>Close</button>;
   if (one === undefined || state.type === 'removed') {
     return <Notice tone="quiet" title="This member is not in the cluster" action={close} />;
@@ -123,7 +123,7 @@ function StartCommand({
         Start the member on its host with an empty data directory
         {isSecure && ' and the same TLS flags as the other members'}:
       </p>
-      <Command>{startingLines(start, one.member, members).join('\n')}</Command>
+      <Command>{startCommandLines(start, one.member, members).join('\n')}</Command>
       <p class="muted">Waiting for the member to start…</p>
     </div>
   );

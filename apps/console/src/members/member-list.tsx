@@ -1,14 +1,14 @@
 /** Lists each member with its role, restart safety and actions. */
 import type { VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { hexId, shownText } from '@conclave/base';
+import { hexId, escapeText } from '@conclave/base';
 import {
   type MemberFacts,
   type RestartEvidence,
   isMemberUp,
   leadershipBlocker,
   reportsLeadership,
-  nameOf,
+  memberDisplayName,
 } from '@conclave/diagnostics';
 import type { MemberSnapshot, ClusterSnapshot } from '../overview/cluster-snapshot.js';
 import { useEvidence } from '../overview/use-evidence.js';
@@ -70,7 +70,7 @@ function Row({ one, all, evidence, onChange, isHighlighted }: RowProps): VNode {
     <li ref={row} class={isHighlighted ? 'meant' : ''}>
       <div>
         <h2>
-          {nameOf(facts)} <MemberRole of={facts} all={all} />
+          {memberDisplayName(facts)} <MemberRole of={facts} all={all} />
         </h2>
         <p class="muted">{stateText(one, all)}</p>
       </div>
@@ -83,9 +83,9 @@ function Row({ one, all, evidence, onChange, isHighlighted }: RowProps): VNode {
 function stateText({ facts, report }: MemberSnapshot, all: RowProps['all']): string {
   const { member, faults } = facts;
   const url = member.clientURLs[0] ?? member.peerURLs[0] ?? '';
-  const parts = [shownText(url)];
+  const parts = [escapeText(url)];
   if (member.name === '') parts.push('not started yet');
-  else if (report === null) parts.push(...faults.map(shownText));
+  else if (report === null) parts.push(...faults.map(escapeText));
   else {
     parts.push(lagText(facts, all));
     parts.push(`up for ${spanText(report.nowMs - report.startedMs)}`);
@@ -101,7 +101,7 @@ interface ActionsProps {
 
 function Actions({ of, all, onChange }: ActionsProps): VNode {
   const { member } = of;
-  const name = nameOf(of);
+  const name = memberDisplayName(of);
   const isDown = !isMemberUp(of, all) && !member.isLearner;
   const actionButton = (what: 'lead' | 'replace' | 'remove', text: string): VNode => (
     <button class="small" aria-label={`${text} ${name}`} onClick={() => onChange({ what, of })}>

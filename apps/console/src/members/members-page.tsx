@@ -1,7 +1,7 @@
 /** The Members page: membership, backups and certificates. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { findingsOf, faultTolerance, writeOutageOf } from '@conclave/diagnostics';
+import { diagnoseCluster, faultTolerance, describeWriteOutage } from '@conclave/diagnostics';
 import { useQuery } from '../query.js';
 import { fetchSnapshot } from '../overview/requests.js';
 import { POLL_INTERVAL_MS, type ClusterSnapshot } from '../overview/cluster-snapshot.js';
@@ -75,7 +75,7 @@ function aboutText({ cluster, lacksReports }: ClusterSnapshot): string {
   const { text, voters, quorum } = faultTolerance(cluster.members);
   const size = `${countOf(voters, 'voting member')}; quorum requires ${quorum}.`;
   if (lacksReports) return size;
-  const outage = writeOutageOf(findingsOf(cluster));
+  const outage = describeWriteOutage(diagnoseCluster(cluster));
   return `${outage === null ? text : `Critical: ${outage}`}. ${size}`;
 }
 

@@ -2,7 +2,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { type ClusterFacts, latestBackup } from '@conclave/diagnostics';
 import type { ReportResponse } from '@conclave/wire';
 import { Card, Facts } from '../components/layout.js';
-import { agoText, bytesText, countText } from '../format/units.js';
+import { agoText, formatBytes, countText } from '../format/units.js';
 import { routeHref } from '../route.js';
 import type { KeyspaceUsage } from './keyspace-usage.js';
 
@@ -51,7 +51,7 @@ function backupText(facts: ClusterFacts): ComponentChildren {
   const words =
     last === null
       ? 'none recorded'
-      : `${agoText(last.atMs, facts.nowMs)}, ${bytesText(last.bytes)}`;
+      : `${agoText(last.atMs, facts.nowMs)}, ${formatBytes(last.bytes)}`;
   return <a href={routeHref('members')}>{words}</a>;
 }
 

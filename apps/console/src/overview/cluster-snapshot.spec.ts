@@ -1,4 +1,4 @@
-import { findingsOf, assessRestart, faultTolerance } from '@conclave/diagnostics';
+import { diagnoseCluster, assessRestart, faultTolerance } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { AlarmType, Member, ReportResponse, ResponseHeader, StatusResponse } from '@conclave/wire';
 import { healthHeadline } from './headline.js';
@@ -33,13 +33,13 @@ const older = new ClientError('unimplemented', 'unknown method Report');
 
 test('healthy members produce no findings', () => {
   const { cluster } = snapshotWith(reportOf(1n), reportOf(2n), reportOf(3n));
-  expect(findingsOf(cluster)).toEqual([]);
+  expect(diagnoseCluster(cluster)).toEqual([]);
   expect(faultTolerance(cluster.members).spare).toBe(1);
 });
 
 test('reports why a member is down without repeating its name', () => {
   const { cluster, members } = snapshotWith(reportOf(1n), reportOf(2n), down);
-  expect(findingsOf(cluster)[0]).toMatchObject({
+  expect(diagnoseCluster(cluster)[0]).toMatchObject({
     code: 'member-down',
     what: 'm3 is unreachable: not connected (reported by m1)',
   });
@@ -51,7 +51,7 @@ test('reports why a member is down without repeating its name', () => {
 test('counts a member of an older release as available', () => {
   const { cluster, members, lacksReports } = snapshotWith(reportOf(1n), reportOf(2n), older);
   expect([members[2]?.isOlderRelease, lacksReports]).toEqual([true, false]);
-  expect(findingsOf(cluster)).toEqual([]);
+  expect(diagnoseCluster(cluster)).toEqual([]);
   expect(faultTolerance(cluster.members).available).toBe(3);
   expect(snapshotWith(older, older).lacksReports).toBe(true);
 });
@@ -82,7 +82,7 @@ test('the headline is healthy only if the facts are fresh and writes are accepte
   const titleOf = (errors: string[], isFresh: boolean): string => {
     const status = StatusResponse.create({ leader: 1n, version: '3.7.1', errors });
     const { cluster } = snapshotWith(...[1n, 2n, 3n].map((id) => ({ ...reportOf(id), status })));
-    return healthHeadline(cluster.members, findingsOf(cluster), isFresh).title;
+    return healthHeadline(cluster.members, diagnoseCluster(cluster), isFresh).title;
   };
   expect(titleOf([], true)).toBe('Healthy. Tolerates 1 member failure.');
   expect(titleOf([], false)).toContain('out of date');

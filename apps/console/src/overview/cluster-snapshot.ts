@@ -7,7 +7,7 @@ import {
   type MemberFacts,
   MetricsText,
   type RestartEvidence,
-  byName,
+  compareMemberNames,
 } from '@conclave/diagnostics';
 import type { ClientError } from '@conclave/sdk';
 import type { Member, ReportResponse } from '@conclave/wire';
@@ -99,7 +99,7 @@ function newest(reports: readonly ReportResponse[]): ReportResponse | null {
 export function buildSnapshot({ startedMs, atMs, results, ...rest }: PollResults): ClusterSnapshot {
   const members = results
     .map(({ member, response, receivedMs }) => memberSnapshot(member, response, receivedMs))
-    .toSorted((a, b) => byName(a.facts, b.facts));
+    .toSorted((a, b) => compareMemberNames(a.facts, b.facts));
   const reports = members.flatMap(({ report }) => report ?? []);
   return {
     startedMs,

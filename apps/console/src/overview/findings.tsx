@@ -5,7 +5,7 @@ import {
   type Finding,
   splitAdvice,
   levelLabel,
-  nameOf,
+  memberDisplayName,
 } from '@conclave/diagnostics';
 import { CopyButton } from '../components/command.js';
 import { Tag, type Tone } from '../components/layout.js';
@@ -109,6 +109,6 @@ function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): 
 
 /** Capitalizes the text, unless it starts with a member name. */
 function sentence(text: string, facts: ClusterFacts): string {
-  const isName = facts.members.some((one) => text.startsWith(nameOf(one)));
+  const isName = facts.members.some((one) => text.startsWith(memberDisplayName(one)));
   return isName ? text : text.charAt(0).toUpperCase() + text.slice(1);
 }

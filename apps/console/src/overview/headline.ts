@@ -2,7 +2,7 @@ import {
   type Finding,
   type MemberFacts,
   faultTolerance,
-  writeOutageOf,
+  describeWriteOutage,
 } from '@conclave/diagnostics';
 
 export interface HealthHeadline {
@@ -17,7 +17,7 @@ export function healthHeadline(
   isFresh: boolean,
 ): HealthHeadline {
   const { text, spare } = faultTolerance(members);
-  const outage = writeOutageOf(findings);
+  const outage = describeWriteOutage(findings);
   if (outage !== null) return { tone: 'bad', title: `Critical: ${outage}.` };
   const worst = findings[0]?.level ?? 'note';
   if (spare < 0 || worst === 'trouble') return { tone: 'bad', title: `Critical. ${text}.` };

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { type MemberFacts, nameOf } from '@conclave/diagnostics';
+import { type MemberFacts, memberDisplayName } from '@conclave/diagnostics';
 import { useQuery } from '../query.js';
 import { Plot } from '../components/plot.js';
 import { countText, durationText } from '../format/units.js';
@@ -49,8 +49,8 @@ export function LoadCard({ members }: { readonly members: readonly MemberFacts[]
       />
       {incomplete.length > 0 && (
         <p class="muted">
-          History is incomplete for {incomplete.map(nameOf).join(', ')} (unreachable, recently
-          started, or running an older release), so rates may be too low.
+          History is incomplete for {incomplete.map(memberDisplayName).join(', ')} (unreachable,
+          recently started, or running an older release), so rates may be too low.
         </p>
       )}
     </section>

@@ -1,10 +1,10 @@
 /** One card per member, with its status and restart safety. */
 import type { VNode } from 'preact';
 import { hexId } from '@conclave/base';
-import { type RestartEvidence, nameOf } from '@conclave/diagnostics';
+import { type RestartEvidence, memberDisplayName } from '@conclave/diagnostics';
 import { Facts } from '../components/layout.js';
 import { RestartSafety, MemberRole, lagText } from '../components/member-state.js';
-import { bytesText, spanText } from '../format/units.js';
+import { formatBytes, spanText } from '../format/units.js';
 import { routeHref } from '../route.js';
 import type { MemberSnapshot } from './cluster-snapshot.js';
 
@@ -35,7 +35,7 @@ function MemberCard({
 }): VNode {
   const { facts, report } = one;
   const allFacts = all.map((other) => other.facts);
-  const name = nameOf(facts);
+  const name = memberDisplayName(facts);
   return (
     <li class="card">
       <header>
@@ -68,5 +68,5 @@ function MemberCard({
 }
 
 function diskText(free: number, total: number): string {
-  return total === 0 ? 'unknown' : `${bytesText(free)} free of ${bytesText(total)}`;
+  return total === 0 ? 'unknown' : `${formatBytes(free)} free of ${formatBytes(total)}`;
 }

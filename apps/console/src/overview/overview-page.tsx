@@ -1,6 +1,6 @@
 /** Cluster health, restart safety, load and quota usage on one page. */
 import type { VNode } from 'preact';
-import { type Finding, findingsOf, faultTolerance } from '@conclave/diagnostics';
+import { type Finding, diagnoseCluster, faultTolerance } from '@conclave/diagnostics';
 import { useQuery } from '../query.js';
 import { QueryView } from '../components/query-view.js';
 import { Notice, Page } from '../components/layout.js';
@@ -67,7 +67,7 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
     prefixes: usage.value?.prefixes ?? null,
     backup: backup.value,
   };
-  const findings = snapshot.lacksReports ? [] : findingsOf(facts);
+  const findings = snapshot.lacksReports ? [] : diagnoseCluster(facts);
   return (
     <>
       <Headline snapshot={snapshot} findings={findings} isFresh={evidence.isFresh} />

@@ -1,11 +1,11 @@
 /** Shows quota usage and the largest prefixes. */
 import type { VNode } from 'preact';
-import { type ClusterFacts, nameOf, highestQuotaUsage } from '@conclave/diagnostics';
+import { type ClusterFacts, memberDisplayName, highestQuotaUsage } from '@conclave/diagnostics';
 import type { QueryState } from '../query.js';
 import { QueryView } from '../components/query-view.js';
 import { Card } from '../components/layout.js';
 import { PrefixLink } from '../components/prefix-link.js';
-import { bytesText, countOf } from '../format/units.js';
+import { formatBytes, countOf } from '../format/units.js';
 import { type KeyspaceUsage, type PrefixUsage, totalBytes } from './keyspace-usage.js';
 import { ReclaimSpaceButton } from './space-dialog.js';
 
@@ -34,8 +34,8 @@ export function QuotaCard({
             value={space.used}
             aria-label="Quota usage"
           />
-          <strong>{bytesText(space.used)}</strong> of {bytesText(space.quota)} quota (
-          {percentText(space.used / space.quota)}) on {nameOf(space.one)}
+          <strong>{formatBytes(space.used)}</strong> of {formatBytes(space.quota)} quota (
+          {percentText(space.used / space.quota)}) on {memberDisplayName(space.one)}
         </p>
       )}
       <QueryView query={usage}>
@@ -44,7 +44,7 @@ export function QuotaCard({
             <Prefixes of={value} />
             {value.historyBytes > HISTORY_FRACTION_MIN * usedBytes(value) && (
               <div class="row">
-                <p class="muted">Key history uses about {bytesText(value.historyBytes)}.</p>
+                <p class="muted">Key history uses about {formatBytes(value.historyBytes)}.</p>
                 <ReclaimSpaceButton facts={facts} done={usage.refresh} />
               </div>
             )}
@@ -70,7 +70,7 @@ function Prefixes({ of }: { readonly of: KeyspaceUsage }): VNode {
       {rest.length > 0 && (
         <p class="muted">
           {countOf(rest.length, 'more prefix', 'more prefixes')}:{' '}
-          {bytesText(rest.reduce((sum, one) => sum + totalBytes(one), 0))}.
+          {formatBytes(rest.reduce((sum, one) => sum + totalBytes(one), 0))}.
         </p>
       )}
     </>
@@ -87,7 +87,7 @@ function PrefixRow({ one, all }: { readonly one: PrefixUsage; readonly all: numb
     <li>
       <PrefixLink of={one.prefix} />
       <span class="size">
-        {bytesText(totalBytes(one))} <span class="muted">in {countOf(one.keys, 'key')}</span>
+        {formatBytes(totalBytes(one))} <span class="muted">in {countOf(one.keys, 'key')}</span>
       </span>
       <span class="bar" aria-hidden="true">
         <span style={{ width: percentText(fraction) }} />

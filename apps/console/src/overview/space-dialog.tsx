@@ -1,7 +1,7 @@
 /** Dialogs that reclaim storage space and disarm the NOSPACE alarm. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { type ClusterFacts, isShortOfSpace } from '@conclave/diagnostics';
+import { type ClusterFacts, isLowOnSpace } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import { Dialog } from '../components/dialog.js';
 import { countText } from '../format/units.js';
@@ -19,7 +19,7 @@ interface SpaceProps {
  */
 export function SpaceButton({ facts, done }: SpaceProps): VNode {
   const [isOpen, open, close] = useOpen(done);
-  if (!isOpen && isShortOfSpace(facts.members, []))
+  if (!isOpen && isLowOnSpace(facts.members, []))
     return <ReclaimSpaceButton facts={facts} done={done} />;
   return (
     <>

@@ -5,7 +5,7 @@ import { useQuery } from '../query.js';
 import { QueryView } from '../components/query-view.js';
 import { Card } from '../components/layout.js';
 import { PrefixLink } from '../components/prefix-link.js';
-import { bytesText, countText } from '../format/units.js';
+import { formatBytes, countText } from '../format/units.js';
 import { type TopUsage, fetchTopUsage } from './requests.js';
 
 const POLL_INTERVAL_MS = 5_000;
@@ -36,8 +36,8 @@ export function BusiestCards({ member }: { readonly member: string }): VNode {
               {clients.slice(0, ROWS_MAX).map((row) => (
                 <Line key={row.client} title={row.client} name={row.client}>
                   {`${countText(row.calls)}/s`}
-                  {`${bytesText(row.requestBytes)}/s`}
-                  {`${bytesText(row.answerBytes)}/s`}
+                  {`${formatBytes(row.requestBytes)}/s`}
+                  {`${formatBytes(row.answerBytes)}/s`}
                 </Line>
               ))}
             </Top>

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { Card, Facts } from '../components/layout.js';
-import { agoText, bytesText, durationText, timeText } from '../format/units.js';
+import { agoText, formatBytes, durationText, timeText } from '../format/units.js';
 import { updateParams, route, routeHref } from '../route.js';
 import { keyToParam } from '../key-param.js';
 import type { SlowEpisode } from './episodes.js';
@@ -85,8 +85,8 @@ function Details({ slowest: of, others }: SlowEpisode): VNode {
           ['Time', timeText(call.timeMs)],
           ['Client', client === '' ? 'internal request' : client],
           ['Member', <a href={routeHref('members', {})}>{member}</a>],
-          ['Request', `${call.method}, ${bytesText(call.requestBytes)}`],
-          ['Response', bytesText(call.answerBytes)],
+          ['Request', `${call.method}, ${formatBytes(call.requestBytes)}`],
+          ['Response', formatBytes(call.answerBytes)],
           ...keyLink(of),
         ]}
       />

@@ -3,7 +3,7 @@ import { hexId } from '@conclave/base';
 import {
   type ClientRow,
   type PrefixRow,
-  type TopLook,
+  type MemberTopSample,
   type TopPage,
   type WatchRow,
   busiestClients,
@@ -60,7 +60,7 @@ export async function fetchSlowRequests(
 export interface TopUsage {
   /** Members collect statistics only while they are polled, and have just started. */
   readonly isWarmingUp: boolean;
-  readonly samples: readonly TopLook[];
+  readonly samples: readonly MemberTopSample[];
   readonly clients: readonly ClientRow[];
   readonly prefixes: readonly PrefixRow[];
   readonly watches: readonly WatchRow[];

@@ -3,8 +3,8 @@ import {
   STATUS_NAMES,
   Status,
   prefixEnd,
-  shownBytes,
-  shownText,
+  escapeBytes,
+  escapeText,
   toByteString,
 } from '@conclave/base';
 import {
@@ -49,7 +49,7 @@ export function describeSlowCall(call: SlowCall, member: string): SlowRequest {
     call,
     operation:
       method === LOGIN && call.user !== ''
-        ? `Login as ${shownText(call.user)}`
+        ? `Login as ${escapeText(call.user)}`
         : operationName(method),
     keys: rangeText(key, rangeEnd),
     client: clientText(call),
@@ -69,13 +69,13 @@ function operationName(method: string): string {
 
 /** Formats a prefix as `app/*`. */
 export function rangeText(key: Uint8Array, end: Uint8Array): string {
-  const first = shownBytes(key);
+  const first = escapeBytes(key);
   if (end.length === 0) return first;
   const isOpen = end.length === 1 && end[0] === 0;
   if (isOpen)
     return key.length <= 1 && (key[0] ?? 0) === 0 ? 'all keys' : `${first} and all later keys`;
   const isPrefix = prefixEnd(toByteString(key)) === toByteString(end);
-  return isPrefix ? `${first}*` : `${first} to ${shownBytes(end)}`;
+  return isPrefix ? `${first}*` : `${first} to ${escapeBytes(end)}`;
 }
 
 /** `ann at 10.0.0.7 via gateway g1` */
@@ -83,9 +83,9 @@ function clientText({ user, address }: SlowCall): string {
   const [client = '', gateway] = address.split(/(?:^| )gateway /, 2);
   const host = client === INTERNAL_ADDRESS ? '' : client.replace(/:\d+$/, '');
   const parts = [
-    shownText(user),
-    host === '' ? '' : `${user === '' ? '' : 'at '}${shownText(host)}`,
-    gateway === undefined ? '' : `via gateway ${shownText(gateway.split(' ')[0] ?? '')}`,
+    escapeText(user),
+    host === '' ? '' : `${user === '' ? '' : 'at '}${escapeText(host)}`,
+    gateway === undefined ? '' : `via gateway ${escapeText(gateway.split(' ')[0] ?? '')}`,
   ];
   return parts.filter((part) => part !== '').join(' ');
 }

@@ -2,12 +2,12 @@
  * Validates the watch replicator between two etcds, because other tests use it to check Conclave.
  */
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import type { RequestOp } from '@conclave/wire';
 import { RawCallError, type RawClient } from '../testing/clients/raw-client.js';
 import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 const STEPS = 400;
 const LEASES = 8;
 

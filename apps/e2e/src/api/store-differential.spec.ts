@@ -3,7 +3,7 @@
  * byte, HashKV at random revisions, and finally the complete watch history.
  */
 import { Random, toHex } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -39,7 +39,7 @@ import {
 
 const REQUESTS = Number(process.env['REQUESTS'] ?? 4_000);
 const MINOR = etcdMinor();
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 /** etcd's sort is stable only up to this many rows. */
 const STABLE_MAX = 12;
 
@@ -84,7 +84,7 @@ class Differential {
   readonly requests = new RandomRequests(this.random.fork());
   readonly ours = new StoreHarness({
     cacheBytesMax: 1_000,
-    hashesKept: 0,
+    retainedHashes: 0,
     rangeSliceRows: 3,
     compactionBatchRows: 2,
   });
@@ -97,7 +97,7 @@ class Differential {
   constructor(etcd: RawClient) {
     this.etcd = etcd;
     this.requests.anySortInTxn = false;
-    this.ours.store.answersAs37 = MINOR >= 7;
+    this.ours.store.etcd37Responses = MINOR >= 7;
   }
 
   async step(): Promise<void> {
@@ -125,7 +125,7 @@ class Differential {
     if (!this.random.chance(0.02)) return;
     this.ours.flush();
     this.ours.reopen();
-    this.ours.store.answersAs37 = MINOR >= 7;
+    this.ours.store.etcd37Responses = MINOR >= 7;
   }
 
   #count(what: string): void {

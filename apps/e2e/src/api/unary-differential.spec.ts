@@ -6,7 +6,7 @@
  * SEED=n replays the random part.
  */
 import { Random, encodeUtf8, fromByteString } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { Feature } from '@conclave/statemachine';
 import { METHODS_BY_PATH, PutRequest, RangeRequest, TxnRequest } from '@conclave/wire';
 import { Bench, requestBytes } from '../../../../libs/server/api/src/testing/bench.js';
@@ -260,7 +260,7 @@ describe(`against etcd ${etcdVersion()}`, () => {
   }, 60_000);
 
   test('random calls return the same results', async () => {
-    const seed = seedOf(process.env);
+    const seed = testSeed(process.env);
     console.log(`api-differential: SEED=${seed}`);
     const bench = benchLike();
     const calls = new RandomCalls(new Random(seed));

@@ -6,7 +6,7 @@
  */
 import { EMPTY_METADATA, type Metadata, Random, Status } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { AuthenticateResponse, METHODS_BY_PATH } from '@conclave/wire';
 import { Bench, requestBytes } from '../../../../libs/server/api/src/testing/bench.js';
 import { type AuthCall, RandomAuthCalls, USERS } from '../testing/etcd/random-auth-calls.js';
@@ -97,7 +97,7 @@ describe(`against etcd ${etcdVersion()}`, () => {
   });
 
   test('random users with random permissions get the same responses', async () => {
-    const seed = seedOf(process.env);
+    const seed = testSeed(process.env);
     console.log(`auth-differential: SEED=${seed}`);
     const random = new Random(seed);
     const calls = new RandomAuthCalls(random.fork());

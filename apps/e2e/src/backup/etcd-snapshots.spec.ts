@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { assertDefined, encodeUtf8 } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { type CommandResult, runApp } from '../testing/process.js';
@@ -22,7 +22,7 @@ import {
 
 jest.setTimeout(180_000);
 
-const seed = seedOf(process.env);
+const seed = testSeed(process.env);
 
 /** Written by a release that stored cluster version 3.7 in its backups. */
 const OLD_BACKUP = join(REPO_ROOT, 'libs/ops/migration/testdata/format-2.backup.gz');

@@ -4,14 +4,14 @@
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { StockEtcd, etcdReleases } from '../testing/etcd/stock-etcd.js';
 import { ROOT, addUsers, observeState, writeSampleState } from '../testing/etcd/sample-state.js';
 
 jest.setTimeout(180_000);
 
-const seed = seedOf(process.env);
+const seed = testSeed(process.env);
 
 describe.each(etcdReleases())(`a restore by etcd $name (SEED=${seed})`, (release) => {
   let etcd: StockEtcd;

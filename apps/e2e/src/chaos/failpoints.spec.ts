@@ -7,13 +7,13 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { type MemberSlot, type TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { ChaosCluster } from '../testing/chaos/chaos-cluster.js';
 import { memberIds } from '../testing/cluster/membership.js';
 import { httpGet, run, tool, until } from '../testing/process.js';
 
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 const HIT_MS = 40_000;
 const PANIC_EXIT_CODE = 2;
 /** Small segments and early log truncation, so that a member that was down needs a snapshot. */

@@ -2,10 +2,10 @@
  * A short run of the most important faults; `npm run chaos` offers all of them. Each run checks
  * every response, every watch, the leases and the hashes of all members.
  */
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { FAULT_NAMES, reportLines, runChaos } from '../testing/chaos/run.js';
 
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 const TEST_MS = 120_000;
 
 test.each([

@@ -5,7 +5,7 @@
  * Set `ROUNDS=200 SEED=1` for a long run.
  */
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import type { GatewaySlot, MemberSlot } from '../testing/cluster/cluster.js';
 import {
@@ -22,7 +22,7 @@ import { ReferenceEtcd } from '../testing/etcd/reference-etcd.js';
 import { until } from '../testing/process.js';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 6);
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 /** The store is compared with etcd at this interval and at the end. */
 const REFERENCE_ROUNDS = 20;
 const RESTART_MS = 500;

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Random, decodeUtf8, encodeUtf8, toHex } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { type KeyValue, PutRequest } from '@conclave/wire';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { type CommandResult, bundle, run, runApp } from '../testing/process.js';
@@ -14,7 +14,7 @@ jest.setTimeout(180_000);
 
 const KEYS = 10_000;
 const PUTS_TOGETHER = 100;
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 
 async function ours(): Promise<{ endpoints: string; stop: () => Promise<void> }> {
   const cluster = await TestCluster.start({ members: 1 });

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { Random, encodeUtf8 } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import type { MemberSlot } from '../testing/cluster/cluster.js';
 import {
@@ -20,7 +20,7 @@ import {
 import { type TestProcess, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 const VALUE_BYTES = 64 * 1024;
 const VALUES = 1_024;
 /** The state is flushed and the log is truncated every 10 s. */

@@ -5,13 +5,13 @@
  * Set `KILLS=50 SEED=1` for a long run.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { caughtUp, storeView } from '../testing/feed/load.js';
 import { FeedCluster, LEASE_TTL_S } from '../testing/feed/feed-cluster.js';
 import { until } from '../testing/process.js';
 
 const KILLS = Number(process.env['KILLS'] ?? 8);
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 
 jest.setTimeout(90_000 + KILLS * 15_000);
 

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { TestCluster, etcdctl, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { sendHttp as v2Ask } from '../testing/clients/json-client.js';
 import {
@@ -28,7 +28,7 @@ import {
 
 jest.setTimeout(180_000);
 
-const seed = seedOf(process.env);
+const seed = testSeed(process.env);
 /** Makes etcd commit its database rarely, so that recent writes exist only in its WAL. */
 const LAZY = ['--backend-batch-interval', '10m', '--backend-batch-limit', '200'];
 

@@ -6,14 +6,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Random, assertDefined } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { AuthService, EventType, LeaseService, type RequestOp } from '@conclave/wire';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { type TestProcess, runApp, startApp, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { ReferenceEtcd, STOCK_LIMITS } from '../testing/etcd/reference-etcd.js';
 
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 const LEASE = 0x7000_0000_0000_0001n;
 const LASTING = 0x7000_0000_0000_0002n;
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };

@@ -8,12 +8,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { Random } from '@conclave/base';
 import { Client, ClientError, prefix, put, when, type WatchBatch } from '@conclave/sdk';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { until } from '../testing/process.js';
 
 const KILLS = Number(process.env['KILLS'] ?? 4);
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 const WRITERS = 4;
 
 jest.setTimeout(90_000 + KILLS * 30_000);

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Random } from '@conclave/base';
 import { Client, prefix } from '@conclave/sdk';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { startApp, TestProcess, until } from '../testing/process.js';
@@ -163,7 +163,7 @@ function pauseWhileHolding(worker: TestProcess): Promise<void> {
 }
 
 test('fencing tokens prevent concurrent writes while members are killed and holders are paused', async () => {
-  const seed = seedOf(process.env);
+  const seed = testSeed(process.env);
   console.log(`seed ${seed}; repeat with SEED=${seed}`);
   const random = new Random(seed);
   const cluster = await TestCluster.start({ members: 3 });

@@ -6,7 +6,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { connect, type ConnectionOptions } from 'node:tls';
 import { encodeUtf8 } from '@conclave/base';
-import { makeAuthority } from '@conclave/certs';
+import { createCa } from '@conclave/certs';
 import { Etcd3 } from 'etcd3';
 import { freePorts } from '../testing/ports.js';
 import { type TestProcess, run, until } from '../testing/process.js';
@@ -117,7 +117,7 @@ test('a client without a certificate is rejected, and each process logs the reas
 });
 
 test('a gateway with a certificate from another CA cannot connect to any member', async () => {
-  const other = await makeAuthority({ commonName: 'other', organization: 'other' }, 2);
+  const other = await createCa({ commonName: 'other', organization: 'other' }, 2);
   await cluster.certify('stranger', other);
   const [port] = await freePorts(1);
   const url = `https://127.0.0.1:${port}`;

@@ -6,7 +6,7 @@
  * SEED=n replays the random part; V2_REQUESTS=n makes it longer.
  */
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { until } from '../testing/process.js';
 import { V2Requests } from '../testing/v2/random-requests.js';
 import { type V2Wait, V2Targets } from '../testing/v2/targets.js';
@@ -47,7 +47,7 @@ async function agreed(waits: V2Wait[], note: string): Promise<void> {
 test(
   'random requests and concurrent waits return the same results',
   async () => {
-    const seed = seedOf(process.env);
+    const seed = testSeed(process.env);
     console.log(`v2-differential: SEED=${seed}, ${REQUESTS} requests`);
     const random = new Random(seed);
     const requests = new V2Requests(random);

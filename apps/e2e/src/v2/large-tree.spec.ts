@@ -4,7 +4,7 @@
  * the test process, so that event-loop delays can be measured.
  */
 import { NO_PROBE, Random } from '@conclave/base';
-import { ClientEdge } from '@conclave/client-endpoints';
+import { ClientEndpoints } from '@conclave/client-endpoints';
 import { API_DEFAULTS, Api } from '@conclave/api';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { V2Service } from '@conclave/wire';
@@ -71,7 +71,7 @@ test(`${KEYS} keys are read as one tree`, async () => {
     hasLeader: () => true,
     isLearner: () => false,
   };
-  const edge = new ClientEdge(
+  const edge = new ClientEndpoints(
     { v2: true },
     { handler: api, view, probe: NO_PROBE, exposition: () => '' },
   );

@@ -1,4 +1,4 @@
-import { NO_PROBE, type PasswordRefusal } from '@conclave/base';
+import { NO_PROBE, type PasswordError } from '@conclave/base';
 import { BcryptPasswords, type PasswordOptions } from './passwords.js';
 
 /**
@@ -17,7 +17,7 @@ function setUp(options: Partial<PasswordOptions> = {}) {
   };
   const settings = { cost: 10, parallel: 2, waitingMax: 3, ...options };
   const passwords = new BcryptPasswords(settings, NO_PROBE, () => bcrypt);
-  const verify = (password: string, hash: string): Promise<PasswordRefusal | boolean> =>
+  const verify = (password: string, hash: string): Promise<PasswordError | boolean> =>
     new Promise((resolve) => {
       passwords.verify(password, hash, (refusal, matches) => resolve(refusal ?? matches));
     });

@@ -8,7 +8,7 @@
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { availableParallelism } from 'node:os';
-import type { PasswordRefusal, Passwords, Probe } from '@conclave/base';
+import type { PasswordError, Passwords, Probe } from '@conclave/base';
 
 /** The part of the `bcrypt` package that is used. It is loaded on first use. */
 interface Bcrypt {
@@ -36,7 +36,7 @@ interface Job {
   /** Completes the job from the cache, if the password was verified while it was queued. */
   completeFromCache(): boolean;
   work(bcrypt: Bcrypt): Promise<void>;
-  refuse(refusal: PasswordRefusal): void;
+  refuse(refusal: PasswordError): void;
 }
 
 export class BcryptPasswords implements Passwords {
@@ -60,7 +60,7 @@ export class BcryptPasswords implements Passwords {
   }
 
   hash(password: string, done: HashDone): () => void {
-    const refuse = (refusal: PasswordRefusal): void => done(refusal, '');
+    const refuse = (refusal: PasswordError): void => done(refusal, '');
     if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) return later(() => refuse('too-long'));
     return this.#enqueue({
       completeFromCache: () => false,

@@ -149,7 +149,7 @@ async function discoverBySrv(
     ownName: config.name,
     ownPeerURLs: config.advertisePeerURLs,
   };
-  const { cluster, faults } = await srvCluster(query, DNS);
+  const { cluster, errors: faults } = await srvCluster(query, DNS);
   if (faults.length > 0) {
     probe.log('warn', 'failed to resolve during SRV discovery', { error: faults.join('; ') });
   }

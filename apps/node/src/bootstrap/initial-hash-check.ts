@@ -2,7 +2,7 @@ import { type Probe, hexId } from '@conclave/base';
 import type { OpenedMember } from '@conclave/member';
 import type { Tls } from '@conclave/sockets';
 import type { HashResult } from '@conclave/mvcc';
-import { differing } from '@conclave/replica';
+import { findDivergentMembers } from '@conclave/replica';
 import { fetchHashes } from '../peers/peer-hash.js';
 
 /**
@@ -33,7 +33,7 @@ export async function checkInitialHash(
   const request = { clusterId, revision: localHash.hashRevision, timeoutMs, tls };
   const hashes = await fetchHashes(others, request, probe);
   const hashByMember = new Map([[memberId, localHash.hash]]);
-  for (const { memberId: id, answer } of hashes) {
+  for (const { memberId: id, state: answer } of hashes) {
     if (answer === null || answer.compactRevision !== localHash.compactRevision) continue;
     hashByMember.set(id, answer.hash);
     if (answer.hash === localHash.hash) continue;
@@ -46,7 +46,7 @@ export async function checkInitialHash(
       'remote-peer-hash': answer.hash,
     });
   }
-  const mismatched = differing(hashByMember, machine.members.length);
+  const mismatched = findDivergentMembers(hashByMember, machine.members.length);
   if (mismatched.includes(memberId) || mismatched.includes(0n)) {
     throw new Error(
       `checkInitialHashKV failed: ${hexId(memberId)} found data inconsistency with peers; if the others agree ` +

@@ -6,15 +6,15 @@ import { randomBytes } from 'node:crypto';
 import type { Tls } from '@conclave/sockets';
 import { ConclaveError, type Probe, type Scheduler } from '@conclave/base';
 import {
-  type Beginning,
-  type Identity,
-  JOINING,
+  type InitialLog,
+  type MemberIdentity,
+  JOINING_LOG,
   type KnownPeer,
   type OpenedMember,
-  foundedWith,
-  foundersOf,
+  newClusterLog,
+  resolveInitialMembers,
   openMember as openData,
-  swappedFor,
+  detectSwappedDirectory,
 } from '@conclave/member';
 import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
 import { MemberDirectory, clusterId, holdsMember, memberId } from '@conclave/storage';
@@ -48,8 +48,8 @@ export interface OpenPorts {
 }
 
 interface BootstrapPlan {
-  readonly identity: Identity;
-  readonly beginning: Beginning;
+  readonly identity: MemberIdentity;
+  readonly initialLog: InitialLog;
   readonly known: readonly KnownPeer[];
 }
 
@@ -126,9 +126,9 @@ function rejectSwappedDirectory(
   const { identity } = home;
   if (identity === null) return;
   const idOf = memberIdFunction(config);
-  const expected = swappedFor(identity, config, members, idOf);
+  const expected = detectSwappedDirectory(identity, config, members, idOf);
   if (expected === null) return;
-  home.expect(clusterId(foundersOf(config, idOf).map((m) => m.id)), expected);
+  home.expect(clusterId(resolveInitialMembers(config, idOf).map((m) => m.id)), expected);
 }
 
 function memberIdFunction({
@@ -144,14 +144,14 @@ async function planBootstrap(
   const incarnation = randomBytes(8).readBigUInt64BE() | 1n;
   if (config.initialClusterState === 'existing') {
     const { known, ...ids } = await join(config, featureSupported, tls);
-    return { identity: { ...ids, incarnation }, beginning: JOINING, known };
+    return { identity: { ...ids, incarnation }, initialLog: JOINING_LOG, known };
   }
-  const initialMembers = foundersOf(config, memberIdFunction(config));
+  const initialMembers = resolveInitialMembers(config, memberIdFunction(config));
   const self = initialMembers.find((m) => m.name === config.name);
   if (!self) throw new Error(`couldn't find local name "${config.name}"`);
   const ids = { clusterId: clusterId(initialMembers.map((m) => m.id)), memberId: self.id };
   const identity = { ...ids, incarnation };
-  return { identity, beginning: foundedWith(initialMembers), known: initialMembers };
+  return { identity, initialLog: newClusterLog(initialMembers), known: initialMembers };
 }
 
 /**
@@ -162,7 +162,7 @@ async function join(
   config: NodeConfig,
   featureSupported: number,
   tls: Tls | null,
-): Promise<Omit<Identity, 'incarnation'> & { known: readonly KnownPeer[] }> {
+): Promise<Omit<MemberIdentity, 'incarnation'> & { known: readonly KnownPeer[] }> {
   const others = config.initialCluster.filter((m) => m.name !== config.name);
   if (others.length === 0) {
     throw new Error(

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Probe } from '@conclave/base';
-import { makeCertificate, readCertificate, writePair } from '@conclave/certs';
+import { createCertificate, readCertificate, writePair } from '@conclave/certs';
 import type { SelfSignedSpec } from '../config/tls-config.js';
 
 /** Keeps a certificate that has not expired, because clients may have pinned it. */
@@ -12,7 +12,7 @@ export async function makeSelfSigned(
 ): Promise<void> {
   for (const spec of certificates) {
     if (isValid(spec)) continue;
-    const generated = await makeCertificate(
+    const generated = await createCertificate(
       {
         subject: { commonName: '', organization: 'conclave' },
         hosts: [...new Set(spec.urls.flatMap(hostOf))],

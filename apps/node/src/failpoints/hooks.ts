@@ -5,7 +5,7 @@
  */
 import type { DiskDone, Engine, EngineOp, LogDisk } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
-import type { MemberHome, MemberSeams, OpenedMember } from '@conclave/member';
+import type { MemberDirectory, MemberTestHooks, OpenedMember } from '@conclave/member';
 import { compactionMark } from '@conclave/mvcc';
 import type { PeerTransport, SnapshotTransfer } from '@conclave/replica';
 import type { StateMachine } from '@conclave/statemachine';
@@ -15,7 +15,7 @@ import type { Failpoints } from './failpoints.js';
 import type { FailpointName } from './names.js';
 
 /** Each hook is called once, before the objects that it receives are used. */
-export interface FailpointHooks extends MemberSeams {
+export interface FailpointHooks extends MemberTestHooks {
   member(parts: OpenedMember): void;
 }
 
@@ -71,7 +71,7 @@ function onLogDisk(disk: LogDisk, hit: Hit): void {
     );
 }
 
-function onLog(log: DurableLog, directory: MemberHome, hit: Hit): void {
+function onLog(log: DurableLog, directory: MemberDirectory, hit: Hit): void {
   const append = log.append.bind(log);
   log.append = (request, done) => {
     hit('raftBeforeSave');

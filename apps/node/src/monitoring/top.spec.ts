@@ -1,5 +1,5 @@
 import { TaskQueue } from '@conclave/testkit';
-import type { TopAnswer } from '@conclave/api';
+import type { TopResult } from '@conclave/api';
 import { TopReporter, type TopPorts } from './top.js';
 
 const NO_TRAFFIC: TopPorts['traffic'] = {
@@ -36,7 +36,7 @@ class Member {
   /** Sends concurrent requests, and returns the key and event counts of each response. */
   request(depths: readonly number[]): readonly (readonly [number, number] | null)[] {
     const results: ([number, number] | null)[] = [];
-    const onResult = (top: TopAnswer | null): void => {
+    const onResult = (top: TopResult | null): void => {
       const page = top === null ? null : JSON.parse(top.json);
       results.push(page === null ? null : [page.keys, page.watches[0].events]);
     };

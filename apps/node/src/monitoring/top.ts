@@ -6,11 +6,11 @@
  * `SIZES_CACHE_MS`. Watches are counted for every request, so that two responses give an event
  * rate. The HTTP page shows key names without authentication, so a flag must enable it.
  */
-import type { TopAnswer } from '@conclave/api';
+import type { TopResult } from '@conclave/api';
 import { type ByteString, type Clock, decodeUtf8, fromByteString } from '@conclave/base';
 import type { HttpExtension } from '@conclave/client-endpoints';
 import type { KvStore, PrefixSizes } from '@conclave/mvcc';
-import type { RangeWatchers, WatchRoom, WatchersByRange } from '@conclave/watch';
+import type { RangeWatchers, WatchDispatcher, WatchersByRange } from '@conclave/watch';
 import type { TrafficCounter } from './traffic.js';
 
 const PATH = '/debug/top';
@@ -26,7 +26,7 @@ const DISABLED_MESSAGE = `${PATH} is disabled because it exposes key names; star
 
 export interface TopPorts {
   readonly store: Pick<KvStore, 'survey'>;
-  readonly watches: Pick<WatchRoom, 'survey'>;
+  readonly watches: Pick<WatchDispatcher, 'survey'>;
   readonly clock: Clock;
   readonly traffic: Pick<TrafficCounter, 'clients' | 'prefixes' | 'markRead'>;
 }
@@ -56,7 +56,7 @@ export class TopReporter {
    * `depth` is the number of path segments in a prefix, and `limit` the number of rows in each
    * list. The result is null if too many requests are waiting.
    */
-  get(depth: number, limit: number, reply: (top: TopAnswer | null) => void): void {
+  get(depth: number, limit: number, reply: (top: TopResult | null) => void): void {
     const countedMs = Math.round(this.#traffic.markRead());
     this.#sizes.get(depth, (sizes) => {
       if (sizes === null) return reply(null);

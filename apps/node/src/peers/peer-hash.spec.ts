@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { NO_PROBE } from '@conclave/base';
-import type { HashResult, Store } from '@conclave/mvcc';
+import type { HashResult, MvccStore } from '@conclave/mvcc';
 import { fetchHashes, peerHashHttp } from './peer-hash.js';
 import { requestPeer } from './peer-request.js';
 
@@ -17,7 +17,7 @@ const store = {
       done({ ok: true, hash: 100 + revision, revision: 9, hashRevision, compactRevision: 4 });
     }
   },
-} as unknown as Store;
+} as unknown as MvccStore;
 
 const server = createServer(
   peerHashHttp(

@@ -5,7 +5,7 @@
 import type { IncomingMessage } from 'node:http';
 import { type Probe, type Revision, hexId } from '@conclave/base';
 import type { Http1Handler, Tls } from '@conclave/sockets';
-import type { HashResult, Store } from '@conclave/mvcc';
+import type { HashResult, MvccStore } from '@conclave/mvcc';
 import type { MemberHash, StateHash } from '@conclave/replica';
 import type { MemberRecord } from '@conclave/statemachine';
 import { EtcdError } from '@conclave/wire';
@@ -21,7 +21,7 @@ const ERROR_MESSAGES: Readonly<Record<string, string>> = {
 };
 
 /** Serves the hash of `store`. */
-export function peerHashHttp(clusterId: () => bigint, store: () => Store): Http1Handler {
+export function peerHashHttp(clusterId: () => bigint, store: () => MvccStore): Http1Handler {
   return (request, response) => {
     const send = (status: number, body: string): void => {
       const type = status === 200 ? 'application/json' : 'text/plain; charset=utf-8';
@@ -93,7 +93,7 @@ export function fetchHashes(
     members.map(async ({ id, peerURLs }) => {
       for (const url of peerURLs) {
         try {
-          return { memberId: id, answer: await fetchHash(url, request) };
+          return { memberId: id, state: await fetchHash(url, request) };
         } catch (error) {
           probe.log('warn', 'failed hash kv request', {
             'remote-peer-id': hexId(id),
@@ -103,7 +103,7 @@ export function fetchHashes(
           });
         }
       }
-      return { memberId: id, answer: null };
+      return { memberId: id, state: null };
     }),
   );
 }

@@ -11,7 +11,7 @@ import {
   SnapshotLinks,
 } from '@conclave/peer-links';
 import type { Tls } from '@conclave/sockets';
-import type { PeerNetwork, PeerSide } from '@conclave/member';
+import type { PeerNetwork, PeerNetworkEvents } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
 import { tracedHandler } from '@conclave/telemetry';
 import type { RaftMessage } from '@conclave/wire';
@@ -37,13 +37,13 @@ export class LinkNetwork implements PeerNetwork {
   readonly #host: LinkHost;
   readonly #server: LinkServer;
 
-  constructor({ tracer, traffic, ...ports }: PeerNetworkPorts, side: PeerSide) {
+  constructor({ tracer, traffic, ...ports }: PeerNetworkPorts, side: PeerNetworkEvents) {
     const handler = tracedHandler(side.handler, tracer, false);
     const shared = {
       ...ports,
       identity: () => side.identity(),
       slotOf: (id: bigint) => side.slotOf(id),
-      validateHelloResponse: side.judgeAnswer.bind(side),
+      validateHelloResponse: side.validateHelloResponse.bind(side),
     };
     const options = DEFAULT_LINK_OPTIONS;
     this.#links = new PeerLinks(options, shared, side);

@@ -2,13 +2,13 @@
  * Lets metrics, tracing and traffic statistics observe calls on their way to a `CallHandler`.
  * Observation never changes which handler code runs.
  */
-import { MESSAGE_HEAD_BYTES, sendFramed } from './framed-messages.js';
-import type { LongMessage } from './chunked-message.js';
-import { type CallHandler, type ServerCall, type ServerCallEvents, sendLong } from './call.js';
+import { MESSAGE_PREFIX_BYTES, sendFramed } from './framed-messages.js';
+import type { ChunkedMessage } from './chunked-message.js';
+import { type CallHandler, type ServerCall, type ServerCallEvents, sendChunked } from './call.js';
 import { type RequestHeaders } from './request-headers.js';
 import { Status, type StatusCode } from './status.js';
 import { type TraceSpan } from '../ports/trace.js';
-import { tracedHead } from '../ports/tracer.js';
+import { withTraceSpan } from '../ports/tracer.js';
 import type { UnaryHandler, UnaryResponder, UnaryServerCall, WriteSequence } from './unary-call.js';
 import { collectUnary } from './unary-adapter.js';
 
@@ -124,7 +124,7 @@ class ObservedUnaryHandler implements UnaryHandler {
   #tracedHandler(span: TraceSpan): UnaryHandler {
     // Earlier calls must not be overtaken.
     this.#inner.flush();
-    return this.#handler.unary?.(tracedHead(this.#observer.headers, span)) ?? this.#inner;
+    return this.#handler.unary?.(withTraceSpan(this.#observer.headers, span)) ?? this.#inner;
   }
 
   flush(): void {
@@ -162,7 +162,7 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
     this.#startMs = observer.startTime?.(timeoutMs) ?? 0;
   }
 
-  onResponse(_call: UnaryServerCall, message: Uint8Array | LongMessage): void {
+  onResponse(_call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void {
     if (this.isFinished) return;
     this.#span?.mark('reply');
     this.#observer.sent?.(1, message.length);
@@ -210,7 +210,7 @@ class ObservedStream implements ServerCall, ServerCallEvents {
     this.#startMs = startMs;
     this.#span = observer.started();
     this.headers =
-      this.#span === null ? observer.headers : tracedHead(observer.headers, this.#span);
+      this.#span === null ? observer.headers : withTraceSpan(observer.headers, this.#span);
   }
 
   open(handler: CallHandler): this {
@@ -223,12 +223,12 @@ class ObservedStream implements ServerCall, ServerCallEvents {
     return !this.#countSent(1, message.length) || this.#call.send(message);
   }
 
-  sendLong(message: LongMessage): boolean {
-    return !this.#countSent(1, message.length) || sendLong(this.#call, message);
+  sendChunked(message: ChunkedMessage): boolean {
+    return !this.#countSent(1, message.length) || sendChunked(this.#call, message);
   }
 
   sendFramed(framed: Uint8Array, count: number): boolean {
-    const bytes = framed.length - count * MESSAGE_HEAD_BYTES;
+    const bytes = framed.length - count * MESSAGE_PREFIX_BYTES;
     return !this.#countSent(count, bytes) || sendFramed(this.#call, framed, count);
   }
 

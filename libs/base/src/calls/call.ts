@@ -7,7 +7,7 @@
  * wait for `drained`.
  */
 
-import type { LongMessage } from './chunked-message.js';
+import type { ChunkedMessage } from './chunked-message.js';
 import type { Metadata, RequestHeaders } from './request-headers.js';
 import type { EndOrigin, StatusCode } from './status.js';
 import type { UnaryClientCall, UnaryHandler } from './unary-call.js';
@@ -23,7 +23,7 @@ export interface ServerCall {
   /** Sends a batch in the format of `framed-messages.ts`, if the transport supports it. */
   sendFramed?(framed: Uint8Array, count: number): boolean;
   /** Sends a chunked message without joining it, if the transport supports it. */
-  sendLong?(message: LongMessage): boolean;
+  sendChunked?(message: ChunkedMessage): boolean;
   end(code: StatusCode, message: string): void;
   /** Stops the delivery of request messages, so that a handler can bound its memory. */
   pauseInput(): void;
@@ -31,8 +31,8 @@ export interface ServerCall {
 }
 
 /** Sends a chunked message, joining it if the transport requires that. */
-export function sendLong(call: ServerCall, message: LongMessage): boolean {
-  return call.sendLong === undefined ? call.send(message.join()) : call.sendLong(message);
+export function sendChunked(call: ServerCall, message: ChunkedMessage): boolean {
+  return call.sendChunked === undefined ? call.send(message.join()) : call.sendChunked(message);
 }
 
 /** A handler's callbacks. None is invoked after `cancelled`, or after the handler calls `end`. */
@@ -73,7 +73,7 @@ export interface CallHandler {
    * the method is unknown or streaming, or if `open` would reject the headers; the caller then uses
    * `open`. A traced call has its own headers, and therefore its own handler.
    */
-  unary?(head: RequestHeaders): UnaryHandler | null;
+  unary?(headers: RequestHeaders): UnaryHandler | null;
 }
 
 /** The client side of a call. */
@@ -97,7 +97,7 @@ export const NO_CALL: ClientCall = Object.freeze({
 export interface ClientCallEvents {
   message(bytes: Uint8Array): void;
   /** Receives a chunked message for forwarding. If absent, the message is joined. */
-  longMessage?(message: LongMessage): void;
+  chunkedMessage?(message: ChunkedMessage): void;
   /** Invoked exactly once, after all other events. `origin` defaults to `handler`. */
   ended(code: StatusCode, message: string, origin?: EndOrigin): void;
   drained(): void;

@@ -1,13 +1,13 @@
-import { LongMessage, concatBytes } from '../index.js';
+import { ChunkedMessage, concatBytes } from '../index.js';
 
-const PIECES = [[1, 2], [], [3], [4, 5, 6, 7]].map((bytes) => Uint8Array.from(bytes));
-const long = (): LongMessage => new LongMessage([...PIECES], 7);
+const CHUNKS = [[1, 2], [], [3], [4, 5, 6, 7]].map((bytes) => Uint8Array.from(bytes));
+const long = (): ChunkedMessage => new ChunkedMessage([...CHUNKS], 7);
 
 test.each([1, 2, 3, 7])('reading %d bytes at a time returns all chunks in order', (step) => {
-  const message = long().behind(Uint8Array.of(0));
+  const message = long().prepend(Uint8Array.of(0));
   const out = new Uint8Array(8);
   for (let at = 0; at < 8; at += step) message.take(out, at, Math.min(step, 8 - at));
-  expect(out).toEqual(concatBytes([Uint8Array.of(0), ...PIECES]));
+  expect(out).toEqual(concatBytes([Uint8Array.of(0), ...CHUNKS]));
 });
 
 test('join returns the unread bytes, and reading past the end throws', () => {
@@ -20,15 +20,15 @@ test('join returns the unread bytes, and reading past the end throws', () => {
 test('next returns views of large chunks and copies of small ones', () => {
   const KIB = 1024;
   const sizes = [30, 0, 64 * KIB, 5, 40 * KIB, 100, 200, 0, 3 * KIB, 200 * KIB, 1];
-  const pieces = sizes.map((size, i) => new Uint8Array(size).fill(i + 1));
-  const all = concatBytes(pieces);
-  const message = new LongMessage([...pieces], all.length);
+  const chunks = sizes.map((size, i) => new Uint8Array(size).fill(i + 1));
+  const all = concatBytes(chunks);
+  const message = new ChunkedMessage([...chunks], all.length);
   const parts: Uint8Array[] = [];
   for (let left = all.length; left > 0; left -= parts[parts.length - 1]?.length ?? 0) {
     parts.push(message.next(Math.min(64 * KIB, left)));
   }
   expect(Buffer.compare(concatBytes(parts), all)).toBe(0);
-  const isView = (part: Uint8Array): boolean => pieces.some(({ buffer }) => buffer === part.buffer);
+  const isView = (part: Uint8Array): boolean => chunks.some(({ buffer }) => buffer === part.buffer);
   expect(parts.map((part) => [part.length, isView(part)])).toEqual([
     [30, false],
     [64 * KIB, true],

@@ -8,47 +8,47 @@ import { EMPTY_BYTES } from '../bytes.js';
 /** A chunk with at least this many bytes left is returned as a view. */
 const VIEW_BYTES_MIN = 32 * 1024;
 
-export class LongMessage {
+export class ChunkedMessage {
   /** The total size, including consumed bytes. */
   readonly length: number;
-  readonly #pieces: Uint8Array[];
+  readonly #chunks: Uint8Array[];
   #next = 0;
   /** The bytes already consumed from the next chunk. */
   #at = 0;
   #left: number;
 
   /** Takes ownership of the array. The chunks must not change, and `length` is their total size. */
-  constructor(pieces: Uint8Array[], length: number) {
-    this.#pieces = pieces;
+  constructor(chunks: Uint8Array[], length: number) {
+    this.#chunks = chunks;
     this.length = length;
     this.#left = length;
   }
 
   /** Returns a message that starts with `first`. This message must be unread, and is consumed. */
-  behind(first: Uint8Array): LongMessage {
-    this.#pieces.unshift(first);
-    return new LongMessage(this.#pieces, first.length + this.length);
+  prepend(first: Uint8Array): ChunkedMessage {
+    this.#chunks.unshift(first);
+    return new ChunkedMessage(this.#chunks, first.length + this.length);
   }
 
   /** The first chunk, which holds the response header. Valid only before reading. */
-  get head(): Uint8Array {
-    return this.#pieces[0] ?? EMPTY_BYTES;
+  get firstChunk(): Uint8Array {
+    return this.#chunks[0] ?? EMPTY_BYTES;
   }
 
   /** Copies the next `length` bytes to `out` at offset `from`. */
   take(out: Uint8Array, from: number, length: number): void {
     assertLe(length, this.#left, 'read past the end of a chunked message');
     this.#left -= length;
-    const pieces = this.#pieces;
+    const chunks = this.#chunks;
     const end = from + length;
     for (let at = from; at < end;) {
-      const piece = pieces[this.#next] as Uint8Array;
-      const n = Math.min(piece.length - this.#at, end - at);
-      out.set(n === piece.length ? piece : piece.subarray(this.#at, this.#at + n), at);
+      const chunk = chunks[this.#next] as Uint8Array;
+      const n = Math.min(chunk.length - this.#at, end - at);
+      out.set(n === chunk.length ? chunk : chunk.subarray(this.#at, this.#at + n), at);
       at += n;
       this.#at += n;
-      if (this.#at < piece.length) return;
-      pieces[this.#next++] = EMPTY_BYTES;
+      if (this.#at < chunk.length) return;
+      chunks[this.#next++] = EMPTY_BYTES;
       this.#at = 0;
     }
   }
@@ -65,11 +65,11 @@ export class LongMessage {
    * view of a large chunk or a copy of consecutive small ones.
    */
   next(max: number): Uint8Array {
-    const pieces = this.#pieces;
+    const chunks = this.#chunks;
     let length = 0;
-    for (let i = this.#next; i < pieces.length && length < max; i++) {
-      const piece = pieces[i] as Uint8Array;
-      const left = i === this.#next ? piece.length - this.#at : piece.length;
+    for (let i = this.#next; i < chunks.length && length < max; i++) {
+      const chunk = chunks[i] as Uint8Array;
+      const left = i === this.#next ? chunk.length - this.#at : chunk.length;
       if (left >= VIEW_BYTES_MIN) {
         if (length > 0) break;
         return this.#view(i, Math.min(left, max));
@@ -81,16 +81,16 @@ export class LongMessage {
 
   /** Returns a view of the next `length` bytes, which must all be in chunk `at`. */
   #view(at: number, length: number): Uint8Array {
-    const piece = this.#pieces[at] as Uint8Array;
+    const chunk = this.#chunks[at] as Uint8Array;
     const from = at === this.#next ? this.#at : 0;
     this.#next = at;
     this.#at = from + length;
     this.#left -= length;
-    if (this.#at === piece.length) {
-      this.#pieces[this.#next++] = EMPTY_BYTES;
+    if (this.#at === chunk.length) {
+      this.#chunks[this.#next++] = EMPTY_BYTES;
       this.#at = 0;
     }
-    return piece.subarray(from, from + length);
+    return chunk.subarray(from, from + length);
   }
 
   /** Returns the remaining bytes as one array. */

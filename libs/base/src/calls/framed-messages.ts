@@ -4,16 +4,16 @@
  */
 import type { ServerCall } from './call.js';
 
-export const MESSAGE_HEAD_BYTES = 5;
+export const MESSAGE_PREFIX_BYTES = 5;
 
 /** Writes the prefix of a message and returns the end offset. */
-export function putMessageHead(length: number, out: Uint8Array, at: number): number {
+export function putMessagePrefix(length: number, out: Uint8Array, at: number): number {
   out[at] = 0;
   out[at + 1] = length >>> 24;
   out[at + 2] = length >>> 16;
   out[at + 3] = length >>> 8;
   out[at + 4] = length;
-  return at + MESSAGE_HEAD_BYTES;
+  return at + MESSAGE_PREFIX_BYTES;
 }
 
 /**
@@ -23,11 +23,11 @@ export function putMessageHead(length: number, out: Uint8Array, at: number): num
 export function sendFramed(call: ServerCall, framed: Uint8Array, count: number): boolean {
   if (call.sendFramed !== undefined) return call.sendFramed(framed, count);
   const view = new DataView(framed.buffer, framed.byteOffset, framed.length);
-  let goesOn = true;
+  let hasCredit = true;
   for (let at = 0; at < framed.length;) {
-    const from = at + MESSAGE_HEAD_BYTES;
+    const from = at + MESSAGE_PREFIX_BYTES;
     at = from + view.getUint32(at + 1);
-    goesOn = call.send(framed.subarray(from, at));
+    hasCredit = call.send(framed.subarray(from, at));
   }
-  return goesOn;
+  return hasCredit;
 }

@@ -20,12 +20,12 @@ export const SessionMetadata = {
 } as const;
 
 /** Returns a copy of a session's metadata with the write's sequence numbers added. */
-export function withPlace(metadata: Metadata, place: WriteSequence | null): Metadata {
-  if (place === null) return metadata;
+export function withWriteSequence(metadata: Metadata, position: WriteSequence | null): Metadata {
+  if (position === null) return metadata;
   const own = new Map(metadata);
-  own.set(SessionMetadata.SEQUENCE, String(place.sequence));
-  own.set(SessionMetadata.LOWEST, String(place.lowest));
-  if (place.address !== '') own.set(CallerMetadata.ADDRESS, place.address);
+  own.set(SessionMetadata.SEQUENCE, String(position.sequence));
+  own.set(SessionMetadata.LOWEST, String(position.lowest));
+  if (position.address !== '') own.set(CallerMetadata.ADDRESS, position.address);
   return own;
 }
 
@@ -43,5 +43,5 @@ export const SEQUENCE_BELOW_MARK = 'conclave: sequence below the lowest unanswer
 export const SESSION_WINDOW = 4096;
 
 /** The error for reads while a migration is copying data into the cluster. */
-export const STORE_FILLING =
+export const IMPORT_IN_PROGRESS =
   'conclave: this cluster is being filled from another one (conclavectl migrate): try again later';

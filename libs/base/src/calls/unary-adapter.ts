@@ -2,8 +2,8 @@
  * Passes a unary request that arrives as an opened call to its `UnaryHandler`. This happens if the
  * request spans several frames, is compressed, or comes from a protocol with no unary form.
  */
-import { LongMessage } from './chunked-message.js';
-import { type ServerCall, type ServerCallEvents, sendLong } from './call.js';
+import { ChunkedMessage } from './chunked-message.js';
+import { type ServerCall, type ServerCallEvents, sendChunked } from './call.js';
 import { Status, type StatusCode } from './status.js';
 import type { UnaryHandler, UnaryResponder, UnaryServerCall } from './unary-call.js';
 
@@ -62,9 +62,9 @@ class UnaryAdapter implements ServerCallEvents, UnaryResponder {
   /** The single response is sent regardless of flow-control credit. */
   drained(): void {}
 
-  onResponse(_call: UnaryServerCall, message: Uint8Array | LongMessage): void {
+  onResponse(_call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void {
     this.#state = 'finished';
-    if (message instanceof LongMessage) sendLong(this.#call, message);
+    if (message instanceof ChunkedMessage) sendChunked(this.#call, message);
     else this.#call.send(message);
     this.#call.end(Status.OK, '');
   }

@@ -5,7 +5,7 @@
  * request at once calls it directly. A request that arrives as an opened call reaches the same
  * handler through `collectUnary`.
  */
-import type { LongMessage } from './chunked-message.js';
+import type { ChunkedMessage } from './chunked-message.js';
 import type { EndOrigin, StatusCode } from './status.js';
 import type { Metadata } from './request-headers.js';
 
@@ -56,7 +56,7 @@ export interface UnaryServerCall {
 /** Receives exactly one result for each call that is not cancelled. */
 export interface UnaryResponder {
   /** Takes ownership of `message`, which must not change afterwards. */
-  onResponse(call: UnaryServerCall, message: Uint8Array | LongMessage): void;
+  onResponse(call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void;
   onError(call: UnaryServerCall, code: StatusCode, text: string): void;
 }
 
@@ -72,6 +72,6 @@ export interface UnaryClientCall {
   callId: number;
   /** Set by the channel when the request has been written. */
   isSent: boolean;
-  onResponse(message: Uint8Array | LongMessage): void;
+  onResponse(message: Uint8Array | ChunkedMessage): void;
   onError(code: StatusCode, text: string, origin: EndOrigin): void;
 }

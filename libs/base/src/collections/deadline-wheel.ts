@@ -49,7 +49,7 @@ export class DeadlineWheel {
     set.delete(item);
     if (set.size > 0) return;
     this.#buckets.delete(item.deadlineBucket);
-    if (this.#buckets.size === 0) this.#rest();
+    if (this.#buckets.size === 0) this.#stopTimer();
   }
 
   /** Expires the items whose deadlines have passed. */
@@ -57,10 +57,10 @@ export class DeadlineWheel {
     const now = Math.floor(this.#nowMs() / BUCKET_MS);
     assertLe(this.#done, now, 'time does not go back');
     const due = now - this.#done > this.#buckets.size ? this.#dueBuckets(now) : null;
-    if (due !== null) for (const bucket of due) this.#tell(bucket);
-    else for (let bucket = this.#done + 1; bucket <= now; bucket++) this.#tell(bucket);
+    if (due !== null) for (const bucket of due) this.#expireBucket(bucket);
+    else for (let bucket = this.#done + 1; bucket <= now; bucket++) this.#expireBucket(bucket);
     this.#done = now;
-    if (this.#buckets.size === 0) this.#rest();
+    if (this.#buckets.size === 0) this.#stopTimer();
   }
 
   /**
@@ -72,7 +72,7 @@ export class DeadlineWheel {
     return due.sort((a, b) => a - b);
   }
 
-  #tell(bucket: number): void {
+  #expireBucket(bucket: number): void {
     const set = this.#buckets.get(bucket);
     if (set === undefined) return;
     this.#buckets.delete(bucket);
@@ -84,7 +84,7 @@ export class DeadlineWheel {
     this.#stop ??= this.#ticker(BUCKET_MS, () => this.expire());
   }
 
-  #rest(): void {
+  #stopTimer(): void {
     this.#stop?.();
     this.#stop = null;
   }

@@ -23,46 +23,46 @@ const LARGE = 1_024;
 export class NumberMap<T extends object> {
   size = 0;
   #numbers = new Float64Array(SLOTS_MIN);
-  #things: (T | null)[] = new Array<null>(SLOTS_MIN).fill(null);
+  #values: (T | null)[] = new Array<null>(SLOTS_MIN).fill(null);
   /** Reduces a 32-bit hash to a slot index. */
   #shift = 32 - Math.log2(SLOTS_MIN);
 
   has(number: number): boolean {
-    return this.#things[this.#find(number)] !== null;
+    return this.#values[this.#find(number)] !== null;
   }
 
   get(number: number): T | undefined {
-    return this.#things[this.#find(number)] ?? undefined;
+    return this.#values[this.#find(number)] ?? undefined;
   }
 
-  set(number: number, thing: T): void {
+  set(number: number, value: T): void {
     assert(Number.isSafeInteger(number), 'NumberMap: the key is a safe integer');
     const at = this.#find(number);
-    const isNew = this.#things[at] === null;
+    const isNew = this.#values[at] === null;
     this.#numbers[at] = number;
-    this.#things[at] = thing;
-    if (isNew && ++this.size * 2 > this.#things.length) this.#resize(this.#things.length * 2);
+    this.#values[at] = value;
+    if (isNew && ++this.size * 2 > this.#values.length) this.#resize(this.#values.length * 2);
   }
 
   /** Returns false if the key was not present. */
   delete(number: number): boolean {
     const numbers = this.#numbers;
-    const things = this.#things;
-    const mask = things.length - 1;
+    const values = this.#values;
+    const mask = values.length - 1;
     let hole = this.#find(number);
-    if (things[hole] === null) return false;
+    if (values[hole] === null) return false;
     // Shift back the entries that were displaced past the hole.
-    for (let at = (hole + 1) & mask; things[at] !== null; at = (at + 1) & mask) {
-      const place = this.#placeOf(numbers[at] as number);
-      if (((at - place) & mask) < ((at - hole) & mask)) continue;
+    for (let at = (hole + 1) & mask; values[at] !== null; at = (at + 1) & mask) {
+      const home = this.#homeSlot(numbers[at] as number);
+      if (((at - home) & mask) < ((at - hole) & mask)) continue;
       numbers[hole] = numbers[at] as number;
-      things[hole] = things[at] as T;
+      values[hole] = values[at] as T;
       hole = at;
     }
-    things[hole] = null;
+    values[hole] = null;
     this.size--;
-    const isSparse = things.length > LARGE && this.size < things.length * SPARSE;
-    if (isSparse) this.#resize(things.length / 2);
+    const isSparse = values.length > LARGE && this.size < values.length * SPARSE;
+    if (isSparse) this.#resize(values.length / 2);
     return true;
   }
 
@@ -73,35 +73,35 @@ export class NumberMap<T extends object> {
 
   /** Returns a new array, sorted by key. */
   values(): T[] {
-    const numbers = this.#numbers.filter((_, at) => this.#things[at] !== null).sort();
+    const numbers = this.#numbers.filter((_, at) => this.#values[at] !== null).sort();
     return Array.from(numbers, (number) => this.get(number) as T);
   }
 
-  #placeOf(number: number): number {
+  #homeSlot(number: number): number {
     return Math.imul(number, SPREAD) >>> this.#shift;
   }
 
   /** Returns the slot that holds `number`, or the free slot where it belongs. */
   #find(number: number): number {
-    const mask = this.#things.length - 1;
-    let at = this.#placeOf(number);
-    while (this.#things[at] !== null && this.#numbers[at] !== number) at = (at + 1) & mask;
+    const mask = this.#values.length - 1;
+    let at = this.#homeSlot(number);
+    while (this.#values[at] !== null && this.#numbers[at] !== number) at = (at + 1) & mask;
     return at;
   }
 
   #resize(slots: number): void {
     const numbers = this.#numbers;
-    const things = this.#things;
+    const values = this.#values;
     this.#numbers = new Float64Array(slots);
-    this.#things = new Array<null>(slots).fill(null);
+    this.#values = new Array<null>(slots).fill(null);
     this.#shift = 32 - Math.log2(slots);
     if (this.size === 0) return;
-    for (let i = 0; i < things.length; i++) {
-      const thing = things[i] as T | null;
-      if (thing === null) continue;
+    for (let i = 0; i < values.length; i++) {
+      const value = values[i] as T | null;
+      if (value === null) continue;
       const at = this.#find(numbers[i] as number);
       this.#numbers[at] = numbers[i] as number;
-      this.#things[at] = thing;
+      this.#values[at] = value;
     }
   }
 }

@@ -10,17 +10,17 @@ const SEGMENT_BYTES_MAX = 256 * 1024;
 /** Limits the share of the cache that is lost when a segment is evicted. */
 const SEGMENTS_MIN = 8;
 /** The number of segment bytes per table slot. */
-const BYTES_PER_PLACE = 128;
+const BYTES_PER_SLOT = 128;
 /** The number of adjacent slots that a key may use. */
 const WAYS = 4;
 /** Only the end of a long key is hashed, because keys often share a prefix. */
 const HASHED_BYTES = 32;
 /** Each entry starts with the lengths of its key and response, two bytes each. */
-const HEAD_BYTES = 4;
+const ENTRY_HEADER_BYTES = 4;
 const KEY_BYTES_MAX = 1_024;
-const ANSWER_BYTES_MAX = 4_096;
+const RESPONSE_BYTES_MAX = 4_096;
 
-export class KeptAnswers {
+export class ResponseCache {
   readonly #segmentBytes: number;
   readonly #segmentsMax: number;
   readonly #segments: Uint8Array[] = [];
@@ -29,66 +29,66 @@ export class KeptAnswers {
   /** The bytes used in the newest segment. */
   #used = 0;
   /** Each slot holds segment number * `SEGMENT_BYTES_MAX` + offset, or 0 if it is empty. */
-  readonly #places: Float64Array;
+  readonly #slots: Float64Array;
   /** The top byte of each slot's hash, which avoids most key comparisons. */
-  readonly #marks: Uint8Array;
+  readonly #tags: Uint8Array;
 
   constructor(bytesMax: number) {
     this.#segmentBytes = Math.min(SEGMENT_BYTES_MAX, Math.floor(bytesMax / SEGMENTS_MIN));
     this.#segmentsMax = Math.max(SEGMENTS_MIN, Math.floor(bytesMax / SEGMENT_BYTES_MAX));
-    const places = Math.max(WAYS, 2 ** Math.floor(Math.log2(bytesMax / BYTES_PER_PLACE)));
-    this.#places = new Float64Array(places);
-    this.#marks = new Uint8Array(places);
+    const slotCount = Math.max(WAYS, 2 ** Math.floor(Math.log2(bytesMax / BYTES_PER_SLOT)));
+    this.#slots = new Float64Array(slotCount);
+    this.#tags = new Uint8Array(slotCount);
   }
 
   /** Returns a view that retains its whole segment, so do not hold it for long. */
-  find(key: Uint8Array): Uint8Array | null {
+  get(key: Uint8Array): Uint8Array | null {
     const hash = keyHash(key);
-    const from = this.#placeOf(hash);
+    const from = this.#firstSlot(hash);
     for (let at = from; at < from + WAYS; at++) {
-      if (this.#marks[at] !== hash >>> 24) continue;
-      const answer = this.#read(this.#places[at] as number, key);
-      if (answer !== null) return answer;
+      if (this.#tags[at] !== hash >>> 24) continue;
+      const response = this.#read(this.#slots[at] as number, key);
+      if (response !== null) return response;
     }
     return null;
   }
 
   /** Copies a response for a key that is not cached. Ignores large entries. */
-  keep(key: Uint8Array, answer: Uint8Array): void {
-    const bytes = HEAD_BYTES + key.length + answer.length;
-    if (key.length > KEY_BYTES_MAX || answer.length > ANSWER_BYTES_MAX) return;
+  set(key: Uint8Array, response: Uint8Array): void {
+    const bytes = ENTRY_HEADER_BYTES + key.length + response.length;
+    if (key.length > KEY_BYTES_MAX || response.length > RESPONSE_BYTES_MAX) return;
     if (bytes > this.#segmentBytes) return;
-    if (this.#segments.length === 0 || this.#used + bytes > this.#segmentBytes) this.#begin();
+    if (this.#segments.length === 0 || this.#used + bytes > this.#segmentBytes) this.#addSegment();
     const segment = this.#segments[this.#segments.length - 1] as Uint8Array;
     const at = this.#used;
     segment[at] = key.length;
     segment[at + 1] = key.length >>> 8;
-    segment[at + 2] = answer.length;
-    segment[at + 3] = answer.length >>> 8;
-    segment.set(key, at + HEAD_BYTES);
-    segment.set(answer, at + HEAD_BYTES + key.length);
+    segment[at + 2] = response.length;
+    segment[at + 3] = response.length >>> 8;
+    segment.set(key, at + ENTRY_HEADER_BYTES);
+    segment.set(response, at + ENTRY_HEADER_BYTES + key.length);
     this.#used += bytes;
     const hash = keyHash(key);
-    const place = this.#oldest(this.#placeOf(hash));
-    this.#places[place] = (this.#first + this.#segments.length - 1) * SEGMENT_BYTES_MAX + at;
-    this.#marks[place] = hash >>> 24;
+    const slot = this.#oldest(this.#firstSlot(hash));
+    this.#slots[slot] = (this.#first + this.#segments.length - 1) * SEGMENT_BYTES_MAX + at;
+    this.#tags[slot] = hash >>> 24;
   }
 
   /** Invalidates the key with this `keyHash`, and any key that collides with it. */
-  forget(hash: number): void {
-    const from = this.#placeOf(hash);
+  invalidate(hash: number): void {
+    const from = this.#firstSlot(hash);
     for (let at = from; at < from + WAYS; at++) {
-      if (this.#marks[at] === hash >>> 24) this.#places[at] = 0;
+      if (this.#tags[at] === hash >>> 24) this.#slots[at] = 0;
     }
   }
 
   clear(): void {
-    this.#places.fill(0);
+    this.#slots.fill(0);
     this.#first += this.#segments.length;
     this.#segments.length = 0;
   }
 
-  #begin(): void {
+  #addSegment(): void {
     if (this.#segments.length === this.#segmentsMax) {
       this.#segments.shift();
       this.#first++;
@@ -98,25 +98,25 @@ export class KeptAnswers {
   }
 
   /** Returns the first slot of the hash's set. */
-  #placeOf(hash: number): number {
-    return (hash * WAYS) & (this.#places.length - 1);
+  #firstSlot(hash: number): number {
+    return (hash * WAYS) & (this.#slots.length - 1);
   }
 
   #oldest(from: number): number {
     let oldest = from;
     for (let at = from + 1; at < from + WAYS; at++) {
-      if ((this.#places[at] as number) < (this.#places[oldest] as number)) oldest = at;
+      if ((this.#slots[at] as number) < (this.#slots[oldest] as number)) oldest = at;
     }
     return oldest;
   }
 
   /** Returns null if the entry was evicted or belongs to another key. */
-  #read(place: number, key: Uint8Array): Uint8Array | null {
-    const number = Math.floor(place / SEGMENT_BYTES_MAX);
+  #read(slot: number, key: Uint8Array): Uint8Array | null {
+    const number = Math.floor(slot / SEGMENT_BYTES_MAX);
     if (number < this.#first) return null;
     const segment = this.#segments[number - this.#first] as Uint8Array;
-    const at = place - number * SEGMENT_BYTES_MAX;
-    const begin = at + HEAD_BYTES;
+    const at = slot - number * SEGMENT_BYTES_MAX;
+    const begin = at + ENTRY_HEADER_BYTES;
     const { length } = key;
     if (numberAt(segment, at) !== length) return null;
     for (let i = 0; i < length; i++) if (segment[begin + i] !== key[i]) return null;

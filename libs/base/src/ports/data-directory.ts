@@ -2,7 +2,7 @@ import type { Engine } from './engine.js';
 import type { DiskDone, DiskFailure } from './log-disk.js';
 
 /** The content of `member/current`, which selects a state and its log atomically. */
-export interface Current {
+export interface CurrentState {
   /** The `n` of `state-<n>`. */
   readonly stateNumber: number;
   /** The number of the log's first segment. */
@@ -15,7 +15,7 @@ export interface Current {
  * have been partially received.
  */
 export interface DataDirectory {
-  readonly current: Current;
+  readonly current: CurrentState;
   /**
    * The highest state above the current one that existed at start-up, or null. The previous process
    * was receiving it, and the owner must resume or remove it.
@@ -27,7 +27,7 @@ export interface DataDirectory {
     done: (failure: DiskFailure | null, engine: Engine | null) => void,
   ): void;
   /** The switch is durable when `done` receives null. */
-  switchTo(current: Current, done: DiskDone): void;
+  switchTo(current: CurrentState, done: DiskDone): void;
   /** Removes a closed state other than the current one. */
   removeState(stateNumber: number, done: DiskDone): void;
 }

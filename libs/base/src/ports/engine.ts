@@ -30,7 +30,7 @@ export interface EngineReader {
   ): void;
 }
 
-export interface HeldRows {
+export interface EngineSize {
   readonly rows: number;
   readonly bytes: number;
 }
@@ -60,6 +60,6 @@ export interface Engine extends EngineReader {
    * Returns an upper bound on the rows and bytes in any snapshot taken so far. Deleted and replaced
    * rows may count until they are reclaimed.
    */
-  measure(done: (failure: DiskFailure | null, held: HeldRows) => void): void;
+  measure(done: (failure: DiskFailure | null, held: EngineSize) => void): void;
   close(done: DiskDone): void;
 }

@@ -2,7 +2,7 @@
  * Password hashing. Each operation deliberately takes about 100 ms of CPU, so it runs off the event
  * loop with limited concurrency, and excess requests are rejected.
  */
-export type PasswordRefusal =
+export type PasswordError =
   /** The queue is full. */
   | 'busy'
   /** bcrypt would ignore everything after 72 bytes. */
@@ -15,11 +15,11 @@ export interface Passwords {
    * Computes a bcrypt hash. Calls `done` once and asynchronously, unless the returned function
    * cancels it first.
    */
-  hash(password: string, done: (refusal: PasswordRefusal | null, hash: string) => void): () => void;
+  hash(password: string, done: (error: PasswordError | null, hash: string) => void): () => void;
   /** Checks `password` against `hash`, which may be any string. */
   verify(
     password: string,
     hash: string,
-    done: (refusal: PasswordRefusal | null, isRight: boolean) => void,
+    done: (error: PasswordError | null, matches: boolean) => void,
   ): () => void;
 }

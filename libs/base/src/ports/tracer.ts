@@ -7,7 +7,7 @@ export interface Tracer {
    * Starts the span of an incoming call, continuing the caller's trace. If `mayBegin` is true, a
    * call without a trace may be sampled as a new one. Returns null if it is not sampled.
    */
-  call(head: RequestHeaders, mayBegin: boolean): TraceSpan | null;
+  call(headers: RequestHeaders, mayBegin: boolean): TraceSpan | null;
   /**
    * Starts a span whose parent context is in a log entry. Returns null if the context is invalid.
    */
@@ -15,7 +15,7 @@ export interface Tracer {
 }
 
 /** Returns headers that carry `span` to the local handler and, as metadata, to the next process. */
-export function tracedHead(head: RequestHeaders, span: TraceSpan): RequestHeaders {
-  const metadata = new Map(head.metadata).set(TraceMetadata.PARENT, span.traceparent);
-  return { ...head, metadata, trace: span };
+export function withTraceSpan(headers: RequestHeaders, span: TraceSpan): RequestHeaders {
+  const metadata = new Map(headers.metadata).set(TraceMetadata.PARENT, span.traceparent);
+  return { ...headers, metadata, trace: span };
 }

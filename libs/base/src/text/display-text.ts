@@ -13,7 +13,7 @@ const UNSAFE =
 const CONTROL = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f]/;
 
 /** Decodes `bytes`, or returns null if they are not valid UTF-8. */
-export function textOf(bytes: Uint8Array): string | null {
+export function decodeStrictUtf8(bytes: Uint8Array): string | null {
   const text = decodeUtf8(bytes);
   // U+FFFD may come from invalid input or be part of the text.
   if (!text.includes('\ufffd') || equalBytes(encodeUtf8(text), bytes)) return text;
@@ -21,13 +21,13 @@ export function textOf(bytes: Uint8Array): string | null {
 }
 
 /** Like `decodeStrictUtf8`, but also returns null if there are control characters. */
-export function linesTextOf(bytes: Uint8Array): string | null {
-  const text = textOf(bytes);
+export function decodeEditableText(bytes: Uint8Array): string | null {
+  const text = decodeStrictUtf8(bytes);
   return text === null || CONTROL.test(text) ? null : text;
 }
 
 /** Escapes `text` as a single line for a terminal. */
-export function shownText(text: string): string {
+export function escapeText(text: string): string {
   return text.replace(UNSAFE, (character) => {
     const code = character.charCodeAt(0);
     if (character === '\n') return '\\n';
@@ -38,9 +38,9 @@ export function shownText(text: string): string {
 }
 
 /** Escapes `bytes` for a terminal. If they are not valid UTF-8, all non-ASCII bytes are escaped. */
-export function shownBytes(bytes: Uint8Array): string {
-  const text = textOf(bytes);
-  if (text !== null) return shownText(text);
+export function escapeBytes(bytes: Uint8Array): string {
+  const text = decodeStrictUtf8(bytes);
+  if (text !== null) return escapeText(text);
   let shown = '';
   for (const byte of bytes) {
     const isPlain = byte >= 0x20 && byte < 0x7f;
@@ -50,7 +50,7 @@ export function shownBytes(bytes: Uint8Array): string {
 }
 
 /** Truncates to `columns` characters, ending with `…` if anything was removed. */
-export function cutText(text: string, columns: number): string {
+export function truncateText(text: string, columns: number): string {
   const characters = [...text];
   if (characters.length <= columns) return text;
   return columns <= 0 ? '' : `${characters.slice(0, columns - 1).join('')}…`;

@@ -3,7 +3,7 @@
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
 
 /** Formats a size as etcdctl does, in powers of 1,000. */
-export function bytesText(bytes: number): string {
+export function formatBytes(bytes: number): string {
   let value = Math.max(0, bytes);
   let unit = 0;
   while (value >= 1_000 && unit < UNITS.length - 1) {
@@ -15,7 +15,7 @@ export function bytesText(bytes: number): string {
 }
 
 /** Formats a count with thousands separators and, if given, its noun: `1 key`, `3,999 keys`. */
-export function countText(count: number, noun?: string): string {
+export function formatCount(count: number, noun?: string): string {
   const digits = String(count).replace(/\B(?=(\d{3})+$)/g, ',');
   return noun === undefined ? digits : `${digits} ${noun}${count === 1 ? '' : 's'}`;
 }

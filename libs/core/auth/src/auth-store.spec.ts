@@ -145,10 +145,10 @@ describe('AuthStore', () => {
 
   test('deleting a role revokes it and its permissions from all users', () => {
     const store = storeOf(addUser('ann'), addRole('r'), grant('r', 'a'), grantRole('ann', 'r'));
-    expect(store.rightsOf('ann')?.read.has('a')).toBe(true);
+    expect(store.userPermissions('ann')?.read.has('a')).toBe(true);
     store.change({ type: 'role-delete', request: { role: 'r' } });
     expect(store.user('ann')?.roles).toEqual([]);
-    expect(store.rightsOf('ann')?.read.has('a')).toBe(false);
+    expect(store.userPermissions('ann')?.read.has('a')).toBe(false);
     expect(store.takeChanges().users).toContain('ann');
   });
 
@@ -183,7 +183,7 @@ describe('AuthStore', () => {
       grantRole('ann', 'r'),
       grant('r', 'a', '', 7),
     );
-    const permissions = store.rightsOf('ann');
+    const permissions = store.userPermissions('ann');
     expect([permissions?.read.has('a'), permissions?.write.has('a')]).toEqual([false, false]);
   });
 });
@@ -193,8 +193,8 @@ describe('caller checks', () => {
 
   test('accept every caller while authentication is disabled', () => {
     const store = storeOf(...ROOT_USER);
-    expect(store.userRefusal({ username: '', revision: 0 })).toBeNull();
-    expect(store.adminRefusal({ username: 'nobody', revision: 0 })).toBeNull();
+    expect(store.checkUser({ username: '', revision: 0 })).toBeNull();
+    expect(store.checkAdmin({ username: 'nobody', revision: 0 })).toBeNull();
   });
 
   test.each([
@@ -205,16 +205,16 @@ describe('caller checks', () => {
   ])('for user %j return %s (user), %s (admin) and %s (keys)', (username, user, admin, keys) => {
     const store = enabled();
     const caller = { username, revision: store.revision };
-    expect(store.userRefusal(caller)).toBe(user);
-    expect(store.adminRefusal(caller)).toBe(admin);
-    const permissions = store.keyRights(caller);
+    expect(store.checkUser(caller)).toBe(user);
+    expect(store.checkAdmin(caller)).toBe(admin);
+    const permissions = store.callerPermissions(caller);
     expect(typeof permissions === 'string' ? permissions : 'permissions').toBe(keys);
   });
 
   test('an old auth revision is rejected for key requests but not for admin requests', () => {
     const store = enabled();
     const caller = { username: 'root', revision: store.revision - 1 };
-    expect(store.keyRights(caller)).toBe('old-auth-revision');
-    expect(store.adminRefusal(caller)).toBeNull();
+    expect(store.callerPermissions(caller)).toBe('old-auth-revision');
+    expect(store.checkAdmin(caller)).toBeNull();
   });
 });

@@ -23,7 +23,7 @@ import type { AuthChange } from './auth-change.js';
 import { decodeBase64 } from './base64.js';
 import { sortedNames } from './names.js';
 import { type AuthErrorCode, type Caller, type KeySelection, ROOT } from './types.js';
-import { ALL_PERMISSIONS, type KeyRights } from './permission-check.js';
+import { ALL_PERMISSIONS, type KeyPermissions } from './permission-check.js';
 
 export interface UserRecord {
   readonly name: string;
@@ -65,7 +65,7 @@ export class AuthStore {
   #version = 0;
   readonly #users = new Map<string, UserRecord>();
   readonly #roles = new Map<string, RoleRecord>();
-  readonly #permissionCache = new Map<string, KeyRights>();
+  readonly #permissionCache = new Map<string, KeyPermissions>();
   #changedUsers = new Set<string>();
   #changedRoles = new Set<string>();
   #headChanged = false;
@@ -117,7 +117,7 @@ export class AuthStore {
   }
 
   /** Returns a user's cached, merged permissions, or null if the user does not exist. */
-  rightsOf(username: string): KeyRights | null {
+  userPermissions(username: string): KeyPermissions | null {
     const cached = this.#permissionCache.get(username);
     if (cached !== undefined) return cached;
     const user = this.#users.get(username);
@@ -128,24 +128,24 @@ export class AuthStore {
   }
 
   /** Returns an error unless the caller is an existing user or authentication is disabled. */
-  userRefusal({ username }: Caller): AuthErrorCode | null {
+  checkUser({ username }: Caller): AuthErrorCode | null {
     if (!this.#enabled) return null;
     if (username === '') return 'user-empty';
     return this.#users.has(username) ? null : 'user-not-found';
   }
 
   /** Like `checkUser`, but also requires the root role. The caller's revision is not checked. */
-  adminRefusal(caller: Caller): AuthErrorCode | null {
-    const refusal = this.userRefusal(caller);
+  checkAdmin(caller: Caller): AuthErrorCode | null {
+    const refusal = this.checkUser(caller);
     if (refusal !== null || !this.#enabled) return refusal;
     return this.#users.get(caller.username)?.roles.includes(ROOT) ? null : 'permission-denied';
   }
 
   /** Returns the caller's permissions, or an error. Call it only while `enabled` is true. */
-  keyRights({ username, revision }: Caller): KeyRights | AuthErrorCode {
+  callerPermissions({ username, revision }: Caller): KeyPermissions | AuthErrorCode {
     if (username === '') return 'user-empty';
     if (revision < this.#revision) return 'old-auth-revision';
-    return this.rightsOf(username) ?? 'permission-denied';
+    return this.userPermissions(username) ?? 'permission-denied';
   }
 
   /** Applies a committed change. Returns null on success. */
@@ -366,7 +366,7 @@ export class AuthStore {
     return null;
   }
 
-  #merge(user: UserRecord): KeyRights {
+  #merge(user: UserRecord): KeyPermissions {
     const read: KeyRange[] = [];
     const write: KeyRange[] = [];
     for (const name of user.roles) {

@@ -5,5 +5,5 @@ export { decodeBase64, encodeBase64 } from './base64.js';
 export { hasInvertedRange, withoutInvertedRanges } from './inverted-ranges.js';
 export { type JwtClaims, type JwtKeys, readJwt, signJwt } from './jwt.js';
 export { Tokens, type ValidToken } from './tokens.js';
-export { type AuthErrorCode, type Caller, type KeyRequest, NOBODY, ROOT } from './types.js';
-export { type KeyRights, type KeysOfLease, allows, coversLease } from './permission-check.js';
+export { type AuthErrorCode, type Caller, type KeyRequest, ANONYMOUS, ROOT } from './types.js';
+export { type KeyPermissions, type KeysOfLease, allows, coversLease } from './permission-check.js';

@@ -5,7 +5,7 @@
  */
 import { Random, type ByteString, fromByteString, toByteString } from '@conclave/base';
 import { RangeSet } from '@conclave/mvcc';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import {
   Compare,
   DeleteRangeRequest,
@@ -160,7 +160,7 @@ function setOf(grants: readonly Span[]): RangeSet {
 }
 
 test('allows exactly the requests that the union of the permissions covers', () => {
-  const seed = seedOf(process.env);
+  const seed = testSeed(process.env);
   const draw = new RandomRequests(new Random(seed));
   const rounds = 20_000;
   let allowed = 0;

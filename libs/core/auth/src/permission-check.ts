@@ -15,20 +15,20 @@ import type { PutRequest, RequestOp, TxnRequest } from '@conclave/wire';
 import type { KeyRequest, KeySelection } from './types.js';
 
 /** The keys that a user may read and write. */
-export interface KeyRights {
+export interface KeyPermissions {
   readonly read: RangeSet;
   readonly write: RangeSet;
 }
 
 const EVERY_KEY = new RangeSet([{ key: '', end: null }]);
-export const ALL_PERMISSIONS: KeyRights = Object.freeze({ read: EVERY_KEY, write: EVERY_KEY });
+export const ALL_PERMISSIONS: KeyPermissions = Object.freeze({ read: EVERY_KEY, write: EVERY_KEY });
 
 /** Returns the keys attached to a lease, or none if the lease does not exist. */
 export type KeysOfLease = (lease: bigint) => Iterable<ByteString>;
 
 /** Recurses into nested transactions. Request validation limits their depth. */
 export function allows(
-  permissions: KeyRights,
+  permissions: KeyPermissions,
   keyRequest: KeyRequest,
   keysOf: KeysOfLease,
 ): boolean {
@@ -64,14 +64,14 @@ function covers(set: RangeSet, { key, rangeEnd }: KeySelection): boolean {
   return set.covers({ key: toByteString(rangeEnd), end: `${toByteString(key)}\0` });
 }
 
-function allowsPut(permissions: KeyRights, request: PutRequest, keysOf: KeysOfLease): boolean {
+function allowsPut(permissions: KeyPermissions, request: PutRequest, keysOf: KeysOfLease): boolean {
   const key = toByteString(request.key);
   if (!permissions.write.has(key)) return false;
   if (request.prevKv && !permissions.read.has(key)) return false;
   return request.lease === 0n || coversLease(permissions.write, request.lease, keysOf);
 }
 
-function allowsTxn(permissions: KeyRights, request: TxnRequest, keysOf: KeysOfLease): boolean {
+function allowsTxn(permissions: KeyPermissions, request: TxnRequest, keysOf: KeysOfLease): boolean {
   for (const compare of request.compare) if (!covers(permissions.read, compare)) return false;
   return (
     allowsOps(permissions, request.success, keysOf) &&
@@ -80,7 +80,7 @@ function allowsTxn(permissions: KeyRights, request: TxnRequest, keysOf: KeysOfLe
 }
 
 function allowsOps(
-  permissions: KeyRights,
+  permissions: KeyPermissions,
   ops: readonly RequestOp[],
   keysOf: KeysOfLease,
 ): boolean {
@@ -91,7 +91,7 @@ function allowsOps(
 }
 
 function allowsOp(
-  permissions: KeyRights,
+  permissions: KeyPermissions,
   op: NonNullable<RequestOp['request']>,
   keysOf: KeysOfLease,
 ): boolean {

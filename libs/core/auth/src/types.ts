@@ -32,7 +32,7 @@ export interface Caller {
   readonly revision: number;
 }
 
-export const NOBODY: Caller = Object.freeze({ username: '', revision: 0 });
+export const ANONYMOUS: Caller = Object.freeze({ username: '', revision: 0 });
 
 /** A request that reads or writes keys. */
 export type KeyRequest =

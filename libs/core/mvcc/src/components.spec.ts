@@ -1,5 +1,5 @@
 import { Random, encodeUtf8, prefixEnd, sortSliced, toByteString } from '@conclave/base';
-import { seedOf, TaskQueue } from '@conclave/testkit';
+import { testSeed, TaskQueue } from '@conclave/testkit';
 import { KeyValue } from '@conclave/wire';
 import { RangeSet, inRange, keyRangeOf } from './ranges/key-range.js';
 import { DeletedEvent } from './write/deleted-event.js';
@@ -16,7 +16,7 @@ import { Slab } from './encoding/slab.js';
 import type { KeyRange, Version } from './types.js';
 
 const bytes = encodeUtf8;
-const seed = seedOf(process.env);
+const seed = testSeed(process.env);
 
 describe('key ranges', () => {
   it('interpret `key` and `range_end` as etcd does', () => {

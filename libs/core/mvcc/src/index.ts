@@ -1,18 +1,18 @@
 export { prefixEnd } from '@conclave/base';
 export { type KeyChange, changesBetween, changesOf } from './key-index/key-changes.js';
 export { compactionMark } from './compaction/compaction-mark.js';
-export type { HashFold } from './read/hash-read.js';
+export type { KvHasher } from './read/hash-read.js';
 export { KeyGlob } from './ranges/key-glob.js';
 export { RangeSet, inRange, keyRangeOf } from './ranges/key-range.js';
 export { bumpedRevisionRow, readCompactions } from './migration/backup-rows.js';
 export { STORE_KINDS, VERSION_KIND, rowAfter } from './encoding/rows.js';
-export { type EtcdCompactions, TakenVersions } from './migration/etcd-versions.js';
+export { type EtcdCompactions, EtcdVersionConverter } from './migration/etcd-versions.js';
 export { KvStore } from './kv-store.js';
 export type { OutlineResult } from './browse/outline-build.js';
 export type { Outline, TreeLevel, TreeRow } from './browse/outline.js';
 export type { PrefixSizes } from './browse/prefix-survey.js';
 export { KV_OPTIONS, type KvOptions, type KvPorts } from './state.js';
-export type { Store } from './store.js';
+export type { MvccStore } from './store.js';
 export type {
   HashResult,
   HistoryEvent,

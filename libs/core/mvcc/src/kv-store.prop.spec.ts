@@ -3,14 +3,14 @@
  * writes, batches, compactions, restarts and crashes.
  */
 import { Random, toByteString, toHex } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { KeyValue, RangeRequest, type TxnRequest } from '@conclave/wire';
 import type { HistoryEvent, KeyRange, WriteRequest } from './index.js';
 import { NaiveError, NaiveStore, keyValue } from './testing/naive-store.js';
 import { RandomRequests, isReadTxn, withoutIgnore } from './testing/random-requests.js';
 import { StoreHarness } from './testing/store-harness.js';
 
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 const ROUNDS = Number(process.env['ROUNDS'] ?? 15);
 const STEPS = 200;
 
@@ -60,7 +60,7 @@ class Run {
       cacheBytesMax: this.random.pick([0, 600]),
       rangeSliceRows: 3,
       compactionBatchRows: 2,
-      hashesKept: kept,
+      retainedHashes: kept,
     });
     this.naive.leases = new Set([1n, 2n, -3n]);
     this.ours.leases.add(1n).add(2n).add(-3n);

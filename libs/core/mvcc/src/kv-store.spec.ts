@@ -411,7 +411,7 @@ describe('compaction', () => {
   });
 
   it('retains the hashes of recent compactions with their previous compact revisions', () => {
-    const few = new StoreHarness({ hashesKept: 2 });
+    const few = new StoreHarness({ retainedHashes: 2 });
     at = few;
     for (let i = 0; i < 9; i++) put('a', String(i));
     for (const revision of [3, 5, 7]) {

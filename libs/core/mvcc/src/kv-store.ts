@@ -22,7 +22,7 @@ import type { ImportVersion, RangeRequest, TxnRequest } from '@conclave/wire';
 import { applyWrite } from './write/apply-write.js';
 import { type CompactionHash, Compactor } from './compaction/compactor.js';
 import { StoreCopy, type CopyPosition, encodeCopyPosition } from './migration/store-copy.js';
-import { HashFold, readHash } from './read/hash-read.js';
+import { KvHasher, readHash } from './read/hash-read.js';
 import { HistoryRead } from './read/history-read.js';
 import type { KeyGlob } from './ranges/key-glob.js';
 import { type LoadedIndex, IndexLoader } from './key-index/index-loader.js';
@@ -39,7 +39,7 @@ import { ReadTxn } from './read/read-txn.js';
 import { type ReplayResult, replay } from './migration/replay.js';
 import { FORMAT, allRows, encodeNumber, metaRow } from './encoding/rows.js';
 import { type KvOptions, type KvPorts, type StoreState, createState } from './state.js';
-import type { Store } from './store.js';
+import type { MvccStore } from './store.js';
 import type {
   HashResult,
   HistoryQuery,
@@ -51,7 +51,7 @@ import type {
   WriteResult,
 } from './types.js';
 
-export class KvStore implements Store {
+export class KvStore implements MvccStore {
   readonly #state: StoreState;
   readonly #compactor: Compactor;
   #loaded = false;
@@ -84,7 +84,7 @@ export class KvStore implements Store {
   }
 
   /** Must change at the same log entry on every member, because sessions store responses. */
-  set answersAs37(is37: boolean) {
+  set etcd37Responses(is37: boolean) {
     this.#state.etcd37Responses = is37;
   }
 
@@ -218,7 +218,7 @@ export class KvStore implements Store {
     acceptsChunks = false,
   ): void {
     if (this.#loaded && glob == null && isPlainGet(request)) {
-      const body = this.#state.responseCache.find(request.key);
+      const body = this.#state.responseCache.get(request.key);
       if (body !== null) {
         this.#state.counts.ranges++;
         return done({ ok: true, revision: this.#state.revision, body, count: 1 });
@@ -323,11 +323,11 @@ export class KvStore implements Store {
    * Returns a hasher that computes HashKV at `revision` from rows that the caller reads. It blocks
    * compaction until its `end`. `replaced` is called if a snapshot is installed first.
    */
-  hashFold(revision: Revision, replaced: () => void): HashFold {
-    return new HashFold(this.#state, revision, this.#state.compactRevision, replaced);
+  createHasher(revision: Revision, replaced: () => void): KvHasher {
+    return new KvHasher(this.#state, revision, this.#state.compactRevision, replaced);
   }
 
-  walk(...args: Parameters<Store['walk']>): ByteString | null {
+  walk(...args: Parameters<MvccStore['walk']>): ByteString | null {
     return this.#state.index.walk(...args);
   }
 

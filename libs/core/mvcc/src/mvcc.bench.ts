@@ -62,7 +62,7 @@ const keys = Array.from({ length: KEYS }, (_, i) =>
 );
 
 function open(cacheBytesMax: number): KvStore {
-  const made = new KvStore({ cacheBytesMax, hashesKept: 0 }, { engine, scheduler: tasks });
+  const made = new KvStore({ cacheBytesMax, retainedHashes: 0 }, { engine, scheduler: tasks });
   made.load(() => {});
   tasks.run();
   return made;

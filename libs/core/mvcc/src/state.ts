@@ -1,7 +1,7 @@
 /** The store's options, and the state that its components share. */
 import {
   type EngineReader,
-  KeptAnswers,
+  ResponseCache,
   NO_PROBE,
   type Probe,
   type Revision,
@@ -23,14 +23,14 @@ export interface KvOptions {
   /** Rows that a read processes per event-loop iteration. Default and maximum: 1,000. */
   readonly rangeSliceRows: number;
   /** The number of compaction hashes to retain. Default: 10, as in etcd since 3.5.5. */
-  readonly hashesKept: number;
+  readonly retainedHashes: number;
 }
 
 export const KV_OPTIONS: KvOptions = Object.freeze({
   cacheBytesMax: 192 * 1024 * 1024,
   compactionBatchRows: 1_000,
   rangeSliceRows: 1_000,
-  hashesKept: 10,
+  retainedHashes: 10,
 });
 
 export interface KvPorts {
@@ -45,7 +45,7 @@ export interface StoreState {
   readonly options: KvOptions;
   readonly index: KeyIndex;
   readonly records: RecordStore;
-  readonly responseCache: KeptAnswers;
+  readonly responseCache: ResponseCache;
   readonly changed: ChangedKeys;
   readonly reads: ActiveReads;
   readonly scheduler: Scheduler;
@@ -81,7 +81,7 @@ export function createState(options: Partial<KvOptions>, ports: KvPorts): StoreS
     options: all,
     index: new KeyIndex(),
     records: new RecordStore(engine, all.cacheBytesMax - answersBytes, { scheduler, failed }),
-    responseCache: new KeptAnswers(answersBytes),
+    responseCache: new ResponseCache(answersBytes),
     changed: new ChangedKeys(),
     reads: new ActiveReads(),
     scheduler,

@@ -17,7 +17,7 @@ import type {
   WriteResult,
 } from './types.js';
 
-export interface Store {
+export interface MvccStore {
   /** 1 for a new store. */
   readonly revision: Revision;
   /** -1 if never compacted. */

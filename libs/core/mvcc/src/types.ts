@@ -1,4 +1,4 @@
-import type { ByteString, LongMessage, Revision } from '@conclave/base';
+import type { ByteString, ChunkedMessage, Revision } from '@conclave/base';
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from '@conclave/wire';
 
 /** The data types of the store's requests, results and events. */
@@ -48,7 +48,7 @@ export type RangeResult =
       readonly body: Uint8Array;
       readonly count: number;
       /** The chunked body of a large response, if the caller accepts one. `body` is then empty. */
-      readonly long?: LongMessage;
+      readonly long?: ChunkedMessage;
     }
   | { readonly ok: false; readonly code: MvccErrorCode };
 

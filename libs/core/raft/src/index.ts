@@ -16,7 +16,7 @@ export {
 } from './event.js';
 export { RawNode } from './raw-node.js';
 export {
-  type Append,
+  type RaftAppend,
   type EntriesRequest,
   type PeerWatermark,
   type PeerProgress,

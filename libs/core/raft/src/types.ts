@@ -46,7 +46,7 @@ export interface SoftState {
  * One durable write. Appends are numbered from 1 and must become durable in order. When one is
  * durable, send its `messages` and then call `RawNode.appendDone(sequence)`.
  */
-export interface Append {
+export interface RaftAppend {
   readonly sequence: number;
   /** Null if unchanged since the previous append. */
   readonly hardState: SlotHardState | null;
@@ -77,7 +77,7 @@ export interface EntriesRequest {
 /** The work that the caller must do next. Each item is returned only once. */
 export interface Ready {
   readonly softState: SoftState | null;
-  readonly append: Append | null;
+  readonly append: RaftAppend | null;
   /** Messages that may be sent immediately. */
   readonly messages: readonly RaftMessage[];
   /** The next entries to apply, committed and locally durable. Report progress with `appliedTo`. */

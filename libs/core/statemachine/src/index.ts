@@ -1,11 +1,16 @@
 /** Applies committed log entries to the replicated state. See README.md. */
 export { type Command, decodeCommand, operationOf } from './apply/command.js';
-export { ETCD_ROWS, OWN_ROWS, type RowRange, readEtcdTables } from './backup/to-etcd-buckets.js';
+export {
+  ETCD_ROWS,
+  CONCLAVE_ROWS,
+  type RowRange,
+  readEtcdTables,
+} from './backup/to-etcd-buckets.js';
 export { FEATURE_SUPPORTED, Feature, featureTooLow } from './features.js';
 export { forgetOldCluster, restoredRows, survivesRestore } from './backup/restored-state.js';
 export { STATE_FORMAT, readSnapshotHead } from './persistence/rows.js';
 export { StateMachine, type StateMachineOptions, type StateMachinePorts } from './state-machine.js';
-export { TAKEN_BUCKETS, takenAuthRow, takenRow } from './backup/from-etcd-buckets.js';
+export { CONVERTED_BUCKETS, authStatusRow, convertBucketRow } from './backup/from-etcd-buckets.js';
 export { v2Rows } from './persistence/v2-rows.js';
 export type {
   Alarm,

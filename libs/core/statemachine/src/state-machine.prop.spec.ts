@@ -3,7 +3,7 @@
  * must produce the same state, results and events from one random log. SEED=n replays a run.
  */
 import { Random, encodeUtf8 } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import {
   type Entry,
   LeaseExpire,
@@ -166,7 +166,7 @@ function run(seed: number): void {
 const given = process.env['SEED'];
 const seeds =
   given === undefined
-    ? Array.from({ length: RUNS }, (_, i) => seedOf(process.env) + i)
+    ? Array.from({ length: RUNS }, (_, i) => testSeed(process.env) + i)
     : [Number(given)];
 
 test.each(seeds)(

@@ -293,7 +293,7 @@ export class StateMachine implements Machine {
 
   #useFeature(feature: number): void {
     this.#feature = feature;
-    this.store.answersAs37 = feature >= Feature.ETCD_3_7;
+    this.store.etcd37Responses = feature >= Feature.ETCD_3_7;
   }
 
   #decode(entry: Entry): DecodedEntry {

@@ -1,6 +1,6 @@
 import type { AuthErrorCode, AuthStore, Tokens } from '@conclave/auth';
 import type { EngineOp, Index, Revision, Term } from '@conclave/base';
-import type { MvccEvent, Store } from '@conclave/mvcc';
+import type { MvccEvent, MvccStore } from '@conclave/mvcc';
 import type { Leases } from '@conclave/lease';
 import type { V2Store } from '@conclave/v2';
 import type { ConfChange, ConfState, Entry, TxnRequest } from '@conclave/wire';
@@ -100,7 +100,7 @@ export interface Alarm {
 
 /** Everything that a committed entry can change. Apply is a pure function of (state, entry). */
 export interface Machine {
-  readonly store: Store;
+  readonly store: MvccStore;
   readonly leases: Leases;
   readonly auth: AuthStore;
   /** Local to this member and not replicated. */

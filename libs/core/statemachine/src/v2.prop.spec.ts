@@ -3,7 +3,7 @@
  * revision is unaffected.
  */
 import { type EngineRow, Random, decodeUtf8 } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { RequestField, V2Request, V2Response } from '@conclave/wire';
 import { Feature, restoredRows, survivesRestore, v2Rows } from './index.js';
 import { RowKind } from './persistence/rows.js';
@@ -24,7 +24,7 @@ function parseResponse(body: Uint8Array): unknown {
   });
 }
 
-const first = seedOf(process.env);
+const first = testSeed(process.env);
 const seeds = Array.from(
   { length: process.env['SEED'] === undefined ? RUNS : 1 },
   (_, i) => first + i,

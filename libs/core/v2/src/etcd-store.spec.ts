@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeUtf8 } from '@conclave/base';
 import { V2Request } from '@conclave/wire';
-import { Listing, V2Fault, V2Store, applyEtcdRequest, readEtcdStore } from './index.js';
+import { V2Listing, V2StoreError, V2Store, applyEtcdRequest, readEtcdStore } from './index.js';
 
 const S = 1_000_000_000n;
 /** The `data` of a `member/snap` file written by etcd 3.4. */
@@ -38,10 +38,10 @@ test('a snapshot plus later WAL requests yields the same listing as etcd', () =>
   ];
   for (const request of log) applyEtcdRequest(store, V2Request.create(request));
   const root = store.nodeAt('/');
-  if (root instanceof V2Fault) throw new Error('the root is missing');
+  if (root instanceof V2StoreError) throw new Error('the root is missing');
   let reply = '';
   const options = { isRecursive: true, isSorted: true, nowNs };
-  new Listing(options, { yieldTo: (task) => task() }, (event) => {
+  new V2Listing(options, { yieldTo: (task) => task() }, (event) => {
     reply = decodeUtf8(event);
   }).start(root);
   expect([store.index, reply]).toEqual([LATER.index, LATER.reply]);
@@ -52,7 +52,7 @@ test("a wait can resume from an index in etcd's history", () => {
   const store = read();
   const find = (path: string, since: number): unknown => {
     const found = store.history.find(store.queryOf(V2Request.create({ path, since })));
-    return found === null || found instanceof V2Fault ? found : decodeUtf8(found.json);
+    return found === null || found instanceof V2StoreError ? found : decodeUtf8(found.json);
   };
   expect(find('/app/name', 1)).toBe(
     '{"action":"set","node":{"key":"/app/name","value":"\\u003ca ",' +

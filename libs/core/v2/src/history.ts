@@ -5,7 +5,7 @@
  * but no event.
  */
 import type { V2Event } from './types.js';
-import { V2Fault, V2FaultCode } from './types.js';
+import { V2StoreError, V2StoreErrorCode } from './types.js';
 
 /** The same limit as etcd's. */
 const EVENTS_MAX = 1_000;
@@ -56,11 +56,11 @@ export class EventHistory {
   }
 
   /** Returns the first matching event, or null if there is none yet. */
-  find(query: WaitQuery): V2Event | V2Fault | null {
+  find(query: WaitQuery): V2Event | V2StoreError | null {
     const { since } = query;
     if (since < this.#start) {
       const cause = `the requested history has been cleared [${this.#start}/${since}]`;
-      return new V2Fault(V2FaultCode.INDEX_CLEARED, cause);
+      return new V2StoreError(V2StoreErrorCode.INDEX_CLEARED, cause);
     }
     for (let index = since; index <= this.#last; index++) {
       const event = this.#events.get(index);

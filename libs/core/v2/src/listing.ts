@@ -39,7 +39,7 @@ interface Level {
   readonly tail: string;
 }
 
-export class Listing {
+export class V2Listing {
   readonly #options: ListingOptions;
   readonly #scheduler: Scheduler;
   readonly #done: (response: Uint8Array) => void;

@@ -1,6 +1,6 @@
 import { type Scheduler, decodeUtf8 } from '@conclave/base';
 import { V2Request } from '@conclave/wire';
-import { Listing, V2Fault, V2FaultCode, V2Store, v2RequestFault } from './index.js';
+import { V2Listing, V2StoreError, V2StoreErrorCode, V2Store, validateV2Request } from './index.js';
 import { EXPIRED_PER_ENTRY } from './store.js';
 
 const S = 1_000_000_000n;
@@ -25,9 +25,9 @@ class TestStore {
 
   text(path: string, isRecursive = false, isSorted = true): string {
     const node = this.store.nodeAt(path);
-    if (node instanceof V2Fault) return `${node.code} ${node.cause}`;
+    if (node instanceof V2StoreError) return `${node.code} ${node.cause}`;
     let text = '';
-    new Listing({ isRecursive, isSorted, nowNs: NOW }, AT_ONCE, (event) => {
+    new V2Listing({ isRecursive, isSorted, nowNs: NOW }, AT_ONCE, (event) => {
       text = decodeUtf8(event);
     }).start(node);
     return text;
@@ -156,8 +156,8 @@ test('a listing is a consistent snapshot across event-loop iterations', () => {
   let text = '';
   const options = { isRecursive: true, isSorted: true, nowNs: NOW };
   const node = store.nodeAt('/');
-  if (node instanceof V2Fault) throw new Error('the root is missing');
-  new Listing(options, { yieldTo: (task) => void tasks.push(task) }, (event) => {
+  if (node instanceof V2StoreError) throw new Error('the root is missing');
+  new V2Listing(options, { yieldTo: (task) => void tasks.push(task) }, (event) => {
     text = decodeUtf8(event);
   }).start(node);
   for (let i = 0; i < 20_000; i++) put(`/d/${i}`, 'new');
@@ -231,6 +231,6 @@ describe('TTL', () => {
 
 test('rejects a path with too many segments', () => {
   const path = '/a'.repeat(257);
-  expect(v2RequestFault(V2Request.create({ path }))?.code).toBe(V2FaultCode.INVALID_FORM);
-  expect(v2RequestFault(V2Request.create({ path: path.slice(2) }))).toBeNull();
+  expect(validateV2Request(V2Request.create({ path }))?.code).toBe(V2StoreErrorCode.INVALID_FORM);
+  expect(validateV2Request(V2Request.create({ path: path.slice(2) }))).toBeNull();
 });

@@ -11,7 +11,7 @@ import { EventHistory, type HistoryChanges, type WaitQuery } from './history.js'
 import { V2Node } from './node.js';
 import { joinPath, splitPath } from './path.js';
 import { NodeTree, type TreeChanges } from './tree.js';
-import { type V2Event, V2Fault, V2FaultCode } from './types.js';
+import { type V2Event, V2StoreError, V2StoreErrorCode } from './types.js';
 import { Waits } from './waits.js';
 
 /** The maximum number of nodes that one log entry expires. The rest wait for the next entry. */
@@ -25,7 +25,7 @@ const DIGITS = 20;
 
 export type V2Outcome =
   | { readonly ok: true; readonly event: V2Event; readonly isCreated: boolean }
-  | { readonly ok: false; readonly error: V2Fault };
+  | { readonly ok: false; readonly error: V2StoreError };
 
 export interface V2Changes {
   readonly tree: TreeChanges;
@@ -44,9 +44,12 @@ interface Change {
 type Counted = 'sets' | 'delete' | 'create' | 'update' | 'compareAndSwap' | 'compareAndDelete';
 
 /** Validates a request before it is proposed. Returns null if it is valid. */
-export function v2RequestFault({ path }: V2Request): V2Fault | null {
+export function validateV2Request({ path }: V2Request): V2StoreError | null {
   if (splitPath(path).length <= DEPTH_MAX) return null;
-  return new V2Fault(V2FaultCode.INVALID_FORM, `the path has more than ${DEPTH_MAX} segments`);
+  return new V2StoreError(
+    V2StoreErrorCode.INVALID_FORM,
+    `the path has more than ${DEPTH_MAX} segments`,
+  );
 }
 
 export class V2Store {
@@ -72,7 +75,7 @@ export class V2Store {
     return this.tree.bytes;
   }
 
-  nodeAt(path: string): V2Node | V2Fault {
+  nodeAt(path: string): V2Node | V2StoreError {
     return this.tree.find(splitPath(path));
   }
 
@@ -165,8 +168,9 @@ export class V2Store {
     const names = splitPath(request.path);
     const found = this.tree.find(names);
     const isRefresh = request.refresh === true;
-    if (found instanceof V2Fault) {
-      if (isRefresh || found.code !== V2FaultCode.NOT_FOUND) return { ok: false, error: found };
+    if (found instanceof V2StoreError) {
+      if (isRefresh || found.code !== V2StoreErrorCode.NOT_FOUND)
+        return { ok: false, error: found };
       return this.#make(names, 'set', request, request.val);
     }
     return this.#make(names, 'set', request, isRefresh ? found.value : request.val);
@@ -188,12 +192,12 @@ export class V2Store {
     if (name === undefined) return ROOT_IS_READ_ONLY;
     const index = this.#index + 1;
     const parent = this.tree.parentOf(names, index);
-    if (parent instanceof V2Fault) return { ok: false, error: parent };
+    if (parent instanceof V2StoreError) return { ok: false, error: parent };
     const path = joinPath(names);
     const before = parent.children?.get(name);
     if (before !== undefined) {
-      if (action === 'create') return failed(V2FaultCode.EXISTS, path);
-      if (before.isDir) return failed(V2FaultCode.NOT_FILE, path);
+      if (action === 'create') return failed(V2StoreErrorCode.EXISTS, path);
+      if (before.isDir) return failed(V2StoreErrorCode.NOT_FILE, path);
     }
     const previous = before === undefined ? null : nodeFields(before, path);
     const node = new V2Node(name, parent, dir ? null : value, index);
@@ -207,12 +211,12 @@ export class V2Store {
     const names = splitPath(request.path);
     if (names.length === 0) return ROOT_IS_READ_ONLY;
     const node = this.tree.find(names);
-    if (node instanceof V2Fault) return { ok: false, error: node };
+    if (node instanceof V2StoreError) return { ok: false, error: node };
     const path = joinPath(names);
     if (action === 'compareAndSwap') {
       const error = checkCompare(node, path, request);
       if (error !== null) return { ok: false, error };
-    } else if (node.isDir && request.val !== '') return failed(V2FaultCode.NOT_FILE, path);
+    } else if (node.isDir && request.val !== '') return failed(V2StoreErrorCode.NOT_FILE, path);
     return this.#write(action, node, path, request);
   }
 
@@ -244,14 +248,14 @@ export class V2Store {
     const names = splitPath(request.path);
     if (names.length === 0 && action === 'delete') return ROOT_IS_READ_ONLY;
     const node = this.tree.find(names);
-    if (node instanceof V2Fault) return { ok: false, error: node };
+    if (node instanceof V2StoreError) return { ok: false, error: node };
     const path = joinPath(names);
     if (action === 'compareAndDelete') {
       const error = checkCompare(node, path, request);
       if (error !== null) return { ok: false, error };
     } else if (node.children !== null && !recursive) {
-      if (!dir) return failed(V2FaultCode.NOT_FILE, path);
-      if (node.children.size > 0) return failed(V2FaultCode.NOT_EMPTY, path);
+      if (!dir) return failed(V2StoreErrorCode.NOT_FILE, path);
+      if (node.children.size > 0) return failed(V2StoreErrorCode.NOT_EMPTY, path);
     }
     return this.#remove(node, path, action, time);
   }
@@ -289,10 +293,10 @@ export class V2Store {
   }
 }
 
-const ROOT_IS_READ_ONLY = failed(V2FaultCode.READ_ONLY, '/');
+const ROOT_IS_READ_ONLY = failed(V2StoreErrorCode.READ_ONLY, '/');
 
 function failed(code: number, cause: string): V2Outcome {
-  return { ok: false, error: new V2Fault(code, cause) };
+  return { ok: false, error: new V2StoreError(code, cause) };
 }
 
 /** Checks `prevValue` and `prevIndex`. If both are set, both must match. */
@@ -300,8 +304,8 @@ function checkCompare(
   node: V2Node,
   path: string,
   { prevValue, prevIndex }: V2Request,
-): V2Fault | null {
-  if (node.isDir) return new V2Fault(V2FaultCode.NOT_FILE, path);
+): V2StoreError | null {
+  if (node.isDir) return new V2StoreError(V2StoreErrorCode.NOT_FILE, path);
   const mismatches: string[] = [];
   if (prevValue !== '' && prevValue !== node.value)
     mismatches.push(`[${prevValue} != ${node.value}]`);
@@ -310,5 +314,5 @@ function checkCompare(
   }
   return mismatches.length === 0
     ? null
-    : new V2Fault(V2FaultCode.COMPARE_FAILED, mismatches.join(' '));
+    : new V2StoreError(V2StoreErrorCode.COMPARE_FAILED, mismatches.join(' '));
 }

@@ -1,8 +1,8 @@
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { parseTime, timeText } from './time-text.js';
 
-const seed = seedOf(process.env);
+const seed = testSeed(process.env);
 
 test(`formats any 64-bit time like Date and parses it back (SEED=${seed})`, () => {
   const random = new Random(seed);

@@ -7,7 +7,7 @@
  */
 import { DeadlineHeap, assert } from '@conclave/base';
 import { type Timer, V2Node } from './node.js';
-import { V2Fault, V2FaultCode } from './types.js';
+import { V2StoreError, V2StoreErrorCode } from './types.js';
 import { joinPath } from './path.js';
 
 const NS_PER_MS = 1_000_000n;
@@ -34,19 +34,21 @@ export class NodeTree {
   }
 
   /** Returns the node at `names`, or etcd's error for the first segment that fails. */
-  find(names: readonly string[]): V2Node | V2Fault {
+  find(names: readonly string[]): V2Node | V2StoreError {
     let node = this.root;
     for (let i = 0; i < names.length; i++) {
-      if (node.children === null) return new V2Fault(V2FaultCode.NOT_DIR, joinPath(names, i));
+      if (node.children === null)
+        return new V2StoreError(V2StoreErrorCode.NOT_DIR, joinPath(names, i));
       const child = node.children.get(names[i] as string);
-      if (child === undefined) return new V2Fault(V2FaultCode.NOT_FOUND, joinPath(names, i + 1));
+      if (child === undefined)
+        return new V2StoreError(V2StoreErrorCode.NOT_FOUND, joinPath(names, i + 1));
       node = child;
     }
     return node;
   }
 
   /** Returns the parent directory of `names`, creating missing directories at `index`. */
-  parentOf(names: readonly string[], index: number): V2Node | V2Fault {
+  parentOf(names: readonly string[], index: number): V2Node | V2StoreError {
     let node = this.root;
     for (let i = 0; i < names.length - 1; i++) {
       const name = names[i] as string;
@@ -54,7 +56,8 @@ export class NodeTree {
       if (child === undefined) {
         child = new V2Node(name, node, null, index);
         this.#link(child, joinPath(names, i + 1));
-      } else if (!child.isDir) return new V2Fault(V2FaultCode.NOT_DIR, joinPath(names, i + 1));
+      } else if (!child.isDir)
+        return new V2StoreError(V2StoreErrorCode.NOT_DIR, joinPath(names, i + 1));
       node = child;
     }
     return node;

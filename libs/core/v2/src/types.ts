@@ -1,5 +1,5 @@
 /** The etcd v2 error codes that the store returns. */
-export const V2FaultCode = {
+export const V2StoreErrorCode = {
   NOT_FOUND: 100,
   COMPARE_FAILED: 101,
   NOT_FILE: 102,
@@ -13,7 +13,7 @@ export const V2FaultCode = {
 } as const;
 
 /** An etcd v2 error. It is returned, not thrown. */
-export class V2Fault {
+export class V2StoreError {
   readonly code: number;
   readonly cause: string;
 

@@ -1,5 +1,5 @@
 import { V2Request } from '@conclave/wire';
-import { Listing, V2Fault, V2Store } from './index.js';
+import { V2Listing, V2StoreError, V2Store } from './index.js';
 
 /**
  * Measures write cost and the longest event-loop stall for a tree of 250,000 keys. To run it:
@@ -41,9 +41,9 @@ function fill(store: V2Store, isFlat: boolean): void {
 function longestTask(store: V2Store, isSorted: boolean): number {
   const tasks: (() => void)[] = [];
   const root = store.nodeAt('/');
-  if (root instanceof V2Fault) throw new Error('the root is missing');
+  if (root instanceof V2StoreError) throw new Error('the root is missing');
   const options = { isRecursive: true, isSorted, nowNs: NOW };
-  const listing = new Listing(options, { yieldTo: (task) => void tasks.push(task) }, () => {});
+  const listing = new V2Listing(options, { yieldTo: (task) => void tasks.push(task) }, () => {});
   let longest = timed(() => void listing.start(root));
   for (let next = tasks.shift(); next !== undefined; next = tasks.shift()) {
     longest = Math.max(longest, timed(next));

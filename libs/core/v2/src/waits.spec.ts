@@ -1,5 +1,5 @@
 import { V2Request } from '@conclave/wire';
-import { type V2Event, V2Fault, V2Store } from './index.js';
+import { type V2Event, V2StoreError, V2Store } from './index.js';
 
 const S = 1_000_000_000n;
 
@@ -18,7 +18,7 @@ class TestStore {
     const notify = (event: V2Event | null): void => {
       received.push(event === null ? 'again' : `${event.index} ${event.path}`);
     };
-    if (found instanceof V2Fault) received.push(`${found.code} ${found.cause}`);
+    if (found instanceof V2StoreError) received.push(`${found.code} ${found.cause}`);
     else if (found === null) this.store.waits.park(query, notify);
     else notify(found);
     return received;

@@ -2,7 +2,7 @@ import { type Revision, assert } from '@conclave/base';
 import {
   type HistoryEvent,
   type MvccEvent,
-  type Store,
+  type MvccStore,
   bytesFieldSize,
   writeBytesField,
   writeVarint,
@@ -98,11 +98,11 @@ export class EncodedEvent {
  * the store is replaced, `restart` reissues pending reads and ignores their old results.
  */
 export class PreviousRecords {
-  readonly #store: Store;
+  readonly #store: MvccStore;
   readonly #reading = new Set<EncodedEvent>();
   #epoch = 0;
 
-  constructor(store: Store) {
+  constructor(store: MvccStore) {
     this.#store = store;
   }
 

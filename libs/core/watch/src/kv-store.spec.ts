@@ -2,7 +2,7 @@ import { NO_PROBE, Random, fromByteString } from '@conclave/base';
 import { KvStore, type MvccEvent, type WriteRequest } from '@conclave/mvcc';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import { DeleteRangeRequest, PutRequest } from '@conclave/wire';
-import { WatchRoom } from './index.js';
+import { WatchDispatcher } from './index.js';
 import { FakeClient } from './testing/client.js';
 
 /** Creates a dispatcher on a real `KvStore`. */
@@ -13,7 +13,7 @@ function setup(seed: number) {
   store.load((failure) => expect(failure).toBeNull());
   tasks.run();
   const random = new Random(seed);
-  const dispatcher = new WatchRoom(
+  const dispatcher = new WatchDispatcher(
     {
       progressIntervalMs: 1_000,
       fragmentBytesMax: 500,

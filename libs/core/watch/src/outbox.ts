@@ -1,5 +1,5 @@
 import { BoundedQueue, type Revision, assert } from '@conclave/base';
-import type { ManyResponses, WatchResponseBatch } from '@conclave/wire';
+import type { WatchBatchSink, WatchResponseBatch } from '@conclave/wire';
 import type { EncodedEvent, PreviousWaiter } from './encoded-event.js';
 import type { EventsResponse } from './response.js';
 import type { WatchSink } from './types.js';
@@ -36,7 +36,7 @@ export interface OutboxOptions {
   readonly fragmentBytesMax: number;
 }
 
-export class Outbox implements PreviousWaiter, ManyResponses {
+export class Outbox implements PreviousWaiter, WatchBatchSink {
   readonly #options: OutboxOptions;
   readonly #sink: WatchSink;
   readonly #header: (revision: Revision) => Uint8Array;

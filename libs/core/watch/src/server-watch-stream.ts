@@ -2,7 +2,7 @@ import { EMPTY_BYTES, type Revision, toByteString } from '@conclave/base';
 import type { KeyGlob } from '@conclave/mvcc';
 import {
   EtcdError,
-  ALIKE_BYTES_MAX,
+  BATCHED_EVENTS_BYTES_MAX,
   type WatchCreateRequest,
   type WatchRequest,
   type WatchResponseBatch,
@@ -16,7 +16,7 @@ import {
   controlResponse,
   headerField,
 } from './response.js';
-import type { WatchRights, WatchSink, WatchStream } from './types.js';
+import type { WatchPermissions, WatchSink, WatchStream } from './types.js';
 import { toKeyRange, watchRange } from './watch-range.js';
 import { Watcher } from './watcher.js';
 
@@ -64,7 +64,7 @@ export class ServerWatchStream implements WatchStream {
   readonly #options: StreamOptions;
   readonly #host: StreamHost;
   readonly #header: (revision: Revision) => Uint8Array;
-  readonly #permissions: WatchRights;
+  readonly #permissions: WatchPermissions;
   /** If set, watchers receive only events for matching keys. */
   readonly glob: KeyGlob | null;
   readonly #watchers = new Map<number, Watcher>();
@@ -87,7 +87,7 @@ export class ServerWatchStream implements WatchStream {
     options: StreamOptions,
     sink: WatchSink,
     header: (revision: Revision) => Uint8Array,
-    permissions: WatchRights,
+    permissions: WatchPermissions,
     glob: KeyGlob | null,
     host: StreamHost,
   ) {
@@ -180,7 +180,7 @@ export class ServerWatchStream implements WatchStream {
   sendBatched(watcher: Watcher, revision: Revision, encoded: EncodedEvent): boolean {
     if (watcher.prevKv && !encoded.previousKnown) return false;
     const event = watcher.prevKv ? encoded.full : encoded.plain;
-    if (event.length > ALIKE_BYTES_MAX) return false;
+    if (event.length > BATCHED_EVENTS_BYTES_MAX) return false;
     if (revision !== this.#headerRevision) {
       this.#headerRevision = revision;
       this.#headerField = headerField(this.#header(revision));
@@ -206,7 +206,7 @@ export class ServerWatchStream implements WatchStream {
   checkPermissions(): void {
     for (const watcher of this.#watchers.values()) {
       if (this.#closed) return;
-      const cancelReason = this.#permissions.loss(toKeyRange(watcher));
+      const cancelReason = this.#permissions.checkExisting(toKeyRange(watcher));
       if (cancelReason !== null) this.#drop(watcher, cancelReason);
     }
   }
@@ -225,7 +225,7 @@ export class ServerWatchStream implements WatchStream {
   #create(create: WatchCreateRequest): void {
     const range = watchRange(create.key, create.rangeEnd, this.glob);
     // Check permissions first, so that other errors reveal nothing to an unauthorized client.
-    const refusal = this.#permissions.refusal(
+    const refusal = this.#permissions.checkCreate(
       toKeyRange(range ?? { key: toByteString(create.key), end: '' }),
     );
     if (refusal !== null) return this.#reject(refusal);

@@ -13,11 +13,11 @@ export interface WatchSink {
 }
 
 /** Checks the permissions of a stream's user. */
-export interface WatchRights {
+export interface WatchPermissions {
   /** Checks a new watcher. Returns the reason for a denial, or null. */
-  refusal(range: KeyRange): string | null;
+  checkCreate(range: KeyRange): string | null;
   /** Checks an existing watcher after permissions change. Returns a cancel reason, or null. */
-  loss(range: KeyRange): string | null;
+  checkExisting(range: KeyRange): string | null;
 }
 
 /** One client stream of etcd's Watch service. It can have many watchers. */
@@ -54,14 +54,14 @@ export interface WatchHub {
   open(
     sink: WatchSink,
     header: (revision: Revision) => Uint8Array,
-    permissions: WatchRights,
+    permissions: WatchPermissions,
     glob?: KeyGlob | null,
   ): WatchStream;
   /**
    * Cancels watchers that have lost their permission. Call it after applying an auth change and
    * before publishing any later revision.
    */
-  rightsChanged(): void;
+  permissionsChanged(): void;
   /** Publishes an applied revision. Call it once per revision, in order. */
   publish(revision: Revision, events: readonly MvccEvent[]): void;
   /** Call after the compact revision changes. */

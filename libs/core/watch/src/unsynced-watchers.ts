@@ -6,7 +6,7 @@ import {
   assertLe,
   assertLt,
 } from '@conclave/base';
-import { type HistoryEvent, type MvccEvent, RangeSet, type Store } from '@conclave/mvcc';
+import { type HistoryEvent, type MvccEvent, RangeSet, type MvccStore } from '@conclave/mvcc';
 import { EncodedEvent } from './encoded-event.js';
 import { toKeyRange } from './watch-range.js';
 import { WatcherIndex } from './watcher-index.js';
@@ -51,7 +51,7 @@ export interface UnsyncedWatchersOptions {
 
 export class UnsyncedWatchers {
   readonly #options: UnsyncedWatchersOptions;
-  readonly #store: Store;
+  readonly #store: MvccStore;
   readonly #scheduler: Scheduler;
   readonly #host: UnsyncedWatchersHost;
   /** In round-robin order. */
@@ -67,7 +67,7 @@ export class UnsyncedWatchers {
 
   constructor(
     options: UnsyncedWatchersOptions,
-    store: Store,
+    store: MvccStore,
     scheduler: Scheduler,
     host: UnsyncedWatchersHost,
   ) {

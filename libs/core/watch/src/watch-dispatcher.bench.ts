@@ -1,8 +1,8 @@
 import { performance } from 'node:perf_hooks';
 import { NO_PROBE, Random, fromByteString } from '@conclave/base';
-import type { MvccEvent, Store } from '@conclave/mvcc';
+import type { MvccEvent, MvccStore } from '@conclave/mvcc';
 import { KeyValue, ResponseHeader, WatchCreateRequest } from '@conclave/wire';
-import { WatchRoom } from './watch-dispatcher.js';
+import { WatchDispatcher } from './watch-dispatcher.js';
 
 /**
  * Measures the cost of creating watchers and publishing events. To run it:
@@ -20,8 +20,8 @@ const OPTIONS = {
 
 function setup() {
   const store = { revision: 1, compactRevision: -1 };
-  const dispatcher = new WatchRoom(OPTIONS, {
-    store: store as unknown as Store,
+  const dispatcher = new WatchDispatcher(OPTIONS, {
+    store: store as unknown as MvccStore,
     scheduler: { yieldTo: () => {} },
     probe: NO_PROBE,
     random: new Random(1),
@@ -39,7 +39,7 @@ function setup() {
         },
       },
       () => header,
-      { refusal: () => null, loss: () => null },
+      { checkCreate: () => null, checkExisting: () => null },
     );
   const event = (key: string): MvccEvent => {
     const main = ++store.revision;
@@ -60,7 +60,7 @@ function setup() {
 function create(
   key: string,
   rangeEnd = '',
-): Parameters<ReturnType<WatchRoom['open']>['request']>[0] {
+): Parameters<ReturnType<WatchDispatcher['open']>['request']>[0] {
   const createRequest = WatchCreateRequest.create({
     key: fromByteString(key),
     rangeEnd: fromByteString(rangeEnd),

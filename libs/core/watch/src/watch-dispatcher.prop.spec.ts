@@ -2,7 +2,7 @@ import { NO_PROBE, Random } from '@conclave/base';
 import { KeyGlob, type MvccEvent } from '@conclave/mvcc';
 import type { WatchResponse } from '@conclave/wire';
 import { TaskQueue } from '@conclave/testkit';
-import { WatchRoom } from './index.js';
+import { WatchDispatcher } from './index.js';
 import { FakeClient, line } from './testing/client.js';
 import { FakeStore, inRange } from './testing/fake-store.js';
 
@@ -48,7 +48,7 @@ class StreamChecker {
   progressResponses = 0;
   fragments = 0;
 
-  constructor(dispatcher: WatchRoom, store: FakeStore, pattern: string | null) {
+  constructor(dispatcher: WatchDispatcher, store: FakeStore, pattern: string | null) {
     this.#glob = pattern === null ? null : (KeyGlob.parse(pattern) as KeyGlob);
     this.client = new FakeClient(
       dispatcher,
@@ -242,7 +242,7 @@ function run(seed: number): { replies: number; fragments: number; compacted: num
   const random = new Random(seed);
   const tasks = new TaskQueue();
   const store = new FakeStore(tasks, random.fork());
-  const dispatcher = new WatchRoom(
+  const dispatcher = new WatchDispatcher(
     {
       progressIntervalMs: 5,
       fragmentBytesMax: 60 + random.below(200),

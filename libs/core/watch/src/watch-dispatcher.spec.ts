@@ -1,6 +1,6 @@
 import { NO_PROBE, Random } from '@conclave/base';
 import { TaskQueue } from '@conclave/testkit';
-import { WatchRoom } from './index.js';
+import { WatchDispatcher } from './index.js';
 import { FakeClient } from './testing/client.js';
 import { FakeStore, type FakeWrite } from './testing/fake-store.js';
 import type { WatchOptions } from './types.js';
@@ -16,7 +16,7 @@ const OPTIONS: WatchOptions = {
 function setup(options: Partial<WatchOptions> = {}) {
   const tasks = new TaskQueue();
   const store = new FakeStore(tasks);
-  const dispatcher = new WatchRoom(
+  const dispatcher = new WatchDispatcher(
     { ...OPTIONS, ...options },
     { store: store.asStore(), scheduler: tasks, probe: NO_PROBE, random: new Random(1) },
   );
@@ -92,7 +92,7 @@ describe('create', () => {
       requested.push(range);
       return 'no right';
     };
-    const client = new FakeClient(dispatcher, { refusal, loss: () => null });
+    const client = new FakeClient(dispatcher, { checkCreate: refusal, checkExisting: () => null });
     client.create('a', { rangeEnd: '\0' });
     client.create('a');
     client.create('b', { rangeEnd: 'a', startRevision: -1 });
@@ -111,13 +111,13 @@ describe('create', () => {
     let lost = '';
     const checkExisting = ({ key }: { key: string }): string | null =>
       key === lost ? 'no right' : null;
-    const client = new FakeClient(dispatcher, { refusal: () => null, loss: checkExisting });
+    const client = new FakeClient(dispatcher, { checkCreate: () => null, checkExisting });
     client.create('a');
     client.create('b');
-    dispatcher.rightsChanged();
+    dispatcher.permissionsChanged();
     client.take();
     lost = 'a';
-    dispatcher.rightsChanged();
+    dispatcher.permissionsChanged();
     put('a', '1');
     put('b', '1');
     expect(client.take()).toEqual(['#0 rev 1 canceled "no right"', '#1 rev 3 b=1@3']);

@@ -7,13 +7,13 @@ import {
   assertEq,
   assertLe,
 } from '@conclave/base';
-import type { KeyGlob, MvccEvent, Store } from '@conclave/mvcc';
+import type { KeyGlob, MvccEvent, MvccStore } from '@conclave/mvcc';
 import { WatchResponseBatch } from '@conclave/wire';
 import { UnsyncedWatchers, type UnsyncedWatchersHost } from './unsynced-watchers.js';
 import { EncodedEvent, PreviousRecords } from './encoded-event.js';
 import { WATCHERS_MAX } from './outbox.js';
 import { ServerWatchStream, type StreamHost, type StreamOptions } from './server-watch-stream.js';
-import type { WatchHub, WatchOptions, WatchRights, WatchSink, WatchStream } from './types.js';
+import type { WatchHub, WatchOptions, WatchPermissions, WatchSink, WatchStream } from './types.js';
 import { type WatchersByRange, surveyWatchers } from './watch-survey.js';
 import { WatcherIndex } from './watcher-index.js';
 import type { Watcher } from './watcher.js';
@@ -38,14 +38,14 @@ import type { Watcher } from './watcher.js';
 const PROGRESS_JITTER = 0.1;
 
 export interface WatchPorts {
-  readonly store: Store;
+  readonly store: MvccStore;
   readonly scheduler: Scheduler;
   readonly probe: Probe;
   /** Used only for the jitter of progress notifications. */
   readonly random: Random;
 }
 
-export class WatchRoom implements WatchHub, StreamHost, UnsyncedWatchersHost {
+export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHost {
   readonly #options: WatchOptions;
   readonly #streamOptions: StreamOptions;
   readonly #ports: WatchPorts;
@@ -100,7 +100,7 @@ export class WatchRoom implements WatchHub, StreamHost, UnsyncedWatchersHost {
   open(
     sink: WatchSink,
     header: (revision: Revision) => Uint8Array,
-    permissions: WatchRights,
+    permissions: WatchPermissions,
     glob: KeyGlob | null = null,
   ): WatchStream {
     const stream = new ServerWatchStream(
@@ -115,7 +115,7 @@ export class WatchRoom implements WatchHub, StreamHost, UnsyncedWatchersHost {
     return stream;
   }
 
-  rightsChanged(): void {
+  permissionsChanged(): void {
     for (const stream of this.#streams) stream.checkPermissions();
   }
 
@@ -150,7 +150,7 @@ export class WatchRoom implements WatchHub, StreamHost, UnsyncedWatchersHost {
 
   restored(): void {
     // The snapshot may have revoked permissions. Check before any missed event is delivered.
-    this.rightsChanged();
+    this.permissionsChanged();
     const revision = this.#ports.store.revision;
     assertLe(this.#published, revision, 'a snapshot does not lower the revision');
     const missed = this.#published + 1;

@@ -1,11 +1,11 @@
 /** Writes one backup to a durable file and verifies it by reading it back. */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
-import type { BackupReading, Backups } from '@conclave/snapshot';
+import type { BackupReader, Backups } from '@conclave/snapshot';
 
 const READ_BYTES = 1024 * 1024;
 
-export function openBackup(backups: Backups): Promise<BackupReading> {
+export function openBackup(backups: Backups): Promise<BackupReader> {
   return new Promise((resolve, reject) => {
     backups.open(null, (refusal, reading) => {
       if (reading === null)
@@ -21,7 +21,7 @@ export function openBackup(backups: Backups): Promise<BackupReading> {
  */
 export async function writeBackup(
   part: string,
-  reading: BackupReading,
+  reading: BackupReader,
   onProgress: (bytes: number) => void,
 ): Promise<void> {
   const handle = await fs.promises.open(part, 'w', 0o600);
@@ -45,7 +45,7 @@ export async function writeBackup(
 }
 
 /** Throws if the file differs from what was written. */
-export async function readBack(part: string, { bytes, sha256 }: BackupReading): Promise<void> {
+export async function readBack(part: string, { bytes, sha256 }: BackupReader): Promise<void> {
   const { size } = await fs.promises.stat(part);
   const sha = createHash('sha256');
   const stream = fs.createReadStream(part, { end: bytes - 1, highWaterMark: READ_BYTES });
@@ -57,7 +57,7 @@ export async function readBack(part: string, { bytes, sha256 }: BackupReading): 
   }
 }
 
-function next(reading: BackupReading): Promise<Uint8Array | null> {
+function next(reading: BackupReader): Promise<Uint8Array | null> {
   return new Promise((resolve, reject) => {
     reading.read((failure, bytes) => {
       if (failure === null) resolve(bytes);

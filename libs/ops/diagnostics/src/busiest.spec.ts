@@ -1,12 +1,16 @@
-import { type TopLook, busiestWatches } from './busiest.js';
+import { type MemberTopSample, busiestWatches } from './busiest.js';
 
 const watch = (key: string, events: number, watchers = 1) => {
   return { key, end: `${key.slice(0, -1)}0`, watchers, lagging: 0, events };
 };
-const sample = (member: string, atMs: number, ...watches: ReturnType<typeof watch>[]): TopLook => {
+const sample = (
+  member: string,
+  atMs: number,
+  ...watches: ReturnType<typeof watch>[]
+): MemberTopSample => {
   return { member, atMs, page: { watches } };
 };
-const eventsOf = (now: readonly TopLook[], before: readonly TopLook[]) =>
+const eventsOf = (now: readonly MemberTopSample[], before: readonly MemberTopSample[]) =>
   busiestWatches(now, before).map(({ range, events }) => [range, events]);
 
 test("computes event rates from each member's own sampling interval", () => {

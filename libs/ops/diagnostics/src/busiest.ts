@@ -1,5 +1,5 @@
 /** Merges the members' `Insight.Top` responses into the busiest clients, prefixes and watches. */
-import { shownText } from '@conclave/base';
+import { escapeText } from '@conclave/base';
 
 /** One member's statistics, also served at `/debug/top`. Rates are per second. */
 export interface TopPage {
@@ -25,7 +25,7 @@ export interface TopPage {
 }
 
 /** A member's statistics, with the time at which they were received. */
-export interface TopLook {
+export interface MemberTopSample {
   readonly member: string;
   readonly atMs: number;
   readonly page: TopPage;
@@ -70,12 +70,12 @@ export function busiestPrefixes(pages: readonly TopPage[]): readonly PrefixRow[]
   }
   for (const { prefix, reads, writes } of pages.flatMap((page) => page.requests ?? [])) {
     const row = rows.get(prefix) ?? { writes: 0, reads: 0, keys: null, bytes: null };
-    row.writes = toTenth(row.writes + writes);
-    row.reads = toTenth(row.reads + reads);
+    row.writes = roundToTenth(row.writes + writes);
+    row.reads = roundToTenth(row.reads + reads);
     rows.set(prefix, row);
   }
   return [...rows]
-    .map(([prefix, row]) => ({ prefix: shownText(prefix), ...row }))
+    .map(([prefix, row]) => ({ prefix: escapeText(prefix), ...row }))
     .toSorted((a, b) => b.writes + b.reads - a.writes - a.reads || (b.bytes ?? 0) - (a.bytes ?? 0));
 }
 
@@ -84,35 +84,35 @@ export function busiestClients(pages: readonly TopPage[]): readonly ClientRow[] 
   for (const row of pages.flatMap(({ clients }) => clients ?? [])) {
     const known = rows.get(row.client);
     rows.set(row.client, {
-      client: shownText(row.client),
-      calls: toTenth(row.calls + (known?.calls ?? 0)),
-      requestBytes: toTenth(row.requestBytes + (known?.requestBytes ?? 0)),
-      answerBytes: toTenth(row.answerBytes + (known?.answerBytes ?? 0)),
+      client: escapeText(row.client),
+      calls: roundToTenth(row.calls + (known?.calls ?? 0)),
+      requestBytes: roundToTenth(row.requestBytes + (known?.requestBytes ?? 0)),
+      answerBytes: roundToTenth(row.answerBytes + (known?.answerBytes ?? 0)),
     });
   }
   return [...rows.values()].toSorted((a, b) => b.calls - a.calls);
 }
 
 /** Rounds to the precision that members report. */
-export function toTenth(rate: number): number {
+export function roundToTenth(rate: number): number {
   return Math.round(rate * 10) / 10;
 }
 
 /** `before` holds earlier samples from the same members. Without them, event rates are null. */
 export function busiestWatches(
-  samples: readonly TopLook[],
-  before: readonly TopLook[],
+  samples: readonly MemberTopSample[],
+  before: readonly MemberTopSample[],
 ): readonly WatchRow[] {
   const rows = new Map<string, { watchers: number; lagging: number; events: number | null }>();
   for (const sample of samples) {
     const old = before.find(({ member }) => member === sample.member);
     for (const watch of sample.page.watches ?? []) {
-      const range = shownText(rangeText(watch.key, watch.end));
+      const range = escapeText(rangeText(watch.key, watch.end));
       const row = rows.get(range) ?? { watchers: 0, lagging: 0, events: null };
       const events = old === undefined ? null : eventsBetween(old, sample, watch);
       row.watchers += watch.watchers;
       row.lagging += watch.lagging;
-      if (events !== null) row.events = toTenth((row.events ?? 0) + events);
+      if (events !== null) row.events = roundToTenth((row.events ?? 0) + events);
       rows.set(range, row);
     }
   }
@@ -127,7 +127,7 @@ type Watch = NonNullable<TopPage['watches']>[number];
  * Returns events per second. Returns null if the range is new, or if its counter decreased because
  * watchers ended.
  */
-function eventsBetween(old: TopLook, now: TopLook, watch: Watch): number | null {
+function eventsBetween(old: MemberTopSample, now: MemberTopSample, watch: Watch): number | null {
   const from = old.page.watches?.find(({ key, end }) => key === watch.key && end === watch.end);
   const seconds = (now.atMs - old.atMs) / 1_000;
   if (from === undefined || watch.events < from.events || seconds <= 0) return null;

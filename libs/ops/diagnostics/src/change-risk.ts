@@ -1,5 +1,5 @@
 /** Describes how a membership change would affect quorum and fault tolerance. */
-import { type MemberFacts, nameOf } from './facts.js';
+import { type MemberFacts, memberDisplayName } from './facts.js';
 import { isMemberUp, reportsLeadership } from './member-state.js';
 import { type FaultTolerance, responded, faultTolerance } from './fault-tolerance.js';
 import { listOf } from './wording.js';
@@ -18,7 +18,7 @@ export function membershipChangeBlocker(members: readonly MemberFacts[]): string
 }
 
 export function removalRisk(one: MemberFacts, members: readonly MemberFacts[]): MembershipRisk {
-  const name = nameOf(one);
+  const name = memberDisplayName(one);
   if (one.member.isLearner) {
     return { level: 'none', text: `${name} is a learner, so removing it does not affect quorum.` };
   }
@@ -45,7 +45,7 @@ export function promotionRisk(one: MemberFacts, members: readonly MemberFacts[])
   const after = faultTolerance([...others, promoted]);
   const isEven = after.spare >= 0 && after.voters % 2 === 0;
   const hint = isEven ? ' Add one more voting member to increase fault tolerance.' : '';
-  const text = `Promoting ${nameOf(one)} results in ${outcomeText(after)}${hint}`;
+  const text = `Promoting ${memberDisplayName(one)} results in ${outcomeText(after)}${hint}`;
   return { level: riskLevel(faultTolerance(members), after), text };
 }
 
@@ -71,5 +71,5 @@ function outcomeText({ voters, available, quorum, spare, text }: FaultTolerance)
 }
 
 function unreachableVoters(members: readonly MemberFacts[]): readonly string[] {
-  return members.filter((one) => !one.member.isLearner && !responded(one)).map(nameOf);
+  return members.filter((one) => !one.member.isLearner && !responded(one)).map(memberDisplayName);
 }

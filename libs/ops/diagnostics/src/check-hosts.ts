@@ -1,6 +1,6 @@
 /** Checks disks, CPU, clocks, certificates, versions, addresses and access control. */
 import { hexId } from '@conclave/base';
-import { type ClusterFacts, type Finding, type MemberFacts, nameOf } from './facts.js';
+import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
 import { plural } from './wording.js';
 
@@ -41,7 +41,7 @@ function checkResources(one: MemberFacts): readonly Finding[] {
     findings.push({
       level: 'warning',
       code: 'slow-disk',
-      what: `${nameOf(one)}: p99 WAL fsync latency above ${secondsText(fsync.seconds)} (${fsync.when})`,
+      what: `${memberDisplayName(one)}: p99 WAL fsync latency above ${secondsText(fsync.seconds)} (${fsync.when})`,
       why: 'write latency increases, and a leader with a slow disk gives up leadership',
       cure: 'use a faster disk, or move the WAL to a dedicated disk with --wal-dir',
     });
@@ -50,7 +50,7 @@ function checkResources(one: MemberFacts): readonly Finding[] {
     findings.push({
       level: 'warning',
       code: 'slow-cpu',
-      what: `${nameOf(one)}: p99 event-loop delay above ${secondsText(loop.seconds)} (${loop.when})`,
+      what: `${memberDisplayName(one)}: p99 event-loop delay above ${secondsText(loop.seconds)} (${loop.when})`,
       why: 'heartbeats and all requests on this member are delayed',
       cure: 'allocate more CPU or reduce the load; conclavectl top shows the busiest clients',
     });
@@ -60,7 +60,7 @@ function checkResources(one: MemberFacts): readonly Finding[] {
     findings.push({
       level: 'warning',
       code: 'few-files',
-      what: `${nameOf(one)} is using ${open} of ${most} file descriptors`,
+      what: `${memberDisplayName(one)} is using ${open} of ${most} file descriptors`,
       why: 'new client connections fail once the limit is reached',
       cure: 'raise the limit (LimitNOFILE= in the systemd unit, or ulimit -n) and restart the member',
     });
@@ -92,7 +92,7 @@ function checkClocks(members: readonly MemberFacts[]): readonly Finding[] {
     {
       level: 'warning',
       code: 'clocks-apart',
-      what: `the clocks of ${nameOf(first.one)} and ${nameOf(last.one)} differ by about ${seconds} s`,
+      what: `the clocks of ${memberDisplayName(first.one)} and ${memberDisplayName(last.one)} differ by about ${seconds} s`,
       why: 'clock skew affects certificate and token expiry, and makes logs hard to correlate',
       cure: 'enable time synchronization on every host: timedatectl set-ntp true',
     },
@@ -112,7 +112,7 @@ function checkCertificate(one: MemberFacts, nowMs: number): readonly Finding[] {
     {
       level: isExpired ? 'trouble' : 'warning',
       code: 'certificate-ends',
-      what: `${nameOf(one)}: a TLS certificate ${isExpired ? 'has expired' : `expires in ${days === 0 ? 'less than a day' : plural(days, 'day')}`}`,
+      what: `${memberDisplayName(one)}: a TLS certificate ${isExpired ? 'has expired' : `expires in ${days === 0 ? 'less than a day' : plural(days, 'day')}`}`,
       why: 'clients and peers reject an expired certificate',
       cure: 'renew the certificate with your CA or with: conclavectl certs renew DIR; then replace the files (no restart is required)',
     },
@@ -130,7 +130,7 @@ function checkBuilds(members: readonly MemberFacts[]): readonly Finding[] {
     versions.add(version);
     if (feature !== null) features.add(feature);
     const build = version + (feature === null ? '' : `, feature number ${feature}`);
-    builds.set(build, [...(builds.get(build) ?? []), nameOf(one)]);
+    builds.set(build, [...(builds.get(build) ?? []), memberDisplayName(one)]);
   }
   // Versions and feature numbers are compared separately, because a member's metrics may be
   // missing.
@@ -170,7 +170,7 @@ function checkAddresses(members: readonly MemberFacts[]): readonly Finding[] {
       {
         level: 'warning',
         code: 'localhost-urls',
-        what: `${nameOf(one)} advertises loopback URLs: ${[...peers, ...clients].join(', ')}`,
+        what: `${memberDisplayName(one)} advertises loopback URLs: ${[...peers, ...clients].join(', ')}`,
         why: 'peers and clients on other hosts cannot connect to these URLs',
         cure:
           peers.length > 0
@@ -194,7 +194,7 @@ function checkAccess({
     {
       level: 'warning',
       code: 'open-to-all',
-      what: `authentication is disabled on ${open.map(nameOf).join(', ')}`,
+      what: `authentication is disabled on ${open.map(memberDisplayName).join(', ')}`,
       why: 'any client that can connect can read, change and delete all data',
       cure: 'create a user for each application, then run: conclavectl user add root && conclavectl auth enable; clients without credentials are then rejected. Alternatively, require client certificates with --client-cert-auth (see docs/guides/operators/authentication.md)',
     },

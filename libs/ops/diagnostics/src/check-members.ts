@@ -1,6 +1,6 @@
 /** Checks quorum, member reachability, leadership and replication lag. */
 import { hexId } from '@conclave/base';
-import { type ClusterFacts, type Finding, type MemberFacts, nameOf } from './facts.js';
+import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
 import { LAG_MAX, isConnectedToPeer, isMemberUp, applyLag, quorumSize } from './member-state.js';
 import { plural } from './wording.js';
@@ -41,7 +41,7 @@ function noQuorum(voters: readonly MemberFacts[], unreachable: readonly MemberFa
     what: `quorum is lost: ${alive} of ${voters.length} voting members available, ${quorumSize(voters.length)} required`,
     why: 'writes and linearizable reads fail; only serializable reads succeed',
     cure:
-      `restart the unreachable members (${unreachable.map(nameOf).join(', ')}) with their existing data directories; ` +
+      `restart the unreachable members (${unreachable.map(memberDisplayName).join(', ')}) with their existing data directories; ` +
       'if they are permanently lost, restart one surviving member with --force-new-cluster (see docs/guides/operators/membership.md)',
   };
 }
@@ -50,7 +50,7 @@ function hidden(one: MemberFacts): Finding {
   return {
     level: 'warning',
     code: 'not-from-here',
-    what: `${nameOf(one)} cannot be checked from this host: ${whyUnreachable(one)}`,
+    what: `${memberDisplayName(one)} cannot be checked from this host: ${whyUnreachable(one)}`,
     why: 'the cluster has a quorum, but the state of this member is unknown',
     cure: "run the check on a host that can reach the members' client URLs, such as a member's own host or container",
   };
@@ -73,7 +73,7 @@ function checkReachability(
       {
         level: 'warning',
         code: 'dead-url',
-        what: `${nameOf(one)} advertises a client URL that does not reach it: ${faults.join('; ')}`,
+        what: `${memberDisplayName(one)} advertises a client URL that does not reach it: ${faults.join('; ')}`,
         why: 'clients that sync their endpoints from the member list cannot reach the member at this URL',
         cure: 'restart the member with --advertise-client-urls set to an address that clients can reach',
       },
@@ -100,7 +100,7 @@ function checkReachability(
       {
         level: 'warning',
         code: 'not-from-here',
-        what: `${nameOf(one)} is not responding, although its peers are still connected to it: ${reason}`,
+        what: `${memberDisplayName(one)} is not responding, although its peers are still connected to it: ${reason}`,
         why: 'clients may be unable to use this member',
         cure: 'check that the process is not stalled, then check its --listen-client-urls and any firewall in between',
       },
@@ -110,7 +110,7 @@ function checkReachability(
     {
       level,
       code: 'member-down',
-      what: `${nameOf(one)} is unreachable: ${reason}`,
+      what: `${memberDisplayName(one)} is unreachable: ${reason}`,
       why: member.isLearner ? 'a learner does not affect quorum' : impactOfFailure(spare),
       cure:
         'check the end of its log, then restart it with its existing data directory. If its host is permanently lost, run: ' +
@@ -144,7 +144,7 @@ function checkLeader({ members, nowMs }: ClusterFacts): readonly Finding[] {
       level: 'trouble',
       code: 'cut-off',
       rejectsWrites: 'member',
-      what: `${lost.map(nameOf).join(', ')}: disconnected from the leader`,
+      what: `${lost.map(memberDisplayName).join(', ')}: disconnected from the leader`,
       why: 'a disconnected member cannot serve writes or help to form a quorum',
       cure: `check network connectivity between the peer URLs: ${peerUrls(members)}`,
     });
@@ -194,7 +194,7 @@ function checkLearner(one: MemberFacts, all: readonly MemberFacts[]): readonly F
     {
       level: isReady ? 'warning' : 'note',
       code: 'learner',
-      what: `${nameOf(one)} is a learner${isReady ? ' and has caught up with the leader' : ' and is still catching up'}`,
+      what: `${memberDisplayName(one)} is a learner${isReady ? ' and has caught up with the leader' : ' and is still catching up'}`,
       why: 'a learner does not vote, so it adds no fault tolerance',
       cure: isReady
         ? `conclavectl member promote ${id}`
@@ -209,7 +209,7 @@ function checkLag(one: MemberFacts, all: readonly MemberFacts[]): readonly Findi
   const finding: Finding = {
     level: 'warning',
     code: 'behind',
-    what: `${nameOf(one)} is ${plural(lag, 'entry', 'entries')} behind the leader`,
+    what: `${memberDisplayName(one)} is ${plural(lag, 'entry', 'entries')} behind the leader`,
     why: 'its serializable reads are stale, and writes may stall if another member fails',
     cure: 'check its log, disk, CPU and network; it catches up automatically once the bottleneck is removed',
   };

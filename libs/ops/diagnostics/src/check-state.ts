@@ -1,12 +1,12 @@
 /** Checks the storage quota, data consistency, backups, leases and watches. */
 import { AlarmType } from '@conclave/wire';
-import { hexId, shownText, bytesText } from '@conclave/base';
+import { hexId, escapeText, formatBytes } from '@conclave/base';
 import {
   type BackupFacts,
   type ClusterFacts,
   type Finding,
   type MemberFacts,
-  nameOf,
+  memberDisplayName,
 } from './facts.js';
 import { mostCurrent, parseStatusErrors } from './status-errors.js';
 import { plural } from './wording.js';
@@ -67,7 +67,7 @@ function hasAlarm(alarms: ClusterFacts['alarms']): boolean {
 }
 
 /** Reports whether the NOSPACE alarm is active or a member is close to its quota. */
-export function isShortOfSpace(
+export function isLowOnSpace(
   members: readonly MemberFacts[],
   alarms: ClusterFacts['alarms'],
 ): boolean {
@@ -85,9 +85,9 @@ function checkSpace({ members, alarms, prefixes }: ClusterFacts): readonly Findi
   const used =
     worst === null
       ? ''
-      : `: ${nameOf(worst.one)} uses ${bytesText(worst.used)} of ${bytesText(worst.quota)}`;
+      : `: ${memberDisplayName(worst.one)} uses ${formatBytes(worst.used)} of ${formatBytes(worst.quota)}`;
   const largest = (prefixes ?? []).slice(0, PREFIXES_REPORTED).map(({ prefix, bytesEstimate }) => {
-    return `${shownText(prefix)} about ${bytesText(bytesEstimate)}`;
+    return `${escapeText(prefix)} about ${formatBytes(bytesEstimate)}`;
   });
   const largestText = largest.length === 0 ? '' : `; largest prefixes: ${largest.join(', ')}`;
   const cure = spaceAdvice(members, isFull, isNear);
@@ -140,7 +140,7 @@ function checkCorruption({ members, alarms }: ClusterFacts): readonly Finding[] 
           ? memberID === 0n
             ? 'the CORRUPT alarm is active: the members have different data, and no majority agrees'
             : `the CORRUPT alarm is still active for removed member ${hexId(memberID)}`
-          : `the CORRUPT alarm is active: the data on ${nameOf(one)} differs from the other members`,
+          : `the CORRUPT alarm is active: the data on ${memberDisplayName(one)} differs from the other members`,
       why: 'all writes are rejected until the alarm is disarmed, and reads from a corrupt member may be wrong',
       cure:
         one !== undefined
@@ -175,7 +175,7 @@ function differentHashes(
     {
       level: 'trouble',
       code: 'hash-differs',
-      what: `${suspects.map(nameOf).join(', ')}: data differs ${isClear ? 'from' : 'between'} ${isClear ? 'the other' : 'these'} members at the same revision`,
+      what: `${suspects.map(memberDisplayName).join(', ')}: data differs ${isClear ? 'from' : 'between'} ${isClear ? 'the other' : 'these'} members at the same revision`,
       why: 'the result of a read depends on which member serves it',
       cure: isClear ? cure(hexId((odd[0] as MemberFacts).member.ID)) : COMPARE_WITH_BACKUP,
     },
@@ -247,7 +247,7 @@ function checkCounts({ members, leases }: ClusterFacts): readonly Finding[] {
       findings.push({
         level: 'warning',
         code: 'many-watches',
-        what: `${nameOf(one)} has ${plural(watches, 'watch', 'watches')}`,
+        what: `${memberDisplayName(one)} has ${plural(watches, 'watch', 'watches')}`,
         why: 'matching and delivering events to this many watches uses significant CPU',
         cure: 'replace watches on single keys with a shared prefix watch; conclavectl top shows the watches by client',
       });
@@ -256,7 +256,7 @@ function checkCounts({ members, leases }: ClusterFacts): readonly Finding[] {
       findings.push({
         level: 'warning',
         code: 'slow-watches',
-        what: `${nameOf(one)} has ${plural(slow, 'slow watch', 'slow watches')} with ${plural(waiting, 'pending event')}`,
+        what: `${memberDisplayName(one)} has ${plural(slow, 'slow watch', 'slow watches')} with ${plural(waiting, 'pending event')}`,
         why: 'the affected clients receive events late',
         cure: 'speed up these clients or narrow their watches; conclavectl top shows the slow watches',
       });

@@ -1,6 +1,6 @@
 /** Checks for causes of failing writes other than quorum, leadership and alarms. */
-import { shownText } from '@conclave/base';
-import { type ClusterFacts, type Finding, nameOf } from './facts.js';
+import { escapeText } from '@conclave/base';
+import { type ClusterFacts, type Finding, memberDisplayName } from './facts.js';
 import { quorumSize } from './member-state.js';
 import { mostCurrent, parseStatusErrors } from './status-errors.js';
 
@@ -23,9 +23,9 @@ export function checkStatusErrors({ members }: ClusterFacts): readonly Finding[]
     parseStatusErrors(one).unrecognized.map((error): Finding => ({
       level: 'trouble',
       code: 'status-error',
-      what: `${nameOf(one)} reports an error: ${shownText(error.trim())}`,
+      what: `${memberDisplayName(one)} reports an error: ${escapeText(error.trim())}`,
       why: 'requests to this member may fail',
-      cure: `check the log of ${nameOf(one)}`,
+      cure: `check the log of ${memberDisplayName(one)}`,
     })),
   );
   const stalled = members.filter((one) => parseStatusErrors(one).isDiskStalled);
@@ -36,7 +36,7 @@ export function checkStatusErrors({ members }: ClusterFacts): readonly Finding[]
     level: 'trouble',
     code: 'disk-stalled',
     rejectsWrites: scope,
-    what: `the disk of ${nameOf(one)} has stalled`,
+    what: `the disk of ${memberDisplayName(one)} has stalled`,
     why: 'the member cannot append to its WAL, so it cannot serve writes or help to commit them',
     cure: 'check the disk and the kernel log on its host; the member recovers when the disk responds again',
   }));

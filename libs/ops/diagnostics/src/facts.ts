@@ -2,18 +2,18 @@
  * The input and output of the health checks. A fact that could not be collected is null, and checks
  * skip it.
  */
-import { shownText } from '@conclave/base';
+import { escapeText } from '@conclave/base';
 import type { AlarmMember, HashKVResponse, Member, StatusResponse } from '@conclave/wire';
 import type { MetricsText } from './metrics-text.js';
 
 /** The facts that membership changes need. */
-export interface Seen {
+export interface MemberStatusFacts {
   readonly member: Member;
   /** Null if the member did not respond, or a different member responded at its URL. */
   readonly status: StatusResponse | null;
 }
 
-export interface MemberFacts extends Seen {
+export interface MemberFacts extends MemberStatusFacts {
   /** The URL at which the member responded, or null. */
   readonly url: string | null;
   /** One message for each advertised URL that does not reach the member. */
@@ -61,7 +61,7 @@ export interface ClusterFacts {
 }
 
 /** Severity, as it appears in JSON output. `trouble` is displayed as "critical". */
-export type Level = 'trouble' | 'warning' | 'note';
+export type FindingLevel = 'trouble' | 'warning' | 'note';
 
 /** Scripts depend on these codes. docs/guides/operators/troubleshooting.md explains each one. */
 export const CODES = [
@@ -104,7 +104,7 @@ export const CODES = [
 ] as const;
 
 export interface Finding {
-  readonly level: Level;
+  readonly level: FindingLevel;
   readonly code: (typeof CODES)[number];
   readonly what: string;
   readonly why: string;
@@ -115,11 +115,14 @@ export interface Finding {
 }
 
 /** Sorts naturally: n2 before n10. */
-export function byName(a: Pick<MemberFacts, 'member'>, b: Pick<MemberFacts, 'member'>): number {
-  return nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true });
+export function compareMemberNames(
+  a: Pick<MemberFacts, 'member'>,
+  b: Pick<MemberFacts, 'member'>,
+): number {
+  return memberDisplayName(a).localeCompare(memberDisplayName(b), 'en', { numeric: true });
 }
 
 /** Returns the member's name, or its ID in hex if it has no name. */
-export function nameOf({ member }: Pick<MemberFacts, 'member'>): string {
-  return member.name === '' ? member.ID.toString(16) : shownText(member.name);
+export function memberDisplayName({ member }: Pick<MemberFacts, 'member'>): string {
+  return member.name === '' ? member.ID.toString(16) : escapeText(member.name);
 }

@@ -1,5 +1,5 @@
 /** Computes a cluster's fault tolerance, and whether a member can be restarted safely. */
-import { type MemberFacts, nameOf } from './facts.js';
+import { type MemberFacts, memberDisplayName } from './facts.js';
 import { LAG_MAX, isMemberUp, applyLag, reportsLeadership, quorumSize } from './member-state.js';
 import { parseStatusErrors } from './status-errors.js';
 import { plural } from './wording.js';
@@ -86,12 +86,15 @@ function quorumBlocker(one: MemberFacts, members: readonly MemberFacts[]): Resta
   // Members of an older release respond without a status.
   const unverified = others.filter((other) => responded(other) && other.status === null);
   if (unverified.length <= surplus) return null;
-  return { may: 'unknown', because: `no status from ${unverified.map(nameOf).join(', ')}` };
+  return {
+    may: 'unknown',
+    because: `no status from ${unverified.map(memberDisplayName).join(', ')}`,
+  };
 }
 
 function whyNotReady(one: MemberFacts, members: readonly MemberFacts[]): string | null {
-  if (!responded(one)) return `${nameOf(one)} is unreachable`;
-  if (parseStatusErrors(one).isDiskStalled) return `${nameOf(one)} has a stalled disk`;
-  if (applyLag(one, members) >= LAG_MAX) return `${nameOf(one)} is still catching up`;
-  return one.status?.leader === 0n ? `${nameOf(one)} has no leader` : null;
+  if (!responded(one)) return `${memberDisplayName(one)} is unreachable`;
+  if (parseStatusErrors(one).isDiskStalled) return `${memberDisplayName(one)} has a stalled disk`;
+  if (applyLag(one, members) >= LAG_MAX) return `${memberDisplayName(one)} is still catching up`;
+  return one.status?.leader === 0n ? `${memberDisplayName(one)} has no leader` : null;
 }

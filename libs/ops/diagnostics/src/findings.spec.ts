@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AlarmType, HashKVResponse, type StatusResponse } from '@conclave/wire';
 import { CODES, type ClusterFacts, type Finding, type MemberFacts } from './facts.js';
-import { findingsOf, writeOutageOf } from './findings.js';
+import { diagnoseCluster, describeWriteOutage } from './findings.js';
 import { DAY_MS, NOW_MS, type MemberOverrides, clusterOf, memberOf } from './testing/members.js';
 
 function diagnose(
@@ -18,7 +18,7 @@ function diagnose(
     leases: 0,
   };
   const rest = { prefixes: null, backup: null, showedCertificate: false, nowMs: NOW_MS };
-  return findingsOf({ members, ...fine, ...rest, ...more });
+  return diagnoseCluster({ members, ...fine, ...rest, ...more });
 }
 
 const codesOf = (findings: readonly Finding[]): readonly string[] =>
@@ -123,7 +123,7 @@ test.each([
   const hidden: MemberOverrides = { url: null, status: null, faults: ['getaddrinfo ENOTFOUND'] };
   const findings = diagnose([memberOf(1), memberOf(2, hidden), memberOf(3, hidden)], probes);
   expect(codesOf(findings)).toEqual(['not-from-here', 'not-from-here']);
-  expect(writeOutageOf(findings)).toBeNull();
+  expect(describeWriteOutage(findings)).toBeNull();
 });
 
 test('with five members, one failure is a warning and two are critical', () => {
@@ -192,11 +192,11 @@ describe('states in which writes fail', () => {
       (one) => one.code !== 'member-down' && one.level !== 'note',
     );
     expect(findings).toMatchObject([{ code, level: 'trouble', rejectsWrites }]);
-    expect(writeOutageOf(findings)).not.toBeNull();
+    expect(describeWriteOutage(findings)).not.toBeNull();
   });
 
   test('a failed member or a lagging follower is not a write outage', () => {
-    expect(writeOutageOf(diagnose(clusterOf('oox')))).toBeNull();
+    expect(describeWriteOutage(diagnose(clusterOf('oox')))).toBeNull();
     const lagging = three(withStatus({ raftIndex: -9_000, raftAppliedIndex: -9_000 }));
     expect(diagnose(lagging)).toMatchObject([{ code: 'behind', level: 'warning' }]);
   });

@@ -3,13 +3,15 @@ import { checkMachines } from './check-hosts.js';
 import { checkMembers } from './check-members.js';
 import { checkState } from './check-state.js';
 import { checkProbes, checkStatusErrors } from './check-writes.js';
-import type { ClusterFacts, Finding, Level } from './facts.js';
+import type { ClusterFacts, Finding, FindingLevel } from './facts.js';
 
 /** In ascending order of severity. */
-export const LEVELS: readonly Level[] = ['note', 'warning', 'trouble'];
+export const LEVELS: readonly FindingLevel[] = ['note', 'warning', 'trouble'];
 
 /** Returns the findings in descending order of severity. */
-export function findingsOf(facts: ClusterFacts | Pick<ClusterFacts, 'silent'>): readonly Finding[] {
+export function diagnoseCluster(
+  facts: ClusterFacts | Pick<ClusterFacts, 'silent'>,
+): readonly Finding[] {
   const unreachable = facts.silent
     .filter(({ url }) => !isMemberUrl(url, facts))
     .map(({ url, fault }): Finding => {
@@ -29,12 +31,12 @@ export function findingsOf(facts: ClusterFacts | Pick<ClusterFacts, 'silent'>): 
 }
 
 /** The name under which a level is displayed. */
-export function levelLabel(level: Level): string {
+export function levelLabel(level: FindingLevel): string {
   return level === 'trouble' ? 'critical' : level;
 }
 
 /** Returns a summary if any finding shows that writes fail, and null otherwise. */
-export function writeOutageOf(findings: readonly Finding[]): string | null {
+export function describeWriteOutage(findings: readonly Finding[]): string | null {
   const scopes = findings.map(({ rejectsWrites }) => rejectsWrites);
   if (scopes.includes('cluster')) return 'the cluster rejects writes';
   return scopes.includes('member') ? 'writes fail on at least one member' : null;

@@ -2,13 +2,13 @@
 export {
   type ClientRow,
   type PrefixRow,
-  type TopLook,
+  type MemberTopSample,
   type TopPage,
   type WatchRow,
   busiestClients,
   busiestPrefixes,
   busiestWatches,
-  toTenth,
+  roundToTenth,
 } from './busiest.js';
 export {
   type MembershipRisk,
@@ -17,29 +17,29 @@ export {
   promotionRisk,
   removalRisk,
 } from './change-risk.js';
-export { type QuotaUsage, isShortOfSpace, latestBackup, highestQuotaUsage } from './check-state.js';
+export { type QuotaUsage, isLowOnSpace, latestBackup, highestQuotaUsage } from './check-state.js';
 export { splitAdvice } from './advice-parts.js';
 export {
   type BackupFacts,
   type ClusterFacts,
   type Finding,
-  type Level,
+  type FindingLevel,
   type MemberFacts,
   type PrefixFacts,
-  type Seen,
-  byName,
-  nameOf,
+  type MemberStatusFacts,
+  compareMemberNames,
+  memberDisplayName,
 } from './facts.js';
-export { LEVELS, findingsOf, levelLabel, writeOutageOf } from './findings.js';
+export { LEVELS, diagnoseCluster, levelLabel, describeWriteOutage } from './findings.js';
 export { MetricsText } from './metrics-text.js';
-export { type LearnerProgress, newcomerState } from './learner-progress.js';
-export { newcomerOf, replaceFault } from './replace-check.js';
+export { type LearnerProgress, learnerProgress } from './learner-progress.js';
+export { findReplacement, replacementBlocker } from './replace-check.js';
 export { isMemberUp, applyLag, reportsLeadership } from './member-state.js';
 export {
   type MemberStartOptions,
-  joiningText,
+  joinEnvironment,
   restoreCommandLines,
-  startingLines,
+  startCommandLines,
 } from './start-commands.js';
 export {
   type RestartVerdict,

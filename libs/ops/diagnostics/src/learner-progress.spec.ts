@@ -1,4 +1,4 @@
-import { newcomerState } from './learner-progress.js';
+import { learnerProgress } from './learner-progress.js';
 import { type MemberOverrides, memberOf } from './testing/members.js';
 
 function learner(overrides: MemberOverrides, applied = 0): ReturnType<typeof memberOf> {
@@ -23,7 +23,7 @@ test('waits until a learner has started and nearly caught up', () => {
     learner({}, 9_400),
     learner({ status: null }),
     learner({ member: { isLearner: false } }),
-  ].map((one) => newcomerState(2n, [leader(10_000), one]));
+  ].map((one) => learnerProgress(2n, [leader(10_000), one]));
   expect(states).toEqual([
     { type: 'waiting', text: 'waiting for the member to start', percent: null },
     { type: 'waiting', text: 'replicated 25% of the log (2500 of 10000 entries)', percent: 25 },
@@ -31,5 +31,5 @@ test('waits until a learner has started and nearly caught up', () => {
     { type: 'ready', text: expect.stringContaining('waiting for the leader'), percent: null },
     { type: 'voter' },
   ]);
-  expect(newcomerState(2n, [leader(1)])).toEqual({ type: 'removed' });
+  expect(learnerProgress(2n, [leader(1)])).toEqual({ type: 'removed' });
 });

@@ -1,5 +1,5 @@
 /** Tracks a learner's progress toward promotion. */
-import type { Seen } from './facts.js';
+import type { MemberStatusFacts } from './facts.js';
 
 /** A learner makes up a lag of this many entries while its promotion commits. */
 const PROMOTION_LAG_MAX = 1_000;
@@ -15,7 +15,10 @@ export type LearnerProgress =
   | { readonly type: 'voter' }
   | { readonly type: 'removed' };
 
-export function newcomerState(id: bigint, members: readonly Seen[]): LearnerProgress {
+export function learnerProgress(
+  id: bigint,
+  members: readonly MemberStatusFacts[],
+): LearnerProgress {
   const own = members.find(({ member }) => member.ID === id);
   if (own === undefined) return { type: 'removed' };
   const { member, status } = own;

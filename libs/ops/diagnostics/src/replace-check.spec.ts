@@ -1,11 +1,15 @@
 import { Member, StatusResponse } from '@conclave/wire';
-import { type MemberReplacement, replaceFault } from './replace-check.js';
-import type { Seen } from './facts.js';
+import { type MemberReplacement, replacementBlocker } from './replace-check.js';
+import type { MemberStatusFacts } from './facts.js';
 
 /**
  * Returns voters 1 to `voters`, and optionally learner 9. Members in `unreachable` have no status.
  */
-function cluster(voters: number, unreachable: readonly bigint[] = [], learner = false): Seen[] {
+function cluster(
+  voters: number,
+  unreachable: readonly bigint[] = [],
+  learner = false,
+): MemberStatusFacts[] {
   const ids = Array.from({ length: voters }, (_, at) => BigInt(at + 1));
   const all = learner ? [...ids, 9n] : ids;
   return all.map((ID) => ({
@@ -25,8 +29,10 @@ function wanted(id: bigint, changes: Partial<MemberReplacement> = {}): MemberRep
 }
 
 test('allows replacing a failed voter while there is a quorum, even at the same URL', () => {
-  expect(replaceFault(wanted(3n), cluster(3, [3n]))).toBeNull();
-  expect(replaceFault(wanted(3n, { peerURLs: ['http://h3:2380'] }), cluster(3, [3n]))).toBeNull();
+  expect(replacementBlocker(wanted(3n), cluster(3, [3n]))).toBeNull();
+  expect(
+    replacementBlocker(wanted(3n, { peerURLs: ['http://h3:2380'] }), cluster(3, [3n])),
+  ).toBeNull();
 });
 
 test('rejects an unknown ID with the member list, unless forced', () => {
@@ -35,38 +41,38 @@ test('rejects an unknown ID with the member list, unless forced', () => {
   2 n2: reachable
   3 n3: unreachable
 If abc was already removed, use --force to add its replacement`;
-  expect(replaceFault(wanted(0xabcn), cluster(3, [3n]))).toBe(text);
-  expect(replaceFault(wanted(0xabcn), cluster(3))).toContain('3 n3: reachable');
-  expect(replaceFault(wanted(0xabcn, { force: true }), cluster(3))).toBeNull();
+  expect(replacementBlocker(wanted(0xabcn), cluster(3, [3n]))).toBe(text);
+  expect(replacementBlocker(wanted(0xabcn), cluster(3))).toContain('3 n3: reachable');
+  expect(replacementBlocker(wanted(0xabcn, { force: true }), cluster(3))).toBeNull();
 });
 
 test('accepts an unknown ID if an interrupted run already added the replacement', () => {
   const later = wanted(0xabcn, { peerURLs: ['http://h9:2380'] });
-  expect(replaceFault(later, cluster(2, [9n], true))).toBeNull();
+  expect(replacementBlocker(later, cluster(2, [9n], true))).toBeNull();
 });
 
 test('rejects replacing a running member, unless forced', () => {
-  expect(replaceFault(wanted(2n), cluster(3))).toMatch(
+  expect(replacementBlocker(wanted(2n), cluster(3))).toMatch(
     /^member 2 is still running at http:\/\/h2:2379; /,
   );
-  expect(replaceFault(wanted(2n, { force: true }), cluster(3))).toBeNull();
+  expect(replacementBlocker(wanted(2n, { force: true }), cluster(3))).toBeNull();
 });
 
 test('rejects a replacement while another learner exists, unless forced', () => {
   const seen = cluster(3, [3n], true);
-  expect(replaceFault(wanted(3n), seen)).toMatch(
+  expect(replacementBlocker(wanted(3n), seen)).toMatch(
     /^member 9 is a learner, and a cluster allows only one/,
   );
-  expect(replaceFault(wanted(3n, { force: true }), seen)).toBeNull();
-  expect(replaceFault(wanted(3n, { peerURLs: ['http://h9:2380'] }), seen)).toBeNull();
-  expect(replaceFault(wanted(9n), cluster(3, [9n], true))).toBeNull();
+  expect(replacementBlocker(wanted(3n, { force: true }), seen)).toBeNull();
+  expect(replacementBlocker(wanted(3n, { peerURLs: ['http://h9:2380'] }), seen)).toBeNull();
+  expect(replacementBlocker(wanted(9n), cluster(3, [9n], true))).toBeNull();
 });
 
 test('rejects a replacement without a quorum, even if forced', () => {
   const text =
     'quorum is lost: 1 of 3 voting members available, 2 required; restart the unreachable members (2, 3) first';
-  expect(replaceFault(wanted(3n), cluster(3, [2n, 3n]))).toBe(text);
-  expect(replaceFault(wanted(3n, { force: true }), cluster(3, [2n, 3n]))).toBe(text);
+  expect(replacementBlocker(wanted(3n), cluster(3, [2n, 3n]))).toBe(text);
+  expect(replacementBlocker(wanted(3n, { force: true }), cluster(3, [2n, 3n]))).toBe(text);
 });
 
 test.each([
@@ -74,6 +80,6 @@ test.each([
   [['http://h1:2380', 'http://x:1'], 'peer URL http://h1:2380 is already used by member 1'],
   [['10.0.0.4:2380'], '10.0.0.4:2380 is not a valid list of peer URLs'],
 ])('rejects the peer URLs %j before removing the member', (urls, text) => {
-  const blocker = replaceFault(wanted(3n, { peerURLs: urls }), cluster(3, [3n]));
+  const blocker = replacementBlocker(wanted(3n, { peerURLs: urls }), cluster(3, [3n]));
   expect(blocker).toContain(text);
 });

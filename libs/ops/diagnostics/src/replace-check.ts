@@ -4,7 +4,7 @@
  */
 import { hexId, parsePeerUrls } from '@conclave/base';
 import type { Member } from '@conclave/wire';
-import type { Seen } from './facts.js';
+import type { MemberStatusFacts } from './facts.js';
 import { quorumSize } from './member-state.js';
 
 export interface MemberReplacement {
@@ -15,7 +15,7 @@ export interface MemberReplacement {
 }
 
 /** Returns the member with exactly these peer URLs, other than the one being replaced. */
-export function newcomerOf(
+export function findReplacement(
   { id, peerURLs }: MemberReplacement,
   members: readonly Member[],
 ): Member | undefined {
@@ -24,10 +24,13 @@ export function newcomerOf(
 }
 
 /** Returns why the replacement cannot start, or null if it can. */
-export function replaceFault(request: MemberReplacement, statuses: readonly Seen[]): string | null {
+export function replacementBlocker(
+  request: MemberReplacement,
+  statuses: readonly MemberStatusFacts[],
+): string | null {
   const members = statuses.map((s) => s.member);
   const dead = members.find((m) => m.ID === request.id);
-  const replacement = newcomerOf(request, members);
+  const replacement = findReplacement(request, members);
   if (replacement === undefined) {
     const blocker = urlBlocker(request, members);
     if (blocker !== null) return blocker;
@@ -75,7 +78,7 @@ function urlBlocker(
 /** An earlier run may have removed the member, but the ID is as likely to be a typo. */
 function unknownMemberBlocker(
   { id, force }: MemberReplacement,
-  statuses: readonly Seen[],
+  statuses: readonly MemberStatusFacts[],
 ): string | null {
   if (force) return null;
   const lines = statuses.map(({ member, status }) => {
@@ -91,7 +94,7 @@ function unknownMemberBlocker(
 function runningMemberBlocker(
   { id, force }: MemberReplacement,
   dead: Member,
-  statuses: readonly Seen[],
+  statuses: readonly MemberStatusFacts[],
 ): string | null {
   if (force || !statuses.find((s) => s.member.ID === id)?.status) return null;
   return (
@@ -100,7 +103,7 @@ function runningMemberBlocker(
   );
 }
 
-function quorumBlocker(statuses: readonly Seen[]): string | null {
+function quorumBlocker(statuses: readonly MemberStatusFacts[]): string | null {
   const voters = statuses.filter((s) => !s.member.isLearner);
   const alive = voters.filter((s) => s.status !== null).length;
   const needed = quorumSize(voters.length);

@@ -2,7 +2,7 @@
  * Explains a slow request from the phases that `Insight.Slow` reports
  * (docs/guides/operators/monitoring.md).
  */
-import { bytesText } from '@conclave/base';
+import { formatBytes } from '@conclave/base';
 import { AuthService, MaintenanceService, type SlowCall } from '@conclave/wire';
 
 const PHASES = [
@@ -137,7 +137,7 @@ function describeCause(
 function readAdvice({ answerBytes }: SlowCall): string {
   const isLarge = answerBytes >= LARGE_RESPONSE_BYTES;
   const found = isLarge
-    ? `The response was ${bytesText(answerBytes)}.`
+    ? `The response was ${formatBytes(answerBytes)}.`
     : 'The request scanned many keys or read values that were not cached.';
   return `${found} Set a limit, paginate, or request keys only.`;
 }

@@ -20,7 +20,7 @@ function urlsByName(members: readonly Member[]): string {
 }
 
 /** Returns the environment variables for a new member. */
-export function joiningText(name: string, added: Member, members: readonly Member[]): string {
+export function joinEnvironment(name: string, added: Member, members: readonly Member[]): string {
   return [
     `ETCD_NAME="${name}"`,
     `ETCD_INITIAL_CLUSTER="${initialCluster(name, added, members)}"`,
@@ -30,7 +30,7 @@ export function joiningText(name: string, added: Member, members: readonly Membe
 }
 
 /** Returns the shell command that starts a new member. */
-export function startingLines(
+export function startCommandLines(
   { name, dataDirectory, clientURLs }: MemberStartOptions,
   added: Member,
   members: readonly Member[],

@@ -2,7 +2,7 @@
 import { compareBytes } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
 
-export interface KeyChange {
+export interface KeyDifference {
   /** Null if the key was added. */
   readonly before: KeyValue | null;
   /** Null if the key was deleted. */
@@ -13,7 +13,7 @@ export interface KeyChange {
 export async function* changesBetween(
   before: AsyncIterable<KeyValue>,
   after: AsyncIterable<KeyValue>,
-): AsyncGenerator<KeyChange, void> {
+): AsyncGenerator<KeyDifference, void> {
   const olds = before[Symbol.asyncIterator]();
   const news = after[Symbol.asyncIterator]();
   try {
@@ -31,7 +31,7 @@ export async function* changesBetween(
   }
 }
 
-export function kindOf({ before, after }: KeyChange): 'added' | 'changed' | 'deleted' {
+export function differenceKind({ before, after }: KeyDifference): 'added' | 'changed' | 'deleted' {
   if (before === null) return 'added';
   return after === null ? 'deleted' : 'changed';
 }

@@ -1,10 +1,10 @@
 import { encodeUtf8 } from '@conclave/base';
-import { fromEdit, joined, toEdit } from './edited-value.js';
+import { fromEditorText, mergeEdits, toEditorText } from './edited-value.js';
 
 /** Returns the value that is stored after an editor applies `change`. */
 function edited(value: Uint8Array | null, hex: boolean, change: (text: string) => string): unknown {
-  const edit = toEdit(value, hex);
-  return edit === null ? null : fromEdit(change(edit.text), edit.form);
+  const edit = toEditorText(value, hex);
+  return edit === null ? null : fromEditorText(change(edit.text), edit.form);
 }
 
 test.each(['one line', 'one line\n', 'two\nlines', '\n', '\r\n', 'a\r\nb\r\n', ''])(
@@ -24,9 +24,9 @@ test('removes the newline that an editor adds, and keeps an existing one', () =>
 
 test('edits binary values only in hex mode', () => {
   const value = Uint8Array.from({ length: 20 }, (_, i) => 250 + i);
-  expect(toEdit(value, false)).toBeNull();
-  expect(toEdit(encodeUtf8('old\rMac\r'), false)).toBeNull();
-  expect(toEdit(value, true)?.text).toBe(
+  expect(toEditorText(value, false)).toBeNull();
+  expect(toEditorText(encodeUtf8('old\rMac\r'), false)).toBeNull();
+  expect(toEditorText(value, true)?.text).toBe(
     'fa fb fc fd fe ff 00 01 02 03 04 05 06 07 08 09\n0a 0b 0c 0d\n',
   );
   expect(edited(value, true, () => 'FF 0\n0')).toEqual(Uint8Array.of(255, 0));
@@ -37,8 +37,8 @@ test('edits binary values only in hex mode', () => {
 test('merges edits to different lines, but not to the same line', () => {
   const base = 'a: 1\nb: 2\nc: 3\nd: 4\ne: 5\n';
   const mine = base.replace('a: 1', 'a: one');
-  expect(joined(base, mine, base.replace('e: 5', 'e: five'))).toBe(
+  expect(mergeEdits(base, mine, base.replace('e: 5', 'e: five'))).toBe(
     'a: one\nb: 2\nc: 3\nd: 4\ne: five\n',
   );
-  expect(joined(base, mine, base.replace('a: 1', 'a: uno'))).toBeNull();
+  expect(mergeEdits(base, mine, base.replace('a: 1', 'a: uno'))).toBeNull();
 });

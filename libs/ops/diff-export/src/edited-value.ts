@@ -1,6 +1,6 @@
 /** Converts a value to text for an editor and back, preserving everything that was not edited. */
 import { applyPatch, structuredPatch } from 'diff';
-import { EMPTY_BYTES, encodeUtf8, linesTextOf, toHex } from '@conclave/base';
+import { EMPTY_BYTES, encodeUtf8, decodeEditableText, toHex } from '@conclave/base';
 
 export interface EditForm {
   readonly hex: boolean;
@@ -16,7 +16,7 @@ const LONE_RETURN = /\r(?!\n)/;
  * Returns null if `hex` is false and an editor could corrupt the value. `value` is null for a new
  * key.
  */
-export function toEdit(
+export function toEditorText(
   value: Uint8Array | null,
   hex: boolean,
 ): { readonly text: string; readonly form: EditForm } | null {
@@ -26,14 +26,14 @@ export function toEdit(
     const spaced = lines.map((line) => `${line.replace(/..(?=.)/g, '$& ')}\n`);
     return { text: spaced.join(''), form: { hex, addsLineEnd: false } };
   }
-  const text = linesTextOf(value ?? new Uint8Array(0));
+  const text = decodeEditableText(value ?? new Uint8Array(0));
   if (text === null || LONE_RETURN.test(text)) return null;
   const addsLineEnd = !text.endsWith('\n');
   return { text: text === '' || !addsLineEnd ? text : `${text}\n`, form: { hex, addsLineEnd } };
 }
 
 /** Returns the bytes, or an error message. */
-export function fromEdit(text: string, { hex, addsLineEnd }: EditForm): Uint8Array | string {
+export function fromEditorText(text: string, { hex, addsLineEnd }: EditForm): Uint8Array | string {
   if (!hex) return encodeUtf8(addsLineEnd ? text.replace(/\r?\n$/, '') : text);
   const digits = text.replace(/\s/g, '');
   const wrong = /[^0-9a-f]/i.exec(digits)?.[0];
@@ -47,7 +47,7 @@ export function fromEdit(text: string, { hex, addsLineEnd }: EditForm): Uint8Arr
 }
 
 /** Applies the changes from `base` to `mine` to `theirs`. Returns null if they conflict. */
-export function joined(base: string, mine: string, theirs: string): string | null {
+export function mergeEdits(base: string, mine: string, theirs: string): string | null {
   const patch = structuredPatch('', '', base, mine, undefined, undefined, {
     ...{ context: 1, maxEditLength: 2_000, timeout: 1_000 },
   });

@@ -3,7 +3,7 @@
  * base64 in a field such as `value_base64`. Lease IDs are strings, because JavaScript and jq would
  * round them.
  */
-import { encodeUtf8, hexId, textOf } from '@conclave/base';
+import { encodeUtf8, hexId, decodeStrictUtf8 } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
 import { decodeBase64, encodeBase64 } from './base64.js';
 
@@ -16,7 +16,7 @@ export function isJsonObject(value: unknown): value is JsonFields {
 }
 
 export function bytesFields(name: string, bytes: Uint8Array): Record<string, string> {
-  const text = textOf(bytes);
+  const text = decodeStrictUtf8(bytes);
   if (text !== null) return { [name]: text };
   return { [name + BASE64]: encodeBase64(bytes) };
 }

@@ -1,6 +1,6 @@
 import { encodeUtf8 } from '@conclave/base';
 import { KeyValue } from '@conclave/wire';
-import { entryLine, headLine, readRecord } from './export-format.js';
+import { entryLine, exportHeaderLine, readRecord } from './export-format.js';
 
 const readLine = (text: string): unknown => readRecord(JSON.parse(text));
 
@@ -32,10 +32,10 @@ test('matches the documented format', () => {
     '{"key":"app/b","value_base64":"/w==","create_revision":8,"mod_revision":8,"version":1,"lease":"694d"}',
   );
   const head = { revision: 123, keys: 2, prefix: encodeUtf8('app/') };
-  expect(headLine(head)).toBe(
+  expect(exportHeaderLine(head)).toBe(
     '{"format":"conclave-keys","version":1,"revision":123,"keys":2,"prefix":"app/"}',
   );
-  expect(readLine(headLine(head))).toEqual({ type: 'head', head });
+  expect(readLine(exportHeaderLine(head))).toEqual({ type: 'head', head });
 });
 
 test.each([

@@ -9,7 +9,7 @@
  * with a lease also has `"lease"`, the ID in hex. An import needs only the key and value, and the
  * header is optional. The format is stable: any change that breaks readers increments `version`.
  */
-import { cutText } from '@conclave/base';
+import { truncateText } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
 import {
   type JsonFields,
@@ -42,7 +42,7 @@ export type FileRecord =
   /** The reason why the record is invalid. */
   | string;
 
-export function headLine({ revision, keys, prefix }: ExportHeader): string {
+export function exportHeaderLine({ revision, keys, prefix }: ExportHeader): string {
   const held = prefix === null ? {} : bytesFields('prefix', prefix);
   return safeJson({ format: FORMAT, version: VERSION, revision, keys, ...held });
 }
@@ -70,7 +70,7 @@ function fieldError(fields: JsonFields, name: string): string {
       : `"${name}_base64" must be a padded base64 string`;
   }
   if (encoded !== undefined) return `"${name}" and "${name}_base64" cannot both be set`;
-  return `"${name}" must be a string, got ${cutText(safeJson(text), EXCERPT_LENGTH)}`;
+  return `"${name}" must be a string, got ${truncateText(safeJson(text), EXCERPT_LENGTH)}`;
 }
 
 function readHeader(fields: JsonFields): FileRecord {

@@ -9,14 +9,14 @@ import { jsonValuesOf } from './json-values.js';
 import { FileContentError, linesOf } from './text-lines.js';
 
 /** Selects the keys to import, and their names in the cluster. */
-export interface Renaming {
+export interface PrefixMapping {
   readonly prefix: Uint8Array;
   /** Replaces `prefix`. If null, keys keep their names. */
   readonly destination: Uint8Array | null;
 }
 
 /** A summary of a file that was read to its end. */
-export interface LinesFacts {
+export interface ImportFileSummary {
   readonly head: ExportHeader | null;
   readonly keys: number;
   /** The keys are in ascending order, without duplicates. */
@@ -32,7 +32,7 @@ export interface ImportEntry extends FileEntry {
 }
 
 /** Returns the name of the key in the cluster, or null if the key is not selected. */
-export function renamed(key: Uint8Array, { prefix, destination }: Renaming): Uint8Array | null {
+export function mapKey(key: Uint8Array, { prefix, destination }: PrefixMapping): Uint8Array | null {
   if (!beginsWith(key, prefix)) return null;
   return destination === null ? key : concatBytes([destination, key.subarray(prefix.length)]);
 }
@@ -45,7 +45,7 @@ export function beginsWith(key: Uint8Array, prefix: Uint8Array): boolean {
 export async function validateImportFile(
   name: string,
   chunks: AsyncIterable<Uint8Array>,
-): Promise<LinesFacts> {
+): Promise<ImportFileSummary> {
   const entries = readImportFile(name, chunks);
   for (;;) {
     const next = await entries.next();
@@ -57,7 +57,7 @@ export async function validateImportFile(
 export async function* readImportFile(
   name: string,
   chunks: AsyncIterable<Uint8Array>,
-): AsyncGenerator<ImportEntry, LinesFacts> {
+): AsyncGenerator<ImportEntry, ImportFileSummary> {
   let head: ExportHeader | null = null;
   let keys = 0;
   let isSorted = true;

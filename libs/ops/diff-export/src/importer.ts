@@ -16,7 +16,7 @@ import {
 export interface ImportStore {
   /** `entries` are the keys that the transaction may write. */
   commit(request: TxnRequest, entries: readonly FileEntry[]): Promise<TxnResponse>;
-  keyNow(key: Uint8Array): Promise<KeyValue | null>;
+  getKey(key: Uint8Array): Promise<KeyValue | null>;
 }
 
 export interface ImportLimits {
@@ -26,7 +26,7 @@ export interface ImportLimits {
    * The maximum number of transactions in flight. They can be reordered, so this must be 1 unless
    * all keys are unique.
    */
-  readonly width: number;
+  readonly concurrency: number;
 }
 
 export class Importer {
@@ -61,7 +61,7 @@ export class Importer {
     } else if (!this.#batch.add(entry)) {
       this.#send();
       this.#batch.add(entry);
-      if (this.#inFlight.length >= this.#limits.width) await this.#inFlight.shift();
+      if (this.#inFlight.length >= this.#limits.concurrency) await this.#inFlight.shift();
     }
   }
 
@@ -94,7 +94,7 @@ export class Importer {
     const { key, value } = entry;
     const { onlyAbsent, dryRun } = this.#rules;
     for (;;) {
-      const found = await this.#store.keyNow(key);
+      const found = await this.#store.getKey(key);
       if (found !== null && (onlyAbsent || equalBytes(found.value, value))) return 'left';
       if (dryRun) return 'written';
       const requestPut = PutRequest.create({ key, value });

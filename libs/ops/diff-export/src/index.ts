@@ -1,15 +1,15 @@
 export { decodeBase64, encodeBase64 } from './base64.js';
-export { type KeyChange, changesBetween, kindOf } from './changes.js';
-export { type EditForm, fromEdit, joined, toEdit } from './edited-value.js';
+export { type KeyDifference, changesBetween, differenceKind } from './changes.js';
+export { type EditForm, fromEditorText, mergeEdits, toEditorText } from './edited-value.js';
 export { bytesFields, valueFields } from './entry-json.js';
-export { type FileEntry, entryLine, headLine, safeJson } from './export-format.js';
+export { type FileEntry, entryLine, exportHeaderLine, safeJson } from './export-format.js';
 export {
   type ImportEntry,
-  type LinesFacts,
-  type Renaming,
+  type ImportFileSummary,
+  type PrefixMapping,
   beginsWith,
   readImportFile,
-  renamed,
+  mapKey,
   validateImportFile,
 } from './import-file.js';
 export { type ImportRules, isLarge, unchangedSince } from './import-batch.js';

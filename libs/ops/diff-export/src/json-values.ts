@@ -4,7 +4,7 @@
  * `JSON.parse` does the parsing. The scanner here only finds where each value ends, and recognizes
  * the mistakes that hand-edited files have, for which JavaScript engines give unhelpful errors.
  */
-import { cutText, shownText } from '@conclave/base';
+import { truncateText, escapeText } from '@conclave/base';
 import { FileContentError, LINE_BYTES_MAX, type TextLine } from './text-lines.js';
 
 export interface JsonValue {
@@ -74,8 +74,8 @@ class JsonScanner {
       throw invalid(commaLine, 'JSON does not allow a trailing comma; remove the comma');
     }
     if (isTopLevel && character !== '{' && character !== '[') {
-      const found = cutText(text.slice(at, at + 2 * EXCERPT_LENGTH), EXCERPT_LENGTH);
-      throw invalid(line, `expected a JSON object, found "${shownText(found)}"`);
+      const found = truncateText(text.slice(at, at + 2 * EXCERPT_LENGTH), EXCERPT_LENGTH);
+      throw invalid(line, `expected a JSON object, found "${escapeText(found)}"`);
     }
   }
 
@@ -86,7 +86,7 @@ class JsonScanner {
     try {
       return { line: this.#startLine, value: JSON.parse(text) };
     } catch (error) {
-      throw invalid(this.#startLine, `not valid JSON: ${shownText((error as Error).message)}`);
+      throw invalid(this.#startLine, `not valid JSON: ${escapeText((error as Error).message)}`);
     }
   }
 }

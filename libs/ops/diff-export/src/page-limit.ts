@@ -17,7 +17,7 @@ export class PageLimit {
     this.value = keysOnly ? KEYS_MAX : INITIAL_LIMIT;
   }
 
-  learn(page: readonly KeyValue[]): void {
+  adjust(page: readonly KeyValue[]): void {
     const bytes = page.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 0);
     const fitting = Math.max(1, Math.floor((PAGE_BYTES * page.length) / Math.max(1, bytes)));
     this.value = Math.min(this.#max, 2 * this.value, fitting);

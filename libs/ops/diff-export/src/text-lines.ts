@@ -2,7 +2,7 @@
  * Splits a stream of chunks into lines of text. Accepts UTF-8 and UTF-16, with or without a
  * byte-order mark, and LF, CRLF or CR line endings.
  */
-import { concatBytes, encodeUtf8, textOf } from '@conclave/base';
+import { concatBytes, encodeUtf8, decodeStrictUtf8 } from '@conclave/base';
 
 declare class TextDecoder {
   constructor(encoding: string, options: { fatal: boolean });
@@ -33,7 +33,7 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
   let number = 0;
   let afterCr = false;
   function* finishLine(last: Uint8Array): Generator<TextLine> {
-    const text = textOf(parts.length === 0 ? last : concatBytes([...parts, last]));
+    const text = decodeStrictUtf8(parts.length === 0 ? last : concatBytes([...parts, last]));
     parts = [];
     pendingBytes = 0;
     number++;

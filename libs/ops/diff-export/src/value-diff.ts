@@ -3,7 +3,7 @@
  * values, and texts that exceed the work limits, are described by their sizes.
  */
 import { structuredPatch } from 'diff';
-import { equalBytes, linesTextOf, shownText } from '@conclave/base';
+import { equalBytes, decodeEditableText, escapeText } from '@conclave/base';
 import { indentedJson } from './indented-json.js';
 
 /** The number of context lines around a change. */
@@ -23,7 +23,7 @@ export function valueDiff(before: Uint8Array | null, after: Uint8Array | null): 
   }
   if (equalBytes(before, after)) return [];
   const sizes = `${sizeText(before)} -> ${sizeText(after)}`;
-  const texts = [linesTextOf(before), linesTextOf(after)] as const;
+  const texts = [decodeEditableText(before), decodeEditableText(after)] as const;
   if (texts[0] === null || texts[1] === null) return [`(binary: ${sizes})`];
   const [from, to] = comparable(texts[0], texts[1]);
   if (from === to) return ['(only JSON whitespace changed)'];
@@ -48,7 +48,7 @@ function comparable(before: string, after: string): readonly [string, string] {
 }
 
 function entireValueDiff(bytes: Uint8Array, mark: string): readonly string[] {
-  const text = linesTextOf(bytes);
+  const text = decodeEditableText(bytes);
   if (text === null) return [`(binary: ${sizeText(bytes)})`];
   const lines = (indentedJson(text) ?? text).replace(/\n$/, '').split('\n');
   const shown = lines.slice(0, LINES_MAX).map((line) => shownLine(mark + line));
@@ -57,7 +57,7 @@ function entireValueDiff(bytes: Uint8Array, mark: string): readonly string[] {
 }
 
 function shownLine(line: string): string {
-  return shownText(line.replace(/\r$/, ''));
+  return escapeText(line.replace(/\r$/, ''));
 }
 
 function sizeText({ length }: Uint8Array): string {

@@ -24,7 +24,7 @@ function check(...messages: object[]): string | number {
   const checker = new FeedChecker();
   for (const fields of messages) {
     const verdict = checker.take(headers(fields as Record<string, string>));
-    if (!verdict.ok) return verdict.fault;
+    if (!verdict.ok) return verdict.error;
   }
   return checker.completeRevision;
 }

@@ -24,7 +24,7 @@ export type FeedVerdict =
       readonly to: number;
       readonly revision: number;
     }
-  | { readonly ok: false; readonly fault: string };
+  | { readonly ok: false; readonly error: string };
 
 export class FeedChecker {
   #last: FeedPosition | null = null;
@@ -38,12 +38,12 @@ export class FeedChecker {
 
   take(header: HeaderReader): FeedVerdict {
     const position = readPosition(header);
-    if (position === null) return { ok: false, fault: 'not a message of a feed' };
+    if (position === null) return { ok: false, error: 'not a message of a feed' };
     const last = this.#last;
     const { type, revision } = position;
     if (type === 'gap') return this.#gap(position, header);
     const error = last === null ? firstMessageError(position) : continuityError(last, position);
-    if (error !== null) return { ok: false, fault: `${error} at ${revision}/${position.sub}` };
+    if (error !== null) return { ok: false, error: `${error} at ${revision}/${position.sub}` };
     this.#last = position;
     return { ok: true, type, revision };
   }
@@ -53,7 +53,7 @@ export class FeedChecker {
     const to = Number(header(Header.TO));
     const last = this.#last;
     if (!(from >= 1 && to >= from && to === position.revision)) {
-      return { ok: false, fault: `invalid gap range: [${from}, ${to}]` };
+      return { ok: false, error: `invalid gap range: [${from}, ${to}]` };
     }
     if (last !== null) {
       // The gap includes a partially published revision.
@@ -61,9 +61,9 @@ export class FeedChecker {
         ? position.previous === last.revision
         : position.previous === last.previous && from <= last.revision;
       if (!joined && from > this.completeRevision + 1) {
-        return { ok: false, fault: `changes before the gap of ${from} are missing` };
+        return { ok: false, error: `changes before the gap of ${from} are missing` };
       }
-      if (to < last.revision) return { ok: false, fault: `a gap to ${to} after ${last.revision}` };
+      if (to < last.revision) return { ok: false, error: `a gap to ${to} after ${last.revision}` };
     }
     this.#last = position;
     return { ok: true, type: 'gap', from, to, revision: to };

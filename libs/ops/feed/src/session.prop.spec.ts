@@ -175,7 +175,7 @@ function verify(feed: FeedModel): void {
   for (const { message, sequence } of stream.messages) {
     const header = headerOf(message);
     const verdict = checker.take(header);
-    if (!verdict.ok) throw new Error(`at ${sequence}: ${verdict.fault}`);
+    if (!verdict.ok) throw new Error(`at ${sequence}: ${verdict.error}`);
     if (verdict.type === 'gap') {
       view = store.view(verdict.to);
       continue;

@@ -4,7 +4,7 @@ import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type CertificatePair, makeAuthority, makeCertificate } from './certificate.js';
+import { type CertificatePair, createCa, createCertificate } from './certificate.js';
 
 const SERVER = {
   subject: { commonName: '', organization: 'conclave member' },
@@ -18,7 +18,7 @@ let ca: CertificatePair;
 let caFile: string;
 
 beforeAll(async () => {
-  ca = await makeAuthority({ commonName: 'conclave CA', organization: 'conclave' }, 365);
+  ca = await createCa({ commonName: 'conclave CA', organization: 'conclave' }, 365);
   caFile = join(mkdtempSync(join(tmpdir(), 'conclave-certs-')), 'ca.crt');
   writeFileSync(caFile, ca.certificate);
 });
@@ -33,7 +33,7 @@ function verify(pair: CertificatePair, ...args: readonly string[]): string {
 }
 
 test('a server certificate is valid for its hosts only, and for client authentication', async () => {
-  const made = await makeCertificate(SERVER, ca);
+  const made = await createCertificate(SERVER, ca);
   expect(verify(made, '-purpose', 'sslserver', '-verify_hostname', 'm1.example.org')).toBe(
     'stdin: OK\n',
   );
@@ -51,7 +51,7 @@ test('a server certificate is valid for its hosts only, and for client authentic
 test('a client certificate is not valid for a server, and keeps its common name', async () => {
   const subject = { commonName: 'Zoë, "of" the=team', organization: 'conclave' };
   const spec = { ...SERVER, subject, hosts: [], isServer: false };
-  const made = await makeCertificate(spec, ca);
+  const made = await createCertificate(spec, ca);
   expect(verify(made, '-purpose', 'sslclient')).toBe('stdin: OK\n');
   expect(() => verify(made, '-purpose', 'sslserver')).toThrow('purpose');
   const { subject: name } = new X509Certificate(made.certificate).toLegacyObject();
@@ -59,10 +59,10 @@ test('a client certificate is not valid for a server, and keeps its common name'
 });
 
 test('creates self-signed certificates with unique serial numbers', async () => {
-  const own = await makeCertificate(SERVER, null);
+  const own = await createCertificate(SERVER, null);
   const read = new X509Certificate(own.certificate);
   expect(read.verify(read.publicKey)).toBe(true);
   expect(() => verify(own)).toThrow('self-signed');
-  const other = new X509Certificate((await makeCertificate(SERVER, null)).certificate);
+  const other = new X509Certificate((await createCertificate(SERVER, null)).certificate);
   expect(other.serialNumber).not.toBe(read.serialNumber);
 });

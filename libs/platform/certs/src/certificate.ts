@@ -18,7 +18,7 @@ export interface CertificateSubject {
   readonly organization: string;
 }
 
-export interface CertificateWish {
+export interface CertificateSpec {
   readonly subject: CertificateSubject;
   /** The DNS names and IP addresses that the certificate is valid for. */
   readonly hosts: readonly string[];
@@ -31,7 +31,7 @@ export interface CertificateWish {
 const BACKDATE_MS = 5 * 60_000;
 
 /** Creates a self-signed CA that cannot sign intermediate CAs. */
-export async function makeAuthority(
+export async function createCa(
   subject: CertificateSubject,
   days: number,
 ): Promise<CertificatePair> {
@@ -55,8 +55,8 @@ export async function makeAuthority(
  * If `ca` is null, the certificate is self-signed. Throws if the CA's certificate or key cannot be
  * parsed.
  */
-export async function makeCertificate(
-  spec: CertificateWish,
+export async function createCertificate(
+  spec: CertificateSpec,
   ca: CertificatePair | null,
 ): Promise<CertificatePair> {
   const x509 = await loadX509();
@@ -112,7 +112,7 @@ function toName(
   return new Name(commonName === '' ? name : [...name, { CN: [{ utf8String: commonName }] }]);
 }
 
-function alternativeNames({ hosts }: CertificateWish): { type: 'ip' | 'dns'; value: string }[] {
+function alternativeNames({ hosts }: CertificateSpec): { type: 'ip' | 'dns'; value: string }[] {
   return hosts.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }));
 }
 

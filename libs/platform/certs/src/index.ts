@@ -1,10 +1,16 @@
 /** Creates TLS certificates and revocation lists. See README.md. */
 export {
   type CertificatePair,
-  type CertificateWish,
+  type CertificateSpec,
   type CertificateSubject,
-  makeAuthority,
-  makeCertificate,
+  createCa,
+  createCertificate,
 } from './certificate.js';
-export { type PairFiles, readCertificate, readPair, writePair, writeWhole } from './pair-files.js';
-export { type Revocation, makeRevocationList, readRevocationList } from './revocation-list.js';
+export {
+  type PairFiles,
+  readCertificate,
+  readPair,
+  writePair,
+  writeFileAtomically,
+} from './pair-files.js';
+export { type Revocation, createRevocationList, readRevocationList } from './revocation-list.js';

@@ -10,7 +10,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { isIP } from 'node:net';
-import type { CertificatePair, CertificateWish } from './certificate.js';
+import type { CertificatePair, CertificateSpec } from './certificate.js';
 
 export interface PairFiles {
   readonly certFile: string;
@@ -22,11 +22,11 @@ const CERTIFICATE_MODE = 0o644;
 
 /** Replaces each of the two files atomically. */
 export function writePair({ certFile, keyFile }: PairFiles, pair: CertificatePair): void {
-  writeWhole(keyFile, pair.key, KEY_MODE);
-  writeWhole(certFile, pair.certificate);
+  writeFileAtomically(keyFile, pair.key, KEY_MODE);
+  writeFileAtomically(certFile, pair.certificate);
 }
 
-export function writeWhole(file: string, text: string, mode = CERTIFICATE_MODE): void {
+export function writeFileAtomically(file: string, text: string, mode = CERTIFICATE_MODE): void {
   const temporary = `${file}.part`;
   rmSync(temporary, { force: true });
   const fd = openSync(temporary, 'wx', mode);
@@ -48,7 +48,7 @@ export function readPair({ certFile, keyFile }: PairFiles): CertificatePair {
  */
 export function readCertificate(
   pem: string,
-): Omit<CertificateWish, 'days'> & { readonly validTo: Date } {
+): Omit<CertificateSpec, 'days'> & { readonly validTo: Date } {
   const read = new X509Certificate(pem);
   const { subject } = read.toLegacyObject();
   const hosts = (read.subjectAltName ?? '').split(', ').filter((name) => name !== '');

@@ -15,7 +15,7 @@ export interface Revocation {
 }
 
 /** Returns a PEM list whose next update is due in `days`. Throws if `ca` cannot be parsed. */
-export async function makeRevocationList(
+export async function createRevocationList(
   revoked: readonly Revocation[],
   ca: CertificatePair,
   days: number,

@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { Random } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { type Fault, faultyFs } from './testing/faulty-fs.js';
 import { checkEntries, close, drive, logPath, makeLog, openAt } from './testing/log-driver.js';
 import { powerLossFs } from './testing/power-loss-fs.js';
@@ -16,7 +16,7 @@ jest.setTimeout(60_000 + Number(process.env['ROUNDS'] ?? 0) * 1_000);
 
 /** Set ROUNDS=1000 for a longer run. */
 const ROUNDS = Number(process.env['ROUNDS'] ?? 8);
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 
 function opened(directory: string): DurableLog {
   const result = openAt(directory);

@@ -6,14 +6,14 @@ import { spawnSync } from 'node:child_process';
 import * as path from 'node:path';
 import { buildSync } from 'esbuild';
 import { Random, encodeUtf8 } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { hasPrerequisite } from '@conclave/testkit/prerequisites';
 import { RocksEngine } from './rocksdb/rocks-engine.js';
 import { checkEntries, close, makeLog, openAt } from './testing/log-driver.js';
 import { outcome, temporaryDirectory } from './testing/temporary.js';
 
 const ROOT = path.resolve(__dirname, '../../../..');
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 /** Set ROUNDS=500 for a longer run. */
 const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
 

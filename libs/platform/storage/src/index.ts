@@ -4,7 +4,7 @@ export { EtcdDatabase, type Progress } from './backup/etcd-database.js';
 export { FileBlobStore } from './files/file-blob-store.js';
 export { FileLogDisk } from './log/file-log-disk.js';
 export { type FileSystem, NODE_FS, syncDirectorySync, writeAllSync } from './files/file-system.js';
-export { readOwnHead, readOwnRows } from './backup/conclave-bucket.js';
+export { readConclaveHeader, readConclaveRows } from './backup/conclave-bucket.js';
 export { RocksEngine } from './rocksdb/rocks-engine.js';
 export { makeDataDirectory, makeDirectory } from './files/make-directory.js';
 export { MemberDirectory, RESTORING, holdsEtcd, holdsMember } from './member/member-directory.js';

@@ -12,14 +12,14 @@ export {
 } from './etcd.js';
 export { META_MAGIC, PAGE_HEAD_BYTES } from './format.js';
 export {
-  type KeyForm,
+  type KeyRewrite,
   PAGE_BYTES,
-  type PagePlace,
+  type PageRef,
   encodeBranches,
   encodeLeaf,
   encodeMetaPages,
   encodeRoot,
-  keyIn,
+  rewriteKey,
   rowBytes,
 } from './pages.js';
 export type { BoltResult, BoltRow } from './types.js';

@@ -3,12 +3,12 @@ import {
   BoltFile,
   type BoltRow,
   PAGE_BYTES,
-  type PagePlace,
+  type PageRef,
   encodeBranches,
   encodeLeaf,
   encodeMetaPages,
   encodeRoot,
-  keyIn,
+  rewriteKey,
   rowBytes,
 } from './index.js';
 import { bytesOf } from './testing/pages.js';
@@ -44,9 +44,9 @@ function write(
     parts.push(part);
     next += part.length / PAGE_BYTES;
   };
-  const trees = new Map<string, PagePlace[]>();
+  const trees = new Map<string, PageRef[]>();
   for (const [name, rows] of buckets) {
-    const refs: PagePlace[] = [];
+    const refs: PageRef[] = [];
     for (let at = 0; at < rows.length;) {
       let end = at;
       let bytes = 0;
@@ -126,7 +126,7 @@ test('random buckets round-trip for any row and leaf size', () => {
 test('rewrites keys with a prefix and a skip count', () => {
   const row = { key: Uint8Array.from([1, 2, 3]), value: Uint8Array.from([9]) };
   const form = { prefix: Uint8Array.from([7, 8]), skip: 1 };
-  expect([...keyIn(form, row.key)]).toEqual([7, 8, 2, 3]);
+  expect([...rewriteKey(form, row.key)]).toEqual([7, 8, 2, 3]);
   const leaf = encodeLeaf(5, [row], form);
   expect([...leaf.subarray(32, 37)]).toEqual([7, 8, 2, 3, 9]);
   expect(rowBytes(row, form)).toBe(16 + 5);

@@ -28,20 +28,20 @@ const COUNT_MAX = 0xffff;
 const NO_FREELIST = 0xffff_ffff_ffff_ffffn;
 
 /** A page and the first key in its subtree. */
-export interface PagePlace {
+export interface PageRef {
   readonly key: Uint8Array;
   readonly page: number;
 }
 
 /** Rewrites a key by replacing its first `skip` bytes with `prefix`. */
-export interface KeyForm {
+export interface KeyRewrite {
   readonly prefix: Uint8Array;
   readonly skip: number;
 }
 
-const AS_GIVEN: KeyForm = { prefix: EMPTY_BYTES, skip: 0 };
+const AS_GIVEN: KeyRewrite = { prefix: EMPTY_BYTES, skip: 0 };
 
-export function keyIn({ prefix, skip }: KeyForm, key: Uint8Array): Uint8Array {
+export function rewriteKey({ prefix, skip }: KeyRewrite, key: Uint8Array): Uint8Array {
   const out = new Uint8Array(prefix.length + key.length - skip);
   out.set(prefix);
   out.set(key.subarray(skip), prefix.length);
@@ -111,23 +111,23 @@ export function encodeLeaf(
 /** Encodes the branch pages above `below`, with IDs from `page` on, and returns the root's ID. */
 export function encodeBranches(
   page: number,
-  below: readonly PagePlace[],
+  below: readonly PageRef[],
 ): { readonly pages: readonly Uint8Array[]; readonly root: number } {
   assertLe(1, below.length, 'a tree has leaves');
   const pages: Uint8Array[] = [];
   let next = page;
   let level = below;
   while (level.length > 1) {
-    const above: PagePlace[] = [];
+    const above: PageRef[] = [];
     for (const group of groups(level)) {
       const bytes = encodeBranch(next, group);
-      above.push({ key: (group[0] as PagePlace).key, page: next });
+      above.push({ key: (group[0] as PageRef).key, page: next });
       pages.push(bytes);
       next += bytes.length / PAGE_BYTES;
     }
     level = above;
   }
-  return { pages, root: (level[0] as PagePlace).page };
+  return { pages, root: (level[0] as PageRef).page };
 }
 
 /** Encodes the file's root. Each bucket maps to its root page, or to null if it is empty. */
@@ -156,9 +156,9 @@ function emptyBucket(): Uint8Array {
 }
 
 /** Splits a level into pages. Each but the last has at least two children, so the tree narrows. */
-function groups(level: readonly PagePlace[]): PagePlace[][] {
-  const all: PagePlace[][] = [];
-  let group: PagePlace[] = [];
+function groups(level: readonly PageRef[]): PageRef[][] {
+  const all: PageRef[][] = [];
+  let group: PageRef[] = [];
   let bytes = PAGE_HEAD_BYTES;
   for (const ref of level) {
     const more = ELEMENT_BYTES + ref.key.length;
@@ -174,7 +174,7 @@ function groups(level: readonly PagePlace[]): PagePlace[][] {
   return all;
 }
 
-function encodeBranch(page: number, below: readonly PagePlace[]): Uint8Array {
+function encodeBranch(page: number, below: readonly PageRef[]): Uint8Array {
   let length = PAGE_HEAD_BYTES;
   for (const { key } of below) length += ELEMENT_BYTES + key.length;
   const out = wholePages(length, page, PageFlag.branch, below.length);

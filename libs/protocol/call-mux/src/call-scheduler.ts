@@ -15,14 +15,14 @@
  */
 import {
   Fifo,
-  LongMessage,
+  ChunkedMessage,
   type Scheduler,
   Status,
   type UnaryClientCall,
   assertLe,
 } from '@conclave/base';
 import {
-  type AnswerFrame,
+  type ResponseFrame,
   type EndFrame,
   LINK_BATCH_FRAMES_MAX,
   LINK_FRAGMENT_BYTES_MAX,
@@ -55,7 +55,7 @@ export class CallScheduler {
   readonly #scheduler: Scheduler;
   readonly #control = new Fifo<LinkFrame>();
   readonly #unaryCalls = new Fifo<UnaryClientCall>();
-  readonly #responses = new Fifo<AnswerFrame | EndFrame>();
+  readonly #responses = new Fifo<ResponseFrame | EndFrame>();
   #ring = new Fifo<OutboundQueue>();
   #scheduled = false;
   /** The socket's buffer is full. `drained` resumes sending. */
@@ -113,7 +113,7 @@ export class CallScheduler {
   }
 
   /** Queues the result of a unary call. A response must fit in one frame. */
-  queueResponse(frame: AnswerFrame | EndFrame): void {
+  queueResponse(frame: ResponseFrame | EndFrame): void {
     if (this.#queuedBytes > this.#options.linkBytesMax) {
       return this.#socket.destroy('the send buffer of the connection is full');
     }
@@ -205,7 +205,7 @@ export class CallScheduler {
       if (full) {
         // Pause until the socket has accepted this batch.
         this.#waiting = true;
-        this.#socket.sendAndTell(encodeLinkFrames(batch));
+        this.#socket.sendAndNotify(encodeLinkFrames(batch));
         break;
       }
       this.#socket.send(encodeLinkFrames(batch));
@@ -320,14 +320,14 @@ export class CallScheduler {
       const max = Math.min(item.length - out.at, budget, out.credit);
       if (max === 0 && item.length > out.at) break;
       const fragment =
-        item instanceof LongMessage ? item.next(max) : item.subarray(out.at, out.at + max);
+        item instanceof ChunkedMessage ? item.next(max) : item.subarray(out.at, out.at + max);
       const n = fragment.length;
       out.at += n;
       const last = out.at === item.length;
       batch.push({ type: 'data', callId, fragment, last });
       bytes += n + 16;
       // Send one chunk of a long message per visit. Filling the budget would leave tiny fragments.
-      budget = item instanceof LongMessage ? 0 : budget - n;
+      budget = item instanceof ChunkedMessage ? 0 : budget - n;
       this.#consume(out, n, last);
     }
     if (bytes > 0) out.isSent = true;

@@ -2,8 +2,8 @@
 // single frames. Bundle it with esbuild to run it.
 import { EMPTY_METADATA, peerAt, Status } from '@conclave/base';
 import { CallFrames } from '@conclave/wire';
-import { CallAnswerer } from './mux-server.js';
-import { CallOpener } from './mux-client.js';
+import { MuxServer } from './mux-server.js';
+import { MuxClient } from './mux-client.js';
 import type { FrameSocketEvents, MessageSocket } from './message-socket.js';
 import type { CallsOptions, CallsPorts } from './options.js';
 
@@ -35,7 +35,7 @@ class BenchSocket implements MessageSocket {
     tasks.push(() => this.other?.message(bytes));
   }
 
-  sendAndTell(bytes: Uint8Array): void {
+  sendAndNotify(bytes: Uint8Array): void {
     this.send(bytes);
   }
 
@@ -56,8 +56,8 @@ function measure(frames: number, size: number): string {
       drained() {},
     }),
   };
-  const client = new CallOpener(clientSocket, OPTIONS, { members() {}, closed() {} }, PORTS);
-  const server = new CallAnswerer(serverSocket, OPTIONS, handler, peerAt(''), () => {}, PORTS);
+  const client = new MuxClient(clientSocket, OPTIONS, { members() {}, closed() {} }, PORTS);
+  const server = new MuxServer(serverSocket, OPTIONS, handler, peerAt(''), () => {}, PORTS);
   [clientSocket.other, serverSocket.other] = [server, client];
   if (frames >= CallFrames.UNARY) server.allowUnary();
   client.welcomed({ type: 'welcome', frames, callsMax: OPTIONS.callsMax, version: '' });

@@ -2,17 +2,17 @@
 import {
   type ClientCall,
   EMPTY_METADATA,
-  LongMessage,
+  ChunkedMessage,
   type Metadata,
   type ServerCall,
   type ServerCallEvents,
   Status,
   peerAt,
-  sendLong,
+  sendChunked,
 } from '@conclave/base';
 import { encodeLinkFrames, LINK_FRAME_BYTES_MAX, LINK_UNARY_BYTES_MAX } from '@conclave/wire';
-import { CallAnswerer } from './mux-server.js';
-import { CallOpener } from './mux-client.js';
+import { MuxServer } from './mux-server.js';
+import { MuxClient } from './mux-client.js';
 import { TEST_CALLS, TestSocket, FakeEventLoop } from './testing/pair.js';
 
 const PUT = '/etcdserverpb.KV/Put';
@@ -27,8 +27,8 @@ class MuxPair {
   readonly loop = new FakeEventLoop();
   readonly clientSocket: TestSocket;
   readonly serverSocket: TestSocket;
-  readonly client: CallOpener;
-  readonly server: CallAnswerer;
+  readonly client: MuxClient;
+  readonly server: MuxServer;
   readonly calls: ServerCall[] = [];
   readonly cancelled: string[] = [];
   readonly left: string[] = [];
@@ -45,10 +45,10 @@ class MuxPair {
       closed() {},
       leaving: (reason: string) => void this.left.push(reason),
     };
-    this.client = new CallOpener(this.clientSocket, TEST_CALLS, owner, loop.ports);
+    this.client = new MuxClient(this.clientSocket, TEST_CALLS, owner, loop.ports);
     const handler = { open: (call: ServerCall) => this.#open(call, respond) };
     const peer = peerAt('1.2.3.4:5');
-    this.server = new CallAnswerer(this.serverSocket, options, handler, peer, () => {}, loop.ports);
+    this.server = new MuxServer(this.serverSocket, options, handler, peer, () => {}, loop.ports);
     this.clientSocket.events = this.client;
     this.serverSocket.events = this.server;
     this.client.awaitWelcome();
@@ -185,14 +185,14 @@ test('delivers a long response in chunks if the caller supports it, and joined o
   const bytes = new Uint8Array(3 * LINK_UNARY_BYTES_MAX).map((_, i) => i % 251);
   const ends = new MuxPair(100, (call) => {
     const chunks = [bytes.subarray(0, 5), bytes.subarray(5, 100_000), bytes.subarray(100_000)];
-    sendLong(call, new LongMessage(chunks, bytes.length));
+    sendChunked(call, new ChunkedMessage(chunks, bytes.length));
     call.end(Status.OK, '');
   });
   const joined = ends.request(Uint8Array.of(1));
-  const chunked: LongMessage[] = [];
+  const chunked: ChunkedMessage[] = [];
   const call = ends.client.open(PUT, EMPTY_METADATA, 500, {
     message() {},
-    longMessage: (message) => void chunked.push(message),
+    chunkedMessage: (message) => void chunked.push(message),
     ended() {},
     drained() {},
   });
@@ -250,7 +250,7 @@ test('draining completes calls in flight, fails held calls and closes the connec
   const ends = new MuxPair(1, (call) => void open.push(call));
   const [first, second] = [ends.request(Uint8Array.of(1)), ends.request(Uint8Array.of(2))];
   ends.loop.run();
-  ends.server.leave('etcdserver: server stopped');
+  ends.server.drain('etcdserver: server stopped');
   ends.loop.run();
   expect(ends.left).toEqual(['etcdserver: server stopped']);
   expect(second.ends).toEqual([[Status.UNAVAILABLE, 'etcdserver: server stopped', 'unsent']]);
@@ -265,7 +265,7 @@ test('aborting ends calls with the reason and cancels their handlers', () => {
   const ends = new MuxPair(100, () => {});
   const pending = ends.request(Uint8Array.of(1));
   ends.loop.run();
-  ends.server.breakOff('etcdserver: server stopped');
+  ends.server.abort('etcdserver: server stopped');
   ends.loop.run();
   expect(pending.ends).toEqual([[Status.UNAVAILABLE, 'etcdserver: server stopped', 'handler']]);
   expect(ends.cancelled).toEqual([PUT]);
@@ -303,12 +303,7 @@ test('delays the half-close until a paused handler resumes', () => {
   const ends = new MuxPair();
   const loop = ends.loop;
   const [clientSocket, serverSocket] = TestSocket.pair(loop);
-  const client = new CallOpener(
-    clientSocket,
-    TEST_CALLS,
-    { members() {}, closed() {} },
-    loop.ports,
-  );
+  const client = new MuxClient(clientSocket, TEST_CALLS, { members() {}, closed() {} }, loop.ports);
   let paused: ServerCall | null = null;
   const open = (call: ServerCall): ServerCallEvents => ({
     message: () => {
@@ -320,7 +315,7 @@ test('delays the half-close until a paused handler resumes', () => {
     drained() {},
   });
   const peer = peerAt('');
-  const server = new CallAnswerer(serverSocket, TEST_CALLS, { open }, peer, () => {}, loop.ports);
+  const server = new MuxServer(serverSocket, TEST_CALLS, { open }, peer, () => {}, loop.ports);
   [clientSocket.events, serverSocket.events] = [client, server];
   client.welcomed({ type: 'welcome', frames: 2, callsMax: 9, version: '' });
   const call = client.open(PUT, EMPTY_METADATA, null, { message() {}, ended() {}, drained() {} });

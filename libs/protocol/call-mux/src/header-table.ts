@@ -9,7 +9,7 @@ import {
   type UnaryHandler,
   type WriteSequence,
 } from '@conclave/base';
-import { CALL_HEADS_MAX, type HeadFrame, type LinkFrame } from '@conclave/wire';
+import { HEADER_TABLE_ENTRIES_MAX, type HeadersFrame, type LinkFrame } from '@conclave/wire';
 
 interface HeaderEntry {
   readonly method: string;
@@ -69,7 +69,7 @@ export class SentHeaderTable {
 
   #add(method: string, metadata: Metadata, isSequenced: boolean, batch: LinkFrame[]): number {
     const headersIndex = this.#next;
-    this.#next = (headersIndex + 1) % CALL_HEADS_MAX;
+    this.#next = (headersIndex + 1) % HEADER_TABLE_ENTRIES_MAX;
     this.#headerTable[headersIndex] = { method, metadata, isSequenced };
     batch.push({ type: 'head', headersIndex, method, metadata });
     return headersIndex;
@@ -85,7 +85,7 @@ export interface ReceivedHeaders extends HeaderEntry {
 export class ReceivedHeaderTable {
   readonly #headerTable: (ReceivedHeaders | undefined)[] = [];
 
-  store({ headersIndex, method, metadata }: HeadFrame): void {
+  store({ headersIndex, method, metadata }: HeadersFrame): void {
     this.#headerTable[headersIndex] = { method, metadata, unaryHandler: undefined };
   }
 

@@ -8,13 +8,13 @@ import {
   type ServerCallEvents,
   Status,
 } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { encodeLinkFrames, type LinkFrame } from '@conclave/wire';
-import { CallAnswerer } from './mux-server.js';
-import { CallOpener } from './mux-client.js';
+import { MuxServer } from './mux-server.js';
+import { MuxClient } from './mux-client.js';
 import { TEST_CALLS, TestSocket, FakeEventLoop } from './testing/pair.js';
 
-const seed = seedOf(process.env);
+const seed = testSeed(process.env);
 const METHOD = '/a.B/C';
 const HEADERS_FRAME = { type: 'head', method: METHOD, metadata: EMPTY_METADATA } as const;
 
@@ -112,7 +112,7 @@ test(`the server tolerates random frames (SEED=${seed})`, () => {
     const [, socket] = TestSocket.pair(loop);
     const checker = new CheckingHandler(random.fork());
     const peer = peerAt('');
-    const server = new CallAnswerer(socket, TEST_CALLS, checker, peer, () => {}, loop.ports);
+    const server = new MuxServer(socket, TEST_CALLS, checker, peer, () => {}, loop.ports);
     server.allowUnary();
     socket.events = server;
     // Only some rounds include frames that close the connection immediately.
@@ -141,7 +141,7 @@ test(`the client tolerates random frames and ends each call once (SEED=${seed})`
     const loop = new FakeEventLoop();
     const [socket] = TestSocket.pair(loop);
     const owner = { members() {}, closed() {} };
-    const client = new CallOpener(socket, TEST_CALLS, owner, loop.ports);
+    const client = new MuxClient(socket, TEST_CALLS, owner, loop.ports);
     socket.events = client;
     client.welcomed({ type: 'welcome', frames: 2, callsMax: 3, version: '' });
     const ends = [0, 0, 0, 0];
@@ -176,7 +176,7 @@ test('disconnects a client that keeps sending and never reads', () => {
   const [, socket] = TestSocket.pair(loop);
   const checker = new CheckingHandler(new Random(1));
   const options = { ...TEST_CALLS, callsMax: 10 };
-  const server = new CallAnswerer(socket, options, checker, peerAt(''), () => {}, loop.ports);
+  const server = new MuxServer(socket, options, checker, peerAt(''), () => {}, loop.ports);
   const pings = encodeLinkFrames(Array.from({ length: 1_000 }, () => ({ type: 'ping', token: 1 })));
   for (let n = 0; n < 100 && !socket.isClosed; n++) server.message(pings);
   expect(socket.reason).toBe('the client is not reading its responses');

@@ -5,7 +5,7 @@
  * `#allowed` is the sender's remaining credit, and exceeding it is a protocol violation. No credit
  * is returned while paused, which bounds the buffer.
  */
-import { concatBytes, Fifo, LongMessage } from '@conclave/base';
+import { concatBytes, Fifo, ChunkedMessage } from '@conclave/base';
 import { copyOf } from '@conclave/wire';
 
 /** The bytes that are buffered for all calls of a connection. */
@@ -21,7 +21,7 @@ export class LinkBudget {
 export interface InboundOwner {
   message(bytes: Uint8Array): void;
   /** Receives a message as chunks. If absent or false, the joined message goes to `message`. */
-  longMessage?(message: LongMessage): boolean;
+  chunkedMessage?(message: ChunkedMessage): boolean;
   /** Grants the sender `bytes` more credit. */
   credit(bytes: number): void;
 }
@@ -92,7 +92,7 @@ export class InboundMessages {
     this.#fragments = [];
     this.#fragmentBytes = 0;
     const isNext = !this.#paused && this.#ready.length === 0;
-    if (isNext && this.#owner.longMessage?.(new LongMessage([...fragments], bytes)) === true)
+    if (isNext && this.#owner.chunkedMessage?.(new ChunkedMessage([...fragments], bytes)) === true)
       return;
     this.#accept(concatBytes(fragments));
   }

@@ -26,7 +26,7 @@ export interface MessageSocket {
   /** The caller must not modify `bytes` afterwards. A closed socket discards them. */
   send(bytes: Uint8Array): void;
   /** Like `send`, and calls `drained` once the bytes have been accepted. */
-  sendAndTell(bytes: Uint8Array): void;
+  sendAndNotify(bytes: Uint8Array): void;
   /** Flushes pending data and closes the connection. */
   close(reason: string): void;
   /** Closes the connection immediately and discards pending data. */

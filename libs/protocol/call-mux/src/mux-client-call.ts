@@ -8,7 +8,7 @@ import {
   type DeadlineWheel,
   type EndOrigin,
   type Expiring,
-  type LongMessage,
+  type ChunkedMessage,
   type Metadata,
   Status,
   type StatusCode,
@@ -139,9 +139,9 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
     this.#events.message(bytes);
   }
 
-  longMessage(message: LongMessage): boolean {
-    if (this.#events.longMessage === undefined) return false;
-    this.#events.longMessage(message);
+  chunkedMessage(message: ChunkedMessage): boolean {
+    if (this.#events.chunkedMessage === undefined) return false;
+    this.#events.chunkedMessage(message);
     return true;
   }
 

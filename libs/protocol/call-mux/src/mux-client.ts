@@ -13,7 +13,7 @@ import {
   type ClientCallEvents,
   type EndOrigin,
   Fifo,
-  type LongMessage,
+  type ChunkedMessage,
   type Metadata,
   NO_CALL,
   NumberMap,
@@ -42,7 +42,7 @@ import { readFrames } from './read-frames.js';
 
 const CALL_ID_END = 0x1_0000_0000;
 
-export interface CallOpenerEvents {
+export interface MuxClientEvents {
   /** Receives the leader and membership. These frames also serve as the member's heartbeat. */
   members(frame: MembersFrame): void;
   closed(reason: string): void;
@@ -52,10 +52,10 @@ export interface CallOpenerEvents {
   lostText?(reason: string): string;
 }
 
-export class CallOpener implements Channel, FrameSocketEvents {
+export class MuxClient implements Channel, FrameSocketEvents {
   readonly #socket: MessageSocket;
   readonly #options: CallsOptions;
-  readonly #events: CallOpenerEvents;
+  readonly #events: MuxClientEvents;
   readonly #scheduler: CallScheduler;
   readonly #context: MuxClientContext;
   readonly #calls = new NumberMap<MuxClientCall>();
@@ -76,7 +76,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
   constructor(
     socket: MessageSocket,
     options: CallsOptions,
-    events: CallOpenerEvents,
+    events: MuxClientEvents,
     ports: CallsPorts,
   ) {
     this.#socket = socket;
@@ -328,7 +328,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
 /** Collects the fragmented response of a unary call. */
 class FragmentedResponse implements ClientCallEvents {
   readonly #call: UnaryClientCall;
-  #message: Uint8Array | LongMessage | null = null;
+  #message: Uint8Array | ChunkedMessage | null = null;
 
   constructor(call: UnaryClientCall) {
     this.#call = call;
@@ -338,7 +338,7 @@ class FragmentedResponse implements ClientCallEvents {
     this.#message = bytes;
   }
 
-  longMessage(message: LongMessage): void {
+  chunkedMessage(message: ChunkedMessage): void {
     this.#message = message;
   }
 

@@ -4,7 +4,7 @@ import {
   type RequestHeaders,
   type DeadlineWheel,
   type Expiring,
-  type LongMessage,
+  type ChunkedMessage,
   type ServerCall,
   type ServerCallEvents,
   Status,
@@ -73,7 +73,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
   }
 
   /** Sends a unary response that is too large for one frame. */
-  sendLargeResponse(message: Uint8Array | LongMessage): void {
+  sendLargeResponse(message: Uint8Array | ChunkedMessage): void {
     this.#isSingleFrame = true;
     this.#context.scheduler.message(this.#out, message);
     this.end(Status.OK, '');
@@ -94,7 +94,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     return this.#isFinished || this.#context.scheduler.message(this.#out, message);
   }
 
-  sendLong(message: LongMessage): boolean {
+  sendChunked(message: ChunkedMessage): boolean {
     return this.#isFinished || this.#context.scheduler.message(this.#out, message);
   }
 

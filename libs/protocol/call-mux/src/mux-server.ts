@@ -13,13 +13,13 @@ import {
   type CallHandler,
   type RequestHeaders,
   EMPTY_METADATA,
-  LongMessage,
+  ChunkedMessage,
   NumberMap,
   type PeerIdentity,
   Status,
   type StatusCode,
   type UnaryHandler,
-  withPlace,
+  withWriteSequence,
 } from '@conclave/base';
 import {
   EtcdError,
@@ -41,7 +41,7 @@ const UNKNOWN_HEADERS_TEXT = 'the call refers to headers that were never sent';
 /** Placeholder headers for a call whose handler has already finished. */
 const EMPTY_HEADERS = { method: '', metadata: EMPTY_METADATA, timeoutMs: null } as const;
 
-export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
+export class MuxServer implements FrameSocketEvents, UnaryResponder {
   readonly #socket: MessageSocket;
   readonly #options: CallsOptions;
   readonly #handler: CallHandler;
@@ -102,12 +102,12 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
   }
 
   /** Requests that the client open no more calls and close the connection after its last one. */
-  leave(reason: string): void {
+  drain(reason: string): void {
     if (!this.#closed) this.#scheduler.control({ type: 'refusal', code: 'stopping', text: reason });
   }
 
   /** Ends all open calls with UNAVAILABLE and then closes the connection. */
-  breakOff(reason: string): void {
+  abort(reason: string): void {
     for (const call of [...this.#calls.values()]) call.abort(Status.UNAVAILABLE, reason);
     for (const call of this.#unaryCalls.values()) this.#abort(call, Status.UNAVAILABLE, reason);
     // Deferred, so that the `end` frames are sent first.
@@ -180,7 +180,7 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
       return this.#track(unaryCall, handler, timeoutMs);
     }
     const { method } = entry;
-    const metadata = withPlace(entry.metadata, writeSequence);
+    const metadata = withWriteSequence(entry.metadata, writeSequence);
     const call = this.#open(callId, { method, metadata, timeoutMs, peer: this.#peer });
     call?.beginWithMessage(this.#handler, message);
   }
@@ -202,11 +202,11 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
     if (timeoutMs !== null) this.#deadlines?.add(call.callId, timeoutMs);
   }
 
-  onResponse(call: UnaryServerCall, message: Uint8Array | LongMessage): void {
+  onResponse(call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void {
     const callId = this.#untrack(call);
     if (this.#closed) return;
     if (message.length <= LINK_UNARY_BYTES_MAX) {
-      const bytes = message instanceof LongMessage ? message.join() : message;
+      const bytes = message instanceof ChunkedMessage ? message.join() : message;
       return this.#scheduler.queueResponse({ type: 'answer', callId, message: bytes });
     }
     const large = new MuxServerCall(callId, { ...EMPTY_HEADERS, peer: this.#peer }, this.#context);

@@ -1,8 +1,8 @@
 /** The send queue of one call. Only `CallScheduler` modifies it. */
-import { Fifo, LongMessage, type StatusCode } from '@conclave/base';
+import { Fifo, ChunkedMessage, type StatusCode } from '@conclave/base';
 import type { OpenFrame } from '@conclave/wire';
 
-export type Message = Uint8Array | LongMessage;
+export type Message = Uint8Array | ChunkedMessage;
 export type Item = Message | OpenFrame | { readonly type: 'half-close' } | EndItem;
 
 export interface EndItem {
@@ -12,7 +12,7 @@ export interface EndItem {
 }
 
 export function isMessage(item: Item): item is Message {
-  return item instanceof Uint8Array || item instanceof LongMessage;
+  return item instanceof Uint8Array || item instanceof ChunkedMessage;
 }
 
 export interface OutboundEvents {

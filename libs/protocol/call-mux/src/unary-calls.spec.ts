@@ -5,7 +5,7 @@ import {
   type RequestHeaders,
   EMPTY_METADATA,
   type EndOrigin,
-  LongMessage,
+  ChunkedMessage,
   type Metadata,
   type ServerCall,
   type ServerCallEvents,
@@ -16,8 +16,8 @@ import {
   peerAt,
 } from '@conclave/base';
 import { LINK_UNARY_BYTES_MAX, encodeLinkFrames } from '@conclave/wire';
-import { CallAnswerer } from './mux-server.js';
-import { CallOpener } from './mux-client.js';
+import { MuxServer } from './mux-server.js';
+import { MuxClient } from './mux-client.js';
 import { TEST_CALLS, TestSocket, FakeEventLoop } from './testing/pair.js';
 
 const PUT = '/etcdserverpb.KV/Put';
@@ -32,7 +32,7 @@ class FakeClientCall implements UnaryClientCall {
   callId = 0;
   isSent = false;
   readonly ends: (Uint8Array | [code: number, text: string, origin: EndOrigin])[] = [];
-  /** The number of responses that arrived as a `LongMessage`. */
+  /** The number of responses that arrived as a `ChunkedMessage`. */
   chunkedResponses = 0;
 
   constructor(
@@ -46,8 +46,8 @@ class FakeClientCall implements UnaryClientCall {
     this.request = request;
   }
 
-  onResponse(message: Uint8Array | LongMessage): void {
-    const isLong = message instanceof LongMessage;
+  onResponse(message: Uint8Array | ChunkedMessage): void {
+    const isLong = message instanceof ChunkedMessage;
     if (isLong) this.chunkedResponses++;
     this.ends.push(isLong ? message.join() : message);
   }
@@ -143,8 +143,8 @@ class MuxPair {
   readonly handler = new FakeUnaryHandler();
   readonly clientSocket: TestSocket;
   readonly serverSocket: TestSocket;
-  readonly client: CallOpener;
-  readonly server: CallAnswerer;
+  readonly client: MuxClient;
+  readonly server: MuxServer;
 
   /** `deadlineOwner` is the side that enforces deadlines. */
   constructor(options = TEST_CALLS, deadlineOwner: 'client' | 'server' | 'none' = 'none') {
@@ -154,7 +154,7 @@ class MuxPair {
       deadlines: side === deadlineOwner ? deadlines : null,
     });
     [this.clientSocket, this.serverSocket] = TestSocket.pair(this.loop);
-    this.client = new CallOpener(
+    this.client = new MuxClient(
       this.clientSocket,
       TEST_CALLS,
       { members() {}, closed() {} },
@@ -162,14 +162,7 @@ class MuxPair {
     );
     const peer = peerAt('gateway g');
     const { serverSocket, handler } = this;
-    this.server = new CallAnswerer(
-      serverSocket,
-      options,
-      handler,
-      peer,
-      () => {},
-      portsOf('server'),
-    );
+    this.server = new MuxServer(serverSocket, options, handler, peer, () => {}, portsOf('server'));
     this.clientSocket.events = this.client;
     this.serverSocket.events = this.server;
     this.client.allowUnary();
@@ -316,7 +309,7 @@ test('aborting ends unary calls with the reason', () => {
   const ends = new MuxPair();
   const call = ends.request(Uint8Array.of(1));
   ends.loop.run();
-  ends.server.breakOff('etcdserver: server stopped');
+  ends.server.abort('etcdserver: server stopped');
   ends.loop.run();
   expect(call.ends).toEqual([[Status.UNAVAILABLE, 'etcdserver: server stopped', 'handler']]);
   expect(ends.handler.taken[0]?.isCancelled).toBe(true);

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import * as protobuf from 'protobufjs';
 import * as wire from './index.js';
 import type { Codec } from './index.js';
@@ -41,7 +41,7 @@ test('the index exports a codec for every message of the .proto files', () => {
 });
 
 describe('against protobufjs', () => {
-  const seed = seedOf(process.env);
+  const seed = testSeed(process.env);
   const random = new Random(seed);
   for (const type of TYPES) {
     const name = type.fullName.slice(1);

@@ -2,10 +2,10 @@
 export * from './generated/index.js';
 export { allocate, copyOf } from './protobuf/allocate.js';
 export {
-  isRepeatable,
+  isIdempotent,
   type MethodKind,
   type MethodRetry,
-  type MethodRight,
+  type MethodPermission,
   type MethodRule,
   MethodRules,
   type MethodShape,
@@ -33,8 +33,8 @@ export {
   sizeOfLinkFrame,
 } from './link/codec.js';
 export {
-  type AnswerFrame,
-  CALL_HEADS_MAX,
+  type ResponseFrame,
+  HEADER_TABLE_ENTRIES_MAX,
   CallFrames,
   type CallId,
   type CancelFrame,
@@ -43,9 +43,9 @@ export {
   type DataFrame,
   type EndFrame,
   type HalfCloseFrame,
-  type HeadFrame,
+  type HeadersFrame,
   type Hello,
-  type HelloAnswer,
+  type HelloResponse,
   LINK_BATCH_BYTES_MAX,
   LINK_BATCH_FRAMES_MAX,
   LINK_FRAGMENT_BYTES_MAX,
@@ -83,13 +83,17 @@ export {
   writeEntry,
   writeEntryHeader,
 } from './raft/entry.js';
-export { ALIKE_BYTES_MAX, type ManyResponses, WatchResponseBatch } from './watch-response-batch.js';
+export {
+  BATCHED_EVENTS_BYTES_MAX,
+  type WatchBatchSink,
+  WatchResponseBatch,
+} from './watch-response-batch.js';
 export {
   RAFT_FRAME_BYTES_MAX,
   RAFT_FRAME_MESSAGES_MAX,
   type RaftFrameHeader,
   decodeRaftFrame,
-  decodeRaftFrameHead,
+  decodeRaftFrameHeader,
   encodeRaftFrames,
 } from './raft/frame.js';
 export {

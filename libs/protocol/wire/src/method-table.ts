@@ -58,7 +58,7 @@ export type MethodTarget = 'leader' | 'voter' | 'any' | 'seen' | 'here';
  * - `user-or-admin`: any user to read, and `admin` to make changes (Alarm).
  * - `inside`: no client. Only members and gateways may call it, over their links.
  */
-export type MethodRight =
+export type MethodPermission =
   | 'open'
   | 'optional'
   | 'user'
@@ -121,7 +121,11 @@ const {
   KEEP_ALIVE,
 } = MethodRules;
 
-export type MethodSpec = readonly [rule: MethodRule, right: MethodRight, onLearner?: 'on learner'];
+export type MethodSpec = readonly [
+  rule: MethodRule,
+  right: MethodPermission,
+  onLearner?: 'on learner',
+];
 
 /** Makes a missing or unknown method a compile error. */
 function serviceSpec<Service>(
@@ -237,7 +241,7 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
 };
 
 /** Reports whether a call is read-only or idempotent, and can therefore always be retried. */
-export function isRepeatable(method: Pick<MethodDescriptor, 'service' | 'name'>): boolean {
+export function isIdempotent(method: Pick<MethodDescriptor, 'service' | 'name'>): boolean {
   const { service, name } = method;
   const spec = METHOD_TABLE[service]?.[`${name.charAt(0).toLowerCase()}${name.slice(1)}`];
   return spec?.[0].repeat === 'always';

@@ -1,5 +1,5 @@
 import {
-  isRepeatable,
+  isIdempotent,
   METHODS,
   METHOD_ROWS,
   METHOD_ROWS_BY_PATH,
@@ -21,7 +21,7 @@ test.each(METHOD_ROWS)('the shape of $path matches its streaming flags', (row) =
 
 test.each(METHOD_ROWS)('isRepeatable agrees with the row of $path', (row) => {
   const { service, name } = row;
-  expect(isRepeatable({ service, name })).toBe(row.rule.repeat === 'always');
+  expect(isIdempotent({ service, name })).toBe(row.rule.repeat === 'always');
 });
 
 function paths(choose: (row: MethodRow) => boolean): string[] {
@@ -29,14 +29,14 @@ function paths(choose: (row: MethodRow) => boolean): string[] {
 }
 
 test('only the expected methods are public or internal', () => {
-  expect(paths((row) => row.right === 'open')).toEqual([
+  expect(paths((row) => row.permission === 'open')).toEqual([
     '/etcdserverpb.Auth/Authenticate',
     '/grpc.health.v1.Health/Check',
     '/grpc.health.v1.Health/List',
     '/grpc.health.v1.Health/Watch',
   ]);
-  expect(paths((row) => row.right === 'optional')).toEqual(['/etcdserverpb.Auth/AuthStatus']);
-  expect(paths((row) => row.right === 'inside')).toEqual([
+  expect(paths((row) => row.permission === 'optional')).toEqual(['/etcdserverpb.Auth/AuthStatus']);
+  expect(paths((row) => row.permission === 'inside')).toEqual([
     '/conclave.Changes/Since',
     '/conclave.Session/Open',
     '/conclave.Session/Close',
@@ -46,6 +46,6 @@ test('only the expected methods are public or internal', () => {
 });
 
 test('LeaseGrant is the only write that any user may perform', () => {
-  const weak = paths((row) => row.rule.kind === 'write' && row.right === 'user');
+  const weak = paths((row) => row.rule.kind === 'write' && row.permission === 'user');
   expect(weak).toEqual(['/etcdserverpb.Lease/LeaseGrant']);
 });

@@ -25,7 +25,7 @@ import {
 import type { MethodDescriptor } from './protobuf/codec.js';
 import {
   METHOD_TABLE,
-  type MethodRight,
+  type MethodPermission,
   type MethodRule,
   type MethodSpec,
 } from './method-table.js';
@@ -33,20 +33,20 @@ import {
 export interface MethodRow extends MethodDescriptor {
   /** The rule that holds for any request. The router may relax it after inspecting a request. */
   readonly rule: MethodRule;
-  readonly right: MethodRight;
+  readonly permission: MethodPermission;
   /** Whether a learner serves the method. For Range, this applies only to serializable requests. */
   readonly onLearner: boolean;
   /** Frozen and created once, because metric series are looked up by object identity. */
   readonly labels: Readonly<Record<'grpc_method' | 'grpc_service' | 'grpc_type', string>>;
 }
 
-function createRow(method: MethodDescriptor, [rule, right, onLearner]: MethodSpec): MethodRow {
+function createRow(method: MethodDescriptor, [rule, permission, onLearner]: MethodSpec): MethodRow {
   const labels = Object.freeze({
     grpc_method: method.name,
     grpc_service: method.service,
     grpc_type: grpcType(method),
   });
-  return Object.freeze({ ...method, rule, right, onLearner: onLearner !== undefined, labels });
+  return Object.freeze({ ...method, rule, permission, onLearner: onLearner !== undefined, labels });
 }
 
 function grpcType(method: MethodDescriptor): string {

@@ -1,5 +1,5 @@
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import {
   DecodeError,
   Event,
@@ -229,7 +229,7 @@ describe('nested transactions', () => {
 });
 
 test('throws only DecodeError for mutated input', () => {
-  const seed = seedOf(process.env);
+  const seed = testSeed(process.env);
   const random = new Random(seed);
   const header = ResponseHeader.create({ clusterId: 2n ** 63n, memberId: 5n, revision: 12 });
   const kv = KeyValue.create({ key: bytes(1, 2, 3), value: new Uint8Array(40), modRevision: 300 });

@@ -2,18 +2,18 @@
  * Encodes watch responses for many watchers into one buffer per stream. With a large fan-out,
  * allocating an object per response costs more than copying its bytes.
  */
-import { MESSAGE_HEAD_BYTES, assertLe, putMessageHead } from '@conclave/base';
+import { MESSAGE_PREFIX_BYTES, assertLe, putMessagePrefix } from '@conclave/base';
 import { WatchResponse } from './generated/rpc.js';
 
 /** The batch size, which is below the amount at which a stream applies backpressure. */
 const BATCH_BYTES = 64 * 1024;
 /** The size limit for the events of a batched response. */
-export const ALIKE_BYTES_MAX = 16 * 1024;
+export const BATCHED_EVENTS_BYTES_MAX = 16 * 1024;
 /** Field 2, a varint. */
 const TAG_WATCH_ID = 0x10;
 
 /** Receives `count` gRPC-framed responses and takes ownership of the buffer. */
-export interface ManyResponses {
+export interface WatchBatchSink {
   sendMany(framed: Uint8Array, count: number): void;
 }
 
@@ -21,19 +21,19 @@ export class WatchResponseBatch {
   readonly #bytes = new Uint8Array(BATCH_BYTES);
   #at = 0;
   #count = 0;
-  #to: ManyResponses | null = null;
+  #to: WatchBatchSink | null = null;
 
   /**
    * Appends a response, which is sent no later than the next `flush`. `header` and `events` are
    * encoded fields of a WatchResponse.
    */
-  add(to: ManyResponses, header: Uint8Array, id: number, events: Uint8Array): void {
-    assertLe(events.length, ALIKE_BYTES_MAX, 'size of batched events');
+  add(to: WatchBatchSink, header: Uint8Array, id: number, events: Uint8Array): void {
+    assertLe(events.length, BATCHED_EVENTS_BYTES_MAX, 'size of batched events');
     const size = header.length + idSize(id) + events.length;
-    if (to !== this.#to || this.#at + MESSAGE_HEAD_BYTES + size > BATCH_BYTES) this.flush();
+    if (to !== this.#to || this.#at + MESSAGE_PREFIX_BYTES + size > BATCH_BYTES) this.flush();
     this.#to = to;
     const out = this.#bytes;
-    let at = putMessageHead(size, out, this.#at);
+    let at = putMessagePrefix(size, out, this.#at);
     out.set(header, at);
     at = putId(id, out, at + header.length);
     out.set(events, at);

@@ -17,7 +17,7 @@ import {
   type StatusCode,
   timerMs,
 } from '@conclave/base';
-import { isRepeatable, type MethodDescriptor } from '@conclave/wire';
+import { isIdempotent, type MethodDescriptor } from '@conclave/wire';
 import { ClientError, closedError, errorFromStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
 import type { Channels } from './channels.js';
@@ -105,7 +105,7 @@ export class UnaryRequest<Q, R> implements ClientCallEvents, Abortable {
     this.#deadline = performance.now() + this.#timeoutMs;
     this.#metadata = caller.metadataOf(options.metadata);
     this.#isAnonymous = internalOptions.isAnonymous ?? false;
-    this.#isWrite = !isRepeatable(method);
+    this.#isWrite = !isIdempotent(method);
     this.#isRepeatable = internalOptions.isRepeatable ?? !this.#isWrite;
     this.#maxRounds =
       internalOptions.maxAttemptsPerEndpoint ?? caller.settings.maxAttemptsPerEndpoint;

@@ -4,7 +4,7 @@
 import { createServer, type Server } from 'node:http';
 import * as net from 'node:net';
 import { NO_PROBE, EMPTY_METADATA, type EndOrigin, type ServerCall, Status } from '@conclave/base';
-import { ClientEdge } from '@conclave/client-endpoints';
+import { ClientEndpoints } from '@conclave/client-endpoints';
 import { KvService, WatchService } from '@conclave/wire';
 import { WebSocketServer } from 'ws';
 import { Client, prefix } from '../index.js';
@@ -28,8 +28,8 @@ afterEach(async () => {
 
 async function createEndpoints(
   handler: MemoryMember['member']['api'] | FloodHandler,
-): Promise<ClientEdge> {
-  const endpoints = new ClientEdge(
+): Promise<ClientEndpoints> {
+  const endpoints = new ClientEndpoints(
     {},
     { handler, view: VIEW, probe: NO_PROBE, exposition: String },
   );
@@ -37,7 +37,7 @@ async function createEndpoints(
   return endpoints;
 }
 
-async function urlOf(endpoints: ClientEdge): Promise<string> {
+async function urlOf(endpoints: ClientEndpoints): Promise<string> {
   return `ws://127.0.0.1:${(await endpoints.listen('http://127.0.0.1:0')).port}`;
 }
 
@@ -234,7 +234,7 @@ test('reports a call as unsent after the server has shut down', async () => {
 
 test('close() also ends calls on a draining connection', async () => {
   const flood = new FloodHandler();
-  const endpoints = new ClientEdge(
+  const endpoints = new ClientEndpoints(
     {},
     { handler: flood, view: VIEW, probe: NO_PROBE, exposition: String },
   );

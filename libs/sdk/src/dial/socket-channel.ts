@@ -13,7 +13,7 @@ import {
   Status,
   timerMs,
 } from '@conclave/base';
-import { CallOpener, type CallsOptions, type CallsPorts } from '@conclave/call-mux';
+import { MuxClient, type CallsOptions, type CallsPorts } from '@conclave/call-mux';
 import { CallFrames, DecodeError, decodeLinkFrames, encodeLinkFrames } from '@conclave/wire';
 import type { ClosableChannel } from '../calls/channels.js';
 import { createImmediateScheduler } from './immediate-scheduler.js';
@@ -112,7 +112,7 @@ function failUnsent(events: ClientCallEvents, text: string): ClientCall {
 
 /** One connection, from dialing until it closes. */
 class ClientLink {
-  readonly opener: CallOpener;
+  readonly opener: MuxClient;
   /** True if new calls need another connection. */
   isOver = false;
   readonly #url: string;
@@ -138,7 +138,7 @@ class ClientLink {
       drained: () => this.opener.drained(),
       closed: (reason) => this.#closed(reason),
     });
-    this.opener = new CallOpener(
+    this.opener = new MuxClient(
       this.#socket,
       CALL_OPTIONS,
       {

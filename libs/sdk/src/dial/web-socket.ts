@@ -68,7 +68,7 @@ export class WebSocketAdapter implements MessageSocket {
     if (!this.#isClosed) this.#ws.send(bytes);
   }
 
-  sendAndTell(bytes: Uint8Array): void {
+  sendAndNotify(bytes: Uint8Array): void {
     this.send(bytes);
     this.#pollUntilDrained();
   }

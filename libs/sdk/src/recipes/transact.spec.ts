@@ -1,5 +1,5 @@
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { Client, prefix } from '../index.js';
 import { MemoryMember } from '../testing/memory-member.js';
 
@@ -77,7 +77,7 @@ test('rejects with code conflict if every attempt conflicts', async () => {
 });
 
 test('concurrent random transfers lose no update and overdraw no account', async () => {
-  const seed = seedOf(process.env);
+  const seed = testSeed(process.env);
   console.log(`seed ${seed}; repeat with SEED=${seed}`);
   const random = new Random(seed);
   const accounts = ['a', 'b', 'c', 'd'];

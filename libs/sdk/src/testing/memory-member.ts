@@ -2,7 +2,7 @@
 import { NO_PROBE, peerAt, Random, type Scheduler } from '@conclave/base';
 import { SEGMENT_BYTES_DEFAULT } from '@conclave/log';
 import {
-  foundedWith,
+  newClusterLog,
   Member,
   memberOptions,
   type OpenedMember,
@@ -29,7 +29,7 @@ export class MemoryMember {
   private constructor(member: Member) {
     this.member = member;
     this.channel = new HandlerChannel(member.api, peerAt('test'));
-    this.#timer = setInterval(() => member.beat(), 10);
+    this.#timer = setInterval(() => member.poll(), 10);
   }
 
   /** Resolves when the member is ready. Watch responses above `fragmentBytesMax` are fragmented. */
@@ -42,7 +42,7 @@ export class MemoryMember {
     const opened = await new Promise<OpenedMember>((resolve, reject) =>
       openMember(
         home,
-        { identity, beginning: foundedWith(INITIAL_MEMBERS) },
+        { identity, initialLog: newClusterLog(INITIAL_MEMBERS) },
         {
           logSegmentBytes: SEGMENT_BYTES_DEFAULT,
           store: {},
@@ -52,8 +52,8 @@ export class MemoryMember {
         (failure, member) => (member === null ? reject(failure) : resolve(member)),
       ),
     );
-    const { aboutPeers } = home;
-    const memberPorts = { ...ports, clock: CLOCK, random, aboutPeers, known: INITIAL_MEMBERS };
+    const { peerFiles } = home;
+    const memberPorts = { ...ports, clock: CLOCK, random, peerFiles, known: INITIAL_MEMBERS };
     const network = new LocalNetwork(SCHEDULER);
     const started = new MemoryMember(
       new Member(opened, options, localPorts(1n, network, memberPorts)),

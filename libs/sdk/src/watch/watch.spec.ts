@@ -1,5 +1,5 @@
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { Client, prefix, put, type Watch, type WatchEvent } from '../index.js';
 import { FlakyChannel } from '../testing/flaky-channel.js';
 import { MemoryMember } from '../testing/memory-member.js';
@@ -176,7 +176,7 @@ test('a slow consumer misses no events and does not delay other watches', async 
 });
 
 test('delivers whole revisions in order and exactly once despite random stream failures', async () => {
-  const seed = seedOf(process.env);
+  const seed = testSeed(process.env);
   console.log(`seed ${seed}; repeat with SEED=${seed}`);
   const random = new Random(seed);
   const channel = new FlakyChannel(member.channel, random);

@@ -2,7 +2,7 @@
  * The state and operations that all RPC handlers share: options, ports, response headers, proposals
  * and linearizable reads.
  */
-import { NOBODY } from '@conclave/auth';
+import { ANONYMOUS } from '@conclave/auth';
 import {
   type RequestHeaders,
   NUMBER_MAX,
@@ -168,7 +168,7 @@ export class ApiContext implements CallRecorder {
     tries = PROPOSAL_ATTEMPTS_MAX,
   ): Cancel {
     const known = this.access.callerOf(head);
-    const caller = typeof known === 'string' ? NOBODY : known;
+    const caller = typeof known === 'string' ? ANONYMOUS : known;
     const proposal = { ...bareProposal(field, body), caller, origin: originOf(head) };
     let cancel: Cancel | null = null;
     const first = this.replica.propose(proposal, timeoutMs, (result) => {

@@ -9,7 +9,7 @@ import {
   SEQUENCE_BELOW_MARK,
   SESSION_UNKNOWN,
   STATUS_NAMES,
-  STORE_FILLING,
+  IMPORT_IN_PROGRESS,
   Status,
   type StatusCode,
 } from '@conclave/base';
@@ -155,7 +155,7 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
     Status.UNAVAILABLE,
     'conclave: this cluster is the target of a migration and rejects writes until you run conclavectl migrate switch or migrate abort',
   ),
-  'import-copying': row(Status.UNAVAILABLE, STORE_FILLING),
+  'import-copying': row(Status.UNAVAILABLE, IMPORT_IN_PROGRESS),
   'import-not-empty': row(
     Status.FAILED_PRECONDITION,
     'conclave: the target of a migration must be a new cluster that has never had a key, a lease or a user',

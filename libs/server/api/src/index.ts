@@ -11,5 +11,5 @@ export {
   type BackupFilesDone,
   type BackupFilesResult,
   QUOTA_BYTES_DEFAULT,
-  type TopAnswer,
+  type TopResult,
 } from './options.js';

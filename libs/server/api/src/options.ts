@@ -1,7 +1,7 @@
 /** The configuration of the API, and the ports through which it reaches other components. */
 import type { JwtKeys } from '@conclave/auth';
 import type { Passwords, Probe, Random, Scheduler } from '@conclave/base';
-import type { ReplicaView, Trail } from '@conclave/replica';
+import type { ReplicaView, AuditLog } from '@conclave/replica';
 import type { BackupPiece, BackupsResponse, LoadHistory } from '@conclave/wire';
 
 export interface ApiOptions {
@@ -111,10 +111,10 @@ export interface ProcessView {
    * Returns the content of `/debug/top`, or null if too many requests are pending. `depth` is the
    * number of path segments in a prefix, and `limit` the number of rows per list.
    */
-  top(depth: number, limit: number, done: (top: TopAnswer | null) => void): void;
+  top(depth: number, limit: number, done: (top: TopResult | null) => void): void;
 }
 
-export interface TopAnswer {
+export interface TopResult {
   readonly json: string;
   /** How long requests had been counted. */
   readonly countedMs: number;
@@ -124,7 +124,7 @@ export interface ApiPorts {
   readonly replica: ReplicaView;
   readonly probe: Probe;
   /** The audit log. Without it, this member does not record the authors of changes. */
-  readonly trail?: Trail;
+  readonly trail?: AuditLog;
   /** Generates lease IDs. */
   readonly random: Random;
   readonly scheduler: Scheduler;

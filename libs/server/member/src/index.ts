@@ -1,18 +1,18 @@
 /** Bootstrap, assembly and peer admission for one member. See README.md. */
 export { ALARM_NAMES } from './cluster-log.js';
 export {
-  type Beginning,
-  type FoundingFlags,
-  type Identity,
-  JOINING,
-  foundedWith,
-  foundersOf,
-  restoredWith,
-  swappedFor,
+  type InitialLog,
+  type BootstrapFlags,
+  type MemberIdentity,
+  JOINING_LOG,
+  newClusterLog,
+  resolveInitialMembers,
+  restoredLog,
+  detectSwappedDirectory,
 } from './startup/initial-log.js';
-export { type KnownMember, judgeAnswer, judgeHello } from './peers/handshake.js';
+export { type KnownMember, validateHelloResponse, validateHello } from './peers/handshake.js';
 export type { KnownPeer } from './peers/known-peers.js';
-export { Member, type MemberPorts, type MemberSeams, NOT_READY } from './member.js';
+export { Member, type MemberPorts, type MemberTestHooks, NOT_READY } from './member.js';
 export {
   type MemberOptions,
   type MemberSettings,
@@ -20,11 +20,11 @@ export {
   memberOptions,
 } from './member-options.js';
 export {
-  type MemberHome,
+  type MemberDirectory,
   type OpenMemberPorts,
   type OpenedMember,
-  bear,
+  bootstrapMember,
   openMember,
 } from './startup/open-member.js';
-export { Pulse, type PulseMember } from './poll-loop.js';
-export type { PeerNetwork, PeerSide, RemoteCluster } from './peers/peers.js';
+export { PollLoop, type PollableMember } from './poll-loop.js';
+export type { PeerNetwork, PeerNetworkEvents, RemoteCluster } from './peers/peers.js';

@@ -108,7 +108,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
         // A chunk blocks the event loop for about 1.5 ms.
         chunkBytes: 128 * KIB,
         retainedMax: 2,
-        keptTicks: 300,
+        retentionTicks: 300,
         silenceTicksMax: 300,
         attemptsMax: 3,
         retryTicks: 5,
@@ -117,7 +117,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
         rowBytesMax: 64 * MIB,
         creditChunks: 16,
         flushBytes: 32 * MIB,
-        keptTicks: 600,
+        retentionTicks: 600,
       },
     },
     throttle: {

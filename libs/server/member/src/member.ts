@@ -24,10 +24,10 @@ import {
   type PeerTransport,
   Replica,
   type SnapshotTransfer,
-  Trail,
+  AuditLog,
 } from '@conclave/replica';
 import type { Backups, Throttle, Sha256 } from '@conclave/snapshot';
-import { type WatchHub, WatchRoom } from '@conclave/watch';
+import { type WatchHub, WatchDispatcher } from '@conclave/watch';
 import { EtcdError } from '@conclave/wire';
 import { createBackups } from './snapshots/backup-service.js';
 import { ClusterLog } from './cluster-log.js';
@@ -51,9 +51,9 @@ export interface MemberPorts extends PeerHostPorts {
   /** Runs `task` after `ms`. With 0, it runs in a later event-loop iteration. */
   later(task: () => void, ms: number): void;
   /** Small files with data about the peers. */
-  readonly aboutPeers: BlobStore;
+  readonly peerFiles: BlobStore;
   /** The audit log's file. If absent, the audit log is kept only in memory. */
-  readonly trailFile?: RollingFile;
+  readonly auditFile?: RollingFile;
   /** The peers that are known before the log lists them. */
   readonly known: readonly KnownPeer[];
   sha256(): Sha256;
@@ -67,7 +67,7 @@ export interface MemberPorts extends PeerHostPorts {
   readonly process?: ProcessView;
   readonly backupFiles?: BackupFiles | undefined;
   /** Requests the state hash from all other members. Calls `done` once, within a bounded time. */
-  askHashes(revision: Revision, done: (hashes: readonly MemberHash[]) => void): void;
+  requestHashes(revision: Revision, done: (hashes: readonly MemberHash[]) => void): void;
   /** Called on an unrecoverable failure. The process must exit. */
   fatal(message: string): void;
   /** Called when the member is removed from the cluster. Exit permanently after `delayMs`. */
@@ -78,7 +78,7 @@ export interface MemberPorts extends PeerHostPorts {
 const REMOVAL_DELAY_MS = 1_000;
 
 /** Hooks for test builds. Each is called once, before its arguments are used. */
-export interface MemberSeams {
+export interface MemberTestHooks {
   links(transport: PeerTransport, snapshots: SnapshotTransfer, isLeader: () => boolean): void;
   watches(watches: WatchHub): void;
   replica(replica: Replica): void;
@@ -88,13 +88,13 @@ export class Member {
   readonly opened: OpenedMember;
   readonly replica: Replica;
   readonly api: Api;
-  readonly watches: WatchRoom;
+  readonly watches: WatchDispatcher;
   readonly backups: Backups;
   readonly #options: MemberOptions;
   readonly #ports: MemberPorts;
   readonly #peers: Peers;
   readonly #snapshots: SnapshotTraffic;
-  readonly #auditLog: Trail;
+  readonly #auditLog: AuditLog;
   readonly #periodicTasks: readonly ((nowMs: number) => void)[];
   /** The parts refer to each other, so these two are set only once they have been constructed. */
   #running: Replica | null = null;
@@ -104,7 +104,7 @@ export class Member {
     opened: OpenedMember,
     options: MemberOptions,
     ports: MemberPorts,
-    hooks: Partial<MemberSeams> | null = null,
+    hooks: Partial<MemberTestHooks> | null = null,
   ) {
     this.opened = opened;
     this.#options = options;
@@ -122,14 +122,14 @@ export class Member {
     });
     this.#snapshots = this.#newSnapshots(this.#newThrottle(throttle.members));
     this.#peers = this.#newPeers();
-    this.watches = new WatchRoom(options.watch, {
+    this.watches = new WatchDispatcher(options.watch, {
       store: opened.machine.store,
       scheduler,
       probe,
       random: random.fork(),
     });
-    const { clock, trailFile: file = null } = ports;
-    this.#auditLog = new Trail({ clock, file, probe, lastIndex: opened.log.lastIndex });
+    const { clock, auditFile: file = null } = ports;
+    this.#auditLog = new AuditLog({ clock, file, probe, lastIndex: opened.log.lastIndex });
     hooks?.watches?.(this.watches);
     hooks?.links?.(this.#peers, this.#snapshots, () => this.#running?.isLeader ?? false);
     this.replica = this.#newReplica();
@@ -161,12 +161,12 @@ export class Member {
   }
 
   /** Returns when `poll` is next due. `wake` is called if it becomes due earlier. */
-  nextBeatMs(wake: () => void): number {
+  nextPollMs(wake: () => void): number {
     return this.replica.nextPollMs(wake);
   }
 
   /** Runs the periodic work. Call this at the time that `nextPollMs` returned, or every 10 ms. */
-  beat(): void {
+  poll(): void {
     const nowMs = this.#ports.clock.monotonicMs();
     for (const task of this.#periodicTasks) task(nowMs);
   }
@@ -228,7 +228,7 @@ export class Member {
     return new Peers(
       {
         ...ports,
-        incarnations: new Incarnations(ports.aboutPeers, fatal),
+        incarnations: new Incarnations(ports.peerFiles, fatal),
         identity: { clusterId, memberId, incarnation, feature, name, peerURLs },
         replica: () => this.#running,
         handler: {
@@ -242,13 +242,14 @@ export class Member {
   }
 
   #newReplica(): Replica {
-    const { clusterId, memberId, incarnation, machine, log, engine, home, born } = this.opened;
+    const { clusterId, memberId, incarnation, machine, log, engine, home, bootstrapped } =
+      this.opened;
     const ports = this.#ports;
     const fatal = (message: string): void => ports.fatal(message);
     const { name, replica } = this.#options;
     const identity = { clusterId, memberId, incarnation, name };
     return new Replica(
-      { ...replica, ...identity, restarted: !born, seed: ports.random.uint32() },
+      { ...replica, ...identity, restarted: !bootstrapped, seed: ports.random.uint32() },
       {
         clock: ports.clock,
         scheduler: ports.scheduler,
@@ -262,7 +263,7 @@ export class Member {
         directory: home,
         transport: this.#peers,
         snapshots: this.#snapshots,
-        watermarks: openWatermarkStore(ports.aboutPeers, fatal),
+        watermarks: openWatermarkStore(ports.peerFiles, fatal),
         fatal,
         removed: () => ports.removed(REMOVAL_DELAY_MS),
       },
@@ -271,7 +272,7 @@ export class Member {
 
   #newPeriodicTasks(): ((nowMs: number) => void)[] {
     const { replica } = this;
-    const { probe, clock, askHashes: requestHashes } = this.#ports;
+    const { probe, clock, requestHashes } = this.#ports;
     const { autoCompaction, corruption } = this.#options;
     const nowMs = clock.monotonicMs();
     const compaction =

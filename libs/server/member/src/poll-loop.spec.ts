@@ -1,4 +1,4 @@
-import { Pulse } from './poll-loop.js';
+import { PollLoop } from './poll-loop.js';
 
 /** A member whose next poll is due at `dueMs`, with a manual clock. */
 class Fixture {
@@ -9,13 +9,13 @@ class Fixture {
   wake: () => void = () => undefined;
   #timers: { atMs: number; task: () => void }[] = [];
 
-  readonly loop = new Pulse(
+  readonly loop = new PollLoop(
     {
-      nextBeatMs: (wake) => {
+      nextPollMs: (wake) => {
         this.wake = wake;
         return this.dueMs;
       },
-      beat: () => {
+      poll: () => {
         this.polls.push(this.nowMs);
         this.dueMs = this.nowMs + 100;
       },

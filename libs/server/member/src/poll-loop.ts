@@ -9,13 +9,13 @@ export interface PollLoopPorts {
   after(ms: number, task: () => void): () => void;
 }
 
-export interface PulseMember {
-  nextBeatMs(wake: () => void): number;
-  beat(): void;
+export interface PollableMember {
+  nextPollMs(wake: () => void): number;
+  poll(): void;
 }
 
-export class Pulse {
-  readonly #member: PulseMember;
+export class PollLoop {
+  readonly #member: PollableMember;
   readonly #ports: PollLoopPorts;
   readonly #late: (lateMs: number, nowMs: number) => void;
   #cancel: () => void = () => undefined;
@@ -23,7 +23,7 @@ export class Pulse {
 
   /** `late` is called before each poll with its delay. */
   constructor(
-    member: PulseMember,
+    member: PollableMember,
     ports: PollLoopPorts,
     late: (lateMs: number, nowMs: number) => void = () => undefined,
   ) {
@@ -45,13 +45,13 @@ export class Pulse {
     this.#cancel();
     if (this.#stopped) return;
     const { clock } = this.#ports;
-    const dueMs = this.#member.nextBeatMs(() => this.#wait());
+    const dueMs = this.#member.nextPollMs(() => this.#wait());
     // Round up, because an early poll would only have to be repeated.
     const waitMs = Math.ceil(Math.max(0, dueMs - clock.monotonicMs()));
     this.#cancel = this.#ports.after(waitMs, () => {
       const nowMs = clock.monotonicMs();
       this.#late(Math.max(0, nowMs - dueMs), nowMs);
-      this.#member.beat();
+      this.#member.poll();
       this.#wait();
     });
   }

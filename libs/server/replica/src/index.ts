@@ -9,7 +9,7 @@ export {
   type CorruptionCheckOptions,
   type MemberHash,
   type StateHash,
-  differing,
+  findDivergentMembers,
 } from './maintenance/corruption-check.js';
 export { bootstrapLog, soleVoterEntry } from './membership/bootstrap.js';
 export { proposal as memberProposal } from './proposals/member-proposal.js';
@@ -17,17 +17,17 @@ export { lockNameOf } from './audit/lock-capacities.js';
 export { type WatermarkStore, REPLACE_ADVICE } from './raft/watermarks.js';
 export { PROPOSAL_GROUP_MAX } from './proposals/proposer.js';
 export { Replica } from './replica.js';
-export { type RevisionTime, Trail } from './audit/audit-log.js';
-export type { Change } from './audit/audit-segment.js';
+export { type RevisionTime, AuditLog } from './audit/audit-log.js';
+export type { AuditRecord } from './audit/audit-segment.js';
 export type { PeerTransport, ReceivedState, ReplicaOptions, SnapshotTransfer } from './options.js';
-export { type ReadRound, Timeline } from './telemetry/timeline.js';
+export { type ReadRound, LatencyTimeline } from './telemetry/timeline.js';
 export {
   type CallFailure,
   type Cancel,
   type GroupCancel,
   type GroupDone,
   NO_ORIGIN,
-  type Origin,
+  type RequestOrigin,
   type Proposal,
   type ProposalResult,
   type ReplicaDone,

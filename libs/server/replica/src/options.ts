@@ -13,7 +13,7 @@ import type { MemberRecord, StateMachine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
 import type { RaftMessage, SnapshotMeta } from '@conclave/wire';
 import type { WatermarkStore } from './raft/watermarks.js';
-import type { Trail } from './audit/audit-log.js';
+import type { AuditLog } from './audit/audit-log.js';
 
 export interface ReplicaOptions {
   readonly clusterId: bigint;
@@ -110,7 +110,7 @@ export interface ReplicaPorts {
   /** If absent, the peers' watermarks are not persisted. */
   readonly watermarks?: WatermarkStore;
   /** If absent, no audit log is recorded. */
-  readonly auditLog?: Trail;
+  readonly auditLog?: AuditLog;
   /** Called on a disk failure or a broken invariant. The process must exit. */
   readonly fatal: (message: string) => void;
   /** Called when this member is removed from the cluster. */

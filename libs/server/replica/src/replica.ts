@@ -32,7 +32,7 @@ import { reportGauges, reportLateHeartbeat } from './telemetry/reports.js';
 import { SlotTable } from './raft/slot-table.js';
 import { StateWriter } from './apply/state-writer.js';
 import { PollScheduler } from './time/poll-scheduler.js';
-import { Timeline } from './telemetry/timeline.js';
+import { LatencyTimeline } from './telemetry/timeline.js';
 import { timeoutReason } from './proposals/timeout-reason.js';
 import { Timers } from './time/timers.js';
 import type {
@@ -65,7 +65,7 @@ export class Replica implements ReplicaView {
   readonly watches: WatchHub;
   readonly electionMs: number;
   readonly slots = new SlotTable();
-  readonly timeline = new Timeline();
+  readonly timeline = new LatencyTimeline();
   readonly #pollScheduler: PollScheduler;
   readonly clock: Clock;
   readonly #options: ReplicaOptions;

@@ -3,7 +3,7 @@ import type { Channel, Clock, Index, StatusCode, Term, TraceSpan } from '@concla
 import type { ApplyResult, Machine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
 import type { ConfChange } from '@conclave/wire';
-import type { Timeline } from './telemetry/timeline.js';
+import type { LatencyTimeline } from './telemetry/timeline.js';
 
 /** Why a proposal or read failed. `api` maps these codes to etcd's errors. */
 export type ReplicaErrorCode =
@@ -28,14 +28,14 @@ export type ProposalResult =
   | { readonly ok: false; readonly code: ReplicaErrorCode };
 
 /** Where a request came from, for the audit log. */
-export interface Origin {
+export interface RequestOrigin {
   /** The name of the client's connection. */
   readonly client: string;
   /** The name of the gateway's connection, or empty for a direct request. */
   readonly gateway: string;
 }
 
-export const NO_ORIGIN: Origin = Object.freeze({ client: '', gateway: '' });
+export const NO_ORIGIN: RequestOrigin = Object.freeze({ client: '', gateway: '' });
 
 /** A request to replicate, encoded as an InternalRaftRequest with `body` in the field `field`. */
 export interface Proposal {
@@ -50,7 +50,7 @@ export interface Proposal {
   /** The user whose permissions are checked when the entry is applied. Anonymous by default. */
   readonly caller?: Caller;
   /** Absent for internal proposals. */
-  readonly origin?: Origin;
+  readonly origin?: RequestOrigin;
   /** The request's span, which the entry's spans continue. Null or absent if it is not traced. */
   readonly trace?: TraceSpan | null;
 }
@@ -91,7 +91,7 @@ export interface ReplicaView {
   /** The election timeout. */
   readonly electionMs: number;
   /** Timestamps for explaining slow requests. */
-  readonly timeline: Timeline;
+  readonly timeline: LatencyTimeline;
 
   propose(proposal: Proposal, timeoutMs: number, done: (result: ProposalResult) => void): Cancel;
   /** Proposes up to `PROPOSAL_GROUP_MAX` requests at once, which is cheaper than one by one. */

@@ -1,6 +1,6 @@
 import { decodeUtf8 } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
-import { V2Fault } from '@conclave/v2';
+import { V2StoreError } from '@conclave/v2';
 import { RequestField, V2Request, V2Response } from '@conclave/wire';
 import { MiniCluster, type MiniMember } from './testing/mini-cluster.js';
 
@@ -23,7 +23,7 @@ function request(cluster: MiniCluster, fields: Partial<V2Request>): string {
 }
 
 function has(member: MiniMember, path: string): boolean {
-  return !(member.running.machine.v2.nodeAt(path) instanceof V2Fault);
+  return !(member.running.machine.v2.nodeAt(path) instanceof V2StoreError);
 }
 
 function hashes(cluster: MiniCluster): Set<string> {

@@ -1,5 +1,5 @@
 import { SESSION_OPEN_METHOD, SESSION_UNKNOWN, SessionMetadata, Status } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { LeaseGrantRequest, LeaseKeepAliveRequest, RangeRequest, TxnRequest } from '@conclave/wire';
 import { SessionModel, readId, writeId } from './testing/session-model.js';
 import {
@@ -493,7 +493,7 @@ function exactlyOnce(seed: number): void {
 
 test('applies every write at most once, and every acknowledged write exactly once, under random failures', () => {
   const given = process.env['SEED'];
-  const first = seedOf(process.env);
+  const first = testSeed(process.env);
   for (let seed = first; seed < first + (given === undefined ? 40 : 1); seed++) {
     try {
       exactlyOnce(seed);

@@ -1,23 +1,23 @@
 export type { BackupPoint, RowHash, Sha256 } from './backup/backup.js';
 export {
-  BACKUP_HEAD_BYTES_MAX,
-  type BackupHead,
-  type BackupSum,
+  BACKUP_HEADER_BYTES_MAX,
+  type BackupHeader,
+  type BackupSummary,
   CONCLAVE_BUCKET,
   CONCLAVE_KEY_FORM,
-  type OwnRow,
-  decodeBackupHead,
-  decodeOwnRow,
+  type ConclaveBucketRow,
+  decodeBackupHeader,
+  decodeConclaveRow,
 } from './backup/backup-format.js';
-export type { BackupReading } from './backup/backup-reader.js';
+export type { BackupReader } from './backup/backup-reader.js';
 export {
   BACKUP_BLOCK_BYTES,
   BACKUP_SHA_BYTES,
-  type BackupEnd,
-  BackupRows,
-  backupBytes,
-  decodeFirstEnd,
-  decodeFirstHead,
+  type BackupV1Trailer,
+  BackupV1Rows,
+  backupV1Bytes,
+  decodeV1Trailer,
+  decodeV1Header,
 } from './backup/backup-format-v1.js';
 export type { BackupSection } from './backup/leaf-source.js';
 export { Backups, type BackupsOptions } from './backup/backups.js';

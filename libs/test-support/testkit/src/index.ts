@@ -5,6 +5,6 @@ export { MemoryDataDirectory } from './memory-data-directory.js';
 export { type EngineOperation, MemoryEngine } from './memory-engine.js';
 export { type HomePorts, MemoryHome } from './memory-home.js';
 export { type CrashFate, type DiskOperation, MemoryLogDisk } from './memory-log-disk.js';
-export { seedOf } from './seed.js';
+export { testSeed } from './seed.js';
 export { TaskQueue } from './task-queue.js';
 export { VirtualClock } from './virtual-clock.js';

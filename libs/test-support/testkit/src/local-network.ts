@@ -4,7 +4,7 @@
  * `cut`, `slowFrames` and `leave`.
  */
 import type { Scheduler } from '@conclave/base';
-import type { PeerNetwork, PeerSide } from '@conclave/member';
+import type { PeerNetwork, PeerNetworkEvents } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
 import { type RaftMessage, decodeRaftFrame, encodeRaftFrames } from '@conclave/wire';
 
@@ -30,7 +30,7 @@ export class LocalNetwork {
   }
 
   /** Connects a member that has started. */
-  join(id: bigint, side: PeerSide): LocalEnd {
+  join(id: bigint, side: PeerNetworkEvents): LocalEnd {
     const end = new LocalEnd(this, id, side);
     this.ends.set(id, end);
     return end;
@@ -108,12 +108,12 @@ export class LocalNetwork {
 export class LocalEnd implements PeerNetwork {
   /** The peer URLs that this member last set. */
   readonly urls = new Map<bigint, readonly string[]>();
-  readonly side: PeerSide;
+  readonly side: PeerNetworkEvents;
   readonly #network: LocalNetwork;
   readonly #id: bigint;
   readonly #connected = new Set<bigint>();
 
-  constructor(network: LocalNetwork, id: bigint, side: PeerSide) {
+  constructor(network: LocalNetwork, id: bigint, side: PeerNetworkEvents) {
     this.#network = network;
     this.#id = id;
     this.side = side;

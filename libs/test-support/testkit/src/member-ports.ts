@@ -2,7 +2,7 @@
 import type { MemberPorts } from '@conclave/member';
 import type { LocalNetwork } from './local-network.js';
 
-type Given = 'clock' | 'scheduler' | 'probe' | 'random' | 'aboutPeers' | 'known' | 'fatal';
+type Given = 'clock' | 'scheduler' | 'probe' | 'random' | 'peerFiles' | 'known' | 'fatal';
 
 export function localPorts(
   id: bigint,
@@ -17,10 +17,10 @@ export function localPorts(
     network: (side) => network.join(id, side),
     // Snapshots are not rate limited.
     later: (task) => given.scheduler.yieldTo(task),
-    told: [],
+    configuredMembers: [],
     seeds: [],
-    askMembers: (_urls, done) => done('localPorts cannot fetch the member list', null),
-    askHashes: (_revision, done) => done([]),
+    fetchMembers: (_urls, done) => done('localPorts cannot fetch the member list', null),
+    requestHashes: (_revision, done) => done([]),
     sha256: never,
     newBackupId: never,
     newMemberId: never,

@@ -4,7 +4,7 @@
  * states are then removed, except the highest one, which may be a partially received snapshot.
  */
 import {
-  type Current,
+  type CurrentState,
   type DataDirectory,
   type DiskDone,
   type DiskFailure,
@@ -20,18 +20,18 @@ export class MemoryDataDirectory implements DataDirectory {
   readonly #scheduler: Scheduler;
   readonly #engines = new Map<number, MemoryEngine>();
   readonly #open = new Set<number>();
-  #current: Current;
-  #switching: Current | null = null;
+  #current: CurrentState;
+  #switching: CurrentState | null = null;
   #halfReceived: number | null = null;
   #epoch = 0;
   #failure: DiskFailure | null = null;
 
-  constructor(scheduler: Scheduler, current: Current) {
+  constructor(scheduler: Scheduler, current: CurrentState) {
     this.#scheduler = scheduler;
     this.#current = current;
   }
 
-  get current(): Current {
+  get current(): CurrentState {
     return this.#current;
   }
 
@@ -71,7 +71,7 @@ export class MemoryDataDirectory implements DataDirectory {
     });
   }
 
-  switchTo(current: Current, done: DiskDone): void {
+  switchTo(current: CurrentState, done: DiskDone): void {
     this.#switching = current;
     this.#later((failure) => {
       this.#switching = null;

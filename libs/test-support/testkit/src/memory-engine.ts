@@ -14,7 +14,7 @@ import {
   type EngineOp,
   type EngineRow,
   type EngineSnapshot,
-  type HeldRows,
+  type EngineSize,
   type Scheduler,
   assert,
   assertLe,
@@ -205,7 +205,7 @@ export class MemoryEngine implements Engine {
     return { total: this.#putBytes, inUse: this.#putBytes };
   }
 
-  measure(done: (failure: DiskFailure | null, held: HeldRows) => void): void {
+  measure(done: (failure: DiskFailure | null, held: EngineSize) => void): void {
     const held = { rows: this.#rows.map.size, bytes: this.#putBytes };
     this.#later('measure', (failure) => done(failure, held));
   }

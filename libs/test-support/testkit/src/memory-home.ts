@@ -2,13 +2,13 @@
  * An in-memory `MemberHome`: the log, states, identity and peer records of a member. Durable data
  * survives `crash()`.
  */
-import type { Current, DataDirectory, DiskDone, Random, Scheduler } from '@conclave/base';
-import type { Identity, MemberHome } from '@conclave/member';
+import type { CurrentState, DataDirectory, DiskDone, Random, Scheduler } from '@conclave/base';
+import type { MemberIdentity, MemberDirectory } from '@conclave/member';
 import { MemoryBlobStore } from './memory-blob-store.js';
 import { MemoryDataDirectory } from './memory-data-directory.js';
 import { type CrashFate, MemoryLogDisk } from './memory-log-disk.js';
 
-const FIRST: Current = { stateNumber: 1, firstSegment: 1 };
+const FIRST: CurrentState = { stateNumber: 1, firstSegment: 1 };
 
 export interface HomePorts {
   /** Completes log disk operations. `state` completes all others. */
@@ -18,26 +18,26 @@ export interface HomePorts {
   readonly random: Random;
 }
 
-export class MemoryHome implements MemberHome {
+export class MemoryHome implements MemberDirectory {
   readonly path = 'memory';
   readonly #ports: HomePorts;
-  #identity: Identity | null = null;
+  #identity: MemberIdentity | null = null;
   logDisk: MemoryLogDisk;
   states: MemoryDataDirectory;
-  aboutPeers: MemoryBlobStore;
+  peerFiles: MemoryBlobStore;
 
   constructor(ports: HomePorts) {
     this.#ports = ports;
     this.logDisk = new MemoryLogDisk(ports.log, ports.random.fork());
     this.states = new MemoryDataDirectory(ports.state, FIRST);
-    this.aboutPeers = new MemoryBlobStore(ports.state);
+    this.peerFiles = new MemoryBlobStore(ports.state);
   }
 
-  get identity(): Identity | null {
+  get identity(): MemberIdentity | null {
     return this.#identity;
   }
 
-  get current(): Current {
+  get current(): CurrentState {
     return this.states.current;
   }
 
@@ -45,11 +45,11 @@ export class MemoryHome implements MemberHome {
     return this.states.halfReceived;
   }
 
-  beginBirthSync(): void {
+  beginBootstrapSync(): void {
     this.wipe();
   }
 
-  finishBirthSync(identity: Identity): void {
+  finishBootstrapSync(identity: MemberIdentity): void {
     this.#identity = identity;
   }
 
@@ -57,7 +57,7 @@ export class MemoryHome implements MemberHome {
     this.states.openState(...parts);
   }
 
-  switchTo(current: Current, done: DiskDone): void {
+  switchTo(current: CurrentState, done: DiskDone): void {
     this.states.switchTo(current, done);
   }
 
@@ -71,7 +71,7 @@ export class MemoryHome implements MemberHome {
     this.#identity = null;
     this.logDisk = new MemoryLogDisk(log, random.fork());
     this.states = new MemoryDataDirectory(state, FIRST);
-    this.aboutPeers = new MemoryBlobStore(state);
+    this.peerFiles = new MemoryBlobStore(state);
   }
 
   /** Returns a copy of the durable contents. */
@@ -80,7 +80,7 @@ export class MemoryHome implements MemberHome {
     copy.#identity = this.#identity;
     copy.logDisk = this.logDisk.copy();
     copy.states = this.states.copy();
-    copy.aboutPeers = this.aboutPeers.copy();
+    copy.peerFiles = this.peerFiles.copy();
     return copy;
   }
 
@@ -94,6 +94,6 @@ export class MemoryHome implements MemberHome {
     else if (power) this.logDisk.losePower();
     else this.logDisk.kill();
     this.states.crash(fate ?? random);
-    this.aboutPeers.crash(fate ?? random);
+    this.peerFiles.crash(fate ?? random);
   }
 }

@@ -2,6 +2,6 @@
  * Returns the seed for a randomized test, given `process.env`: `SEED` to reproduce a run, otherwise
  * `FRESH_SEED`, which CI sets per run, otherwise 1. The test should print it.
  */
-export function seedOf(environment: Readonly<Record<string, string | undefined>>): number {
+export function testSeed(environment: Readonly<Record<string, string | undefined>>): number {
   return Number(environment['SEED'] ?? environment['FRESH_SEED'] ?? 1);
 }

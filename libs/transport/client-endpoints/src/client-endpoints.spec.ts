@@ -13,11 +13,11 @@ import {
 } from '@conclave/wire';
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 
-import { ClientEdge, type ClientEndpointsOptions } from './client-endpoints.js';
+import { ClientEndpoints, type ClientEndpointsOptions } from './client-endpoints.js';
 import { StubMember } from './testing/stub-member.js';
 
 let member: StubMember;
-let endpoints: ClientEdge;
+let endpoints: ClientEndpoints;
 let port: number;
 let counts: Map<string, number>;
 let client: Client;
@@ -34,7 +34,7 @@ async function start(options: ClientEndpointsOptions = {}): Promise<void> {
   member = new StubMember();
   counts = new Map();
   const exposition = (): string => '# HELP a b\na 1\n';
-  endpoints = new ClientEdge(options, { handler: member, view: member, probe, exposition });
+  endpoints = new ClientEndpoints(options, { handler: member, view: member, probe, exposition });
   port = (await endpoints.listen('http://127.0.0.1:0')).port;
   client = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
 }
@@ -319,7 +319,10 @@ describe('/livez and /readyz', () => {
 
   test('reports live but not ready until a client port is open', async () => {
     await start();
-    const early = new ClientEdge({}, { handler: member, view: member, probe, exposition: String });
+    const early = new ClientEndpoints(
+      {},
+      { handler: member, view: member, probe, exposition: String },
+    );
     const metrics = (await early.listen('http://127.0.0.1:0', 'metrics')).port;
     const codes = async (): Promise<number[]> => [
       (await http('/livez', 'GET', {}, metrics)).code,

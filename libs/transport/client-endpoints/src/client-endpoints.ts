@@ -88,7 +88,7 @@ const REQUEST_TIMEOUT_MS = 7000;
 /** Extra time for JSON streams that are aborted at shutdown to send their error line. */
 const ABORT_FLUSH_MS = 200;
 
-export class ClientEdge {
+export class ClientEndpoints {
   readonly #grpc: GrpcServer;
   readonly #http: Http1Server;
   readonly #metricsHttp: Http1Server;

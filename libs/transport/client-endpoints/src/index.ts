@@ -1,5 +1,5 @@
 export {
-  ClientEdge,
+  ClientEndpoints,
   type ClientEndpointsOptions,
   type ClientEndpointsPorts,
   type EndpointProtocols,

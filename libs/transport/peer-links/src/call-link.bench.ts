@@ -77,7 +77,7 @@ http.listen(0, '127.0.0.1', () => {
     'g',
   )(url, {
     clusterId: () => 0n,
-    met: () => ({ up: (channel) => void measure(channel), members() {}, closed() {} }),
+    connected: () => ({ up: (channel) => void measure(channel), members() {}, closed() {} }),
     refused() {},
   });
 });

@@ -9,10 +9,10 @@ import {
   type ServerCallEvents,
   Status,
 } from '@conclave/base';
-import type { Dialling } from '@conclave/router';
-import { judgeHello } from '@conclave/member';
+import type { DialHandle } from '@conclave/router';
+import { validateHello } from '@conclave/member';
 import type { MembersFrame } from '@conclave/wire';
-import type { CallOpener } from '@conclave/call-mux';
+import type { MuxClient } from '@conclave/call-mux';
 import { gatewayDial } from './gateway-dial.js';
 import { LinkHost } from './link-host.js';
 import { LinkServer } from './link-server.js';
@@ -60,7 +60,7 @@ class Member {
       ...testPorts(),
       identity: () => self,
       admit: (hello, path, done) =>
-        done(judgeHello(hello, self, path, () => ({ state: 'member', incarnation: null }))),
+        done(validateHello(hello, self, path, () => ({ state: 'member', incarnation: null }))),
       accepted: (socket, hello, _path, peer) => this.host.accepted(socket, hello, peer),
     });
     this.loopback = new Loopback(() => this.server);
@@ -126,8 +126,8 @@ afterEach(async () => {
 
 interface Linked {
   readonly member: Member;
-  readonly dialling: Dialling;
-  readonly channel: CallOpener;
+  readonly dialling: DialHandle;
+  readonly channel: MuxClient;
   readonly frames: readonly MembersFrame[];
   /** The link events that the gateway received. */
   readonly events: readonly string[];
@@ -141,7 +141,7 @@ async function linked(
   cleanups.push(() => member.close());
   const url = await member.loopback.listen();
   member.urls = [url];
-  const channels: CallOpener[] = [];
+  const channels: MuxClient[] = [];
   const frames: MembersFrame[] = [];
   const events: string[] = [];
   const dialling = gatewayDial(
@@ -150,9 +150,9 @@ async function linked(
     'g',
   )(url, {
     clusterId: () => 0n,
-    met: () => ({
+    connected: () => ({
       up: (channel) => {
-        channels.push(channel as CallOpener);
+        channels.push(channel as MuxClient);
         events.push('up');
       },
       members: (frame) => void frames.push(frame),
@@ -162,7 +162,7 @@ async function linked(
   });
   cleanups.push(() => dialling.close('test is over'));
   await until(() => channels.length > 0);
-  return { member, dialling, channel: channels[0] as CallOpener, frames, events };
+  return { member, dialling, channel: channels[0] as MuxClient, frames, events };
 }
 
 function request(channel: Channel, method: string, ...messages: Uint8Array[]): RecordedResponse {

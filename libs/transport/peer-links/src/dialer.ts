@@ -8,7 +8,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { type ClientOptions, WebSocket } from 'ws';
 import type { Clock, Probe, Random } from '@conclave/base';
-import { type Hello, type HelloAnswer, type RefusalCode, encodeLinkFrames } from '@conclave/wire';
+import { type Hello, type HelloResponse, type RefusalCode, encodeLinkFrames } from '@conclave/wire';
 import { dial, type Tls } from '@conclave/sockets';
 import { Backoff } from '@conclave/call-mux';
 import {
@@ -55,7 +55,7 @@ export interface DialerTarget {
 
 export interface DialerEvents {
   /** The handshake succeeded. Returns the socket's event handler, or a reason to reject it. */
-  up(socket: FrameSocket, response: HelloAnswer): FrameSocketEvents | string;
+  up(socket: FrameSocket, response: HelloResponse): FrameSocketEvents | string;
   /** The peer refused the handshake. The dialer retries, because the peer's state may change. */
   refused(code: RefusalCode, text: string): void;
   /** The connection attempt failed. */
@@ -239,7 +239,7 @@ export class Dialer {
       this.#wait(this.#backoff.next());
     };
     if (socket.isClosed) return closed('closed immediately after the handshake', 'broken');
-    socket.handTo({
+    socket.setEvents({
       message: (frame) => owner.message(frame),
       drained: () => owner.drained(),
       closed,

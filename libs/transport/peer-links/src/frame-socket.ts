@@ -110,7 +110,7 @@ export class FrameSocket implements MessageSocket {
   }
 
   /** Replaces the event handler, after the handshake. */
-  handTo(events: FrameSocketEvents): void {
+  setEvents(events: FrameSocketEvents): void {
     this.#events = events;
   }
 
@@ -120,7 +120,7 @@ export class FrameSocket implements MessageSocket {
     this.#ws.send(bytes, { binary: true, compress: false });
   }
 
-  sendAndTell(bytes: Uint8Array): void {
+  sendAndNotify(bytes: Uint8Array): void {
     if (this.#closed) return;
     this.sentBytes?.add(bytes.length);
     this.#ws.send(bytes, { binary: true, compress: false }, (error) => {

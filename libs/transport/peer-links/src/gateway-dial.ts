@@ -1,7 +1,7 @@
 /** Connects a gateway to members, and reconnects when a link closes. */
 import type { Dial } from '@conclave/router';
 import type { Hello } from '@conclave/wire';
-import { CallOpener } from '@conclave/call-mux';
+import { MuxClient } from '@conclave/call-mux';
 import { Dialer, type LinkPorts } from './dialer.js';
 import { LEGACY_UNARY_FEATURE, LinkVersion } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
@@ -19,9 +19,9 @@ export function gatewayDial(options: LinkOptions, ports: LinkPorts, name: string
     const target = { label: url, path: '/link', payloadBytesMax, hello };
     const dialer = new Dialer(options, ports, target, [url], {
       up(socket, response) {
-        const link = owner.met(response);
+        const link = owner.connected(response);
         if (typeof link === 'string') return link;
-        const client = new CallOpener(socket, options, link, LINK_CALLS_PORTS);
+        const client = new MuxClient(socket, options, link, LINK_CALLS_PORTS);
         if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) client.allowUnary();
         link.up(client);
         return client;

@@ -6,7 +6,7 @@ import {
   type ClientHello,
   DecodeError,
   type Hello,
-  type HelloAnswer,
+  type HelloResponse,
   LINK_FORMAT,
   type LinkFrame,
   type Refusal,
@@ -55,7 +55,7 @@ export function readClientHello(bytes: Uint8Array): ClientHello | RefusalReason 
 }
 
 /** Parses the listener's first message. Invalid input becomes a refusal. */
-export function readHelloResponse(bytes: Uint8Array): HelloAnswer | Refusal {
+export function readHelloResponse(bytes: Uint8Array): HelloResponse | Refusal {
   const frame = firstFrame(bytes);
   if (!('type' in frame)) return refusal(frame.code, frame.text);
   if (frame.type === 'hello-answer' || frame.type === 'refusal') return frame;

@@ -1,7 +1,7 @@
 // Tests invalid input on the peer port. The connection closes, and the server keeps serving.
 import { connect } from 'node:net';
 import { NO_PROBE, type ServerCallEvents, Status } from '@conclave/base';
-import { judgeHello } from '@conclave/member';
+import { validateHello } from '@conclave/member';
 import { type Hello, type LinkFrame, LINK_FORMAT, encodeLinkFrames } from '@conclave/wire';
 import { WebSocket } from 'ws';
 import type { FrameSocketEvents } from './frame-socket.js';
@@ -58,7 +58,7 @@ class TestServer {
     this.server = new LinkServer(this.options, {
       ...ports,
       admit: (hello, path, done) =>
-        done(judgeHello(hello, SELF, path, () => ({ state: 'member', incarnation: null }))),
+        done(validateHello(hello, SELF, path, () => ({ state: 'member', incarnation: null }))),
       accepted: (socket, hello, path, peer): FrameSocketEvents =>
         path === '/link'
           ? this.host.accepted(socket, hello, peer)

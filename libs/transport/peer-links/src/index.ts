@@ -1,5 +1,5 @@
 export { type Beat, SharedBeats, startBeat } from './beat.js';
-export { CallAnswerer, CallOpener, type CallOpenerEvents } from '@conclave/call-mux';
+export { MuxServer, MuxClient, type MuxClientEvents } from '@conclave/call-mux';
 export { type LinkPorts } from './dialer.js';
 export { FrameSocket, type FrameSocketEvents, SOCKET_LIMITS } from './frame-socket.js';
 export { readClientHello, refusal } from './handshake.js';

@@ -7,7 +7,7 @@
 import { type CallHandler, type ProbeSeries, hexId, peerAt, seriesOf } from '@conclave/base';
 import type { Hello, MembersFrame } from '@conclave/wire';
 import { type Beat, startBeat } from './beat.js';
-import { CallAnswerer } from '@conclave/call-mux';
+import { MuxServer } from '@conclave/call-mux';
 import type { LinkPorts } from './dialer.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
 import { LinkVersion } from './link-version.js';
@@ -22,7 +22,7 @@ export interface LinkHostPorts extends LinkPorts {
 export class LinkHost {
   readonly #options: LinkOptions;
   readonly #ports: LinkHostPorts;
-  readonly #links = new Set<CallAnswerer>();
+  readonly #links = new Set<MuxServer>();
   readonly #toGateways: ProbeSeries;
   /** Null while there are no links. */
   #beat: Beat | null = null;
@@ -40,7 +40,7 @@ export class LinkHost {
   accepted(socket: FrameSocket, hello: Hello, peer: string): FrameSocketEvents {
     const name = hello.role === 'member' ? `member ${hexId(hello.from)}` : `gateway ${hello.name}`;
     if (hello.role === 'gateway') socket.sentBytes = this.#toGateways;
-    const link = new CallAnswerer(
+    const link = new MuxServer(
       socket,
       this.#options,
       this.#ports.handler,
@@ -62,7 +62,7 @@ export class LinkHost {
     this.#broadcast(this.#ports.members());
   }
 
-  #onLinkClosed(link: CallAnswerer): void {
+  #onLinkClosed(link: MuxServer): void {
     this.#links.delete(link);
     if (this.#links.size > 0) return;
     this.#beat?.stop();

@@ -8,7 +8,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import {
   type Hello,
-  type HelloAnswer,
+  type HelloResponse,
   type LinkIdentity,
   type RefusalReason,
   encodeLinkFrames,
@@ -141,7 +141,7 @@ export class LinkServer {
       if (reason !== null) return this.#refuse(socket, reason, path, peer);
       socket.send(encodeLinkFrames([this.#helloResponse()]));
       const owner = this.#ports.accepted(socket, hello, path, peer);
-      socket.handTo({
+      socket.setEvents({
         message: (frame) => owner.message(frame),
         drained: () => owner.drained(),
         closed: (reason, end) => {
@@ -168,7 +168,7 @@ export class LinkServer {
     this.#logOnce.log(`violation ${reason} ${path} ${host}`, 'warn', text, fields);
   }
 
-  #helloResponse(): HelloAnswer {
+  #helloResponse(): HelloResponse {
     const { clusterId, memberId, incarnation, feature, name } = this.#ports.identity();
     return { type: 'hello-answer', clusterId, memberId, incarnation, feature, name };
   }
@@ -188,7 +188,7 @@ export class LinkServer {
     );
     socket.send(encodeLinkFrames([refusal(reason.code, reason.text)]));
     this.#sockets.delete(socket);
-    socket.handTo(IGNORED);
+    socket.setEvents(IGNORED);
     socket.close(reason.code);
   }
 

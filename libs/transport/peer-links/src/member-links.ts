@@ -4,7 +4,7 @@
  */
 import { type Channel, hexId } from '@conclave/base';
 import { memberHello } from '@conclave/wire';
-import { CallOpener } from '@conclave/call-mux';
+import { MuxClient } from '@conclave/call-mux';
 import { Dialer } from './dialer.js';
 import { LinkVersion } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
@@ -12,7 +12,7 @@ import type { PeerLinksPorts } from './peer-links.js';
 
 interface Entry {
   dialer: Dialer | null;
-  channel: CallOpener | null;
+  channel: MuxClient | null;
   urls: readonly string[];
 }
 
@@ -72,7 +72,7 @@ export class MemberLinks {
               entry.channel = null;
             },
           };
-          entry.channel = new CallOpener(socket, this.#options, owner, LINK_CALLS_PORTS);
+          entry.channel = new MuxClient(socket, this.#options, owner, LINK_CALLS_PORTS);
           if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) entry.channel.allowUnary();
           return entry.channel;
         },

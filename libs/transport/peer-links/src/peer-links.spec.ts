@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NO_PROBE, type Probe } from '@conclave/base';
-import { type KnownMember, judgeAnswer, judgeHello } from '@conclave/member';
+import { type KnownMember, validateHelloResponse, validateHello } from '@conclave/member';
 import {
   type Hello,
-  type HelloAnswer,
+  type HelloResponse,
   type LinkIdentity,
   MessageType,
   type RaftMessage,
@@ -43,8 +43,8 @@ class Member {
       probe,
       identity: () => self,
       slotOf: (id: bigint) => Number(id),
-      validateHelloResponse: (response: HelloAnswer, id: bigint) =>
-        judgeAnswer(response, id, self, lookup(id)),
+      validateHelloResponse: (response: HelloResponse, id: bigint) =>
+        validateHelloResponse(response, id, self, lookup(id)),
     };
     this.peers = new PeerLinks(options, ports, {
       messages: (_from, messages) => this.got.push(...messages),
@@ -56,7 +56,7 @@ class Member {
     this.server = new LinkServer(options, {
       ...testPorts(),
       identity: () => self,
-      admit: (hello, path, done) => done(judgeHello(hello, self, path, lookup)),
+      admit: (hello, path, done) => done(validateHello(hello, self, path, lookup)),
       accepted: (socket, hello, path): FrameSocketEvents =>
         path === '/raft'
           ? this.peers.accepted(socket, hello)

@@ -12,12 +12,12 @@ import { assert, hexId } from '@conclave/base';
 import {
   DecodeError,
   type Hello,
-  type HelloAnswer,
+  type HelloResponse,
   type LinkIdentity,
   type RaftMessage,
   type RefusalCode,
   decodeRaftFrame,
-  decodeRaftFrameHead,
+  decodeRaftFrameHeader,
   encodeRaftFrames,
   memberHello,
 } from '@conclave/wire';
@@ -30,7 +30,7 @@ export interface PeerLinksPorts extends LinkPorts {
   /** Returns a member's Raft slot, or 0 if it has none, in which case its frames are dropped. */
   slotOf(memberId: bigint): number;
   /** Returns null if the response is from the expected member, and otherwise an error message. */
-  validateHelloResponse(response: HelloAnswer, memberId: bigint): string | null;
+  validateHelloResponse(response: HelloResponse, memberId: bigint): string | null;
 }
 
 export interface PeerEvents {
@@ -170,7 +170,7 @@ export class PeerLinks {
     }
   }
 
-  #up(peer: Peer, socket: FrameSocket, response: HelloAnswer): FrameSocketEvents | string {
+  #up(peer: Peer, socket: FrameSocket, response: HelloResponse): FrameSocketEvents | string {
     const mismatch = this.#ports.validateHelloResponse(response, peer.id);
     if (mismatch !== null) {
       this.#ports.probe.log('warn', 'found an unexpected member at the peer URL', {
@@ -240,7 +240,7 @@ export class PeerLinks {
     if (slot === 0) return;
     let messages: readonly RaftMessage[];
     try {
-      const header = decodeRaftFrameHead(bytes);
+      const header = decodeRaftFrameHeader(bytes);
       const mine = header.clusterId === self.clusterId && header.to === self.memberId;
       if (!mine || header.from !== from)
         throw new DecodeError('the frame has the wrong cluster, sender or recipient');

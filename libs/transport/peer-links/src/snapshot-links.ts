@@ -190,7 +190,7 @@ class OutgoingStream implements SnapshotStreamSender {
       this.#socket.send(bytes);
       return true;
     }
-    this.#socket.sendAndTell(bytes);
+    this.#socket.sendAndNotify(bytes);
     return false;
   }
 

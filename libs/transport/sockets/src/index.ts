@@ -1,6 +1,6 @@
 export { AddressRule, type LookUp } from './tls/address-rule.js';
 export { type LocalCaller, type CallDone, callOnce } from './call-once.js';
-export { cipherFault, cipherWarnings } from './tls/cipher-suites.js';
+export { cipherSuitesError, cipherWarnings } from './tls/cipher-suites.js';
 export type { OpenFiles } from './descriptor-budget.js';
 export { dialSocket, dialTls, httpDialOptions } from './dial-socket.js';
 export { dial, type DialUrl, type ParsedDialUrl, parseDialUrl } from './dial-url.js';
@@ -26,9 +26,9 @@ export {
   PortListener,
   type PortListenerOptions,
   type PortProtocols,
-  type SocketTaker,
+  type SocketHandler,
 } from './port-listener.js';
 export { Tls, TlsError, type TlsErrorCode, type TlsSettings } from './tls/tls.js';
 export { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from './token-bucket.js';
-export { urlFault } from './member-url.js';
+export { memberUrlError } from './member-url.js';
 export { peerCertificate } from './tls/verify-peer.js';

@@ -1,5 +1,5 @@
 /** Returns etcd's error text if `text` is not a valid listen or advertise URL, or null. */
-export function urlFault(text: string): string | null {
+export function memberUrlError(text: string): string | null {
   const match = /^([a-z]+):\/\/([^/?#]*)(.*)$/i.exec(text.trim());
   if (!match || !['http', 'https', 'unix', 'unixs'].includes((match[1] as string).toLowerCase())) {
     return `URL scheme must be http, https, unix, or unixs: ${text}`;

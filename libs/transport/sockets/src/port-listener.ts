@@ -26,13 +26,13 @@ import type { Tls } from './tls/tls.js';
 import { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from './token-bucket.js';
 
 /** Takes ownership of a socket whose first bytes are unread. */
-export type SocketTaker = (socket: Socket, peer: PeerIdentity) => void;
+export type SocketHandler = (socket: Socket, peer: PeerIdentity) => void;
 
 export interface PortProtocols {
   /** Null disables HTTP/2, as on a metrics port. */
-  readonly http2: SocketTaker | null;
+  readonly http2: SocketHandler | null;
   /** Null disables HTTP/1.x. */
-  readonly http1: SocketTaker | null;
+  readonly http1: SocketHandler | null;
 }
 
 export interface PortListenerOptions {

@@ -1,7 +1,7 @@
 /** Attaches a key to a lease, or detaches it. This rewrites the key's value. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { shownBytes } from '@conclave/base';
+import { escapeBytes } from '@conclave/base';
 import { Dialog } from '../../components/dialog.js';
 import { requireClient } from '../../session.js';
 import { notifySuccess } from '../action-notice.js';
@@ -33,7 +33,7 @@ export function ChangeLease({ entry, onClose }: KeyDialogProps): VNode {
       onClose={onClose}
     >
       <p>
-        <code>{shownBytes(entry.keyBytes)}</code>
+        <code>{escapeBytes(entry.keyBytes)}</code>
       </p>
       <LeaseChoice selection={selection} onChange={setSelection} />
     </Dialog>

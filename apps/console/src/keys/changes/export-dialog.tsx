@@ -1,7 +1,7 @@
 /** Exports all keys with a prefix, like `conclavectl export`. */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { textOf } from '@conclave/base';
+import { decodeStrictUtf8 } from '@conclave/base';
 import { prefix } from '@conclave/sdk';
 import { useQuery } from '../../query.js';
 import { paramToKey } from '../../key-param.js';
@@ -9,7 +9,7 @@ import { Command } from '../../components/command.js';
 import { Dialog } from '../../components/dialog.js';
 import { downloadAs } from '../../components/download.js';
 import { QueryView } from '../../components/query-view.js';
-import { bytesText, countOf, countText } from '../../format/units.js';
+import { formatBytes, countOf, countText } from '../../format/units.js';
 import { routeRevision } from '../../route.js';
 import { requireClient } from '../../session.js';
 import { notifySuccess } from '../action-notice.js';
@@ -26,7 +26,7 @@ export function ExportKeys({ at, onClose }: FolderDialogProps): VNode {
     async (client) => ({ count: await client.kv.count(prefix(start), { revision }) }),
     [at, revision],
   );
-  const name = textOf(start);
+  const name = decodeStrictUtf8(start);
   const [progress, setProgress] = useState(0);
   const stop = useRef(new AbortController());
   useEffect(() => () => stop.current.abort(), []);
@@ -36,7 +36,7 @@ export function ExportKeys({ at, onClose }: FolderDialogProps): VNode {
     const result = await exportKeys(requireClient(), options, onProgress, stop.current.signal);
     downloadAs(at, '.jsonl', result.file);
     notifySuccess(
-      `Exported ${countOf(result.keys, 'key')} (${bytesText(result.file.size)})`,
+      `Exported ${countOf(result.keys, 'key')} (${formatBytes(result.file.size)})`,
       `The file contains their values at revision ${countText(result.revision)}.`,
     );
   };

@@ -1,7 +1,7 @@
 /** Builds the file that `conclavectl export` writes: all keys with a prefix, at one revision. */
 import { concatBytes } from '@conclave/base';
 import { type Client, KvService, prefix as below } from '@conclave/sdk';
-import { PageLimit, entryLine, headLine } from '@conclave/diff-export';
+import { PageLimit, entryLine, exportHeaderLine } from '@conclave/diff-export';
 
 export interface KeyExport {
   readonly file: Blob;
@@ -29,7 +29,7 @@ export async function exportKeys(
     if (parts.length === 0) {
       if (at === 0) at = header?.revision ?? 0;
       total = count;
-      parts.push(new Blob([`${headLine({ revision: at, keys: total, prefix })}\n`]));
+      parts.push(new Blob([`${exportHeaderLine({ revision: at, keys: total, prefix })}\n`]));
     }
     parts.push(new Blob(kvs.map((kv) => `${entryLine(kv)}\n`)));
     done += kvs.length;
@@ -37,7 +37,7 @@ export async function exportKeys(
     const last = kvs.at(-1);
     if (!more || last === undefined) break;
     from = concatBytes([last.key, ZERO]);
-    limit.learn(kvs);
+    limit.adjust(kvs);
   }
   return { file: new Blob(parts, { type: 'application/x-ndjson' }), keys: done, revision: at };
 }

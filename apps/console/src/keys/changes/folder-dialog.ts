@@ -1,5 +1,5 @@
 /** Shared by the dialogs that act on a key prefix. */
-import { shownBytes } from '@conclave/base';
+import { escapeBytes } from '@conclave/base';
 import { paramToKey } from '../../key-param.js';
 
 export interface FolderDialogProps {
@@ -10,5 +10,5 @@ export interface FolderDialogProps {
 
 /** Returns `with prefix app/`, or `in the cluster` for the empty prefix. */
 export function describePrefix(at: string): string {
-  return at === '' ? 'in the cluster' : `with prefix ${shownBytes(paramToKey(at))}`;
+  return at === '' ? 'in the cluster' : `with prefix ${escapeBytes(paramToKey(at))}`;
 }

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ClientError } from '@conclave/sdk';
-import type { LinesFacts } from '@conclave/diff-export';
+import type { ImportFileSummary } from '@conclave/diff-export';
 import { toClientError } from '../../query.js';
 import { Checkbox } from '../../components/controls.js';
 import { Dialog } from '../../components/dialog.js';
@@ -16,7 +16,7 @@ import { KeyNames } from '../../components/key-names.js';
 
 interface ImportPreview {
   readonly file: File;
-  readonly summary: LinesFacts;
+  readonly summary: ImportFileSummary;
   readonly onlyAbsent: boolean;
   readonly result: ImportResult;
 }

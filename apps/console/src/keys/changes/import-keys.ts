@@ -4,7 +4,7 @@ import {
   type ImportRules,
   type ImportStore,
   Importer,
-  type LinesFacts,
+  type ImportFileSummary,
   readImportFile,
   validateImportFile,
 } from '@conclave/diff-export';
@@ -24,7 +24,7 @@ export interface ImportResult {
 }
 
 /** Rejects if the file is invalid or truncated, so that none of it is imported. */
-export function validateFile(file: File): Promise<LinesFacts> {
+export function validateFile(file: File): Promise<ImportFileSummary> {
   return validateImportFile(file.name, readChunks(file));
 }
 
@@ -40,10 +40,10 @@ export async function importKeys(
   signal: AbortSignal,
 ): Promise<ImportResult> {
   const examples: Uint8Array[] = [];
-  const limits = { txnOps: TXN_OPS, width: isSorted ? CONCURRENCY : 1 };
+  const limits = { txnOps: TXN_OPS, concurrency: isSorted ? CONCURRENCY : 1 };
   const store: ImportStore = {
     commit: (request) => client.request(KvService.txn, request),
-    keyNow: async (key) => (await client.request(KvService.range, { key })).kvs[0] ?? null,
+    getKey: async (key) => (await client.request(KvService.range, { key })).kvs[0] ?? null,
   };
   const importer = new Importer(store, rules, limits, (key) => {
     if (examples.length < EXAMPLES_MAX) examples.push(key);

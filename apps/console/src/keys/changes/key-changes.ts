@@ -1,5 +1,5 @@
 /** Changes to a single key. Each succeeds only if the key is unchanged since the user read it. */
-import { equalBytes, shownBytes } from '@conclave/base';
+import { equalBytes, escapeBytes } from '@conclave/base';
 import {
   type Client,
   ClientError,
@@ -85,11 +85,11 @@ async function ifUnchangedAndFree(
   });
   if (done.succeeded) return done.revision;
   if (done.results[0].entries.length === 0) throw conflictError(key);
-  const text = `Key ${shownBytes(to)} already exists. Choose another name, or delete that key first.`;
+  const text = `Key ${escapeBytes(to)} already exists. Choose another name, or delete that key first.`;
   throw new ClientError('failed-precondition', text);
 }
 
 function conflictError(key: Uint8Array): ClientError {
-  const text = `Key ${shownBytes(key)} was modified by another client. Close this dialog, review the key and try again.`;
+  const text = `Key ${escapeBytes(key)} was modified by another client. Close this dialog, review the key and try again.`;
   return new ClientError('failed-precondition', text);
 }

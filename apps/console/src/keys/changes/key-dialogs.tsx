@@ -1,7 +1,7 @@
 /** Dialogs that copy, move and delete a key. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { equalBytes, shownBytes } from '@conclave/base';
+import { equalBytes, escapeBytes } from '@conclave/base';
 import type { Entry } from '@conclave/sdk';
 import { fieldToParam, keyToParam, paramToField, paramToKey } from '../../key-param.js';
 import { Checkbox } from '../../components/controls.js';
@@ -26,7 +26,7 @@ export function CopyKey({ entry, onClose }: KeyDialogProps): VNode {
   const run = async (): Promise<void> => {
     const revision = await copyKey(requireClient(), entry, { to, keepsLease });
     updateParams({ key: name });
-    notifySuccess(`Copied from ${shownBytes(key)} at revision ${countText(revision)}`);
+    notifySuccess(`Copied from ${escapeBytes(key)} at revision ${countText(revision)}`);
   };
   return (
     <Dialog
@@ -52,7 +52,7 @@ export function MoveKey({ entry, onClose }: KeyDialogProps): VNode {
   const run = async (): Promise<void> => {
     const revision = await moveKey(requireClient(), entry, to);
     updateParams({ key: name });
-    notifySuccess(`Moved from ${shownBytes(key)} at revision ${countText(revision)}`);
+    notifySuccess(`Moved from ${escapeBytes(key)} at revision ${countText(revision)}`);
   };
   return (
     <Dialog
@@ -72,7 +72,7 @@ export function DeleteKey({ entry, onClose }: KeyDialogProps): VNode {
   const run = async (): Promise<void> => {
     const revision = await deleteKey(requireClient(), entry);
     notifySuccess(
-      `Deleted ${shownBytes(key)} at revision ${countText(revision)}`,
+      `Deleted ${escapeBytes(key)} at revision ${countText(revision)}`,
       'You can restore the key from the History page until the next compaction.',
     );
   };
@@ -83,7 +83,7 @@ export function DeleteKey({ entry, onClose }: KeyDialogProps): VNode {
       onClose={onClose}
     >
       <p>
-        Delete <code>{shownBytes(key)}</code>? If another client modifies the key before you
+        Delete <code>{escapeBytes(key)}</code>? If another client modifies the key before you
         confirm, it is not deleted.
       </p>
     </Dialog>

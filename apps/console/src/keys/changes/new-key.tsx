@@ -1,11 +1,11 @@
 /** Creates a key, unless it already exists. */
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { encodeUtf8, shownBytes } from '@conclave/base';
+import { encodeUtf8, escapeBytes } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { paramToKey } from '../../key-param.js';
 import { Dialog } from '../../components/dialog.js';
-import { bytesText, countText } from '../../format/units.js';
+import { formatBytes, countText } from '../../format/units.js';
 import { updateParams } from '../../route.js';
 import { requireClient } from '../../session.js';
 import { notifySuccess } from '../action-notice.js';
@@ -47,7 +47,7 @@ export function NewKey({ at, onClose }: FolderDialogProps): VNode {
     const lease = await resolveLease(client, selection);
     const done = await saveKey(client, { key, value, base: null, lease });
     if (!done.isSaved) {
-      const message = `Key ${shownBytes(key)} already exists. Choose another name, or edit that key.`;
+      const message = `Key ${escapeBytes(key)} already exists. Choose another name, or edit that key.`;
       throw new ClientError('already-exists', message);
     }
     updateParams({ key: name });
@@ -70,7 +70,7 @@ export function NewKey({ at, onClose }: FolderDialogProps): VNode {
         </div>
       ) : (
         <p>
-          The value will be read from <b>{file.name}</b> ({bytesText(file.size)}).
+          The value will be read from <b>{file.name}</b> ({formatBytes(file.size)}).
         </p>
       )}
       <label class="file">

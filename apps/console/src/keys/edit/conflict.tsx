@@ -1,7 +1,7 @@
 /** Shows both sides of an edit conflict and updates the draft. It does not write to the cluster. */
 import type { VNode } from 'preact';
 import type { Entry } from '@conclave/sdk';
-import { joined } from '@conclave/diff-export';
+import { mergeEdits } from '@conclave/diff-export';
 import { agoText, countText } from '../../format/units.js';
 import { useAuthor } from '../../authors/use-author.js';
 import { ValueDiff } from '../../components/value-diff.js';
@@ -21,7 +21,8 @@ interface ConflictProps {
 export function Conflict({ name, draft, theirs, mine, onResolved }: ConflictProps): VNode {
   const { base, baseText, form } = draft;
   const theirText = theirs === null ? null : textInForm(theirs.value, form);
-  const merged = theirText === null || form.isHex ? null : joined(baseText, draft.text, theirText);
+  const merged =
+    theirText === null || form.isHex ? null : mergeEdits(baseText, draft.text, theirText);
   const continueWith = (text: string): void => {
     setDraft(name, { ...draft, base: theirs, baseText: theirText ?? '', text });
     onResolved();

@@ -2,14 +2,14 @@
  * Converts a value to editable text and back, preserving every byte that was not edited.
  * Single-line JSON is indented for editing and saved on a single line again.
  */
-import { encodeUtf8, linesTextOf } from '@conclave/base';
+import { encodeUtf8, decodeEditableText } from '@conclave/base';
 import {
   type OneLineForm,
-  fromEdit,
+  fromEditorText,
   indentedJson,
   oneLineFormOf,
   oneLineJson,
-  toEdit,
+  toEditorText,
 } from '@conclave/diff-export';
 
 export type Language = 'json' | 'yaml' | 'text';
@@ -34,7 +34,7 @@ const LONE_RETURN = /\r(?!\n)/;
 const LONE_NEWLINE = /(?<!\r)\n/;
 
 export function toDraft(value: Uint8Array): Draft {
-  const text = linesTextOf(value);
+  const text = decodeEditableText(value);
   if (text === null) return hexDraft(value);
   const end = /\r?\n$/.exec(text)?.[0] ?? '';
   const body = text.slice(0, text.length - end.length);
@@ -50,7 +50,7 @@ export function toDraft(value: Uint8Array): Draft {
 }
 
 function hexDraft(value: Uint8Array): Draft {
-  return { text: toEdit(value, true)?.text ?? '', form: { ...VERBATIM, isHex: true } };
+  return { text: toEditorText(value, true)?.text ?? '', form: { ...VERBATIM, isHex: true } };
 }
 
 /** Returns another value's text for comparison, or null if only one of the two is edited in hex. */
@@ -61,7 +61,7 @@ export function textInForm(value: Uint8Array, form: DraftForm): string | null {
 
 /** Returns the bytes, or an error message. */
 export function draftToValue({ text, form }: Draft): Uint8Array | string {
-  if (form.isHex) return fromEdit(text, { hex: true, addsLineEnd: false });
+  if (form.isHex) return fromEditorText(text, { hex: true, addsLineEnd: false });
   if (form.oneLine !== null) {
     const line = oneLineJson(text, form.oneLine);
     if (line !== null) return encodeUtf8(line + form.end);

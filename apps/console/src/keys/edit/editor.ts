@@ -25,7 +25,7 @@ import {
   keymap,
   lineNumbers,
 } from '@codemirror/view';
-import { shownText } from '@conclave/base';
+import { escapeText } from '@conclave/base';
 import { tags } from '@lezer/highlight';
 import type { Language } from './draft.js';
 
@@ -144,7 +144,7 @@ function insertText(event: InputEvent, view: EditorView): boolean {
 function renderSpecialChar(code: number, description: string | null): HTMLElement {
   const mark = document.createElement('span');
   mark.className = 'odd';
-  mark.textContent = shownText(String.fromCodePoint(code));
+  mark.textContent = escapeText(String.fromCodePoint(code));
   mark.title = description ?? 'control character';
   return mark;
 }

@@ -4,7 +4,7 @@ import {
   concatBytes,
   encodeUtf8,
   fromByteString,
-  shownBytes,
+  escapeBytes,
   toByteString,
 } from '@conclave/base';
 import { beginsWith } from '@conclave/diff-export';
@@ -38,7 +38,10 @@ export function breadcrumbs(at: Uint8Array): Crumb[] {
   for (let i = 0; i < at.length; i++) {
     if (at[i] !== SLASH && i + 1 < at.length) continue;
     const end = i + 1;
-    crumbs.push({ text: shownBytes(at.subarray(begin, end)), at: keyToParam(at.subarray(0, end)) });
+    crumbs.push({
+      text: escapeBytes(at.subarray(begin, end)),
+      at: keyToParam(at.subarray(0, end)),
+    });
     begin = end;
   }
   return crumbs;
@@ -62,7 +65,7 @@ export function childFolderTowards(folder: Uint8Array, below: Uint8Array): Uint8
  */
 export function rowLabel(name: Uint8Array, folder: Uint8Array): string {
   const isInside = beginsWith(name, folder) && name.length > folder.length;
-  return shownBytes(isInside ? name.subarray(folder.length) : name);
+  return escapeBytes(isInside ? name.subarray(folder.length) : name);
 }
 
 /** Escapes the wildcard characters in a folder name. */

@@ -8,7 +8,7 @@ import { useQuery } from '../../query.js';
 import { keyToParam } from '../../key-param.js';
 import { Fact } from '../../components/layout.js';
 import { countdownText } from '../../format/countdown.js';
-import { agoText, bytesText, countOf, countText, timeText } from '../../format/units.js';
+import { agoText, formatBytes, countOf, countText, timeText } from '../../format/units.js';
 import { useAuthor } from '../../authors/use-author.js';
 import { routeHref } from '../../route.js';
 
@@ -20,7 +20,7 @@ export function KeyMetadata({ entry }: { readonly entry: Entry }): VNode {
   return (
     <dl class="key-facts">
       <Fact name="Size">
-        <span title={countOf(value.length, 'byte')}>{bytesText(value.length)}</span>
+        <span title={countOf(value.length, 'byte')}>{formatBytes(value.length)}</span>
       </Fact>
       <Fact name="Revision">
         <a

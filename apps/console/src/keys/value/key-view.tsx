@@ -1,7 +1,7 @@
 /** The selected key's value and metadata, at the selected revision. */
 import type { VNode } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
-import { shownBytes } from '@conclave/base';
+import { escapeBytes } from '@conclave/base';
 import type { Entry } from '@conclave/sdk';
 import { useQuery } from '../../query.js';
 import { keyToParam, paramToKey } from '../../key-param.js';
@@ -50,7 +50,7 @@ function KeyDetails({ param, revision }: KeyDetailsProps): VNode {
         <a class="back" href={routeHref('keys', { ...route.value.params, key: '' })}>
           All keys
         </a>
-        <h2 class="mono">{shownBytes(key)}</h2>
+        <h2 class="mono">{escapeBytes(key)}</h2>
       </header>
       {revision > 0 && <PastRevisionNotice revision={revision} />}
       {draft !== undefined ? (

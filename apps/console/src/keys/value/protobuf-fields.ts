@@ -1,5 +1,5 @@
 /** Formats a protobuf message without a schema, like `protoc --decode_raw`. */
-import { linesTextOf, toHex } from '@conclave/base';
+import { decodeEditableText, toHex } from '@conclave/base';
 import { type FieldContent, RawMessageReader } from './protobuf-reader.js';
 
 type RawField = readonly [number: number, value: string | readonly RawField[]];
@@ -52,7 +52,7 @@ function formatContent(
   budget: { left: number },
 ): string | readonly RawField[] {
   if (!(content instanceof Uint8Array)) return String(content);
-  const text = linesTextOf(content);
+  const text = decodeEditableText(content);
   if (text !== null) return JSON.stringify(text);
   const fields = depth < DEPTH_MAX ? parseFields(content, depth + 1, budget) : null;
   if (fields !== null) return fields;

@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { Select } from '../../components/controls.js';
 import { Facts } from '../../components/layout.js';
-import { bytesText } from '../../format/units.js';
+import { formatBytes } from '../../format/units.js';
 import { updateParams, route } from '../../route.js';
 import { Code } from '../edit/code.js';
 import { hexDump } from './hex-dump.js';
@@ -34,7 +34,7 @@ export function ProtobufView({ value }: { readonly value: Uint8Array }): VNode {
         <Facts
           of={[
             ['Kubernetes kind', `${object.kind} (${object.apiVersion})`],
-            ['Object size', bytesText(bytes.length)],
+            ['Object size', formatBytes(bytes.length)],
           ]}
         />
       )}

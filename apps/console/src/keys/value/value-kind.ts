@@ -2,7 +2,7 @@
  * Detects a value's format from its bytes. A wrong guess is harmless, because every view shows the
  * entire value.
  */
-import { linesTextOf, textOf } from '@conclave/base';
+import { decodeEditableText, decodeStrictUtf8 } from '@conclave/base';
 import { isJson } from '@conclave/diff-export';
 import { isKubernetes } from './kubernetes-value.js';
 import { isMessage } from './protobuf-fields.js';
@@ -30,10 +30,10 @@ const MESSAGE_BYTES_MAX = 1024 * 1024;
 
 export function detectValueKind(value: Uint8Array): ValueKind {
   if (isKubernetes(value)) return 'protobuf';
-  const text = linesTextOf(value);
+  const text = decodeEditableText(value);
   if (text === null) {
     const isProtobuf =
-      textOf(value) === null && value.length <= MESSAGE_BYTES_MAX && isMessage(value);
+      decodeStrictUtf8(value) === null && value.length <= MESSAGE_BYTES_MAX && isMessage(value);
     return isProtobuf ? 'protobuf' : 'hex';
   }
   if (text.includes(CERTIFICATE)) return 'certificate';

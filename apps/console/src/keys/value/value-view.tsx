@@ -1,11 +1,11 @@
 /** Displays a value in its detected format. The `as` URL parameter overrides the format. */
 import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { decodeUtf8, shownBytes, textOf } from '@conclave/base';
+import { decodeUtf8, escapeBytes, decodeStrictUtf8 } from '@conclave/base';
 import { indentedJson } from '@conclave/diff-export';
 import { Select } from '../../components/controls.js';
 import { bytesBlob, downloadAs } from '../../components/download.js';
-import { bytesText } from '../../format/units.js';
+import { formatBytes } from '../../format/units.js';
 import { updateParams, route } from '../../route.js';
 import { Certificates } from './certificates.js';
 import { Code } from '../edit/code.js';
@@ -43,7 +43,7 @@ export function ValueView({ name, value }: ValueViewProps): VNode {
         <button
           type="button"
           class="small"
-          onClick={() => downloadAs(shownBytes(name), fileExtension(kind), bytesBlob(value))}
+          onClick={() => downloadAs(escapeBytes(name), fileExtension(kind), bytesBlob(value))}
         >
           Download
         </button>
@@ -100,7 +100,7 @@ function TextCode({
   isComplete,
 }: TextPartProps & { readonly isComplete: boolean }): VNode {
   const [text, isJson] = useMemo(() => {
-    const plain = textOf(value) ?? (isComplete ? shownBytes(value) : decodeUtf8(value));
+    const plain = decodeStrictUtf8(value) ?? (isComplete ? escapeBytes(value) : decodeUtf8(value));
     const lines = language === 'json' && isComplete ? indentedJson(plain)?.trimEnd() : undefined;
     // A trailing newline would show as an empty line.
     return [lines ?? plain.replace(/\r?\n$/, ''), lines !== undefined];
@@ -135,7 +135,7 @@ function Truncated({ value, max, children }: TruncatedProps): VNode {
       {isTruncated && (
         <p class="row">
           <span class="muted">
-            Showing the first {bytesText(max)} of {bytesText(value.length)}.
+            Showing the first {formatBytes(max)} of {formatBytes(value.length)}.
           </span>
           <button type="button" class="small" onClick={() => setShowAll(true)}>
             Show all

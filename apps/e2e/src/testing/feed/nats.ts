@@ -123,7 +123,7 @@ export class FeedView {
     this.messages++;
     const verdict = this.checker.take(header);
     if (!verdict.ok) {
-      this.violations.push(`message ${sequence}: ${verdict.fault}`);
+      this.violations.push(`message ${sequence}: ${verdict.error}`);
       return;
     }
     this.counts[verdict.type]++;

@@ -4,7 +4,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type CertificatePair, makeAuthority, makeCertificate, writePair } from '@conclave/certs';
+import { type CertificatePair, createCa, createCertificate, writePair } from '@conclave/certs';
 import { etcdctl, memberAddressFlags } from '../cluster/cluster.js';
 import { freePorts } from '../ports.js';
 import { type CommandResult, type TestProcess, startApp, until } from '../process.js';
@@ -41,7 +41,7 @@ export class SecureCluster {
   /** `flags` are passed to every member and the gateway, in addition to the certificate flags. */
   static async start(flags: readonly string[] = []): Promise<SecureCluster> {
     const cluster = new SecureCluster(flags);
-    cluster.#authority = await makeAuthority(subject('authority'), 2);
+    cluster.#authority = await createCa(subject('authority'), 2);
     writeFileSync(cluster.caFile, cluster.#authority.certificate);
     const ports = await freePorts(2 * MEMBERS + 1);
     const url = (): string => `https://127.0.0.1:${ports.shift()}`;
@@ -73,7 +73,7 @@ export class SecureCluster {
 
   /** Issues or replaces the certificate of `name`. */
   async certify(name: string, authority = this.#authority): Promise<void> {
-    const pair = await makeCertificate(
+    const pair = await createCertificate(
       { subject: subject(name), hosts: ['127.0.0.1'], isServer: true, isClient: true, days: 2 },
       authority,
     );

@@ -3,7 +3,7 @@
  * data includes long runs of keys, small and large folders, and long runs of deleted keys.
  */
 import { type ByteString, Random, fromByteString, prefixEnd } from '@conclave/base';
-import { MemoryEngine, TaskQueue, seedOf } from '@conclave/testkit';
+import { MemoryEngine, TaskQueue, testSeed } from '@conclave/testkit';
 import { DeleteRangeRequest, PutRequest } from '@conclave/wire';
 import {
   type KeyRange,
@@ -16,7 +16,7 @@ import {
   type TreeRow,
 } from '../index.js';
 
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 const ROUNDS = Number(process.env['ROUNDS'] ?? 12);
 const PATTERNS = ['**', '*', '*7*', 'a/**1', 'b\xff/*', 'a/k?5*', 'zz*'];
 const PREFIXES = ['', 'a', 'a/', 'a/b/', 'a/k', 'b\xff/', '\xff', 'none/'];

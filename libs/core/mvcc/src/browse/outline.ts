@@ -81,7 +81,7 @@ export class Outline {
   }
 
   /** False if the outline must be rebuilt or its revision was compacted. */
-  get isGood(): boolean {
+  get isValid(): boolean {
     const { records, index, compactRevision } = this.#state;
     if (records.epoch !== this.#epoch || this.revision < compactRevision) return false;
     return index.size - this.#indexSize <= NEW_KEYS_MAX;

@@ -103,8 +103,8 @@ export class Compactor {
   }
 
   #hash(job: Job): void {
-    const { hashesKept } = this.#state.options;
-    if (hashesKept === 0 || job.before === null) {
+    const { retainedHashes: retainedHashes } = this.#state.options;
+    if (retainedHashes === 0 || job.before === null) {
       job.phase = 'walk';
       return;
     }
@@ -113,7 +113,7 @@ export class Compactor {
     readHash(this.#state, job.revision, before, (hash) => {
       if (hash === null) return;
       this.#hashes.push({ revision: job.revision, hash, compactRevision: before });
-      if (this.#hashes.length > hashesKept) this.#hashes.shift();
+      if (this.#hashes.length > retainedHashes) this.#hashes.shift();
       job.phase = 'walk';
     });
   }

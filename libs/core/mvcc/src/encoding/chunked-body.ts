@@ -5,7 +5,7 @@
  * small records would retain cache segments or engine buffers until a slow client has read them,
  * which costs more in garbage collection than the copies do.
  */
-import { LongMessage } from '@conclave/base';
+import { ChunkedMessage } from '@conclave/base';
 import { RANGE_KVS, writeRangeEnd } from './response.js';
 import { writeVarint } from './varint.js';
 
@@ -40,11 +40,11 @@ export class ChunkedBody {
     this.#bytes += length;
   }
 
-  finish(more: boolean, count: number): LongMessage {
+  finish(more: boolean, count: number): ChunkedMessage {
     this.#reserve(OVERHEAD_BYTES_MAX);
     this.#at = writeRangeEnd(this.#chunk, this.#at, more, count);
     this.#cut();
-    return new LongMessage(this.#chunks, this.#bytes);
+    return new ChunkedMessage(this.#chunks, this.#bytes);
   }
 
   #reserve(bytes: number): void {

@@ -1,10 +1,10 @@
 import { Random, encodeUtf8, keyHash } from '@conclave/base';
-import { MemoryEngine, seedOf } from '@conclave/testkit';
+import { MemoryEngine, testSeed } from '@conclave/testkit';
 import { DeleteRangeRequest, PutRequest, RangeRequest, RangeResponse } from '@conclave/wire';
 import { ChangedKeys } from './changed-keys.js';
 import { StoreHarness } from '../testing/store-harness.js';
 
-const seed = seedOf(process.env);
+const seed = testSeed(process.env);
 
 function hashesOf(bytes: Uint8Array | null): number[] | null {
   if (bytes === null) return null;

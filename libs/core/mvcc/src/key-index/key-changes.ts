@@ -1,9 +1,9 @@
 /** Queries for key changes between revisions. They use only the in-memory key index. */
 import type { ByteString, Revision } from '@conclave/base';
-import type { Store } from '../store.js';
+import type { MvccStore } from '../store.js';
 import type { KeyRange, Version } from '../types.js';
 
-type IndexedStore = Pick<Store, 'walk' | 'compactRevision'>;
+type IndexedStore = Pick<MvccStore, 'walk' | 'compactRevision'>;
 
 /**
  * Returns up to `limit` uncompacted versions of a key at or before revision `max`, newest first.

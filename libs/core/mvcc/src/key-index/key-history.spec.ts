@@ -1,5 +1,5 @@
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { KeyHistory } from './key-history.js';
 import type { Version } from '../types.js';
 
@@ -101,7 +101,7 @@ describe('KeyHistory', () => {
   });
 
   it('can be restored from its versions after any compaction', () => {
-    const seed = seedOf(process.env);
+    const seed = testSeed(process.env);
     const random = new Random(seed);
     for (let round = 0; round < 300; round++) {
       const history = new KeyHistory('k');

@@ -1,8 +1,8 @@
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { KeyIndex } from './key-index.js';
 
-const seed = seedOf(process.env);
+const seed = testSeed(process.env);
 
 describe('KeyIndex', () => {
   it(`keeps keys in bytewise order through insertions and removals (SEED=${seed})`, () => {

@@ -1,7 +1,7 @@
 import { type EngineRow, Random, crc32c, encodeUtf8 } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '@conclave/wire';
-import { type EtcdCompactions, TakenVersions } from '../index.js';
+import { type EtcdCompactions, EtcdVersionConverter } from '../index.js';
 import { StoreHarness } from '../testing/store-harness.js';
 
 const ALL = RangeRequest.create({ key: encodeUtf8('\0'), rangeEnd: encodeUtf8('\0') });
@@ -13,14 +13,14 @@ function versionsOf(at: StoreHarness): { key: Uint8Array; value: Uint8Array }[] 
 }
 
 function convert(versions: readonly EngineRow[], compactions: EtcdCompactions): StoreHarness {
-  const converter = new TakenVersions(compactions, new Set(), 300);
+  const converter = new EtcdVersionConverter(compactions, new Set(), 300);
   const rows: EngineRow[] = [];
   for (const { key, value } of versions) {
     expect(converter.add(key, value)).toBeNull();
     if (rows.length % 7 === 0) rows.push(...converter.take());
   }
   rows.push(...converter.end());
-  const other = new StoreHarness({ cacheBytesMax: 0, hashesKept: 0 });
+  const other = new StoreHarness({ cacheBytesMax: 0, retainedHashes: 0 });
   other.engine.write(
     rows.map((row) => ({ type: 'put' as const, ...row })),
     () => undefined,
@@ -43,7 +43,7 @@ function fill(at: StoreHarness, random: Random, writes: number): void {
 }
 
 test('a database whose revision was bumped twice loads, and the markers are not keys', () => {
-  const at = new StoreHarness({ cacheBytesMax: 0, hashesKept: 0 });
+  const at = new StoreHarness({ cacheBytesMax: 0, retainedHashes: 0 });
   at.write({ type: 'put', request: PutRequest.create({ key: encodeUtf8('a') }) });
   at.flush();
   const markers = [1_000, 2_000].map((main) => {
@@ -57,12 +57,12 @@ test('a database whose revision was bumped twice loads, and the markers are not 
   expect(other.range(ALL)).toEqual({ ...at.range(ALL), revision: 2_000 });
 });
 
-const seed = seedOf(process.env);
+const seed = testSeed(process.env);
 
 test(`a store built from converted versions responds like the original (SEED=${seed})`, () => {
   const random = new Random(seed);
   for (let round = 0; round < 20; round++) {
-    const at = new StoreHarness({ cacheBytesMax: 0, hashesKept: 0 });
+    const at = new StoreHarness({ cacheBytesMax: 0, retainedHashes: 0 });
     fill(at, random, 200);
     const compacted = random.below(3) === 0 ? -1 : 2 + random.below(at.store.revision - 2);
     if (compacted > 0) {
@@ -106,7 +106,7 @@ test('reports missing leases that live keys refer to', () => {
   const request = DeleteRangeRequest.create({ key: encodeUtf8('deleted') });
   at.write({ type: 'delete-range', request });
   at.flush();
-  const convert = new TakenVersions({ scheduled: -1, finished: -1 }, new Set([1n]));
+  const convert = new EtcdVersionConverter({ scheduled: -1, finished: -1 }, new Set([1n]));
   for (const { key, value } of versionsOf(at)) convert.add(key, value);
   expect([...convert.missingLeases]).toEqual([2n]);
 });
@@ -117,7 +117,7 @@ test('rejects invalid and out-of-order versions', () => {
   for (let i = 0; i < 2; i++) at.write({ type: 'put', request: put });
   at.flush();
   const [one, two] = versionsOf(at) as [EngineRow, EngineRow];
-  const convert = new TakenVersions({ scheduled: -1, finished: -1 }, new Set());
+  const convert = new EtcdVersionConverter({ scheduled: -1, finished: -1 }, new Set());
   expect(convert.add(one.key.subarray(1), one.value)).toBe('a key version has no revision');
   expect(convert.add(one.key, Uint8Array.of(255))).toBe('cannot decode the key at revision 2');
   expect(convert.add(two.key, two.value)).toBeNull();

@@ -38,7 +38,7 @@ export interface EtcdCompactions {
   readonly finished: Revision;
 }
 
-export class TakenVersions {
+export class EtcdVersionConverter {
   readonly #compactions: EtcdCompactions;
   readonly #leases: ReadonlySet<bigint>;
   readonly #packedBytes: number;

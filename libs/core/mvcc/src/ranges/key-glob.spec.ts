@@ -1,5 +1,5 @@
 import { Random, encodeUtf8, toByteString } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { GLOB_KEY_BYTES_MAX, KeyGlob } from './key-glob.js';
 
 const bytes = (text: string): string => toByteString(encodeUtf8(text));
@@ -45,7 +45,7 @@ function asExpression(pattern: string): RegExp {
 }
 
 test('matches the same keys as the equivalent regular expression', () => {
-  const seed = seedOf(process.env);
+  const seed = testSeed(process.env);
   const random = new Random(seed);
   const draw = (from: readonly string[], most: number): string =>
     Array.from({ length: random.below(most) }, () => random.pick(from)).join('');

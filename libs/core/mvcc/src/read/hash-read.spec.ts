@@ -1,6 +1,6 @@
 import { type EngineRow, type EngineSnapshot, Random, assert, encodeUtf8 } from '@conclave/base';
 import { DeleteRangeRequest, PutRequest } from '@conclave/wire';
-import { type HashFold, KvStore, VERSION_KIND, readCompactions } from '../index.js';
+import { type KvHasher, KvStore, VERSION_KIND, readCompactions } from '../index.js';
 import { StoreHarness } from '../testing/store-harness.js';
 
 /** Tests hashing as a backup uses it: the rows come from an engine snapshot. */
@@ -9,14 +9,14 @@ const SEED = Number(process.env['SEED'] ?? 31);
 interface Moment {
   readonly snapshot: EngineSnapshot;
   readonly revision: number;
-  readonly fold: HashFold;
+  readonly fold: KvHasher;
 }
 
 function take(at: StoreHarness): Moment {
   let moment: Moment | null = null;
   at.store.whenWritten(() => {
     const revision = at.store.writtenRevision;
-    const fold = at.store.hashFold(revision, () => undefined);
+    const fold = at.store.createHasher(revision, () => undefined);
     moment = { snapshot: at.engine.snapshot(), revision, fold };
   });
   at.flush();

@@ -21,7 +21,7 @@ const SEED = crc32c(encodeUtf8('key'));
 
 const WALK_FACTOR = 16;
 
-export class HashFold implements ActiveRead {
+export class KvHasher implements ActiveRead {
   /** The compact revision used for the hash. Later compactions wait until `end`. */
   readonly floor: Revision;
   readonly #state: StoreState;
@@ -100,7 +100,7 @@ export function readHash(
   compactRevision: Revision,
   done: (hash: number | null) => void,
 ): void {
-  const hasher = new HashFold(state, revision, compactRevision, () => done(null));
+  const hasher = new KvHasher(state, revision, compactRevision, () => done(null));
   const add = (rows: readonly EngineRow[]): void => hasher.add(rows);
   const end = (): void => done(hasher.end());
   hasher.begin(() => new RevisionScan(state, 0, revision + 1, add, end).step());

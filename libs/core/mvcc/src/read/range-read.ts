@@ -59,8 +59,7 @@ export function rangeFromMemory(
     kvs.push(record);
   }
   const body = rangeBody(state.bodies, 0, kvs, false, 1);
-  if (revision === state.revision && !request.countOnly)
-    state.responseCache.keep(request.key, body);
+  if (revision === state.revision && !request.countOnly) state.responseCache.set(request.key, body);
   done({ ok: true, revision: state.revision, body, count: 1 });
   return true;
 }

@@ -1,11 +1,11 @@
 import { Random, encodeUtf8 } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { PutRequest, RangeRequest } from '@conclave/wire';
 import { RangeCache } from './range-cache.js';
 import { StoreHarness } from '../testing/store-harness.js';
 
 const MIB = 1024 * 1024;
-const seed = seedOf(process.env);
+const seed = testSeed(process.env);
 
 function holding(bytesMax: number): RangeCache {
   const ranged = new RangeCache();

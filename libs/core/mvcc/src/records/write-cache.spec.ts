@@ -1,8 +1,8 @@
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { WriteCache } from './write-cache.js';
 
-const seed = seedOf(process.env);
+const seed = testSeed(process.env);
 
 describe('WrittenRecords', () => {
   it(`returns the written record or null when revisions have gaps (SEED=${seed})`, () => {

@@ -218,7 +218,7 @@ export class WriteTxn {
 
   #invalidate(key: Uint8Array): void {
     const hash = keyHash(key);
-    this.#state.responseCache.forget(hash);
+    this.#state.responseCache.invalidate(hash);
     this.#state.changed.add(hash, this.#main);
   }
 

@@ -14,7 +14,7 @@ import { assert, assertLe, assertLt, type Index, type Term } from '@conclave/bas
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import { NO_ENTRIES } from '../message.js';
 import type { RaftLog } from './raft-log.js';
-import type { Append, Slot, SlotHardState } from '../types.js';
+import type { RaftAppend, Slot, SlotHardState } from '../types.js';
 
 /** Maximum appends in flight. At the limit, new entries accumulate for the next append. */
 export const APPENDS_IN_FLIGHT_MAX = 1024;
@@ -119,7 +119,7 @@ export class Unstable {
   }
 
   /** Returns the next append, or null. A new commit index alone does not cause a write. */
-  takeAppend(term: Term, vote: Slot, log: RaftLog, tick: number): Append | null {
+  takeAppend(term: Term, vote: Slot, log: RaftLog, tick: number): RaftAppend | null {
     if (!this.hasAppend(term, vote, log.lastIndex)) return null;
     const stateChanged = this.#emittedTerm !== term || this.#emittedVote !== vote;
     const hasEntries = this.#emittedIndex < log.lastIndex;

@@ -16,7 +16,7 @@ import type { SlotConfChange } from '../membership/conf-change.js';
 import type { RaftEvent } from '../event.js';
 import { RawNode } from '../raw-node.js';
 import type {
-  Append,
+  RaftAppend,
   RaftConfig,
   RaftInitialState,
   Ready,
@@ -61,7 +61,7 @@ export class SteppedMember {
   appliedTerm: number;
   confState: SlotConfState;
   /** Queued work. */
-  appends: Append[] = [];
+  appends: RaftAppend[] = [];
   batches: (readonly Entry[])[] = [];
   installing: SlotSnapshotMeta | null = null;
   snapshotsToSend: Slot[] = [];
@@ -181,7 +181,7 @@ export class SteppedMember {
   }
 
   /** Makes the oldest append durable and sends its messages. */
-  doAppend(): Append {
+  doAppend(): RaftAppend {
     const append = assertDefined(this.appends.shift(), 'an append is waiting');
     this.write(append);
     for (const m of append.messages) this.#ports.send(m);
@@ -194,7 +194,7 @@ export class SteppedMember {
     this.hardState = { ...this.hardState, commit: Math.min(this.hardState.commit, last) };
   }
 
-  write(append: Append): void {
+  write(append: RaftAppend): void {
     if (append.hardState !== null) this.hardState = append.hardState;
     const first = append.entries[0];
     if (first === undefined) return;

@@ -37,16 +37,16 @@ export class AuthApplier {
       case 'lease-revoke':
         return this.#checkLease(caller, command.request.ID);
       case 'lease-grant':
-        return auth.userRefusal(caller);
+        return auth.checkUser(caller);
       case 'alarm':
-        if (command.request.action === AlarmAction.GET) return auth.userRefusal(caller);
-        return auth.adminRefusal(caller);
+        if (command.request.action === AlarmAction.GET) return auth.checkUser(caller);
+        return auth.checkAdmin(caller);
       case 'compaction':
       case 'member-update':
       case 'import':
       case 'auth':
       case 'v2':
-        return auth.adminRefusal(caller);
+        return auth.checkAdmin(caller);
       case 'authenticate':
       case 'lease-expire':
       case 'lease-checkpoint':
@@ -94,14 +94,14 @@ export class AuthApplier {
   }
 
   #checkKeys(caller: Caller, request: KeyRequest): AuthErrorCode | null {
-    const permissions = this.#parts.auth.keyRights(caller);
+    const permissions = this.#parts.auth.callerPermissions(caller);
     if (typeof permissions === 'string') return permissions;
     return allows(permissions, request, this.#keysOf) ? null : 'permission-denied';
   }
 
   /** Revoking a lease deletes its keys, so it requires write permission on all of them. */
   #checkLease(caller: Caller, lease: bigint): AuthErrorCode | null {
-    const permissions = this.#parts.auth.keyRights(caller);
+    const permissions = this.#parts.auth.callerPermissions(caller);
     if (typeof permissions === 'string') return permissions;
     return coversLease(permissions.write, lease, this.#keysOf) ? null : 'permission-denied';
   }

@@ -10,9 +10,9 @@ import { AUTH_KEY, encodeNumbers } from '../persistence/rows.js';
 const KINDS = new Map(ETCD_ROWS.map(({ bucket, lo }) => [bucket, lo]));
 
 /** The buckets that are converted row by row. The `mvcc` package converts the `key` bucket. */
-export const TAKEN_BUCKETS = [...KINDS.keys()].filter((bucket) => bucket !== EtcdBucket.key);
+export const CONVERTED_BUCKETS = [...KINDS.keys()].filter((bucket) => bucket !== EtcdBucket.key);
 
-export function takenRow(bucket: ByteString, { key, value }: EngineRow): EngineRow {
+export function convertBucketRow(bucket: ByteString, { key, value }: EngineRow): EngineRow {
   const own = new Uint8Array(1 + key.length);
   own[0] = assertDefined(KINDS.get(bucket), 'the bucket is converted row by row');
   own.set(key, 1);
@@ -20,6 +20,6 @@ export function takenRow(bucket: ByteString, { key, value }: EngineRow): EngineR
 }
 
 /** Returns the row that holds the auth enabled flag and revision. */
-export function takenAuthRow(enabled: boolean, revision: number): EngineRow {
+export function authStatusRow(enabled: boolean, revision: number): EngineRow {
   return { key: AUTH_KEY, value: encodeNumbers(enabled ? 1 : 0, revision) };
 }

@@ -51,7 +51,7 @@ export const ETCD_ROWS: readonly (RowRange & { readonly bucket: ByteString })[] 
 ];
 
 /** Rows that only Conclave can restore. */
-export const OWN_ROWS: readonly RowRange[] = ownRows();
+export const CONCLAVE_ROWS: readonly RowRange[] = ownRows();
 
 /**
  * The only storage schema that every etcd from 3.4 on opens: recent 3.4 releases panic on a newer

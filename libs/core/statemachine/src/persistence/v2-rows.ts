@@ -3,7 +3,7 @@
  * counters. A store that has never changed has no rows.
  */
 import { type EngineOp, type EngineRow, compareBytes, decodeUtf8 } from '@conclave/base';
-import { type V2Event, V2Fault, V2Node, type V2Store } from '@conclave/v2';
+import { type V2Event, V2StoreError, V2Node, type V2Store } from '@conclave/v2';
 import { V2Counts, V2EventRow, V2HeadRow, V2NodeRow } from '@conclave/wire';
 import { RowKind, V2_HEAD_KEY, keyId, nameKey, numberKey } from './rows.js';
 
@@ -19,7 +19,8 @@ export function takeV2Ops(store: V2Store, ops: EngineOp[]): void {
   }
   for (const path of tree.written) {
     const node = store.tree.find(path.split('/').slice(1));
-    if (node instanceof V2Fault) ops.push({ type: 'delete', key: nameKey(RowKind.V2_NODE, path) });
+    if (node instanceof V2StoreError)
+      ops.push({ type: 'delete', key: nameKey(RowKind.V2_NODE, path) });
     else ops.push({ type: 'put', ...nodeRow(node, path) });
   }
   if (history.clearedTo > 0) {
@@ -54,7 +55,7 @@ export function restoreV2Node({ key, value }: EngineRow, store: V2Store): string
   const names = path.split('/').slice(1);
   const name = names.pop();
   const parent = store.tree.find(names);
-  if (name === undefined || parent instanceof V2Fault || !parent.isDir) {
+  if (name === undefined || parent instanceof V2StoreError || !parent.isDir) {
     return `state: v2 key has no parent directory: ${path}`;
   }
   const { createdIndex, modifiedIndex, expiration } = row;

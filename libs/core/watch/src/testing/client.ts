@@ -13,9 +13,9 @@ import {
   WatchRequest,
   WatchResponse,
 } from '@conclave/wire';
-import type { WatchHub, WatchRights, WatchSink, WatchStream } from '../types.js';
+import type { WatchHub, WatchPermissions, WatchSink, WatchStream } from '../types.js';
 
-const EVERYTHING: WatchRights = { refusal: () => null, loss: () => null };
+const EVERYTHING: WatchPermissions = { checkCreate: () => null, checkExisting: () => null };
 
 /** A test client for one stream. It records the decoded responses. */
 export class FakeClient implements WatchSink {

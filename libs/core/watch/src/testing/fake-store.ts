@@ -6,7 +6,7 @@ import {
   assert,
   fromByteString,
 } from '@conclave/base';
-import type { HistoryEvent, KeyRange, MvccEvent, Store, Version } from '@conclave/mvcc';
+import type { HistoryEvent, KeyRange, MvccEvent, MvccStore, Version } from '@conclave/mvcc';
 import { KeyValue } from '@conclave/wire';
 
 /**
@@ -19,7 +19,7 @@ export interface FakeWrite {
   readonly value: string | null;
 }
 
-export type WatchedStore = Pick<Store, 'revision' | 'compactRevision' | 'history' | 'record'>;
+export type WatchedStore = Pick<MvccStore, 'revision' | 'compactRevision' | 'history' | 'record'>;
 
 export class FakeStore implements WatchedStore {
   revision: Revision = 1;
@@ -44,8 +44,8 @@ export class FakeStore implements WatchedStore {
   }
 
   /** Casts the fake to `Store`. Methods that watches do not use are missing. */
-  asStore(): Store {
-    return this as unknown as Store;
+  asStore(): MvccStore {
+    return this as unknown as MvccStore;
   }
 
   /** Applies one transaction and returns its events. */
@@ -78,7 +78,7 @@ export class FakeStore implements WatchedStore {
     for (const [revision, events] of source.#revisions) this.#revisions.set(revision, events);
   }
 
-  readonly history: Store['history'] = (query, done) => {
+  readonly history: MvccStore['history'] = (query, done) => {
     this.queries.push({ lo: query.lo, ranges: query.ranges });
     this.#respond(() => {
       if (query.lo < this.compactRevision) {
@@ -101,7 +101,7 @@ export class FakeStore implements WatchedStore {
     });
   };
 
-  readonly record: Store['record'] = (version, key, done) => {
+  readonly record: MvccStore['record'] = (version, key, done) => {
     this.recordReads++;
     const respond = (): void => done(this.#recordOf(version, key));
     if (this.holdRecords) this.#held.push(respond);

@@ -44,7 +44,7 @@ test.each([['http://10.0.0.2:2380'], ['http://[fd00::2]:2380'], ['http://m2.exam
 
 test('appends the service name, and uses https for TLS records', async () => {
   const query = { ...QUERY, serviceName: 'x', ownPeerURLs: ['https://m1.example.org:2380'] };
-  const { cluster, faults } = await srvCluster(
+  const { cluster, errors: faults } = await srvCluster(
     query,
     dns({ '_etcd-server-ssl-x._tcp.example.org': THREE.slice(0, 1) }),
   );
@@ -57,7 +57,7 @@ test('appends the service name, and uses https for TLS records', async () => {
 
 test("reports a scheme mismatch in the member's own record", async () => {
   const records = { '_etcd-server-ssl._tcp.example.org': THREE.slice(1, 2) };
-  const { cluster, faults } = await srvCluster(QUERY, dns(records));
+  const { cluster, errors: faults } = await srvCluster(QUERY, dns(records));
   expect(cluster).toBe('');
   expect(faults[0]).toContain('has scheme mismatch with expected peer http://10.0.0.2:2380');
 });

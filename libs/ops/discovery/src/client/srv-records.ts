@@ -32,7 +32,7 @@ export interface SrvCluster {
   /** `name=url,…`, or '' if no record was found. */
   readonly cluster: string;
   /** One message for each service that could not be resolved. */
-  readonly faults: readonly string[];
+  readonly errors: readonly string[];
 }
 
 const RECORDS_MAX = 64;
@@ -60,7 +60,7 @@ export async function srvCluster(query: SrvQuery, ports: SrvPorts): Promise<SrvC
       errors.push(`error querying DNS SRV records for _${service} ${why}`);
     }
   }
-  return { cluster: parts.join(','), faults: errors };
+  return { cluster: parts.join(','), errors };
 }
 
 async function resolveService(

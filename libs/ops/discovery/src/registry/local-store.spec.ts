@@ -1,9 +1,9 @@
 import { type Engine, Random } from '@conclave/base';
-import { MemoryEngine, VirtualClock, seedOf } from '@conclave/testkit';
+import { MemoryEngine, VirtualClock, testSeed } from '@conclave/testkit';
 import { LocalStore } from './local-store.js';
 import { DEFAULT_STORE_LIMITS, StoreError, type StoreLimits } from './registry-store.js';
 
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 const SCHEDULER = { yieldTo: (task: () => void) => void setImmediate(task) };
 
 class RegistryHost {

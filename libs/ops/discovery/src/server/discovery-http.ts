@@ -113,8 +113,8 @@ export class DiscoveryHttp {
     const caller = { metadata: EMPTY_METADATA, peer: peerAt('unix') };
     this.#keys = new KeysHttp(v2Limits(RESPONSE_TIMEOUT_MS), {
       handler,
-      askers: { of: (_request, _route, done) => done(caller), forget: () => false },
-      refuse: sendError,
+      authenticator: { authenticate: (_request, _route, done) => done(caller), evict: () => false },
+      sendError,
     });
     this.#api = new JsonApi(ports.store, this.#waiting, {
       clusterSizeMax: options.clusterSizeMax,
@@ -212,7 +212,7 @@ export class DiscoveryHttp {
           sendRetryLater(response, 'too many tokens created from this address');
         } else if (onlyMethods(message, response, METHODS)) {
           response.setHeader('Cache-Control', 'no-store');
-          this.#keys.answer(message, response, pathOf(target), Buffer.from(request.body));
+          this.#keys.handleWithBody(message, response, pathOf(target), Buffer.from(request.body));
         }
         return;
       }

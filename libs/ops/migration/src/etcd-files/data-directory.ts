@@ -119,7 +119,7 @@ async function latestDatabase(
   if (snapshot === null || snapshot.index <= applied) return database;
   const received = path.join(snap, `${snapshot.index.toString(16).padStart(16, '0')}.snap.db`);
   if (!fs.existsSync(received)) {
-    throw database.refusal(
+    throw database.error(
       `the database is at index ${applied}, but the WAL continues from a snapshot at index ` +
         `${snapshot.index}, and ${received} is missing`,
     );
@@ -200,7 +200,7 @@ async function votersOf(database: EtcdDatabase): Promise<Set<bigint>> {
       const member = parseMember(value);
       const id = toByteString(key);
       if (member === null || !/^[0-9a-f]{1,16}$/.test(id)) {
-        throw database.refusal('the database is corrupt: invalid member record');
+        throw database.error('the database is corrupt: invalid member record');
       }
       if (member.isLearner !== true) voters.add(BigInt(`0x${id}`));
     }

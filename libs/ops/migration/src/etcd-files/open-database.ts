@@ -26,7 +26,7 @@ export async function withDatabase<T>(
 export function keyRevisionOf(database: EtcdDatabase, key: Uint8Array): KeyRevision {
   const revision = decodeKeyRevision(key);
   if (revision !== null) return revision;
-  throw database.refusal('the database is corrupt: a key version has no revision');
+  throw database.error('the database is corrupt: a key version has no revision');
 }
 
 /**

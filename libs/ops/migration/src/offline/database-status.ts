@@ -44,7 +44,7 @@ async function databaseStatus(
   database: EtcdDatabase,
   onProgress: Progress,
 ): Promise<DatabaseStatus> {
-  if (database.hasSum) await database.compareSum(onProgress);
+  if (database.hasChecksum) await database.verifyChecksum(onProgress);
   const liveKeys = new Set<ByteString>();
   let revision: Revision = 0;
   let hash = 0;

@@ -10,7 +10,7 @@ import * as path from 'node:path';
 import type { EngineRow } from '@conclave/base';
 import {
   PAGE_BYTES,
-  type PagePlace,
+  type PageRef,
   encodeBranches,
   encodeLeaf,
   encodeMetaPages,
@@ -52,7 +52,7 @@ export async function rewriteDatabase(
     const roots = new Map<string, number | null>();
     for (const bucket of database.buckets) {
       if (bucket === CONCLAVE_BUCKET) continue;
-      const leaves: PagePlace[] = [];
+      const leaves: PageRef[] = [];
       for await (const rows of database.rows(bucket, onProgress)) {
         const changed = change(bucket, rows);
         for (let at = 0; at < changed.length; at += LEAF_ROWS) {

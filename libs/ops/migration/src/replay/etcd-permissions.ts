@@ -23,7 +23,7 @@ export interface PermissionContext {
 
 export function permissionDenial(context: PermissionContext, command: Command): Denial {
   if (!context.auth.enabled) return null;
-  if (command.type === 'auth') return context.auth.adminRefusal(context.caller);
+  if (command.type === 'auth') return context.auth.checkAdmin(context.caller);
   if (command.type === 'lease-revoke') return checkLease(context, command.request.ID);
   if (command.type !== 'write') return null;
   const { write } = command;
@@ -75,12 +75,12 @@ function checkDelete(context: PermissionContext, request: DeleteRangeRequest): D
 /** A lease without keys needs no permission, and no user. */
 function checkLease(context: PermissionContext, lease: bigint): Denial {
   const { rules, auth, caller, keysOf } = context;
-  if (rules.exemptsAdminFromLeaseCheck && auth.adminRefusal(caller) === null) return null;
+  if (rules.exemptsAdminFromLeaseCheck && auth.checkAdmin(caller) === null) return null;
   return firstDenial(keysOf(lease), (key) => checkKey(context, 'write', key));
 }
 
 function checkKey({ auth, caller }: PermissionContext, access: Access, key: ByteString): Denial {
-  const permissions = auth.keyRights(caller);
+  const permissions = auth.callerPermissions(caller);
   if (typeof permissions === 'string') return permissions;
   return permissions[access].has(key) ? null : 'permission-denied';
 }
@@ -93,7 +93,7 @@ function checkRange(
   const range = keyRangeOf(key, rangeEnd);
   // For a range that ends before it starts, etcd checks the start key only.
   if (range === null) return checkKey(context, access, toByteString(key));
-  const permissions = context.auth.keyRights(context.caller);
+  const permissions = context.auth.callerPermissions(context.caller);
   if (typeof permissions === 'string') return permissions;
   return permissions[access].covers(range) ? null : 'permission-denied';
 }

@@ -4,7 +4,7 @@
  */
 import * as fs from 'node:fs';
 import type { Engine } from '@conclave/base';
-import type { BackupHead } from '@conclave/snapshot';
+import type { BackupHeader } from '@conclave/snapshot';
 import { FEATURE_SUPPORTED, STATE_FORMAT, survivesRestore } from '@conclave/statemachine';
 import { readBackupFile, readBackupHead } from '@conclave/storage';
 import { RowWriter } from './engine-writes.js';
@@ -18,9 +18,9 @@ export interface BackupOptions {
 
 export class BackupState implements StateSource {
   readonly #options: BackupOptions;
-  readonly #head: BackupHead;
+  readonly #head: BackupHeader;
 
-  private constructor(options: BackupOptions, head: BackupHead) {
+  private constructor(options: BackupOptions, head: BackupHeader) {
     this.#options = options;
     this.#head = head;
   }
@@ -58,7 +58,7 @@ export class BackupState implements StateSource {
 }
 
 /** Throws if the backup requires a newer release. */
-export function rejectNewerBackup(head: BackupHead, file: string): void {
+export function rejectNewerBackup(head: BackupHeader, file: string): void {
   if (head.stateFormat !== STATE_FORMAT) {
     throw new Error(
       `backup ${file} has unsupported state format ${head.stateFormat}; this build supports ${STATE_FORMAT}`,

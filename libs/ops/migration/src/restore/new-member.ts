@@ -17,11 +17,11 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { type Engine, NO_PROBE, type Revision, hexId } from '@conclave/base';
 import {
-  type FoundingFlags,
+  type BootstrapFlags,
   type KnownPeer,
-  bear,
-  foundersOf,
-  restoredWith,
+  bootstrapMember,
+  resolveInitialMembers,
+  restoredLog,
 } from '@conclave/member';
 import { bumpedRevisionRow } from '@conclave/mvcc';
 import { StateMachine, restoredRows } from '@conclave/statemachine';
@@ -43,7 +43,7 @@ import { whenWritten, writeRows } from './engine-writes.js';
  */
 const LOG_SEGMENT_BYTES = 4 * 1024 * 1024;
 
-export interface NewMember extends Pick<FoundingFlags, 'name' | 'initialCluster'> {
+export interface NewMember extends Pick<BootstrapFlags, 'name' | 'initialCluster'> {
   readonly dataDir: string;
   readonly token: string;
   /**
@@ -163,7 +163,7 @@ async function build(
   for (const left of [moved, directory]) fs.rmSync(left, { recursive: true, force: true });
   const home = await MemberDirectory.open(directory, walDir ?? null);
   try {
-    const members = foundersOf(flags, (urls) => memberId(urls, token));
+    const members = resolveInitialMembers(flags, (urls) => memberId(urls, token));
     const self = members.find((m) => m.name === name);
     if (self === undefined) throw new Error(`couldn't find local name "${name}"`);
     const ids = { clusterId: clusterId(members.map((m) => m.id)), memberId: self.id };
@@ -181,7 +181,7 @@ export async function fillMember(
   bar: ProgressReporter,
 ): Promise<NewMemberReport> {
   const identity = { ...ids, incarnation: randomBytes(8).readBigUInt64BE() | 1n };
-  const beginning = restoredWith(members.map((m) => m.id));
+  const beginning = restoredLog(members.map((m) => m.id));
   const state = await new Promise<StateReport>((resolve, reject) => {
     let report: StateReport;
     const fill = async (engine: Engine): Promise<void> => {
@@ -194,7 +194,7 @@ export async function fillMember(
       report = await readBack(engine);
       compare(report, { revision, hash: bumpRevision > 0 ? null : filled.hash });
     };
-    bear(
+    bootstrapMember(
       home,
       identity,
       beginning,

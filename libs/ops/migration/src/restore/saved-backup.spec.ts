@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { NO_PROBE } from '@conclave/base';
-import { restoredWith } from '@conclave/member';
+import { restoredLog } from '@conclave/member';
 import { StateMachine, restoredRows } from '@conclave/statemachine';
 import { MemoryEngine } from '@conclave/testkit';
 import { NO_PROGRESS } from '../progress-reporter.js';
@@ -30,7 +30,7 @@ async function restored(name: string): Promise<StateMachine> {
   const state = await EtcdSnapshot.open({ file, skipHashCheck: false }, NO_PROGRESS);
   const engine = new MemoryEngine(SCHEDULER);
   await state.fill(engine, NO_PROGRESS).finally(() => state.close());
-  const rows = restoredRows({ ...restoredWith([1n]).cut, feature: state.feature, members: [] });
+  const rows = restoredRows({ ...restoredLog([1n]).cut, feature: state.feature, members: [] });
   await writeRows(engine, rows);
   return new Promise((resolve, reject) => {
     const failed = (text: string): void => reject(new Error(text));

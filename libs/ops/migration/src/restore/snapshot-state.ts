@@ -4,9 +4,9 @@
  * have.
  */
 import type { Engine } from '@conclave/base';
-import type { BackupHead } from '@conclave/snapshot';
+import type { BackupHeader } from '@conclave/snapshot';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
-import { type EtcdDatabase, readOwnHead, readOwnRows } from '@conclave/storage';
+import { type EtcdDatabase, readConclaveHeader, readConclaveRows } from '@conclave/storage';
 import { type BackupOptions, rejectNewerBackup } from './backup-state.js';
 import { RowWriter } from './engine-writes.js';
 import type { FilledState, StateSource } from './new-member.js';
@@ -17,9 +17,9 @@ import { copyEtcdState } from './copy-etcd-state.js';
 export class EtcdSnapshot implements StateSource {
   readonly #database: EtcdDatabase;
   /** Null if etcd wrote the file. */
-  readonly #head: BackupHead | null;
+  readonly #head: BackupHeader | null;
 
-  private constructor(database: EtcdDatabase, head: BackupHead | null) {
+  private constructor(database: EtcdDatabase, head: BackupHeader | null) {
     this.#database = database;
     this.#head = head;
   }
@@ -30,8 +30,8 @@ export class EtcdSnapshot implements StateSource {
   ): Promise<EtcdSnapshot> {
     const database = openDatabase(file);
     try {
-      if (!skipHashCheck) await database.compareSum((bytes, of) => bar.show(bytes, of));
-      const head = await readOwnHead(database);
+      if (!skipHashCheck) await database.verifyChecksum((bytes, of) => bar.show(bytes, of));
+      const head = await readConclaveHeader(database);
       if (head !== null) rejectNewerBackup(head, file);
       return new EtcdSnapshot(database, head);
     } catch (error) {
@@ -49,7 +49,9 @@ export class EtcdSnapshot implements StateSource {
     const show = (bytes: number, of: number): void => bar.show(bytes, of);
     const revision = await copyEtcdState(this.#database, writer, show);
     const sum =
-      this.#head === null ? null : await readOwnRows(this.#database, (rows) => writer.add(rows));
+      this.#head === null
+        ? null
+        : await readConclaveRows(this.#database, (rows) => writer.add(rows));
     await writer.end();
     return { revision: this.#head?.revision ?? revision, hash: sum?.hash ?? null };
   }

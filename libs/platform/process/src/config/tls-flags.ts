@@ -3,7 +3,7 @@
  * files are validated by `Tls` in @conclave/sockets.
  */
 import type { TlsFiles, TlsVersion } from '@conclave/base';
-import { cipherFault, cipherWarnings } from '@conclave/sockets';
+import { cipherSuitesError, cipherWarnings } from '@conclave/sockets';
 import type { ConfigProblems } from './config-result.js';
 import type { FlagReader } from '../flags/flag-reader.js';
 import type { FlagsOf } from '../flags/flag-table.js';
@@ -200,7 +200,7 @@ function checkCiphers(read: FlagReader<TlsFlag>, { errors, warnings }: ConfigPro
     errors.push(`min version (${min}) is greater than max version (${max})`);
   }
   const suites = read.list('cipher-suites');
-  const error = cipherFault(suites);
+  const error = cipherSuitesError(suites);
   if (error !== null) errors.push(error);
   else warnings.push(...cipherWarnings(suites));
   if (min === 'TLS1.3' && suites.length > 0) {

@@ -1,6 +1,6 @@
 /** Flag types and their value syntax, which follows Go's flag package and etcd. */
 import { editDistance } from '@conclave/base';
-import { urlFault } from '@conclave/sockets';
+import { memberUrlError } from '@conclave/sockets';
 
 export type FlagType = 'string' | 'bool' | 'int' | 'uint' | 'duration' | 'urls' | 'list' | 'enum';
 
@@ -87,7 +87,7 @@ export function checkValue(flag: Flag, text: string): CheckedValue {
     case 'urls': {
       if (text === '') return good('');
       for (const url of text.split(',')) {
-        const error = urlFault(url);
+        const error = memberUrlError(url);
         if (error) return bad(error);
       }
       return good(text);

@@ -9,15 +9,15 @@ import * as fs from 'node:fs';
 import { ConclaveError, type EngineRow } from '@conclave/base';
 import {
   BACKUP_BLOCK_BYTES,
-  BACKUP_HEAD_BYTES_MAX,
+  BACKUP_HEADER_BYTES_MAX,
   BACKUP_SHA_BYTES,
-  type BackupEnd,
-  type BackupHead,
-  BackupRows,
-  backupBytes,
-  decodeBackupHead,
-  decodeFirstEnd,
-  decodeFirstHead,
+  type BackupV1Trailer,
+  type BackupHeader,
+  BackupV1Rows,
+  backupV1Bytes,
+  decodeBackupHeader,
+  decodeV1Trailer,
+  decodeV1Header,
 } from '@conclave/snapshot';
 
 const READ_BYTES = 1024 * 1024;
@@ -39,8 +39,8 @@ export interface BackupFileOptions {
 }
 
 export interface BackupFileInfo {
-  readonly head: BackupHead;
-  readonly end: BackupEnd;
+  readonly head: BackupHeader;
+  readonly end: BackupV1Trailer;
   /** The file size. */
   readonly bytes: number;
   /** The hex SHA-256 of the file without its last 32 bytes. */
@@ -66,14 +66,14 @@ export async function readBackupFile(
 }
 
 /** Reads the header of a possibly incomplete backup in any format, or returns null if invalid. */
-export async function readBackupHead(file: string): Promise<BackupHead | null> {
+export async function readBackupHead(file: string): Promise<BackupHeader | null> {
   const handle = await fs.promises.open(file, 'r');
   try {
-    const bytes = Buffer.alloc(BACKUP_HEAD_BYTES_MAX);
+    const bytes = Buffer.alloc(BACKUP_HEADER_BYTES_MAX);
     const { bytesRead } = await handle.read(bytes, 0, bytes.length, 0);
     const read = bytes.subarray(0, bytesRead);
-    const first = decodeFirstHead(read);
-    return first.ok ? first.value : decodeBackupHead(read);
+    const first = decodeV1Header(read);
+    return first.ok ? first.value : decodeBackupHeader(read);
   } finally {
     await handle.close();
   }
@@ -93,9 +93,9 @@ class BackupReader {
 
   async run(): Promise<BackupFileInfo> {
     const { size } = await this.#handle.stat();
-    const first = await this.#read(0, Math.min(size, BACKUP_HEAD_BYTES_MAX));
+    const first = await this.#read(0, Math.min(size, BACKUP_HEADER_BYTES_MAX));
     this.#rejectEtcdSnapshot(first);
-    const head = decodeFirstHead(first);
+    const head = decodeV1Header(first);
     if (!head.ok) throw this.#error(head.text);
     const hasSha = size % BACKUP_BLOCK_BYTES === BACKUP_SHA_BYTES;
     const dataBytes = hasSha ? size - BACKUP_SHA_BYTES : size;
@@ -104,9 +104,9 @@ class BackupReader {
     if (!hasSha && !skips)
       throw this.#error('the file is truncated: its SHA-256 checksum is missing');
     const endAt = dataBytes - BACKUP_BLOCK_BYTES;
-    const end = decodeFirstEnd(await this.#read(Math.max(0, endAt), BACKUP_BLOCK_BYTES));
+    const end = decodeV1Trailer(await this.#read(Math.max(0, endAt), BACKUP_BLOCK_BYTES));
     if (!end.ok) throw this.#error(end.text);
-    if (backupBytes(head.end, end.value.rowBytes) !== dataBytes) {
+    if (backupV1Bytes(head.end, end.value.rowBytes) !== dataBytes) {
       throw this.#error('the file size does not match the recorded size');
     }
     await this.#rows(head.end, end.value, dataBytes);
@@ -117,8 +117,8 @@ class BackupReader {
     return { head: head.value, end: end.value, bytes: size, sha256: sha256.toString('hex') };
   }
 
-  async #rows(rowsAt: number, end: BackupEnd, dataBytes: number): Promise<void> {
-    const rows = new BackupRows(end, ROW_BYTES_MAX);
+  async #rows(rowsAt: number, end: BackupV1Trailer, dataBytes: number): Promise<void> {
+    const rows = new BackupV1Rows(end, ROW_BYTES_MAX);
     const rowsEnd = rowsAt + end.rowBytes;
     for (let at = 0; at < dataBytes; at += READ_BYTES) {
       const chunk = await this.#read(at, Math.min(READ_BYTES, dataBytes - at));

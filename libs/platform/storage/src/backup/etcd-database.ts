@@ -82,7 +82,7 @@ export class EtcdDatabase {
   }
 
   /** True if a SHA-256 follows the pages, as in a snapshot. */
-  get hasSum(): boolean {
+  get hasChecksum(): boolean {
     return this.#size % SNAPSHOT_BLOCK_BYTES === SNAPSHOT_SHA_BYTES;
   }
 
@@ -91,9 +91,9 @@ export class EtcdDatabase {
   }
 
   /** Verifies the trailing SHA-256 and returns it. */
-  async compareSum(onProgress: Progress): Promise<Buffer> {
-    if (!this.hasSum) {
-      throw this.refusal(
+  async verifyChecksum(onProgress: Progress): Promise<Buffer> {
+    if (!this.hasChecksum) {
+      throw this.error(
         'the SHA-256 checksum is missing: the file is truncated or is a copy of member/snap/db; ' +
           'for a copy, pass --skip-hash-check',
       );
@@ -110,7 +110,7 @@ export class EtcdDatabase {
     }
     const digest = sha.digest();
     if (!digest.equals(this.#readAt(length, SNAPSHOT_SHA_BYTES))) {
-      throw this.refusal('SHA-256 checksum mismatch: the file is corrupt');
+      throw this.error('SHA-256 checksum mismatch: the file is corrupt');
     }
     return digest;
   }
@@ -144,7 +144,7 @@ export class EtcdDatabase {
   async number(bucket: string, key: string): Promise<number> {
     const value = await this.value(bucket, key);
     const number = value === null ? 0 : decodeNumber(value);
-    if (number === null) throw this.refusal(`${key} is not a valid number`);
+    if (number === null) throw this.error(`${key} is not a valid number`);
     return number;
   }
 
@@ -153,16 +153,16 @@ export class EtcdDatabase {
     const value = await this.value('meta', key);
     if (value === null) return -1;
     const revision = decodeKeyRevision(value);
-    if (revision === null) throw this.refusal(`${key} is not a valid revision`);
+    if (revision === null) throw this.error(`${key} is not a valid revision`);
     return revision.main;
   }
 
-  refusal(text: string): Error {
+  error(text: string): Error {
     return new Error(`cannot use ${this.path}: ${text}`);
   }
 
   #must<T>(result: BoltResult<T>): T {
-    if (!result.ok) throw this.refusal(result.text);
+    if (!result.ok) throw this.error(result.text);
     return result.value;
   }
 
@@ -170,7 +170,7 @@ export class EtcdDatabase {
     const bytes = Buffer.allocUnsafe(length);
     for (let filled = 0; filled < length;) {
       const { bytesRead } = await read(this.#fd, bytes, filled, length - filled, at + filled);
-      if (bytesRead === 0) throw this.refusal('the file was truncated while it was being read');
+      if (bytesRead === 0) throw this.error('the file was truncated while it was being read');
       filled += bytesRead;
     }
     return bytes;
@@ -181,7 +181,7 @@ export class EtcdDatabase {
     const bytes = Buffer.allocUnsafeSlow(length);
     for (let filled = 0; filled < length;) {
       const n = fs.readSync(this.#fd, bytes, filled, length - filled, at + filled);
-      if (n === 0) throw this.refusal('the file was truncated while it was being read');
+      if (n === 0) throw this.error('the file was truncated while it was being read');
       filled += n;
     }
     this.#read += length;

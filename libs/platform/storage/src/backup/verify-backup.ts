@@ -1,13 +1,13 @@
 /** Verifies a backup in any format, for `snapshot status` and for a member's own backups. */
 import * as fs from 'node:fs';
-import type { BackupHead, BackupSum } from '@conclave/snapshot';
+import type { BackupHeader, BackupSummary } from '@conclave/snapshot';
 import { readBackupFile } from './backup-file.js';
 import { EtcdDatabase, type Progress } from './etcd-database.js';
-import { readOwnHead, readOwnRows } from './conclave-bucket.js';
+import { readConclaveHeader, readConclaveRows } from './conclave-bucket.js';
 
 export interface CheckedBackup {
-  readonly head: BackupHead;
-  readonly end: BackupSum;
+  readonly head: BackupHeader;
+  readonly end: BackupSummary;
   /** The file size. */
   readonly bytes: number;
   /** The hex SHA-256 of the file without its last 32 bytes. */
@@ -20,7 +20,7 @@ export async function checkBackup(file: string, onProgress: Progress): Promise<C
   const database = EtcdDatabase.open(file, () => undefined);
   try {
     const checked = await checkDatabase(database, onProgress);
-    if (checked === null) throw database.refusal('the file was created or modified by etcd');
+    if (checked === null) throw database.error('the file was created or modified by etcd');
     return checked;
   } finally {
     database.close();
@@ -32,9 +32,9 @@ export async function checkDatabase(
   database: EtcdDatabase,
   onProgress: Progress,
 ): Promise<CheckedBackup | null> {
-  const head = await readOwnHead(database);
+  const head = await readConclaveHeader(database);
   if (head === null) return null;
-  const sha256 = (await database.compareSum(onProgress)).toString('hex');
-  const end = await readOwnRows(database, () => Promise.resolve());
+  const sha256 = (await database.verifyChecksum(onProgress)).toString('hex');
+  const end = await readConclaveRows(database, () => Promise.resolve());
   return { head, end, bytes: fs.statSync(database.path).size, sha256 };
 }

@@ -16,10 +16,10 @@ const CURRENT = { stateNumber: 1, firstSegment: 1 };
 async function bootstrapped(): Promise<string> {
   const dataDirectory = path.join(temporaryDirectory(), 'data');
   const directory = await MemberDirectory.open(dataDirectory);
-  directory.beginBirthSync();
+  directory.beginBootstrapSync();
   const engine = await RocksEngine.open(path.join(dataDirectory, 'member', 'state-1'));
   await outcome((done) => engine.close(done));
-  directory.finishBirthSync(IDENTITY, CURRENT);
+  directory.finishBootstrapSync(IDENTITY, CURRENT);
   await directory.close();
   return dataDirectory;
 }
@@ -36,7 +36,7 @@ test('a directory is bootstrapped once and retains its identity', async () => {
   expect(directory.identity).toEqual(IDENTITY);
   expect(directory.current).toEqual(CURRENT);
   expect(directory.warnings).toEqual([]);
-  expect(() => directory.beginBirthSync()).toThrow('bootstrapped once');
+  expect(() => directory.beginBootstrapSync()).toThrow('bootstrapped once');
   await directory.close();
 });
 
@@ -66,12 +66,12 @@ test.each([
 test('an unfinished bootstrap starts over', async () => {
   const dataDirectory = path.join(temporaryDirectory(), 'data');
   let directory = await open(dataDirectory);
-  directory.beginBirthSync();
+  directory.beginBootstrapSync();
   directory.logDisk.createSync('half', 10);
   await directory.close();
   directory = await open(dataDirectory);
   expect(directory.identity).toBeNull();
-  directory.beginBirthSync();
+  directory.beginBootstrapSync();
   expect(directory.logDisk.list()).toEqual([]);
   await directory.close();
 });
@@ -214,10 +214,10 @@ describe('symbolic links', () => {
 
   async function bootstrapWithLog(data: string, wal: string): Promise<void> {
     const directory = await MemberDirectory.open(data, wal);
-    directory.beginBirthSync();
+    directory.beginBootstrapSync();
     fs.mkdirSync(path.join(data, 'member', 'state-1'));
     fs.writeFileSync(path.join(wal, '0000000000000001.log'), '');
-    directory.finishBirthSync(IDENTITY, CURRENT);
+    directory.finishBootstrapSync(IDENTITY, CURRENT);
     await directory.close();
   }
 
@@ -292,10 +292,10 @@ describe('a log in a separate directory', () => {
   async function bootstrappedWith(logDirectory: string): Promise<string> {
     const dataDirectory = path.join(temporaryDirectory(), 'data');
     const directory = await MemberDirectory.open(dataDirectory, logDirectory);
-    directory.beginBirthSync();
+    directory.beginBootstrapSync();
     directory.logDisk.createSync(SEGMENT, 10);
     fs.mkdirSync(path.join(dataDirectory, 'member', 'state-1'));
-    directory.finishBirthSync(IDENTITY, CURRENT);
+    directory.finishBootstrapSync(IDENTITY, CURRENT);
     await directory.close();
     return dataDirectory;
   }
@@ -323,7 +323,7 @@ describe('a log in a separate directory', () => {
     const data = path.join(temporaryDirectory(), 'data');
     const logDirectory = path.join(data, 'member', 'wal');
     const directory = await MemberDirectory.open(data, logDirectory);
-    directory.beginBirthSync();
+    directory.beginBootstrapSync();
     await directory.close();
     expect(await logOf(data, logDirectory)).toEqual([]);
   });
@@ -373,7 +373,7 @@ describe('a log in a separate directory', () => {
     const data = path.join(temporaryDirectory(), 'data');
     for (let round = 0; round < 2; round++) {
       const directory = await MemberDirectory.open(data, logDirectory);
-      directory.beginBirthSync();
+      directory.beginBootstrapSync();
       expect(directory.logDisk.list()).toEqual([]);
       directory.logDisk.createSync(SEGMENT, 10);
       await directory.close();

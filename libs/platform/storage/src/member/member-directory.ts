@@ -18,7 +18,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import {
-  type Current,
+  type CurrentState,
   type DataDirectory,
   type DiskDone,
   type DiskFailure,
@@ -81,7 +81,7 @@ export class MemberDirectory implements DataDirectory {
   readonly #walDirFlag: string | null;
   #logDirectory: string;
   #identity: Identity | null = null;
-  #current: Current | null = null;
+  #current: CurrentState | null = null;
   #halfReceived: number | null = null;
   #disk: FileLogDisk | null = null;
   /** Non-fatal problems to report to the operator. */
@@ -134,7 +134,7 @@ export class MemberDirectory implements DataDirectory {
     return this.#identity;
   }
 
-  get current(): Current {
+  get current(): CurrentState {
     assert(this.#current !== null, 'the member is bootstrapped');
     return this.#current;
   }
@@ -165,7 +165,7 @@ export class MemberDirectory implements DataDirectory {
    * Starts bootstrap, and removes anything left by an earlier attempt. The caller then creates the
    * log on `logDisk`, fills `state-1`, and calls `finishBootstrapSync`.
    */
-  beginBirthSync(): void {
+  beginBootstrapSync(): void {
     assert(this.#identity === null, 'a member is bootstrapped once');
     this.#files.replaceSync('birth', new Uint8Array(0));
     for (const name of fs.readdirSync(this.#member)) {
@@ -182,7 +182,7 @@ export class MemberDirectory implements DataDirectory {
   }
 
   /** Completes bootstrap by writing the identity. */
-  finishBirthSync(identity: Identity, current: Current): void {
+  finishBootstrapSync(identity: Identity, current: CurrentState): void {
     assert(fs.existsSync(path.join(this.#member, 'birth')), 'bootstrap has started');
     this.#files.replaceSync('current', encodeCurrent(current));
     this.#files.replaceSync('identity', encodeIdentity(identity));
@@ -205,7 +205,7 @@ export class MemberDirectory implements DataDirectory {
     );
   }
 
-  switchTo(current: Current, done: DiskDone): void {
+  switchTo(current: CurrentState, done: DiskDone): void {
     this.#files.replace('current', encodeCurrent(current), (failure) => {
       if (failure === null) this.#current = current;
       done(failure);

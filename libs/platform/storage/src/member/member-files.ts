@@ -6,7 +6,7 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import type { Current } from '@conclave/base';
+import type { CurrentState } from '@conclave/base';
 import { storageError } from '../storage-error.js';
 import { recordedLogDirectory } from '../log/log-directory.js';
 import { encodeChecksummed, decodeChecksummed } from '../files/checksummed-text.js';
@@ -46,15 +46,15 @@ export function decodeIdentity(bytes: Uint8Array, file: string): Identity {
   };
 }
 
-export function encodeCurrent(current: Current): Uint8Array {
+export function encodeCurrent(current: CurrentState): Uint8Array {
   const { stateNumber, firstSegment } = current;
   return encodeChecksummed(CURRENT_FORMAT, { stateNumber, firstSegment });
 }
 
 /** Throws `corrupt` or `unknown-format`. */
-export function decodeCurrent(bytes: Uint8Array, file: string): Current {
+export function decodeCurrent(bytes: Uint8Array, file: string): CurrentState {
   const fields = decodeChecksummed(bytes, CURRENT_FORMAT, `file ${file}`);
-  const number = (name: keyof Current): number => {
+  const number = (name: keyof CurrentState): number => {
     const value = fields[name];
     if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 1) {
       throw storageError('corrupt', `file ${file} is corrupt: ${name} is not a number`);
@@ -67,7 +67,7 @@ export function decodeCurrent(bytes: Uint8Array, file: string): Current {
 /** Reads both files without taking the lock. Throws `missing`, `corrupt` or `unknown-format`. */
 export function readMemberFilesSync(dataDirectory: string): {
   readonly identity: Identity;
-  readonly current: Current;
+  readonly current: CurrentState;
   readonly logDirectory: string;
 } {
   const member = path.join(dataDirectory, 'member');

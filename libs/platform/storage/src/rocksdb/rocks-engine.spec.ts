@@ -4,7 +4,7 @@ import {
   type Engine,
   type EngineOp,
   type EngineReader,
-  type HeldRows,
+  type EngineSize,
   Random,
   encodeUtf8,
 } from '@conclave/base';
@@ -203,7 +203,7 @@ test('serves many concurrent reads and limits each to 1,000 rows', async () => {
 
 test('measure never underestimates, and is exact if no row was replaced', async () => {
   const engine = await RocksEngine.open(path.join(temporaryDirectory(), 's'));
-  const held = (): Promise<HeldRows> =>
+  const held = (): Promise<EngineSize> =>
     new Promise((resolve) => engine.measure((_, rows) => resolve(rows)));
   const ops = Array.from({ length: 1_000 }, (_, i) => put(`k${1_000 + i}`, 'v'.repeat(95)));
   await write(engine, ...ops);

@@ -17,7 +17,7 @@ import {
   type EngineOp,
   type EngineRow,
   type EngineSnapshot,
-  type HeldRows,
+  type EngineSize,
   assert,
   assertLe,
   compareBytes,
@@ -195,8 +195,8 @@ export class RocksEngine implements Engine {
     return this.#sizes.bytes;
   }
 
-  measure(done: (failure: DiskFailure | null, held: HeldRows) => void): void {
-    let held: HeldRows = { rows: 0, bytes: 0 };
+  measure(done: (failure: DiskFailure | null, held: EngineSize) => void): void {
+    let held: EngineSize = { rows: 0, bytes: 0 };
     const measure = async (): Promise<void> => {
       held = await this.#sizes.held();
     };

@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks';
-import type { HeldRows } from '@conclave/base';
+import type { EngineSize } from '@conclave/base';
 import type { RocksDatabase } from './binding.js';
 
 /** Measurements expire, because RocksDB also compacts in the background. */
@@ -44,7 +44,7 @@ export class TableSizes {
   }
 
   /** Counts the rows in tables and the unflushed rows. See `Engine.measure`. */
-  async held(): Promise<HeldRows> {
+  async held(): Promise<EngineSize> {
     const [rows, bytes] = [this.#written.rows - this.#flushed.rows, this.#freshBytes];
     const text = await this.#database.getProperty('rocksdb.aggregated-table-properties');
     const number = (name: string): number => {

@@ -1,12 +1,12 @@
 /** Builds backups in the legacy format 1, as earlier releases wrote them. */
 import { createHash } from 'node:crypto';
 import { type EngineRow, crc32c } from '@conclave/base';
-import type { BackupHead } from '@conclave/snapshot';
+import type { BackupHeader } from '@conclave/snapshot';
 
 const BLOCK_BYTES = 512;
 
 /** The result includes the trailing SHA-256. */
-export function legacyBackup(head: BackupHead, rows: readonly EngineRow[]): Buffer {
+export function legacyBackup(head: BackupHeader, rows: readonly EngineRow[]): Buffer {
   const json = Buffer.from(JSON.stringify(head));
   const sizes = Buffer.alloc(8);
   sizes.writeUInt32BE(1, 0);

@@ -82,7 +82,7 @@ export class TestSocket implements MessageSocket {
     });
   }
 
-  sendAndTell(bytes: Uint8Array): void {
+  sendAndNotify(bytes: Uint8Array): void {
     this.send(bytes);
     this.#loop.later(() => this.events?.drained());
   }

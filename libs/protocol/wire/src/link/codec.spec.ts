@@ -1,5 +1,5 @@
 import { Random, crc32c } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import {
   DecodeError,
   LINK_FRAGMENT_BYTES_MAX,
@@ -253,7 +253,7 @@ describe('link frames', () => {
   });
 
   test('throws only DecodeError for corrupted input', () => {
-    const seed = seedOf(process.env);
+    const seed = testSeed(process.env);
     const random = new Random(seed);
     const good = FRAMES.filter((f) => f.type !== 'data').map((f) => encodeLinkFrames([f]));
     for (let round = 0; round < 20_000; round++) {

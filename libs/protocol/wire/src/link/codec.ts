@@ -23,13 +23,13 @@ import {
   readSnapshotEnd,
 } from './snapshot-codec.js';
 import {
-  type AnswerFrame,
+  type ResponseFrame,
   type ClientHello,
-  type HeadFrame,
+  type HeadersFrame,
   type Hello,
-  type HelloAnswer,
+  type HelloResponse,
   LINK_BATCH_FRAMES_MAX,
-  CALL_HEADS_MAX,
+  HEADER_TABLE_ENTRIES_MAX,
   LINK_FRAGMENT_BYTES_MAX,
   LINK_UNARY_BYTES_MAX,
   type LinkFrame,
@@ -210,7 +210,7 @@ function putFrame(frame: LinkFrame, w: ByteWriter): void {
 }
 
 /** Encodes the frames of single-frame calls. */
-function putSingleFrameCall(frame: UnaryFrame | AnswerFrame | HeadFrame, w: ByteWriter): void {
+function putSingleFrameCall(frame: UnaryFrame | ResponseFrame | HeadersFrame, w: ByteWriter): void {
   if (frame.type === 'head') {
     w.u8(FrameType.HEADERS);
     w.u8(frame.headersIndex);
@@ -241,7 +241,7 @@ function putCall(type: number, callId: number, w: ByteWriter): void {
   w.number(callId);
 }
 
-function putHandshake(frame: Hello | HelloAnswer | Refusal, w: ByteWriter): void {
+function putHandshake(frame: Hello | HelloResponse | Refusal, w: ByteWriter): void {
   if (frame.type === 'refusal') {
     w.u8(FrameType.REFUSAL);
     w.u8(REFUSALS.indexOf(frame.code));
@@ -330,7 +330,7 @@ function readFrame(r: ByteReader): LinkFrame {
     case FrameType.UNARY:
     case FrameType.WRITE: {
       const callId = readCallId(r);
-      const headersIndex = r.u8Below(CALL_HEADS_MAX, 'head');
+      const headersIndex = r.u8Below(HEADER_TABLE_ENTRIES_MAX, 'head');
       const timeoutMs = readTimeout(r);
       const writeSequence = type === FrameType.WRITE ? readWriteSequence(r) : null;
       const message = r.view(LINK_UNARY_BYTES_MAX);
@@ -341,7 +341,7 @@ function readFrame(r: ByteReader): LinkFrame {
       return { type: 'answer', callId, message: r.view(LINK_UNARY_BYTES_MAX) };
     }
     case FrameType.HEADERS: {
-      const headersIndex = r.u8Below(CALL_HEADS_MAX, 'head');
+      const headersIndex = r.u8Below(HEADER_TABLE_ENTRIES_MAX, 'head');
       const method = r.string(METHOD_BYTES_MAX);
       return { type: 'head', headersIndex, method, metadata: readMetadata(r) };
     }
@@ -392,7 +392,7 @@ function readFrame(r: ByteReader): LinkFrame {
 function readHandshake(
   r: ByteReader,
   type: number,
-): Hello | HelloAnswer | Refusal | ClientHello | Welcome {
+): Hello | HelloResponse | Refusal | ClientHello | Welcome {
   if (type === FrameType.REFUSAL) {
     const code = REFUSALS[r.u8Below(REFUSALS.length, 'refusal')] as RefusalCode;
     return { type: 'refusal', code, text: r.string(TEXT_BYTES_MAX) };

@@ -15,7 +15,7 @@ export const LINK_FRAGMENT_BYTES_MAX = LINK_FRAME_BYTES_MAX - 16;
 /** The message size limit of a single-frame request or response. */
 export const LINK_UNARY_BYTES_MAX = LINK_FRAME_BYTES_MAX - 512;
 /** The number of header sets that a connection can store at a time. */
-export const CALL_HEADS_MAX = 16;
+export const HEADER_TABLE_ENTRIES_MAX = 16;
 /** The size limit of a WebSocket message. */
 export const LINK_BATCH_BYTES_MAX = 4 * 1024 * 1024;
 export const LINK_BATCH_FRAMES_MAX = 65_536;
@@ -57,7 +57,7 @@ export interface LinkIdentity {
   readonly peerURLs?: readonly string[];
 }
 
-export interface HelloAnswer {
+export interface HelloResponse {
   readonly type: 'hello-answer';
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -163,7 +163,7 @@ export interface EndFrame {
  * Stores a method and metadata under an index below `CALL_HEADS_MAX`, so that later calls can refer
  * to them. Replaces the previous entry at that index.
  */
-export interface HeadFrame {
+export interface HeadersFrame {
   readonly type: 'head';
   readonly headersIndex: number;
   readonly method: string;
@@ -185,7 +185,7 @@ export interface UnaryFrame {
 }
 
 /** A small response that completes a call with status OK. */
-export interface AnswerFrame {
+export interface ResponseFrame {
   readonly type: 'answer';
   readonly callId: CallId;
   /** At most LINK_UNARY_BYTES_MAX bytes. After decoding, a view of the input. */
@@ -284,14 +284,14 @@ export interface SnapshotAckFrame {
 
 export type LinkFrame =
   | Hello
-  | HelloAnswer
+  | HelloResponse
   | Refusal
   | OpenFrame
   | DataFrame
   | HalfCloseFrame
-  | HeadFrame
+  | HeadersFrame
   | UnaryFrame
-  | AnswerFrame
+  | ResponseFrame
   | ClientHello
   | Welcome
   | CancelFrame

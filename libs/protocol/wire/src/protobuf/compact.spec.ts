@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import type * as protobuf from 'protobufjs';
 import { loadReflection, randomMessage, type Values } from '../testing/reflection.js';
 import type { Codec } from './codec.js';
@@ -23,7 +23,7 @@ const CODECS = PAIRS.filter(([, one]) => 'decode' in one).map(
 );
 
 const root = loadReflection();
-const seed = seedOf(process.env);
+const seed = testSeed(process.env);
 const random = new Random(seed);
 
 test('the compact files export codecs and the same enums as the generated files', () => {

@@ -1,5 +1,5 @@
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import {
   type ConfState,
   DecodeError,
@@ -8,7 +8,7 @@ import {
   RAFT_FRAME_BYTES_MAX,
   type RaftMessage,
   decodeRaftFrame,
-  decodeRaftFrameHead,
+  decodeRaftFrameHeader,
   encodeRaftFrames,
 } from '../index.js';
 
@@ -87,7 +87,7 @@ const EVERY_TYPE = Object.values(MessageType).map((type) =>
 describe('Raft frames', () => {
   test('round-trips every message type and fills in the given slots', () => {
     const bytes = encodeOne(...EVERY_TYPE);
-    expect(decodeRaftFrameHead(bytes)).toEqual(HEAD);
+    expect(decodeRaftFrameHeader(bytes)).toEqual(HEAD);
     expect(decodeRaftFrame(bytes, FROM, TO)).toEqual(EVERY_TYPE);
     expect(decodeRaftFrame(bytes, 1, 2)[0]).toMatchObject({ from: 1, to: 2 });
   });
@@ -121,7 +121,7 @@ describe('Raft frames', () => {
     const bytes = encodeOne(message({}));
     bytes[0] = 2;
     expect(refusal(bytes)).toBe('raft frame: unsupported format 2 (expected 1)');
-    expect(() => decodeRaftFrameHead(bytes)).toThrow(DecodeError);
+    expect(() => decodeRaftFrameHeader(bytes)).toThrow(DecodeError);
   });
 
   test('rejects a number above 2^53 - 1', () => {
@@ -177,7 +177,7 @@ describe('Raft frames', () => {
   });
 
   test('throws only DecodeError for corrupted input', () => {
-    const seed = seedOf(process.env);
+    const seed = testSeed(process.env);
     const random = new Random(seed);
     const good = encodeOne(...EVERY_TYPE, append(4, 9, entry(3, 5), entry(9, 6, 200)));
     for (let round = 0; round < 20_000; round++) {

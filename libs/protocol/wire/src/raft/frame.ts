@@ -134,7 +134,7 @@ function readHeader(r: ByteReader): RaftFrameHeader {
 }
 
 /** Decodes only the header, so that a misaddressed frame can be rejected early. */
-export function decodeRaftFrameHead(bytes: Uint8Array): RaftFrameHeader {
+export function decodeRaftFrameHeader(bytes: Uint8Array): RaftFrameHeader {
   return readHeader(new ByteReader(bytes, 'raft frame'));
 }
 

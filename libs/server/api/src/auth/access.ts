@@ -12,8 +12,8 @@ import {
   type JwtClaims,
   type JwtKeys,
   type KeyRequest,
-  type KeyRights,
-  NOBODY,
+  type KeyPermissions,
+  ANONYMOUS,
   allows,
   coversLease,
   readJwt,
@@ -29,8 +29,8 @@ import {
 } from '@conclave/base';
 import type { KeyRange, RangeSet } from '@conclave/mvcc';
 import type { ProposalResult, ReplicaView } from '@conclave/replica';
-import type { WatchRights } from '@conclave/watch';
-import type { MethodRight, RangeRequest, TxnRequest } from '@conclave/wire';
+import type { WatchPermissions } from '@conclave/watch';
+import type { MethodPermission, RangeRequest, TxnRequest } from '@conclave/wire';
 import { failureOf, statusText } from '../error-table.js';
 import type { AuthPorts } from '../options.js';
 
@@ -70,13 +70,13 @@ export class Access {
 
   callerOf({ metadata }: RequestHeaders): Caller | AccessErrorCode {
     const { enabled, revision } = this.#replica.machine.auth;
-    if (!enabled) return NOBODY;
+    if (!enabled) return ANONYMOUS;
     const username = metadata.get(CallerMetadata.USER);
     if (username !== undefined) return { username, revision };
     const token = tokenOf(metadata);
     if (token !== undefined) return this.#byToken(token, revision);
     const commonName = metadata.get(CallerMetadata.COMMON_NAME);
-    if (commonName === undefined) return NOBODY;
+    if (commonName === undefined) return ANONYMOUS;
     return commonName === '' ? 'permission-denied' : { username: commonName, revision };
   }
 
@@ -84,13 +84,13 @@ export class Access {
    * Returns why the caller may not use a method that requires `right`, or null. Permissions that
    * depend on the request body are not checked.
    */
-  checkMethod(right: MethodRight, head: RequestHeaders): AccessErrorCode | null {
+  checkMethod(right: MethodPermission, head: RequestHeaders): AccessErrorCode | null {
     if (right === 'open' || right === 'inside') return null;
     const caller = this.callerOf(head);
     if (right === 'optional') return caller === 'bad-token' ? caller : null;
     if (typeof caller === 'string') return caller;
     const { auth } = this.#replica.machine;
-    return right === 'admin' ? auth.adminRefusal(caller) : auth.userRefusal(caller);
+    return right === 'admin' ? auth.checkAdmin(caller) : auth.checkUser(caller);
   }
 
   /** Returns null if the caller is an administrator or satisfies `isSelf`. */
@@ -100,7 +100,7 @@ export class Access {
   ): AccessErrorCode | null {
     const caller = this.callerOf(head);
     if (typeof caller === 'string') return caller;
-    const denial = this.#replica.machine.auth.adminRefusal(caller);
+    const denial = this.#replica.machine.auth.checkAdmin(caller);
     return denial !== null && caller.username !== '' && isSelf(caller.username) ? null : denial;
   }
 
@@ -147,7 +147,7 @@ export class Access {
     return typeof caller !== 'string' && caller.username !== '';
   }
 
-  watchPermissions(head: RequestHeaders): WatchRights {
+  watchPermissions(head: RequestHeaders): WatchPermissions {
     return new WatchStreamPermissions(this.#replica, () => this.callerOf(head));
   }
 
@@ -182,9 +182,11 @@ export class Access {
     return out;
   }
 
-  #permissions(head: RequestHeaders): KeyRights | AccessErrorCode {
+  #permissions(head: RequestHeaders): KeyPermissions | AccessErrorCode {
     const caller = this.callerOf(head);
-    return typeof caller === 'string' ? caller : this.#replica.machine.auth.keyRights(caller);
+    return typeof caller === 'string'
+      ? caller
+      : this.#replica.machine.auth.callerPermissions(caller);
   }
 
   #byToken(token: string, revision: number): Caller | AccessErrorCode {
@@ -224,7 +226,7 @@ function tokenOf(metadata: Metadata): string | undefined {
  * The permissions of one watch stream. The username is remembered, because a watch depends on the
  * user's permissions and outlives the token that created it.
  */
-class WatchStreamPermissions implements WatchRights {
+class WatchStreamPermissions implements WatchPermissions {
   readonly #replica: Pick<ReplicaView, 'machine'>;
   readonly #callerNow: () => Caller | AccessErrorCode;
   #username = '';
@@ -234,7 +236,7 @@ class WatchStreamPermissions implements WatchRights {
     this.#callerNow = callerNow;
   }
 
-  refusal(range: KeyRange): string | null {
+  checkCreate(range: KeyRange): string | null {
     const { isEnforced, isLoading } = this.#replica.machine.auth;
     if (!isEnforced) return null;
     // Clients and gateways respond to this reason by opening a new stream, which waits for the load.
@@ -245,13 +247,13 @@ class WatchStreamPermissions implements WatchRights {
     return this.#check(range, caller.revision);
   }
 
-  loss(range: KeyRange): string | null {
+  checkExisting(range: KeyRange): string | null {
     const { enabled, revision } = this.#replica.machine.auth;
     return enabled ? this.#check(range, revision) : null;
   }
 
   #check(range: KeyRange, revision: number): string | null {
-    const permissions = this.#replica.machine.auth.keyRights({
+    const permissions = this.#replica.machine.auth.callerPermissions({
       username: this.#username,
       revision,
     });

@@ -27,7 +27,7 @@ import {
   AuthUserListResponse,
   AuthUserRevokeRoleRequest,
   type Codec,
-  type MethodRight,
+  type MethodPermission,
   PermissionType,
   RequestField,
 } from '@conclave/wire';
@@ -151,7 +151,12 @@ const EVERYTHING = Object.freeze({
   rangeEnd: new Uint8Array(1),
 });
 
-function read(api: ApiContext, call: UnaryCall, right: MethodRight, respond: () => void): void {
+function read(
+  api: ApiContext,
+  call: UnaryCall,
+  right: MethodPermission,
+  respond: () => void,
+): void {
   readAuthorized(api, call, () => api.access.checkMethod(right, call.head), respond);
 }
 

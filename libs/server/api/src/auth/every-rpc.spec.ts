@@ -122,7 +122,7 @@ const ROWS = METHOD_ROWS.filter(({ service }) => service !== 'grpc.health.v1.Hea
 type CallerKind = 'anonymous' | 'invalid token' | 'eve' | 'ann' | 'root';
 
 /** Returns the expected error, or null if the result is the same as without authentication. */
-function expectedError({ right }: MethodRow, caller: CallerKind): string | null {
+function expectedError({ permission: right }: MethodRow, caller: CallerKind): string | null {
   if (right === 'open' || right === 'inside' || caller === 'root') return null;
   if (right === 'optional' && caller !== 'invalid token') return null;
   if (caller === 'anonymous') return 'etcdserver: user name is empty';

@@ -73,11 +73,11 @@ export function awaitAdmission(
 
 /** The caller's simple token, if the method needs it and this member does not have it. */
 function missingToken({ access }: ApiContext, { row, head }: CallScope): string | undefined {
-  if (row.right === 'open' || access.callerOf(head) !== 'bad-token') return undefined;
+  if (row.permission === 'open' || access.callerOf(head) !== 'bad-token') return undefined;
   return access.simpleToken(head);
 }
 
 /** Anyone may open a watch stream, because each watcher on it is checked separately. */
 function accessError({ access }: ApiContext, { row, head }: CallScope): AccessErrorCode | null {
-  return row.rule.shape === 'watch' ? null : access.checkMethod(row.right, head);
+  return row.rule.shape === 'watch' ? null : access.checkMethod(row.permission, head);
 }

@@ -1,7 +1,7 @@
 /** The values that all calls with the same request headers share. They are derived only once. */
 import { type RequestHeaders, type WriteSequence, decodeUtf8 } from '@conclave/base';
 import type { KeyGlob } from '@conclave/mvcc';
-import type { Origin, ReplicaView } from '@conclave/replica';
+import type { RequestOrigin, ReplicaView } from '@conclave/replica';
 import { MaintenanceService, type MethodRow } from '@conclave/wire';
 import type { ApiErrorCode } from '../error-table.js';
 import { globOf, hasGlob } from '../kv/key-glob.js';
@@ -14,7 +14,7 @@ export class CallScope {
   readonly session: bigint | null;
   /** The write sequence in the metadata, for calls that do not carry it separately. */
   readonly writeSequence: WriteSequence | null;
-  readonly origin: Origin;
+  readonly origin: RequestOrigin;
   readonly hasGlob: boolean;
   readonly requiresLeader: boolean;
   readonly #hasValidVersion: boolean;
@@ -54,7 +54,7 @@ export class CallScope {
   }
 }
 
-function usesStore({ right, path }: MethodRow): boolean {
+function usesStore({ permission: right, path }: MethodRow): boolean {
   const isHash = path === MaintenanceService.hash.path || path === MaintenanceService.hashKV.path;
   return right === 'keys' || isHash;
 }

@@ -1,9 +1,9 @@
 import { NUMBER_MAX, Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { ResponseHeader } from '@conclave/wire';
 import { HeaderEncoder } from './header-encoder.js';
 
-const seed = seedOf(process.env);
+const seed = testSeed(process.env);
 const IDS = { clusterId: 0xffff_ffff_ffff_ffffn, memberId: 0x8e9e_05c5_2164_694dn };
 
 function both(revision: number, term: number): [Uint8Array, Uint8Array] {

@@ -6,11 +6,11 @@ import {
   type StatusCode,
   type WriteSequence,
   EMPTY_METADATA,
-  LongMessage,
+  ChunkedMessage,
   assertDefined,
   encodeUtf8,
   peerAt,
-  withPlace,
+  withWriteSequence,
 } from '@conclave/base';
 import { failureOf } from '../error-table.js';
 import { Bench, requestBytes } from '../testing/bench.js';
@@ -32,8 +32,8 @@ const sequenceAt = (sequence: number): WriteSequence => ({
 class Results implements UnaryResponder {
   readonly byCallId = new Map<number, string>();
 
-  onResponse({ callId }: UnaryServerCall, message: Uint8Array | LongMessage): void {
-    const bytes = message instanceof LongMessage ? message.join() : message;
+  onResponse({ callId }: UnaryServerCall, message: Uint8Array | ChunkedMessage): void {
+    const bytes = message instanceof ChunkedMessage ? message.join() : message;
     this.#record(callId, `0  ${Buffer.from(bytes).toString('hex')}`);
   }
 
@@ -141,7 +141,9 @@ test('deduplicates a write whose sequence arrives once as an argument and once a
   const handler = unaryHandler(bench, PUT);
   handler.handle(new Results(), 1, request, null, sequenceAt(1));
   handler.flush();
-  expect(bench.raw(PUT, request, withPlace(SESSION, sequenceAt(1))).ended?.code).toBe(Status.OK);
+  expect(bench.raw(PUT, request, withWriteSequence(SESSION, sequenceAt(1))).ended?.code).toBe(
+    Status.OK,
+  );
   expect(bench.ok(RANGE, { key: b('a') }).kvs[0].version).toBe(1);
   const [first, second] = bench.replica.proposals.slice(-2);
   expect(first?.origin).toEqual({ client: '10.0.0.1:80', gateway: 'gateway g' });

@@ -7,7 +7,7 @@ import {
   SessionMetadata,
   type WriteSequence,
 } from '@conclave/base';
-import type { Origin } from '@conclave/replica';
+import type { RequestOrigin } from '@conclave/replica';
 
 /** Returns the session ID, 0n if there is no session, or null if the ID is malformed. */
 export function sessionIdOf(metadata: Metadata): bigint | null {
@@ -28,7 +28,7 @@ export function writeSequenceOf(metadata: Metadata): WriteSequence | null {
 }
 
 /** Returns the address of the client, and of the gateway that forwarded its call, if any. */
-export function originOf({ metadata, peer }: RequestHeaders): Origin {
+export function originOf({ metadata, peer }: RequestHeaders): RequestOrigin {
   const client = metadata.get(CallerMetadata.ADDRESS);
   if (client === undefined) return { client: peer.address, gateway: '' };
   return { client, gateway: peer.address };

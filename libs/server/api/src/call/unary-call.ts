@@ -5,10 +5,10 @@
  * Raft proposal and its own entry in a batch of linearizable reads. It holds the cancel function
  * of the operation that it waits for, so the work stops if the client goes away.
  */
-import { type Caller, NOBODY } from '@conclave/auth';
+import { type Caller, ANONYMOUS } from '@conclave/auth';
 import {
   EMPTY_BYTES,
-  type LongMessage,
+  type ChunkedMessage,
   type RequestHeaders,
   type Revision,
   Status,
@@ -17,9 +17,9 @@ import {
   type UnaryResponder,
   type UnaryServerCall,
   type WriteSequence,
-  withPlace,
+  withWriteSequence,
 } from '@conclave/base';
-import type { Cancel, GroupCancel, Origin, Proposal, ReadRound } from '@conclave/replica';
+import type { Cancel, GroupCancel, RequestOrigin, Proposal, ReadRound } from '@conclave/replica';
 import type { MethodRow, RangeRequest } from '@conclave/wire';
 import type { CallScope } from './call-scope.js';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
@@ -61,7 +61,7 @@ export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall {
   // The pending proposal.
   field = 0;
   body: Uint8Array = EMPTY_BYTES;
-  caller: Caller = NOBODY;
+  caller: Caller = ANONYMOUS;
   written: WriteCallback | null = null;
   /** Set if the write was proposed again. */
   retry: { readonly attempt: number; readonly startMs: number } | null = null;
@@ -106,7 +106,7 @@ export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall {
     return (this.#head ??= {
       ...head,
       timeoutMs: this.timeoutMs,
-      metadata: withPlace(head.metadata, this.writeSequence),
+      metadata: withWriteSequence(head.metadata, this.writeSequence),
     });
   }
 
@@ -130,7 +130,7 @@ export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall {
     return this.writeSequence === null ? 0 : this.writeSequence.lowest;
   }
 
-  get origin(): Origin {
+  get origin(): RequestOrigin {
     const { writeSequence, scope } = this;
     if (writeSequence === null || writeSequence.address === '') return scope.origin;
     return { client: writeSequence.address, gateway: scope.head.peer.address };
@@ -176,7 +176,7 @@ export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall {
   }
 
   /** Pass `nowMs` if the time is known, because reading the clock is a large part of a get. */
-  reply(message: Uint8Array | LongMessage, nowMs = this.#recorder.nowMs): void {
+  reply(message: Uint8Array | ChunkedMessage, nowMs = this.#recorder.nowMs): void {
     if (this.isFinished) return;
     this.#finish(Status.OK, message.length, nowMs);
     this.#onFinished?.(false);

@@ -5,7 +5,7 @@
  */
 import { Status, toByteString } from '@conclave/base';
 import { type Version, changesOf } from '@conclave/mvcc';
-import type { Change } from '@conclave/replica';
+import type { AuditRecord } from '@conclave/replica';
 import { type Author, AuthorsRequest, AuthorsResponse, RangeRequest } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { wasForwarded } from '../forwarding/to-leader.js';
@@ -85,7 +85,7 @@ function rowsOf(
   return { changes: changes.slice(0, rows), more: changes.length > rows };
 }
 
-function author({ main, tombstone, version }: Version, change: Change | null): Author {
+function author({ main, tombstone, version }: Version, change: AuditRecord | null): Author {
   const [address = '', gateway = ''] = (change?.client ?? '').split(/ ?gateway (.*)/);
   return {
     revision: main,

@@ -1,10 +1,14 @@
-import { Timeline } from '@conclave/replica';
+import { LatencyTimeline } from '@conclave/replica';
 import { type CallTiming, callPhases } from './call-phases.js';
 
 const CALL: CallTiming = { startMs: 100, awaited: '', entry: 0, round: null, engineUs: 0 };
 
 /** Formats each phase as `name milliseconds`. */
-function waited(call: Partial<CallTiming>, endMs: number, timeline = new Timeline()): string {
+function waited(
+  call: Partial<CallTiming>,
+  endMs: number,
+  timeline = new LatencyTimeline(),
+): string {
   const phases = callPhases({ ...CALL, ...call }, endMs, timeline, true);
   let atUs = 0;
   for (const { fromUs, tookUs } of phases) {
@@ -16,9 +20,9 @@ function waited(call: Partial<CallTiming>, endMs: number, timeline = new Timelin
 }
 
 describe('the phases of a write', () => {
-  function timeline(durableMs: number, committedMs: number): Timeline {
-    const one = new Timeline();
-    const group = one.handed(5, 9, 110);
+  function timeline(durableMs: number, committedMs: number): LatencyTimeline {
+    const one = new LatencyTimeline();
+    const group = one.appended(5, 9, 110);
     if (durableMs > 0) one.durable(group, durableMs);
     if (committedMs > 0) one.committed(9, committedMs);
     return one;

@@ -2,7 +2,7 @@
  * Splits the duration of a slow call into phases, using the call's own timestamps and the replica's
  * timeline. The phases have the same names as trace spans (docs/guides/operators/monitoring.md).
  */
-import type { ReadRound, Timeline } from '@conclave/replica';
+import type { ReadRound, LatencyTimeline } from '@conclave/replica';
 import type { SlowPhase } from '@conclave/wire';
 
 const US_PER_MS = 1_000;
@@ -27,7 +27,7 @@ export type WaitPhase = '' | 'propose' | 'read index' | 'ask leader';
 export function callPhases(
   call: CallTiming,
   endMs: number,
-  timeline: Timeline,
+  timeline: LatencyTimeline,
   isLeader: boolean,
 ): SlowPhase[] {
   const phases = new Phases(call.startMs, endMs);
@@ -37,14 +37,19 @@ export function callPhases(
   return phases.all;
 }
 
-function ofWrite(call: CallTiming, phases: Phases, timeline: Timeline, isLeader: boolean): void {
+function ofWrite(
+  call: CallTiming,
+  phases: Phases,
+  timeline: LatencyTimeline,
+  isLeader: boolean,
+): void {
   // On the leader, an unapplied write is assumed to be as far along as the entries proposed at the
   // same time.
   const unanswered = isLeader ? timeline.entrySince(call.startMs) : null;
   const entry = call.entry > 0 ? timeline.entry(call.entry) : unanswered;
   if (entry === null) return phases.next('propose', NOT_YET);
-  const { handedMs, durableMs, committedMs } = entry;
-  phases.next('propose', handedMs);
+  const { appendedMs: appendedMs, durableMs, committedMs } = entry;
+  phases.next('propose', appendedMs);
   // A quorum can commit the entry before this member has written it.
   const isFirst = durableMs > 0 && (committedMs === 0 || durableMs < committedMs);
   phases.next('log write', isFirst ? durableMs : committedMs);

@@ -13,7 +13,7 @@ export function moments(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
   const request = MomentsRequest.decode(body);
   const limit = Math.min(request.limit || ROWS_DEFAULT, ROWS_MAX);
   const { store } = api.replica.machine;
-  const own = api.ports.trail?.moments(
+  const own = api.ports.trail?.sample(
     request.minRevision,
     request.maxRevision || NUMBER_MAX,
     limit,

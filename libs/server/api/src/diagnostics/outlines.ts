@@ -57,7 +57,7 @@ export class Outlines {
     waiter: OutlineWaiter,
   ): Cancel | null {
     let entry = this.#cache.get(name);
-    if (entry?.outline?.isGood === false) entry = undefined;
+    if (entry?.outline?.isValid === false) entry = undefined;
     if (entry === undefined) {
       if (this.#waiting >= WAITING_MAX) return null;
       entry = { name, level, revision, waiters: new Set(), outline: null, stop: null, usedMs: 0 };

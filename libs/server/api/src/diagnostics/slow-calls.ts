@@ -6,7 +6,7 @@
  * internal calls of gateways and members.
  */
 import type { RequestHeaders, StatusCode } from '@conclave/base';
-import type { Origin, ReplicaView } from '@conclave/replica';
+import type { RequestOrigin, ReplicaView } from '@conclave/replica';
 import {
   AuthService,
   AuthenticateRequest,
@@ -31,7 +31,7 @@ const NAME_LENGTH_MAX = 256;
 export interface FinishedCall extends CallTiming {
   readonly head: RequestHeaders;
   readonly row: MethodRow;
-  readonly origin: Origin;
+  readonly origin: RequestOrigin;
   readonly request: Uint8Array;
 }
 
@@ -69,7 +69,7 @@ export class SlowCalls {
 
   /** Records a finished call if it is among the slowest of its kind. */
   keepIfSlow(call: FinishedCall, tookMs: number, code: StatusCode, answerBytes: number): void {
-    const { path, service, right } = call.row;
+    const { path, service, permission: right } = call.row;
     if (BLOCKING_METHODS.has(path) || MONITORING_METHODS.has(path) || right === 'inside') return;
     if (service === InsightService.slow.service) return;
     const endMs = call.startMs + tookMs;

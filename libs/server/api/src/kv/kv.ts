@@ -60,7 +60,7 @@ function readRange(api: ApiContext, call: UnaryCall, startMs: number): void {
     if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
     const response = api.encodeResponse(result.revision, result.body);
-    call.reply(result.long === undefined ? response : result.long.behind(response), nowMs);
+    call.reply(result.long === undefined ? response : result.long.prepend(response), nowMs);
   };
   api.replica.machine.store.range(request, done, glob as KeyGlob | null, true);
 }

@@ -12,7 +12,7 @@ import {
   Member,
   type OpenedMember,
   SETTINGS_DEFAULT,
-  foundedWith,
+  newClusterLog,
   memberOptions,
   openMember,
 } from '@conclave/member';
@@ -75,7 +75,7 @@ export class BenchCluster {
 
   #beat(): void {
     this.#network.sweep();
-    for (const member of this.members) member.beat();
+    for (const member of this.members) member.poll();
   }
 
   async #start(id: bigint, initialMembers: readonly KnownPeer[]): Promise<void> {
@@ -87,7 +87,7 @@ export class BenchCluster {
         home,
         {
           identity: { clusterId: 77n, memberId: id, incarnation: id },
-          beginning: foundedWith(initialMembers),
+          initialLog: newClusterLog(initialMembers),
         },
         {
           logSegmentBytes: SEGMENT_BYTES_DEFAULT,
@@ -99,8 +99,8 @@ export class BenchCluster {
       ),
     );
     const random = new Random(Number(id));
-    const aboutPeers = new MemoryBlobStore(SCHEDULER);
-    const given = { ...ports, clock: CLOCK, random, aboutPeers, known: initialMembers };
+    const peerFiles = new MemoryBlobStore(SCHEDULER);
+    const given = { ...ports, clock: CLOCK, random, peerFiles, known: initialMembers };
     this.members.push(new Member(opened, OPTIONS, localPorts(id, this.#network, given)));
   }
 }

@@ -1,5 +1,5 @@
 /** Instant password hashing, deterministic random bytes and a settable clock. */
-import type { PasswordRefusal, Passwords } from '@conclave/base';
+import type { PasswordError, Passwords } from '@conclave/base';
 import type { TaskQueue } from '@conclave/testkit';
 import type { AuthPorts } from '../options.js';
 
@@ -8,7 +8,7 @@ export class FakeAuth implements AuthPorts {
   jwt: AuthPorts['jwt'] = null;
   nowMs = 1_000_000;
   /** If set, hashing and verification fail with this reason. */
-  refusal: PasswordRefusal | null = null;
+  refusal: PasswordError | null = null;
   #byte = 0;
 
   constructor(tasks: TaskQueue) {

@@ -9,17 +9,17 @@ import {
   type GroupCancel,
   type GroupDone,
   NO_ORIGIN,
-  type Origin,
+  type RequestOrigin,
   type Proposal,
   type ProposalResult,
   type ReplicaErrorCode,
   type ReplicaView,
-  Timeline,
-  Trail,
+  LatencyTimeline,
+  AuditLog,
 } from '@conclave/replica';
 import { StateMachine } from '@conclave/statemachine';
 import { MemoryEngine, TaskQueue, VirtualClock } from '@conclave/testkit';
-import { WatchRoom, publishEntry } from '@conclave/watch';
+import { WatchDispatcher, publishEntry } from '@conclave/watch';
 import {
   ClusterMemberAttrSetRequest,
   type ConfChange,
@@ -41,14 +41,14 @@ export const BOOTSTRAP_MS = 1_700_000_000_000;
 export class FakeReplica implements ReplicaView {
   readonly tasks = new TaskQueue();
   readonly clock = new VirtualClock();
-  readonly trail = new Trail({
+  readonly trail = new AuditLog({
     clock: { monotonicMs: () => this.nowMs, wallMs: () => BOOTSTRAP_MS + this.nowMs },
     file: null,
     probe: NO_PROBE,
     lastIndex: 0,
   });
   readonly machine: StateMachine;
-  readonly watches: WatchRoom;
+  readonly watches: WatchDispatcher;
   readonly clusterId = CLUSTER_ID;
   readonly memberId = MEMBER_ID;
   term = 2;
@@ -58,7 +58,7 @@ export class FakeReplica implements ReplicaView {
   commitIndex = 0;
   lastIndex = 0;
   readonly electionMs = 1_000;
-  readonly timeline = new Timeline();
+  readonly timeline = new LatencyTimeline();
   /** If set, proposals and reads fail with this error. */
   failure: ReplicaErrorCode | null = null;
   /** If set, proposals fail with this error. */
@@ -85,7 +85,7 @@ export class FakeReplica implements ReplicaView {
     this.machine = new StateMachine({ store: {} }, ports);
     this.machine.load((failure) => assert(failure === null, 'the state loads'));
     this.tasks.run();
-    this.watches = new WatchRoom(
+    this.watches = new WatchDispatcher(
       {
         progressIntervalMs: 600_000,
         fragmentBytesMax: 2_097_152,
@@ -275,7 +275,7 @@ export class FakeReplica implements ReplicaView {
     type: EntryType,
     data: Uint8Array,
     done: (result: ProposalResult) => void,
-    origin: Origin = NO_ORIGIN,
+    origin: RequestOrigin = NO_ORIGIN,
   ): Cancel {
     const failure = this.failure ?? this.proposalFailure;
     if (failure !== null) return this.#later(() => done({ ok: false, code: failure }));
@@ -287,7 +287,7 @@ export class FakeReplica implements ReplicaView {
   #apply(
     type: EntryType,
     data: Uint8Array,
-    origin: Origin = NO_ORIGIN,
+    origin: RequestOrigin = NO_ORIGIN,
   ): ReturnType<StateMachine['apply']>['result'] {
     const entry: Entry = { term: this.term, index: this.appliedIndex + 1, type, data };
     this.commitIndex = entry.index;
@@ -311,7 +311,7 @@ export class FakeReplica implements ReplicaView {
         this.#apply(EntryType.CONF_CHANGE, removal);
       }
     }
-    this.watches.rightsChanged();
+    this.watches.permissionsChanged();
     if (applied.restored) this.watches.restored();
     publishEntry(this.watches, applied.events);
     if (applied.compacted !== null) this.watches.compacted(applied.compacted as Revision);

@@ -6,7 +6,13 @@
  * if they are no longer there.
  */
 import { Status } from '@conclave/base';
-import { type V2Event, V2Fault, V2FaultCode, type WaitQuery, v2RequestFault } from '@conclave/v2';
+import {
+  type V2Event,
+  V2StoreError,
+  V2StoreErrorCode,
+  type WaitQuery,
+  validateV2Request,
+} from '@conclave/v2';
 import { V2Request } from '@conclave/wire';
 import { v2Response, v2Failure, whenV2 } from './v2.js';
 import { ServerStreamingCall } from '../call/streaming-call.js';
@@ -45,10 +51,10 @@ export class V2WaitCall extends ServerStreamingCall<V2Request> {
   #begin(request: V2Request): void {
     const { v2 } = this.api.replica.machine;
     if (v2.waits.size >= WAITS_MAX) return this.fail('too-many-requests');
-    const error = v2RequestFault(request);
+    const error = validateV2Request(request);
     const query = v2.queryOf(request);
     const first = error ?? v2.history.find(query);
-    if (first instanceof V2Fault) return this.#endWithError(first);
+    if (first instanceof V2StoreError) return this.#endWithError(first);
     this.#query = { ...query, isResumed: true };
     this.#send(v2Response(this.api, { etcdIndex: v2.index }));
     if (first !== null) this.#sendEvent(first);
@@ -61,8 +67,8 @@ export class V2WaitCall extends ServerStreamingCall<V2Request> {
     while (!this.isEnded && !this.#isFull) {
       const query = this.#query as WaitQuery;
       const event = v2.history.find(query);
-      if (event instanceof V2Fault) {
-        return this.#endWithError(new V2Fault(V2FaultCode.WATCHER_CLEARED, event.cause));
+      if (event instanceof V2StoreError) {
+        return this.#endWithError(new V2StoreError(V2StoreErrorCode.WATCHER_CLEARED, event.cause));
       }
       if (event === null) {
         this.#cancel = v2.waits.park(query, (parkedEvent) => {
@@ -90,7 +96,7 @@ export class V2WaitCall extends ServerStreamingCall<V2Request> {
     if (!this.call.send(response)) this.#isFull = true;
   }
 
-  #endWithError(error: V2Fault): void {
+  #endWithError(error: V2StoreError): void {
     this.#send(v2Failure(this.api, error));
     this.end(Status.OK, '');
   }

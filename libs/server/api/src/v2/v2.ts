@@ -2,7 +2,7 @@
  * etcd's v2 key API, except watches. Errors of the v2 store are part of the response, while cluster
  * failures are the status of the call.
  */
-import { Listing, V2Fault, type V2Store, v2RequestFault } from '@conclave/v2';
+import { V2Listing, V2StoreError, type V2Store, validateV2Request } from '@conclave/v2';
 import { Feature } from '@conclave/statemachine';
 import { RequestField, V2Request, V2Response } from '@conclave/wire';
 import { concatBytes } from '@conclave/base';
@@ -57,7 +57,7 @@ export function v2Response(api: ApiContext, response: Partial<V2Response>): Uint
   );
 }
 
-export function v2Failure(api: ApiContext, { code, cause }: V2Fault): Uint8Array {
+export function v2Failure(api: ApiContext, { code, cause }: V2StoreError): Uint8Array {
   const { index } = api.replica.machine.v2;
   return v2Response(api, { etcdIndex: index, error: { code, cause, index } });
 }
@@ -72,7 +72,7 @@ function read(api: ApiContext, call: UnaryCall, request: V2Request): void {
   const store: V2Store = api.replica.machine.v2;
   const node = store.nodeAt(request.path);
   const { gets } = api.v2Times;
-  if (node instanceof V2Fault) {
+  if (node instanceof V2StoreError) {
     gets.fail++;
     return call.reply(v2Failure(api, node));
   }
@@ -86,7 +86,9 @@ function read(api: ApiContext, call: UnaryCall, request: V2Request): void {
       concatBytes([v2Response(api, { etcdIndex: index }), eventTag(length)]),
   };
   const { scheduler } = api.ports;
-  call.hold(() => new Listing(options, scheduler, (response) => call.reply(response)).start(node));
+  call.hold(() =>
+    new V2Listing(options, scheduler, (response) => call.reply(response)).start(node),
+  );
 }
 
 /**
@@ -105,7 +107,7 @@ function change(api: ApiContext, call: UnaryCall, request: V2Request): void {
   if (method !== 'PUT' && method !== 'POST' && method !== 'DELETE') {
     return call.fail('unknown-method');
   }
-  const error = v2RequestFault(request);
+  const error = validateV2Request(request);
   if (error !== null) return call.reply(v2Failure(api, error));
   if (method !== 'DELETE') {
     const cost = request.path.length + request.val.length;

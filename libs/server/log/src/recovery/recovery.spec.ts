@@ -3,12 +3,12 @@
  * must preserve every acknowledged write.
  */
 import { type DiskFailure, Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import type { Entry } from '@conclave/wire';
 import { decodeSegmentHeader, encodeSegmentHeader } from '../format/segment-header.js';
 import { INITIAL_CUT, LogHarness, NO_STATE, OPTIONS, entry, text } from '../testing/log-harness.js';
 
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 
 function filled(count = 300): LogHarness {
   const h = new LogHarness();

@@ -1,5 +1,5 @@
 import type { Hello, LinkIdentity } from '@conclave/wire';
-import { type KnownMember, judgeHello } from './handshake.js';
+import { type KnownMember, validateHello } from './handshake.js';
 
 const SELF: LinkIdentity = {
   clusterId: 1n,
@@ -27,7 +27,7 @@ function hello(fields: Partial<Hello>): Hello {
 }
 
 function validate(fields: Partial<Hello>, clusterFeature: number, path = '/raft'): string | null {
-  const reason = judgeHello(hello(fields), SELF, path, () => KNOWN, clusterFeature);
+  const reason = validateHello(hello(fields), SELF, path, () => KNOWN, clusterFeature);
   return reason && `${reason.code}: ${reason.text}`;
 }
 

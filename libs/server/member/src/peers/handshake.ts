@@ -1,6 +1,6 @@
 /** Validates the handshake of a link. */
 import { hexId } from '@conclave/base';
-import type { Hello, HelloAnswer, LinkIdentity, RefusalReason } from '@conclave/wire';
+import type { Hello, HelloResponse, LinkIdentity, RefusalReason } from '@conclave/wire';
 
 /** What this member has recorded about another one. */
 export interface KnownMember {
@@ -14,7 +14,7 @@ export interface KnownMember {
  * may send cluster ID 0. A member must have a known ID and a matching incarnation. It must also
  * support `clusterFeature`, or it would apply entries differently.
  */
-export function judgeHello(
+export function validateHello(
   hello: Hello,
   self: LinkIdentity,
   path: string,
@@ -65,8 +65,8 @@ function mismatch(what: string, theirs: bigint, ours: bigint): string {
 }
 
 /** Returns why the responding peer is not the member that was dialed, or null if it is. */
-export function judgeAnswer(
-  response: HelloAnswer,
+export function validateHelloResponse(
+  response: HelloResponse,
   memberId: bigint,
   { clusterId }: LinkIdentity,
   { incarnation }: KnownMember,

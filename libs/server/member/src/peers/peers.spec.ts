@@ -43,7 +43,7 @@ class Fixture {
         clock: { monotonicMs: () => 0, wallMs: () => 0 },
         probe: NO_PROBE,
         incarnations: new Incarnations(new MemoryBlobStore(this.#tasks), fail),
-        told: [],
+        configuredMembers: [],
         seeds: ['http://seed:1'],
         identity: { clusterId: CLUSTER, memberId: 1n, incarnation: 11n, feature: 2, name: 'm1' },
         replica: () => replica,
@@ -57,7 +57,7 @@ class Fixture {
           openSnapshot: () => fail('unexpected outgoing snapshot'),
           changed() {},
         }),
-        askMembers: (urls, done) => {
+        fetchMembers: (urls, done) => {
           this.fetches.push(urls);
           this.#tasks.yieldTo(() =>
             done(this.remote === null ? 'no peer responded' : null, this.remote),

@@ -14,14 +14,14 @@ import type {
 import type { MemberRecord } from '@conclave/statemachine';
 import type {
   Hello,
-  HelloAnswer,
+  HelloResponse,
   LinkIdentity,
   MembersFrame,
   RaftMessage,
   RefusalCode,
   RefusalReason,
 } from '@conclave/wire';
-import { type KnownMember, judgeAnswer, judgeHello } from './handshake.js';
+import { type KnownMember, validateHelloResponse, validateHello } from './handshake.js';
 import type { Incarnations } from './incarnations.js';
 import { type KnownPeer, KnownPeers } from './known-peers.js';
 
@@ -43,13 +43,13 @@ export interface PeerNetwork {
 }
 
 /** The callbacks from the network to the member. */
-export interface PeerSide {
+export interface PeerNetworkEvents {
   /** Handles calls from gateways and other members. */
   readonly handler: CallHandler;
   identity(): LinkIdentity;
   /** A member's Raft slot, or 0 if it is unknown, in which case its frames are dropped. */
   slotOf(id: bigint): number;
-  judgeAnswer(response: HelloAnswer, id: bigint): string | null;
+  validateHelloResponse(response: HelloResponse, id: bigint): string | null;
   /** Validates a handshake. Passes null to accept it, once the peer's incarnation is durable. */
   admit(hello: Hello, path: string, done: (reason: RefusalReason | null) => void): void;
   /** The leader and the member list, for gateways. */
@@ -70,15 +70,15 @@ export interface RemoteCluster {
 /** The ports for reaching peers, which the host of a member provides. */
 export interface PeerHostPorts {
   /** The members from the flags, which supply the names that the log does not have yet. */
-  readonly told: readonly Omit<KnownPeer, 'id'>[];
+  readonly configuredMembers: readonly Omit<KnownPeer, 'id'>[];
   /**
    * Peer URLs from the flags, which are queried when an unknown member of this cluster connects.
    */
   readonly seeds: readonly string[];
   /** Called once, from the constructor. It must not call `side` synchronously. */
-  network(side: PeerSide): PeerNetwork;
+  network(side: PeerNetworkEvents): PeerNetwork;
   /** Requests the member list from these URLs, in order. `failure` is set if none responds. */
-  askMembers(
+  fetchMembers(
     urls: readonly string[],
     done: (failure: string | null, cluster: RemoteCluster | null) => void,
   ): void;
@@ -92,16 +92,16 @@ export interface PeersPorts extends PeerHostPorts {
   /** Null until the replica has been constructed. */
   replica(): Replica | null;
   readonly handler: CallHandler;
-  readonly acceptSnapshot: PeerSide['acceptSnapshot'];
+  readonly acceptSnapshot: PeerNetworkEvents['acceptSnapshot'];
   /** Called when this member has been removed. It should keep running for `delayMs`. */
   removed(delayMs: number): void;
   /** Called if the cluster rejects this member's incarnation or feature number. */
   fatal(message: string): void;
 }
 
-export class Peers implements PeerTransport, PeerSide {
+export class Peers implements PeerTransport, PeerNetworkEvents {
   readonly handler: CallHandler;
-  readonly acceptSnapshot: PeerSide['acceptSnapshot'];
+  readonly acceptSnapshot: PeerNetworkEvents['acceptSnapshot'];
   readonly #ports: PeersPorts;
   readonly #network: PeerNetwork;
   readonly #known: KnownPeers;
@@ -169,15 +169,15 @@ export class Peers implements PeerTransport, PeerSide {
   admit(hello: Hello, path: string, done: (reason: RefusalReason | null) => void): void {
     const { identity, incarnations } = this.#ports;
     const feature = this.#ports.replica()?.machine.feature ?? 0;
-    const reason = judgeHello(hello, identity, path, (id) => this.#lookup(id), feature);
+    const reason = validateHello(hello, identity, path, (id) => this.#lookup(id), feature);
     if (reason?.code === 'unknown-member') this.#fetchMembers(hello.peerURLs);
     if (reason !== null || hello.role !== 'member') return done(reason);
     this.#recordAdvertisedUrls(hello.from, hello.peerURLs);
     incarnations.learn(hello.from, hello.incarnation, () => done(null));
   }
 
-  judgeAnswer(response: HelloAnswer, id: bigint): string | null {
-    return judgeAnswer(response, id, this.#ports.identity, this.#lookup(id));
+  validateHelloResponse(response: HelloResponse, id: bigint): string | null {
+    return validateHelloResponse(response, id, this.#ports.identity, this.#lookup(id));
   }
 
   messages(from: bigint, messages: readonly RaftMessage[]): void {
@@ -293,7 +293,7 @@ export class Peers implements PeerTransport, PeerSide {
     this.#fetching = true;
     // The first peer to respond may also be behind, so start with a different one each time.
     const from = this.#fetches++ % urls.length;
-    this.#ports.askMembers([...urls.slice(from), ...urls.slice(0, from)], (failure, remote) => {
+    this.#ports.fetchMembers([...urls.slice(from), ...urls.slice(0, from)], (failure, remote) => {
       this.#fetching = false;
       if (remote !== null) return this.#addReported(remote);
       this.#ports.probe.log('warn', 'failed to fetch the member list from peers', {
@@ -313,7 +313,7 @@ export class Peers implements PeerTransport, PeerSide {
   }
 
   #configuredName({ peerURLs }: KnownPeer): string {
-    const configuredMembers = this.#ports.told;
+    const configuredMembers = this.#ports.configuredMembers;
     return (
       configuredMembers.find((m) => m.peerURLs.some((url) => peerURLs.includes(url)))?.name ?? ''
     );

@@ -6,9 +6,9 @@ import {
   type Revision,
   hexId,
 } from '@conclave/base';
-import { type HashFold, readCompactions } from '@conclave/mvcc';
+import { type KvHasher, readCompactions } from '@conclave/mvcc';
 import {
-  type BackupHead,
+  type BackupHeader,
   type BackupPoint,
   type BackupSection,
   Backups,
@@ -20,7 +20,7 @@ import {
 } from '@conclave/snapshot';
 import {
   ETCD_ROWS,
-  OWN_ROWS,
+  CONCLAVE_ROWS,
   type RowRange,
   STATE_FORMAT,
   type StateMachine,
@@ -33,7 +33,7 @@ const KIB = 1024;
 const ATTEMPTS_MAX = 5;
 
 const SECTIONS: readonly BackupSection[] = [
-  ...OWN_ROWS.map((range) => ({
+  ...CONCLAVE_ROWS.map((range) => ({
     ...bounds(range),
     bucket: CONCLAVE_BUCKET,
     form: CONCLAVE_KEY_FORM,
@@ -103,7 +103,7 @@ function capture(
     const engine = ports.engine();
     const snapshot = engine.snapshot();
     const revision = store.writtenRevision;
-    const fold = store.hashFold(revision, () => hash.replace());
+    const fold = store.createHasher(revision, () => hash.replace());
     const hash = rowHash(fold);
     const head = createHeader(ports, revision, fold.floor);
     const abandon = (): void => {
@@ -136,7 +136,7 @@ type PointDone = (failure: string | null, point: Omit<BackupPoint, 'hash'> | nul
 function readPoint(
   engine: Engine,
   snapshot: EngineSnapshot,
-  head: Omit<BackupHead, 'index' | 'term' | 'feature'>,
+  head: Omit<BackupHeader, 'index' | 'term' | 'feature'>,
   done: PointDone,
 ): void {
   readSnapshotHead(snapshot, (failure, position) => {
@@ -162,7 +162,7 @@ function createHeader(
   ports: BackupServicePorts,
   revision: Revision,
   compactRevision: Revision,
-): Omit<BackupHead, 'index' | 'term' | 'feature'> {
+): Omit<BackupHeader, 'index' | 'term' | 'feature'> {
   return {
     id: ports.newId(),
     clusterId: hexId(ports.clusterId),
@@ -182,7 +182,7 @@ function createHeader(
 }
 
 /** Wraps the store's hash so that it returns null if the state was replaced meanwhile. */
-function rowHash(fold: HashFold): RowHash & { replace(): void } {
+function rowHash(fold: KvHasher): RowHash & { replace(): void } {
   let replaced = false;
   return {
     begin: (ready) => fold.begin(ready),

@@ -8,14 +8,14 @@ import type { Entry, HardState, SnapshotMeta } from '@conclave/wire';
 import type { KnownPeer } from '../peers/known-peers.js';
 
 /** The owner of a data directory. */
-export interface Identity {
+export interface MemberIdentity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   /** A random 64-bit ID of this directory. */
   readonly incarnation: bigint;
 }
 
-export interface Beginning {
+export interface InitialLog {
   /** The position and configuration before the first entry. */
   readonly cut: SnapshotMeta;
   readonly hardState: HardState;
@@ -25,19 +25,19 @@ export interface Beginning {
 const EMPTY_CUT = { index: 0, term: 0, confState: confStateOf([]) };
 
 /** The initial log of a new cluster, which is identical on all its members. */
-export function foundedWith(initialMembers: readonly KnownPeer[]): Beginning {
+export function newClusterLog(initialMembers: readonly KnownPeer[]): InitialLog {
   return { cut: EMPTY_CUT, ...bootstrapLog(initialMembers) };
 }
 
 /** A joining member starts empty and receives its log from the leader. */
-export const JOINING: Beginning = {
+export const JOINING_LOG: InitialLog = {
   cut: EMPTY_CUT,
   hardState: { term: 0, vote: 0n, commit: 0 },
   entries: [],
 };
 
 /** A restored log starts where a new cluster's would, after one entry per member. */
-export function restoredWith(members: readonly bigint[]): Beginning {
+export function restoredLog(members: readonly bigint[]): InitialLog {
   const [index, term] = [members.length, 1];
   const cut = { index, term, confState: confStateOf(members) };
   return { cut, hardState: { term, vote: 0n, commit: index }, entries: [] };
@@ -49,7 +49,7 @@ function confStateOf(members: readonly bigint[]): SnapshotMeta['confState'] {
 }
 
 /** The bootstrap flags. Operators usually keep passing them after the first start. */
-export interface FoundingFlags {
+export interface BootstrapFlags {
   readonly name: string;
   readonly advertisePeerURLs: readonly string[];
   /** Includes this member. */
@@ -62,8 +62,8 @@ export interface FoundingFlags {
 /** Derives an initial member's ID from its peer URLs. */
 export type DeriveMemberId = (peerURLs: readonly string[]) => bigint;
 
-export function foundersOf(
-  { initialCluster }: Pick<FoundingFlags, 'initialCluster'>,
+export function resolveInitialMembers(
+  { initialCluster }: Pick<BootstrapFlags, 'initialCluster'>,
   deriveId: DeriveMemberId,
 ): readonly KnownPeer[] {
   return initialCluster.map((m) => ({ id: deriveId(m.peerURLs), ...m }));
@@ -77,15 +77,15 @@ export function foundersOf(
  * if the directory belongs to another member that they list, and that member has not moved to the
  * advertised URLs.
  */
-export function swappedFor(
-  identity: Identity,
-  flags: FoundingFlags,
+export function detectSwappedDirectory(
+  identity: MemberIdentity,
+  flags: BootstrapFlags,
   members: readonly MemberRecord[],
   deriveId: DeriveMemberId,
 ): bigint | null {
   const here = members.find((m) => m.id === identity.memberId)?.peerURLs ?? [];
   if (here.some((url) => flags.advertisePeerURLs.includes(url))) return null;
-  const initialMembers = foundersOf(flags, deriveId);
+  const initialMembers = resolveInitialMembers(flags, deriveId);
   const own = initialMembers.findLast((m) => m.name === flags.name)?.id;
   if (own === undefined || own === identity.memberId) return null;
   return initialMembers.some((m) => m.id === identity.memberId) ? own : null;

@@ -4,7 +4,7 @@
  */
 import {
   ConclaveError,
-  type Current,
+  type CurrentState,
   type DataDirectory,
   type DiskFailure,
   type Engine,
@@ -18,22 +18,22 @@ import { KV_OPTIONS } from '@conclave/mvcc';
 import { soleVoterEntry } from '@conclave/replica';
 import { StateMachine } from '@conclave/statemachine';
 import type { Entry, HardState } from '@conclave/wire';
-import type { Beginning, Identity } from './initial-log.js';
+import type { InitialLog, MemberIdentity } from './initial-log.js';
 
 /** Bounds the size that a log file may declare. Larger than any reasonable request limit. */
 const ENTRY_BYTES_MAX = 64 * 1024 * 1024;
 
 /** The data directory of one member. */
-export interface MemberHome extends DataDirectory {
+export interface MemberDirectory extends DataDirectory {
   /** The path to show in messages. */
   readonly path: string;
   /** Null before the first bootstrap has completed. */
-  readonly identity: Identity | null;
+  readonly identity: MemberIdentity | null;
   readonly logDisk: LogDisk;
   /** Removes what an incomplete bootstrap left behind. */
-  beginBirthSync(): void;
+  beginBootstrapSync(): void;
   /** Commits the bootstrap. From then on, the member exists. */
-  finishBirthSync(identity: Identity, current: Current): void;
+  finishBootstrapSync(identity: MemberIdentity, current: CurrentState): void;
   openState(
     stateNumber: number,
     done: (failure: DiskFailure | null, engine: Engine | null) => void,
@@ -61,35 +61,35 @@ export interface OpenMemberPorts {
 }
 
 /** A member's data, opened and verified. */
-export interface OpenedMember extends Identity {
-  readonly home: MemberHome;
+export interface OpenedMember extends MemberIdentity {
+  readonly home: MemberDirectory;
   readonly engine: Engine;
   readonly log: DurableLog;
   readonly machine: StateMachine;
   /** Whether this start created the data directory. */
-  readonly born: boolean;
+  readonly bootstrapped: boolean;
 }
 
 export type OpenMemberDone = (failure: Error | null, member: OpenedMember | null) => void;
 
 /** `bootstrap` has the identity and initial log for a first start, and is null for a restart. */
 export function openMember(
-  home: MemberHome,
-  bootstrap: { readonly identity: Identity; readonly beginning: Beginning } | null,
+  home: MemberDirectory,
+  bootstrap: { readonly identity: MemberIdentity; readonly initialLog: InitialLog } | null,
   options: OpenMemberOptions,
   ports: OpenMemberPorts,
   done: OpenMemberDone,
 ): void {
   const loaded = (failure: Error | null, log: DurableLog | null, engine: Engine | null): void => {
     if (log === null || engine === null) done(failure, null);
-    else loadState(home, { log, engine, born: bootstrap !== null }, options, ports, done);
+    else loadState(home, { log, engine, bootstrapped: bootstrap !== null }, options, ports, done);
   };
   if (bootstrap === null) reopen(home, options, ports, loaded);
   else
-    bear(
+    bootstrapMember(
       home,
       bootstrap.identity,
-      bootstrap.beginning,
+      bootstrap.initialLog,
       options,
       (engine, filled) => filled(null),
       loaded,
@@ -102,15 +102,15 @@ type PartsDone = (failure: Error | null, log: DurableLog | null, engine: Engine 
  * Creates a member's data. After a crash at any point, the next start begins again. `fill` may
  * write to the empty state, and must make it durable before it calls back.
  */
-export function bear(
-  home: MemberHome,
-  identity: Identity,
-  initialLog: Beginning,
+export function bootstrapMember(
+  home: MemberDirectory,
+  identity: MemberIdentity,
+  initialLog: InitialLog,
   { logSegmentBytes }: Pick<OpenMemberOptions, 'logSegmentBytes'>,
   fill: (engine: Engine, filled: (failure: Error | null) => void) => void,
   done: PartsDone,
 ): void {
-  home.beginBirthSync();
+  home.beginBootstrapSync();
   const options = logOptions(identity, logSegmentBytes);
   const { cut, hardState, entries } = initialLog;
   createLogSync(home.logDisk, options, { ...hardState, commit: cut.index }, cut);
@@ -124,7 +124,7 @@ export function bear(
       }
       const begun = (failure: Error | null): void => {
         if (failure !== null) return done(failure, null, null);
-        home.finishBirthSync(identity, { stateNumber: 1, firstSegment: FIRST_SEGMENT });
+        home.finishBootstrapSync(identity, { stateNumber: 1, firstSegment: FIRST_SEGMENT });
         done(null, opened.log, engine);
       };
       if (entries.length === 0) begun(null);
@@ -134,7 +134,7 @@ export function bear(
 }
 
 function reopen(
-  home: MemberHome,
+  home: MemberDirectory,
   { logSegmentBytes, forceNewCluster = false }: OpenMemberOptions,
   { probe }: OpenMemberPorts,
   done: PartsDone,
@@ -185,7 +185,7 @@ function reopen(
  */
 function becomeSoleVoter(
   log: DurableLog,
-  identity: Identity,
+  identity: MemberIdentity,
   probe: Probe,
   done: (failure: Error | null) => void,
 ): void {
@@ -203,8 +203,8 @@ function becomeSoleVoter(
 }
 
 function loadState(
-  home: MemberHome,
-  parts: Pick<OpenedMember, 'log' | 'engine' | 'born'>,
+  home: MemberDirectory,
+  parts: Pick<OpenedMember, 'log' | 'engine' | 'bootstrapped'>,
   { store, featureSupported, tokenTtlMs }: OpenMemberOptions,
   { scheduler, probe, fatal, newMachine }: OpenMemberPorts,
   done: OpenMemberDone,
@@ -234,13 +234,13 @@ function loadState(
   });
 }
 
-function logOptions(identity: Identity, segmentBytes: number): Parameters<typeof openLog>[1] {
+function logOptions(identity: MemberIdentity, segmentBytes: number): Parameters<typeof openLog>[1] {
   const { clusterId, memberId, incarnation } = identity;
   return { clusterId, memberId, incarnation, segmentBytes, entryBytesMax: ENTRY_BYTES_MAX };
 }
 
 function openEngine(
-  home: MemberHome,
+  home: MemberDirectory,
   stateNumber: number,
   probe: Probe | null,
   done: (failure: Error | null, engine: Engine | null) => void,

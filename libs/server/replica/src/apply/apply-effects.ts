@@ -11,7 +11,7 @@ import { PhysicalCompaction } from '../maintenance/physical-compaction.js';
 import { Proposer } from '../proposals/proposer.js';
 import { ReadQueue } from '../reads/read-queue.js';
 import { campaignIfAlone } from '../raft/recovery.js';
-import type { Trail } from '../audit/audit-log.js';
+import type { AuditLog } from '../audit/audit-log.js';
 import type { ReplicaView } from '../types.js';
 
 export interface ApplyEffectsParts {
@@ -23,7 +23,7 @@ export interface ApplyEffectsParts {
   readonly waiters: AppliedWaiters;
   readonly compaction: PhysicalCompaction;
   readonly primacy: LeasePrimacy;
-  readonly auditLog: Trail | undefined;
+  readonly auditLog: AuditLog | undefined;
   /** Schedules a drain of Raft's output. */
   wake(): void;
 }

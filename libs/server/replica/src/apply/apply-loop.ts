@@ -139,7 +139,7 @@ export class ApplyLoop {
     const { version } = this.#ports.machine.auth;
     if (version === this.#authVersion) return;
     this.#authVersion = version;
-    this.#ports.watches.rightsChanged();
+    this.#ports.watches.permissionsChanged();
   }
 
   /**

@@ -8,7 +8,7 @@ import {
 import type { Applied } from '@conclave/statemachine';
 import { VirtualClock } from '@conclave/testkit';
 import { SEGMENT_REVISIONS } from './audit-segment.js';
-import { Trail } from './audit-log.js';
+import { AuditLog } from './audit-log.js';
 
 /** An in-memory file whose writes complete or fail synchronously. */
 class MemoryFile implements RollingFile {
@@ -49,9 +49,9 @@ class Fixture {
   auditLog = this.start();
 
   /** Simulates a restart with `lastIndex` entries in the Raft log. */
-  start(lastIndex = 0): Trail {
+  start(lastIndex = 0): AuditLog {
     const { clock, file } = this;
-    this.auditLog = new Trail({ clock, file, probe: NO_PROBE, lastIndex });
+    this.auditLog = new AuditLog({ clock, file, probe: NO_PROBE, lastIndex });
     return this.auditLog;
   }
 
@@ -257,11 +257,11 @@ describe('AuditLog', () => {
     }
     const { auditLog } = fixture;
     const at = (...range: [number, number, number]): number[] =>
-      auditLog.moments(...range).map(({ revision }) => revision);
+      auditLog.sample(...range).map(({ revision }) => revision);
     expect(at(0, 1_000, 5)).toEqual([2, 27, 52, 77, 102]);
     expect(at(10, 12, 5)).toEqual([10, 11, 12]);
     expect(at(200, 300, 5)).toEqual([]);
-    const [first, second] = auditLog.moments(0, 1_000, 5);
+    const [first, second] = auditLog.sample(0, 1_000, 5);
     expect((second?.time ?? 0) - (first?.time ?? 0)).toBe(25);
   });
 });

@@ -15,8 +15,8 @@ import type { Applied } from '@conclave/statemachine';
 import { LockCapacities } from './lock-capacities.js';
 import { AuditFile } from './audit-file.js';
 import { type SavedCounts, decodeSegment, encodeUnsaved } from './audit-format.js';
-import { type Change, AuditSegment } from './audit-segment.js';
-import type { Origin } from '../types.js';
+import { type AuditRecord, AuditSegment } from './audit-segment.js';
+import type { RequestOrigin } from '../types.js';
 
 const SAVE_MS = 1_000;
 
@@ -35,7 +35,7 @@ export interface RevisionTime {
   readonly time: number;
 }
 
-export class Trail {
+export class AuditLog {
   readonly lockCapacities = new LockCapacities();
   readonly #clock: Clock;
   readonly #lastIndex: Index;
@@ -68,7 +68,7 @@ export class Trail {
   /**
    * Call this after each applied entry, with the origin of its request if this member received it.
    */
-  applied(applied: Applied, { client, gateway }: Origin): void {
+  applied(applied: Applied, { client, gateway }: RequestOrigin): void {
     if (applied.restored) this.#clear();
     if (applied.events.length === 0) return;
     const { index, revision, username, operation, txn } = applied;
@@ -82,7 +82,7 @@ export class Trail {
   }
 
   /** Returns null if the revision is not recorded. */
-  at(revision: Revision): Change | null {
+  at(revision: Revision): AuditRecord | null {
     for (const segment of [this.#newer, this.#older]) {
       const position = segment.positionOf(revision);
       if (position >= 0) return segment.recordAt(position);
@@ -100,7 +100,7 @@ export class Trail {
    * Samples at most `limit` recorded revisions in [min, max], evenly spaced and including the first
    * and the last.
    */
-  moments(min: Revision, max: Revision, limit: number): readonly RevisionTime[] {
+  sample(min: Revision, max: Revision, limit: number): readonly RevisionTime[] {
     const [older, newer] = [this.#older, this.#newer];
     const [olderFrom, newerFrom] = [older.firstFrom(min), newer.firstFrom(min)];
     const olderCount = Math.max(0, older.firstFrom(max + 1) - olderFrom);

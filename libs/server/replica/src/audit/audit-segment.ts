@@ -31,7 +31,7 @@ export interface AuditAuthor {
 }
 
 /** The audit record of one revision. */
-export interface Change extends AuditAuthor {
+export interface AuditRecord extends AuditAuthor {
   readonly revision: Revision;
   /** Unix time in seconds. */
   readonly time: number;
@@ -151,7 +151,7 @@ export class AuditSegment {
     return chunk.times[position % CHUNK_REVISIONS] as number;
   }
 
-  recordAt(position: number): Change {
+  recordAt(position: number): AuditRecord {
     const chunk = this.chunks[Math.floor(position / CHUNK_REVISIONS)] as AuditChunk;
     const author = this.authors[chunk.authors[position % CHUNK_REVISIONS] as number] as AuditAuthor;
     return { ...author, revision: this.revisionAt(position), time: this.timeAt(position) };

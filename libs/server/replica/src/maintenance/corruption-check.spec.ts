@@ -1,6 +1,6 @@
 import { encodeUtf8 } from '@conclave/base';
 import { CompactionRequest, PutRequest, RequestField } from '@conclave/wire';
-import { CorruptionCheck, type MemberHash, differing } from './corruption-check.js';
+import { CorruptionCheck, type MemberHash, findDivergentMembers } from './corruption-check.js';
 import { MiniCluster } from '../testing/mini-cluster.js';
 import type { MiniMember } from '../testing/mini-cluster.js';
 import type { ProposalResult } from '../types.js';
@@ -73,7 +73,7 @@ test.each<[string, number, [bigint, number][], bigint[]]>([
   ],
   ['only one member reports', 3, [[1n, 7]], []],
 ])('%s', (_name, members, hashes, wrong) => {
-  expect(differing(new Map(hashes), members)).toEqual(wrong);
+  expect(findDivergentMembers(new Map(hashes), members)).toEqual(wrong);
 });
 
 /** Three members with a corruption check on the leader. `off` is added to a member's hash. */
@@ -114,7 +114,7 @@ class CheckedCluster {
       running.machine.store.hashKv(revision, (result) => {
         const known = result.ok && !this.silent.has(id);
         const answer = known ? { ...result, hash: result.hash + (this.off.get(id) ?? 0) } : null;
-        hashes.push({ memberId: id, answer });
+        hashes.push({ memberId: id, state: answer });
         if (hashes.length === this.others.length) done(hashes);
       });
     }

@@ -14,7 +14,7 @@ export interface StateHash {
 export interface MemberHash {
   readonly memberId: bigint;
   /** Null if the member did not respond or does not have the revision. */
-  readonly answer: StateHash | null;
+  readonly state: StateHash | null;
 }
 
 export interface CorruptionCheckOptions {
@@ -88,10 +88,8 @@ export class CorruptionCheck {
         replica.linearizableRead(TIMEOUT_MS, (error) => {
           if (error !== null) return failed(error);
           this.#inProgress = false;
-          const ahead = hashes.filter(
-            ({ answer: state }) => state && state.revision > store.revision,
-          );
-          for (const { memberId, answer: state } of ahead) {
+          const ahead = hashes.filter(({ state }) => state && state.revision > store.revision);
+          for (const { memberId, state } of ahead) {
             this.#raiseAlarm(
               memberId,
               "revision from follower must be less than or equal to leader's",
@@ -143,11 +141,10 @@ export class CorruptionCheck {
     hashes: readonly MemberHash[],
   ): number {
     const { memberId } = this.#ports.replica;
-    const comparable = hashes.filter((h) => h.answer?.compactRevision === own.compactRevision);
+    const comparable = hashes.filter((h) => h.state?.compactRevision === own.compactRevision);
     const hashById = new Map([[memberId, own.hash]]);
-    for (const { memberId: id, answer: state } of comparable)
-      if (state) hashById.set(id, state.hash);
-    for (const id of differing(hashById, hashes.length + 1)) {
+    for (const { memberId: id, state } of comparable) if (state) hashById.set(id, state.hash);
+    for (const id of findDivergentMembers(hashById, hashes.length + 1)) {
       this.#raiseAlarm(id, 'Detected compaction hash mismatch', {
         revision,
         'compact-revision': own.compactRevision,
@@ -184,7 +181,7 @@ export class CorruptionCheck {
  * Returns the members whose hash differs from that of a majority of all `members`. If hashes differ
  * and no majority agrees, returns ID 0, which stands for the whole cluster.
  */
-export function differing(
+export function findDivergentMembers(
   hashById: ReadonlyMap<bigint, number>,
   members: number,
 ): readonly bigint[] {

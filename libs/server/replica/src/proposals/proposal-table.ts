@@ -2,7 +2,7 @@ import { assert, assertEq, assertLt, type Index, type Term, type TraceSpan } fro
 import type { ApplyResult } from '@conclave/statemachine';
 import type { Entry, EntryType } from '@conclave/wire';
 import { ProposalRing } from './proposal-ring.js';
-import { type GroupDone, NO_ORIGIN, type Origin, type ReplicaErrorCode } from '../types.js';
+import { type GroupDone, NO_ORIGIN, type RequestOrigin, type ReplicaErrorCode } from '../types.js';
 
 /** Maximum pending proposals. Further ones are rejected before they reach Raft. */
 export const PROPOSALS_MAX = 65_536;
@@ -24,7 +24,7 @@ export interface PendingProposal {
   /** The index of its entry if this member appended it as the leader, otherwise 0. */
   index: Index;
   /** See `Proposal`. */
-  readonly origin: Origin;
+  readonly origin: RequestOrigin;
   /** Covers the time from request to response. Null if it is not traced. */
   readonly span: TraceSpan | null;
   readonly done: GroupDone;
@@ -80,7 +80,7 @@ export class ProposalTable {
    * Completes the proposal of an applied entry, if there is one, and returns its origin.
    * `requestId` is 0n if the entry has none. `term` is the current term, for the response.
    */
-  applied(entry: Entry, requestId: bigint, result: ApplyResult, term: Term): Origin {
+  applied(entry: Entry, requestId: bigint, result: ApplyResult, term: Term): RequestOrigin {
     const local = this.#byIndex.get(entry.index);
     let proposal: PendingProposal | undefined;
     if (local !== null && local.proposedTerm === entry.term) {

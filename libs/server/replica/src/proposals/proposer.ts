@@ -1,4 +1,4 @@
-import { NOBODY } from '@conclave/auth';
+import { ANONYMOUS } from '@conclave/auth';
 import {
   assertLe,
   EMPTY_BYTES,
@@ -26,7 +26,7 @@ import {
   type GroupCancel,
   type GroupDone,
   NO_ORIGIN,
-  type Origin,
+  type RequestOrigin,
   type Proposal,
   type ProposalResult,
   type ReplicaErrorCode,
@@ -144,7 +144,7 @@ export class Proposer {
   }
 
   #encode(p: Proposal, requestId: bigint, span: TraceSpan | null): Uint8Array {
-    const caller = p.caller ?? NOBODY;
+    const caller = p.caller ?? ANONYMOUS;
     const header = {
       ID: requestId,
       username: caller.username,
@@ -188,7 +188,7 @@ export class Proposer {
   }
 
   /** See `ProposalTable.applied`. */
-  applied(entry: Entry, { requestId, result }: Applied, term: Term): Origin {
+  applied(entry: Entry, { requestId, result }: Applied, term: Term): RequestOrigin {
     return requestId === 0n ? NO_ORIGIN : this.#table.applied(entry, requestId, result, term);
   }
 

@@ -1,5 +1,5 @@
 import type { Index } from '@conclave/base';
-import type { Append, RawNode, Ready, SlotSnapshotMeta, SoftState } from '@conclave/raft';
+import type { RaftAppend, RawNode, Ready, SlotSnapshotMeta, SoftState } from '@conclave/raft';
 import type { Entry, SnapshotMeta } from '@conclave/wire';
 import type { ApplyLoop } from '../apply/apply-loop.js';
 import type { EntryTraces } from '../telemetry/entry-traces.js';
@@ -12,7 +12,7 @@ import type { SlotTable } from './slot-table.js';
 import { SnapshotInstaller } from '../snapshots/snapshot-installer.js';
 import type { StateWriter } from '../apply/state-writer.js';
 import type { PollScheduler } from '../time/poll-scheduler.js';
-import type { Timeline } from '../telemetry/timeline.js';
+import type { LatencyTimeline } from '../telemetry/timeline.js';
 
 /** etcd's threshold for the "slow fdatasync" warning. */
 const SLOW_SYNC_MS = 1_000;
@@ -26,7 +26,7 @@ export interface RaftDriverParts {
   readonly retention: LogRetention;
   /** Null if tracing is disabled. */
   readonly traces: EntryTraces | null;
-  readonly timeline: Timeline;
+  readonly timeline: LatencyTimeline;
   readonly pollScheduler: PollScheduler;
 }
 
@@ -57,7 +57,7 @@ export class RaftDriver {
   #stopped = false;
   #appendsInFlight = 0;
   /** Appends that contain only messages and wait for an earlier write, in order. */
-  #messageOnlyAppends: Append[] = [];
+  #messageOnlyAppends: RaftAppend[] = [];
 
   constructor(ports: ReplicaPorts, parts: RaftDriverParts, events: RaftDriverEvents) {
     this.#ports = ports;
@@ -119,7 +119,7 @@ export class RaftDriver {
     if (ready.snapshotToInstall) this.#install(ready.snapshotToInstall);
   }
 
-  #append(append: Append): void {
+  #append(append: RaftAppend): void {
     const { clock, probe, log } = this.#ports;
     const { slots, raft, traces, timeline, pollScheduler } = this.#parts;
     const { entries } = append;
@@ -160,7 +160,7 @@ export class RaftDriver {
       this.#appended(append);
       let next = append.sequence + 1;
       while (this.#messageOnlyAppends[0]?.sequence === next) {
-        this.#appended(this.#messageOnlyAppends.shift() as Append);
+        this.#appended(this.#messageOnlyAppends.shift() as RaftAppend);
         next++;
       }
       this.drain();
@@ -168,7 +168,7 @@ export class RaftDriver {
     });
   }
 
-  #appended({ messages, sequence }: Append): void {
+  #appended({ messages, sequence }: RaftAppend): void {
     this.#outbox.add(messages);
     this.#parts.raft.appendDone(sequence);
   }
@@ -218,8 +218,8 @@ export class RaftDriver {
 }
 
 /** Records an append in the timeline, and returns its group number. */
-function recordAppend(timeline: Timeline, entries: readonly Entry[], nowMs: number): number {
+function recordAppend(timeline: LatencyTimeline, entries: readonly Entry[], nowMs: number): number {
   const first = entries[0] as Entry;
   const last = entries[entries.length - 1] as Entry;
-  return timeline.handed(first.index, last.index, nowMs);
+  return timeline.appended(first.index, last.index, nowMs);
 }

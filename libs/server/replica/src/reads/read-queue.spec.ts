@@ -1,6 +1,6 @@
 import { NO_PROBE } from '@conclave/base';
 import { ReadQueue } from './read-queue.js';
-import { Timeline } from '../telemetry/timeline.js';
+import { LatencyTimeline } from '../telemetry/timeline.js';
 
 function setUp(applied = { index: 0 }, leader = { known: true }) {
   const requested: number[] = [];
@@ -12,7 +12,7 @@ function setUp(applied = { index: 0 }, leader = { known: true }) {
     applied: () => applied.index,
     nowMs: () => 0,
     probe: NO_PROBE,
-    timeline: new Timeline(),
+    timeline: new LatencyTimeline(),
   });
   const results: unknown[] = [];
   const read = (deadlineMs = 7_000): (() => void) =>

@@ -1,6 +1,6 @@
 import { BoundedQueue } from '@conclave/base';
 import type { Index, Probe, TraceSpan } from '@conclave/base';
-import type { ReadRound, Timeline } from '../telemetry/timeline.js';
+import type { ReadRound, LatencyTimeline } from '../telemetry/timeline.js';
 import type { Cancel, ReplicaErrorCode } from '../types.js';
 
 /** Maximum pending reads, beyond which they are rejected, and maximum batches in flight. */
@@ -38,7 +38,7 @@ export interface ReadPorts {
   applied(): Index;
   nowMs(): number;
   readonly probe: Probe;
-  readonly timeline: Timeline;
+  readonly timeline: LatencyTimeline;
 }
 
 /**

@@ -18,7 +18,7 @@ const CATCH_UP_MS = 10;
 /** The timestamps of an entry, in monotonic milliseconds. 0 means not yet. */
 export interface EntryTimestamps {
   /** When it was submitted to the local log. */
-  readonly handedMs: number;
+  readonly appendedMs: number;
   readonly durableMs: number;
   /** When this member learned that it is committed. */
   readonly committedMs: number;
@@ -32,7 +32,7 @@ export interface ReadRound {
   appliedMs: number;
 }
 
-export class Timeline {
+export class LatencyTimeline {
   /** The timestamps of the reads being completed, or null if they were not confirmed. */
   readRound: ReadRound | null = null;
   /** The number of ReadIndex requests. Until it changes, new reads can join the same request. */
@@ -45,7 +45,7 @@ export class Timeline {
   #polledMs = 0;
 
   /** Records an append of entries [first, last], and returns the group number for `durable`. */
-  handed(first: Index, last: Index, nowMs: number): number {
+  appended(first: Index, last: Index, nowMs: number): number {
     this.#groups.cutFrom(first);
     const group = this.#groups.push(last, nowMs);
     this.#durable[group % GROUPS_MAX] = 0;
@@ -114,7 +114,7 @@ export class Timeline {
   #timestamps(group: number, index: Index): EntryTimestamps {
     const commit = this.#commits.find(index);
     return {
-      handedMs: this.#groups.msOf(group),
+      appendedMs: this.#groups.msOf(group),
       durableMs: this.#durable[group % GROUPS_MAX] as number,
       committedMs: commit === null ? 0 : this.#commits.msOf(commit),
     };

@@ -2,14 +2,14 @@
  * An in-process cluster of real members with simulated disks, network and time. Time passes only in
  * `advance`, and each message is delivered as one task.
  */
-import { type Current, NO_PROBE, type Probe, Random, assertDefined } from '@conclave/base';
+import { type CurrentState, NO_PROBE, type Probe, Random, assertDefined } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import {
   Member,
   type MemberOptions,
   type OpenedMember,
   SETTINGS_DEFAULT,
-  foundedWith,
+  newClusterLog,
   memberOptions,
   openMember,
 } from '@conclave/member';
@@ -67,7 +67,7 @@ export class MiniMember {
     return this.home.states;
   }
 
-  get current(): Current {
+  get current(): CurrentState {
     return this.home.current;
   }
 
@@ -130,7 +130,7 @@ export class MiniCluster {
     }));
     const identity = { clusterId: CLUSTER, memberId: id, incarnation: id };
     const bootstrap =
-      home.identity === null ? { identity, beginning: foundedWith(initialMembers) } : null;
+      home.identity === null ? { identity, initialLog: newClusterLog(initialMembers) } : null;
     const featureSupported = this.#featureOf(id);
     let opened: OpenedMember | null = null;
     openMember(
@@ -146,8 +146,8 @@ export class MiniCluster {
     this.tasks.run();
     const clock = { monotonicMs: () => this.nowMs, wallMs: () => this.nowMs };
     const random = this.random.fork();
-    const { aboutPeers } = home;
-    const given = { clock, scheduler, probe, random, aboutPeers, known: initialMembers, fatal };
+    const { peerFiles } = home;
+    const given = { clock, scheduler, probe, random, peerFiles, known: initialMembers, fatal };
     member.process = new Member(
       assertDefined<OpenedMember>(opened, 'it is open'),
       this.#memberOptions(id),
@@ -197,7 +197,7 @@ export class MiniCluster {
   advance(ms: number): void {
     for (const end = this.nowMs + ms; this.nowMs < end; this.nowMs += 20) {
       this.network.sweep();
-      for (const { process } of this.members) process?.beat();
+      for (const { process } of this.members) process?.poll();
       if (this.nowMs % 100 === 0) this.network.slowFrames?.shift()?.();
       while (this.tasks.runOne()) this.afterTask?.();
       for (const m of this.members) {

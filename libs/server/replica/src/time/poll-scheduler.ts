@@ -5,7 +5,7 @@
  */
 import type { RawNode } from '@conclave/raft';
 import { MessageType, type RaftMessage } from '@conclave/wire';
-import type { Timeline } from '../telemetry/timeline.js';
+import type { LatencyTimeline } from '../telemetry/timeline.js';
 
 const POLL_MS = 10;
 const QUIET_MS = 1_000;
@@ -13,7 +13,7 @@ const QUIET_MS = 1_000;
 export class PollScheduler {
   readonly #tickMs: number;
   readonly #raft: Pick<RawNode, 'isLeader' | 'idleTicks' | 'tick'>;
-  readonly #timeline: Timeline;
+  readonly #timeline: LatencyTimeline;
   #lastTickMs: number;
   #activeMs: number;
   #isIdle = false;
@@ -24,7 +24,7 @@ export class PollScheduler {
   constructor(
     tickMs: number,
     raft: Pick<RawNode, 'isLeader' | 'idleTicks' | 'tick'>,
-    timeline: Timeline,
+    timeline: LatencyTimeline,
     nowMs: number,
   ) {
     this.#tickMs = tickMs;

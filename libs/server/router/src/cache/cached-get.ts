@@ -1,6 +1,6 @@
 /** A single-key get, which is served from the read cache if possible and by a member otherwise. */
 import {
-  LongMessage,
+  ChunkedMessage,
   type Metadata,
   type StatusCode,
   TraceMetadata,
@@ -110,9 +110,9 @@ export class CachedGet implements UnaryServerCall, PendingGet, UnaryResponder {
     this.#forwarded.start(this.#request, this.#timeoutMs, elapsedMs);
   }
 
-  onResponse(_call: UnaryServerCall, response: Uint8Array | LongMessage): void {
+  onResponse(_call: UnaryServerCall, response: Uint8Array | ChunkedMessage): void {
     this.isFinished = true;
-    if (!(response instanceof LongMessage)) {
+    if (!(response instanceof ChunkedMessage)) {
       this.#shared.context.cache.store(this.#key, response, this.#generation);
     }
     this.#responder.onResponse(this, response);

@@ -10,7 +10,7 @@ import {
   encodeUtf8,
   peerAt,
 } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { KvService, RangeRequest, RangeResponse } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import { FakeCluster, type FakeMember, SeededClock } from '../testing/fake-cluster.js';
@@ -535,7 +535,7 @@ test('releases a get that is cancelled while it waits', () => {
   expect(fixture.cluster.router.openCalls).toBe(0);
 });
 
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 
 test(`every get reflects earlier writes, with random link delays (SEED=${SEED})`, () => {
   for (let seed = SEED; seed < SEED + 20; seed++) {

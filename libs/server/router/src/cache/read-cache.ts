@@ -19,7 +19,7 @@
  * therefore starts, with an empty cache, when the link to the leader changes, when the leader cannot list
  * all changes, and when it reports an import.
  */
-import { KeptAnswers, type Revision, Status, type StatusCode } from '@conclave/base';
+import { ResponseCache, type Revision, Status, type StatusCode } from '@conclave/base';
 import { allocate } from '@conclave/wire';
 import type { LinkEntry } from '../members/member-link.js';
 import type { MemberTable } from '../members/member-table.js';
@@ -55,7 +55,7 @@ export class ReadCache implements ValidationOwner {
   readonly #floor: RevisionFloor;
   readonly #reads: ReadBalancer;
   readonly #ports: Pick<RouterPorts, 'clock' | 'scheduler' | 'probe'>;
-  readonly #entries: KeptAnswers;
+  readonly #entries: ResponseCache;
   readonly #permissions: PermissionStore;
   /** Holds one entry while it is assembled or its revision is decoded. */
   readonly #scratch = new Uint8Array(REVISION_BYTES + RESPONSE_BYTES_MAX);
@@ -90,7 +90,7 @@ export class ReadCache implements ValidationOwner {
     this.#floor = parts.floor;
     this.#reads = parts.reads;
     this.#ports = ports;
-    this.#entries = new KeptAnswers(options.cacheBytesMax);
+    this.#entries = new ResponseCache(options.cacheBytesMax);
     this.#permissions = new PermissionStore(options.permissionBytesMax);
   }
 
@@ -103,7 +103,7 @@ export class ReadCache implements ValidationOwner {
   enqueue(get: PendingGet, key: Uint8Array): boolean {
     const isAlone = this.#reads.batchSize < this.#options.readsBeforeCache;
     if (this.#isSuspended || (isAlone && this.#lastBatchSize < BATCHING_THRESHOLD)) return false;
-    if (this.#validAt === NONE || this.#entries.find(key) === null) return false;
+    if (this.#validAt === NONE || this.#entries.get(key) === null) return false;
     const floor = this.#floor.revision;
     const newest = this.#newest;
     if (newest?.generation === this.#generation && newest.add(get, key, floor)) return true;
@@ -114,7 +114,7 @@ export class ReadCache implements ValidationOwner {
   /** Caches a member's response to a get that was sent in `generation`. */
   store(key: Uint8Array, response: Uint8Array, generation: number): void {
     if (generation === NONE || generation !== this.generation) return;
-    if (this.#entries.find(key) !== null) return;
+    if (this.#entries.get(key) !== null) return;
     const header = new FieldScanner(response);
     if (!header.next() || header.field !== 1) return;
     const revision = headerRevision(response, header.lo, header.hi);
@@ -123,7 +123,7 @@ export class ReadCache implements ValidationOwner {
     if (this.#validAt === NONE) this.#validAt = revision;
     this.#scratchRevision[0] = revision;
     this.#scratch.set(response.subarray(header.hi), REVISION_BYTES);
-    this.#entries.keep(key, this.#scratch.subarray(0, REVISION_BYTES + bytes));
+    this.#entries.set(key, this.#scratch.subarray(0, REVISION_BYTES + bytes));
   }
 
   /** Ends a suspension, and abandons validations at a slow or unhealthy leader. */
@@ -164,7 +164,7 @@ export class ReadCache implements ValidationOwner {
     const { keys: hashes, isOpen } = response;
     const view = new DataView(hashes.buffer, hashes.byteOffset, hashes.length);
     for (let at = 0; at + 4 <= hashes.length; at += 4)
-      this.#entries.forget(view.getInt32(at, true));
+      this.#entries.invalidate(view.getInt32(at, true));
     if (revision > this.#validAt) this.#validAt = revision;
     this.#remove(validation);
     const { gets, keys, readers } = validation;
@@ -199,7 +199,7 @@ export class ReadCache implements ValidationOwner {
 
   /** Returns the entry for `key`, unless it was read after `revision`. */
   #entryAt(revision: Revision, key: Uint8Array): Uint8Array | null {
-    const entry = this.#entries.find(key);
+    const entry = this.#entries.get(key);
     if (entry === null) return null;
     for (let i = 0; i < REVISION_BYTES; i++) this.#scratch[i] = entry[i] as number;
     return (this.#scratchRevision[0] as number) <= revision ? entry : null;

@@ -2,7 +2,7 @@
 import {
   EMPTY_BYTES,
   EMPTY_METADATA,
-  LongMessage,
+  ChunkedMessage,
   type Revision,
   Status,
   type StatusCode,
@@ -94,8 +94,8 @@ export class CacheValidation implements UnaryClientCall {
     if (this.request !== EMPTY_BYTES) this.leader.channel.cancelUnary?.(this);
   }
 
-  onResponse(message: Uint8Array | LongMessage): void {
-    const result = parseResult(message instanceof LongMessage ? message.join() : message);
+  onResponse(message: Uint8Array | ChunkedMessage): void {
+    const result = parseResult(message instanceof ChunkedMessage ? message.join() : message);
     if (result === null) this.#owner.failed(this, Status.INTERNAL);
     else this.#owner.validated(this, result);
   }

@@ -6,19 +6,19 @@ import {
   type ClientCall,
   type ClientCallEvents,
   type EndOrigin,
-  type LongMessage,
+  type ChunkedMessage,
   type Metadata,
   Status,
   type StatusCode,
   type TraceSpan,
   type UnaryClientCall,
   type WriteSequence,
-  withPlace,
+  withWriteSequence,
 } from '@conclave/base';
 import type { LinkEntry } from '../members/member-link.js';
 
 export interface AttemptOwner {
-  responded(attempt: Attempt, bytes: Uint8Array | LongMessage): void;
+  responded(attempt: Attempt, bytes: Uint8Array | ChunkedMessage): void;
   attemptEnded(attempt: Attempt, code: StatusCode, message: string, origin: EndOrigin): void;
 }
 
@@ -66,7 +66,7 @@ export class Attempt implements ClientCallEvents, UnaryClientCall {
   begin(isUnary: boolean): void {
     const { channel } = this.entry;
     if (isUnary && channel.sendUnary?.(this) === true) return;
-    const metadata = withPlace(this.metadata, this.writeSequence);
+    const metadata = withWriteSequence(this.metadata, this.writeSequence);
     const stream = channel.open(this.method, metadata, this.timeoutMs, this);
     this.#stream = stream;
     // A closed channel ends the attempt before `open` returns.
@@ -92,7 +92,7 @@ export class Attempt implements ClientCallEvents, UnaryClientCall {
     this.owner?.responded(this, bytes);
   }
 
-  longMessage(message: LongMessage): void {
+  chunkedMessage(message: ChunkedMessage): void {
     this.owner?.responded(this, message);
   }
 
@@ -102,7 +102,7 @@ export class Attempt implements ClientCallEvents, UnaryClientCall {
 
   drained(): void {}
 
-  onResponse(message: Uint8Array | LongMessage): void {
+  onResponse(message: Uint8Array | ChunkedMessage): void {
     this.owner?.responded(this, message);
     // Has no effect if the response has already finished the call.
     this.ended(Status.OK, '');

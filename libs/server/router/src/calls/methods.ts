@@ -13,10 +13,9 @@ export const ANONYMOUS_READ = '/etcdserverpb.Auth/AuthStatus';
 
 /** The methods that the router forwards for clients. */
 const ROUTED: ReadonlyMap<string, MethodRule> = new Map(
-  METHOD_ROWS.filter((row) => row.right !== 'inside' && row.rule.target !== 'here').map((row) => [
-    row.path,
-    row.rule,
-  ]),
+  METHOD_ROWS.filter((row) => row.permission !== 'inside' && row.rule.target !== 'here').map(
+    (row) => [row.path, row.rule],
+  ),
 );
 
 /** Returns the rule for a full gRPC path, or undefined if the method is not forwarded. */

@@ -15,7 +15,7 @@
 import {
   CallerMetadata,
   type EndOrigin,
-  LongMessage,
+  ChunkedMessage,
   type Metadata,
   SEQUENCE_BELOW_MARK,
   SESSION_UNKNOWN,
@@ -101,7 +101,7 @@ export abstract class RetryingCall
   }
 
   /** Passes a member's response message to the client. */
-  protected abstract deliver(attempt: Attempt, response: Uint8Array | LongMessage): void;
+  protected abstract deliver(attempt: Attempt, response: Uint8Array | ChunkedMessage): void;
 
   /** Passes the final status to the client. Runs once, unless the call is cancelled. */
   protected abstract end(code: StatusCode, text: string): void;
@@ -268,9 +268,9 @@ export abstract class RetryingCall
   }
 
   /** Handles a response message of the current attempt. */
-  responded(attempt: Attempt, message: Uint8Array | LongMessage): void {
-    const isLong = message instanceof LongMessage;
-    const revision = responseRevision(this.#route.method, isLong ? message.head : message);
+  responded(attempt: Attempt, message: Uint8Array | ChunkedMessage): void {
+    const isLong = message instanceof ChunkedMessage;
+    const revision = responseRevision(this.#route.method, isLong ? message.firstChunk : message);
     if (revision > 0 && revision < this.#floor && !this.hasResponded) {
       const { target } = this.#rule;
       if (target === 'leader' || target === 'voter') this.context.floor.markUnconfirmed();

@@ -4,13 +4,13 @@
  */
 import {
   type EndOrigin,
-  LongMessage,
+  ChunkedMessage,
   RESUMABLE,
   type ServerCall,
   type ServerCallEvents,
   Status,
   type StatusCode,
-  sendLong,
+  sendChunked,
 } from '@conclave/base';
 import { KvService } from '@conclave/wire';
 import type { RouterContext } from '../context.js';
@@ -70,17 +70,17 @@ export class RoutedServerStream extends RetryingCall implements ServerCallEvents
     return this.#cursor?.nextRequest() ?? original;
   }
 
-  protected deliver(attempt: Attempt, response: Uint8Array | LongMessage): void {
+  protected deliver(attempt: Attempt, response: Uint8Array | ChunkedMessage): void {
     let message = response;
     if (this.#cursor !== null) {
-      message = this.#cursor.advance(message instanceof LongMessage ? message.join() : message);
+      message = this.#cursor.advance(message instanceof ChunkedMessage ? message.join() : message);
       this.context.floor.record(attempt.entry, this.#cursor.revision);
     }
     // The timeout applies only while the call waits for a first response or for another member.
     if (!this.hasResponded) this.context.timers.clear(this);
     const client = this.#client;
     const hasCredit =
-      message instanceof LongMessage ? sendLong(client, message) : client.send(message);
+      message instanceof ChunkedMessage ? sendChunked(client, message) : client.send(message);
     if (hasCredit || attempt.owner !== this) return;
     this.#paused = attempt;
     attempt.pauseInput();

@@ -1,6 +1,6 @@
 /** A unary call that the router sends to members until one of them responds. */
 import {
-  type LongMessage,
+  type ChunkedMessage,
   Status,
   type StatusCode,
   type UnaryResponder,
@@ -14,7 +14,7 @@ export class RoutedUnaryCall extends RetryingCall implements UnaryServerCall {
   readonly callId: number;
   readonly requestBytes: number;
   readonly #responder: UnaryResponder;
-  #response: Uint8Array | LongMessage | null = null;
+  #response: Uint8Array | ChunkedMessage | null = null;
 
   constructor(
     context: RouterContext,
@@ -29,7 +29,7 @@ export class RoutedUnaryCall extends RetryingCall implements UnaryServerCall {
     this.requestBytes = requestBytes;
   }
 
-  protected deliver(_attempt: Attempt, response: Uint8Array | LongMessage): void {
+  protected deliver(_attempt: Attempt, response: Uint8Array | ChunkedMessage): void {
     this.#response = response;
     this.finish(Status.OK, '');
   }

@@ -70,7 +70,7 @@ class PoolFixture {
       owner.refused('other-cluster');
       return null;
     }
-    const link = owner.met({ clusterId, memberId, name: url });
+    const link = owner.connected({ clusterId, memberId, name: url });
     return typeof link === 'string' ? null : link;
   }
 

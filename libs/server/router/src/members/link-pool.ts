@@ -11,14 +11,14 @@
  * is replaced.
  */
 import { type Channel, type Clock, type Probe, hexId } from '@conclave/base';
-import type { HelloAnswer, MembersFrame, RefusalCode } from '@conclave/wire';
+import type { HelloResponse, MembersFrame, RefusalCode } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import type { Router } from '../router.js';
 
 /** Dials `url` immediately, and again after each failure or disconnect, until it is closed. */
-export type Dial = (url: string, owner: DialOwner) => Dialling;
+export type Dial = (url: string, owner: DialOwner) => DialHandle;
 
-export interface Dialling {
+export interface DialHandle {
   /** Closes the link, if there is one. The owner is not called before this method returns. */
   close(reason: string): void;
 }
@@ -28,12 +28,12 @@ export interface DialOwner {
   /** The cluster to connect to, or 0n for any. It is read for each attempt. */
   clusterId(): bigint;
   /** A member completed the handshake. Returns the owner of the link, or the reason to close it. */
-  met(member: ConnectedMember): LinkOwner | string;
+  connected(member: ConnectedMember): LinkOwner | string;
   /** The member rejected the handshake. The dialer will retry. */
   refused(code: RefusalCode): void;
 }
 
-export type ConnectedMember = Pick<HelloAnswer, 'clusterId' | 'memberId' | 'name'>;
+export type ConnectedMember = Pick<HelloResponse, 'clusterId' | 'memberId' | 'name'>;
 
 export interface LinkOwner {
   /** Called once, before the other methods. */
@@ -58,7 +58,7 @@ interface PeerEndpoint {
   /** The URL has led to a member of this cluster. */
   wasLinked: boolean;
   /** Null while the URL is parked. */
-  dial: Dialling | null;
+  dial: DialHandle | null;
   /** The member that this URL is linked to, or for which it is parked. */
   memberId: bigint;
 }
@@ -118,7 +118,7 @@ export class LinkPool {
     endpoint.memberId = 0n;
     endpoint.dial = this.#ports.dial(endpoint.url, {
       clusterId: () => this.#clusterId,
-      met: (member) => this.#connected(endpoint, member),
+      connected: (member) => this.#connected(endpoint, member),
       refused: (code) => {
         if (code === 'other-cluster') this.#forgetReplacedCluster(endpoint);
       },

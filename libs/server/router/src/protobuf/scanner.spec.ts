@@ -1,5 +1,5 @@
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import {
   LeaseGrantRequest,
   PutRequest,
@@ -34,7 +34,7 @@ test.each([0, 1, 127, 128, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1, -1, -128, -(2 ** 4
 );
 
 test('scanning random bytes never throws', () => {
-  const seed = seedOf(process.env);
+  const seed = testSeed(process.env);
   const random = new Random(seed);
   const rule = methodRule('/etcdserverpb.KV/Txn');
   for (let n = 0; n < 20_000; n++) {

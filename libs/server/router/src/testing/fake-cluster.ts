@@ -10,7 +10,7 @@ import {
   type ClientCallEvents,
   EMPTY_METADATA,
   type EndOrigin,
-  LongMessage,
+  ChunkedMessage,
   type Metadata,
   NO_PROBE,
   peerAt,
@@ -20,7 +20,7 @@ import {
   Status,
   type StatusCode,
   type UnaryClientCall,
-  withPlace,
+  withWriteSequence,
 } from '@conclave/base';
 import { VirtualClock } from '@conclave/testkit';
 import { LINK_UNARY_BYTES_MAX } from '@conclave/wire';
@@ -155,7 +155,12 @@ export class FakeMember implements Channel {
     if (!this.#clock.random.chance(this.unaryProbability)) return false;
     const { method, metadata, writeSequence, timeoutMs, request } = call;
     const response = new UnaryResultAdapter(call);
-    const opened = this.open(method, withPlace(metadata, writeSequence), timeoutMs, response);
+    const opened = this.open(
+      method,
+      withWriteSequence(metadata, writeSequence),
+      timeoutMs,
+      response,
+    );
     this.#unaryCalls.set(call, opened);
     opened.send(request);
     opened.halfClose();
@@ -211,7 +216,7 @@ class UnaryResultAdapter implements ClientCallEvents {
     const message = this.#message;
     if (code !== Status.OK || message === null) return this.#call.onError(code, text, origin);
     const isLong = message.length > LINK_UNARY_BYTES_MAX;
-    this.#call.onResponse(isLong ? new LongMessage([message], message.length) : message);
+    this.#call.onResponse(isLong ? new ChunkedMessage([message], message.length) : message);
   }
 
   drained(): void {}

@@ -6,7 +6,7 @@
  *
  * Invariant: each of these watchers is in exactly one `Subscription`, and `size` counts them.
  */
-import { ALIKE_BYTES_MAX, type ManyResponses, WatchCreateRequest } from '@conclave/wire';
+import { BATCHED_EVENTS_BYTES_MAX, type WatchBatchSink, WatchCreateRequest } from '@conclave/wire';
 import { type SharedEvents, Omitted } from './shared-events.js';
 import type { SharedWatchStream } from './shared-stream.js';
 import {
@@ -22,7 +22,7 @@ const FILTER_NO_PUT = 0;
 const FILTER_NO_DELETE = 1;
 
 /** The client's stream. */
-export interface SharedSubscriberOwner extends ManyResponses {
+export interface SharedSubscriberOwner extends WatchBatchSink {
   /** The client has flow-control credit and is not in the middle of a fragmented response. */
   readonly acceptsShared: boolean;
   sendShared(response: Uint8Array): void;
@@ -203,7 +203,7 @@ export class SharedSubscriber implements SharedWatchClient {
     if (view === null || watcher.next > events.first) return false;
     const { fragmentBytesMax } = this.#stream;
     const bytesMax = watcher.wantsFragments ? fragmentBytesMax : Infinity;
-    if (view.length > ALIKE_BYTES_MAX || events.header.length + view.length >= bytesMax)
+    if (view.length > BATCHED_EVENTS_BYTES_MAX || events.header.length + view.length >= bytesMax)
       return false;
     watcher.delivered(events.last);
     this.#stream.sharing.batch.add(this.#owner, events.header, watcher.id, view);

@@ -1,6 +1,6 @@
 import { Status } from '@conclave/base';
 import { WatchCreateRequest, WatchRequest, WatchResponse } from '@conclave/wire';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import {
   type FakeClient,
   FakeCluster,
@@ -338,7 +338,7 @@ function reliableWatch(seed: number): void {
 
 test('delivers each event once and in order under random link failures', () => {
   const given = process.env['SEED'];
-  const first = seedOf(process.env);
+  const first = testSeed(process.env);
   for (let seed = first; seed < first + (given === undefined ? 60 : 1); seed++) {
     try {
       reliableWatch(seed);

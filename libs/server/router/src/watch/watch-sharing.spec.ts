@@ -1,4 +1,4 @@
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { WatchCreateRequest, WatchRequest } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import {
@@ -351,7 +351,7 @@ function checkClient({ side, creates, observer }: Client, model: WatchModel): vo
 
 test('delivers each event once and in order to shared watchers under random failures', () => {
   const given = process.env['SEED'];
-  const first = seedOf(process.env);
+  const first = testSeed(process.env);
   for (let seed = first; seed < first + (given === undefined ? 60 : 1); seed++) {
     try {
       manyClients(seed);

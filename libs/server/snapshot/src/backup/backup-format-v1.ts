@@ -15,9 +15,9 @@
  */
 import { crc32c, encodeUtf8, NUMBER_MAX } from '@conclave/base';
 import {
-  BACKUP_HEAD_BYTES_MAX,
-  type BackupHead,
-  type BackupSum,
+  BACKUP_HEADER_BYTES_MAX,
+  type BackupHeader,
+  type BackupSummary,
   validateHeader,
   parseFields,
 } from './backup-format.js';
@@ -33,7 +33,7 @@ const PREFIX_BYTES = MAGIC.length + 8;
 const CRC_BYTES = 4;
 const HAS_HASH = 1;
 
-export interface BackupEnd extends BackupSum {
+export interface BackupV1Trailer extends BackupSummary {
   readonly rows: number;
   readonly rowBytes: number;
   readonly rowCrc: number;
@@ -44,13 +44,13 @@ export type Decoded<T> =
   | { readonly ok: false; readonly text: string };
 
 /** The size of the file without the SHA-256. */
-export function backupBytes(headBytes: number, rowBytes: number): number {
+export function backupV1Bytes(headBytes: number, rowBytes: number): number {
   const before = headBytes + rowBytes;
   return Math.ceil(before / BACKUP_BLOCK_BYTES) * BACKUP_BLOCK_BYTES + BACKUP_BLOCK_BYTES;
 }
 
 /** Decodes the start of a file. `end` is the offset of the rows. */
-export function decodeFirstHead(bytes: Uint8Array): Decoded<BackupHead> {
+export function decodeV1Header(bytes: Uint8Array): Decoded<BackupHeader> {
   if (!startsWith(bytes, MAGIC)) return invalid('not a Conclave backup');
   if (bytes.length < PREFIX_BYTES) return invalid('the header is truncated');
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -59,7 +59,7 @@ export function decodeFirstHead(bytes: Uint8Array): Decoded<BackupHead> {
     return invalid(`unsupported backup format ${format}; this build supports ${FORMAT}`);
   }
   const end = PREFIX_BYTES + view.getUint32(MAGIC.length + 4) + CRC_BYTES;
-  if (end > BACKUP_HEAD_BYTES_MAX) return invalid('the header exceeds the maximum size');
+  if (end > BACKUP_HEADER_BYTES_MAX) return invalid('the header exceeds the maximum size');
   if (bytes.length < end) return invalid('the header is truncated');
   const crc = view.getUint32(end - CRC_BYTES);
   if (crc !== crc32c(bytes, 0, 0, end - CRC_BYTES)) return invalid('the header is corrupt');
@@ -69,7 +69,7 @@ export function decodeFirstHead(bytes: Uint8Array): Decoded<BackupHead> {
 }
 
 /** Decodes the last block before the SHA-256. */
-export function decodeFirstEnd(bytes: Uint8Array): Decoded<BackupEnd> {
+export function decodeV1Trailer(bytes: Uint8Array): Decoded<BackupV1Trailer> {
   const cut = 'the file is truncated or its trailer is corrupt';
   if (bytes.length !== BACKUP_BLOCK_BYTES || !startsWith(bytes, END_MAGIC)) return invalid(cut);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -89,11 +89,11 @@ export function decodeFirstEnd(bytes: Uint8Array): Decoded<BackupEnd> {
 }
 
 /** Parses the rows of a file incrementally, and verifies them against the trailer. */
-export class BackupRows {
-  readonly #end: BackupEnd;
+export class BackupV1Rows {
+  readonly #end: BackupV1Trailer;
   readonly #parser: RowParser;
 
-  constructor(end: BackupEnd, rowBytesMax: number) {
+  constructor(end: BackupV1Trailer, rowBytesMax: number) {
     this.#end = end;
     this.#parser = new RowParser(STREAM_START, rowBytesMax);
   }

@@ -25,10 +25,10 @@ import {
 } from '@conclave/base';
 import {
   type BoltRow,
-  type KeyForm,
+  type KeyRewrite,
   PAGE_BYTES,
   PAGE_HEAD_BYTES,
-  type PagePlace,
+  type PageRef,
   encodeBranches,
   encodeLeaf,
   encodeRoot,
@@ -42,7 +42,7 @@ export const CONCLAVE_BUCKET = 'conclave';
 /** The first page after the two meta pages. */
 export const HEADER_PAGE = 2;
 /** The header is read in one operation. */
-export const BACKUP_HEAD_BYTES_MAX = 1024 * 1024;
+export const BACKUP_HEADER_BYTES_MAX = 1024 * 1024;
 /**
  * The target size of a leaf, which only a single large row exceeds. Each leaf wastes under a page.
  */
@@ -55,7 +55,7 @@ const HEAD_KEY = 'head';
 const SUM_KEY = 'sum';
 const ROW_PREFIX = 'r';
 /** The key form of Conclave's rows in the `conclave` bucket. They sort between `head` and `sum`. */
-export const CONCLAVE_KEY_FORM: KeyForm = { prefix: encodeUtf8(ROW_PREFIX), skip: 0 };
+export const CONCLAVE_KEY_FORM: KeyRewrite = { prefix: encodeUtf8(ROW_PREFIX), skip: 0 };
 
 export interface BackupMember {
   readonly id: string;
@@ -64,7 +64,7 @@ export interface BackupMember {
   readonly isLearner: boolean;
 }
 
-export interface BackupHead {
+export interface BackupHeader {
   /** 16 random hex digits. */
   readonly id: string;
   /** In hex, like all IDs that operators see. */
@@ -85,7 +85,7 @@ export interface BackupHead {
   readonly members: readonly BackupMember[];
 }
 
-export interface BackupSum {
+export interface BackupSummary {
   /** The stored key versions, including tombstones. etcd calls this "total keys". */
   readonly versions: number;
   /** HashKV at the header's revision and compacted revision, or null if it was not computed. */
@@ -93,14 +93,14 @@ export interface BackupSum {
 }
 
 /** A decoded row of the `conclave` bucket. */
-export type OwnRow =
-  | { readonly kind: 'head'; readonly head: BackupHead }
-  | { readonly kind: 'sum'; readonly sum: BackupSum }
+export type ConclaveBucketRow =
+  | { readonly kind: 'head'; readonly head: BackupHeader }
+  | { readonly kind: 'sum'; readonly sum: BackupSummary }
   /** An unmodified row of the state. */
   | { readonly kind: 'row'; readonly row: EngineRow };
 
 /** Decodes a row of the `conclave` bucket, or returns an error message. */
-export function decodeOwnRow({ key, value }: BoltRow): OwnRow | string {
+export function decodeConclaveRow({ key, value }: BoltRow): ConclaveBucketRow | string {
   const name = toByteString(key);
   if (name.startsWith(ROW_PREFIX) && key.length > 1) {
     return { kind: 'row', row: { key: key.subarray(1), value } };
@@ -116,12 +116,12 @@ export function decodeOwnRow({ key, value }: BoltRow): OwnRow | string {
   }
   if (name !== SUM_KEY || !isNumber(fields?.['versions'], 0))
     return `unknown backup record ${name}`;
-  const { versions, hash } = fields as unknown as BackupSum;
+  const { versions, hash } = fields as unknown as BackupSummary;
   return { kind: 'sum', sum: { versions, hash: isNumber(hash, 0) ? hash : null } };
 }
 
 /** Encodes the leaf at `HEADER_PAGE`, including its overflow pages. */
-export function encodeBackupHeader(head: BackupHead): Uint8Array {
+export function encodeBackupHeader(head: BackupHeader): Uint8Array {
   return encodeLeaf(HEADER_PAGE, [jsonRow(HEAD_KEY, { format: BACKUP_FORMAT, ...head })]);
 }
 
@@ -129,15 +129,15 @@ export function encodeBackupHeader(head: BackupHead): Uint8Array {
  * Decodes the header from the start of a possibly incomplete file. Null if it is missing or
  * invalid.
  */
-export function decodeBackupHead(bytes: Uint8Array): BackupHead | null {
+export function decodeBackupHeader(bytes: Uint8Array): BackupHeader | null {
   const rows = leafRows(bytes.subarray(HEADER_PAGE * PAGE_BYTES));
   const [first] = rows.ok ? rows.value : [];
-  const row = first === undefined ? null : decodeOwnRow(first);
+  const row = first === undefined ? null : decodeConclaveRow(first);
   return row !== null && typeof row === 'object' && row.kind === 'head' ? row.head : null;
 }
 
 /** Validates the fields of a header, which are the same in formats 1 and 2. */
-export function validateHeader(fields: Record<string, unknown>): BackupHead | null {
+export function validateHeader(fields: Record<string, unknown>): BackupHeader | null {
   const hex = (name: string): boolean => /^[0-9a-f]{1,16}$/.test(String(fields[name]));
   if (!hex('id') || !hex('clusterId') || !hex('memberId')) return null;
   for (const name of ['index', 'term', 'revision', 'stateFormat', 'feature', 'createdMs']) {
@@ -146,7 +146,7 @@ export function validateHeader(fields: Record<string, unknown>): BackupHead | nu
   if (!isNumber(fields['compactRevision'], -1) || typeof fields['version'] !== 'string')
     return null;
   if (!Array.isArray(fields['members'])) return null;
-  return fields as unknown as BackupHead;
+  return fields as unknown as BackupHeader;
 }
 
 /** Returns null unless the bytes are a JSON object. */
@@ -190,9 +190,9 @@ export function backupPages(
 export function encodeBackupTrailer(
   page: number,
   pages: number,
-  leaves: ReadonlyMap<ByteString, readonly PagePlace[]>,
+  leaves: ReadonlyMap<ByteString, readonly PageRef[]>,
   tables: BackupTables,
-  sum: BackupSum,
+  sum: BackupSummary,
 ): { readonly rest: Uint8Array; readonly root: Uint8Array } | null {
   const parts: Uint8Array[] = [];
   const buckets = new Map<ByteString, number | null>();
@@ -201,7 +201,7 @@ export function encodeBackupTrailer(
     parts.push(part);
     next += part.length / PAGE_BYTES;
   };
-  const leaf = (rows: readonly BoltRow[]): PagePlace => {
+  const leaf = (rows: readonly BoltRow[]): PageRef => {
     const reference = { key: (rows[0] as BoltRow).key, page: next };
     put(encodeLeaf(next, rows));
     return reference;
@@ -221,7 +221,7 @@ export function encodeBackupTrailer(
 }
 
 /** The header is the first leaf of its bucket. */
-export function headerLeaf(): PagePlace {
+export function headerLeaf(): PageRef {
   return { key: encodeUtf8(HEAD_KEY), page: HEADER_PAGE };
 }
 

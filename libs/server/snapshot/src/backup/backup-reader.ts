@@ -7,7 +7,7 @@ import type { Throttle } from '../types.js';
 const ABORTED = 'the backup was aborted';
 
 /** Reads the bytes of a prepared backup in chunks, starting at `offset`. */
-export class BackupReading {
+export class BackupReader {
   readonly #backup: Backup;
   readonly #chunkBytes: number;
   readonly #throttle: Throttle;

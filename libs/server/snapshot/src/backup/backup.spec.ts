@@ -9,19 +9,19 @@ import {
 import { BoltFile } from '@conclave/bbolt';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import {
-  type BackupHead,
-  type BackupSum,
-  decodeBackupHead,
-  decodeOwnRow,
+  type BackupHeader,
+  type BackupSummary,
+  decodeBackupHeader,
+  decodeConclaveRow,
   CONCLAVE_KEY_FORM,
 } from './backup-format.js';
-import type { BackupReading } from './backup-reader.js';
+import type { BackupReader } from './backup-reader.js';
 import type { RowHash } from './backup.js';
 import { type BackupOpenError, Backups } from './backups.js';
 import { NO_THROTTLE, type Throttle } from '../types.js';
 
 /** The header of the test backups. */
-const HEAD: BackupHead = {
+const HEAD: BackupHeader = {
   id: '1',
   clusterId: '7',
   memberId: 'a',
@@ -124,24 +124,24 @@ class BackedUpState {
     this.tasks.run();
   }
 
-  open(position: { id: string; offset: number } | null = null): BackupReading {
+  open(position: { id: string; offset: number } | null = null): BackupReader {
     const { refusal, reader } = this.request(position);
     expect(refusal).toBeNull();
-    return reader as BackupReading;
+    return reader as BackupReader;
   }
 
   request(position: { id: string; offset: number } | null = null): {
     refusal: BackupOpenError | null;
-    reader: BackupReading | null;
+    reader: BackupReader | null;
   } {
-    let result: { refusal: BackupOpenError | null; reader: BackupReading | null } | null = null;
+    let result: { refusal: BackupOpenError | null; reader: BackupReader | null } | null = null;
     this.backups.open(position, (refusal, reader) => (result = { refusal, reader }));
     this.tasks.run();
     return result ?? { refusal: null, reader: null };
   }
 
   /** Reads one chunk, or returns null at the end. */
-  chunk(reader: BackupReading): Uint8Array | null {
+  chunk(reader: BackupReader): Uint8Array | null {
     let got: Uint8Array | null | undefined;
     reader.read((failure, bytes) => {
       expect(failure).toBeNull();
@@ -152,7 +152,7 @@ class BackedUpState {
     return got as Uint8Array | null;
   }
 
-  rest(reader: BackupReading): Uint8Array {
+  rest(reader: BackupReader): Uint8Array {
     const chunks: Uint8Array[] = [];
     for (let at = this.chunk(reader); at !== null; at = this.chunk(reader)) chunks.push(at);
     return concatBytes(chunks);
@@ -160,8 +160,8 @@ class BackedUpState {
 }
 
 interface Content {
-  readonly head: BackupHead | null;
-  readonly sum: BackupSum | null;
+  readonly head: BackupHeader | null;
+  readonly sum: BackupSummary | null;
   /** The rows with their engine keys. */
   readonly rows: readonly EngineRow[];
 }
@@ -183,7 +183,7 @@ function parseBackup(bytes: Uint8Array): Content {
   expect([...opened.value.buckets.keys()]).toEqual(['alarm', 'auth', 'conclave', 'key']);
   expect(opened.value.length).toBe(bytes.length);
   expect(rowsOf('auth')).toEqual(TABLES.get('auth'));
-  const own = rowsOf('conclave').map(decodeOwnRow);
+  const own = rowsOf('conclave').map(decodeConclaveRow);
   const rows = own.flatMap((row) => (typeof row === 'object' && row.kind === 'row' ? row.row : []));
   const versions = rowsOf('key').map(({ key, value }) => {
     return { key: concatBytes([encodeUtf8('v'), key]), value };
@@ -209,7 +209,7 @@ test('a backup has the rows of one point in time, the declared size and a matchi
   const file = state.rest(reader);
   expect([file.length, file.length % 512]).toEqual([bytes, 0]);
   expect(equalBytes(file, reader.sha256)).toBe(true);
-  const { format, ...head } = parseBackup(file).head as BackupHead & { format: number };
+  const { format, ...head } = parseBackup(file).head as BackupHeader & { format: number };
   expect([format, head]).toEqual([2, { ...HEAD, id: '1' }]);
   expect(parseBackup(file).sum).toEqual({ versions: 3_000, hash: null });
   expect(parseBackup(file).rows).toEqual(rows);
@@ -223,9 +223,9 @@ test('an empty state can be backed up', () => {
 test('the header can be decoded from the start of the file', () => {
   const state = new BackedUpState();
   const file = state.rest(state.open());
-  expect(decodeBackupHead(file.subarray(0, 10_000))).toMatchObject({ id: '1', revision: 9 });
-  expect(decodeBackupHead(file.subarray(0, 8_400))).toBeNull();
-  expect(decodeBackupHead(new Uint8Array(20_000))).toBeNull();
+  expect(decodeBackupHeader(file.subarray(0, 10_000))).toMatchObject({ id: '1', revision: 9 });
+  expect(decodeBackupHeader(file.subarray(0, 8_400))).toBeNull();
+  expect(decodeBackupHeader(new Uint8Array(20_000))).toBeNull();
 });
 
 test("a backup fails if the engine's size estimate was too low", () => {
@@ -466,7 +466,7 @@ test('the readers of one backup are limited', () => {
   const readers = [state.open()];
   for (let i = 1; i < 8; i++) readers.push(state.open({ id: '1', offset: 0 }));
   expect(state.request({ id: '1', offset: 0 }).refusal?.code).toBe('too-many');
-  state.backups.close(readers[3] as BackupReading, true);
+  state.backups.close(readers[3] as BackupReader, true);
   state.open({ id: '1', offset: 0 });
 });
 

@@ -20,9 +20,9 @@ import {
   assertLe,
   concatBytes,
 } from '@conclave/base';
-import { EtcdBucket, PAGE_BYTES, type PagePlace, encodeMetaPages, keyIn } from '@conclave/bbolt';
+import { EtcdBucket, PAGE_BYTES, type PageRef, encodeMetaPages, rewriteKey } from '@conclave/bbolt';
 import {
-  type BackupHead,
+  type BackupHeader,
   type BackupTables,
   CONCLAVE_BUCKET,
   HEADER_PAGE,
@@ -50,7 +50,7 @@ export interface Sha256 {
 /** The point-in-time state from which a backup is made. */
 export interface BackupPoint {
   readonly snapshot: EngineSnapshot;
-  readonly head: BackupHead;
+  readonly head: BackupHeader;
   /** Null if no hash can be computed for this state. */
   readonly hash: RowHash | null;
   readonly tables: BackupTables;
@@ -98,7 +98,7 @@ export class Backup {
     this.bytes = pages * PAGE_BYTES;
   }
 
-  get head(): BackupHead {
+  get head(): BackupHeader {
     return this.#point.head;
   }
 
@@ -240,12 +240,12 @@ export class Backup {
     if (end === this.bytes) this.#digest = this.#sha.digest();
   }
 
-  #leavesByBucket(): ReadonlyMap<ByteString, readonly PagePlace[]> {
-    const byBucket = new Map<ByteString, PagePlace[]>([[CONCLAVE_BUCKET, [headerLeaf()]]]);
+  #leavesByBucket(): ReadonlyMap<ByteString, readonly PageRef[]> {
+    const byBucket = new Map<ByteString, PageRef[]>([[CONCLAVE_BUCKET, [headerLeaf()]]]);
     for (const { bucket } of this.sections) if (!byBucket.has(bucket)) byBucket.set(bucket, []);
     for (const { section, key, page } of this.#leaves) {
       const { bucket, form } = this.sections[section] as BackupSection;
-      byBucket.get(bucket)?.push({ key: keyIn(form, key), page });
+      byBucket.get(bucket)?.push({ key: rewriteKey(form, key), page });
     }
     return byBucket;
   }

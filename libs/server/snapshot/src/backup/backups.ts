@@ -6,7 +6,7 @@
  * `retentionTicks`. `release` drops all backups before the engine is closed.
  */
 import { assert, assertLe } from '@conclave/base';
-import { BackupReading } from './backup-reader.js';
+import { BackupReader } from './backup-reader.js';
 import { Backup, type BackupPoint, type Sha256 } from './backup.js';
 import { NO_THROTTLE, type Throttle } from '../types.js';
 
@@ -49,14 +49,14 @@ export type BackupOpenError =
   | { readonly code: 'gone'; readonly text: string }
   | { readonly code: 'failed'; readonly text: string };
 
-export type OpenDone = (error: BackupOpenError | null, reader: BackupReading | null) => void;
+export type OpenDone = (error: BackupOpenError | null, reader: BackupReader | null) => void;
 
 /** Maximum readers per backup, which allows for broken connections that are not yet detected. */
 const READERS_MAX = 8;
 
 interface RetainedBackup {
   readonly backup: Backup;
-  readonly readers: Set<BackupReading>;
+  readonly readers: Set<BackupReader>;
   idleTicks: number;
   ageTicks: number;
 }
@@ -112,8 +112,8 @@ export class Backups {
   }
 
   /** Closes a reader. If `useful`, the backup is retained so that the client can resume. */
-  close(reader: Pick<BackupReading, 'read'>, useful: boolean): void {
-    assert(reader instanceof BackupReading, 'the reader was opened here');
+  close(reader: Pick<BackupReader, 'read'>, useful: boolean): void {
+    assert(reader instanceof BackupReader, 'the reader was opened here');
     if (reader.over) return;
     reader.close();
     const retained = this.#retained.get(reader.backup.id);
@@ -155,7 +155,7 @@ export class Backups {
     this.#notifyReleased();
   }
 
-  #resume({ id, offset }: BackupPosition): [BackupOpenError | null, BackupReading | null] {
+  #resume({ id, offset }: BackupPosition): [BackupOpenError | null, BackupReader | null] {
     const retained = this.#retained.get(id);
     if (retained === undefined || offset > retained.backup.bytesRead) {
       return [{ code: 'gone', text: `backup ${id} is no longer available on this member` }, null];
@@ -167,8 +167,8 @@ export class Backups {
     return [null, this.#read(retained, offset)];
   }
 
-  #read(retained: RetainedBackup, offset: number): BackupReading {
-    const reader = new BackupReading(
+  #read(retained: RetainedBackup, offset: number): BackupReader {
+    const reader = new BackupReader(
       retained.backup,
       offset,
       this.#options.chunkBytes,
@@ -202,7 +202,7 @@ export class Backups {
     backup.prepare(() => {
       if (opening.cancelled) return;
       this.#openings.delete(opening);
-      const retained = { backup, readers: new Set<BackupReading>(), idleTicks: 0, ageTicks: 0 };
+      const retained = { backup, readers: new Set<BackupReader>(), idleTicks: 0, ageTicks: 0 };
       this.#retained.set(backup.id, retained);
       opening.done(null, this.#read(retained, 0));
     });

@@ -1,5 +1,5 @@
 import type { ByteString, DiskFailure, EngineRow, EngineSnapshot } from '@conclave/base';
-import { type KeyForm, PAGE_BYTES, encodeLeaf, rowBytes } from '@conclave/bbolt';
+import { type KeyRewrite, PAGE_BYTES, encodeLeaf, rowBytes } from '@conclave/bbolt';
 import { LEAF_BYTES } from './backup-format.js';
 import { RowScan } from '../rows/row-scan.js';
 
@@ -9,7 +9,7 @@ export interface BackupSection {
   readonly lo: Uint8Array;
   readonly hi: Uint8Array | null;
   /** How engine keys map to bucket keys. */
-  readonly form: KeyForm;
+  readonly form: KeyRewrite;
 }
 
 /** The start of a leaf, from which it can be rebuilt. */
@@ -80,7 +80,7 @@ export class LeafSource {
     }
   }
 
-  get #form(): KeyForm {
+  get #form(): KeyRewrite {
     return (this.#sections[this.#section] as BackupSection).form;
   }
 

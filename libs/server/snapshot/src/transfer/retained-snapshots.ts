@@ -40,7 +40,7 @@ export interface RetentionOptions {
   /** Maximum engine snapshots, whether in use or idle. */
   readonly retainedMax: number;
   /** How long an idle snapshot is retained. */
-  readonly keptTicks: number;
+  readonly retentionTicks: number;
 }
 
 export class RetainedSnapshots {
@@ -124,7 +124,7 @@ export class RetainedSnapshots {
 
   tick(): void {
     for (const retained of this.#retained) {
-      if (retained.users === 0 && ++retained.idleTicks >= this.#options.keptTicks)
+      if (retained.users === 0 && ++retained.idleTicks >= this.#options.retentionTicks)
         this.#drop(retained);
     }
   }

@@ -32,7 +32,7 @@ class MemberPair {
           clusterId: 7n,
           chunkBytes: 200,
           retainedMax: 2,
-          keptTicks: 20,
+          retentionTicks: 20,
           silenceTicksMax: 10,
           attemptsMax: 1,
           retryTicks: 1,
@@ -43,7 +43,7 @@ class MemberPair {
           rowBytesMax: 10_000,
           creditChunks: 3,
           flushBytes: 500,
-          keptTicks: 50,
+          retentionTicks: 50,
         },
       },
       {

@@ -32,7 +32,7 @@ export interface SnapshotReceiverOptions {
   readonly creditChunks: number;
   readonly flushBytes: number;
   /** How long an interrupted or complete snapshot is retained before it is discarded. */
-  readonly keptTicks: number;
+  readonly retentionTicks: number;
 }
 
 export interface SnapshotReceiverPorts {
@@ -124,7 +124,7 @@ export class SnapshotReceiver {
       return;
     }
     if (incoming === null && this.#complete === null) return;
-    if (++this.#idleTicks < this.#options.keptTicks) return;
+    if (++this.#idleTicks < this.#options.retentionTicks) return;
     if (incoming !== null && incoming.stage === 'finishing') return;
     this.#idleTicks = 0;
     this.#abandon();

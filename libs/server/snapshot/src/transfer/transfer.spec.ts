@@ -63,7 +63,7 @@ class Loopback {
         clusterId: 7n,
         chunkBytes: 200,
         retainedMax: 2,
-        keptTicks: 20,
+        retentionTicks: 20,
         silenceTicksMax: 10,
         attemptsMax: 1_000,
         retryTicks: 1,
@@ -89,7 +89,7 @@ class Loopback {
         rowBytesMax: 10_000,
         creditChunks: 3,
         flushBytes: 500,
-        keptTicks: 50,
+        retentionTicks: 50,
         ...this.receiverOptions,
       },
       {
@@ -622,7 +622,7 @@ describe('bounds', () => {
   });
 
   test('engine snapshots are limited, and idle ones expire', () => {
-    const loopback = new Loopback({ retainedMax: 1, keptTicks: 4, attemptsMax: 1 });
+    const loopback = new Loopback({ retainedMax: 1, retentionTicks: 4, attemptsMax: 1 });
     loopback.fill(10);
     loopback.hook = (frame) => (frame.type === 'snapshot-chunk' ? 'cut' : [frame]);
     expect(loopback.send()).toBeNull();
@@ -645,13 +645,13 @@ describe('bounds', () => {
   });
 
   test('a partial or untaken state expires', () => {
-    const half = new Loopback({ attemptsMax: 1 }, { keptTicks: 5 });
+    const half = new Loopback({ attemptsMax: 1 }, { retentionTicks: 5 });
     half.fill(10);
     half.hook = (frame, sent) => (sent === 6 ? 'cut' : [frame]);
     half.send();
     for (let i = 0; i < 10; i++) half.tick();
     expect(half.discarded).toEqual([2]);
-    const whole = new Loopback({}, { keptTicks: 5 });
+    const whole = new Loopback({}, { retentionTicks: 5 });
     whole.fill(10);
     whole.send();
     for (let i = 0; i < 10; i++) whole.tick();
@@ -724,7 +724,7 @@ describe('bounds', () => {
   });
 
   test('the entries after a resumable snapshot are retained until it expires', () => {
-    const loopback = new Loopback({ attemptsMax: 1, keptTicks: 5 });
+    const loopback = new Loopback({ attemptsMax: 1, retentionTicks: 5 });
     loopback.fill(10);
     loopback.hook = (frame, sent) => (sent === 4 ? 'cut' : [frame]);
     expect(loopback.send()).toBeNull();

@@ -167,7 +167,7 @@ export class Oracle implements ApplyObserver {
   }
 
   #recordPermissions({ auth, store: { revision } }: ObservedMachine): void {
-    const held = auth.keyRights({ username: GUEST, revision: auth.revision });
+    const held = auth.callerPermissions({ username: GUEST, revision: auth.revision });
     const keysIn = (right: 'read' | 'write'): ReadonlySet<string> => {
       if (!auth.enabled) return ALL;
       return new Set(

@@ -4,7 +4,7 @@
  * It runs as root, and an authentication error still counts as success. A store that is being
  * filled from another cluster is live but not ready, so that the member is not restarted.
  */
-import { type CallHandler, encodeUtf8, STORE_FILLING, Status } from '@conclave/base';
+import { type CallHandler, encodeUtf8, IMPORT_IN_PROGRESS, Status } from '@conclave/base';
 import { callOnce } from '@conclave/sockets';
 import { EtcdError, KvService, RangeRequest } from '@conclave/wire';
 
@@ -28,7 +28,8 @@ export function storeCheck(handler: CallHandler, timeoutMs: number): StoreCheck 
   return (serializable, done) => {
     const bytes = serializable ? local : linearizable;
     callOnce(handler, KvService.range.path, bytes, timeoutMs, (code, message) => {
-      const isReadable = AUTH_TEXTS.has(message) || (serializable && message === STORE_FILLING);
+      const isReadable =
+        AUTH_TEXTS.has(message) || (serializable && message === IMPORT_IN_PROGRESS);
       done(code === Status.OK || isReadable ? null : message);
     });
   };

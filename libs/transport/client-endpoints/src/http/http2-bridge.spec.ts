@@ -3,9 +3,9 @@ import { request as httpRequest } from 'node:http';
 import { type ClientHttp2Session, type IncomingHttpHeaders, connect } from 'node:http2';
 
 import { NO_PROBE, Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 
-import { ClientEdge } from '../client-endpoints.js';
+import { ClientEndpoints } from '../client-endpoints.js';
 import { StubMember } from '../testing/stub-member.js';
 
 interface TestRequest {
@@ -22,7 +22,7 @@ interface Reply {
 }
 
 let member: StubMember;
-let endpoints: ClientEdge;
+let endpoints: ClientEndpoints;
 let port: number;
 let session: ClientHttp2Session;
 let metrics = '# HELP a b\na 1\n';
@@ -30,7 +30,10 @@ let metrics = '# HELP a b\na 1\n';
 beforeEach(async () => {
   member = new StubMember();
   const exposition = (): string => metrics;
-  endpoints = new ClientEdge({}, { handler: member, view: member, probe: NO_PROBE, exposition });
+  endpoints = new ClientEndpoints(
+    {},
+    { handler: member, view: member, probe: NO_PROBE, exposition },
+  );
   port = (await endpoints.listen('http://127.0.0.1:0')).port;
   session = connect(`http://127.0.0.1:${port}`);
 });
@@ -113,7 +116,7 @@ test('keeps serving after requests whose headers contradict their body', async (
 });
 
 test('keeps serving after requests with random headers', async () => {
-  const seed = seedOf(process.env);
+  const seed = testSeed(process.env);
   const random = new Random(seed);
   const names = ['accept', 'content-length', 'expect', 'trailer', 'range', 'cookie', 'te', 'host'];
   const values = ['', '-1', 'abc', '100-continue', 'trailers', 'a=b; c', '\u00ff', '9'.repeat(30)];

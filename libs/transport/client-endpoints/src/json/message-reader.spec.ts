@@ -1,12 +1,12 @@
 import { Random, encodeUtf8 } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { METHODS_BY_HTTP_PATH, type MethodDescriptor } from '@conclave/wire';
 import { JsonBody } from './json-body.js';
 import { MessagePlans } from './message-plan.js';
 import { writeMessage } from './message-writer.js';
 
 const PLANS = new MessagePlans();
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 
 function method(path: string): MethodDescriptor<object, object> {
   return METHODS_BY_HTTP_PATH.get(path) as MethodDescriptor<object, object>;

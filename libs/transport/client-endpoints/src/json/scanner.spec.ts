@@ -1,8 +1,8 @@
 import { Random, encodeUtf8 } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 import { JsonScanner } from './scanner.js';
 
-const SEED = seedOf(process.env);
+const SEED = testSeed(process.env);
 
 /** Scans `text` in chunks of `size` bytes, and returns the value or the error text. */
 function scan(text: string | Uint8Array, size = 1 << 20): string {

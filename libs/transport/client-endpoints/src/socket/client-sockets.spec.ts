@@ -2,7 +2,7 @@
 import { request as httpRequest } from 'node:http';
 
 import { type ClientCallEvents, EMPTY_METADATA, Status } from '@conclave/base';
-import { CallOpener } from '@conclave/call-mux';
+import { MuxClient } from '@conclave/call-mux';
 import { FrameSocket } from '@conclave/peer-links';
 import {
   decodeLinkFrames,
@@ -17,12 +17,12 @@ import {
 import { NO_PROBE, type Probe } from '@conclave/base';
 import { WebSocket } from 'ws';
 
-import { ClientEdge, type ClientEndpointsOptions } from '../client-endpoints.js';
+import { ClientEndpoints, type ClientEndpointsOptions } from '../client-endpoints.js';
 import { StubMember } from '../testing/stub-member.js';
 import { CLIENT_SOCKET_PATH } from './client-sockets.js';
 
 let member: StubMember;
-let endpoints: ClientEdge;
+let endpoints: ClientEndpoints;
 let port: number;
 let counts: Map<string, number>;
 let logs: string[];
@@ -41,7 +41,12 @@ async function start(options: ClientEndpointsOptions = {}): Promise<void> {
   member = new StubMember();
   counts = new Map();
   logs = [];
-  endpoints = new ClientEdge(options, { handler: member, view: member, probe, exposition: String });
+  endpoints = new ClientEndpoints(options, {
+    handler: member,
+    view: member,
+    probe,
+    exposition: String,
+  });
   port = (await endpoints.listen('http://127.0.0.1:0')).port;
 }
 
@@ -71,7 +76,7 @@ function rejectedUpgrade(headers: Record<string, string>): Promise<[number, stri
   });
 }
 
-async function connect(): Promise<CallOpener> {
+async function connect(): Promise<MuxClient> {
   const ws = dial();
   await opened(ws);
   const clock = { monotonicMs: () => performance.now(), wallMs: () => 0 };
@@ -97,8 +102,8 @@ async function connect(): Promise<CallOpener> {
           };
           const scheduler = { yieldTo: (task: () => void) => void setImmediate(task) };
           const owner = { members() {}, closed() {} };
-          const opener = new CallOpener(socket, options, owner, { scheduler, deadlines: null });
-          socket.handTo(opener);
+          const opener = new MuxClient(socket, options, owner, { scheduler, deadlines: null });
+          socket.setEvents(opener);
           opener.welcomed(welcome);
           resolve(opener);
         },
@@ -117,7 +122,7 @@ interface Ended {
 }
 
 function unaryCall(
-  opener: CallOpener,
+  opener: MuxClient,
   method: string,
   message: Uint8Array,
   metadata = EMPTY_METADATA,

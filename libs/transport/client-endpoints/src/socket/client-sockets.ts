@@ -19,7 +19,7 @@ import {
   type ServerCallEvents,
   Status,
 } from '@conclave/base';
-import { CallAnswerer, type CallsPorts, type SocketEnd } from '@conclave/call-mux';
+import { MuxServer, type CallsPorts, type SocketEnd } from '@conclave/call-mux';
 import { DeadlineWheel } from '@conclave/grpc';
 import { FrameSocket, readClientHello, refusal, SOCKET_LIMITS } from '@conclave/peer-links';
 import {
@@ -60,7 +60,7 @@ export class ClientSockets {
     deadlines: new DeadlineWheel(),
   };
   /** Open sockets. The value is null until the handshake completes. */
-  readonly #sockets = new Map<FrameSocket, CallAnswerer | null>();
+  readonly #sockets = new Map<FrameSocket, MuxServer | null>();
   /** The shutdown message. Once it is set, new connections are rejected. */
   #shutdownMessage: string | null = null;
   #whenEmpty: (() => void) | null = null;
@@ -139,10 +139,10 @@ export class ClientSockets {
     const { cancelBurst, cancelsPerSecond } = this.#limits;
     const cancels = new TokenBucket(cancelBurst, cancelsPerSecond, performance.now());
     const ports = { ...this.#calls, allowsCancel: () => cancels.take(performance.now()) };
-    const answerer = new CallAnswerer(socket, this.#limits, this.#handler, peer, () => {}, ports);
+    const answerer = new MuxServer(socket, this.#limits, this.#handler, peer, () => {}, ports);
     if (frames >= CallFrames.UNARY) answerer.allowUnary();
     this.#sockets.set(socket, answerer);
-    socket.handTo({
+    socket.setEvents({
       message: (frames) => answerer.message(frames),
       drained: () => answerer.drained(),
       closed: (reason, end) => {
@@ -150,12 +150,12 @@ export class ClientSockets {
         this.#onClosed(socket, reason, end, peer);
       },
     });
-    if (this.#shutdownMessage !== null) answerer.leave(this.#shutdownMessage);
+    if (this.#shutdownMessage !== null) answerer.drain(this.#shutdownMessage);
   }
 
   #rejectHello(socket: FrameSocket, { code, text }: RefusalReason, peer: PeerIdentity): void {
     socket.send(encodeLinkFrames([refusal(code, text)]));
-    socket.handTo(IGNORED);
+    socket.setEvents(IGNORED);
     socket.close(code);
     this.#onClosed(socket, text, 'violation', peer);
   }
@@ -187,13 +187,13 @@ export class ClientSockets {
     const grace = setTimeout(() => {
       for (const [socket, answerer] of this.#sockets) {
         if (answerer === null) socket.close(text);
-        else answerer.breakOff(text);
+        else answerer.abort(text);
       }
     }, graceMs);
     this.#whenEmpty = () => {
       clearTimeout(grace);
       done();
     };
-    for (const answerer of this.#sockets.values()) answerer?.leave(text);
+    for (const answerer of this.#sockets.values()) answerer?.drain(text);
   }
 }

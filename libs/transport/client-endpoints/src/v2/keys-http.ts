@@ -27,9 +27,9 @@ import type { V2Limits } from './v2-limits.js';
 export interface KeysPorts {
   /** Serves `conclave.V2`. */
   readonly handler: CallHandler;
-  readonly askers: Pick<V2Authenticator, 'of' | 'forget'>;
+  readonly authenticator: Pick<V2Authenticator, 'authenticate' | 'evict'>;
   /** Sends an error. Defaults to `sendKeyError`. */
-  readonly refuse?: (response: ServerResponse, error: KeyError) => void;
+  readonly sendError?: (response: ServerResponse, error: KeyError) => void;
 }
 
 const ROUTE = '/v2/keys';
@@ -66,24 +66,29 @@ export class KeysHttp {
   constructor(limits: V2Limits, ports: KeysPorts) {
     this.#limits = limits;
     this.#ports = ports;
-    this.#sendError = ports.refuse ?? sendKeyError;
+    this.#sendError = ports.sendError ?? sendKeyError;
     this.bodies = new BodyReader(limits);
   }
 
   /** `path` is relative to `/v2/keys`. The caller has validated the method. */
   handle(request: IncomingMessage, response: ServerResponse, path: string): void {
     if (!hasForm(request)) {
-      this.answer(request, response, path, NO_BODY);
+      this.handleWithBody(request, response, path, NO_BODY);
       return;
     }
     this.bodies.read(request, (body) => {
       if (typeof body === 'string') this.#sendError(response, BODY_ERRORS[body]);
-      else this.answer(request, response, path, body);
+      else this.handleWithBody(request, response, path, body);
     });
   }
 
   /** Like `handle`, for a request whose body has already been read. */
-  answer(request: IncomingMessage, response: ServerResponse, path: string, body: Buffer): void {
+  handleWithBody(
+    request: IncomingMessage,
+    response: ServerResponse,
+    path: string,
+    body: Buffer,
+  ): void {
     const mark = request.url?.indexOf('?') ?? -1;
     const query = mark < 0 ? '' : (request.url as string).slice(mark + 1);
     // A body without a content type is not a form.
@@ -96,11 +101,11 @@ export class KeysHttp {
     }
     const v2Request = read.request;
     const attempt = (mayRetry: boolean): void => {
-      this.#ports.askers.of(request, ROUTE, (caller) => {
+      this.#ports.authenticator.authenticate(request, ROUTE, (caller) => {
         if (response.destroyed) return;
         const failed = (error: KeyError): void => {
           // The cached token may have expired.
-          const isStale = error === UNAUTHORIZED && this.#ports.askers.forget(request);
+          const isStale = error === UNAUTHORIZED && this.#ports.authenticator.evict(request);
           if (isStale && mayRetry) attempt(false);
           else this.#sendError(response, error);
         };

@@ -1,7 +1,7 @@
 /** Serves `/v2/members` and `/v2/machines` through the Cluster service, and `/v2/stats`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type CallHandler, Status, type StatusCode, hexId, quoteText } from '@conclave/base';
-import { type LocalCaller, callOnce, urlFault } from '@conclave/sockets';
+import { type LocalCaller, callOnce, memberUrlError } from '@conclave/sockets';
 import {
   EtcdError,
   ClusterService,
@@ -94,7 +94,7 @@ export class MembersHttp {
     route: string,
     next: (caller: LocalCaller) => void,
   ): void {
-    this.#ports.authenticator.of(request, route, (caller) => {
+    this.#ports.authenticator.authenticate(request, route, (caller) => {
       if (response.destroyed) return;
       if (caller === null) sendMessage(response, 401, 'Insufficient credentials');
       else next(caller);
@@ -195,7 +195,7 @@ export class MembersHttp {
           return;
         }
         // The cached token may have expired, so the next request logs in again.
-        if (isAuthError(message)) this.#ports.authenticator.forget(response.req);
+        if (isAuthError(message)) this.#ports.authenticator.evict(response.req);
         sendCallError(response, code, message, notFound);
       },
       caller,
@@ -257,5 +257,5 @@ function parsePeerUrls(body: Buffer): { readonly urls: string[]; readonly error:
   }
   const urls = given.map((url: string) => url.trim());
   if (urls.length === 0) return { urls, error: 'no valid URLs given' };
-  return { urls, error: urls.map(urlFault).find((error) => error !== null) ?? null };
+  return { urls, error: urls.map(memberUrlError).find((error) => error !== null) ?? null };
 }

@@ -35,7 +35,11 @@ export class V2Authenticator {
   }
 
   /** Calls `done` with null if the login fails. */
-  of(request: IncomingMessage, route: string, done: (caller: LocalCaller | null) => void): void {
+  authenticate(
+    request: IncomingMessage,
+    route: string,
+    done: (caller: LocalCaller | null) => void,
+  ): void {
     const headers = readJsonHeaders(request.rawHeaders);
     const metadata: Metadata = headers.ok ? headers.metadata : new Map();
     const http = { method: request.method ?? '', route };
@@ -58,7 +62,7 @@ export class V2Authenticator {
   }
 
   /** Evicts the request's cached token, and returns whether there was one. */
-  forget(request: IncomingMessage): boolean {
+  evict(request: IncomingMessage): boolean {
     const basic = BASIC.exec(request.headers.authorization ?? '')?.[1];
     return basic !== undefined && this.#tokens.delete(hashOf(basic));
   }

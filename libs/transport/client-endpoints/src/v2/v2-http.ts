@@ -39,7 +39,7 @@ export class V2Http {
     const authenticator = new V2Authenticator(handler);
     const { requestTimeoutMs } = limits;
     this.#clusterId = clusterId;
-    this.#keys = new KeysHttp(limits, { handler, askers: authenticator });
+    this.#keys = new KeysHttp(limits, { handler, authenticator });
     this.#members = new MembersHttp({
       handler,
       bodies: this.#keys.bodies,

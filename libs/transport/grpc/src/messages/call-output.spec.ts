@@ -1,14 +1,14 @@
-import { MESSAGE_HEAD_BYTES, putMessageHead } from '@conclave/base';
+import { MESSAGE_PREFIX_BYTES, putMessagePrefix } from '@conclave/base';
 import { CallOutput } from './call-output.js';
 
 const message = (length: number, fill: number): Uint8Array => new Uint8Array(length).fill(fill);
 
 function framed(messages: readonly Uint8Array[]): Uint8Array {
-  const size = messages.reduce((sum, { length }) => sum + length + MESSAGE_HEAD_BYTES, 0);
+  const size = messages.reduce((sum, { length }) => sum + length + MESSAGE_PREFIX_BYTES, 0);
   const out = new Uint8Array(size);
   let at = 0;
   for (const one of messages) {
-    at = putMessageHead(one.length, out, at);
+    at = putMessagePrefix(one.length, out, at);
     out.set(one, at);
     at += one.length;
   }

@@ -4,7 +4,7 @@
  * `bytes` counts the unwritten bytes, including each message's prefix. The prefix has five bytes
  * for gRPC and none for plain HTTP.
  */
-import { LongMessage, assertEq, assertLe } from '@conclave/base';
+import { ChunkedMessage, assertEq, assertLe } from '@conclave/base';
 
 import { Frame, FRAME_HEADER_BYTES, writeFrameHeader } from '../http2/frames.js';
 import { MESSAGE_PREFIX_BYTES, writeMessagePrefix } from './framing.js';
@@ -14,20 +14,20 @@ import type { OutBuffer } from '../http2/out-buffer.js';
 export class CallOutput {
   bytes = 0;
   readonly prefixBytes: number;
-  #first: Uint8Array | LongMessage | null = null;
+  #first: Uint8Array | ChunkedMessage | null = null;
   /** The bytes of the first message that have been written, including its prefix. */
   #sentBytes = 0;
-  #more: (Uint8Array | LongMessage)[] | null = null;
+  #more: (Uint8Array | ChunkedMessage)[] | null = null;
   #nextMore = 0;
   /** The queued buffers that already contain prefixed messages. */
-  readonly #framed = new Set<Uint8Array | LongMessage>();
+  readonly #framed = new Set<Uint8Array | ChunkedMessage>();
 
   constructor(prefixBytes = MESSAGE_PREFIX_BYTES) {
     this.prefixBytes = prefixBytes;
   }
 
   /** If there are no prefixes, the message must not be empty. */
-  push(message: Uint8Array | LongMessage): void {
+  push(message: Uint8Array | ChunkedMessage): void {
     this.bytes += this.prefixBytes + message.length;
     if (this.#first === null) this.#first = message;
     else if (this.#more === null) this.#more = [message];
@@ -56,7 +56,7 @@ export class CallOutput {
   /** Copies the first message if it would otherwise pin a much larger buffer. */
   own(): void {
     const first = this.#first;
-    if (first === null || first instanceof LongMessage) return;
+    if (first === null || first instanceof ChunkedMessage) return;
     if (first.buffer.byteLength > 2 * first.length) this.#first = first.slice();
   }
 
@@ -75,12 +75,12 @@ export class CallOutput {
     let at = from;
     const end = from + length;
     while (at < end) {
-      const message = this.#first as Uint8Array | LongMessage;
+      const message = this.#first as Uint8Array | ChunkedMessage;
       if (this.#sentBytes < this.prefixBytes) at = this.#takePrefix(message, out, at, end);
       const lo = this.#sentBytes - this.prefixBytes;
       if (lo < 0) return;
       const take = Math.min(end - at, message.length - lo);
-      if (message instanceof LongMessage) message.take(out, at, take);
+      if (message instanceof ChunkedMessage) message.take(out, at, take);
       else out.set(take === message.length ? message : message.subarray(lo, lo + take), at);
       at += take;
       this.#sentBytes += take;
@@ -89,7 +89,7 @@ export class CallOutput {
   }
 
   #takePrefix(
-    message: Uint8Array | LongMessage,
+    message: Uint8Array | ChunkedMessage,
     out: Uint8Array,
     from: number,
     end: number,
@@ -114,7 +114,7 @@ export class CallOutput {
       this.#first = null;
       return;
     }
-    const first = more[this.#nextMore++] as Uint8Array | LongMessage;
+    const first = more[this.#nextMore++] as Uint8Array | ChunkedMessage;
     this.#first = first;
     if (this.#framed.size > 0 && this.#framed.delete(first)) this.#sentBytes = this.prefixBytes;
     if (this.#nextMore === more.length) {

@@ -1,5 +1,5 @@
 import { Random } from '@conclave/base';
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 
 import { MessageReader, writeMessagePrefix } from './framing.js';
 
@@ -21,7 +21,7 @@ function readAll(reader: MessageReader, chunk: Uint8Array): Uint8Array[] {
 }
 
 test('reassembles messages for any chunk boundaries', () => {
-  const seed = seedOf(process.env);
+  const seed = testSeed(process.env);
   console.info(`SEED=${seed}`);
   const random = new Random(seed);
   for (let round = 0; round < 200; round++) {

@@ -5,7 +5,7 @@
 import {
   type CallHandler,
   type RequestHeaders,
-  type LongMessage,
+  type ChunkedMessage,
   type ServerCall,
   type ServerCallEvents,
   Status,
@@ -95,7 +95,7 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     this.host.scheduleWrite(this);
   }
 
-  sendLong(message: LongMessage): boolean {
+  sendChunked(message: ChunkedMessage): boolean {
     return this.#send(message);
   }
 
@@ -103,7 +103,7 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     return this.#send(message);
   }
 
-  #send(message: Uint8Array | LongMessage): boolean {
+  #send(message: Uint8Array | ChunkedMessage): boolean {
     if (!this.#mayQueue()) return true;
     const output = this.output;
     output.push(message);

@@ -8,7 +8,7 @@
  * `scheduleWrite`, and the connection later calls `write`.
  */
 import {
-  LongMessage,
+  ChunkedMessage,
   Status,
   type StatusCode,
   type UnaryHandler,
@@ -145,10 +145,10 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
     return this.#state === 'open';
   }
 
-  onResponse(_call: UnaryServerCall, message: Uint8Array | LongMessage): void {
+  onResponse(_call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void {
     if (this.#state !== 'open') return;
     const length = MESSAGE_PREFIX_BYTES + message.length;
-    if (length > FRAME_BYTES_MAX || message instanceof LongMessage) this.output.push(message);
+    if (length > FRAME_BYTES_MAX || message instanceof ChunkedMessage) this.output.push(message);
     else this.#response = message;
     this.host.countMessage();
     this.host.countQueued(length);

@@ -1,5 +1,5 @@
 /** Seeded random data and mutations for fuzz tests. */
-import { seedOf } from '@conclave/testkit';
+import { testSeed } from '@conclave/testkit';
 
 /** A deterministic random number generator. */
 export class FuzzRandom {
@@ -24,7 +24,7 @@ export class FuzzRandom {
 
 /** Returns a generator and prints its seed. Set `SEED` to override it. */
 export function seeded(): FuzzRandom {
-  const seed = seedOf(process.env);
+  const seed = testSeed(process.env);
   console.info(`SEED=${seed}`);
   return new FuzzRandom(seed);
 }

@@ -38,7 +38,7 @@ const UNSUPPORTED: ReadonlySet<string> = new Set([
 ]);
 
 /** Returns why the configured suites cannot be used, or null. */
-export function cipherFault(names: readonly string[]): string | null {
+export function cipherSuitesError(names: readonly string[]): string | null {
   const usable = names.filter((name) => !UNSUPPORTED.has(name));
   const unknown = usable.find((name) => !NAMES.has(name) && !TLS13.includes(name));
   if (unknown !== undefined) return `unexpected TLS cipher suite ${JSON.stringify(unknown)}`;

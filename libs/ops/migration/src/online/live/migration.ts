@@ -5,7 +5,7 @@
  * All progress is stored on the target, so an interrupted migration is resumed by running it again.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { countText } from '@conclave/base';
+import { formatCount } from '@conclave/base';
 import type { RemoteCluster } from '../remote-cluster.js';
 import { ConclaveTarget } from './conclave-target.js';
 import { EtcdTarget } from './etcd-target.js';
@@ -107,7 +107,7 @@ async function prepare(
     const startMs = performance.now();
     const { target: filled, copied } = await ConclaveTarget.fill(ports, report.bar('copying'));
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
-    const count = countText(copied);
+    const count = formatCount(copied);
     report.log(`copied up to revision ${filled.revision}: ${count} versions in ${seconds} s`);
     return filled;
   }

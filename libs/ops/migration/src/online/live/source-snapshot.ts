@@ -55,7 +55,7 @@ export class SourceSnapshot {
         }
       }
       const database = openDatabase(file);
-      await database.compareSum(() => undefined);
+      await database.verifyChecksum(() => undefined);
       return new SourceSnapshot(remove, database);
     } catch (error) {
       remove();

@@ -9,7 +9,7 @@
  * 4. Enable client writes on the target.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { countText, shownBytes } from '@conclave/base';
+import { formatCount, escapeBytes } from '@conclave/base';
 import { EventType, ImportService, ImportStep } from '@conclave/wire';
 import type { RemoteCluster } from '../remote-cluster.js';
 import { LeaseKeeper } from './lease-keeper.js';
@@ -57,7 +57,7 @@ export async function switchOver(
   const late = await writtenAfter(source, revision);
   if (late.length > 0) {
     throw new Error(
-      `--to is missing ${countText(late.length, 'put')} that --from received after the switch: ${late.slice(0, NAMED_MAX).join(', ')}. ` +
+      `--to is missing ${formatCount(late.length, 'put')} that --from received after the switch: ${late.slice(0, NAMED_MAX).join(', ')}. ` +
         'Stop the remaining clients of --from, then write these keys to --to',
     );
   }
@@ -109,7 +109,7 @@ async function quietRevision(
       throw new Error('another command has already completed the migration');
     if (revision > remindedAt) {
       report.log(
-        `--from is still receiving writes: ${countText(revision - remindedAt, 'revision')} in the last 10 s`,
+        `--from is still receiving writes: ${formatCount(revision - remindedAt, 'revision')} in the last 10 s`,
       );
     }
     remindedMs = nowMs;
@@ -175,7 +175,7 @@ async function writtenAfter(source: RemoteCluster, revision: number): Promise<st
   try {
     for await (const { events } of source.watch(revision + 1, signal)) {
       for (const { type, kv } of events) {
-        if (type === EventType.PUT && kv !== null) keys.push(`"${shownBytes(kv.key)}"`);
+        if (type === EventType.PUT && kv !== null) keys.push(`"${escapeBytes(kv.key)}"`);
       }
     }
   } catch (error) {

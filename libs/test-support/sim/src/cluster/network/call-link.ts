@@ -5,9 +5,9 @@
  */
 import { type CallHandler, assert, peerAt } from '@conclave/base';
 import {
-  CallAnswerer,
-  CallOpener,
-  type CallOpenerEvents,
+  MuxServer,
+  MuxClient,
+  type MuxClientEvents,
   type CallsOptions,
   type FrameSocketEvents,
   type MessageSocket,
@@ -42,8 +42,8 @@ export function linkOptions(callCreditBytes: number): CallsOptions {
 
 export class CallLink {
   readonly connection: Connection;
-  readonly opener: CallOpener;
-  readonly answerer: CallAnswerer;
+  readonly opener: MuxClient;
+  readonly answerer: MuxServer;
   readonly #openerEnd: SimSocket;
 
   constructor(
@@ -51,7 +51,7 @@ export class CallLink {
     opener: Host,
     server: Host,
     handler: CallHandler,
-    events: CallOpenerEvents,
+    events: MuxClientEvents,
   ) {
     const { links, linkOptions: options } = context;
     const connection = new Connection(links, opener, server, {
@@ -64,10 +64,10 @@ export class CallLink {
     const far = new SimSocket(connection, back, there, fellBehind);
     const portsOf = ({ scheduler }: Host) => ({ scheduler, deadlines: null });
     this.connection = connection;
-    this.opener = new CallOpener(near, options, events, portsOf(opener));
+    this.opener = new MuxClient(near, options, events, portsOf(opener));
     const peer = peerAt(opener.name);
     const ended = (): void => undefined;
-    this.answerer = new CallAnswerer(far, options, handler, peer, ended, portsOf(server));
+    this.answerer = new MuxServer(far, options, handler, peer, ended, portsOf(server));
     near.pair(far, this.opener);
     far.pair(near, this.answerer);
     this.#openerEnd = near;
@@ -114,7 +114,7 @@ class SimSocket implements MessageSocket {
     this.#send(bytes, false);
   }
 
-  sendAndTell(bytes: Uint8Array): void {
+  sendAndNotify(bytes: Uint8Array): void {
     this.#fellBehind();
     this.#send(bytes, true);
   }

@@ -5,11 +5,11 @@
  */
 import type { CallHandler, Channel } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
-import type { MemberPorts, PeerNetwork, PeerSide } from '@conclave/member';
+import type { MemberPorts, PeerNetwork, PeerNetworkEvents } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
 import type { StateMachine } from '@conclave/statemachine';
 import {
-  type HelloAnswer,
+  type HelloResponse,
   MessageType,
   type RaftMessage,
   type RefusalReason,
@@ -66,19 +66,19 @@ const HELLO_MS = 1_000;
 export class SimPeerNetwork implements PeerNetwork {
   readonly #context: PeerContext;
   readonly #self: PeerMember;
-  readonly #side: PeerSide;
+  readonly #side: PeerNetworkEvents;
   readonly #peers = new Map<bigint, Peer>();
   /** By member ID, the sessions whose frames are accepted. */
   readonly #incoming = new Map<bigint, Session>();
 
-  constructor(context: PeerContext, self: PeerMember, side: PeerSide) {
+  constructor(context: PeerContext, self: PeerMember, side: PeerNetworkEvents) {
     this.#context = context;
     this.#self = self;
     this.#side = side;
   }
 
   /** The member's handlers for gateways and peers. */
-  get side(): PeerSide {
+  get side(): PeerNetworkEvents {
     return this.#side;
   }
 
@@ -177,12 +177,12 @@ export class SimPeerNetwork implements PeerNetwork {
       if (other === null) return;
       other.#side.admit(hello, path, (reason) => {
         const { peerURLs: _, ...identity } = other.#side.identity();
-        const answer: HelloAnswer = { type: 'hello-answer', ...identity };
+        const answer: HelloResponse = { type: 'hello-answer', ...identity };
         const session = { member: this.#self, generation: host.generation };
         if (reason === null && path === '/raft') other.#incoming.set(hello.from, session);
         network.send(target.host, host, network.latencyMs(), false, () => {
           if (reason !== null) done(reason);
-          else if (this.#side.judgeAnswer(answer, id) === null) done(null);
+          else if (this.#side.validateHelloResponse(answer, id) === null) done(null);
         });
       });
     });
@@ -241,7 +241,7 @@ export class SimPeerNetwork implements PeerNetwork {
   }
 
   /** Fetches the member list from the first reachable member, even if that list is stale. */
-  askMembers: MemberPorts['askMembers'] = (urls, done) => {
+  fetchMembers: MemberPorts['fetchMembers'] = (urls, done) => {
     const { network } = this.#context.links;
     const target = this.#firstReachable(urls);
     this.#self.host.after(2 * network.latencyMs(), () => {

@@ -1,6 +1,6 @@
 /** Both ends of a snapshot stream between two members. */
 import { assert } from '@conclave/base';
-import type { PeerSide } from '@conclave/member';
+import type { PeerNetworkEvents } from '@conclave/member';
 import type {
   IncomingEvents,
   IncomingStream,
@@ -14,7 +14,7 @@ import type { Host } from '../processes/host.js';
 /** The receiving member. `network` is null unless it is listening. */
 interface SnapshotTarget {
   readonly host: Host;
-  readonly network: { readonly side: PeerSide } | null;
+  readonly network: { readonly side: PeerNetworkEvents } | null;
 }
 
 /** The number of queued chunks at which the stream applies backpressure. */

@@ -3,8 +3,8 @@
  * of `peer-links`. It redials one URL whenever the link closes, and forwards the member's status
  * reports.
  */
-import type { CallOpenerEvents } from '@conclave/call-mux';
-import type { DialOwner, Dialling, LinkOwner } from '@conclave/router';
+import type { MuxClientEvents } from '@conclave/call-mux';
+import type { DialOwner, DialHandle, LinkOwner } from '@conclave/router';
 import { CallLink, type LinkContext } from '../network/call-link.js';
 import type { Host } from './host.js';
 import type { SimMember } from './member.js';
@@ -23,7 +23,7 @@ interface Link {
 const DIAL_MS = 200;
 const REPORT_MS = 250;
 
-export class SimDial implements Dialling {
+export class SimDial implements DialHandle {
   readonly url: string;
   readonly #context: DialContext;
   readonly #host: Host;
@@ -61,7 +61,7 @@ export class SimDial implements Dialling {
     if (member === undefined || !this.#reaches(member)) return false;
     const { id: memberId, host, handler } = member;
     const { clusterId } = this.#context;
-    const owner = this.#owner.met({ clusterId, memberId, name: host.name });
+    const owner = this.#owner.connected({ clusterId, memberId, name: host.name });
     if (typeof owner === 'string') return false;
     const calls = new CallLink(this.#context, this.#host, host, handler, this.#eventsFor(owner));
     const link = { member, calls };
@@ -72,7 +72,7 @@ export class SimDial implements Dialling {
     return true;
   }
 
-  #eventsFor(owner: LinkOwner): CallOpenerEvents {
+  #eventsFor(owner: LinkOwner): MuxClientEvents {
     return {
       members: (frame) => owner.members(frame),
       closed: (reason) => {

@@ -62,12 +62,12 @@ export function toMemberOptions(
     replica: { ...defaults.replica, flushBytes, flushIntervalMs, overlayBytesMax },
     watch: { ...defaults.watch, fragmentBytesMax, historyRowsMax, streamQueueBytesMax },
     snapshots: {
-      sender: { ...defaults.snapshots.sender, chunkBytes, keptTicks: 50, silenceTicksMax: 50 },
+      sender: { ...defaults.snapshots.sender, chunkBytes, retentionTicks: 50, silenceTicksMax: 50 },
       receiver: {
         rowBytesMax: 1 << 20,
         creditChunks: 4,
         flushBytes: 4 * chunkBytes,
-        keptTicks: 100,
+        retentionTicks: 100,
       },
     },
   };

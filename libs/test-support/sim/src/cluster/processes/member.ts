@@ -4,18 +4,18 @@
  */
 import { type CallHandler, NO_PROBE, type Probe, Random, crc32c } from '@conclave/base';
 import {
-  type FoundingFlags,
-  JOINING,
+  type BootstrapFlags,
+  JOINING_LOG,
   type KnownPeer,
   Member,
   type MemberPorts,
   NOT_READY,
   type OpenedMember,
-  Pulse,
-  foundedWith,
-  foundersOf,
+  PollLoop,
+  newClusterLog,
+  resolveInitialMembers,
   openMember,
-  swappedFor,
+  detectSwappedDirectory,
 } from '@conclave/member';
 import type { DurableLog } from '@conclave/log';
 import type { Replica } from '@conclave/replica';
@@ -72,7 +72,7 @@ export class SimMember {
   readonly #random: Random;
   readonly #initialMembers: readonly KnownPeer[] | null;
   /** The bootstrap flags of the process. */
-  flags: FoundingFlags;
+  flags: BootstrapFlags;
   /** Whether its data directory was wiped. Its peers must reject it from then on. */
   isWiped = false;
   /** Whether its disk was replaced by an older image. The member must detect that and exit. */
@@ -265,9 +265,9 @@ export class SimMember {
       memberId: this.id,
       incarnation: this.#random.uint64() | 1n,
     };
-    const initialMembers = foundersOf(this.flags, idOf);
-    const beginning = this.#initialMembers === null ? JOINING : foundedWith(initialMembers);
-    this.#open({ identity, beginning }, known);
+    const initialMembers = resolveInitialMembers(this.flags, idOf);
+    const beginning = this.#initialMembers === null ? JOINING_LOG : newClusterLog(initialMembers);
+    this.#open({ identity, initialLog: beginning }, known);
   }
 
   #open(bootstrap: Parameters<typeof openMember>[1], known: readonly KnownPeer[]): void {
@@ -287,7 +287,7 @@ export class SimMember {
       (failure, opened) => {
         if (opened === null)
           return this.#context.startFailed(this, failure?.message ?? 'no reason');
-        const swapped = swappedFor(opened, this.flags, opened.machine.members, idOf);
+        const swapped = detectSwappedDirectory(opened, this.flags, opened.machine.members, idOf);
         if (swapped === null) this.#run(opened, known);
         else this.#context.startFailed(this, `the directory of m${swapped} was expected`);
       },
@@ -301,7 +301,7 @@ export class SimMember {
     const running = this.#running;
     running.resume(() => {
       this.#isListening = true;
-      new Pulse(running, {
+      new PollLoop(running, {
         clock: host.clock,
         after: (ms, task) => host.later(ms, task),
       }).start();
@@ -319,19 +319,19 @@ export class SimMember {
       probe: this.#probe(),
       random: this.#random.fork(),
       later: (task, ms) => (ms > 0 ? host.after(ms, task) : host.scheduler.yieldTo(task)),
-      aboutPeers: this.disk.home.aboutPeers,
+      peerFiles: this.disk.home.peerFiles,
       known,
-      told,
+      configuredMembers: told,
       seeds: others.flatMap((one) => one.peerURLs),
       network: (side) => {
         this.#network = new SimPeerNetwork(this.#context, this, side);
         return this.#network;
       },
-      askMembers: (urls, done) => this.#network?.askMembers(urls, done),
+      fetchMembers: (urls, done) => this.#network?.fetchMembers(urls, done),
       sha256: checksum,
       newBackupId: () => this.#random.uint64().toString(16),
       newMemberId: (urls) => idOf(urls),
-      askHashes: (_revision, done) => done([]),
+      requestHashes: (_revision, done) => done([]),
       fatal: (message) => this.#context.fatal(this, message),
       removed: (exitDelayMs) => this.#onRemoved(exitDelayMs),
     };

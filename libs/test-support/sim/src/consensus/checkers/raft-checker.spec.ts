@@ -1,6 +1,6 @@
 /** Tests each rule with a history that violates it. */
 import {
-  type Append,
+  type RaftAppend,
   EMPTY_CONF_STATE,
   type RawNode,
   type SlotConfState,
@@ -41,7 +41,7 @@ class Fixture {
     return { slot, node: this.views[slot] as unknown as RawNode, confState };
   }
 
-  write(slot: number, entries: Entry[], hardState: SlotHardState | null = null): Append {
+  write(slot: number, entries: Entry[], hardState: SlotHardState | null = null): RaftAppend {
     const append = { sequence: ++this.#sequence, hardState, entries, messages: [] };
     this.checker.emitted(this.member(slot), append);
     const last = entries[entries.length - 1];

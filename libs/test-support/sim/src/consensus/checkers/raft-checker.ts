@@ -5,7 +5,7 @@
  * The cost is a few comparisons per event, and one small hash per entry and member.
  */
 import { assertDefined } from '@conclave/base';
-import type { Append, SlotConfState, SlotHardState } from '@conclave/raft';
+import type { RaftAppend, SlotConfState, SlotHardState } from '@conclave/raft';
 import { type Entry, EntryType, type RaftMessage } from '@conclave/wire';
 import { failSafety } from '../../failure.js';
 import { confText } from '../transcript.js';
@@ -106,7 +106,7 @@ export class RaftChecker {
   }
 
   /** Records the append of a Ready, which updates the in-memory log. */
-  emitted(member: CheckedMember, append: Append): void {
+  emitted(member: CheckedMember, append: RaftAppend): void {
     const model = this.#model(member.slot);
     const { entries } = append;
     const first = entries[0];
@@ -190,7 +190,7 @@ export class RaftChecker {
   }
 
   /** Records that an append is durable. Appends must complete in order. */
-  persisted(slot: number, append: Append): void {
+  persisted(slot: number, append: RaftAppend): void {
     const model = this.#model(slot);
     const next = model.inFlight.shift();
     if (next === undefined || next.sequence !== append.sequence) {

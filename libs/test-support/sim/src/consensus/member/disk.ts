@@ -7,7 +7,7 @@
  */
 import { assert, assertLe, type Index, type Random, type Term } from '@conclave/base';
 import type { BadRead, Damage } from '../raft-scenario.js';
-import type { Append, SlotConfState, SlotHardState, SlotSnapshotMeta } from '@conclave/raft';
+import type { RaftAppend, SlotConfState, SlotHardState, SlotSnapshotMeta } from '@conclave/raft';
 import type { Entry } from '@conclave/wire';
 
 /** The contents of a log at startup. */
@@ -19,7 +19,7 @@ export interface Recovered {
 
 /** A durable log. Callbacks run asynchronously, in order, and never after a crash. */
 export interface MemberStore {
-  append(append: Append, done: () => void): void;
+  append(append: RaftAppend, done: () => void): void;
   /** Discards the entries up to and including `index`. */
   cutTo(index: Index, term: Term, confState: SlotConfState, done: () => void): void;
   /**
@@ -55,7 +55,7 @@ export interface DiskPorts {
 }
 
 type Write =
-  | { readonly type: 'append'; readonly append: Append; readonly done: () => void }
+  | { readonly type: 'append'; readonly append: RaftAppend; readonly done: () => void }
   | { readonly type: 'cut'; readonly cut: SlotSnapshotMeta; readonly done: () => void }
   | {
       readonly type: 'reset';
@@ -94,7 +94,7 @@ export class ModelDisk implements MemberStore {
     return this.#cut.index + this.#entries.length;
   }
 
-  append(append: Append, done: () => void): void {
+  append(append: RaftAppend, done: () => void): void {
     this.appendsInFlight++;
     this.#queue.push({ type: 'append', append, done });
     this.#kick();
@@ -182,7 +182,7 @@ export class ModelDisk implements MemberStore {
     }
   }
 
-  #persistAppend({ hardState, entries }: Append): void {
+  #persistAppend({ hardState, entries }: RaftAppend): void {
     if (hardState !== null) this.#hardState = hardState;
     const first = entries[0];
     if (first === undefined) return;

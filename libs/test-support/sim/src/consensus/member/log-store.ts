@@ -11,7 +11,7 @@ import {
   unreachable,
 } from '@conclave/base';
 import { type DurableLog, FIRST_SEGMENT, createLogSync, openLog } from '@conclave/log';
-import type { Append, SlotConfState, SlotHardState, SlotSnapshotMeta } from '@conclave/raft';
+import type { RaftAppend, SlotConfState, SlotHardState, SlotSnapshotMeta } from '@conclave/raft';
 import { MemoryLogDisk } from '@conclave/testkit';
 import type { Entry } from '@conclave/wire';
 import { MS, type TrueTime } from '../../clock.js';
@@ -86,7 +86,7 @@ export class LogStore implements MemberStore {
     });
   }
 
-  append({ hardState, entries }: Append, done: () => void): void {
+  append({ hardState, entries }: RaftAppend, done: () => void): void {
     this.appendsInFlight++;
     this.#log.append({ hardState: hardState && toWire(hardState), entries }, (failure) => {
       if (failure !== null) {

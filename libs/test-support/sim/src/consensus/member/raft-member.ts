@@ -7,7 +7,7 @@
  */
 import { assert, assertEq, assertLt } from '@conclave/base';
 import {
-  type Append,
+  type RaftAppend,
   RawNode,
   type RaftConfig,
   type Ready,
@@ -60,7 +60,7 @@ export class RaftMember {
   #switching: MachineImage | null = null;
   #cutting = false;
   /** Durable appends whose completion has not been delivered yet. */
-  #acks: Append[] = [];
+  #acks: RaftAppend[] = [];
   #received: MachineImage[] = [];
 
   constructor(
@@ -198,7 +198,7 @@ export class RaftMember {
     }
   }
 
-  #append(append: Append): void {
+  #append(append: RaftAppend): void {
     this.#ports.raftChecker.emitted(this, append);
     this.store.append(append, () => {
       this.#ports.raftChecker.persisted(this.slot, append);
@@ -210,12 +210,12 @@ export class RaftMember {
       this.#acks.push(append);
       // The queue preserves order even if a pause that ended early reorders the tasks.
       this.#ports.later(this.slot, Work.DISK, ackDelayUs, () => {
-        this.#appended(this.#acks.shift() as Append);
+        this.#appended(this.#acks.shift() as RaftAppend);
       });
     });
   }
 
-  #appended(append: Append): void {
+  #appended(append: RaftAppend): void {
     for (const message of append.messages) this.#ports.send(message);
     this.node.appendDone(append.sequence);
     if (this.#switching !== null) this.#switchIfIdle();
