@@ -10,7 +10,7 @@ export function checkImportCycles(root: string): string[] {
       .filter((specifier) => specifier.startsWith('.'))
       .map((specifier) => path.posix.join(path.posix.dirname(file), specifier))
       .flatMap((target) => ['.js', '.ts', '.tsx'].map((to) => target.replace(/\.js$/, to)))
-      .filter((target) => files.has(target));
+      .filter((target) => target !== file && files.has(target));
   return findCycles(files, importedFiles).map((cycle) => `import cycle: ${cycle.join(' -> ')}`);
 }
 

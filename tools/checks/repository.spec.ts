@@ -10,9 +10,8 @@ test('the lock file contains no registry URLs', () => {
 test('every simulator mutant applies to the current sources', () => {
   const script = `import fs from 'node:fs';
     import { patched } from './tools/sim/build.mjs';
-    import { MUTANTS } from './tools/sim/mutant-list.mjs';
-    import { MUTANTS_TWO } from './tools/sim/mutant-list-two.mjs';
-    for (const { patches } of [...MUTANTS, ...MUTANTS_TWO]) {
+    import { MUTANTS } from './tools/sim/mutants/index.mjs';
+    for (const { patches } of MUTANTS) {
       for (const file of new Set(patches.map((patch) => patch.file))) {
         patched(fs.readFileSync(file, 'utf8'), patches.filter((patch) => patch.file === file));
       }

@@ -13,8 +13,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { ENTRIES, bundleSimulator, root } from './build.mjs';
-import { MUTANTS } from './mutant-list.mjs';
-import { MUTANTS_TWO } from './mutant-list-two.mjs';
+import { MUTANTS } from './mutants/index.mjs';
 import { lineCoverage } from './line-coverage.mjs';
 import { runSeeds } from './pool.mjs';
 
@@ -42,7 +41,7 @@ const { values } = parseArgs({
 /** Outcome names, indexed by the simulator's exit code. */
 const OUTCOMES = ['clean', 'crash', 'safety', 'liveness', 'correctness'];
 
-const mutant = [...MUTANTS, ...MUTANTS_TWO].find(({ id }) => id === values.mutant);
+const mutant = MUTANTS.find(({ id }) => id === values.mutant);
 if (values.mutant !== undefined && mutant === undefined)
   throw new Error('--mutant: no such mutant');
 

@@ -2,8 +2,7 @@
 //   npm run sim:mutants [-- --only 1,8,15] [--level 1] [--from 1] [--workers 2]
 import { parseArgs } from 'node:util';
 import { ENTRIES, bundleSimulator } from './build.mjs';
-import { MUTANTS } from './mutant-list.mjs';
-import { MUTANTS_TWO } from './mutant-list-two.mjs';
+import { MUTANTS } from './mutants/index.mjs';
 import { runSeeds } from './pool.mjs';
 
 const { values } = parseArgs({
@@ -19,11 +18,7 @@ const STALE_NAME = /is not (defined|a function)/;
 
 const only = values.only === undefined ? null : new Set(values.only.split(','));
 const from = Number(values.from);
-const all = [
-  ...MUTANTS.map((mutant) => ({ ...mutant, level: '1' })),
-  ...MUTANTS_TWO.map((mutant) => ({ ...mutant, level: '2' })),
-];
-const chosen = all.filter(
+const chosen = MUTANTS.filter(
   ({ id, level }) => (only === null || only.has(id)) && (values.level ?? level) === level,
 );
 const needed = [];

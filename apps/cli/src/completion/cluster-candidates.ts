@@ -2,8 +2,14 @@
  * Completes keys, members, users and roles from the cluster. Errors and timeouts yield no
  * candidates.
  */
-import { decodeUtf8, encodeUtf8, fromByteString, hexId, toByteString } from '@conclave/base';
-import { prefixEnd } from '@conclave/mvcc';
+import {
+  decodeUtf8,
+  encodeUtf8,
+  fromByteString,
+  hexId,
+  toByteString,
+  prefixEnd,
+} from '@conclave/base';
 import { AuthService, ClusterService, KvService } from '@conclave/wire';
 import type { Environment } from '../commands/command.js';
 import { readConnection } from '../connection/connection-settings.js';

@@ -1,4 +1,3 @@
-export { prefixEnd } from '@conclave/base';
 export { type KeyChange, changesBetween, changesOf } from './key-index/key-changes.js';
 export { compactionMark } from './compaction/compaction-mark.js';
 export type { KvHasher } from './read/hash-read.js';

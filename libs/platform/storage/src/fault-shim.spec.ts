@@ -1,5 +1,5 @@
 /**
- * Runs a child process under the LD_PRELOAD shim in tools/faults, which injects errors and power
+ * Runs a child process under the LD_PRELOAD shim in tools/fault-injection, which injects errors and power
  * loss below node:fs and RocksDB. Requires gcc. disk-faults.spec.ts covers the log without it.
  */
 import { spawnSync } from 'node:child_process';

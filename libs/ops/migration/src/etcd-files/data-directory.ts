@@ -171,8 +171,8 @@ function committedEnd(
 
 /**
  * A restore by etcd 3.4 leaves the old cluster's members in the database and does not add the new ones, so
- * the Raft snapshot determines the voters. The database only confirms the additions after that snapshot, since
- * etcd may have rejected them.
+ * the Raft snapshot determines the voters. The database only confirms the additions after that snapshot,
+ * since etcd may have rejected them.
  */
 function withoutStaleVoters(
   stored: Set<bigint>,

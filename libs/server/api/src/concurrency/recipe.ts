@@ -12,9 +12,9 @@ import {
   Status,
   fromByteString,
   toByteString,
+  prefixEnd,
 } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
-import { prefixEnd } from '@conclave/mvcc';
 import {
   Compare,
   CompareResult,

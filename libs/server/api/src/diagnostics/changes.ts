@@ -2,8 +2,8 @@
  * Insight.Changes: lists the keys that differ between two revisions. Keys that the caller may not
  * read are omitted, and the response says that some may be hidden.
  */
-import { type ByteString, fromByteString, toByteString } from '@conclave/base';
-import { type KeyChange, type KeyRange, changesBetween, prefixEnd } from '@conclave/mvcc';
+import { type ByteString, fromByteString, toByteString, prefixEnd } from '@conclave/base';
+import { type KeyChange, type KeyRange, changesBetween } from '@conclave/mvcc';
 import { ChangesRequest, ChangesResponse, type KeyChange as WireChange } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import type { ApiErrorCode } from '../error-table.js';

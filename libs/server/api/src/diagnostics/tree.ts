@@ -5,8 +5,15 @@
  * Keys that the caller may not read are omitted, and the response says that some may be hidden. A
  * user who may read none of them is rejected.
  */
-import { type Revision, Status, encodeUtf8, fromByteString, toByteString } from '@conclave/base';
-import { KeyGlob, type KeyRange, type Outline, type TreeRow, prefixEnd } from '@conclave/mvcc';
+import {
+  type Revision,
+  Status,
+  encodeUtf8,
+  fromByteString,
+  toByteString,
+  prefixEnd,
+} from '@conclave/base';
+import { KeyGlob, type KeyRange, type Outline, type TreeRow } from '@conclave/mvcc';
 import { TreeRequest, TreeResponse } from '@conclave/wire';
 import type { AccessErrorCode } from '../auth/access.js';
 import type { ApiContext } from '../context.js';

@@ -1,16 +1,14 @@
-// Planted bugs in watches that clients of a gateway share. The same form as in mutant-list.mjs; run at
-// level 2.
-
-import { patch } from './mutant-list-wiring.mjs';
+// Level 2 mutants: watches that a gateway shares between clients.
+import { patch } from './patch.mjs';
 
 const draw = {
   override: { members: 3, gateways: 1, access: 'gateways', newcomers: false, crowdBytes: 10_000 },
 };
 
-export const SHARES = [
+export const SHARED_WATCHES = [
   {
     id: '100',
-    what: 'who joins a shared watch late misses an event',
+    what: 'a watcher that joins a shared watch late misses an event',
     limit: 60,
     draw,
     patches: [
@@ -23,7 +21,7 @@ export const SHARES = [
   },
   {
     id: '101',
-    what: 'what a gateway has forgotten counts as seen by who joins',
+    what: 'a watcher joins a shared watch although its events were evicted',
     limit: 60,
     draw,
     patches: [
@@ -36,7 +34,7 @@ export const SHARES = [
   },
   {
     id: '102',
-    what: 'all who share a watch get all of a response, whatever they have already',
+    what: 'a shared watch sends events that a watcher already has',
     limit: 100,
     draw,
     patches: [

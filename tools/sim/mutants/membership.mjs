@@ -1,9 +1,7 @@
-// Planted bugs in how a member and a gateway are put together, and in what they owe to foreign clients. The
-// same form as in mutant-list.mjs; run at level 2.
+// Level 2 mutants: membership, permissions, and the assembly of members and gateways.
+import { patch } from './patch.mjs';
 
-export const patch = (file, find, replace) => ({ file, find, replace });
-
-/** Short worlds with few clients: what is wrong here shows without much to do. */
+/** Short scenarios with few clients, which are enough for these mutants. */
 const small = (override, { member, kinds } = {}) => ({
   durationMsMax: 5_000,
   member: { tickMs: 50, electionTicks: 5, ...member },
@@ -20,7 +18,7 @@ const small = (override, { member, kinds } = {}) => ({
   ...(kinds && { kinds }),
 });
 
-const CALM = {
+const RELIABLE_NETWORK = {
   minMs: 0.1,
   meanMs: 0.3,
   lossChance: 0,
@@ -31,13 +29,13 @@ const CALM = {
 
 const GATEWAYS = { gateways: 2, access: 'gateways' };
 
-/** Members come and go. */
+/** Members are added and removed. */
 const CHANGES = { changesMembers: true, operatorPaceMs: 150 };
 
-/** Members get other URLs. */
+/** Members change their URLs. */
 const MOVES = { movesMembers: true, operatorPaceMs: 150 };
 
-/** Members fall behind and get snapshots. */
+/** Members fall behind and receive snapshots. */
 const SNAPSHOTS = small(
   {},
   {
@@ -46,22 +44,25 @@ const SNAPSHOTS = small(
   },
 );
 
-/** Authentication goes on and off, and a user's rights come and go. */
-const RIGHTS = small({ changesRights: true, access: 'both' }, { kinds: ['isolate', 'pause'] });
+/** Authentication is toggled, and permissions are granted and revoked. */
+const PERMISSIONS = small({ changesRights: true, access: 'both' }, { kinds: ['isolate', 'pause'] });
 
-/** The same, asked of members that are cut off from the others and not from their clients. */
-const STALE_RIGHTS = {
+/** The same, at members that are partitioned from their peers but not from clients. */
+const STALE_PERMISSIONS = {
   ...small({ changesRights: true, access: 'members' }, { kinds: ['halves', 'one-way'] }),
   durationMsMax: 20_000,
 };
 
-/** Disks go back in time, which happens only where nothing gets lost on the way. */
-const ROLL_BACK = small({ changesMembers: false, network: { ...CALM } }, { kinds: ['roll-back'] });
+/** Disks are rolled back, which the simulator does only on a lossless network. */
+const ROLL_BACK = small(
+  { changesMembers: false, network: { ...RELIABLE_NETWORK } },
+  { kinds: ['roll-back'] },
+);
 
-export const WIRING = [
+export const MEMBERSHIP = [
   {
     id: '28',
-    what: 'a wiped member is taken for the one it was',
+    what: 'a wiped member is accepted under its old ID',
     limit: 300,
     draw: small({ changesMembers: false }, { kinds: ['wipe', 'kill', 'isolate', 'halves'] }),
     patches: [
@@ -79,7 +80,7 @@ export const WIRING = [
   },
   {
     id: '40',
-    what: 'a gateway opens its first session when a write needs it, and not again at a new leader',
+    what: 'a gateway opens sessions lazily and not again after a leader change',
     limit: 100,
     draw: small({ newcomers: true, ...GATEWAYS }),
     patches: [
@@ -93,7 +94,7 @@ export const WIRING = [
   },
   {
     id: '41',
-    what: 'the space of compactions is not given back',
+    what: 'space is not reclaimed after compaction',
     limit: 30,
     draw: small({}, { member: { quotaBytes: 200_000 } }),
     patches: [
@@ -106,7 +107,7 @@ export const WIRING = [
   },
   {
     id: '42',
-    what: 'what others held is forgotten at a restart',
+    what: "peers' watermarks are lost on restart",
     limit: 100,
     draw: ROLL_BACK,
     patches: [
@@ -119,7 +120,7 @@ export const WIRING = [
   },
   {
     id: '43',
-    what: 'members dial a member that moved where it was',
+    what: "members dial a moved member's old URL",
     limit: 30,
     draw: small(MOVES, { kinds: ['kill', 'isolate'] }),
     patches: [
@@ -130,14 +131,14 @@ export const WIRING = [
       ),
       patch(
         'libs/server/member/src/peers/peers.ts',
-        'this.#saysWhereItIs(hello.from, hello.peerURLs);',
+        'this.#recordAdvertisedUrls(hello.from, hello.peerURLs);',
         '',
       ),
     ],
   },
   {
     id: '44',
-    what: 'gateways dial a member that moved where it was',
+    what: "gateways dial a moved member's old URL",
     limit: 200,
     draw: small({ ...MOVES, ...GATEWAYS }, { kinds: ['kill', 'isolate'] }),
     patches: [
@@ -150,7 +151,7 @@ export const WIRING = [
   },
   {
     id: '45',
-    what: 'the leader of two members is asked to remove itself, and cannot answer',
+    what: 'the leader of two members removes itself and cannot respond',
     limit: 100,
     draw: small(
       { ...CHANGES, members: 1, gateways: 0, access: 'members' },
@@ -170,7 +171,7 @@ export const WIRING = [
   },
   {
     id: '46',
-    what: 'a gateway shows an earlier state than before',
+    what: 'a gateway returns an older revision than before',
     limit: 30,
     draw: small(GATEWAYS),
     patches: [
@@ -183,7 +184,7 @@ export const WIRING = [
   },
   {
     id: '47',
-    what: 'a watch that catches up gets all it missed in one message',
+    what: 'a watch catches up with one unbounded message',
     limit: 30,
     draw: small({ workers: 4, watchers: 6 }, { member: { fragmentBytesMax: 200 } }),
     patches: [
@@ -196,14 +197,14 @@ export const WIRING = [
   },
   {
     id: '48',
-    what: 'a member with data is held to the flags that found a cluster',
+    what: 'a member with data is checked against the bootstrap flags',
     limit: 30,
     draw: small({}, { kinds: ['other-flags', 'kill'] }),
     patches: [
       patch(
         'libs/server/member/src/startup/initial-log.ts',
         'if (here.some(',
-        'const named = resolveInitialMembers(flags, idOf).map((m) => m.id);\n' +
+        'const named = resolveInitialMembers(flags, deriveId).map((m) => m.id);\n' +
           '  if (!members.every((m) => named.includes(m.id))) return identity.memberId;\n' +
           '  if (here.some(',
       ),
@@ -211,44 +212,46 @@ export const WIRING = [
   },
   {
     id: '50',
-    what: "a member's own word on where it is does not count",
+    what: "a member's advertised URLs are ignored",
     limit: 100,
     draw: small(MOVES, { kinds: ['kill', 'isolate'] }),
     patches: [
       patch(
         'libs/server/member/src/peers/peers.ts',
-        'this.#saysWhereItIs(hello.from, hello.peerURLs);',
+        'this.#recordAdvertisedUrls(hello.from, hello.peerURLs);',
         '',
       ),
     ],
   },
   {
     id: '51',
-    what: 'nobody is asked about a stranger',
+    what: 'the membership is not fetched when an unknown member connects',
     limit: 100,
     draw: {
       ...small({ ...CHANGES, movesLeader: true }, { kinds: ['kill', 'isolate', 'lag'] }),
-      // Others must lead by the time that a member is back.
+      // Leadership must change before the member returns.
       durationMsMax: 10_000,
     },
     patches: [
       patch(
         'libs/server/member/src/peers/peers.ts',
-        "if (reason?.code === 'unknown-member') this.#askWhoIsThere(hello.peerURLs);",
+        "if (reason?.code === 'unknown-member') this.#fetchMembers(hello.peerURLs);",
         '',
       ),
     ],
   },
   {
     id: '52',
-    what: 'a member that was started again takes itself for new',
+    what: 'a restarted member behaves like a new one',
     limit: 100,
     draw: ROLL_BACK,
-    patches: [patch('libs/server/member/src/member.ts', 'restarted: !born', 'restarted: false')],
+    patches: [
+      patch('libs/server/member/src/member.ts', 'restarted: !bootstrapped', 'restarted: false'),
+    ],
   },
   {
     id: '54',
-    what: 'after a snapshot the engine of the start is still handed out',
+    what: 'the old engine is still used after a snapshot',
     limit: 100,
     draw: SNAPSHOTS,
     patches: [
@@ -261,7 +264,7 @@ export const WIRING = [
   },
   {
     id: '55',
-    what: 'a removed member is only unknown',
+    what: 'a removed member is treated as unknown',
     limit: 100,
     draw: small(CHANGES, { kinds: ['kill', 'isolate'] }),
     patches: [
@@ -274,34 +277,34 @@ export const WIRING = [
   },
   {
     id: '56',
-    what: 'a member that joins begins a cluster of its own',
+    what: 'a joining member bootstraps its own cluster',
     limit: 30,
     draw: small(CHANGES),
     patches: [
       patch(
         'libs/server/member/src/startup/open-member.ts',
-        "import type { Beginning } from './founding.js';",
-        "import { type Beginning, newClusterLog } from './founding.js';",
+        "import type { InitialLog, MemberIdentity } from './initial-log.js';",
+        "import { type InitialLog, type MemberIdentity, newClusterLog } from './initial-log.js';",
       ),
       patch(
         'libs/server/member/src/startup/open-member.ts',
-        'const { cut, hardState, entries } = beginning;',
+        'const { cut, hardState, entries } = initialLog;',
         "const self = { id: identity.memberId, name: '', peerURLs: [] };\n" +
-          '  const isFirst = beginning.entries.length === 0 && beginning.cut.index === 0;\n' +
-          '  const { cut, hardState, entries } = isFirst ? newClusterLog([self]) : beginning;',
+          '  const isFirst = initialLog.entries.length === 0 && initialLog.cut.index === 0;\n' +
+          '  const { cut, hardState, entries } = isFirst ? newClusterLog([self]) : initialLog;',
       ),
     ],
   },
   {
     id: '58',
-    what: 'the room of snapshots is not told how time passes',
+    what: 'snapshot transfers receive no ticks',
     limit: 100,
     draw: SNAPSHOTS,
     patches: [patch('libs/server/member/src/member.ts', '(now) => this.#snapshots.tick(now),', '')],
   },
   {
     id: '60',
-    what: 'a member that is told that it was removed goes on',
+    what: 'a removed member keeps running',
     limit: 100,
     draw: small(CHANGES, { kinds: ['kill', 'isolate'] }),
     patches: [
@@ -314,7 +317,7 @@ export const WIRING = [
   },
   {
     id: '61',
-    what: 'a member is not told that it lost another one',
+    what: 'a member is not notified when a peer disconnects',
     limit: 600,
     draw: ROLL_BACK,
     patches: [
@@ -327,9 +330,9 @@ export const WIRING = [
   },
   {
     id: '62',
-    what: 'a watch outlives the right that it lived on',
+    what: 'a watch continues after its permission is revoked',
     limit: 30,
-    draw: RIGHTS,
+    draw: PERMISSIONS,
     patches: [
       patch(
         'libs/server/api/src/auth/access.ts',
@@ -340,9 +343,9 @@ export const WIRING = [
   },
   {
     id: '63',
-    what: 'a member judges reads by the rights that it knows before it has caught up',
+    what: 'a member checks read permissions before it has caught up',
     limit: 600,
-    draw: STALE_RIGHTS,
+    draw: STALE_PERMISSIONS,
     patches: [
       patch(
         'libs/server/api/src/kv/kv.ts',
@@ -354,7 +357,7 @@ export const WIRING = [
   },
   {
     id: '103',
-    what: 'a follower answers reads of a gateway without asking the leader how far it must be',
+    what: "a follower serves a gateway's reads without a read index",
     limit: 30,
     draw: small({ ...GATEWAYS, readsAtLeader: 0, workers: 6 }),
     patches: [

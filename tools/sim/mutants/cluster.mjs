@@ -1,12 +1,7 @@
-// Planted bugs that need the whole rooms: state machine, store, watches, gateways,
-// snapshots. The same form as in mutant-list.mjs; run at level 2.
+// Level 2 mutants: the state machine, the store, watches, gateways and snapshots.
+import { patch } from './patch.mjs';
 
-import { CALLS } from './mutant-list-calls.mjs';
-import { KEPT } from './mutant-list-kept.mjs';
-import { SHARES } from './mutant-list-shares.mjs';
-import { WIRING, patch } from './mutant-list-wiring.mjs';
-
-/** Worlds in which members fall behind and get snapshots, and die on the way. */
+/** Members fall behind, receive snapshots and crash during transfers. */
 const SNAPSHOTS = {
   member: {
     snapshotCount: 5,
@@ -18,10 +13,10 @@ const SNAPSHOTS = {
   kinds: ['isolate', 'kill', 'ambush'],
 };
 
-export const MUTANTS_TWO = [
+export const CLUSTER = [
   {
     id: '10b',
-    what: 'a received state is named before the log has started over',
+    what: 'a received state becomes current before the log is reset',
     limit: 300,
     draw: SNAPSHOTS,
     patches: [
@@ -40,7 +35,7 @@ export const MUTANTS_TWO = [
   },
   {
     id: '11',
-    what: 'the applied index goes to the engine in a batch of its own, before the data',
+    what: 'the applied index is written in a separate batch, before the data',
     limit: 100,
     patches: [
       patch(
@@ -50,8 +45,8 @@ export const MUTANTS_TWO = [
       ),
       patch(
         'libs/server/replica/src/apply/state-writer.ts',
-        'this.#settle();\n    });\n  }\n\n  /** Time passes: what waits',
-        'this.#settle();\n    }));\n  }\n\n  /** Time passes: what waits',
+        'this.#notifyIdle();\n    });\n  }\n\n  /** Starts a batch or',
+        'this.#notifyIdle();\n    }));\n  }\n\n  /** Starts a batch or',
       ),
     ],
   },
@@ -69,7 +64,7 @@ export const MUTANTS_TWO = [
   },
   {
     id: '13',
-    what: 'apply asks the local clock',
+    what: 'applying an entry reads the local clock',
     limit: 100,
     patches: [
       patch(
@@ -81,7 +76,7 @@ export const MUTANTS_TWO = [
   },
   {
     id: '13b',
-    what: 'apply looks at the state of one member: whether it leads',
+    what: 'applying an entry depends on whether the member is the leader',
     limit: 100,
     patches: [
       patch(
@@ -93,7 +88,7 @@ export const MUTANTS_TWO = [
   },
   {
     id: '14',
-    what: 'the comparisons of a transaction are made on the leader only',
+    what: "only the leader evaluates a transaction's comparisons",
     limit: 500,
     patches: [
       patch(
@@ -107,7 +102,7 @@ export const MUTANTS_TWO = [
   },
   {
     id: '17',
-    what: 'the expiry of a lease by an earlier leader is applied',
+    what: 'a lease expiry from an earlier term is applied',
     limit: 1_000,
     draw: { override: { leases: 6, movesLeader: true, operatorPaceMs: 300 } },
     patches: [
@@ -120,7 +115,7 @@ export const MUTANTS_TWO = [
   },
   {
     id: '19',
-    what: 'a gateway repeats a write outside of any session',
+    what: 'a gateway retries a write without its session',
     limit: 100,
     patches: [
       patch(
@@ -132,17 +127,17 @@ export const MUTANTS_TWO = [
   },
   {
     id: '25',
-    what: 'a slow watcher jumps over what was compacted',
+    what: 'a slow watcher skips compacted revisions',
     limit: 300,
     patches: [
       patch(
         'libs/core/watch/src/unsynced-watchers.ts',
-        'if (watcher.next < compactRevision) this.#host.overtaken(watcher, compactRevision);\n      else this.add(watcher);',
+        'if (watcher.next < compactRevision) this.#host.onCompacted(watcher, compactRevision);\n      else this.add(watcher);',
         'watcher.next = Math.max(watcher.next, compactRevision);\n      this.add(watcher);',
       ),
       patch(
         'libs/core/watch/src/unsynced-watchers.ts',
-        'if (watcher.next < compactRevision) this.#host.overtaken(watcher, compactRevision);\n      }',
+        'if (watcher.next < compactRevision) this.#host.onCompacted(watcher, compactRevision);\n      }',
         '}',
       ),
       patch(
@@ -154,12 +149,12 @@ export const MUTANTS_TWO = [
   },
   {
     id: '25b',
-    what: 'progress is told while a watcher of the stream still lags',
+    what: 'progress is reported while a watcher is unsynced',
     limit: 300,
     patches: [
       patch(
         'libs/core/watch/src/server-watch-stream.ts',
-        'if (this.#watchers.size === 0 || this.lagging > 0 || this.compacted > 0) return;',
+        'if (this.#watchers.size === 0 || this.unsynced > 0 || this.compacted > 0) return;',
         'if (this.#watchers.size === 0) return;',
       ),
     ],
@@ -178,7 +173,7 @@ export const MUTANTS_TWO = [
   },
   {
     id: '25d',
-    what: 'watchers of a member that installed a snapshot miss what it brought',
+    what: 'watchers miss the events in an installed snapshot',
     limit: 1_000,
     draw: SNAPSHOTS,
     patches: [
@@ -191,7 +186,7 @@ export const MUTANTS_TWO = [
   },
   {
     id: '26b',
-    what: 'a member goes on after an error of its disk',
+    what: 'a member continues after a disk error',
     limit: 100,
     patches: [
       patch(
@@ -203,14 +198,14 @@ export const MUTANTS_TWO = [
   },
   {
     id: '28b',
-    what: 'a member whose disk went back in time votes before it has asked what it held',
+    what: 'a member whose disk was rolled back votes before checking with its peers',
     limit: 100,
     draw: { kinds: ['roll-back'], override: { members: 3, changesMembers: false } },
     patches: [
       patch(
         'libs/core/raft/src/raft.ts',
-        'initial.restarted ? newRecall',
-        'initial.held === null ? newRecall',
+        'this.rollbackCheck = initial.restarted',
+        'this.rollbackCheck = initial.watermarks === null',
       ),
     ],
   },
@@ -228,7 +223,7 @@ export const MUTANTS_TWO = [
   },
   {
     id: '31',
-    what: 'a keepalive is answered by a leader that asked nobody',
+    what: 'a leader renews a lease without confirming its leadership',
     limit: 1_000,
     draw: { override: { leases: 6 } },
     patches: [
@@ -241,7 +236,7 @@ export const MUTANTS_TWO = [
   },
   {
     id: '32',
-    what: 'a session forgets an answer before its client has it',
+    what: 'a session releases a response before the client has received it',
     limit: 300,
     patches: [
       patch(
@@ -253,7 +248,7 @@ export const MUTANTS_TWO = [
   },
   {
     id: '33',
-    what: 'a linearizable read is served by what is applied, not by the read index',
+    what: 'a linearizable read does not wait for its read index',
     limit: 100,
     patches: [
       patch(
@@ -277,7 +272,7 @@ export const MUTANTS_TWO = [
   },
   {
     id: '35',
-    what: 'a new leader ends leases by the time they had at the old one',
+    what: "a new leader uses the old leader's lease deadlines",
     limit: 300,
     patches: [
       patch(
@@ -289,19 +284,19 @@ export const MUTANTS_TWO = [
   },
   {
     id: '36',
-    what: 'the log is cut behind what was applied, flushed or not',
+    what: 'the log is truncated up to the applied index instead of the flushed index',
     limit: 100,
     patches: [
       patch(
         'libs/server/replica/src/apply/state-writer.ts',
-        'const noted = this.#written;',
-        'const noted = this.machine.appliedIndex;',
+        'const writtenIndex = this.#written;',
+        'const writtenIndex = this.machine.appliedIndex;',
       ),
     ],
   },
   {
     id: '37',
-    what: 'a gateway takes a member for linked after its link has ended',
+    what: 'a gateway treats a closed link as open',
     limit: 100,
     patches: [
       patch('libs/server/router/src/members/link-pool.ts', 'this.#linked.delete(memberId);', ''),
@@ -309,7 +304,7 @@ export const MUTANTS_TWO = [
   },
   {
     id: '38',
-    what: 'a gateway hears a member only when its list of members is news',
+    what: "a gateway ignores a member's report unless the member list is current",
     limit: 100,
     patches: [
       patch(
@@ -319,8 +314,4 @@ export const MUTANTS_TWO = [
       ),
     ],
   },
-  ...WIRING,
-  ...CALLS,
-  ...SHARES,
-  ...KEPT,
 ];

@@ -1,6 +1,5 @@
-// Mutants of the gateway's read cache, in the format of mutant-list.mjs. They run at level 2.
-
-import { patch } from './mutant-list-wiring.mjs';
+// Level 2 mutants: the gateway's read cache.
+import { patch } from './patch.mjs';
 
 const CACHE = 'libs/server/router/src/cache';
 
@@ -31,13 +30,13 @@ const drawWithAuth = {
   },
 };
 
-export const KEPT = [
+export const READ_CACHE = [
   {
     id: '104',
     what: 'a gateway does not evict a key that has changed',
     limit: 60,
     draw,
-    patches: [patch(`${CACHE}/read-cache.ts`, 'this.#entries.forget(', 'Math.abs(')],
+    patches: [patch(`${CACHE}/read-cache.ts`, 'this.#entries.invalidate(', 'Math.abs(')],
   },
   {
     id: '105',

@@ -1,12 +1,10 @@
-// Bugs that are planted on purpose: each must be found within its limit of seeds.
-// A patch is an exact replacement in one file; `draw` makes the worlds that can show it likelier.
+// Level 1 mutants: Raft and the log.
+import { patch } from './patch.mjs';
 
-import { patch } from './mutant-list-wiring.mjs';
-
-export const MUTANTS = [
+export const CONSENSUS = [
   {
     id: '1',
-    what: 'a vote is answered before it is durable',
+    what: 'a vote is sent before it is durable',
     limit: 50,
     patches: [
       patch(
@@ -36,7 +34,7 @@ export const MUTANTS = [
   },
   {
     id: '4',
-    what: 'entries of earlier terms are committed by counting',
+    what: 'entries of earlier terms are committed by counting replicas',
     limit: 3_000,
     draw: { plain: true },
     patches: [
@@ -49,7 +47,7 @@ export const MUTANTS = [
   },
   {
     id: '5',
-    what: 'an append always truncates behind its previous entry',
+    what: 'an append always truncates after its previous entry',
     limit: 100,
     patches: [
       patch(
@@ -61,8 +59,8 @@ export const MUTANTS = [
   },
   {
     id: '6',
-    // Durable or not: the leader finds the place of agreement exactly (fast rejection), so what lies
-    // behind the entries of a message is the leader's own, and the last index alone harms nobody.
+    // Acknowledging the last index is harmless by itself, because the leader finds the exact point of
+    // agreement. The mutant must therefore also skip the wait for durability.
     what: 'a follower acknowledges its last index, durable or not',
     limit: 300,
     patches: [
@@ -75,14 +73,10 @@ export const MUTANTS = [
   },
   {
     id: '7',
-    what: 'a write that was overwritten still vouches for its entries (ABA)',
+    what: 'an overwritten write still marks its entries as durable (ABA)',
     limit: 3_000,
     patches: [
-      patch(
-        'libs/core/raft/src/log/unstable.ts',
-        'for (const append of this.#inFlight) if (append.vouches > kept) append.vouches = kept;',
-        '',
-      ),
+      patch('libs/core/raft/src/log/unstable.ts', 'append.coveredIndex > lastRetained', 'false'),
     ],
   },
   {
@@ -100,7 +94,7 @@ export const MUTANTS = [
   },
   {
     id: '9',
-    what: 'a follower commits what the leader commits, whether its log agrees or not',
+    what: "a follower adopts the leader's commit index without matching its log",
     limit: 300,
     patches: [
       patch(
@@ -112,7 +106,7 @@ export const MUTANTS = [
   },
   {
     id: '9b',
-    what: 'a heartbeat carries the commit index to those who do not have so much',
+    what: "a heartbeat's commit index exceeds the follower's match index",
     limit: 300,
     patches: [
       patch(
@@ -124,7 +118,7 @@ export const MUTANTS = [
   },
   {
     id: '10',
-    what: 'a snapshot older than what is committed is accepted',
+    what: 'a snapshot older than the commit index is accepted',
     limit: 300,
     patches: [
       patch(
@@ -136,7 +130,7 @@ export const MUTANTS = [
   },
   {
     id: '12',
-    what: 'replay begins at the applied entry, not behind it',
+    what: 'replay starts at the applied entry instead of after it',
     limit: 50,
     patches: [
       patch(
@@ -149,20 +143,20 @@ export const MUTANTS = [
   },
   {
     id: '15',
-    what: 'reads are answered before the leader has committed in its term',
+    what: 'reads are served before the leader has committed in its term',
     limit: 1_000,
     patches: [
       patch(
         'libs/core/raft/src/reads/reads.ts',
         'const added = r.reads.add(from, context, hasCommittedInTerm(r) ? r.log.commit : -1);\n' +
-          '  if (added && hasCommittedInTerm(r)) answerReads(r);',
-        'const added = r.reads.add(from, context, r.log.commit);\n  if (added) answerReads(r);',
+          '  if (added && hasCommittedInTerm(r)) completeReads(r);',
+        'const added = r.reads.add(from, context, r.log.commit);\n  if (added) completeReads(r);',
       ),
     ],
   },
   {
     id: '16',
-    what: 'a read joins a round that was sent before it came',
+    what: 'a read joins a heartbeat round that was sent before it arrived',
     limit: 10_000,
     patches: [
       patch(
@@ -174,7 +168,7 @@ export const MUTANTS = [
   },
   {
     id: '16b',
-    what: 'a read of the very turn in which the lead is lost stays behind',
+    what: 'a read that arrives as leadership is lost is not dropped',
     limit: 100,
     patches: [
       patch(
@@ -186,7 +180,7 @@ export const MUTANTS = [
   },
   {
     id: '18',
-    what: 'a change is proposed without a commit in the own term',
+    what: "a membership change is proposed before a commit in the leader's term",
     limit: 10_000,
     patches: [
       patch(
@@ -198,7 +192,7 @@ export const MUTANTS = [
   },
   {
     id: '18b',
-    what: 'two changes at once',
+    what: 'two membership changes are in progress at once',
     limit: 10_000,
     patches: [
       patch(
@@ -210,7 +204,7 @@ export const MUTANTS = [
   },
   {
     id: '20',
-    what: 'the buffer of entries is used again after a message was sent',
+    what: 'the entry buffer is reused after a message was sent',
     limit: 100,
     patches: [
       patch(
@@ -224,7 +218,7 @@ export const MUTANTS = [
   },
   {
     id: '20b',
-    what: 'of several entries in one proposal the first alone counts against the bound',
+    what: 'only the first entry of a proposal counts against the size limit',
     limit: 300,
     patches: [
       patch(
@@ -236,7 +230,7 @@ export const MUTANTS = [
   },
   {
     id: '21',
-    what: 'half is a majority of an even number',
+    what: 'half of an even number of voters counts as a majority',
     limit: 100,
     patches: [
       patch(
@@ -253,7 +247,7 @@ export const MUTANTS = [
   },
   {
     id: '21b',
-    what: 'a joint configuration counts one half only',
+    what: 'a joint configuration counts only one of its halves',
     limit: 100,
     patches: [
       patch('libs/core/raft/src/tracker/quorum.ts', 'return a < b ? a : b;', 'return a;'),
@@ -266,7 +260,7 @@ export const MUTANTS = [
   },
   {
     id: '22',
-    what: 'a leader or candidate does not yield to a higher term',
+    what: 'a leader or candidate ignores a higher term',
     limit: 300,
     patches: [
       patch(
@@ -279,7 +273,7 @@ export const MUTANTS = [
   },
   {
     id: '22b',
-    what: 'who hears that a peer can be reached greets it as its leader, whether it leads or not',
+    what: 'a non-leader sends a heartbeat to a peer that becomes reachable',
     limit: 100,
     patches: [
       patch(
@@ -291,19 +285,19 @@ export const MUTANTS = [
   },
   {
     id: '23',
-    what: 'no lease protects a leader from those who do not hear it',
+    what: 'a member grants votes while it has a healthy leader',
     limit: 4000,
     patches: [
       patch(
         'libs/core/raft/src/election/election.ts',
-        'if (!r.config.checkQuorum || r.leader === 0 || r.leader === asker) return false;',
+        'if (!r.config.checkQuorum || r.leader === 0 || r.leader === candidate) return false;',
         'if (r.slot > 0) return false;',
       ),
     ],
   },
   {
     id: '24',
-    what: 'CheckQuorum counts what was sent, not what came back',
+    what: 'CheckQuorum counts sent messages instead of responses',
     limit: 500,
     patches: [
       patch(
@@ -315,7 +309,7 @@ export const MUTANTS = [
   },
   {
     id: '26',
-    what: 'a failed write is ignored, the next one acknowledged',
+    what: 'a failed write is ignored and the next one is acknowledged',
     limit: 100,
     draw: { realLogShare: 1 },
     patches: [
@@ -328,7 +322,7 @@ export const MUTANTS = [
   },
   {
     id: '27',
-    what: 'a hole in the log is not noticed at start',
+    what: 'a gap in the log is not detected at start-up',
     limit: 300,
     draw: { realLogShare: 1 },
     patches: [
@@ -338,7 +332,7 @@ export const MUTANTS = [
         'if (head === null || head.previousEnd >= 0) continue;',
       ),
       patch(
-        'libs/server/log/src/recovery/recovery.ts',
+        'libs/server/log/src/recovery/replay.ts',
         'const mark = this.#mark;\n    const shorter',
         'const mark = this.#mark;\n    if (mark.group >= 0) return;\n    const shorter',
       ),
@@ -346,7 +340,7 @@ export const MUTANTS = [
   },
   {
     id: '29',
-    what: 'a full window is not freed when its answers are lost',
+    what: 'a full in-flight window is not freed when responses are lost',
     limit: 500,
     patches: [
       patch(
