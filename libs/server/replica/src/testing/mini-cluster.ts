@@ -209,7 +209,7 @@ export class MiniCluster {
   /** Advances time until `check` returns true. */
   until(what: string, check: () => boolean, ms = 20_000): void {
     for (const end = this.nowMs + ms; !check();) {
-      if (this.nowMs >= end) throw new Error(`after ${ms} ms still not: ${what}`);
+      if (this.nowMs >= end) throw new Error(`timed out after ${ms} ms waiting until ${what}`);
       this.advance(20);
     }
   }

@@ -27,7 +27,7 @@ export function checkHistory(cluster: Cluster, atHead: boolean): void {
     runCheckers(cluster, atHead);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    cluster.fail(ExitCode.CORRECTNESS, 'C6', `an answer that is none: ${error.message}`);
+    cluster.fail(ExitCode.CORRECTNESS, 'C6', `invalid response: ${error.message}`);
   }
 }
 
@@ -81,7 +81,7 @@ export function checkLocks(store: ModelStore, records: readonly LockRecord[]): F
     const first = waiting[0];
     if (first !== undefined && toByteString(first.key) === key) continue;
     const owner = first === undefined ? 'nobody' : toByteString(first.key);
-    const text = `${client} has ${key} at revision ${revision}, where ${owner} is first`;
+    const text = `${client} holds ${key} at revision ${revision}, but ${owner} is first in the queue`;
     findings.push({ rule: 'C6', text });
   }
   return findings;

@@ -41,14 +41,14 @@ export class ConfHistory {
     if (before !== null && index < before.index) {
       failSafety(
         'I5',
-        `${owner} changes the configuration at index ${index}, where nobody else did`,
+        `${owner} changes the configuration at index ${index}, but no other member did`,
       );
     }
     const conf = toSlots(confState);
     if (before !== null && !quorumsOverlap(before.conf, conf)) {
       failSafety(
         'I10',
-        `the configuration ${text} at index ${index} can do without the one before`,
+        `the configuration ${text} at index ${index} has a quorum that does not overlap the previous one`,
       );
     }
     this.#at.set(index, text);
@@ -62,7 +62,7 @@ export class ConfHistory {
     const present = new Set(memberIds(confState));
     for (const id of present) {
       if (this.#removed.has(id))
-        failSafety('I26', `index ${index} brings back ${id}, which was removed`);
+        failSafety('I26', `index ${index} adds removed member ${id} again`);
       this.#members.add(id);
     }
     for (const id of this.#members) if (!present.has(id)) this.#removed.add(id);

@@ -107,7 +107,7 @@ export class Oracle implements ApplyObserver {
     } else if (known.digest !== digest) {
       failSafety(
         'I5',
-        `${member.host.name} applied index ${index} otherwise than another member did`,
+        `${member.host.name} applied index ${index} differently from another member`,
       );
     }
     // A configuration entry is not fully applied until Raft has returned the new configuration.
@@ -135,7 +135,7 @@ export class Oracle implements ApplyObserver {
       if (entry.hash === null) entry.hash = hash;
       else if (entry.hash !== hash) {
         const text = `the state of ${member.host.name} at index ${index} is ${hash}`;
-        failSafety('I14', `${text}, that of another member ${entry.hash}`);
+        failSafety('I14', `${text}, but another member has ${entry.hash}`);
       }
     });
   }
@@ -145,7 +145,7 @@ export class Oracle implements ApplyObserver {
     if (index !== this.#entries.length) {
       failSafety(
         'I5',
-        `${member.host.name} applied index ${index}, nobody ${this.#entries.length}`,
+        `${member.host.name} applied index ${index}, but no member applied ${this.#entries.length}`,
       );
     }
     const before = this.#entries[index - 1] as AppliedEntry;
@@ -206,8 +206,7 @@ export class Oracle implements ApplyObserver {
       return;
     }
     const keys = this.#leases.get(lease);
-    if (keys === undefined)
-      failSafety('I16', `${key} was put on lease ${lease}, which is not there`);
+    if (keys === undefined) failSafety('I16', `${key} was attached to nonexistent lease ${lease}`);
     keys.add(key);
     this.#leaseOfKey.set(key, lease);
   }
@@ -245,7 +244,8 @@ export class Oracle implements ApplyObserver {
   #end(id: bigint, byTime: boolean, hasNoEvents: boolean): void {
     const keys = this.#leases.get(id);
     if (keys === undefined) return;
-    if (hasNoEvents && keys.size > 0) failSafety('I16', `lease ${id} ended and left its keys`);
+    if (hasNoEvents && keys.size > 0)
+      failSafety('I16', `lease ${id} was revoked without deleting its keys`);
     this.#ended.add(id);
     this.#ending.push(id);
     this.leaseEnds.push({ id, atMs: this.#timeline.nowMs, byTime });

@@ -41,22 +41,22 @@ export class Recovery {
     // C5 allows 10 election timeouts. The extra time is for log replay.
     const leaderMs = 10 * electionMs + 10_000;
     return (
-      this.#until('one leader that all follow', leaderMs, () => this.#hasLeader()) &&
+      this.#until('all members follow one leader', leaderMs, () => this.#hasLeader()) &&
       this.#until('every member of the configuration serves', SETTLE_MS, () => this.#allServe()) &&
       this.#replaceLost() &&
       this.#takesWritesAgain() &&
-      this.#until('the list tells where everybody is', SETTLE_MS, () => this.#allUrlsPublished()) &&
-      this.#until('members that were removed have stopped', SETTLE_MS, () =>
-        this.#removedMembersStopped(),
+      this.#until('all members have published their URLs', SETTLE_MS, () =>
+        this.#allUrlsPublished(),
       ) &&
+      this.#until('removed members have stopped', SETTLE_MS, () => this.#removedMembersStopped()) &&
       this.#probes() &&
-      this.#until('all calls of clients have ended', SETTLE_MS, () =>
+      this.#until('all client calls have finished', SETTLE_MS, () =>
         cluster.clients.every((client) => client.pending === 0),
       ) &&
-      this.#until('all leases of clients that are gone have ended', SETTLE_MS, () => {
+      this.#until('abandoned leases have expired', SETTLE_MS, () => {
         return cluster.oracle.leaseCount === 0;
       }) &&
-      this.#until('all members have applied the same', SETTLE_MS, () => this.#allEqual()) &&
+      this.#until('all members have the same applied index', SETTLE_MS, () => this.#allEqual()) &&
       this.#staysStable()
     );
   }
@@ -87,7 +87,7 @@ export class Recovery {
     const endMs = cluster.timeline.nowMs + ms;
     while (!check()) {
       if (cluster.timeline.nowMs >= endMs) {
-        const text = `after ${ms} ms still not: ${what}; ${this.#state()}`;
+        const text = `timed out after ${ms} ms waiting until ${what}; ${this.#state()}`;
         cluster.fail(ExitCode.LIVENESS, 'C5', text);
         return false;
       }
@@ -175,7 +175,7 @@ export class Recovery {
     });
     const id = cluster.members.reduce((max, m) => (m.id > max ? m.id : max), 0n) + 100n;
     this.#advanceReplacement(client, lost, id);
-    return this.#until('a new member in place of the lost one', SETTLE_MS, () => {
+    return this.#until('the lost member is replaced', SETTLE_MS, () => {
       const { newest } = cluster.oracle.configurations;
       if (
         newest?.voters.includes(id) !== true ||
@@ -242,7 +242,7 @@ export class Recovery {
     // An earlier removal request may take effect only now.
     const isDone = (endpoint: (typeof endpoints)[number]): boolean =>
       written.has(endpoint.host.name) || (endpoint instanceof SimMember && endpoint.isRemoved);
-    return this.#until('a write at every door', SETTLE_MS, () => endpoints.every(isDone));
+    return this.#until('every endpoint accepts a write', SETTLE_MS, () => endpoints.every(isDone));
   }
 
   #write(client: SimClient, endpoint: string, round: number, written: Set<string>): void {
@@ -277,7 +277,11 @@ export class Recovery {
     const term = this.#term();
     if (!cluster.runUntil(cluster.timeline.nowMs + 3 * cluster.electionMs + 8_000)) return false;
     if (this.#term() !== term) {
-      cluster.fail(ExitCode.LIVENESS, 'C5', `terms grow in peace: ${term}, then ${this.#term()}`);
+      cluster.fail(
+        ExitCode.LIVENESS,
+        'C5',
+        `the term increased without faults: ${term}, then ${this.#term()}`,
+      );
       return false;
     }
     for (const member of this.#configured()) {

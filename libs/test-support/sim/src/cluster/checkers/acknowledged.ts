@@ -30,7 +30,7 @@ export class AcknowledgedLogChecker {
   ): Finding | null {
     for (const [term, index] of this.#acknowledged.get(name) ?? []) {
       if (index <= lastIndex || committedTerm(index) !== term) continue;
-      const text = `${name} serves with a log up to ${lastIndex} and had acknowledged ${index}`;
+      const text = `${name} has a log up to ${lastIndex} but had acknowledged ${index}`;
       return { rule: 'I27', text };
     }
     return null;

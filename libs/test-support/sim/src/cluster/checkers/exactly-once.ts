@@ -40,7 +40,7 @@ export function checkExactlyOnce(
       const has = committed.has(value);
       const isDone = op.outcome.type === 'ok';
       if (has === isDone) continue;
-      const what = isDone ? 'was acknowledged and is nowhere' : 'was refused and has happened';
+      const what = isDone ? 'was acknowledged but never applied' : 'was rejected but applied';
       findings.push({ rule: 'I24', text: `${value} of operation ${op.id} ${what}` });
     }
   }

@@ -41,12 +41,12 @@ export function checkLeases(
       if (renewal.ttl <= 0) continue;
       // A response must reflect everything that happened before the request was sent.
       if (renewal.sentMs > end.atMs) {
-        const text = `${name} ended at ${end.atMs} ms and was renewed at ${renewal.sentMs} ms`;
+        const text = `${name} expired at ${end.atMs} ms but was renewed at ${renewal.sentMs} ms`;
         findings.push({ rule: 'I16', text });
       }
       const dueMs = renewal.sentMs + (ttl * 1_000) / (1 + clockError);
       if (end.byTime && end.atMs < dueMs) {
-        const text = `${name} of ${ttl} s ended at ${end.atMs} ms, renewed at ${renewal.sentMs} ms`;
+        const text = `${name} of ${ttl} s expired at ${end.atMs} ms, renewed at ${renewal.sentMs} ms`;
         findings.push({ rule: 'I16', text });
       }
     }

@@ -54,7 +54,7 @@ export function checkRegisters(
   for (const [key, ops] of registersOf(operations, isRegister)) {
     const verdict = checkRegister(ops);
     if (verdict === 'linearizable') continue;
-    const why = verdict === 'bound' ? 'took too many steps to judge' : 'is not linearizable';
+    const why = verdict === 'bound' ? 'exceeded the search limit' : 'is not linearizable';
     findings.push({ rule: 'C6', text: `the history of ${key} (${ops.length} operations) ${why}` });
   }
   return findings;

@@ -45,7 +45,9 @@ test('reports a read that misses an earlier acknowledged append', () => {
   alterRange(read, ({ kvs }) => {
     for (const kv of kvs) kv.value = encodeUtf8('x1');
   });
-  expect(lists.findings()).toEqual([expect.stringContaining('no order explains operations')]);
+  expect(lists.findings()).toEqual([
+    expect.stringContaining('dependency cycle between operations'),
+  ]);
 });
 
 test('reports an acknowledged append that the next append overwrote', () => {
@@ -61,7 +63,7 @@ test('reports a duplicate element', () => {
   alterRange(read, ({ kvs }) => {
     for (const kv of kvs) kv.value = encodeUtf8('x1 y1 x1');
   });
-  expect(lists.findings()[0]).toContain('a/0 has an element twice: x1 y1 x1');
+  expect(lists.findings()[0]).toContain('a/0 has a duplicate element: x1 y1 x1');
 });
 
 test('reports write skew between two transactions', () => {
@@ -78,5 +80,7 @@ test('reports write skew between two transactions', () => {
   if (read?.$case !== 'responseRange') throw new Error('expected a range response');
   read.responseRange.kvs.length = 0;
   second.outcome = { type: 'ok', response: TxnResponse.encode(response) };
-  expect(lists.findings()).toEqual([expect.stringContaining('no order explains operations')]);
+  expect(lists.findings()).toEqual([
+    expect.stringContaining('dependency cycle between operations'),
+  ]);
 });

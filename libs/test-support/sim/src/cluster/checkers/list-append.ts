@@ -86,7 +86,7 @@ class ListAppendChecker {
       for (const { key, seen, appended } of accesses) {
         const list = appended === null ? seen : [...seen, appended];
         if (new Set(list).size !== list.length) {
-          this.#report(`${key} has an element twice: ${list.join(' ')}`, op);
+          this.#report(`${key} has a duplicate element: ${list.join(' ')}`, op);
           continue;
         }
         const longest = this.#longest.get(key) ?? [];
@@ -115,7 +115,7 @@ class ListAppendChecker {
     if (left === 0) return;
     // The remaining nodes are on a cycle or after one. Walk back through them to find it.
     const names = this.#walk((at) => (waits[at] as number) > 0);
-    this.#report(`no order explains operations ${names.join(' before ')}`);
+    this.#report(`dependency cycle between operations ${names.join(' before ')}`);
   }
 
   #link(): void {

@@ -19,7 +19,10 @@ function history(serverProcess: string): Operation[] {
 
 test('reports a response older than one that the same gateway returned earlier', () => {
   expect(checkMonotonicRevisions(history('g1 1'))).toEqual([
-    { rule: 'C6', text: expect.stringMatching(/at revision 2 by g1 1, which had shown 3$/) },
+    {
+      rule: 'C6',
+      text: expect.stringMatching(/revision 2 from g1 1, which had already returned 3$/),
+    },
   ]);
 });
 

@@ -40,7 +40,7 @@ function checkProcess(serverProcess: string, responses: readonly ObservedRespons
       seen = Math.max(seen, (returned[next] as ObservedResponse).revision);
     }
     if (revision >= seen) continue;
-    const text = `operation ${op.id} of ${op.client} was answered at revision ${revision} by ${serverProcess}, which had shown ${seen}`;
+    const text = `operation ${op.id} of ${op.client} returned revision ${revision} from ${serverProcess}, which had already returned ${seen}`;
     findings.push({ rule: 'C6', text });
   }
   return findings;

@@ -40,7 +40,7 @@ export function checkPermissions(
       const isSeen = permissionsDuring(log, (one) => one.revision < revision, at).some((one) =>
         one.read.has(key),
       );
-      const text = `the guest was shown ${key} of revision ${revision}, without a right to it since`;
+      const text = `the guest received ${key} at revision ${revision} after losing permission`;
       return isSeen ? [] : [{ rule: 'I28', text }];
     }),
   ];
@@ -55,11 +55,11 @@ function checkOperation(log: readonly GuestPermissions[], op: Operation): Findin
   );
   const what = `operation ${op.id}, to ${right} ${key},`;
   if (op.outcome.type === 'ok' && !held.includes(true)) {
-    return [{ rule: 'I28', text: `${what} was carried out without a right to it` }];
+    return [{ rule: 'I28', text: `${what} was executed without permission` }];
   }
   const isDenied = op.outcome.type === 'refused' && op.outcome.message === PERMISSION_DENIED;
   if (isDenied && !held.includes(false)) {
-    return [{ rule: 'I28', text: `${what} was denied though it was allowed` }];
+    return [{ rule: 'I28', text: `${what} was denied despite having permission` }];
   }
   return [];
 }

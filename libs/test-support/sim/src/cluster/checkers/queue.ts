@@ -43,7 +43,7 @@ export function checkQueue(
     const { val } = V2Request.decode(op.request);
     const position = indexByValue.get(val);
     if (op.outcome.type === 'refused' && position !== undefined) {
-      findings.push({ rule: 'I24', text: `${val} was refused and is in the queue` });
+      findings.push({ rule: 'I24', text: `${val} was rejected but is in the queue` });
     }
     if (op.outcome.type !== 'ok') continue;
     const { event, etcdIndex } = V2Response.decode(op.outcome.response);
@@ -51,7 +51,7 @@ export function checkQueue(
     if (position === undefined || !isReported || etcdIndex !== position) {
       findings.push({
         rule: 'I24',
-        text: `${val} was told to be at ${etcdIndex}, and is at ${position}`,
+        text: `${val} was reported at index ${etcdIndex} but is at ${position}`,
       });
     } else done.push({ ...op, index: position });
   }
@@ -66,13 +66,13 @@ export function checkQueue(
     if (index > highest) continue;
     findings.push({
       rule: 'C6',
-      text: `operation ${id} is at ${index}, ${highest} was there before`,
+      text: `operation ${id} has index ${index}, but ${highest} was returned earlier`,
     });
   }
   for (const { client, from, to, indexes } of observations) {
     const there = items.map(({ index }) => index).filter((index) => index >= from && index <= to);
     if (indexes.join() === there.join()) continue;
-    const text = `${client} saw ${indexes.join()} from ${from} on, where ${there.join()} are`;
+    const text = `${client} saw ${indexes.join()} from index ${from}, expected ${there.join()}`;
     findings.push({ rule: 'I17', text });
   }
   return findings.slice(0, 20);

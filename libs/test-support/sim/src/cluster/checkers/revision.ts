@@ -111,7 +111,7 @@ class RevisionChecker {
   #range(op: Operation, request: RangeRequest, actual: RangeResponse): void {
     const revision = actual.header?.revision ?? 0;
     if (revision < 1 || revision > this.#store.revision) {
-      return this.#report('C6', `an answer at revision ${revision} that never was`, op);
+      return this.#report('C6', `response at nonexistent revision ${revision}`, op);
     }
     const at = request.revision > 0 ? request.revision : revision;
     if (at > revision) this.#report('C6', `read at ${at} when the store was at ${revision}`, op);
@@ -134,7 +134,7 @@ class RevisionChecker {
     isReadOnly = false,
   ): void {
     if (revision < 1 || revision > this.#store.revision) {
-      return this.#report('I12', `acknowledged at revision ${revision}, which is lost`, op);
+      return this.#report('I12', `acknowledged at revision ${revision}, which was lost`, op);
     }
     const written = effectAt(revision - 1);
     const commit = this.#store.commit(revision);
@@ -147,7 +147,7 @@ class RevisionChecker {
     if (read.events.length > 0 || !matchesResponse(read)) {
       const seen = commit === undefined ? 'nothing' : describeEvents(commit.events);
       const expected = describeEvents(written.events);
-      const text = `answer at revision ${revision} is not the model's: ${seen} was committed, ${expected} expected`;
+      const text = `response at revision ${revision} differs from the model: ${seen} was committed, ${expected} expected`;
       return this.#report('C6', text, op);
     }
     this.#ordered.push({ op, revision, kind: 'read' });
@@ -156,7 +156,11 @@ class RevisionChecker {
   #caused(op: Operation, revision: number): void {
     const other = this.#cause.get(revision);
     if (other !== undefined) {
-      return this.#report('I24', `revision ${revision} answers operation ${other.id} as well`, op);
+      return this.#report(
+        'I24',
+        `revision ${revision} was also returned for operation ${other.id}`,
+        op,
+      );
     }
     this.#cause.set(revision, op);
     this.#ordered.push({ op, revision, kind: 'write' });
@@ -168,7 +172,7 @@ class RevisionChecker {
     const { revision } = RangeRequest.decode(op.request);
     const { compactions } = this.#history;
     if (compactions.some((c) => c.revision > revision && c.at < op.ret)) return;
-    this.#report('C6', `refused as compacted at ${revision}, which was not`, op);
+    this.#report('C6', `rejected as compacted, but revision ${revision} was not compacted`, op);
   }
 
   /**
@@ -197,7 +201,7 @@ class RevisionChecker {
       }
       used.add(op);
       if (op.outcome.type === 'refused') {
-        this.#report('I24', `was refused and has happened at revision ${commit.revision}`, op);
+        this.#report('I24', `was rejected but applied at revision ${commit.revision}`, op);
       }
       this.#cause.set(commit.revision, op);
     }
@@ -287,7 +291,7 @@ class RevisionChecker {
     }
     for (const { op, revision } of this.#ordered) {
       if ((calledBy[revision] ?? 0) > op.ret) {
-        this.#report('C6', `tells of revision ${revision} before its operation was called`, op);
+        this.#report('C6', `returned revision ${revision} before its operation was invoked`, op);
       }
     }
   }

@@ -45,7 +45,7 @@ export function checkUnknownOutcomes(
     if (outcome.type !== 'unknown' || reportedAt === null) continue;
     const done = doneAt(operation);
     if (done === null || done >= reportedAt) continue;
-    const text = `operation ${id} was done at ${serverProcess}, which then said "${outcome.message}"`;
+    const text = `operation ${id} completed at ${serverProcess}, which then returned "${outcome.message}"`;
     findings.push({ rule: 'C8', text });
   }
   return findings;

@@ -71,7 +71,7 @@ class WatchChecker {
         continue;
       }
       if (response.fragment && !create.fragment) {
-        this.#report('I19', 'a fragment that was not asked for');
+        this.#report('I19', 'fragmented response although fragments were not requested');
       }
       const events: Event[] = open ?? [];
       for (const event of response.events) events.push(event);
@@ -90,7 +90,10 @@ class WatchChecker {
       while (end < events.length && modRevision(events[end] as Event) === revision) end++;
       if (revision < this.#next) {
         const rule = revision === this.#next - 1 ? 'I18' : 'I17';
-        this.#report(rule, `revision ${revision} again or too late, at ${this.#next} already`);
+        this.#report(
+          rule,
+          `revision ${revision} is duplicated or out of order, expected ${this.#next}`,
+        );
         return;
       }
       this.#skipped(revision);
@@ -104,7 +107,7 @@ class WatchChecker {
   #skipped(revision: number): void {
     for (let r = this.#next; r < revision; r++) {
       if (this.#matching(r).length === 0) continue;
-      this.#report('I20', `revision ${r} is missing, ${revision} came`);
+      this.#report('I20', `revision ${r} is missing, received ${revision}`);
       return;
     }
   }
@@ -112,7 +115,7 @@ class WatchChecker {
   #revision(revision: number, events: readonly Event[]): void {
     const expected = this.#matching(revision);
     if (events.length !== expected.length) {
-      const text = `revision ${revision} came with ${events.length} of ${expected.length} events`;
+      const text = `revision ${revision} arrived with ${events.length} of ${expected.length} events`;
       this.#report(expected.length === 0 ? 'I23' : 'I19', text);
       return;
     }
@@ -124,17 +127,15 @@ class WatchChecker {
   #event(revision: number, event: Event, expected: CommittedEvent): void {
     const isPut = event.type === EventType.PUT;
     if (isPut !== (expected.type === 'put') || event.kv === null) {
-      return this.#report('I20', `revision ${revision} has another event than was committed`);
+      return this.#report('I20', `revision ${revision} has an event that was not committed`);
     }
     if (!sameKv(event.kv, expected.kv)) {
-      return this.#report(
-        'I20',
-        `revision ${revision} has another key or value than was committed`,
-      );
+      return this.#report('I20', `revision ${revision} has a key or value that was not committed`);
     }
     const { prevKv } = this.#record.create;
     if (!prevKv) {
-      if (event.prevKv !== null) this.#report('I23', `revision ${revision} has an unasked prev_kv`);
+      if (event.prevKv !== null)
+        this.#report('I23', `revision ${revision} has an unrequested prev_kv`);
       return;
     }
     const before = this.#store.get(toByteString(event.kv.key), revision - 1);
@@ -157,7 +158,7 @@ class WatchChecker {
     this.#lastProgress = Math.max(this.#lastProgress, revision);
     for (let r = this.#next; r <= Math.min(revision, this.#store.revision); r++) {
       if (this.#matching(r).length === 0) continue;
-      this.#report('I21', `progress to ${revision} before revision ${r} was told`);
+      this.#report('I21', `progress to ${revision} before revision ${r} was delivered`);
       return;
     }
   }
@@ -165,9 +166,9 @@ class WatchChecker {
   #canceled(compactRevision: number, reason: string): void {
     if (compactRevision === 0) return;
     const isTrue = this.#history.compactions.some((c) => c.revision === compactRevision);
-    if (!isTrue) this.#report('I20', `canceled by compaction ${compactRevision}, which never was`);
+    if (!isTrue) this.#report('I20', `canceled by nonexistent compaction ${compactRevision}`);
     if (this.#next > compactRevision) {
-      const text = `canceled (${reason}) at compaction ${compactRevision}, needing only ${this.#next}`;
+      const text = `canceled (${reason}) at compaction ${compactRevision}, but the next revision is ${this.#next}`;
       this.#report('I20', text);
     }
   }
@@ -175,7 +176,7 @@ class WatchChecker {
   #atHead(): void {
     for (let r = this.#next; r <= this.#store.revision; r++) {
       if (this.#matching(r).length === 0) continue;
-      this.#report('C5', `is open and never told revision ${r} of ${this.#store.revision}`);
+      this.#report('C5', `is open but never received revision ${r} of ${this.#store.revision}`);
       return;
     }
   }
