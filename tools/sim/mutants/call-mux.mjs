@@ -108,7 +108,11 @@ export const CALL_MUX = [
     limit: 100,
     draw: { override: { ...unaryCalls.override, changesRights: true } },
     patches: [
-      patch('libs/server/api/src/kv/kv.ts', "api.access.checkKeys(head, 'range', request)", 'null'),
+      patch(
+        'libs/server/api/src/kv/kv.ts',
+        "api.access.checkKeys(headers, 'range', request)",
+        'null',
+      ),
     ],
   },
 ];

@@ -328,8 +328,8 @@ export const CONSENSUS = [
     patches: [
       patch(
         'libs/server/log/src/recovery/segment-scan.ts',
-        'if (head === null || head.previousEnd <= end) continue;',
-        'if (head === null || head.previousEnd >= 0) continue;',
+        'if (header === null || header.previousEnd <= end) continue;',
+        'if (header === null || header.previousEnd >= 0) continue;',
       ),
       patch(
         'libs/server/log/src/recovery/replay.ts',

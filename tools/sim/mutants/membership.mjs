@@ -350,7 +350,7 @@ export const MEMBERSHIP = [
       patch(
         'libs/server/api/src/kv/kv.ts',
         'else api.linearizable(call, readRange);',
-        "else if (api.access.checkKeys(call.head, 'range', request)) call.fail('permission-denied');\n" +
+        "else if (api.access.checkKeys(call.headers, 'range', request)) call.fail('permission-denied');\n" +
           '  else api.linearizable(call, readRange);',
       ),
     ],

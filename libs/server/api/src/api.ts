@@ -37,10 +37,10 @@ export class Api implements CallHandler {
     this.#leaderLoss = new LeaderLoss(ports.replica);
   }
 
-  unary(head: RequestHeaders): UnaryHandler | null {
-    const served = METHOD_IMPLEMENTATIONS.get(head.method);
+  unary(headers: RequestHeaders): UnaryHandler | null {
+    const served = METHOD_IMPLEMENTATIONS.get(headers.method);
     if (served === undefined || served.unary === null) return null;
-    return new MethodHandler(this.#api, new CallScope(served.row, head), served.unary);
+    return new MethodHandler(this.#api, new CallScope(served.row, headers), served.unary);
   }
 
   open(call: ServerCall): ServerCallEvents {
@@ -69,7 +69,7 @@ export class Api implements CallHandler {
   }
 
   #startStream(Stream: StreamingCallClass, scope: CallScope, call: ServerCall): ServerCallEvents {
-    const release = scope.row.rule.kind === 'stream' ? this.#api.holdToken(scope.head) : null;
+    const release = scope.row.rule.kind === 'stream' ? this.#api.holdToken(scope.headers) : null;
     if (release === null && !scope.requiresLeader) return new Stream(this.#api, call);
     const tracked = new TrackedCall(call);
     if (release !== null) tracked.onEnd(release);

@@ -101,9 +101,9 @@ export class ApiContext implements CallRecorder {
   }
 
   /** Keeps the caller's simple token, if there is one, from expiring until the result is called. */
-  holdToken(head: RequestHeaders): Cancel | null {
+  holdToken(headers: RequestHeaders): Cancel | null {
     const { access } = this;
-    const token = access.isEnforced ? access.simpleToken(head) : undefined;
+    const token = access.isEnforced ? access.simpleToken(headers) : undefined;
     return token === undefined ? null : this.tokenSync.hold(token);
   }
 
@@ -161,19 +161,19 @@ export class ApiContext implements CallRecorder {
 
   /** Proposes a request outside any session, with the caller's permissions. */
   proposeAsCaller(
-    head: RequestHeaders,
+    headers: RequestHeaders,
     { field, body }: Pick<Proposal, 'field' | 'body'>,
     timeoutMs: number,
     done: (result: ProposalResult) => void,
     tries = PROPOSAL_ATTEMPTS_MAX,
   ): Cancel {
-    const known = this.access.callerOf(head);
+    const known = this.access.callerOf(headers);
     const caller = typeof known === 'string' ? ANONYMOUS : known;
-    const proposal = { ...bareProposal(field, body), caller, origin: originOf(head) };
+    const proposal = { ...bareProposal(field, body), caller, origin: originOf(headers) };
     let cancel: Cancel | null = null;
     const first = this.replica.propose(proposal, timeoutMs, (result) => {
-      if (tries === 1 || !this.access.isOutdated(head, result)) return done(result);
-      cancel = this.proposeAsCaller(head, proposal, timeoutMs, done, tries - 1);
+      if (tries === 1 || !this.access.isOutdated(headers, result)) return done(result);
+      cancel = this.proposeAsCaller(headers, proposal, timeoutMs, done, tries - 1);
     });
     return () => (cancel ?? first)();
   }

@@ -85,10 +85,10 @@ export function parseEntries(
   for (const { index, at, length, chainBefore } of expected) {
     const record = readRecord(bytes, at, Math.min(at + length, bytes.length), chainBefore);
     if (record === null || record.end !== at + length) return false;
-    const head = readEntryHeader(bytes, record.bodyAt, record.end);
-    if (head === null || head.index !== index) return false;
-    const data = bytes.subarray(head.dataAt, record.end);
-    out.push({ term: head.term, index, type: head.type, data });
+    const header = readEntryHeader(bytes, record.bodyAt, record.end);
+    if (header === null || header.index !== index) return false;
+    const data = bytes.subarray(header.dataAt, record.end);
+    out.push({ term: header.term, index, type: header.type, data });
   }
   return true;
 }

@@ -61,15 +61,15 @@ export class GroupBuilder {
     return this.#total;
   }
 
-  begin(head: GroupHeader): void {
+  begin(header: GroupHeader): void {
     this.#chunks = [];
     this.#at = 0;
     this.#chunkAt = 0;
-    this.#reserve(Math.min(GROUP_HEADER_BYTES + head.bodyBytes, 64 * 1024));
-    this.#chain = writeGroupHeader(this.#bytes, this.#view, 0, head, this.#salt);
+    this.#reserve(Math.min(GROUP_HEADER_BYTES + header.bodyBytes, 64 * 1024));
+    this.#chain = writeGroupHeader(this.#bytes, this.#view, 0, header, this.#salt);
     this.#at = GROUP_HEADER_BYTES;
     this.#total = GROUP_HEADER_BYTES;
-    this.#declaredBytes = GROUP_HEADER_BYTES + head.bodyBytes;
+    this.#declaredBytes = GROUP_HEADER_BYTES + header.bodyBytes;
   }
 
   entry(entry: Entry): void {

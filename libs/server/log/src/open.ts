@@ -61,8 +61,8 @@ export function createLogSync(
   const last = { lastIndex: cut.index, lastTerm: cut.term, hardState: state };
   const name = segmentName(FIRST_SEGMENT);
   disk.createSync(name, Math.min(options.segmentBytes, FIRST_SEGMENT_BYTES_MAX));
-  const head = { ...identity, ...position, ...last, previousEnd: 0, nextGroup: 1, cut };
-  disk.writeSync(name, 0, [encodeSegmentHeader(head)]);
+  const header = { ...identity, ...position, ...last, previousEnd: 0, nextGroup: 1, cut };
+  disk.writeSync(name, 0, [encodeSegmentHeader(header)]);
   disk.createSync(MARK_NAME, MARK_BYTES);
   const mark = {
     ...identity,

@@ -139,12 +139,12 @@ export class SegmentWriter {
   }
 
   /** Switches to a new generation, whose first segment is durable and published. */
-  reset(segment: Segment, head: SegmentHeader): void {
-    this.index = new EntryIndex(head.lastIndex, head.lastTerm);
+  reset(segment: Segment, header: SegmentHeader): void {
+    this.index = new EntryIndex(header.lastIndex, header.lastTerm);
     this.index.segments.push(segment);
-    this.cut = head.cut;
-    this.hardState = head.hardState;
-    this.#generation = head.generation;
+    this.cut = header.cut;
+    this.hardState = header.hardState;
+    this.#generation = header.generation;
     this.#end = SEGMENT_HEADER_BYTES;
     this.#previousEnd = 0;
     this.#chain = 0;

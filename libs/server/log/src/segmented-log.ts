@@ -291,7 +291,7 @@ export class SegmentedLog implements DurableLog {
     }
     this.#queue.shift();
     this.#resetting = true;
-    const head = this.#writer.resetHeader(segment.sequence, request.cut);
+    const header = this.#writer.resetHeader(segment.sequence, request.cut);
     const failed = (failure: DiskFailure | null): boolean => {
       if (failure === null && this.#failure === null) return false;
       this.#resetting = false;
@@ -299,20 +299,20 @@ export class SegmentedLog implements DurableLog {
       request.done(this.#failure);
       return true;
     };
-    this.#disk.write(segment.name, 0, [encodeSegmentHeader(head)], (failure) => {
+    this.#disk.write(segment.name, 0, [encodeSegmentHeader(header)], (failure) => {
       if (failed(failure)) return;
       request.publish(segment.sequence, (unpublished) => {
         if (failed(unpublished)) return;
-        this.#finishReset(segment, head);
+        this.#finishReset(segment, header);
         this.#runCallbacks([request]);
       });
     });
   }
 
-  #finishReset(segment: Segment, head: SegmentHeader): void {
+  #finishReset(segment: Segment, header: SegmentHeader): void {
     const old = this.#writer.index.segments;
     this.#files.take(segment);
-    this.#writer.reset(segment, head);
+    this.#writer.reset(segment, header);
     this.#resetting = false;
     this.#tail.resetDone();
     this.#prepareNext();

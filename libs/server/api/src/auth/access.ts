@@ -84,9 +84,9 @@ export class Access {
    * Returns why the caller may not use a method that requires `right`, or null. Permissions that
    * depend on the request body are not checked.
    */
-  checkMethod(right: MethodPermission, head: RequestHeaders): AccessErrorCode | null {
+  checkMethod(right: MethodPermission, headers: RequestHeaders): AccessErrorCode | null {
     if (right === 'open' || right === 'inside') return null;
-    const caller = this.callerOf(head);
+    const caller = this.callerOf(headers);
     if (right === 'optional') return caller === 'bad-token' ? caller : null;
     if (typeof caller === 'string') return caller;
     const { auth } = this.#replica.machine;
@@ -95,30 +95,34 @@ export class Access {
 
   /** Returns null if the caller is an administrator or satisfies `isSelf`. */
   checkSelfOrAdmin(
-    head: RequestHeaders,
+    headers: RequestHeaders,
     isSelf: (username: string) => boolean,
   ): AccessErrorCode | null {
-    const caller = this.callerOf(head);
+    const caller = this.callerOf(headers);
     if (typeof caller === 'string') return caller;
     const denial = this.#replica.machine.auth.checkAdmin(caller);
     return denial !== null && caller.username !== '' && isSelf(caller.username) ? null : denial;
   }
 
   /** Checks the key permissions of a read that does not go through the log. */
-  checkKeys(head: RequestHeaders, type: 'range', request: RangeRequest): AccessErrorCode | null;
-  checkKeys(head: RequestHeaders, type: 'txn', request: TxnRequest): AccessErrorCode | null;
-  checkKeys(head: RequestHeaders, type: 'range' | 'txn', request: object): AccessErrorCode | null {
+  checkKeys(headers: RequestHeaders, type: 'range', request: RangeRequest): AccessErrorCode | null;
+  checkKeys(headers: RequestHeaders, type: 'txn', request: TxnRequest): AccessErrorCode | null;
+  checkKeys(
+    headers: RequestHeaders,
+    type: 'range' | 'txn',
+    request: object,
+  ): AccessErrorCode | null {
     if (!this.isEnforced) return null;
-    const permissions = this.#permissions(head);
+    const permissions = this.#permissions(headers);
     if (typeof permissions === 'string') return permissions;
     const checked = withoutInvertedRanges({ type, request } as KeyRequest);
     return allows(permissions, checked, this.#keysOf) ? null : 'permission-denied';
   }
 
   /** Returns the keys that the caller may read, or null for all keys. */
-  readableKeys(head: RequestHeaders): RangeSet | AccessErrorCode | null {
+  readableKeys(headers: RequestHeaders): RangeSet | AccessErrorCode | null {
     if (!this.isEnforced) return null;
-    const permissions = this.#permissions(head);
+    const permissions = this.#permissions(headers);
     return typeof permissions === 'string' ? permissions : permissions.read;
   }
 
@@ -126,9 +130,13 @@ export class Access {
    * Listing the keys of a lease requires read permission on all of them. Renewing the lease
    * requires write permission.
    */
-  checkLease(head: RequestHeaders, lease: bigint, right: 'read' | 'write'): AccessErrorCode | null {
+  checkLease(
+    headers: RequestHeaders,
+    lease: bigint,
+    right: 'read' | 'write',
+  ): AccessErrorCode | null {
     if (!this.isEnforced) return null;
-    const permissions = this.#permissions(head);
+    const permissions = this.#permissions(headers);
     if (typeof permissions === 'string') return permissions;
     return coversLease(permissions[right], lease, this.#keysOf) ? null : 'permission-denied';
   }
@@ -138,27 +146,27 @@ export class Access {
    * enabled, before it was applied. Such a proposal had no effect and can be retried with the
    * caller's current identity.
    */
-  isOutdated(head: RequestHeaders, result: ProposalResult): boolean {
+  isOutdated(headers: RequestHeaders, result: ProposalResult): boolean {
     if (!result.ok || result.result.ok) return false;
     const { code } = result.result;
     if (code === 'old-auth-revision') return true;
     if (code !== 'user-empty') return false;
-    const caller = this.callerOf(head);
+    const caller = this.callerOf(headers);
     return typeof caller !== 'string' && caller.username !== '';
   }
 
-  watchPermissions(head: RequestHeaders): WatchPermissions {
-    return new WatchStreamPermissions(this.#replica, () => this.callerOf(head));
+  watchPermissions(headers: RequestHeaders): WatchPermissions {
+    return new WatchStreamPermissions(this.#replica, () => this.callerOf(headers));
   }
 
   /**
    * Returns the index of the entry that issued the caller's token if that entry is not applied here
    * yet, and otherwise 0. A client that logged in on another member can arrive before the entry.
    */
-  awaitedIndex(head: RequestHeaders): Index {
+  awaitedIndex(headers: RequestHeaders): Index {
     // The applied index is 0 until the snapshot has been loaded.
     if (this.isLoading) return 1;
-    const token = this.simpleToken(head);
+    const token = this.simpleToken(headers);
     const index = token === undefined ? 0 : loginIndexOf(token);
     return index > this.#replica.machine.appliedIndex ? index : 0;
   }
@@ -169,21 +177,21 @@ export class Access {
   }
 
   /** Returns the metadata that identifies the caller to another member. */
-  credentials(head: RequestHeaders): Metadata {
-    const caller = this.callerOf(head);
+  credentials(headers: RequestHeaders): Metadata {
+    const caller = this.callerOf(headers);
     const out = new Map<string, string>();
     if (typeof caller !== 'string' && caller.username !== '') {
       return out.set(CallerMetadata.USER, caller.username);
     }
     for (const name of [...TOKEN_NAMES, CallerMetadata.COMMON_NAME]) {
-      const value = head.metadata.get(name);
+      const value = headers.metadata.get(name);
       if (value !== undefined) out.set(name, value);
     }
     return out;
   }
 
-  #permissions(head: RequestHeaders): KeyPermissions | AccessErrorCode {
-    const caller = this.callerOf(head);
+  #permissions(headers: RequestHeaders): KeyPermissions | AccessErrorCode {
+    const caller = this.callerOf(headers);
     return typeof caller === 'string'
       ? caller
       : this.#replica.machine.auth.callerPermissions(caller);

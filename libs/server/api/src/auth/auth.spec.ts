@@ -156,10 +156,10 @@ describe('certificates', () => {
     const call = bench.open(RANGE);
     const certificate = { commonName: 'root', hostnames: [] };
     const peer = { address: 'gateway', certificate };
-    const head: RequestHeaders = { ...call.headers, peer };
+    const headers: RequestHeaders = { ...call.headers, peer };
     const ended: string[] = [];
     const events = bench.api.open({
-      headers: head,
+      headers,
       send: () => true,
       end: (code, message) => void ended.push(`${code} ${message}`),
       pauseInput: () => undefined,

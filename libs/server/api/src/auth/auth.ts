@@ -157,7 +157,7 @@ function read(
   right: MethodPermission,
   respond: () => void,
 ): void {
-  readAuthorized(api, call, () => api.access.checkMethod(right, call.head), respond);
+  readAuthorized(api, call, () => api.access.checkMethod(right, call.headers), respond);
 }
 
 function readOwn(
@@ -166,7 +166,7 @@ function readOwn(
   isOwn: (username: string) => boolean,
   respond: () => void,
 ): void {
-  readAuthorized(api, call, () => api.access.checkSelfOrAdmin(call.head, isOwn), respond);
+  readAuthorized(api, call, () => api.access.checkSelfOrAdmin(call.headers, isOwn), respond);
 }
 
 /** Performs a linearizable read, and checks permissions against the state that is read. */

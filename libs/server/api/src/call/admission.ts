@@ -21,7 +21,7 @@ import { type ApiErrorCode, failureOf } from '../error-table.js';
 export function mayBegin(api: ApiContext, scope: CallScope): boolean {
   const { access } = api;
   if (!access.isEnforced && !access.isLoading) return true;
-  if (access.awaitedIndex(scope.head) !== 0 || accessError(api, scope) !== null) return false;
+  if (access.awaitedIndex(scope.headers) !== 0 || accessError(api, scope) !== null) return false;
   // `accessError` has validated the token of every call but a watch stream.
   return scope.row.rule.shape !== 'watch' || missingToken(api, scope) === undefined;
 }
@@ -62,7 +62,7 @@ export function awaitAdmission(
     else api.tokenSync.recover([token], check);
   };
 
-  const index = access.awaitedIndex(scope.head);
+  const index = access.awaitedIndex(scope.headers);
   if (index === 0) fetchToken();
   else cancels.push(replica.whenApplied(index, requestTimeoutMs, fetchToken));
   return () => {
@@ -72,12 +72,12 @@ export function awaitAdmission(
 }
 
 /** The caller's simple token, if the method needs it and this member does not have it. */
-function missingToken({ access }: ApiContext, { row, head }: CallScope): string | undefined {
-  if (row.permission === 'open' || access.callerOf(head) !== 'bad-token') return undefined;
-  return access.simpleToken(head);
+function missingToken({ access }: ApiContext, { row, headers }: CallScope): string | undefined {
+  if (row.permission === 'open' || access.callerOf(headers) !== 'bad-token') return undefined;
+  return access.simpleToken(headers);
 }
 
 /** Anyone may open a watch stream, because each watcher on it is checked separately. */
-function accessError({ access }: ApiContext, { row, head }: CallScope): AccessErrorCode | null {
-  return row.rule.shape === 'watch' ? null : access.checkMethod(row.permission, head);
+function accessError({ access }: ApiContext, { row, headers }: CallScope): AccessErrorCode | null {
+  return row.rule.shape === 'watch' ? null : access.checkMethod(row.permission, headers);
 }

@@ -9,7 +9,7 @@ import { originOf, sessionIdOf, writeSequenceOf } from './session-metadata.js';
 
 export class CallScope {
   readonly row: MethodRow;
-  readonly head: RequestHeaders;
+  readonly headers: RequestHeaders;
   /** The session ID: 0n without a session, null if it is malformed. */
   readonly session: bigint | null;
   /** The write sequence in the metadata, for calls that do not carry it separately. */
@@ -20,13 +20,13 @@ export class CallScope {
   readonly #hasValidVersion: boolean;
   #glob: KeyGlob | string | null = null;
 
-  constructor(row: MethodRow, head: RequestHeaders) {
-    const { metadata } = head;
+  constructor(row: MethodRow, headers: RequestHeaders) {
+    const { metadata } = headers;
     this.row = row;
-    this.head = head;
+    this.headers = headers;
     this.session = sessionIdOf(metadata);
     this.writeSequence = this.session === 0n ? null : writeSequenceOf(metadata);
-    this.origin = originOf(head);
+    this.origin = originOf(headers);
     this.hasGlob = hasGlob(metadata);
     this.requiresLeader = metadata.get('hasleader') === 'true';
     this.#hasValidVersion = isUtf8(metadata.get('client-api-version'));
@@ -34,7 +34,7 @@ export class CallScope {
 
   /** The key pattern, null if there is none, or an error message if it is invalid. */
   get glob(): KeyGlob | string | null {
-    return this.hasGlob ? (this.#glob ??= globOf(this.head.metadata)) : null;
+    return this.hasGlob ? (this.#glob ??= globOf(this.headers.metadata)) : null;
   }
 
   /** Returns why this member cannot serve the call now, or null. The order of checks is etcd's. */

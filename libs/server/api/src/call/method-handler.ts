@@ -77,7 +77,7 @@ export class MethodHandler implements UnaryHandler {
   }
 
   #run(call: UnaryCall): void {
-    const release = this.#isLongLived ? this.#api.holdToken(this.#scope.head) : null;
+    const release = this.#isLongLived ? this.#api.holdToken(this.#scope.headers) : null;
     if (release !== null) call.onFinished(release);
     call.isStarted = true;
     try {

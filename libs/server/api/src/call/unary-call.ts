@@ -73,7 +73,7 @@ export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall {
 
   readonly #recorder: CallRecorder;
   readonly #responder: UnaryResponder;
-  #head: RequestHeaders | null = null;
+  #requestHeaders: RequestHeaders | null = null;
   #cancel: GroupCancel | null = null;
   #cancelIndex = 0;
   /** Counts calls of `hold`, so that a nested one takes precedence. */
@@ -100,13 +100,13 @@ export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall {
     this.startMs = startMs;
   }
 
-  /** The headers with this call's timeout and write sequence. Hot paths use `scope.head`. */
-  get head(): RequestHeaders {
-    const { head } = this.scope;
-    return (this.#head ??= {
-      ...head,
+  /** The headers with this call's timeout and write sequence. Hot paths use `scope.headers`. */
+  get headers(): RequestHeaders {
+    const { headers } = this.scope;
+    return (this.#requestHeaders ??= {
+      ...headers,
       timeoutMs: this.timeoutMs,
-      metadata: withWriteSequence(head.metadata, this.writeSequence),
+      metadata: withWriteSequence(headers.metadata, this.writeSequence),
     });
   }
 
@@ -133,11 +133,11 @@ export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall {
   get origin(): RequestOrigin {
     const { writeSequence, scope } = this;
     if (writeSequence === null || writeSequence.address === '') return scope.origin;
-    return { client: writeSequence.address, gateway: scope.head.peer.address };
+    return { client: writeSequence.address, gateway: scope.headers.peer.address };
   }
 
   get trace(): TraceSpan | null {
-    return this.scope.head.trace ?? null;
+    return this.scope.headers.trace ?? null;
   }
 
   /**

@@ -41,13 +41,13 @@ export class WriteBatcher {
     const { replica, access, requestTimeoutMs } = this.#host;
     const group: UnaryCall[] = [];
     // Consecutive calls usually share their headers, and so their caller.
-    let head: RequestHeaders | null = null;
+    let headers: RequestHeaders | null = null;
     let caller: Caller | AccessErrorCode = 'user-empty';
     for (const call of pending) {
       if (call.isFinished) continue;
-      if (call.scope.head !== head) {
-        head = call.scope.head;
-        caller = access.callerOf(head);
+      if (call.scope.headers !== headers) {
+        headers = call.scope.headers;
+        caller = access.callerOf(headers);
       }
       if (typeof caller === 'string') {
         call.fail(caller);
@@ -72,7 +72,7 @@ export class WriteBatcher {
     const { nowMs } = replica;
     durations.requestDone(operationOf(call.field), isOk, nowMs - (call.retry ?? call).startMs);
     const attempt = call.retry?.attempt ?? 1;
-    if (!isOk && attempt < PROPOSAL_ATTEMPTS_MAX && access.isOutdated(call.scope.head, result)) {
+    if (!isOk && attempt < PROPOSAL_ATTEMPTS_MAX && access.isOutdated(call.scope.headers, result)) {
       call.retry = { attempt: attempt + 1, startMs: nowMs };
       this.#pending.push(call);
       this.flush();

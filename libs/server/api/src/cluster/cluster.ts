@@ -166,7 +166,7 @@ export function memberUpdate(api: ApiContext, call: UnaryCall, body: Uint8Array)
   const update = MemberUpdate.encode({ memberID: ID, peerUrls: [...urls] });
   const request = { field: RequestField.MEMBER_UPDATE, body: update };
   call.hold(() =>
-    api.proposeAsCaller(call.head, request, changeTimeoutMs(call), (result) => {
+    api.proposeAsCaller(call.headers, request, changeTimeoutMs(call), (result) => {
       api.settle(call, result, () => {
         const response = MemberUpdateResponse.create({ members: membersOf(api) });
         api.replyWithoutRevision(call, MemberUpdateResponse.encode(response));
@@ -206,7 +206,7 @@ function change(
 }
 
 function changeTimeoutMs(call: UnaryCall): number {
-  return Math.min(call.head.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS);
+  return Math.min(call.headers.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS);
 }
 
 /** Returns the members in their wire form, sorted by ID. */

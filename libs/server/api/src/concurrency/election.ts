@@ -40,7 +40,7 @@ export function campaign(api: ApiContext, call: UnaryCall, body: Uint8Array): vo
       success: [putOp(key, value, session)],
       failure: [rangeOp(RangeRequest.create({ key }))],
     });
-    call.onCancelled(() => leaveQueue(api, call.head, key));
+    call.onCancelled(() => leaveQueue(api, call.headers, key));
     recipe.txn(enter, (response, revision) => {
       const present = rangeOf(response, 0).kvs[0];
       const rev = response.succeeded ? revision : present?.createRevision;

@@ -37,7 +37,7 @@ export function lock(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
       success: [putOp(key, EMPTY_BYTES, session), rangeOp(firstUnder(prefix))],
       failure: [rangeOp(RangeRequest.create({ key })), rangeOp(firstUnder(prefix))],
     });
-    call.onCancelled(() => leaveQueue(api, call.head, key));
+    call.onCancelled(() => leaveQueue(api, call.headers, key));
     recipe.txn(acquire, (response, revision) => {
       const own = response.succeeded ? revision : rangeOf(response, 0).kvs[0]?.createRevision;
       const owner = rangeOf(response, 1).kvs[0];
@@ -63,10 +63,10 @@ function replyWithKey(api: ApiContext, call: UnaryCall, key: Uint8Array, revisio
 }
 
 /** Removes the queue entry of a client that stopped waiting. */
-export function leaveQueue(api: ApiContext, head: RequestHeaders, key: Uint8Array): void {
+export function leaveQueue(api: ApiContext, headers: RequestHeaders, key: Uint8Array): void {
   const body = DeleteRangeRequest.encode(DeleteRangeRequest.create({ key }));
   const request = { field: RequestField.DELETE_RANGE, body };
-  api.proposeAsCaller(head, request, api.requestTimeoutMs, () => undefined);
+  api.proposeAsCaller(headers, request, api.requestTimeoutMs, () => undefined);
 }
 
 export function unlock(api: ApiContext, call: UnaryCall, body: Uint8Array): void {

@@ -76,7 +76,7 @@ export class Recipe {
     this.#call.hold(() =>
       this.#api.replica.linearizableRead(this.#api.requestTimeoutMs, (error) => {
         if (this.#call.isFinished) return;
-        const refusal = error ?? this.#api.access.checkKeys(this.#call.head, 'range', request);
+        const refusal = error ?? this.#api.access.checkKeys(this.#call.headers, 'range', request);
         if (refusal !== null) return this.fail(refusal);
         this.#api.replica.machine.store.range(request, (result) => {
           if (this.#call.isFinished) return;
@@ -118,7 +118,7 @@ export class Recipe {
     this.#call.hold(() =>
       watchFrom(
         this.#api,
-        this.#call.head,
+        this.#call.headers,
         { key, rangeEnd: EMPTY_BYTES },
         revision,
         (response) => {
@@ -143,7 +143,7 @@ export class Recipe {
     const { requestTimeoutMs } = this.#api;
     this.#call.hold(() =>
       this.#api.proposeAsCaller(
-        this.#call.head,
+        this.#call.headers,
         { field, body: request },
         requestTimeoutMs,
         (result) => {
@@ -165,7 +165,7 @@ export class Recipe {
  */
 export function watchFrom(
   api: ApiContext,
-  head: RequestHeaders,
+  headers: RequestHeaders,
   range: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array },
   startRevision: number,
   visit: (response: WatchResponse) => boolean,
@@ -179,7 +179,7 @@ export function watchFrom(
       },
     },
     (revision) => api.header(revision),
-    api.access.watchPermissions(head),
+    api.access.watchPermissions(headers),
   );
   const end = (): void => {
     if (over) return;

@@ -24,13 +24,13 @@ export function authors(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
     const text = `conclave: too many revisions in request: ${request.revisions.length} (limit ${ROWS_MAX})`;
     return call.end(Status.INVALID_ARGUMENT, text);
   }
-  if (wasForwarded(call.head.metadata)) listAuthors(api, call, request);
+  if (wasForwarded(call.headers.metadata)) listAuthors(api, call, request);
   else api.linearizable(call, () => listAuthors(api, call, request));
 }
 
 function listAuthors(api: ApiContext, call: UnaryCall, request: AuthorsRequest): void {
   const { key } = request;
-  const denial = api.access.checkKeys(call.head, 'range', RangeRequest.create({ key }));
+  const denial = api.access.checkKeys(call.headers, 'range', RangeRequest.create({ key }));
   if (denial !== null) return call.fail(denial);
   const { store } = api.replica.machine;
   const trail = api.ports.trail;

@@ -35,7 +35,7 @@ function compared(
   if (Math.min(before, after) < store.compactRevision) return 'compacted';
   const key = toByteString(request.prefix);
   const all: KeyRange = { key, end: prefixEnd(key) };
-  const readable = api.access.readableKeys(call.head);
+  const readable = api.access.readableKeys(call.headers);
   if (typeof readable === 'string') return readable;
   const parts = readable === null ? [all] : readable.within(all);
   if (parts.length === 0) return 'permission-denied';

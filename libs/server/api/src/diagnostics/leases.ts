@@ -25,7 +25,7 @@ export function leases(api: ApiContext, call: UnaryCall, body: Uint8Array): void
     const visit: LeaseVisit = (id, keys) => {
       // Independent of the search text. Otherwise a caller could discover hidden keys letter by
       // letter.
-      if (api.access.checkLease(call.head, id, 'read') !== null) {
+      if (api.access.checkLease(call.headers, id, 'read') !== null) {
         response.hidesSome = true;
         return true;
       }

@@ -59,8 +59,8 @@ export function locks(api: ApiContext, call: UnaryCall, body: Uint8Array): void 
   });
 }
 
-function isHidden(api: ApiContext, { head }: UnaryCall, name: ByteString): boolean {
-  return api.access.checkKeys(head, 'range', queueRange(name)) !== null;
+function isHidden(api: ApiContext, { headers }: UnaryCall, name: ByteString): boolean {
+  return api.access.checkKeys(headers, 'range', queueRange(name)) !== null;
 }
 
 type Waiting = readonly [name: ByteString, places: number];

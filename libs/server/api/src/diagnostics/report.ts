@@ -39,21 +39,21 @@ export function report(api: ApiContext, call: UnaryCall, body: Uint8Array): void
   serveAtMember(api, call, memberID, body, respond, { waitMs: REPORT_MS });
 }
 
-function reportOf(api: ApiContext, { head }: UnaryCall, process: ProcessView): ReportResponse {
+function reportOf(api: ApiContext, { headers }: UnaryCall, process: ProcessView): ReportResponse {
   const { access, replica } = api;
-  const caller = access.callerOf(head);
+  const caller = access.callerOf(headers);
   return ReportResponse.create({
     vars: process.vars(),
     version: process.version,
     startedMs: process.startedMs,
     caller: typeof caller === 'string' ? '' : caller.username,
-    callerIsAdmin: access.checkMethod('admin', head) === null,
+    callerIsAdmin: access.checkMethod('admin', headers) === null,
     wantsCertificate: process.wantsCertificate,
     nowMs: process.wallMs(),
     connected: replica.machine.members.map(({ id }) => id).filter((id) => replica.isConnected(id)),
     status: statusOf(api),
     alarms: replica.machine.alarms.map(({ memberId, alarm }) => ({ memberID: memberId, alarm })),
-    certificateUser: head.metadata.get(CallerMetadata.COMMON_NAME) ?? '',
+    certificateUser: headers.metadata.get(CallerMetadata.COMMON_NAME) ?? '',
   });
 }
 
@@ -86,5 +86,5 @@ export function top(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
 
 /** Used only if the member has no `ProcessView`, as in tests. */
 function failUnimplemented(call: UnaryCall): void {
-  call.end(Status.UNIMPLEMENTED, `unknown method ${call.head.method}`);
+  call.end(Status.UNIMPLEMENTED, `unknown method ${call.headers.method}`);
 }

@@ -29,7 +29,7 @@ const US_PER_MS = 1_000;
 const NAME_LENGTH_MAX = 256;
 
 export interface FinishedCall extends CallTiming {
-  readonly head: RequestHeaders;
+  readonly headers: RequestHeaders;
   readonly row: MethodRow;
   readonly origin: RequestOrigin;
   readonly request: Uint8Array;
@@ -93,10 +93,10 @@ export class SlowCalls {
     });
   }
 
-  #username({ head, request }: FinishedCall): string {
+  #username({ headers, request }: FinishedCall): string {
     // A login has no token yet, so the name comes from the request.
-    if (head.method === AuthService.authenticate.path) return loginName(request);
-    const caller = this.#access.callerOf(head);
+    if (headers.method === AuthService.authenticate.path) return loginName(request);
+    const caller = this.#access.callerOf(headers);
     return typeof caller === 'string' ? '' : caller.username;
   }
 

@@ -56,7 +56,7 @@ function visibleRanges(
   // The empty key is not a client's key: it holds the marker of a revision bump.
   const all = { key: prefix === '' ? '\0' : prefix, end: prefixEnd(prefix) };
   const matching = glob === null ? all : glob.within(all);
-  const readable = api.access.readableKeys(call.head);
+  const readable = api.access.readableKeys(call.headers);
   if (typeof readable === 'string') return readable;
   const requested = matching ?? all;
   const parts = readable === null ? [requested] : readable.within(requested);

@@ -25,7 +25,7 @@ export function queryOtherMembers<Request, Response>(
   done: (responses: readonly Response[], isPartial: boolean) => void,
 ): void {
   const { replica } = api;
-  const others = wasForwarded(call.head.metadata)
+  const others = wasForwarded(call.headers.metadata)
     ? []
     : replica.machine.members.filter(
         ({ id }) => id !== replica.memberId && replica.isConnected(id),
@@ -45,12 +45,12 @@ export function queryOtherMembers<Request, Response>(
   if (left === 0) return end();
   call.hold(() => {
     const body = codecs.request.encode(request);
-    const metadata = forwardedMetadata(api, call.head, undefined);
+    const metadata = forwardedMetadata(api, call.headers, undefined);
     cancels.push(replica.after(TIMEOUT_MS, end));
     const isLast = (): boolean => --left === 0;
     const query = (channel: Channel | null): void => {
       if (channel === null) return void (isLast() && end());
-      const peerCall = channel.open(call.head.method, metadata, TIMEOUT_MS, {
+      const peerCall = channel.open(call.headers.method, metadata, TIMEOUT_MS, {
         message: (bytes) => {
           const response = decodeResponse(codecs.response, bytes);
           if (response !== null) responses.push(response);

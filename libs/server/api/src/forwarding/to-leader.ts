@@ -39,15 +39,15 @@ export type LeaderCallResult =
  */
 export function callLeader(
   api: ApiContext,
-  head: RequestHeaders,
+  headers: RequestHeaders,
   requests: readonly Uint8Array[],
   timeoutMs: number,
   done: (result: LeaderCallResult) => void,
 ): Cancel | null {
   const channel = api.replica.memberChannel(api.replica.leaderId);
   if (channel === null) return null;
-  const span = head.trace?.child('ask leader');
-  const metadata = forwardedMetadata(api, head, span);
+  const span = headers.trace?.child('ask leader');
+  const metadata = forwardedMetadata(api, headers, span);
   const messages: Uint8Array[] = [];
   let over = false;
   const finish = (result: LeaderCallResult): void => {
@@ -56,7 +56,7 @@ export function callLeader(
     span?.end(result.ok ? '' : result.message);
     done(result);
   };
-  const call = channel.open(head.method, metadata, timeoutMs, {
+  const call = channel.open(headers.method, metadata, timeoutMs, {
     message: (bytes) => void (messages.length < requests.length && messages.push(bytes)),
     ended: (code, message) => {
       finish(code === Status.OK ? { ok: true, messages } : { ok: false, code, message });
@@ -76,10 +76,10 @@ export function callLeader(
 /** Includes the caller's credentials, because the receiving member checks permissions itself. */
 export function forwardedMetadata(
   api: ApiContext,
-  head: RequestHeaders,
+  headers: RequestHeaders,
   span: TraceSpan | undefined,
 ): Metadata {
-  const metadata = new Map([...FORWARDED_METADATA, ...api.access.credentials(head)]);
+  const metadata = new Map([...FORWARDED_METADATA, ...api.access.credentials(headers)]);
   return span === undefined ? metadata : metadata.set(TraceMetadata.PARENT, span.traceparent);
 }
 
@@ -154,13 +154,13 @@ export function forwardUnary<T>(
   repeated: RetryDetection | null = null,
 ): void {
   let isRepeated = false;
-  if (wasForwarded(call.head.metadata)) return call.fail('no-leader');
+  if (wasForwarded(call.headers.metadata)) return call.fail('no-leader');
   call.awaited = 'ask leader';
   call.hold(() =>
     retryAtLeader(
       api,
       (again) =>
-        callLeader(api, call.head, [body], api.requestTimeoutMs, (result) => {
+        callLeader(api, call.headers, [body], api.requestTimeoutMs, (result) => {
           if (call.isFinished) return;
           if (!result.ok && !isRetryable(result.code, result.message)) {
             const done = isRepeated ? repeated : null;

@@ -34,7 +34,7 @@ export function serveAtMember(
   const { replica } = api;
   if (memberId === 0n || memberId === replica.memberId) return serve();
   const isKnown = replica.machine.members.some(({ id }) => id === memberId);
-  if (!isKnown || wasForwarded(call.head.metadata)) {
+  if (!isKnown || wasForwarded(call.headers.metadata)) {
     return call.end(Status.NOT_FOUND, `conclave: member ${hexId(memberId)} not found`);
   }
   call.hold(() =>
@@ -51,11 +51,11 @@ function forward(
   memberId: bigint,
   body: Uint8Array,
   channel: Channel,
-  { waitMs = Number.POSITIVE_INFINITY, method = call.head.method }: ForwardOptions,
+  { waitMs = Number.POSITIVE_INFINITY, method = call.headers.method }: ForwardOptions,
 ): void {
   const { replica, requestTimeoutMs } = api;
-  const metadata: Metadata = forwardedMetadata(api, call.head, undefined);
-  const timeoutMs = Math.min(call.head.timeoutMs ?? requestTimeoutMs, requestTimeoutMs, waitMs);
+  const metadata: Metadata = forwardedMetadata(api, call.headers, undefined);
+  const timeoutMs = Math.min(call.headers.timeoutMs ?? requestTimeoutMs, requestTimeoutMs, waitMs);
   let response: Uint8Array | null = null;
   let late: Cancel = () => undefined;
   call.hold(() => {

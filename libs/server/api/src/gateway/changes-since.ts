@@ -56,7 +56,7 @@ function authorize(
   const included = new Map<RangeSet, ReadableKeys>();
   let bytes = 0;
   for (const [index, reader] of readers.entries()) {
-    const keys = api.access.readableKeys({ ...call.head, metadata: readerMetadata(reader) });
+    const keys = api.access.readableKeys({ ...call.headers, metadata: readerMetadata(reader) });
     if (keys === null || typeof keys === 'string') continue;
     if (reader.authVersion !== response.authVersion) {
       let readable = included.get(keys);

@@ -47,11 +47,11 @@ export function range(api: ApiContext, call: UnaryCall, body: Uint8Array): void 
 
 function readRange(api: ApiContext, call: UnaryCall, startMs: number): void {
   const request = call.range as RangeRequest;
-  const { head, glob } = call.scope;
+  const { headers, glob } = call.scope;
   // Checked after the read is confirmed, because permissions may have changed in the meantime.
-  const denial = api.access.checkKeys(head, 'range', request);
+  const denial = api.access.checkKeys(headers, 'range', request);
   if (denial !== null) return call.fail(denial);
-  const span = head.trace?.child('engine read');
+  const span = headers.trace?.child('engine read');
   const done = (result: RangeResult): void => {
     span?.end(result.ok ? '' : result.code);
     const { nowMs } = api.replica;
@@ -87,7 +87,7 @@ export function deleteRange(api: ApiContext, call: UnaryCall, body: Uint8Array):
 }
 
 export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  const denial = api.access.checkMethod('keys', call.scope.head);
+  const denial = api.access.checkMethod('keys', call.scope.headers);
   if (denial !== null) {
     // As in etcd, a transaction without operations needs no user.
     const isAllowed = denial !== 'bad-token' && body.length === 0;
@@ -101,7 +101,7 @@ export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const proposed = api.access.isEnforced
     ? withoutInvertedRanges({ type: 'txn', request }).request
     : request;
-  if (call.scope.head.metadata.get(ExtensionMetadata.FAILED_COMPARES) === 'true')
+  if (call.scope.headers.metadata.get(ExtensionMetadata.FAILED_COMPARES) === 'true')
     return txnWithFailedCompares(api, call, proposed);
   if (!isReadOnly(request)) {
     const entry = proposed === request ? body : TxnRequest.encode(proposed);
@@ -129,14 +129,14 @@ function txnWithFailedCompares(api: ApiContext, call: UnaryCall, request: TxnReq
 }
 
 function readTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
-  const denial = api.access.checkKeys(call.scope.head, 'txn', request);
+  const denial = api.access.checkKeys(call.scope.headers, 'txn', request);
   if (denial !== null) call.fail(denial);
   else serveTxn(api, call, request);
 }
 
 function serveTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
   const startMs = api.replica.nowMs;
-  const span = call.scope.head.trace?.child('engine read');
+  const span = call.scope.headers.trace?.child('engine read');
   api.replica.machine.store.readTxn(request, (result) => {
     span?.end(result.ok ? '' : result.code);
     const bytes = result.ok ? (result.body?.length ?? 0) : 0;

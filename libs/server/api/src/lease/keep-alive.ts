@@ -186,8 +186,8 @@ export class KeepAliveCall extends StreamingCall implements StreamReader {
             return () => undefined;
           }
           const requests = this.#round.map(({ id }) => LeaseKeepAliveRequest.encode({ ID: id }));
-          const { headers: head } = this.call;
-          return callLeader(this.api, head, requests, this.api.requestTimeoutMs, (result) => {
+          const { headers } = this.call;
+          return callLeader(this.api, headers, requests, this.api.requestTimeoutMs, (result) => {
             if (this.#state !== 'round') return;
             if (result.ok && this.#relay(result.messages)) return;
             if (result.ok || isRetryable(result.code, result.message)) again();

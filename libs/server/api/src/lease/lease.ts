@@ -55,7 +55,7 @@ export function leaseRevoke(api: ApiContext, call: UnaryCall, body: Uint8Array):
 export function leaseTimeToLive(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = LeaseTimeToLiveRequest.decode(body);
   serveAtLessor(api, call, body, LeaseTimeToLiveResponse, () => {
-    const denial = request.keys ? api.access.checkLease(call.head, request.ID, 'read') : null;
+    const denial = request.keys ? api.access.checkLease(call.headers, request.ID, 'read') : null;
     if (denial !== null) return call.fail(denial);
     api.reply(call, remaining(api, request));
   });
@@ -111,7 +111,7 @@ export function leaseLeases(api: ApiContext, call: UnaryCall): void {
       if (!applied) return call.fail('applied-index-slow');
       const ids = api.replica.machine.leases.ids();
       for (const id of api.access.isEnforced ? ids : []) {
-        const denial = api.access.checkLease(call.head, id, 'read');
+        const denial = api.access.checkLease(call.headers, id, 'read');
         if (denial !== null) return call.fail(denial);
       }
       const leases = ids.map((ID) => ({ ID }));

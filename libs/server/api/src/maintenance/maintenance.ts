@@ -104,7 +104,7 @@ export function defragment(api: ApiContext, call: UnaryCall, body: Uint8Array): 
   const respond = (): void => {
     if (!call.isFinished) call.reply(EMPTY_BYTES);
   };
-  const timeoutMs = Math.min(call.head.timeoutMs ?? api.requestTimeoutMs, api.requestTimeoutMs);
+  const timeoutMs = Math.min(call.headers.timeoutMs ?? api.requestTimeoutMs, api.requestTimeoutMs);
   call.hold(() => api.replica.after(timeoutMs / 2, respond));
   api.replica.freeSpace(respond);
 }
@@ -115,7 +115,7 @@ export function moveLeader(api: ApiContext, call: UnaryCall, body: Uint8Array): 
   if (!replica.isLeader) return call.fail('not-leader');
   const target = replica.machine.members.find((member) => member.id === targetID);
   if (target === undefined || target.isLearner) return call.fail('bad-transferee');
-  const timeoutMs = Math.min(call.head.timeoutMs ?? api.requestTimeoutMs, api.requestTimeoutMs);
+  const timeoutMs = Math.min(call.headers.timeoutMs ?? api.requestTimeoutMs, api.requestTimeoutMs);
   replica.transferLeader(targetID, timeoutMs, (error) => {
     if (error === null) call.reply(EMPTY_BYTES);
     else call.fail(error);

@@ -32,8 +32,8 @@ export class TestCall implements ServerCall {
   credit = Number.POSITIVE_INFINITY;
   events: ServerCallEvents | null = null;
 
-  constructor(head: RequestHeaders) {
-    this.headers = head;
+  constructor(headers: RequestHeaders) {
+    this.headers = headers;
   }
 
   send(message: Uint8Array): boolean {

@@ -58,17 +58,17 @@ export function writeGroupHeader(
   bytes: Uint8Array,
   view: DataView,
   at: number,
-  head: GroupHeader,
+  header: GroupHeader,
   salt: number,
 ): number {
   view.setUint32(at, GROUP_MAGIC, true);
-  view.setUint32(at + 4, head.bodyBytes, true);
-  writeNumber(view, at + 8, head.group);
-  view.setUint32(at + 16, head.previousEnd, true);
-  view.setUint32(at + 20, head.sequence, true);
-  view.setUint32(at + 24, head.chainBefore, true);
+  view.setUint32(at + 4, header.bodyBytes, true);
+  writeNumber(view, at + 8, header.group);
+  view.setUint32(at + 16, header.previousEnd, true);
+  view.setUint32(at + 20, header.sequence, true);
+  view.setUint32(at + 24, header.chainBefore, true);
   view.setUint32(at + 28, crc32c(bytes, salt, at, at + 28), true);
-  return crc32c(bytes, head.chainBefore, at, at + GROUP_HEADER_BYTES);
+  return crc32c(bytes, header.chainBefore, at, at + GROUP_HEADER_BYTES);
 }
 
 /** Returns the header at `at`, or null if it is invalid. */

@@ -56,21 +56,21 @@ export function segmentSequence(name: string): number | null {
   return sequence >= 1 && sequence <= 0xffff_ffff ? sequence : null;
 }
 
-export function encodeSegmentHeader(head: SegmentHeader): Uint8Array {
+export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
   const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
   const out = new FieldWriter(bytes, PAYLOAD_AT);
-  out.id(head.clusterId);
-  out.id(head.memberId);
-  out.id(head.incarnation);
-  out.u32(head.generation);
-  out.u32(head.sequence);
-  out.u32(head.previousEnd);
-  out.u32(head.chain);
-  out.number(head.nextGroup);
-  out.number(head.lastIndex);
-  out.number(head.lastTerm);
-  writeHardState(out, head.hardState);
-  writeCut(out, head.cut);
+  out.id(header.clusterId);
+  out.id(header.memberId);
+  out.id(header.incarnation);
+  out.u32(header.generation);
+  out.u32(header.sequence);
+  out.u32(header.previousEnd);
+  out.u32(header.chain);
+  out.number(header.nextGroup);
+  out.number(header.lastIndex);
+  out.number(header.lastTerm);
+  writeHardState(out, header.hardState);
+  writeCut(out, header.cut);
   const end = out.at;
   bytes.set(MAGIC, 0);
   const prefix = new FieldWriter(bytes, 8);
@@ -81,7 +81,7 @@ export function encodeSegmentHeader(head: SegmentHeader): Uint8Array {
 }
 
 export type DecodedSegmentHeader =
-  | { readonly type: 'head'; readonly head: SegmentHeader }
+  | { readonly type: 'header'; readonly header: SegmentHeader }
   | { readonly type: 'empty' }
   | { readonly type: 'bad' }
   | { readonly type: 'unknown-format'; readonly format: number };
@@ -104,7 +104,7 @@ export function decodeSegmentHeader(bytes: Uint8Array): DecodedSegmentHeader {
   if (format !== LOG_FORMAT) return { type: 'unknown-format', format };
   if (!isIntact) return { type: 'bad' };
   const from = new FieldReader(bytes.subarray(0, end), PAYLOAD_AT);
-  const head: SegmentHeader = {
+  const header: SegmentHeader = {
     clusterId: from.id(),
     memberId: from.id(),
     incarnation: from.id(),
@@ -118,7 +118,7 @@ export function decodeSegmentHeader(bytes: Uint8Array): DecodedSegmentHeader {
     hardState: readHardState(from),
     cut: readCut(from),
   };
-  return from.failed || from.left !== 0 ? { type: 'bad' } : { type: 'head', head };
+  return from.failed || from.left !== 0 ? { type: 'bad' } : { type: 'header', header };
 }
 
 export function writeHardState(out: FieldWriter, hardState: HardState): void {

@@ -175,7 +175,7 @@ test('a segment header round-trips with the largest ConfState, and any flipped b
     learnersNext: ids,
     autoLeave: true,
   };
-  const head = {
+  const header = {
     clusterId: 1n,
     memberId: 2n ** 64n - 1n,
     incarnation: 3n,
@@ -189,12 +189,12 @@ test('a segment header round-trips with the largest ConfState, and any flipped b
     hardState: { term: 9, vote: 10n, commit: 11 },
     cut: { index: 12, term: 13, confState },
   };
-  const bytes = encodeSegmentHeader(head);
-  expect(decodeSegmentHeader(bytes)).toEqual({ type: 'head', head });
-  const small = encodeSegmentHeader({ ...head, cut: INITIAL_CUT });
+  const bytes = encodeSegmentHeader(header);
+  expect(decodeSegmentHeader(bytes)).toEqual({ type: 'header', header });
+  const small = encodeSegmentHeader({ ...header, cut: INITIAL_CUT });
   for (let bit = 0; bit < 8 * 149; bit++) {
     small[bit >> 3] = (small[bit >> 3] as number) ^ (1 << (bit & 7));
-    expect(decodeSegmentHeader(small).type).not.toBe('head');
+    expect(decodeSegmentHeader(small).type).not.toBe('header');
     small[bit >> 3] = (small[bit >> 3] as number) ^ (1 << (bit & 7));
   }
 });

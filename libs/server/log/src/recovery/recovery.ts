@@ -59,14 +59,14 @@ export function verifyLog(
   for (const sequence of sequences) {
     if (sequence < firstSegment) continue;
     const reader = new SegmentReader(disk, segmentName(sequence));
-    const head = readHeader(reader, identity, sequence);
-    if (head !== null && belongs(head, found, reader.name)) {
-      found.push({ sequence, reader, head });
+    const header = readHeader(reader, identity, sequence);
+    if (header !== null && belongs(header, found, reader.name)) {
+      found.push({ sequence, reader, header });
       continue;
     }
     // This segment is preallocated, torn in its first write, or left over from an unfinished reset.
     checkNoLaterSegment(disk, identity, sequences, sequence, found);
-    if (head === null) tornBytes += checkUnusedSegment(reader, sequence, mark, salt, found);
+    if (header === null) tornBytes += checkUnusedSegment(reader, sequence, mark, salt, found);
     leftovers.push(reader.name);
   }
   const replay = new LogReplay(salt, mark, trace);
@@ -74,13 +74,13 @@ export function verifyLog(
   const last = found[found.length - 1] as LogSegment;
   const tailBytes = checkTail(last.reader, point.end, salt);
   tornBytes += tailBytes;
-  replay.checkMark(point, last.head.generation);
+  replay.checkMark(point, last.header.generation);
   replay.checkComplete();
   const recovered: RecoveredState = {
     index: replay.index,
     hardState: replay.hardState,
     cut: replay.cut,
-    generation: last.head.generation,
+    generation: last.header.generation,
     point,
     markNumber: mark.number,
     tornBytes,
@@ -140,23 +140,23 @@ function readHeader(
         LOG_FORMAT,
     );
   }
-  if (decoded.type !== 'head') return null;
-  checkIdentity(decoded.head, identity, `WAL segment ${reader.name}`);
-  if (decoded.head.sequence !== sequence) {
+  if (decoded.type !== 'header') return null;
+  checkIdentity(decoded.header, identity, `WAL segment ${reader.name}`);
+  if (decoded.header.sequence !== sequence) {
     throw corrupt(`WAL segment ${reader.name} is a copy of another segment`);
   }
-  return decoded.head;
+  return decoded.header;
 }
 
 /** Returns true for the log's next segment, and false for a leftover of an unfinished reset. */
-function belongs(head: SegmentHeader, found: readonly LogSegment[], name: string): boolean {
+function belongs(header: SegmentHeader, found: readonly LogSegment[], name: string): boolean {
   const last = found[found.length - 1];
   if (last === undefined) return true;
-  if (head.generation > last.head.generation) return false;
-  if (head.generation < last.head.generation) {
+  if (header.generation > last.header.generation) return false;
+  if (header.generation < last.header.generation) {
     throw corrupt(`WAL segment ${name} belongs to an earlier generation`);
   }
-  if (head.sequence !== last.sequence + 1) {
+  if (header.sequence !== last.sequence + 1) {
     const missing = segmentName(last.sequence + 1);
     throw corrupt(`WAL segment ${missing} is missing`);
   }
@@ -192,7 +192,7 @@ function checkUnusedSegment(
   salt: number,
   found: readonly LogSegment[],
 ): number {
-  const generation = (found[0] as LogSegment).head.generation;
+  const generation = (found[0] as LogSegment).header.generation;
   if (mark.generation === generation && mark.sequence >= sequence) {
     throw corrupt(
       `WAL segment ${reader.name} is corrupt: invalid header, and the mark file refers to it`,

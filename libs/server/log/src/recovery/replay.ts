@@ -18,7 +18,7 @@ export interface RecoveryTrace {
 export interface LogSegment {
   readonly sequence: number;
   readonly reader: SegmentReader;
-  readonly head: SegmentHeader;
+  readonly header: SegmentHeader;
 }
 
 /** Replays records into an index, and checks each against the invariants of a Raft log. */
@@ -53,21 +53,21 @@ export class LogReplay {
     const mark = this.#mark;
     const first = found[0];
     if (first === undefined) throw new LogRecoveryError('missing', 'the WAL has no segments');
-    if (mark.generation > first.head.generation) {
+    if (mark.generation > first.header.generation) {
       throw corrupt('the WAL belongs to an earlier generation than its mark file');
     }
-    this.index = new EntryIndex(first.head.lastIndex, first.head.lastTerm);
-    this.hardState = first.head.hardState;
-    this.cut = first.head.cut;
+    this.index = new EntryIndex(first.header.lastIndex, first.header.lastTerm);
+    this.hardState = first.header.hardState;
+    this.cut = first.header.cut;
     let point: ScanPosition | null = null;
-    for (const { sequence, reader, head } of found) {
-      if (point !== null) this.#checkHeader(head, point, reader.name);
+    for (const { sequence, reader, header } of found) {
+      if (point !== null) this.#checkHeader(header, point, reader.name);
       this.index.segments.push(new Segment(sequence, reader.name));
       this.#name = reader.name;
-      point = scanSegment(reader, sequence, head.chain, head.nextGroup, this.#salt, {
+      point = scanSegment(reader, sequence, header.chain, header.nextGroup, this.#salt, {
         record: (bytes, record, offset) => this.#record(bytes, record, offset),
         group: (group, chain) => {
-          if (head.generation === mark.generation && group === mark.group) {
+          if (header.generation === mark.generation && group === mark.group) {
             this.#markedChain = chain;
           }
         },
@@ -130,23 +130,23 @@ export class LogReplay {
     }
   }
 
-  #checkHeader(head: SegmentHeader, point: ScanPosition, name: string): void {
+  #checkHeader(header: SegmentHeader, point: ScanPosition, name: string): void {
     const before = this.#name;
-    if (head.previousEnd !== point.end || head.chain !== point.chain) {
+    if (header.previousEnd !== point.end || header.chain !== point.chain) {
       throw corrupt(
         `WAL segment ${before} is corrupt: invalid data at offset ${point.end}, before the end offset ` +
-          `${head.previousEnd} recorded in segment ${name}`,
+          `${header.previousEnd} recorded in segment ${name}`,
       );
     }
     const fits =
-      head.nextGroup === point.nextGroup &&
-      head.lastIndex === this.index.lastIndex &&
-      head.lastTerm === this.index.lastTerm &&
-      head.hardState.term === this.hardState.term &&
-      head.hardState.vote === this.hardState.vote &&
-      head.hardState.commit === this.hardState.commit &&
-      head.cut.index === this.cut.index &&
-      head.cut.term === this.cut.term;
+      header.nextGroup === point.nextGroup &&
+      header.lastIndex === this.index.lastIndex &&
+      header.lastTerm === this.index.lastTerm &&
+      header.hardState.term === this.hardState.term &&
+      header.hardState.vote === this.hardState.vote &&
+      header.hardState.commit === this.hardState.commit &&
+      header.cut.index === this.cut.index &&
+      header.cut.term === this.cut.term;
     if (!fits) {
       throw corrupt(`the header of WAL segment ${name} does not match the preceding segments`);
     }

@@ -93,19 +93,19 @@ export function scanSegment(
     sealed: false,
   };
   for (;;) {
-    const head = groupAt(reader, point.end, salt);
-    if (head === null) return point;
+    const header = groupAt(reader, point.end, salt);
+    if (header === null) return point;
     const fits =
-      head.sequence === sequence &&
-      head.group === point.nextGroup &&
-      head.previousEnd === point.previousEnd &&
-      head.chainBefore === point.chain;
+      header.sequence === sequence &&
+      header.group === point.nextGroup &&
+      header.previousEnd === point.previousEnd &&
+      header.chainBefore === point.chain;
     if (!fits) {
       throw corrupt(
         `WAL segment ${reader.name} is corrupt: the record group at offset ${point.end} is out of sequence`,
       );
     }
-    const after = scanGroup(reader, point, head, visitor);
+    const after = scanGroup(reader, point, header, visitor);
     if (after === null) return point;
     point = after;
   }
@@ -123,10 +123,10 @@ function groupAt(reader: SegmentReader, offset: number, salt: number): GroupHead
 function scanGroup(
   reader: SegmentReader,
   point: ScanPosition,
-  head: GroupHeader,
+  header: GroupHeader,
   visitor: ScanVisitor,
 ): ScanPosition | null {
-  const total = GROUP_HEADER_BYTES + head.bodyBytes;
+  const total = GROUP_HEADER_BYTES + header.bodyBytes;
   if (point.end + total > reader.size) return null;
   const bytes = reader.view(point.end, total);
   const records: VerifiedRecord[] = [];
@@ -141,13 +141,13 @@ function scanGroup(
   }
   for (const record of records) visitor.record(bytes, record, point.end + record.at);
   const end = alignUp(point.end + total);
-  visitor.group(head.group, chain, end);
+  visitor.group(header.group, chain, end);
   return {
     end,
     previousEnd: end,
     chain,
-    nextGroup: head.group + 1,
-    sealed: head.bodyBytes === 0,
+    nextGroup: header.group + 1,
+    sealed: header.bodyBytes === 0,
   };
 }
 
@@ -170,11 +170,11 @@ export function checkTail(reader: SegmentReader, end: number, salt: number): num
       if (last < 0) continue;
       lastNonZero = offset + last;
       if (offset + at === end) continue;
-      const head = readGroupHeader(bytes, at, salt);
-      if (head === null || head.previousEnd <= end) continue;
+      const header = readGroupHeader(bytes, at, salt);
+      if (header === null || header.previousEnd <= end) continue;
       throw corrupt(
         `WAL segment ${reader.name} is corrupt: invalid data at offset ${end}, before the end offset ` +
-          `${head.previousEnd} recorded in group ${head.group}`,
+          `${header.previousEnd} recorded in group ${header.group}`,
       );
     }
     offset += length;

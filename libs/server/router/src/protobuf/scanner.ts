@@ -145,11 +145,11 @@ export function withFields(
 
 /** Returns a message whose only field is `field`, with the contents `body`. */
 export function wrapField(field: number, body: Uint8Array): Uint8Array {
-  const head: number[] = [];
-  pushVarint(head, field * 8 + 2);
-  pushVarint(head, body.length);
-  const out = new Uint8Array(head.length + body.length);
-  out.set(head, 0);
-  out.set(body, head.length);
+  const prefix: number[] = [];
+  pushVarint(prefix, field * 8 + 2);
+  pushVarint(prefix, body.length);
+  const out = new Uint8Array(prefix.length + body.length);
+  out.set(prefix, 0);
+  out.set(body, prefix.length);
   return out;
 }

@@ -36,14 +36,14 @@ export class SharedEvents {
   #views: (Uint8Array | null)[];
 
   /** Copies the events of `bytes`, which is an unfragmented WatchResponse. */
-  constructor(bytes: Uint8Array, head: WatchResponseSummary) {
+  constructor(bytes: Uint8Array, summary: WatchResponseSummary) {
     assert(
-      head.events > 0 && !head.fragment,
+      summary.events > 0 && !summary.fragment,
       'shared watch received an empty or fragmented response',
     );
-    this.revision = head.revision;
-    this.last = head.lastRevision;
-    this.header = wrapField(HEADER_FIELD, bytes.subarray(head.headerLo, head.headerHi));
+    this.revision = summary.revision;
+    this.last = summary.lastRevision;
+    this.header = wrapField(HEADER_FIELD, bytes.subarray(summary.headerLo, summary.headerHi));
     const all = selectFields(bytes, (scan) => scan.field === EVENTS_FIELD);
     this.#views = [all];
     const scan = new FieldScanner(all);

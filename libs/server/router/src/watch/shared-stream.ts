@@ -157,19 +157,19 @@ export class SharedWatchStream implements ServerCall {
   // ---- Called by the stream to the member
 
   send(bytes: Uint8Array): boolean {
-    const head = readWatchResponse(bytes);
-    assert(head !== null, 'validated watch response cannot be scanned');
-    if (head.created && head.canceled) this.#abandonUnconfirmed();
-    else if (head.created) {
-      this.#creating.delete(head.watchId);
-      const watch = this.#running.get(head.watchId);
+    const summary = readWatchResponse(bytes);
+    assert(summary !== null, 'validated watch response cannot be scanned');
+    if (summary.created && summary.canceled) this.#abandonUnconfirmed();
+    else if (summary.created) {
+      this.#creating.delete(summary.watchId);
+      const watch = this.#running.get(summary.watchId);
       if (watch !== undefined) watch.isCreated = true;
-    } else if (head.canceled) {
+    } else if (summary.canceled) {
       // A compaction only affects the watchers that are that far behind, so its response is not
       // forwarded.
-      this.#endWatch(head.watchId, head.compactRevision > 0 ? null : bytes);
-    } else if (head.events > 0) this.#events(bytes, head);
-    else this.#progress(bytes, head);
+      this.#endWatch(summary.watchId, summary.compactRevision > 0 ? null : bytes);
+    } else if (summary.events > 0) this.#events(bytes, summary);
+    else this.#progress(bytes, summary);
     return !this.sharing.mustPause(this);
   }
 
@@ -185,20 +185,20 @@ export class SharedWatchStream implements ServerCall {
     }
   }
 
-  #events(bytes: Uint8Array, head: WatchResponseSummary): void {
-    const watch = this.#running.get(head.watchId);
-    if (watch !== undefined) this.sharing.add(watch, new SharedEvents(bytes, head));
+  #events(bytes: Uint8Array, summary: WatchResponseSummary): void {
+    const watch = this.#running.get(summary.watchId);
+    if (watch !== undefined) this.sharing.add(watch, new SharedEvents(bytes, summary));
   }
 
-  #progress(bytes: Uint8Array, head: WatchResponseSummary): void {
-    const watch = this.#running.get(head.watchId);
+  #progress(bytes: Uint8Array, summary: WatchResponseSummary): void {
+    const watch = this.#running.get(summary.watchId);
     if (watch !== undefined) {
-      for (const { client } of watch.subscriptions) client.notify(watch, bytes, head);
+      for (const { client } of watch.subscriptions) client.notify(watch, bytes, summary);
       return;
     }
     const waiting = [...this.#awaitingProgress];
     this.#awaitingProgress.clear();
-    for (const client of waiting) client.progress(bytes, head);
+    for (const client of waiting) client.progress(bytes, summary);
   }
 
   #endWatch(id: number, cancelResponse: Uint8Array | null = null): void {

@@ -33,7 +33,7 @@ export interface SharedSubscriberOwner extends WatchBatchSink {
   /**
    * Receives the response to `requestProgress`. All shared watchers of the stream are up to date.
    */
-  sharedProgress(bytes: Uint8Array, head: WatchResponseSummary): void;
+  sharedProgress(bytes: Uint8Array, summary: WatchResponseSummary): void;
 }
 
 export class SharedSubscriber implements SharedWatchClient {
@@ -224,14 +224,14 @@ export class SharedSubscriber implements SharedWatchClient {
   /**
    * Forwards a progress notification of `watch` to the watchers that requested such notifications.
    */
-  notify(watch: SharedWatch, bytes: Uint8Array, head: WatchResponseSummary): void {
+  notify(watch: SharedWatch, bytes: Uint8Array, summary: WatchResponseSummary): void {
     const subscription = this.#subscriptions.get(watch);
     if (subscription === undefined || subscription.at !== null || !this.#owner.acceptsShared)
       return;
     for (const watcher of subscription.watchers) {
-      if (!watcher.wantsProgress || head.revision + 1 < watcher.next) continue;
-      watcher.delivered(head.revision);
-      this.#owner.sendShared(progressResponse(bytes, head, watcher.id));
+      if (!watcher.wantsProgress || summary.revision + 1 < watcher.next) continue;
+      watcher.delivered(summary.revision);
+      this.#owner.sendShared(progressResponse(bytes, summary, watcher.id));
     }
   }
 
@@ -240,10 +240,10 @@ export class SharedSubscriber implements SharedWatchClient {
     this.#stream.requestProgress(this);
   }
 
-  progress(bytes: Uint8Array, head: WatchResponseSummary): void {
+  progress(bytes: Uint8Array, summary: WatchResponseSummary): void {
     if (!this.isUpToDate) this.pump(Infinity);
     for (const { watch } of this.#subscriptions.values()) if (!watch.isCreated) return;
-    if (this.isUpToDate) this.#owner.sharedProgress(bytes, head);
+    if (this.isUpToDate) this.#owner.sharedProgress(bytes, summary);
   }
 
   /** Called when the client's stream ends. */

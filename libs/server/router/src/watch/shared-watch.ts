@@ -40,8 +40,8 @@ export interface SharedWatchClient {
   isQueued: boolean;
   readonly hasMore: boolean;
   pump(most: number): number;
-  notify(watch: SharedWatch, bytes: Uint8Array, head: WatchResponseSummary): void;
-  progress(bytes: Uint8Array, head: WatchResponseSummary): void;
+  notify(watch: SharedWatch, bytes: Uint8Array, summary: WatchResponseSummary): void;
+  progress(bytes: Uint8Array, summary: WatchResponseSummary): void;
 }
 
 export class SharedWatch {

@@ -106,13 +106,13 @@ export class WatchCall
     // Do not forward a malformed request, because the member's error would look like a member
     // failure.
     if (typeof bytes === 'string') return this.ended(Status.INTERNAL, bytes);
-    const head = readWatchRequest(bytes);
-    switch (head.type) {
+    const summary = readWatchRequest(bytes);
+    switch (summary.type) {
       case 'create':
-        this.#create(bytes.slice(head.lo, head.hi));
+        this.#create(bytes.slice(summary.lo, summary.hi));
         return;
       case 'cancel':
-        this.#cancel(head.watchId);
+        this.#cancel(summary.watchId);
         return;
       case 'progress':
         this.#progress.requested();
@@ -138,20 +138,20 @@ export class WatchCall
   }
 
   #create(create: Uint8Array): void {
-    const head = readWatchCreate(create, 0, create.length);
-    assert(head !== null, 'validated create request cannot be scanned');
+    const summary = readWatchCreate(create, 0, create.length);
+    assert(summary !== null, 'validated create request cannot be scanned');
     const { watchersPerStreamMax, watchBytesMax } = this.#context.options;
     const full = this.#watchers.size + this.#creates.length >= watchersPerStreamMax;
     if (full || this.#watchers.createBytes + create.length > watchBytesMax) {
       this.#client.send(rejectedCreate(this.#header, EtcdError.TOO_MANY_REQUESTS));
       return;
     }
-    const auto = head.watchId === 0;
-    const id = auto ? this.#watchers.takeId() : head.watchId;
+    const auto = summary.watchId === 0;
+    const id = auto ? this.#watchers.takeId() : summary.watchId;
     const floor = this.#context.floor.confirmedRevision;
-    const watcher = new Watcher(id, create, Math.max(0, head.startRevision), auto, floor);
+    const watcher = new Watcher(id, create, Math.max(0, summary.startRevision), auto, floor);
     // The member rejects a negative start revision, so it is forwarded unchanged.
-    if (head.startRevision < 0) watcher.next = head.startRevision;
+    if (summary.startRevision < 0) watcher.next = summary.startRevision;
     this.#watchers.add(watcher);
     this.#creates.push(watcher);
     if (this.#member.isOpen) this.writable();
@@ -233,14 +233,14 @@ export class WatchCall
   // ---- Responses from the member
 
   responded(bytes: Uint8Array): void {
-    const head = readWatchResponse(bytes);
-    if (head === null) return this.ended(Status.INTERNAL, 'malformed watch response');
-    if (head.revision > this.#revision) this.#revision = head.revision;
-    this.#member.recordRevision(head.revision);
-    if (head.created) this.#created(bytes, head);
-    else if (head.canceled) this.#canceled(bytes, head);
-    else if (head.events > 0) this.#events(bytes, head);
-    else this.#progressResponse(bytes, head);
+    const summary = readWatchResponse(bytes);
+    if (summary === null) return this.ended(Status.INTERNAL, 'malformed watch response');
+    if (summary.revision > this.#revision) this.#revision = summary.revision;
+    this.#member.recordRevision(summary.revision);
+    if (summary.created) this.#created(bytes, summary);
+    else if (summary.canceled) this.#canceled(bytes, summary);
+    else if (summary.events > 0) this.#events(bytes, summary);
+    else this.#progressResponse(bytes, summary);
   }
 
   #forward(bytes: Uint8Array): void {
@@ -252,25 +252,26 @@ export class WatchCall
     this.#member.pauseInput();
   }
 
-  #created(bytes: Uint8Array, head: WatchResponseSummary): void {
+  #created(bytes: Uint8Array, summary: WatchResponseSummary): void {
     const watcher = this.#creates.shiftSent();
-    if (watcher === undefined || (!head.canceled && head.watchId !== watcher.id)) {
+    if (watcher === undefined || (!summary.canceled && summary.watchId !== watcher.id)) {
       return this.ended(Status.INTERNAL, 'unexpected watch creation response');
     }
-    this.#header = bytes.slice(head.headerLo, head.headerHi);
+    this.#header = bytes.slice(summary.headerLo, summary.headerHi);
     const first = !watcher.acknowledged;
     const { isResuming: wasResuming } = watcher;
     this.#creates.finishResume(watcher);
-    if (head.canceled) this.#rejected(bytes, watcher, first);
+    if (summary.canceled) this.#rejected(bytes, watcher, first);
     else if (this.#isTaken(watcher)) {
       // The member cannot detect the duplicate, because the watcher with that ID uses a shared
       // watch.
       this.#member.send(cancelRequest(watcher.id));
       this.#rejected(rejectedCreate(this.#header, DUPLICATE_ID_REASON), watcher, first);
     } else {
-      const now = watcher.created(head.revision);
+      const now = watcher.created(summary.revision);
       this.#assignId(watcher);
-      if (first) this.#forward(now === head.revision ? bytes : withRevision(bytes, head, now));
+      if (first)
+        this.#forward(now === summary.revision ? bytes : withRevision(bytes, summary, now));
       this.#share(watcher);
     }
     if (wasResuming) this.writable();
@@ -300,16 +301,16 @@ export class WatchCall
     this.#forward(first ? bytes : toCancellation(bytes, watcher.id));
   }
 
-  #canceled(bytes: Uint8Array, head: WatchResponseSummary): void {
-    const watcher = this.#watchers.get(head.watchId);
+  #canceled(bytes: Uint8Array, summary: WatchResponseSummary): void {
+    const watcher = this.#watchers.get(summary.watchId);
     // The client has already received the cancellation, or the watcher has moved to a shared watch.
     if (watcher === undefined || !this.#hasOwnWatch(watcher)) return;
     if (watcher.cancelled) this.#forget(watcher);
-    else if (head.compactRevision > 0 && head.compactRevision <= watcher.next) {
+    else if (summary.compactRevision > 0 && summary.compactRevision <= watcher.next) {
       // A lagging member started the watch earlier than the client needs. No required revision was
       // compacted.
       return this.#member.reopen();
-    } else if (head.compactRevision === 0) this.#forget(watcher);
+    } else if (summary.compactRevision === 0) this.#forget(watcher);
     else {
       watcher.isCompacted = true;
       this.#shared?.forget(watcher);
@@ -319,10 +320,10 @@ export class WatchCall
     this.#forward(bytes);
   }
 
-  #events(bytes: Uint8Array, head: WatchResponseSummary): void {
-    const watcher = this.#watchers.get(head.watchId);
+  #events(bytes: Uint8Array, summary: WatchResponseSummary): void {
+    const watcher = this.#watchers.get(summary.watchId);
     if (watcher === undefined || watcher.isCompacted || !this.#hasOwnWatch(watcher)) return;
-    const message = watcher.deliver(bytes, head);
+    const message = watcher.deliver(bytes, summary);
     if (message !== null) this.#forward(message);
     if (watcher.isPartial) this.#partial = watcher;
     else if (this.#partial === watcher) this.#partialCompleted();
@@ -385,10 +386,10 @@ export class WatchCall
     this.#member.reopen();
   }
 
-  sharedProgress(bytes: Uint8Array, head: WatchResponseSummary): void {
+  sharedProgress(bytes: Uint8Array, summary: WatchResponseSummary): void {
     // The shared stream may use a member that lags behind what this client has seen.
-    if (head.revision < this.#revision || this.#hasOwn) return;
-    if (this.#progress.accept(head.revision)) this.#forward(bytes);
+    if (summary.revision < this.#revision || this.#hasOwn) return;
+    if (this.#progress.accept(summary.revision)) this.#forward(bytes);
   }
 
   /** True if some watchers are not shared. */
@@ -408,27 +409,27 @@ export class WatchCall
     if (this.#hasOwn) this.#member.send(progressRequest());
   }
 
-  #progressResponse(bytes: Uint8Array, head: WatchResponseSummary): void {
-    const watcher = this.#watchers.get(head.watchId);
+  #progressResponse(bytes: Uint8Array, summary: WatchResponseSummary): void {
+    const watcher = this.#watchers.get(summary.watchId);
     if (watcher !== undefined && !watcher.isCompacted) {
       if (!this.#hasOwnWatch(watcher)) return;
       // Drop a notification from a lagging member.
-      if (head.revision + 1 < watcher.next) return;
-      watcher.delivered(head.revision);
+      if (summary.revision + 1 < watcher.next) return;
+      watcher.delivered(summary.revision);
       this.#forward(bytes);
       return;
     }
-    if (head.watchId !== -1 || this.#creates.isResuming) return;
+    if (summary.watchId !== -1 || this.#creates.isResuming) return;
     // One response must cover all watchers, so the unshared ones move to the shared stream.
     const areOthersShared = this.#progress.isOwed && (this.#shared?.size ?? 0) > 0;
     for (const w of this.#watchers.values()) {
       if (w.isCompacted || !this.#hasOwnWatch(w)) continue;
-      w.delivered(head.revision);
+      w.delivered(summary.revision);
       this.#share(w, areOthersShared);
     }
     if (areOthersShared) {
       if (!this.#hasOwn) this.#shared?.requestProgress();
-    } else if (this.#progress.accept(head.revision)) this.#forward(bytes);
+    } else if (this.#progress.accept(summary.revision)) this.#forward(bytes);
   }
 
   // ---- Closing

@@ -32,27 +32,27 @@ export function readableRequest(bytes: Uint8Array): Uint8Array | string {
     if (!(error instanceof DecodeError)) throw error;
     return `grpc: failed to unmarshal the received message: ${error.message}`;
   }
-  const head = readWatchRequest(bytes);
+  const summary = readWatchRequest(bytes);
   const isReadable =
-    head.type === 'create'
-      ? readWatchCreate(bytes, head.lo, head.hi) !== null
-      : head.type !== 'bad';
+    summary.type === 'create'
+      ? readWatchCreate(bytes, summary.lo, summary.hi) !== null
+      : summary.type !== 'bad';
   return isReadable ? bytes : WatchRequest.encode(request);
 }
 
 /** Determines the type of a request. As in etcd, the last member of the union wins. */
 export function readWatchRequest(bytes: Uint8Array): WatchRequestSummary {
   const scan = new FieldScanner(bytes);
-  let head: WatchRequestSummary = { type: 'unknown' };
+  let summary: WatchRequestSummary = { type: 'unknown' };
   while (scan.next()) {
-    if (scan.field === 1) head = { type: 'create', lo: scan.lo, hi: scan.hi };
+    if (scan.field === 1) summary = { type: 'create', lo: scan.lo, hi: scan.hi };
     else if (scan.field === 2) {
       const watchId = varintField(bytes, scan.lo, scan.hi, 1);
       if (watchId === null) return { type: 'bad' };
-      head = { type: 'cancel', watchId };
-    } else if (scan.field === 3) head = { type: 'progress' };
+      summary = { type: 'cancel', watchId };
+    } else if (scan.field === 3) summary = { type: 'progress' };
   }
-  return scan.bad ? { type: 'bad' } : head;
+  return scan.bad ? { type: 'bad' } : summary;
 }
 
 export interface WatchCreateSummary {
@@ -116,7 +116,7 @@ export interface WatchResponseSummary {
 /** Returns null if the message is malformed. */
 export function readWatchResponse(bytes: Uint8Array): WatchResponseSummary | null {
   const scan = new FieldScanner(bytes);
-  const head = {
+  const summary = {
     headerLo: 0,
     headerHi: 0,
     revision: 0,
@@ -133,26 +133,26 @@ export function readWatchResponse(bytes: Uint8Array): WatchResponseSummary | nul
   while (scan.next()) {
     switch (scan.field) {
       case 1:
-        head.headerLo = scan.lo;
-        head.headerHi = scan.hi;
+        summary.headerLo = scan.lo;
+        summary.headerHi = scan.hi;
         break;
       case 2:
-        head.watchId = scan.value;
+        summary.watchId = scan.value;
         break;
       case 3:
-        head.created = scan.value !== 0;
+        summary.created = scan.value !== 0;
         break;
       case 4:
-        head.canceled = scan.value !== 0;
+        summary.canceled = scan.value !== 0;
         break;
       case 5:
-        head.compactRevision = scan.value;
+        summary.compactRevision = scan.value;
         break;
       case 7:
-        head.fragment = scan.value !== 0;
+        summary.fragment = scan.value !== 0;
         break;
       case 11:
-        head.events++;
+        summary.events++;
         lastLo = scan.lo;
         lastHi = scan.hi;
         break;
@@ -160,12 +160,12 @@ export function readWatchResponse(bytes: Uint8Array): WatchResponseSummary | nul
     }
   }
   if (scan.bad) return null;
-  const revision = varintField(bytes, head.headerLo, head.headerHi, 3);
-  const last = head.events === 0 ? 0 : eventRevision(bytes, lastLo, lastHi);
+  const revision = varintField(bytes, summary.headerLo, summary.headerHi, 3);
+  const last = summary.events === 0 ? 0 : eventRevision(bytes, lastLo, lastHi);
   if (revision === null || last === null) return null;
-  head.revision = revision;
-  head.lastRevision = last;
-  return head;
+  summary.revision = revision;
+  summary.lastRevision = last;
+  return summary;
 }
 
 /** Returns `kv.mod_revision` of an Event, or null if it is malformed. */
@@ -279,12 +279,15 @@ export function rejectedCreate(header: Uint8Array, reason: string): Uint8Array {
   pushVarintField(fields, 2, -1);
   pushVarintField(fields, 3, 1);
   pushVarintField(fields, 4, 1);
-  const head = wrapField(1, header);
+  const summary = wrapField(1, header);
   const text = wrapField(
     6,
     Uint8Array.from(reason, (c) => c.charCodeAt(0)),
   );
-  return withFields(withFields(head, 0, head.length, fields), 0, head.length + fields.length, [
-    ...text,
-  ]);
+  return withFields(
+    withFields(summary, 0, summary.length, fields),
+    0,
+    summary.length + fields.length,
+    [...text],
+  );
 }

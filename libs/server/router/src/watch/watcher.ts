@@ -94,13 +94,13 @@ export class Watcher implements SharedWatcher {
   /**
    * Records a response with events. Returns the message for the client, or null if nothing remains.
    */
-  deliver(bytes: Uint8Array, head: WatchResponseSummary): Uint8Array | null {
+  deliver(bytes: Uint8Array, summary: WatchResponseSummary): Uint8Array | null {
     let message = bytes;
     if (this.#dropBelow > 0) {
       // Nothing has been delivered yet, so there is no fragmented response to complete.
       const first = this.#dropBelow;
       const cut = dropEvents(bytes, (revision) => revision !== null && revision < first);
-      if (cut.dropped === head.events) return null;
+      if (cut.dropped === summary.events) return null;
       this.#dropBelow = 0;
       message = cut.message;
     }
@@ -111,18 +111,18 @@ export class Watcher implements SharedWatcher {
         (revision) => left > 0 && revision === this.#skipRevision && left-- > 0,
       );
       // After an event of a later revision, no more events need to be skipped.
-      const passed = head.lastRevision > this.#skipRevision;
+      const passed = summary.lastRevision > this.#skipRevision;
       this.#skipLeft = passed ? 0 : this.#skipLeft - cut.dropped;
       message = cut.message;
       // An empty fragment is only sent if it completes a partly delivered response.
-      if (cut.dropped === head.events && (head.fragment || !this.isPartial)) return null;
-      if (cut.dropped === head.events) {
-        this.#completeResponse(head.lastRevision);
+      if (cut.dropped === summary.events && (summary.fragment || !this.isPartial)) return null;
+      if (cut.dropped === summary.events) {
+        this.#completeResponse(summary.lastRevision);
         return message;
       }
     }
-    if (head.fragment) this.#recordFragment(message, head.lastRevision);
-    else this.#completeResponse(head.lastRevision);
+    if (summary.fragment) this.#recordFragment(message, summary.lastRevision);
+    else this.#completeResponse(summary.lastRevision);
     return message;
   }
 
