@@ -62,10 +62,10 @@ test('tries the next URL, and returns null for a member that does not respond', 
   ];
   const fetchAll = (clusterId: bigint, revision: number) =>
     fetchHashes(members, { clusterId, revision, timeoutMs: 10_000 }, NO_PROBE);
-  const nothing = [2n, 3n].map((memberId) => ({ memberId, answer: null }));
+  const nothing = [2n, 3n].map((memberId) => ({ memberId, state: null }));
   const answer = { hash: 107, compactRevision: 4, revision: 9 };
   // The client appends a path, which this server ignores.
-  expect(await fetchAll(CLUSTER, 7)).toEqual([{ memberId: 1n, answer }, ...nothing]);
-  expect(await fetchAll(CLUSTER, 3)).toEqual([{ memberId: 1n, answer: null }, ...nothing]);
-  expect(await fetchAll(1n, 7)).toEqual([{ memberId: 1n, answer: null }, ...nothing]);
+  expect(await fetchAll(CLUSTER, 7)).toEqual([{ memberId: 1n, state: answer }, ...nothing]);
+  expect(await fetchAll(CLUSTER, 3)).toEqual([{ memberId: 1n, state: null }, ...nothing]);
+  expect(await fetchAll(1n, 7)).toEqual([{ memberId: 1n, state: null }, ...nothing]);
 });

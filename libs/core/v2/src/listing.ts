@@ -18,7 +18,7 @@ export interface ListingOptions {
   readonly isSorted: boolean;
   readonly nowNs: bigint;
   /** Returns a prefix to place in the same buffer before a response of this length. */
-  readonly head?: (length: number) => Uint8Array;
+  readonly prefix?: (length: number) => Uint8Array;
 }
 
 /** A snapshot of a directory. Keys are immutable and need no snapshot. */
@@ -83,9 +83,9 @@ export class V2Listing {
     }
     this.#text += '}';
     this.#cut();
-    const head = this.#options.head?.(this.#length);
-    if (head !== undefined) this.#parts.unshift(head);
-    this.#join(new Uint8Array(this.#length + (head?.length ?? 0)), 0, 0);
+    const prefix = this.#options.prefix?.(this.#length);
+    if (prefix !== undefined) this.#parts.unshift(prefix);
+    this.#join(new Uint8Array(this.#length + (prefix?.length ?? 0)), 0, 0);
   }
 
   /**

@@ -103,7 +103,7 @@ export class Compactor {
   }
 
   #hash(job: Job): void {
-    const { retainedHashes: retainedHashes } = this.#state.options;
+    const { retainedHashes } = this.#state.options;
     if (retainedHashes === 0 || job.before === null) {
       job.phase = 'walk';
       return;

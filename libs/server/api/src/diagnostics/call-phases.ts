@@ -48,7 +48,7 @@ function ofWrite(
   const unanswered = isLeader ? timeline.entrySince(call.startMs) : null;
   const entry = call.entry > 0 ? timeline.entry(call.entry) : unanswered;
   if (entry === null) return phases.next('propose', NOT_YET);
-  const { appendedMs: appendedMs, durableMs, committedMs } = entry;
+  const { appendedMs, durableMs, committedMs } = entry;
   phases.next('propose', appendedMs);
   // A quorum can commit the entry before this member has written it.
   const isFirst = durableMs > 0 && (committedMs === 0 || durableMs < committedMs);

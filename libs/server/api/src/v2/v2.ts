@@ -82,7 +82,7 @@ function read(api: ApiContext, call: UnaryCall, request: V2Request): void {
     isRecursive: request.recursive,
     isSorted: request.sorted,
     nowNs: nowNs(api),
-    headers: (length: number) =>
+    prefix: (length: number) =>
       concatBytes([v2Response(api, { etcdIndex: index }), eventTag(length)]),
   };
   const { scheduler } = api.ports;
