@@ -2,6 +2,7 @@
  * The gateway's flags, named as in etcd where possible. Each can also be set with
  * `CONCLAVE_GATEWAY_<NAME>`.
  */
+import { ETCD_DEFAULTS } from '@conclave/base';
 import { FEED_FLAGS } from '@conclave/feed';
 import {
   CIPHER_FLAGS,
@@ -75,7 +76,7 @@ export const GATEWAY_FLAGS = defineFlags([
   [
     'election-timeout',
     'uint',
-    '1000',
+    ETCD_DEFAULTS.electionMs,
     'Election timeout of the members in milliseconds. The gateway derives its request ' +
       'timeouts from this value.',
   ],

@@ -138,3 +138,4 @@ export {
 } from './ports/trace.js';
 export { type Tracer, withTraceSpan } from './ports/tracer.js';
 export { prefixEnd, prefixRangeEnd } from './prefix.js';
+export { ETCD_DEFAULTS } from './defaults.js';

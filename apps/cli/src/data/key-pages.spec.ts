@@ -11,7 +11,7 @@ const kvs = Array.from({ length: KEYS }, (_, i) =>
   KeyValue.create({ key: encodeUtf8(`k${String(i).padStart(4, '0')}`), value: new Uint8Array(9) }),
 );
 
-/** A fake member with `kvs`. Its stream fails after `breaksAfter` messages of ten keys. */
+/** A fake member with `kvs`. Its stream fails after `failsAfter` messages of ten keys. */
 class FakeMember {
   readonly requests: string[] = [];
   readonly current = 'http://member';

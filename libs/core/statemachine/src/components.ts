@@ -1,6 +1,6 @@
 /** The components of the state, and their rows. The store manages its own rows. */
 import { AuthStore, Tokens } from '@conclave/auth';
-import type { EngineOp, EngineRow } from '@conclave/base';
+import { ETCD_DEFAULTS, type EngineOp, type EngineRow } from '@conclave/base';
 import { Lessor, MAX_TTL_SECONDS } from '@conclave/lease';
 import type { KvStore } from '@conclave/mvcc';
 import { V2Store } from '@conclave/v2';
@@ -19,8 +19,6 @@ export interface ComponentOptions {
   readonly tokenTtlMs?: number;
 }
 
-/** etcd's default for --auth-token-ttl. */
-const TOKEN_TTL_MS = 300_000;
 const TOKENS_MAX = 100_000;
 
 export class StateComponents {
@@ -39,7 +37,10 @@ export class StateComponents {
   /** `feature` returns the cluster's feature number. */
   constructor(store: KvStore, options: ComponentOptions, feature: () => number) {
     this.store = store;
-    this.tokens = new Tokens({ ttlMs: options.tokenTtlMs ?? TOKEN_TTL_MS, tokensMax: TOKENS_MAX });
+    this.tokens = new Tokens({
+      ttlMs: options.tokenTtlMs ?? ETCD_DEFAULTS.tokenTtlMs,
+      tokensMax: TOKENS_MAX,
+    });
     this.sessions = new Sessions(options.sessions);
     const { leases, leaseRows, auth, tokens } = this;
     this.importer = new Importer({ store, leases, leaseRows, auth, tokens, feature });

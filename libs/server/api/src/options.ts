@@ -1,6 +1,12 @@
 /** The configuration of the API, and the ports through which it reaches other components. */
 import type { JwtKeys } from '@conclave/auth';
-import type { Passwords, Probe, Random, Scheduler } from '@conclave/base';
+import {
+  ETCD_DEFAULTS,
+  type Passwords,
+  type Probe,
+  type Random,
+  type Scheduler,
+} from '@conclave/base';
 import type { ReplicaView, AuditLog } from '@conclave/replica';
 import type { BackupPiece, BackupsResponse, LoadHistory } from '@conclave/wire';
 
@@ -20,7 +26,7 @@ export interface ApiOptions {
 
 export const API_DEFAULTS: ApiOptions = Object.freeze({
   reportedVersion: '3.7.1',
-  maxRequestBytes: 1_572_864,
+  maxRequestBytes: ETCD_DEFAULTS.maxRequestBytes,
   maxTxnOps: 128,
   quotaBytes: 0,
   maxLearners: 1,

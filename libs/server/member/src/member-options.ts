@@ -1,5 +1,6 @@
 /** A member's settings, and the options for each package that are derived from them. */
-import { type ApiOptions, QUOTA_BYTES_DEFAULT } from '@conclave/api';
+import { ETCD_DEFAULTS } from '@conclave/base';
+import { API_DEFAULTS, type ApiOptions, QUOTA_BYTES_DEFAULT } from '@conclave/api';
 import type {
   AutoCompactionPolicy,
   CorruptionCheckOptions,
@@ -140,15 +141,15 @@ export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   advertisePeerURLs: ['http://localhost:2380'],
   advertiseClientURLs: ['http://localhost:2379'],
   heartbeatMs: 100,
-  electionMs: 1_000,
+  electionMs: ETCD_DEFAULTS.electionMs,
   preVote: true,
   snapshotCount: 10_000,
   catchUpEntries: 5_000,
   quotaBytes: QUOTA_BYTES_DEFAULT,
-  maxTxnOps: 128,
-  maxRequestBytes: 1_572_864,
-  maxLearners: 1,
-  strictReconfigCheck: true,
+  maxTxnOps: API_DEFAULTS.maxTxnOps,
+  maxRequestBytes: API_DEFAULTS.maxRequestBytes,
+  maxLearners: API_DEFAULTS.maxLearners,
+  strictReconfigCheck: API_DEFAULTS.strictReconfigCheck,
   warningApplyMs: 100,
   watchProgressMs: 600_000,
   leaseCheckpointMs: 0,

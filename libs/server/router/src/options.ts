@@ -1,5 +1,5 @@
 /** The options and ports of the router. Times are in milliseconds of the injected clock. */
-import type { Clock, Probe, Random, Scheduler } from '@conclave/base';
+import { ETCD_DEFAULTS, type Clock, type Probe, type Random, type Scheduler } from '@conclave/base';
 
 export interface RouterOptions {
   /** The interval between calls to `tick`. A much longer gap means that this process stalled. */
@@ -59,7 +59,7 @@ export const DEFAULT_ROUTER_OPTIONS: RouterOptions = Object.freeze({
   tickMs: 50,
   requestTimeoutMs: 7_000,
   requestTimeoutMaxMs: 60_000,
-  electionTimeoutMs: 1_000,
+  electionTimeoutMs: ETCD_DEFAULTS.electionMs,
   silentMs: 1_000,
   leaderlessMs: 300,
   orphanMs: 10_000,

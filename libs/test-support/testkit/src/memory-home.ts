@@ -1,5 +1,5 @@
 /**
- * An in-memory `MemberHome`: the log, states, identity and peer records of a member. Durable data
+ * An in-memory `MemberDirectory`: the log, states, identity and peer records of a member. Durable data
  * survives `crash()`.
  */
 import type { CurrentState, DataDirectory, DiskDone, Random, Scheduler } from '@conclave/base';

@@ -1,4 +1,5 @@
 /** Flags for TLS and authentication. */
+import { ETCD_DEFAULTS } from '@conclave/base';
 import {
   CIPHER_FLAGS,
   CLIENT_TLS_FLAGS,
@@ -55,7 +56,12 @@ export const SECURITY = defineFlags([
     'Type of authentication token: simple, or jwt with options, such as ' +
       'jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m.',
   ],
-  ['auth-token-ttl', 'uint', '300', 'Time in seconds after which an unused simple token expires.'],
+  [
+    'auth-token-ttl',
+    'uint',
+    ETCD_DEFAULTS.tokenTtlMs / 1_000,
+    'Time in seconds after which an unused simple token expires.',
+  ],
   [
     'bcrypt-cost',
     'uint',

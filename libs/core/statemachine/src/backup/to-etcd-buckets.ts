@@ -1,7 +1,7 @@
 /**
  * Maps the state to the buckets of an etcd database, for backups.
  *
- * Some rows are copied directly (`ETCD_ROWS`), and the small buckets are generated. `OWN_ROWS`
+ * Some rows are copied directly (`ETCD_ROWS`), and the small buckets are generated. `CONCLAVE_ROWS`
  * covers the remaining rows that a restore needs, for which etcd has no bucket.
  */
 import {

@@ -2,7 +2,7 @@
  * Rewrites an etcd database without its free pages. The new file is written next to the old one and
  * renamed once it is durable, so a crash leaves the old file intact.
  *
- * Conclave's own bucket is dropped; `own-bucket.ts` in @conclave/storage explains why it would be
+ * Conclave's own bucket is dropped; storage's `conclave-bucket.ts` explains why it would be
  * invalid in the new file.
  */
 import * as fs from 'node:fs';

@@ -1,4 +1,5 @@
 /** The flags of the client endpoints, which members and gateways share. */
+import { ETCD_DEFAULTS } from '@conclave/base';
 import { DEFAULT_GRPC_LIMITS as LIMITS, type GrpcLimits } from '@conclave/grpc';
 import type { FlagSubset } from '../flags/flag-reader.js';
 import type { FlagsOf } from '../flags/flag-table.js';
@@ -12,7 +13,7 @@ export const GRPC_LIMIT_FLAGS = [
   [
     'max-request-bytes',
     'uint',
-    LIMITS.messageBytesMax - GRPC_OVERHEAD_BYTES,
+    ETCD_DEFAULTS.maxRequestBytes,
     'Maximum size of a client request in bytes.',
   ],
   [

@@ -160,7 +160,7 @@ export interface EndFrame {
 }
 
 /**
- * Stores a method and metadata under an index below `CALL_HEADS_MAX`, so that later calls can refer
+ * Stores a method and metadata at an index below `HEADER_TABLE_ENTRIES_MAX`, so that later calls can refer
  * to them. Replaces the previous entry at that index.
  */
 export interface HeadersFrame {

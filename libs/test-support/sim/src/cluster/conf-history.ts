@@ -24,7 +24,7 @@ export class ConfHistory {
   }
 
   /**
-   * Records that `memberName` applied the entry at `index`. Returns true if it is the first to do
+   * Records that `owner` applied the entry at `index`. Returns true if it is the first to do
    * so.
    */
   configured(owner: string, index: number, confState: ConfState): boolean {
