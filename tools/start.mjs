@@ -30,7 +30,7 @@ process.argv.splice(1, process.argv.length, file, ...args);
 await import(pathToFileURL(file).href);
 
 function build() {
-  console.error('building the programs, which takes some seconds');
+  console.error('Building the programs ...');
   // Restoring from the Nx cache is not atomic, and other processes may be running from dist/.
   const args = ['node_modules/nx/dist/bin/nx.js', 'run', 'conclave:build', '--skip-nx-cache'];
   const env = { ...process.env, NX_ISOLATE_PLUGINS: 'false' };

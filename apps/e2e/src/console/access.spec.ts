@@ -69,9 +69,9 @@ async function loggedIn(name: string, at: string, url = open.url): Promise<Conso
 
 /** Closes the page, and ignores the browser's errors about lost connections. */
 async function closeAfterBreaks(closing: ConsolePage): Promise<void> {
-  const { errors: complaints } = closing.browser;
-  const others = complaints.filter((text) => !/WebSocket|ERR_CONNECTION/.test(text));
-  complaints.splice(0, complaints.length, ...others);
+  const { errors } = closing.browser;
+  const others = errors.filter((text) => !/WebSocket|ERR_CONNECTION/.test(text));
+  errors.splice(0, errors.length, ...others);
   await closing.close();
 }
 

@@ -49,9 +49,9 @@ withBrowser('no change is missed or duplicated when the gateway restarts', async
   await until('all are seen', async () => (await keysOn(page)).length >= 90, 60_000);
   expect(await keysOn(page)).toEqual(expected);
   // The browser logs an error for each failed connection attempt.
-  const { errors: complaints } = page.browser;
-  const outages = complaints.filter((text) => text.includes('WebSocket connection'));
-  expect(complaints.splice(0)).toEqual(outages);
+  const { errors } = page.browser;
+  const outages = errors.filter((text) => text.includes('WebSocket connection'));
+  expect(errors.splice(0)).toEqual(outages);
   await page.close();
 });
 

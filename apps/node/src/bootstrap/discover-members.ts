@@ -149,12 +149,12 @@ async function discoverBySrv(
     ownName: config.name,
     ownPeerURLs: config.advertisePeerURLs,
   };
-  const { cluster, errors: faults } = await srvCluster(query, DNS);
-  if (faults.length > 0) {
-    probe.log('warn', 'failed to resolve during SRV discovery', { error: faults.join('; ') });
+  const { cluster, errors } = await srvCluster(query, DNS);
+  if (errors.length > 0) {
+    probe.log('warn', 'failed to resolve during SRV discovery', { error: errors.join('; ') });
   }
   if (cluster === '') {
-    throw new Error(`error setting up initial cluster: ${faults.join('; ') || 'no SRV records'}`);
+    throw new Error(`error setting up initial cluster: ${errors.join('; ') || 'no SRV records'}`);
   }
   const members = parseDiscoveredCluster(cluster);
   if (!members.some((member) => member.name === config.name)) {

@@ -33,17 +33,17 @@ export async function checkInitialHash(
   const request = { clusterId, revision: localHash.hashRevision, timeoutMs, tls };
   const hashes = await fetchHashes(others, request, probe);
   const hashByMember = new Map([[memberId, localHash.hash]]);
-  for (const { memberId: id, state: answer } of hashes) {
-    if (answer === null || answer.compactRevision !== localHash.compactRevision) continue;
-    hashByMember.set(id, answer.hash);
-    if (answer.hash === localHash.hash) continue;
+  for (const { memberId: id, state } of hashes) {
+    if (state === null || state.compactRevision !== localHash.compactRevision) continue;
+    hashByMember.set(id, state.hash);
+    if (state.hash === localHash.hash) continue;
     probe.log('warn', 'found different hash values from remote peer', {
       ...local,
       'local-member-revision': localHash.hashRevision,
       'local-member-compact-revision': localHash.compactRevision,
       'local-member-hash': localHash.hash,
       'remote-peer-id': hexId(id),
-      'remote-peer-hash': answer.hash,
+      'remote-peer-hash': state.hash,
     });
   }
   const mismatched = findDivergentMembers(hashByMember, machine.members.length);

@@ -7,10 +7,9 @@ const READ_BYTES = 1024 * 1024;
 
 export function openBackup(backups: Backups): Promise<BackupReader> {
   return new Promise((resolve, reject) => {
-    backups.open(null, (refusal, reading) => {
-      if (reading === null)
-        reject(new Error(refusal?.text ?? 'cannot open the state for a backup'));
-      else resolve(reading);
+    backups.open(null, (error, reader) => {
+      if (reader === null) reject(new Error(error?.text ?? 'cannot open the state for a backup'));
+      else resolve(reader);
     });
   });
 }
@@ -20,24 +19,24 @@ export function openBackup(backups: Backups): Promise<BackupReader> {
  * are written.
  */
 export async function writeBackup(
-  part: string,
-  reading: BackupReader,
+  tempPath: string,
+  reader: BackupReader,
   onProgress: (bytes: number) => void,
 ): Promise<void> {
-  const handle = await fs.promises.open(part, 'w', 0o600);
+  const handle = await fs.promises.open(tempPath, 'w', 0o600);
   try {
     const sha = createHash('sha256');
     for (;;) {
-      const bytes = await next(reading);
+      const bytes = await next(reader);
       if (bytes === null) break;
       sha.update(bytes);
       await handle.writeFile(bytes);
-      onProgress(reading.offset);
+      onProgress(reader.offset);
     }
-    if (!sha.digest().equals(reading.sha256)) {
+    if (!sha.digest().equals(reader.sha256)) {
       throw new Error('backup checksum mismatch: the state differed between two reads');
     }
-    await handle.writeFile(reading.sha256);
+    await handle.writeFile(reader.sha256);
     await handle.sync();
   } finally {
     await handle.close();
@@ -45,21 +44,21 @@ export async function writeBackup(
 }
 
 /** Throws if the file differs from what was written. */
-export async function readBack(part: string, { bytes, sha256 }: BackupReader): Promise<void> {
-  const { size } = await fs.promises.stat(part);
+export async function readBack(tempPath: string, { bytes, sha256 }: BackupReader): Promise<void> {
+  const { size } = await fs.promises.stat(tempPath);
   const sha = createHash('sha256');
-  const stream = fs.createReadStream(part, { end: bytes - 1, highWaterMark: READ_BYTES });
+  const stream = fs.createReadStream(tempPath, { end: bytes - 1, highWaterMark: READ_BYTES });
   for await (const chunk of stream) sha.update(chunk as Buffer);
   if (size !== bytes + sha256.length || !sha.digest().equals(sha256)) {
     throw new Error(
-      `${part} differs from the data that was written to it; check the disk for errors`,
+      `${tempPath} differs from the data that was written to it; check the disk for errors`,
     );
   }
 }
 
-function next(reading: BackupReader): Promise<Uint8Array | null> {
+function next(reader: BackupReader): Promise<Uint8Array | null> {
   return new Promise((resolve, reject) => {
-    reading.read((failure, bytes) => {
+    reader.read((failure, bytes) => {
       if (failure === null) resolve(bytes);
       else reject(new Error(failure));
     });

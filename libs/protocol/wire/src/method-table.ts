@@ -56,7 +56,7 @@ export type MethodTarget = 'leader' | 'voter' | 'any' | 'seen' | 'here';
  * - `admin`: the `root` role.
  * - `self-or-admin`: a user for their own account or roles, and otherwise `admin`.
  * - `user-or-admin`: any user to read, and `admin` to make changes (Alarm).
- * - `inside`: no client. Only members and gateways may call it, over their links.
+ * - `internal`: no client. Only members and gateways may call it, over their links.
  */
 export type MethodPermission =
   | 'open'
@@ -66,7 +66,7 @@ export type MethodPermission =
   | 'admin'
   | 'self-or-admin'
   | 'user-or-admin'
-  | 'inside';
+  | 'internal';
 
 /** How a call is routed and retried. Methods share the instances in `MethodRules`. */
 export interface MethodRule {
@@ -123,7 +123,7 @@ const {
 
 export type MethodSpec = readonly [
   rule: MethodRule,
-  right: MethodPermission,
+  permission: MethodPermission,
   onLearner?: 'on learner',
 ];
 
@@ -229,14 +229,14 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
     locks: [READ, 'user'],
     moveLeader: [ONCE, 'admin'],
   }),
-  'conclave.Changes': serviceSpec<typeof ChangesService>({ since: [READ, 'inside'] }),
+  'conclave.Changes': serviceSpec<typeof ChangesService>({ since: [READ, 'internal'] }),
   'conclave.Session': serviceSpec<typeof SessionService>({
-    open: [WRITE_AGAIN, 'inside'],
-    close: [WRITE_AGAIN, 'inside'],
+    open: [WRITE_AGAIN, 'internal'],
+    close: [WRITE_AGAIN, 'internal'],
   }),
   'conclave.Tokens': serviceSpec<typeof TokensService>({
-    renew: [READ_ANY, 'inside', 'on learner'],
-    fetch: [READ_ANY, 'inside', 'on learner'],
+    renew: [READ_ANY, 'internal', 'on learner'],
+    fetch: [READ_ANY, 'internal', 'on learner'],
   }),
 };
 

@@ -36,7 +36,7 @@ test('only the expected methods are public or internal', () => {
     '/grpc.health.v1.Health/Watch',
   ]);
   expect(paths((row) => row.permission === 'optional')).toEqual(['/etcdserverpb.Auth/AuthStatus']);
-  expect(paths((row) => row.permission === 'inside')).toEqual([
+  expect(paths((row) => row.permission === 'internal')).toEqual([
     '/conclave.Changes/Since',
     '/conclave.Session/Open',
     '/conclave.Session/Close',

@@ -208,8 +208,8 @@ export class ChaosCluster {
     for (const client of this.#clients) {
       for (const [text, n] of client.errors) errors.set(text, (errors.get(text) ?? 0) + n);
     }
-    const { writes, reads, renewals: leasesKept, head } = this.checker;
-    return { writes, reads, keepalives: leasesKept, revision: head, errors };
+    const { writes, reads, renewals, head } = this.checker;
+    return { writes, reads, keepalives: renewals, revision: head, errors };
   }
 
   #checkCounters(): void {

@@ -141,10 +141,9 @@ export class ConsolePage {
   }
 
   async close(): Promise<void> {
-    const { errors: complaints } = this.browser;
+    const { errors } = this.browser;
     await this.browser.close();
-    if (complaints.length > 0)
-      throw new Error(`the page reported errors:\n${complaints.join('\n')}`);
+    if (errors.length > 0) throw new Error(`the page reported errors:\n${errors.join('\n')}`);
   }
 }
 

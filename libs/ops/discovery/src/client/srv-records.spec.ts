@@ -44,12 +44,12 @@ test.each([['http://10.0.0.2:2380'], ['http://[fd00::2]:2380'], ['http://m2.exam
 
 test('appends the service name, and uses https for TLS records', async () => {
   const query = { ...QUERY, serviceName: 'x', ownPeerURLs: ['https://m1.example.org:2380'] };
-  const { cluster, errors: faults } = await srvCluster(
+  const { cluster, errors } = await srvCluster(
     query,
     dns({ '_etcd-server-ssl-x._tcp.example.org': THREE.slice(0, 1) }),
   );
   expect(cluster).toBe('me=https://m1.example.org:2380');
-  expect(faults).toEqual([
+  expect(errors).toEqual([
     'error querying DNS SRV records for _etcd-server-x ' +
       'querySrv ENOTFOUND _etcd-server-x._tcp.example.org',
   ]);
@@ -57,9 +57,9 @@ test('appends the service name, and uses https for TLS records', async () => {
 
 test("reports a scheme mismatch in the member's own record", async () => {
   const records = { '_etcd-server-ssl._tcp.example.org': THREE.slice(1, 2) };
-  const { cluster, errors: faults } = await srvCluster(QUERY, dns(records));
+  const { cluster, errors } = await srvCluster(QUERY, dns(records));
   expect(cluster).toBe('');
-  expect(faults[0]).toContain('has scheme mismatch with expected peer http://10.0.0.2:2380');
+  expect(errors[0]).toContain('has scheme mismatch with expected peer http://10.0.0.2:2380');
 });
 
 test('skips a target that does not resolve', async () => {

@@ -81,16 +81,16 @@ export class Access {
   }
 
   /**
-   * Returns why the caller may not use a method that requires `right`, or null. Permissions that
+   * Returns why the caller may not use a method that requires `permission`, or null. Permissions that
    * depend on the request body are not checked.
    */
-  checkMethod(right: MethodPermission, headers: RequestHeaders): AccessErrorCode | null {
-    if (right === 'open' || right === 'inside') return null;
+  checkMethod(permission: MethodPermission, headers: RequestHeaders): AccessErrorCode | null {
+    if (permission === 'open' || permission === 'internal') return null;
     const caller = this.callerOf(headers);
-    if (right === 'optional') return caller === 'bad-token' ? caller : null;
+    if (permission === 'optional') return caller === 'bad-token' ? caller : null;
     if (typeof caller === 'string') return caller;
     const { auth } = this.#replica.machine;
-    return right === 'admin' ? auth.checkAdmin(caller) : auth.checkUser(caller);
+    return permission === 'admin' ? auth.checkAdmin(caller) : auth.checkUser(caller);
   }
 
   /** Returns null if the caller is an administrator or satisfies `isSelf`. */
@@ -133,12 +133,12 @@ export class Access {
   checkLease(
     headers: RequestHeaders,
     lease: bigint,
-    right: 'read' | 'write',
+    permission: 'read' | 'write',
   ): AccessErrorCode | null {
     if (!this.isEnforced) return null;
     const permissions = this.#permissions(headers);
     if (typeof permissions === 'string') return permissions;
-    return coversLease(permissions[right], lease, this.#keysOf) ? null : 'permission-denied';
+    return coversLease(permissions[permission], lease, this.#keysOf) ? null : 'permission-denied';
   }
 
   /**

@@ -154,10 +154,10 @@ const EVERYTHING = Object.freeze({
 function read(
   api: ApiContext,
   call: UnaryCall,
-  right: MethodPermission,
+  permission: MethodPermission,
   respond: () => void,
 ): void {
-  readAuthorized(api, call, () => api.access.checkMethod(right, call.headers), respond);
+  readAuthorized(api, call, () => api.access.checkMethod(permission, call.headers), respond);
 }
 
 function readOwn(

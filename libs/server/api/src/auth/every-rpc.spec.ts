@@ -122,13 +122,13 @@ const ROWS = METHOD_ROWS.filter(({ service }) => service !== 'grpc.health.v1.Hea
 type CallerKind = 'anonymous' | 'invalid token' | 'eve' | 'ann' | 'root';
 
 /** Returns the expected error, or null if the result is the same as without authentication. */
-function expectedError({ permission: right }: MethodRow, caller: CallerKind): string | null {
-  if (right === 'open' || right === 'inside' || caller === 'root') return null;
-  if (right === 'optional' && caller !== 'invalid token') return null;
+function expectedError({ permission }: MethodRow, caller: CallerKind): string | null {
+  if (permission === 'open' || permission === 'internal' || caller === 'root') return null;
+  if (permission === 'optional' && caller !== 'invalid token') return null;
   if (caller === 'anonymous') return 'etcdserver: user name is empty';
   if (caller === 'invalid token') return 'etcdserver: invalid auth token';
-  if (right === 'user') return null;
-  const isAllowed = caller === 'ann' && (right === 'keys' || right === 'self-or-admin');
+  if (permission === 'user') return null;
+  const isAllowed = caller === 'ann' && (permission === 'keys' || permission === 'self-or-admin');
   return isAllowed ? null : 'etcdserver: permission denied';
 }
 

@@ -54,9 +54,9 @@ export class CallScope {
   }
 }
 
-function usesStore({ permission: right, path }: MethodRow): boolean {
+function usesStore({ permission, path }: MethodRow): boolean {
   const isHash = path === MaintenanceService.hash.path || path === MaintenanceService.hashKV.path;
-  return right === 'keys' || isHash;
+  return permission === 'keys' || isHash;
 }
 
 /** Reports whether a metadata value, which is a byte string, is valid UTF-8. */

@@ -69,8 +69,9 @@ export class SlowCalls {
 
   /** Records a finished call if it is among the slowest of its kind. */
   keepIfSlow(call: FinishedCall, tookMs: number, code: StatusCode, answerBytes: number): void {
-    const { path, service, permission: right } = call.row;
-    if (BLOCKING_METHODS.has(path) || MONITORING_METHODS.has(path) || right === 'inside') return;
+    const { path, service, permission } = call.row;
+    if (BLOCKING_METHODS.has(path) || MONITORING_METHODS.has(path) || permission === 'internal')
+      return;
     if (service === InsightService.slow.service) return;
     const endMs = call.startMs + tookMs;
     const kind = this.#kindOf(call.row);

@@ -13,7 +13,7 @@ export const ANONYMOUS_READ = '/etcdserverpb.Auth/AuthStatus';
 
 /** The methods that the router forwards for clients. */
 const ROUTED: ReadonlyMap<string, MethodRule> = new Map(
-  METHOD_ROWS.filter((row) => row.permission !== 'inside' && row.rule.target !== 'here').map(
+  METHOD_ROWS.filter((row) => row.permission !== 'internal' && row.rule.target !== 'here').map(
     (row) => [row.path, row.rule],
   ),
 );

@@ -121,7 +121,7 @@ export function etcdServices(
   const { probe } = meter;
   const methods = new Map<string, MethodMeter>();
   for (const row of METHOD_ROWS) {
-    if (row.permission !== 'inside') methods.set(row.path, new MethodMeter(probe, row, meter));
+    if (row.permission !== 'internal') methods.set(row.path, new MethodMeter(probe, row, meter));
   }
   const versions = new ClientVersions(probe);
   const services = new Map<string, CallHandler>();

@@ -5,9 +5,9 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { METRIC_CATALOGUE } from '@conclave/base';
-import { KNOWN_MESSAGES } from './logging/messages.js';
+import { KNOWN_MESSAGES } from '../../libs/platform/telemetry/src/logging/messages.js';
 
-const ROOT = join(__dirname, '../../../..');
+const ROOT = join(__dirname, '../..');
 
 /** Files that mention metrics and messages without using them. */
 const NO_USE = /\.(spec|bench)\.ts$|\/base\/src\/metrics\/|\/(catalogue|messages)\.ts$/;
