@@ -224,8 +224,13 @@ export const CLUSTER = [
   {
     id: '31',
     what: 'a leader renews a lease without confirming its leadership',
-    limit: 1_000,
-    draw: { override: { leases: 6 } },
+    limit: 300,
+    // A paused leader resumes after its successor was elected, with renewals waiting.
+    draw: {
+      kinds: ['pause'],
+      member: { tickMs: 50, electionTicks: 5 },
+      override: { members: 3, leases: 6, workers: 1, watchers: 0, lockers: 0, access: 'members' },
+    },
     patches: [
       patch(
         'libs/server/api/src/lease/keep-alive.ts',

@@ -331,7 +331,7 @@ export const MEMBERSHIP = [
   {
     id: '62',
     what: 'a watch continues after its permission is revoked',
-    limit: 30,
+    limit: 200,
     draw: PERMISSIONS,
     patches: [
       patch(

@@ -9,6 +9,10 @@ import type { Channel } from '@conclave/base';
 export interface ClosableChannel extends Channel {
   /** Ends all calls and closes the connection. Later calls end with the origin `unsent`. */
   close(): void;
+  /** @deprecated The client never calls this method. */
+  ask?(call: unknown): boolean;
+  /** @deprecated The client never calls this method. */
+  giveUp?(call: unknown): void;
 }
 
 /** Creates the channel for an endpoint URL, without connecting yet. */
