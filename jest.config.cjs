@@ -1,14 +1,6 @@
 // One configuration for all packages. Tests import sources (the `@conclave/source` condition), so they need
 // no build. The end-to-end tests in apps/e2e need the bundles and system packages, and run only with
 // CONCLAVE_E2E=1.
-const swc = (moduleOptions) => [
-  '@swc/jest',
-  {
-    jsc: { target: 'es2022', parser: { syntax: 'typescript' } },
-    module: { type: 'commonjs', ...moduleOptions },
-  },
-];
-
 /** @type {import('jest').Config} */
 module.exports = {
   rootDir: __dirname,
@@ -20,9 +12,10 @@ module.exports = {
   // These packages ship only ES modules, which Jest must transform.
   transformIgnorePatterns: ['/node_modules/(?!@peculiar/|asn1js/)'],
   transform: {
-    // Every test file loads its imports again, so a package index loads each module on first use.
-    '/libs/.+/index\\.ts$': swc({ lazy: { patterns: ['.'] } }),
-    '^.+\\.ts$|/node_modules/(@peculiar|asn1js)/.+\\.js$': swc({}),
+    '^.+\\.ts$|/node_modules/(@peculiar|asn1js)/.+\\.js$': [
+      '@swc/jest',
+      { jsc: { target: 'es2022', parser: { syntax: 'typescript' } }, module: { type: 'commonjs' } },
+    ],
   },
   moduleNameMapper: { '^(\\.{1,2}/.*)\\.js$': '$1' },
   testEnvironmentOptions: {
