@@ -291,7 +291,7 @@ export class Recovery {
       const held = member.replica?.pendingProposals ?? 0;
       const owner = member.host.name;
       const [finding] = checkBounds([
-        { owner, resource: 'proposals of nobody', amount: held, max: 0 },
+        { owner, resource: 'orphaned proposals', amount: held, max: 0 },
       ]);
       if (finding !== undefined) cluster.fail(ExitCode.SAFETY, finding.rule, finding.text);
     }

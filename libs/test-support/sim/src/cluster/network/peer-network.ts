@@ -246,7 +246,7 @@ export class SimPeerNetwork implements PeerNetwork {
     const target = this.#firstReachable(urls);
     this.#self.host.after(2 * network.latencyMs(), () => {
       const members = target?.machine?.members;
-      if (members === undefined) done('nobody answers', null);
+      if (members === undefined) done('no member responded', null);
       else done(null, { clusterId: this.#context.clusterId, members });
     });
   };
