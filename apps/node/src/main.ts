@@ -2,7 +2,12 @@
 import { isMainThread } from 'node:worker_threads';
 import { runBackupWorker } from '@conclave/backup';
 import type { Tracer } from '@conclave/base';
-import { type ProcessLifecycle, runService, versionText } from '@conclave/process';
+import {
+  type ProcessLifecycle,
+  enableNativeCrc32c,
+  runService,
+  versionText,
+} from '@conclave/process';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { NODE_CATALOGUE } from '@conclave/telemetry';
 import { loadConfig, usage } from './config/load-config.js';
@@ -55,6 +60,7 @@ async function start(
   lifecycle.onShutdown(() => node.stop());
 }
 
+enableNativeCrc32c();
 if (isMainThread) {
   runService<NodeConfig>({
     program: 'conclave-node',

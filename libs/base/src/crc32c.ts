@@ -1,4 +1,7 @@
-/** CRC-32C (Castagnoli) as in RFC 3720 appendix B.4, using slicing-by-8. */
+/**
+ * CRC-32C (Castagnoli) as in RFC 3720 appendix B.4, using slicing-by-8. A program can register a
+ * native implementation for large inputs, which changes only the speed.
+ */
 const POLYNOMIAL = 0x82f6_3b78;
 
 const TABLES: readonly Uint32Array[] = makeTables();
@@ -33,8 +36,48 @@ const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as unknown as [
   Uint32Array,
 ];
 
+/** A native call costs about 250 ns, as much as 200 bytes cost in JavaScript. */
+const NATIVE_BYTES_MIN = 256;
+/** Loading an addon takes milliseconds, which a process with little data would never recover. */
+const BYTES_BEFORE_LOAD = 1024 * 1024;
+
+export type NativeCrc32c = (bytes: Uint8Array, previous: number) => number;
+
+let native: NativeCrc32c | null = null;
+let loadNative: (() => NativeCrc32c | null) | null = null;
+let bytesUntilLoad = 0;
+
+/**
+ * Registers a native implementation for this thread. `load` is called at most once, when large
+ * inputs have added up to 1 MiB. It returns null if the implementation is unavailable.
+ */
+export function registerNativeCrc32c(load: () => NativeCrc32c | null): void {
+  native = null;
+  loadNative = load;
+  bytesUntilLoad = BYTES_BEFORE_LOAD;
+}
+
 /** Returns the unsigned checksum of `bytes[lo, hi)`, continuing from the checksum `previous`. */
 export function crc32c(bytes: Uint8Array, previous = 0, lo = 0, hi = bytes.length): number {
+  const length = hi - lo;
+  if (length < NATIVE_BYTES_MIN) return portableCrc32c(bytes, previous, lo, hi);
+  if (loadNative !== null) {
+    bytesUntilLoad -= length;
+    if (bytesUntilLoad <= 0) {
+      native = loadNative();
+      loadNative = null;
+    }
+  }
+  if (native === null || hi > bytes.length) return portableCrc32c(bytes, previous, lo, hi);
+  // `subarray` is several times slower on a Node.js Buffer.
+  const range =
+    length === bytes.length && lo === 0
+      ? bytes
+      : new Uint8Array(bytes.buffer, bytes.byteOffset + lo, length);
+  return native(range, previous >>> 0);
+}
+
+function portableCrc32c(bytes: Uint8Array, previous: number, lo: number, hi: number): number {
   let c = ~previous;
   let i = lo;
   for (const end = hi - 7; i < end; i += 8) {

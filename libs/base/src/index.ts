@@ -19,7 +19,7 @@ export {
   toHex,
 } from './bytes.js';
 export { ConclaveError } from './conclave-error.js';
-export { crc32c, joinCrc32c } from './crc32c.js';
+export { type NativeCrc32c, crc32c, joinCrc32c, registerNativeCrc32c } from './crc32c.js';
 export { Fifo } from './collections/fifo.js';
 export { DeadlineHeap, type HeapItem } from './collections/deadline-heap.js';
 export { DeadlineWheel, type Expiring, type Ticker } from './collections/deadline-wheel.js';

@@ -30,6 +30,7 @@ export {
   withLogFormat,
 } from './config/log-flags.js';
 export type { ProcessLifecycle } from './lifecycle.js';
+export { enableNativeCrc32c } from './native-crc32c.js';
 export { runService } from './run-service.js';
 export {
   type Environment,
