@@ -13,7 +13,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { freePorts } from '../bench/fleet.mjs';
+import { freePorts } from '../testing/ports.mjs';
 import { engineProblem, Project, run, until } from './engine.mjs';
 import { Ledger } from './ledger.mjs';
 import { leaderOf, memberTable, NODES } from './members.mjs';

@@ -4,9 +4,9 @@
 //   node tools/release/code-cache.mjs FOLDER      FOLDER contains conclave-node.js and the other programs
 import { spawn, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
+import { freePorts } from '../testing/ports.mjs';
 
 const WAIT_MS = 60_000;
 const POLL_MS = 100;
@@ -59,12 +59,4 @@ async function writeCache(name, flags) {
   service.kill('SIGTERM');
   await exited;
   if (!fs.existsSync(file)) throw new Error(`${name} wrote no code cache`);
-}
-
-async function freePorts(count) {
-  const servers = Array.from({ length: count }, () => net.createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((one) => new Promise((resolve) => one.once('listening', resolve))));
-  const ports = servers.map((server) => server.address().port);
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { etcdctl } from '../testing/cluster/cluster.js';
 import { consoleSteps, outputPattern } from '../testing/doc-blocks.js';
 import { REPO_ROOT } from '../testing/paths.js';
-import { freePorts } from '../testing/ports.js';
+import { freeBasePort } from '../testing/ports.js';
 import { TestProcess, run, until } from '../testing/process.js';
 
 jest.setTimeout(900_000);
@@ -19,31 +19,27 @@ const [START, KILL, WRITE] = README_STEPS.map((step) => step.command) as [string
 interface Demonstration {
   /** The working directory of the commands, which contains `cluster-data`. */
   readonly directory: string;
-  port: number;
+  readonly port: number;
 }
 
 /** Runs the start command with free ports and a temporary data directory. */
 async function start(demonstration: Demonstration): Promise<TestProcess> {
   const data = join(demonstration.directory, 'cluster-data');
-  for (let attempt = 0; ; attempt++) {
-    // A data directory can only be reused with the same ports.
-    if (!existsSync(data)) demonstration.port = (await freePorts(1))[0] as number;
-    const flags = `--data ${data} --base-port ${demonstration.port}`;
-    const cluster = new TestProcess('sh', ['-c', `cd ${REPO_ROOT} && exec ${START} ${flags}`]);
-    const isReady = (): boolean => cluster.output.includes('cluster | ready: ');
-    try {
-      await until(
-        'the cluster is ready or has exited',
-        () => isReady() || cluster.exit !== null,
-        READY_MS,
-      );
-    } catch (error) {
-      await stop(demonstration, cluster);
-      throw error;
-    }
-    if (cluster.exit === null) return cluster;
-    if (attempt === 5 || !cluster.output.includes('is in use')) throw new Error(cluster.output);
+  const flags = `--data ${data} --base-port ${demonstration.port}`;
+  const cluster = new TestProcess('sh', ['-c', `cd ${REPO_ROOT} && exec ${START} ${flags}`]);
+  const isReady = (): boolean => cluster.output.includes('cluster | ready: ');
+  try {
+    await until(
+      'the cluster is ready or has exited',
+      () => isReady() || cluster.exit !== null,
+      READY_MS,
+    );
+  } catch (error) {
+    await stop(demonstration, cluster);
+    throw error;
   }
+  if (cluster.exit !== null) throw new Error(cluster.output);
+  return cluster;
 }
 
 /** Signals the cluster script directly, because npm does not forward SIGINT. */
@@ -77,7 +73,7 @@ test.each(['the first member', 'the leader'])(
   'a write succeeds after %s is killed, in a new and in a restarted cluster',
   async (target) => {
     const directory = mkdtempSync(join(tmpdir(), 'conclave-readme-'));
-    const demonstration = { directory, port: 0 };
+    const demonstration = { directory, port: await freeBasePort() };
     const shell = (command: string): ReturnType<typeof run> => {
       const ETCDCTL_ENDPOINTS = `127.0.0.1:${demonstration.port}`;
       const env = { ETCDCTL_API: '3', ETCDCTL_ENDPOINTS };

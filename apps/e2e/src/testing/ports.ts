@@ -1,17 +1,11 @@
-import { createServer } from 'node:net';
+import { freePorts } from '@conclave/testkit/ports';
 
-/** Returns TCP ports that are currently free on 127.0.0.1. The ports are not reserved. */
-export async function freePorts(count: number): Promise<number[]> {
-  const servers = await Promise.all(Array.from({ length: count }, listen));
-  const ports = servers.map((server) => (server.address() as { port: number }).port);
-  await Promise.all(servers.map((server) => new Promise((done) => server.close(done))));
-  return ports;
-}
+export { freePorts };
 
-function listen(): Promise<ReturnType<typeof createServer>> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once('error', reject);
-    server.listen(0, '127.0.0.1', () => resolve(server));
-  });
+/** `npm run cluster` listens on ports from the base port to the base port plus 181. */
+const CLUSTER_COMMAND_PORTS = 182;
+
+/** Reserves the ports of `npm run cluster`, and returns the value for `--base-port`. */
+export async function freeBasePort(): Promise<number> {
+  return (await freePorts(CLUSTER_COMMAND_PORTS))[0] as number;
 }

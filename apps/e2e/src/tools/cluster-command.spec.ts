@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { etcdctl } from '../testing/cluster/cluster.js';
 import { REPO_ROOT } from '../testing/paths.js';
-import { freePorts } from '../testing/ports.js';
+import { freeBasePort } from '../testing/ports.js';
 import { TestProcess, httpGet, until } from '../testing/process.js';
 
 jest.setTimeout(60_000);
@@ -23,26 +23,20 @@ interface ClusterFile {
   readonly gateways: readonly Listed[];
 }
 
-/**
- * Assumes that the ports after a free port are free too. If one is in use, the command exits and
- * names it.
- */
 async function startCluster(data: string, ...flags: string[]): Promise<TestProcess> {
-  for (let attempt = 0; ; attempt++) {
-    const [base] = (await freePorts(1)) as [number];
-    const process_ = new TestProcess(process.execPath, [
-      join(REPO_ROOT, 'tools/cluster/main.mjs'),
-      ...['--members', '3', '--gateways', '2', '--data', data, '--base-port', String(base)],
-      ...flags,
-    ]);
-    await until(
-      'cluster.json or an end',
-      () => existsSync(join(data, 'cluster.json')) || process_.exit !== null,
-      30_000,
-    );
-    if (process_.exit === null) return process_;
-    if (attempt === 5 || !process_.output.includes('is in use')) throw new Error(process_.output);
-  }
+  const base = await freeBasePort();
+  const process_ = new TestProcess(process.execPath, [
+    join(REPO_ROOT, 'tools/cluster/main.mjs'),
+    ...['--members', '3', '--gateways', '2', '--data', data, '--base-port', String(base)],
+    ...flags,
+  ]);
+  await until(
+    'cluster.json exists or the command exits',
+    () => existsSync(join(data, 'cluster.json')) || process_.exit !== null,
+    30_000,
+  );
+  if (process_.exit !== null) throw new Error(process_.output);
+  return process_;
 }
 
 function isAlive(pid: number): boolean {

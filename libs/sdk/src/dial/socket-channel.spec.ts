@@ -5,6 +5,7 @@ import { createServer, type Server } from 'node:http';
 import * as net from 'node:net';
 import { NO_PROBE, EMPTY_METADATA, type EndOrigin, type ServerCall, Status } from '@conclave/base';
 import { ClientEndpoints } from '@conclave/client-endpoints';
+import { freePorts } from '@conclave/testkit/ports';
 import { KvService, WatchService } from '@conclave/wire';
 import { WebSocketServer } from 'ws';
 import { Client, prefix } from '../index.js';
@@ -103,15 +104,6 @@ function callOnce(
 
 const RANGE = KvService.range.path;
 
-/** Returns a port with no listener. */
-async function freePort(): Promise<number> {
-  const server = net.createServer().listen(0, '127.0.0.1');
-  await new Promise((resolve) => server.once('listening', resolve));
-  const { port } = server.address() as net.AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
 async function listen(server: Server | net.Server): Promise<string> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   cleanups.push(() => new Promise((resolve) => server.close(resolve)));
@@ -136,7 +128,7 @@ test('serves client requests over WebSocket', async () => {
 });
 
 test('reports a refused connection as unsent, with the address', async () => {
-  const url = `ws://127.0.0.1:${await freePort()}`;
+  const url = `ws://127.0.0.1:${(await freePorts(1))[0]}`;
   expect(await callOnce(channelTo(url), RANGE)).toEqual({
     status: Status.UNAVAILABLE,
     text: `dial ${url}: connect ECONNREFUSED ${url.slice(5)}`,

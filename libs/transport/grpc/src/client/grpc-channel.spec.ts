@@ -4,6 +4,7 @@ import * as http2 from 'node:http2';
 import * as net from 'node:net';
 
 import { decodeUtf8, encodeUtf8, Status } from '@conclave/base';
+import { freePorts } from '@conclave/testkit/ports';
 
 import { type Rig, startRig } from '../testing/echo.js';
 import { GrpcCallError } from './grpc-call-error.js';
@@ -94,10 +95,7 @@ describe('GrpcChannel', () => {
   });
 
   test('reports a refused connection as unsent, with the address', async () => {
-    const server = net.createServer().listen(0, '127.0.0.1');
-    await new Promise((resolve) => server.once('listening', resolve));
-    const port = (server.address() as net.AddressInfo).port;
-    await new Promise((resolve) => server.close(resolve));
+    const [port] = await freePorts(1);
     const dead = new GrpcChannel(`http://127.0.0.1:${port}`);
     const failure = await dead.unary('/test.Echo/Unary', encodeUtf8('x')).catch((error) => error);
     dead.close();

@@ -2,6 +2,7 @@
 import { type Server, createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { NO_PROBE, Random } from '@conclave/base';
+import { freePorts } from '@conclave/testkit/ports';
 import type { LinkIdentity } from '@conclave/wire';
 import type { LinkPorts } from '../dialer.js';
 import type { LinkServer } from '../link-server.js';
@@ -51,7 +52,9 @@ export class Loopback {
     });
   }
 
-  listen(port = 0): Promise<string> {
+  /** The default port stays reserved after `close`, so a restarted peer can listen on it again. */
+  async listen(requestedPort?: number): Promise<string> {
+    const port = requestedPort ?? (await freePorts(1))[0];
     return new Promise((resolve, reject) => {
       this.#http.once('error', reject);
       this.#http.listen(port, '127.0.0.1', () => resolve(this.url));
