@@ -345,6 +345,19 @@ test('a snapshot stream delivers its begin, chunk and end frames', async () => {
   await until(() => seen.at(-1) === 'closed');
 });
 
+test('a snapshot stream tries the next URL if one fails', async () => {
+  const [a, b] = await pair();
+  const events: string[] = [];
+  a.snapshots.open(2n, ['not a URL', b.loopback.url], {
+    opened: () => events.push('opened'),
+    ack() {},
+    drained() {},
+    closed: (reason) => events.push(reason),
+  });
+  await until(() => events.length > 0);
+  expect(events).toEqual(['opened']);
+});
+
 test('a snapshot stream reports a connection failure', async () => {
   const a = new Member(identity(1n));
   const ends: string[] = [];

@@ -73,7 +73,7 @@ export class SnapshotLinks {
     this.#accept = accept;
   }
 
-  /** Opens a stream to a peer. Makes one connection attempt, to the first URL. */
+  /** Opens a stream to a peer. Tries each URL once, in order. */
   open(to: bigint, urls: readonly string[], events: SnapshotSenderEvents): SnapshotStreamSender {
     const stream: OutgoingStream = new OutgoingStream(
       this.#options,
@@ -143,6 +143,11 @@ class OutgoingStream implements SnapshotStreamSender {
   ) {
     const { to, urls } = target;
     this.#events = events;
+    let untried = urls.length;
+    const failed = (text: string): string => {
+      if (--untried <= 0) this.#ended(text);
+      return text;
+    };
     this.#dialer = new Dialer(
       options,
       ports,
@@ -157,12 +162,10 @@ class OutgoingStream implements SnapshotStreamSender {
       {
         up: (socket, response) => {
           const error = ports.validateHelloResponse(response, to);
-          if (error === null) return this.#up(socket);
-          this.#ended(error);
-          return error;
+          return error === null ? this.#up(socket) : failed(error);
         },
-        refused: (code, text) => this.#ended(`${code}: ${text}`),
-        failed: (text) => this.#ended(text),
+        refused: (code, text) => failed(`${code}: ${text}`),
+        failed,
       },
     );
   }
