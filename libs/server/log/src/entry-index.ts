@@ -106,6 +106,19 @@ export class EntryIndex {
     return null;
   }
 
+  /** The last entry before the newest segments that hold at most `bytes`, or 0 if there is none. */
+  lastEntryBeyond(bytes: number): Index {
+    let total = 0;
+    for (let i = this.segments.length - 1; i >= 0; i--) {
+      const segment = this.segments[i] as Segment;
+      if (segment.count === 0) continue;
+      const last = segment.endEntry - 1;
+      total += segment.offset(last) + segment.length(last);
+      if (total > bytes && segment !== this.active) return last;
+    }
+    return 0;
+  }
+
   /** The term of an entry on disk, or null. */
   term(index: Index): Term | null {
     if (index > this.lastIndex || index < this.firstEntry) return null;

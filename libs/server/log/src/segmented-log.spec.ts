@@ -91,6 +91,22 @@ test('spans many segments and removes those before the cut', () => {
   expect(h.log.cut).toEqual({ index: 900, term: 1, confState: CONF });
 });
 
+test('reports the cut that limits the log to a size', () => {
+  const h = new LogHarness();
+  for (let i = 1; i < 1000; i += 10) h.append(range(i, i + 10, 1));
+  const { writtenBytes } = h.log;
+  const before = h.segments().length;
+  expect(h.log.cutIndexFor(2 * writtenBytes)).toBe(0);
+  const half = h.log.cutIndexFor(writtenBytes / 2);
+  expect(half).toBeGreaterThanOrEqual(500);
+  expect(h.log.cutIndexFor(0)).toBeGreaterThan(half);
+  expect(h.log.cutIndexFor(0)).toBeLessThan(1000);
+  h.cutTo(half);
+  h.advance(200);
+  expect(h.segments().length).toBeLessThanOrEqual(before / 2 + 1);
+  expect(h.log.cutIndexFor(writtenBytes / 2)).toBe(half);
+});
+
 test('retains the term and vote when the whole log is cut', () => {
   const h = new LogHarness();
   h.append([], { term: 7, vote: 0x23n, commit: 0 });

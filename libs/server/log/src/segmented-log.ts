@@ -119,6 +119,10 @@ export class SegmentedLog implements DurableLog {
     return index < this.#writer.cut.index ? null : this.#writer.index.term(index);
   }
 
+  cutIndexFor(bytes: number): Index {
+    return Math.max(this.#writer.cut.index, this.#writer.index.lastEntryBeyond(bytes));
+  }
+
   append(request: AppendRequest, done: RequestDone): void {
     const { hardState, entries } = request;
     this.#tail.append(entries, hardState);

@@ -56,6 +56,11 @@ export interface DurableLog {
   readonly writtenBytes: number;
   /** Returns the term of a durable entry or of the cut, and null for any other index. */
   term(index: Index): Term | null;
+  /**
+   * Returns the lowest index to which the log must be cut so that its remaining segments hold at
+   * most `bytes`. The last segment always remains.
+   */
+  cutIndexFor(bytes: number): Index;
   /** Queues a durable write. Requests that arrive while one is in flight form the next group. */
   append(request: AppendRequest, done: (failure: DiskFailure | null) => void): void;
   /**

@@ -81,6 +81,8 @@ export interface SnapshotTransfer {
    * resumed. 0 means all entries, and null means none.
    */
   readonly retainedIndex: Index | null;
+  /** While urgent, transfers are not throttled, because the log cannot be retained much longer. */
+  setUrgent(isUrgent: boolean): void;
   /**
    * Aborts all outgoing transfers before the engine is closed, and calls `released` once that
    * engine is no longer in use. It does not wait for later snapshots of another engine.

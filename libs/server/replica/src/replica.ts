@@ -125,7 +125,8 @@ export class Replica implements ReplicaView {
       applied: () => this.machine.appliedIndex,
     });
     const traces = ports.tracer ? new EntryTraces(ports.tracer) : null;
-    const retention = createLogRetention(options, ports, this.#raft, this.slots);
+    const stateBytes = (): number => this.engine.sizeBytes().inUse;
+    const retention = createLogRetention(options, ports, this.#raft, this.slots, stateBytes);
     const fatal = (message: string): void => this.#fatal(message);
     this.#writer = new StateWriter(options, { ...ports, fatal }, this.machine.appliedIndex, {
       cutLimit: (wanted) => retention.limit(wanted),

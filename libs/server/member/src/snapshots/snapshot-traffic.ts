@@ -57,6 +57,10 @@ export class SnapshotTraffic implements SnapshotTransfer {
     return this.#exchange.retainedIndex;
   }
 
+  setUrgent(isUrgent: boolean): void {
+    this.#exchange.setUrgent(isUrgent);
+  }
+
   release(released: () => void): void {
     this.#exchange.release(() => this.#backups.release(released));
   }

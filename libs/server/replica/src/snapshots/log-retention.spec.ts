@@ -1,7 +1,10 @@
+import { NO_PROBE } from '@conclave/base';
 import type { PeerProgress } from '@conclave/raft';
+import type { SnapshotMeta } from '@conclave/wire';
 import { LogRetention } from './log-retention.js';
 
 const SELF = 1;
+const GIB = 1024 ** 3;
 
 function setup() {
   const state = {
@@ -9,15 +12,35 @@ function setup() {
     peers: [] as PeerProgress[],
     connected: new Set<number>(),
     cut: 100,
+    lastIndex: 900,
+    entryBytes: 4_096,
+    stateBytes: 0,
     snapshot: null as number | null,
+    isUrgent: false,
+    warnings: 0,
   };
   const retention = new LogRetention({
     clock: { monotonicMs: () => state.nowMs, wallMs: () => 0 },
+    probe: { ...NO_PROBE, log: () => void state.warnings++ },
+    log: {
+      get cut() {
+        return { index: state.cut } as SnapshotMeta;
+      },
+      get lastIndex() {
+        return state.lastIndex;
+      },
+      cutIndexFor: (bytes) => Math.max(state.cut, state.lastIndex - bytes / state.entryBytes),
+    },
+    snapshots: {
+      get retainedIndex() {
+        return state.snapshot;
+      },
+      setUrgent: (isUrgent) => (state.isUrgent = isUrgent),
+    },
     progress: () => state.peers,
     slot: SELF,
     isConnected: (slot) => state.connected.has(slot),
-    cutIndex: () => state.cut,
-    snapshotIndex: () => state.snapshot,
+    stateBytes: () => state.stateBytes,
   });
   return { state, retention };
 }
@@ -52,17 +75,30 @@ test('retains entries after a snapshot in flight, and all entries until its inde
   state.snapshot = 250;
   expect(retention.limit(500)).toBe(250);
   state.snapshot = 0;
-  expect(retention.limit(500)).toBe(0);
+  expect([retention.limit(500), state.isUrgent, state.warnings]).toEqual([state.cut, false, 0]);
 });
 
-test('retains entries for 30 s after delivering a snapshot', () => {
+test('retains entries for as long as a reachable member installs its snapshot', () => {
   const { state, retention } = setup();
   retention.delivered(2, 280);
   state.peers = [peer(SELF, 900), peer(2, 40)];
   expect(retention.limit(500)).toBe(280);
-  state.nowMs = 29_999;
+  state.nowMs = 3_600_000;
   expect(retention.limit(500)).toBe(280);
-  state.nowMs = 30_000;
+});
+
+test.each([
+  ['installs its snapshot', 40, 280],
+  ['replays the log after its snapshot', 310, 310],
+])('retains entries for 30 s if a member is unreachable while it %s', (_name, match, index) => {
+  const { state, retention } = setup();
+  retention.delivered(2, 280);
+  state.peers = [peer(SELF, 900), peer(2, match, false)];
+  state.nowMs = 100_000;
+  expect(retention.limit(500)).toBe(index);
+  state.nowMs += 29_999;
+  expect(retention.limit(500)).toBe(index);
+  state.nowMs += 1;
   expect(retention.limit(500)).toBe(500);
 });
 
@@ -83,8 +119,46 @@ test('forgets delivered snapshots after losing leadership', () => {
   expect(retention.limit(500)).toBe(500);
 });
 
-test('retains at most one million entries', () => {
+test.each([
+  ['2 GiB for a small state', 0, 4_096, (2 * GIB) / 4_096],
+  ['twice the size of a large state', 10 * GIB, 4_096, (20 * GIB) / 4_096],
+  ['one entry per 512 bytes of the budget', 0, 64, (2 * GIB) / 512],
+])('retains at most %s, and warns once', (_name, stateBytes, entryBytes, entries) => {
   const { state, retention } = setup();
-  state.peers = [peer(SELF, 3_000_000), peer(2, 150)];
-  expect(retention.limit(2_000_000)).toBe(1_000_000);
+  Object.assign(state, { stateBytes, entryBytes, lastIndex: 9_000_000 });
+  state.peers = [peer(SELF, 9_000_000), peer(2, 150)];
+  expect(retention.limit(8_995_000)).toBe(9_000_000 - entries);
+  expect(retention.limit(200)).toBe(200);
+  expect(state.warnings).toBe(1);
+});
+
+test('a transfer becomes urgent at a quarter of the budget', () => {
+  const { state, retention } = setup();
+  state.snapshot = 250;
+  state.lastIndex = 250 + GIB / 2 / 4_096;
+  expect([retention.limit(state.lastIndex), state.isUrgent]).toEqual([250, false]);
+  state.lastIndex++;
+  expect([retention.limit(state.lastIndex), state.isUrgent]).toEqual([250, true]);
+  state.snapshot = null;
+  expect([retention.limit(500), state.isUrgent]).toEqual([500, false]);
+});
+
+test('a member joins a 5 GB cluster under 11,000 writes/s with one snapshot', () => {
+  const { state, retention } = setup();
+  Object.assign(state, { stateBytes: 2.3e9, entryBytes: 1_024, snapshot: 900 });
+  let match = 0;
+  // The transfer takes 120 s, the installation 60 s, and the log is replayed at twice the rate.
+  for (let second = 0; second < 400; second++) {
+    state.nowMs = 1_000 * second;
+    state.lastIndex += 11_000;
+    if (second === 120) {
+      state.snapshot = null;
+      retention.delivered(2, 900);
+    }
+    if (second >= 180) match = Math.min(state.lastIndex, Math.max(match, 900) + 22_000);
+    state.peers = [peer(SELF, state.lastIndex), peer(2, match)];
+    state.cut = retention.limit(state.lastIndex - 5_000);
+    expect(state.cut).toBeLessThanOrEqual(Math.max(match, 900));
+  }
+  expect([state.cut, state.warnings]).toEqual([state.lastIndex - 5_000, 0]);
 });

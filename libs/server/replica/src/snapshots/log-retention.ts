@@ -1,41 +1,51 @@
-import { assertLe } from '@conclave/base';
-import type { Clock, Index } from '@conclave/base';
+import type { Clock, Index, Probe } from '@conclave/base';
+import type { DurableLog } from '@conclave/log';
 import type { PeerProgress, RawNode } from '@conclave/raft';
-import type { ReplicaOptions, ReplicaPorts } from '../options.js';
+import type { ReplicaOptions, ReplicaPorts, SnapshotTransfer } from '../options.js';
 import type { SlotTable } from '../raft/slot-table.js';
 
 /**
- * The most entries that a lagging member can retain. Beyond this it needs a snapshot, which keeps
- * the disk from filling.
+ * The budget for the retained log is a multiple of the state size. A longer log costs more to
+ * replay than a new snapshot costs to send, and the leader's disk is sized for its state.
  */
-const RETAINED_ENTRIES_MAX = 1_000_000;
-/**
- * As in etcd: the time that a member has to install a snapshot and request the following entries.
- */
-const FOLLOW_UP_MS = 30_000;
+const BUDGET_PER_STATE_BYTE = 2;
+const BUDGET_BYTES_MIN = 2 * 1024 ** 3;
+/** An entry counts as at least this size, because the log's index needs memory for each one. */
+const ENTRY_BYTES_MIN = 512;
+/** Transfers stop being throttled at this share of the budget, so that they finish within it. */
+const URGENT_SHARE = 0.25;
+/** How long a member that is catching up from a snapshot may be unreachable, as for a restart. */
+const ABSENCE_MS_MAX = 30_000;
 
 export interface LogRetentionPorts {
   readonly clock: Clock;
+  readonly probe: Probe;
+  readonly log: Pick<DurableLog, 'cut' | 'lastIndex' | 'cutIndexFor'>;
+  readonly snapshots: Pick<SnapshotTransfer, 'retainedIndex' | 'setUrgent'>;
   /** The progress of all members. Empty unless this member is the leader. */
   progress(): readonly PeerProgress[];
   /** This member's slot. */
   readonly slot: number;
   isConnected(slot: number): boolean;
-  /** The log starts after this index. */
-  cutIndex(): Index;
-  /** See `SnapshotTransfer.retainedIndex`. */
-  snapshotIndex(): Index | null;
+  stateBytes(): number;
+}
+
+/** A member that has received a snapshot, and is installing it or replaying the log after it. */
+interface CatchUp {
+  readonly snapshotIndex: Index;
+  absentSinceMs: number | null;
 }
 
 /**
  * Limits how far the log is cut, so that followers do not need a snapshot, or one snapshot after
- * another. Entries are retained for active followers and for members that are receiving or have
- * just received a snapshot, but not for disconnected members.
+ * another. Entries are retained for reachable followers, and for a member that needs a snapshot
+ * from the start of the transfer until it has caught up. Only the budget limits how long that may
+ * take.
  */
 export class LogRetention {
   readonly #ports: LogRetentionPorts;
-  /** By slot: snapshots that were delivered but not yet acknowledged. */
-  readonly #delivered = new Map<number, { readonly index: Index; readonly untilMs: number }>();
+  readonly #catchUps = new Map<number, CatchUp>();
+  #isOverBudget = false;
 
   constructor(ports: LogRetentionPorts) {
     this.#ports = ports;
@@ -43,52 +53,79 @@ export class LogRetention {
 
   /** Records that `slot` has received a snapshot at `index`. */
   delivered(slot: number, index: Index): void {
-    this.#delivered.set(slot, { index, untilMs: this.#ports.clock.monotonicMs() + FOLLOW_UP_MS });
+    this.#catchUps.set(slot, { snapshotIndex: index, absentSinceMs: null });
   }
 
   /** The index, at most `wanted`, up to which the log may be cut. */
   limit(wanted: Index): Index {
-    const { clock, slot: self } = this.#ports;
-    const nowMs = clock.monotonicMs();
-    let limit = Math.min(wanted, this.#ports.snapshotIndex() ?? wanted);
-    const peers = this.#ports.progress();
-    if (peers.length === 0) this.#delivered.clear();
-    for (const peer of peers) {
-      if (peer.slot !== self)
-        limit = Math.min(limit, this.#retainedIndexFor(peer, nowMs) ?? wanted);
+    const { snapshots, probe } = this.#ports;
+    const needed = this.#neededIndex(wanted);
+    const budget = Math.max(BUDGET_BYTES_MIN, BUDGET_PER_STATE_BYTE * this.#ports.stateBytes());
+    snapshots.setUrgent(needed < Math.min(wanted, this.#cutIndexFor(URGENT_SHARE * budget)));
+    const forced = Math.min(wanted, this.#cutIndexFor(budget));
+    if (needed < forced && !this.#isOverBudget) {
+      probe.log('warn', 'log retention limit reached; a lagging member will need a new snapshot', {
+        'needed-index': needed,
+        'limit-bytes': budget,
+      });
     }
-    limit = Math.max(limit, wanted - RETAINED_ENTRIES_MAX);
-    assertLe(limit, wanted, 'retention never raises the cut index');
-    return limit;
+    this.#isOverBudget = needed < forced;
+    return Math.max(needed, forced);
+  }
+
+  #cutIndexFor(bytes: number): Index {
+    const { log } = this.#ports;
+    return Math.max(log.cutIndexFor(bytes), log.lastIndex - Math.floor(bytes / ENTRY_BYTES_MIN));
+  }
+
+  /** The lowest index, at most `wanted`, after which a member needs entries. */
+  #neededIndex(wanted: Index): Index {
+    const { snapshots, log, slot: self } = this.#ports;
+    const peers = this.#ports.progress().filter(({ slot }) => slot !== self);
+    for (const slot of this.#catchUps.keys()) {
+      if (!peers.some((peer) => peer.slot === slot)) this.#catchUps.delete(slot);
+    }
+    let needed = Math.min(wanted, Math.max(log.cut.index, snapshots.retainedIndex ?? wanted));
+    for (const peer of peers) {
+      const index = this.#indexFor(peer, wanted);
+      // A peer that is behind the cut needs a snapshot anyway.
+      if (index !== null && index >= log.cut.index) needed = Math.min(needed, index);
+    }
+    return needed;
   }
 
   /** The index after which `peer` needs entries, or null if none are retained for it. */
-  #retainedIndexFor(peer: PeerProgress, nowMs: number): Index | null {
-    const { slot, match, recentActive } = peer;
-    const delivered = this.#delivered.get(slot);
-    if (delivered !== undefined) {
-      if (match < delivered.index && nowMs < delivered.untilMs) return delivered.index;
-      this.#delivered.delete(slot);
+  #indexFor({ slot, match, recentActive }: PeerProgress, wanted: Index): Index | null {
+    const isReachable = recentActive || this.#ports.isConnected(slot);
+    const catchUp = this.#catchUps.get(slot);
+    if (catchUp !== undefined) {
+      const nowMs = this.#ports.clock.monotonicMs();
+      catchUp.absentSinceMs = isReachable ? null : (catchUp.absentSinceMs ?? nowMs);
+      const isGone = nowMs - (catchUp.absentSinceMs ?? nowMs) >= ABSENCE_MS_MAX;
+      const hasCaughtUp = match >= Math.max(wanted, catchUp.snapshotIndex);
+      if (!isGone && !hasCaughtUp) return Math.max(match, catchUp.snapshotIndex);
+      this.#catchUps.delete(slot);
     }
-    // A peer that is behind the cut needs a snapshot anyway.
-    if (match < this.#ports.cutIndex()) return null;
-    return recentActive || this.#ports.isConnected(slot) ? match : null;
+    return isReachable ? match : null;
   }
 }
 
 /** Creates the retention policy of a replica. */
 export function createLogRetention(
   { memberId }: ReplicaOptions,
-  { clock, log, snapshots, transport }: ReplicaPorts,
+  { clock, probe, log, snapshots, transport }: ReplicaPorts,
   raft: RawNode,
   slots: SlotTable,
+  stateBytes: () => number,
 ): LogRetention {
   return new LogRetention({
     clock,
+    probe,
+    log,
+    snapshots,
+    stateBytes,
     progress: () => raft.status().progress,
     slot: slots.slotOf(memberId),
     isConnected: (slot) => transport.connectedSinceMs(slots.idOf(slot)) !== null,
-    cutIndex: () => log.cut.index,
-    snapshotIndex: () => snapshots.retainedIndex,
   });
 }

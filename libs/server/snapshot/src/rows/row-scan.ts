@@ -7,7 +7,7 @@ import { SCAN_ROWS_FIRST, keyAfter, nextScanRows } from './row-stream.js';
  * slice ahead of the consumer.
  */
 export class RowScan {
-  readonly #snapshot: EngineSnapshot;
+  readonly #snapshot: Pick<EngineSnapshot, 'scan'>;
   readonly #hi: Uint8Array | null;
   readonly #sliceBytes: number;
   /** Called when rows arrive after `peek` returned `wait`. */
@@ -27,7 +27,7 @@ export class RowScan {
   #onIdle: (() => void) | null = null;
 
   constructor(
-    snapshot: EngineSnapshot,
+    snapshot: Pick<EngineSnapshot, 'scan'>,
     lo: Uint8Array,
     hi: Uint8Array | null,
     sliceBytes: number,

@@ -56,6 +56,7 @@ export class SnapshotExchange {
   readonly #sender: SnapshotSender;
   readonly #receiver: SnapshotReceiver;
   #stateNumber: number;
+  #isUrgent = false;
   /** Set by `close`. From then on, states are closed but not removed. */
   #closing = false;
   /** The number of states being closed, and the callback that waits for them. */
@@ -71,7 +72,7 @@ export class SnapshotExchange {
       readHead,
       indexMin: () => ports.cutIndex(),
       open: (to, events) => ports.open(to, events),
-      throttle,
+      throttle: (bytes, goOn) => (this.#isUrgent ? goOn() : throttle(bytes, goOn)),
       random,
       probe,
     });
@@ -119,6 +120,11 @@ export class SnapshotExchange {
   /** See `SnapshotSender.retainedIndex`. */
   get retainedIndex(): Index | null {
     return this.#sender.retainedIndex;
+  }
+
+  /** Urgent transfers bypass the throttle. */
+  setUrgent(isUrgent: boolean): void {
+    this.#isUrgent = isUrgent;
   }
 
   /** See `SnapshotReceiver.take`. */
