@@ -8,7 +8,7 @@ import type {
 } from '@conclave/replica';
 import type { SnapshotExchange } from '@conclave/snapshot';
 import type { WatchOptions } from '@conclave/watch';
-import type { SnapshotThrottleOptions } from './snapshots/snapshot-throttle.js';
+import type { ThrottleOptions } from './snapshots/adaptive-throttle.js';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -54,16 +54,16 @@ export interface MemberOptions {
     readonly sender: Omit<ExchangeOptions['sender'], 'clusterId'>;
     readonly receiver: Omit<ExchangeOptions['receiver'], 'clusterId' | 'feature'>;
   };
-  /** The throttles for snapshots and backups while clients are writing. */
+  /** The throttles for snapshots and backups. */
   readonly throttle: {
-    readonly members: SnapshotThrottleOptions;
-    readonly backups: SnapshotThrottleOptions;
+    readonly members: ThrottleOptions;
+    readonly backups: ThrottleOptions;
   };
   readonly autoCompaction: AutoCompactionPolicy | null;
   readonly corruption: CorruptionCheckOptions;
 }
 
-const THROTTLE = { bytesPerSecondMax: 8 * MIB, secondsMax: 90, writesPerSecond: 50 };
+const THROTTLE = { bytesPerSecondMin: 8 * MIB, bytesPerSecondMax: Number.POSITIVE_INFINITY };
 
 /** `version` is the etcd version that the member reports. */
 export function memberOptions(settings: MemberSettings, version: string): MemberOptions {
@@ -122,10 +122,9 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       },
     },
     throttle: {
-      // 1,000,000 keys of 256 bytes take 40 to 90 seconds.
-      members: { ...THROTTLE, bytesPerSecondMin: 3 * MIB, bytesPerWrite: 2 * KIB },
-      // A client is waiting for a backup, so it always gets the maximum rate.
-      backups: { ...THROTTLE, bytesPerSecondMin: THROTTLE.bytesPerSecondMax, bytesPerWrite: 0 },
+      members: { ...THROTTLE, targetSeconds: 30 },
+      // A client is waiting for a backup, often with a timeout.
+      backups: { ...THROTTLE, targetSeconds: 5 },
     },
     autoCompaction: settings.autoCompaction,
     corruption: {

@@ -38,7 +38,7 @@ import type { MemberOptions } from './member-options.js';
 import type { OpenedMember } from './startup/open-member.js';
 import { PeerProber } from './peers/peer-prober.js';
 import { Peers, type PeerHostPorts } from './peers/peers.js';
-import { SnapshotThrottle, type SnapshotThrottleOptions } from './snapshots/snapshot-throttle.js';
+import { AdaptiveThrottle, type ThrottleOptions } from './snapshots/adaptive-throttle.js';
 import { SnapshotTraffic } from './snapshots/snapshot-traffic.js';
 
 export interface MemberPorts extends PeerHostPorts {
@@ -186,11 +186,14 @@ export class Member {
     return this.#running?.engine ?? this.opened.engine;
   }
 
-  #newThrottle(options: SnapshotThrottleOptions): Throttle {
+  #newThrottle(options: ThrottleOptions): Throttle {
     const { clock, later } = this.#ports;
-    const throttle = new SnapshotThrottle(options, {
+    const throttle = new AdaptiveThrottle(options, {
       monotonicMs: () => clock.monotonicMs(),
-      appliedIndex: () => this.opened.machine.appliedIndex,
+      latencies: () => {
+        const { commitLatency, readIndexLatency } = this.replica.timeline;
+        return [commitLatency, readIndexLatency];
+      },
       stateBytes: () => this.#engine.sizeBytes().inUse,
       later,
     });

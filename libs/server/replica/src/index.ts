@@ -34,3 +34,4 @@ export {
   type ReplicaErrorCode,
   type ReplicaView,
 } from './types.js';
+export { LatencyMeter } from './telemetry/latency-meter.js';

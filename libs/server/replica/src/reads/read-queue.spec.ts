@@ -4,6 +4,7 @@ import { LatencyTimeline } from '../telemetry/timeline.js';
 
 function setUp(applied = { index: 0 }, leader = { known: true }) {
   const requested: number[] = [];
+  const timeline = new LatencyTimeline();
   const queue = new ReadQueue({
     requestIndex: (context) => {
       if (leader.known) requested.push(context);
@@ -12,12 +13,12 @@ function setUp(applied = { index: 0 }, leader = { known: true }) {
     applied: () => applied.index,
     nowMs: () => 0,
     probe: NO_PROBE,
-    timeline: new LatencyTimeline(),
+    timeline,
   });
   const results: unknown[] = [];
   const read = (deadlineMs = 7_000): (() => void) =>
     queue.add(deadlineMs, (error) => results.push(error));
-  return { queue, requested, results, read, applied, leader };
+  return { queue, requested, results, read, applied, leader, timeline };
 }
 
 describe('ReadQueue', () => {
@@ -33,6 +34,14 @@ describe('ReadQueue', () => {
     expect(results).toEqual([]);
     queue.applied(5);
     expect(results).toEqual([null, null]);
+  });
+
+  test('measures the latency of a read index request', () => {
+    const { queue, read, timeline } = setUp();
+    read();
+    queue.flush(10);
+    queue.confirmed(1, 5, 13);
+    expect(timeline.readIndexLatency.totalMs).toBe(3);
   });
 
   test('retries with a new context and ignores a response to the old one', () => {

@@ -101,6 +101,7 @@ export class ReadQueue {
     const batch = this.#batches.get(context);
     if (!batch) return;
     this.#batches.delete(context);
+    this.#ports.timeline.readIndexLatency.record(nowMs - batch.requestedMs);
     const round = { knownMs: nowMs, appliedMs: nowMs };
     if (this.#ports.applied() >= index) {
       this.#finish(batch.reads, null, round);

@@ -15,6 +15,16 @@ describe('Timeline', () => {
     expect(timeline.entry(5)).toBeNull();
   });
 
+  test('measures the commit latency of entries that were appended in this run', () => {
+    const timeline = new LatencyTimeline();
+    timeline.committed(5, 90);
+    timeline.appended(6, 8, 100);
+    timeline.appended(9, 9, 110);
+    timeline.committed(8, 112);
+    timeline.committed(9, 114);
+    expect({ ...timeline.commitLatency }).toEqual({ count: 2, totalMs: 16, recentMs: 8 });
+  });
+
   test('returns the new timestamps of an overwritten index', () => {
     const timeline = new LatencyTimeline();
     timeline.appended(1, 5, 100);

@@ -7,6 +7,7 @@
  * all overwritten ends at the same index as the previous one.
  */
 import { type Index, assertLe } from '@conclave/base';
+import { LatencyMeter } from './latency-meter.js';
 
 const GROUPS_MAX = 4_096;
 const STALLS_MAX = 256;
@@ -37,6 +38,10 @@ export class LatencyTimeline {
   readRound: ReadRound | null = null;
   /** The number of ReadIndex requests. Until it changes, new reads can join the same request. */
   readRounds = 0;
+  /** The time from appending an entry to learning that it is committed, sampled once per commit. */
+  readonly commitLatency = new LatencyMeter();
+  /** The time from requesting a read index to its confirmation. */
+  readonly readIndexLatency = new LatencyMeter();
   readonly #groups = new IndexTimeRing(GROUPS_MAX);
   readonly #durable = new Float64Array(GROUPS_MAX);
   readonly #commits = new IndexTimeRing(GROUPS_MAX);
@@ -58,6 +63,8 @@ export class LatencyTimeline {
 
   committed(last: Index, nowMs: number): void {
     this.#commits.push(last, nowMs);
+    const group = this.#groups.find(last);
+    if (group !== null) this.commitLatency.record(nowMs - this.#groups.msOf(group));
   }
 
   /** Records a poll. Call this every 10 to 25 ms. */
