@@ -41,7 +41,10 @@ export class Recovery {
     // C5 allows 10 election timeouts. The extra time is for log replay.
     const leaderMs = 10 * electionMs + 10_000;
     return (
-      this.#until('all members follow one leader', leaderMs, () => this.#hasLeader()) &&
+      this.#until('all members follow one leader', leaderMs, () => {
+        this.#finishBlockingMoves();
+        return this.#hasLeader();
+      }) &&
       this.#until('every member of the configuration serves', SETTLE_MS, () => this.#allServe()) &&
       this.#replaceLost() &&
       this.#takesWritesAgain() &&
@@ -122,6 +125,21 @@ export class Recovery {
     const ids = this.#configuredIds();
     for (const id of ids) if (cluster.member(id) === undefined) cluster.launch(id);
     return cluster.members.filter((m) => ids.includes(m.id) && !cluster.isPermanentlyLost(m.id));
+  }
+
+  /**
+   * Restarts a member at its registered URL if it has an outdated URL for a peer. If that peer dials
+   * the registered URL, neither can connect until the operator finishes the move. Other unfinished
+   * moves remain, because a connection in one direction must be enough.
+   */
+  #finishBlockingMoves(): void {
+    const running = this.#configured().filter((m) => m.replica !== null);
+    for (const { id, peerURLs } of this.#cluster.knownMembers() ?? []) {
+      const member = running.find((m) => m.id === id);
+      if (member === undefined) continue;
+      const dialsAll = running.every((peer) => peer === member || member.knowsOneOf([peer.id]));
+      if (!dialsAll) this.#cluster.relocate(id, peerURLs);
+    }
   }
 
   #hasLeader(): boolean {

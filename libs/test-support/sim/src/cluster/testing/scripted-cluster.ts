@@ -3,7 +3,12 @@
  * retried until they succeed. At the end, the cluster must recover and pass all checkers.
  */
 import { MemberAddRequest, MemberPromoteRequest, MemberRemoveRequest } from '@conclave/wire';
-import { CompactionRequest, PutRequest } from '@conclave/wire';
+import {
+  CompactionRequest,
+  MemberUpdateRequest,
+  MoveLeaderRequest,
+  PutRequest,
+} from '@conclave/wire';
 import type { SimClient } from '../workload/client.js';
 import { Cluster } from '../cluster.js';
 import { checkHistory } from '../check-history.js';
@@ -108,6 +113,17 @@ export class ScriptedCluster {
   remove(ID: bigint): void {
     const body = MemberRemoveRequest.encode({ ID });
     this.#retry('remove', Method.MEMBER_REMOVE, () => body, 'not found');
+  }
+
+  /** Registers a new peer URL. The member stays at its old URL until it is relocated. */
+  updatePeerURL(ID: bigint, url: string): void {
+    const body = MemberUpdateRequest.encode({ ID, peerURLs: [url] });
+    this.#retry('update', Method.MEMBER_UPDATE, () => body);
+  }
+
+  moveLeader(targetID: bigint): void {
+    const body = MoveLeaderRequest.encode({ targetID });
+    this.#retry('move leader', Method.MOVE_LEADER, () => body);
   }
 
   /** Runs recovery and all checkers. Returns the failure, or an empty string. */
