@@ -1,12 +1,6 @@
 import { type Revision, assert } from '@conclave/base';
-import {
-  type HistoryEvent,
-  type MvccEvent,
-  type MvccStore,
-  bytesFieldSize,
-  writeBytesField,
-  writeVarint,
-} from '@conclave/mvcc';
+import { type HistoryEvent, type MvccEvent, type MvccStore, bytesFieldSize } from '@conclave/mvcc';
+import { EventEncoding, eventSize } from './event-encoding.js';
 
 /**
  * An event encoded as field 11 of a WatchResponse. It is encoded on first use and shared by all
@@ -16,14 +10,6 @@ import {
  * available. Invariant: `#previous` never changes once it is known.
  */
 
-/** WatchResponse field 11, length-delimited. */
-const TAG_EVENTS = 0x5a;
-/** Event fields: type (varint), kv and prev_kv (length-delimited). */
-const TAG_TYPE = 0x08;
-const TAG_KV = 0x12;
-const TAG_PREV_KV = 0x1a;
-const TYPE_DELETE = 1;
-
 /** Waits for an event's previous record. */
 export interface PreviousWaiter {
   previousReady(): void;
@@ -31,8 +17,8 @@ export interface PreviousWaiter {
 
 export class EncodedEvent {
   readonly event: MvccEvent;
-  #plain: Uint8Array | null = null;
-  #full: Uint8Array | null = null;
+  #plain: EventEncoding | null = null;
+  #full: EventEncoding | null = null;
   /** Undefined until it has been read. */
   #previous: Uint8Array | null | undefined;
   #waiters: PreviousWaiter[] = [];
@@ -54,25 +40,22 @@ export class EncodedEvent {
     return this.#previous !== undefined;
   }
 
-  /** The event without prev_kv. The buffer is shared and must not be modified. */
-  get plain(): Uint8Array {
-    this.#plain ??= encode(this.event, null);
-    return this.#plain;
-  }
-
-  /** The event with prev_kv. Requires `previousKnown`. The buffer must not be modified. */
-  get full(): Uint8Array {
-    assert(this.#previous !== undefined, 'a previous record is known before it is sent');
-    if (this.#previous === null) return this.plain;
-    this.#full ??= encode(this.event, this.#previous);
-    return this.#full;
+  /**
+   * Returns the encoded event as chunks that reference the records. They must not be modified.
+   * `withPrevious` requires `previousKnown`.
+   */
+  encoding(withPrevious: boolean): EventEncoding {
+    const previous = withPrevious ? this.#previous : null;
+    assert(previous !== undefined, 'a previous record is known before it is sent');
+    if (previous === null) return (this.#plain ??= new EventEncoding(this.event, null));
+    return (this.#full ??= new EventEncoding(this.event, previous));
   }
 
   /**
    * Estimates the encoded size. An unread previous record is assumed to be as large as the event.
    */
   estimateSize(withPrevious: boolean): number {
-    const size = this.plain.length;
+    const size = bytesFieldSize(eventSize(this.event, null));
     if (!withPrevious || this.#previous === null) return size;
     return this.#previous === undefined ? 2 * size : size + this.#previous.length;
   }
@@ -126,21 +109,4 @@ export class PreviousRecords {
       encoded.setPrevious(record);
     });
   }
-}
-
-function encode(event: MvccEvent, previous: Uint8Array | null): Uint8Array {
-  const isDelete = event.type === 'delete';
-  let size = (isDelete ? 2 : 0) + bytesFieldSize(event.kv.length);
-  if (previous !== null) size += bytesFieldSize(previous.length);
-  const out = new Uint8Array(bytesFieldSize(size));
-  out[0] = TAG_EVENTS;
-  let at = writeVarint(out, 1, size);
-  if (isDelete) {
-    out[at++] = TAG_TYPE;
-    out[at++] = TYPE_DELETE;
-  }
-  at = writeBytesField(out, at, TAG_KV, event.kv);
-  if (previous !== null) at = writeBytesField(out, at, TAG_PREV_KV, previous);
-  assert(at === out.length, 'the event has the computed size');
-  return out;
 }

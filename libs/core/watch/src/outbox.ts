@@ -1,6 +1,7 @@
-import { BoundedQueue, type Revision, assert } from '@conclave/base';
+import { BoundedQueue, type ChunkedMessage, type Revision, assert } from '@conclave/base';
 import type { WatchBatchSink, WatchResponseBatch } from '@conclave/wire';
 import type { EncodedEvent, PreviousWaiter } from './encoded-event.js';
+import type { EventEncoding } from './event-encoding.js';
 import type { EventsResponse } from './response.js';
 import type { WatchSink } from './types.js';
 
@@ -26,7 +27,7 @@ export const WATCHERS_MAX = ENTRIES_MAX / 4;
 
 interface Entry {
   /** An encoded response without events, or null. */
-  readonly control: Uint8Array | null;
+  readonly control: ChunkedMessage | null;
   readonly events: EventsResponse | null;
   readonly bytes: number;
 }
@@ -86,7 +87,7 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
     return this.#bytes;
   }
 
-  sendControl(response: Uint8Array): void {
+  sendControl(response: ChunkedMessage): void {
     this.#push({ control: response, events: null, bytes: ENTRY_BYTES + response.length });
   }
 
@@ -102,10 +103,10 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
    * response fields. Returns false unless the outbox is idle. The caller must flush the batch in
    * the same event-loop iteration.
    */
-  sendBatched(header: Uint8Array, id: number, event: Uint8Array): boolean {
+  sendBatched(header: Uint8Array, id: number, event: EventEncoding): boolean {
     if (this.#sink.sendMany === undefined || this.#queue.length > 0) return false;
     if (this.#blocked || this.#flushing || this.#closed) return false;
-    this.#batch.add(this, header, id, event);
+    this.#batch.add(this, header, id, event.joined);
     return true;
   }
 
@@ -177,7 +178,7 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
   }
 
   /** Sets `#blocked` before the call, so that a synchronous `drained` is not lost. */
-  #send(response: Uint8Array, events: number): void {
+  #send(response: ChunkedMessage, events: number): void {
     this.#blocked = true;
     if (this.#sink.send(response, events)) this.#blocked = false;
   }

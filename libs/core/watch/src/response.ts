@@ -1,7 +1,8 @@
-import { type Revision, assert, assertLt } from '@conclave/base';
+import { ChunkedMessage, type Revision, assert, assertLt } from '@conclave/base';
 import { bytesFieldSize, writeBytesField } from '@conclave/mvcc';
 import { WatchResponse } from '@conclave/wire';
 import type { EncodedEvent } from './encoded-event.js';
+import type { EventEncoding } from './event-encoding.js';
 
 /**
  * Assembles WatchResponses from an encoded header and encoded events. Fields are in field number
@@ -20,7 +21,12 @@ export const NO_WATCHER = -1;
 export type ControlFields = Partial<Omit<WatchResponse, 'header' | 'events'>>;
 
 /** Encodes a response without events. `header` is an encoded ResponseHeader. */
-export function controlResponse(header: Uint8Array, fields: ControlFields): Uint8Array {
+export function controlResponse(header: Uint8Array, fields: ControlFields): ChunkedMessage {
+  const bytes = encodeFields(header, fields);
+  return new ChunkedMessage([bytes], bytes.length);
+}
+
+function encodeFields(header: Uint8Array, fields: ControlFields): Uint8Array {
   const head = WatchResponse.encode(WatchResponse.create(fields));
   const out = new Uint8Array(bytesFieldSize(header.length) + head.length);
   out.set(head, writeBytesField(out, 0, TAG_HEADER, header));
@@ -95,30 +101,24 @@ export class EventsResponse {
    * Returns the next response. All events must be ready. `header` encodes the ResponseHeader for a
    * revision. A response reaches `bytesMax` only if it cannot be split.
    */
-  take(header: (revision: Revision) => Uint8Array, bytesMax: number): Uint8Array {
+  take(header: (revision: Revision) => Uint8Array, bytesMax: number): ChunkedMessage {
     assert(!this.done, 'events remain');
     const whole = header(this.revision);
     const last = this.#fragment
       ? this.#cut(whole, bytesMax)
       : this.#cutBetweenRevisions(whole, Math.min(bytesMax, SEVERAL_REVISIONS_BYTES_MAX));
     const isLast = last === this.#events.length;
-    const head = WatchResponse.encode(
-      WatchResponse.create({ watchId: this.#watchId, fragment: this.#fragment && !isLast }),
-    );
     const front = isLast || this.#fragment ? whole : header(this.#revisionAt(last - 1));
-    let size = bytesFieldSize(front.length) + head.length;
-    for (let i = this.#at; i < last; i++) size += this.#bytes(i).length;
-    const out = new Uint8Array(size);
-    let at = writeBytesField(out, 0, TAG_HEADER, front);
-    out.set(head, at);
-    at += head.length;
+    const fragment = this.#fragment && !isLast;
+    const start = encodeFields(front, { watchId: this.#watchId, fragment });
+    const chunks = [start];
+    let size = start.length;
     for (; this.#at < last; this.#at++) {
-      const bytes = this.#bytes(this.#at);
-      out.set(bytes, at);
-      at += bytes.length;
+      const encoding = this.#encoding(this.#at);
+      for (const chunk of encoding.chunks) chunks.push(chunk);
+      size += encoding.length;
     }
-    assert(at === size, 'the response has the computed size');
-    return out;
+    return new ChunkedMessage(chunks, size);
   }
 
   /** Returns the end of the fragment that starts at `#at`. */
@@ -126,12 +126,12 @@ export class EventsResponse {
     const fields = { watchId: this.#watchId, fragment: this.#at > 0 };
     const base = bytesFieldSize(header.length) + WatchResponse.sizeOf(WatchResponse.create(fields));
     let whole = base;
-    for (let i = this.#at; i < this.#events.length; i++) whole += this.#bytes(i).length;
+    for (let i = this.#at; i < this.#events.length; i++) whole += this.#encoding(i).length;
     if (this.#at === 0 && whole < bytesMax) return this.#events.length;
     let size = this.#at > 0 ? base : base + FRAGMENT_FIELD_BYTES;
     let last = this.#at;
     while (last < this.#events.length) {
-      size += this.#bytes(last).length;
+      size += this.#encoding(last).length;
       if (size >= bytesMax && last > this.#at) break;
       last++;
     }
@@ -140,12 +140,13 @@ export class EventsResponse {
 
   /** Returns the end of the last revision that fits, or of the first revision if none does. */
   #cutBetweenRevisions(header: Uint8Array, bytesMax: number): number {
+    if (this.#at + 1 === this.#events.length) return this.#events.length;
     const fields = WatchResponse.create({ watchId: this.#watchId });
     let size = bytesFieldSize(header.length) + WatchResponse.sizeOf(fields);
     let last = this.#at;
     for (let i = this.#at; i < this.#events.length; i++) {
       if (i > this.#at && this.#revisionAt(i) !== this.#revisionAt(i - 1)) last = i;
-      size += this.#bytes(i).length;
+      size += this.#encoding(i).length;
       if (size >= bytesMax && last > this.#at) return last;
     }
     return this.#events.length;
@@ -155,9 +156,8 @@ export class EventsResponse {
     return (this.#events[i] as EncodedEvent).revision;
   }
 
-  #bytes(i: number): Uint8Array {
-    const encoded = this.#events[i] as EncodedEvent;
-    return this.#withPrevious ? encoded.full : encoded.plain;
+  #encoding(i: number): EventEncoding {
+    return (this.#events[i] as EncodedEvent).encoding(this.#withPrevious);
   }
 }
 

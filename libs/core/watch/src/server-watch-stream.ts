@@ -179,7 +179,7 @@ export class ServerWatchStream implements WatchStream {
    */
   sendBatched(watcher: Watcher, revision: Revision, encoded: EncodedEvent): boolean {
     if (watcher.prevKv && !encoded.previousKnown) return false;
-    const event = watcher.prevKv ? encoded.full : encoded.plain;
+    const event = encoded.encoding(watcher.prevKv);
     if (event.length > BATCHED_EVENTS_BYTES_MAX) return false;
     if (revision !== this.#headerRevision) {
       this.#headerRevision = revision;

@@ -1,4 +1,4 @@
-import type { Revision } from '@conclave/base';
+import type { ChunkedMessage, Revision } from '@conclave/base';
 import type { KeyGlob, KeyRange, MvccEvent } from '@conclave/mvcc';
 import type { WatchRequest } from '@conclave/wire';
 
@@ -7,7 +7,7 @@ import type { WatchRequest } from '@conclave/wire';
  * Returning false pauses the stream until `drained`.
  */
 export interface WatchSink {
-  send(response: Uint8Array, events: number): boolean;
+  send(response: ChunkedMessage, events: number): boolean;
   /** Sends `count` single-event responses in the format of `sendFramed`. Optional. */
   sendMany?(framed: Uint8Array, count: number): boolean;
 }

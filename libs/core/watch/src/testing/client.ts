@@ -1,4 +1,5 @@
 import {
+  type ChunkedMessage,
   type Revision,
   type ServerCall,
   assertEq,
@@ -39,7 +40,8 @@ export class FakeClient implements WatchSink {
     if (takesMany) {
       this.sendMany = (framed, count) => {
         const before = this.responses.length;
-        const goesOn = sendFramed(this as unknown as ServerCall, framed, count);
+        const call = { send: (response: Uint8Array) => this.#receive(response) };
+        const goesOn = sendFramed(call as ServerCall, framed, count);
         assertEq(
           this.responses.length - before,
           count,
@@ -58,7 +60,11 @@ export class FakeClient implements WatchSink {
     return this.#bytes;
   }
 
-  send(response: Uint8Array): boolean {
+  send(response: ChunkedMessage): boolean {
+    return this.#receive(response.join());
+  }
+
+  #receive(response: Uint8Array): boolean {
     this.#bytes += response.length;
     this.responses.push(WatchResponse.decode(response));
     if (this.credit === null) return true;

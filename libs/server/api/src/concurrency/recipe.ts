@@ -173,8 +173,8 @@ export function watchFrom(
   let over = false;
   const stream = api.replica.watches.open(
     {
-      send: (bytes) => {
-        if (!over && !visit(WatchResponse.decode(bytes))) end();
+      send: (response) => {
+        if (!over && !visit(WatchResponse.decode(response.join()))) end();
         return true;
       },
     },

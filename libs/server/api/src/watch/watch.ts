@@ -2,7 +2,13 @@
  * Watch/Watch: connects one client stream to the `watch` package, which implements the protocol.
  * This file handles decoding, flow control and termination.
  */
-import { type ServerCall, Status, sendFramed } from '@conclave/base';
+import {
+  type ChunkedMessage,
+  type ServerCall,
+  Status,
+  sendChunked,
+  sendFramed,
+} from '@conclave/base';
 import type { WatchStream } from '@conclave/watch';
 import { WatchRequest } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
@@ -33,10 +39,10 @@ export class WatchCall extends StreamingCall {
     if (typeof glob === 'string') this.end(Status.INVALID_ARGUMENT, glob);
   }
 
-  #send(api: ApiContext, response: Uint8Array, events: number): boolean {
+  #send(api: ApiContext, response: ChunkedMessage, events: number): boolean {
     const { replica, durations } = api;
     const startMs = events === 0 ? replica.nowMs : this.#headerMs;
-    const isWritable = this.call.send(response);
+    const isWritable = sendChunked(this.call, response);
     durations.watchSent(events, replica.nowMs - startMs);
     return isWritable;
   }
