@@ -4,8 +4,8 @@
  * An array above 64 bytes is allocated outside the V8 heap, which costs several times more than
  * filling it. A view keeps its whole slab alive, so long-lived data is copied (record-cache.ts).
  */
-const SLAB_BYTES = 32 * 1024;
-const VIEW_BYTES_MAX = 4 * 1024;
+const SLAB_BYTES = 64 * 1024;
+const VIEW_BYTES_MAX = 16 * 1024;
 /** V8 allocates arrays up to this size on its heap, which is cheaper than a view. */
 const ON_HEAP_BYTES_MAX = 64;
 

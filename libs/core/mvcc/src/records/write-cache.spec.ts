@@ -36,6 +36,31 @@ describe('WrittenRecords', () => {
     expect(written.get(1_000 - held, 0)).toBeNull();
   });
 
+  it('exceeds the limit for unread records only while the oldest ones are read', () => {
+    const written = new WriteCache(8_000, 3_000);
+    let main = 0;
+    const write = (isRead: boolean): void => {
+      for (let i = 0; i < 200; i++) {
+        written.add(++main, 0, new Uint8Array(100));
+        if (isRead) written.get(main - 5, 0);
+      }
+    };
+    write(false);
+    expect(written.bytes).toBeLessThan(3_500);
+    write(true);
+    expect(written.bytes).toBeGreaterThan(7_000);
+    write(false);
+    expect(written.bytes).toBeLessThan(3_500);
+  });
+
+  it('never overwrites a record that it has returned', () => {
+    const written = new WriteCache(800);
+    written.add(1, 0, new Uint8Array(100).fill(1));
+    const view = written.get(1, 0);
+    for (let main = 2; main < 50; main++) written.add(main, 0, new Uint8Array(100).fill(main));
+    expect(view).toEqual(new Uint8Array(100).fill(1));
+  });
+
   it('caches nothing at size 0, and no record larger than a segment', () => {
     const none = new WriteCache(0);
     none.add(2, 0, new Uint8Array(1));

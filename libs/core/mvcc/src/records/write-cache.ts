@@ -5,14 +5,18 @@
  * copy and three numbers, and no object for the garbage collector to trace. Eviction drops a whole
  * segment. Older records that are read often live in the `RecordCache` instead.
  *
- * Invariants: records are added in (main, sub) order. Segments are never empty. Stored bytes are
- * never modified.
+ * The cache exceeds `UNREAD_BYTES_MAX` only while its oldest segment has been read, so a member that
+ * serves no reads does not fill it.
+ *
+ * Invariants: records are added in (main, sub) order. Segments are never empty. A segment that has
+ * been read is never overwritten, because the caller may still hold a view of it.
  */
 import { type Revision, assert } from '@conclave/base';
 
 const SEGMENT_BYTES_MAX = 256 * 1024;
 /** The minimum number of segments, so that one eviction drops a small share of the cache. */
 const SEGMENTS_MIN = 8;
+const UNREAD_BYTES_MAX = 32 * 1024 * 1024;
 /** Three numbers per record. */
 const POSITION_BYTES = 24;
 
@@ -23,15 +27,18 @@ interface Segment {
   /** The end offset of each record, which is also the start of the next. */
   readonly ends: number[];
   used: number;
+  isRead: boolean;
 }
 
 export class WriteCache {
   readonly #bytesMax: number;
+  readonly #unreadBytesMax: number;
   readonly #segmentBytes: number;
   #segments: Segment[] = [];
   #bytes = 0;
 
-  constructor(bytesMax: number) {
+  constructor(bytesMax: number, unreadBytesMax = UNREAD_BYTES_MAX) {
+    this.#unreadBytesMax = Math.min(bytesMax, unreadBytesMax);
     this.#bytesMax = bytesMax;
     this.#segmentBytes = Math.min(SEGMENT_BYTES_MAX, Math.floor(bytesMax / SEGMENTS_MIN));
   }
@@ -65,6 +72,7 @@ export class WriteCache {
     if (segment === null) return null;
     const at = findRecord(segment, main, sub);
     if (at < 0) return null;
+    segment.isRead = true;
     const begin = at === 0 ? 0 : (segment.ends[at - 1] as number);
     return new Uint8Array(segment.bytes.buffer, begin, (segment.ends[at] as number) - begin);
   }
@@ -74,16 +82,20 @@ export class WriteCache {
     this.#bytes = 0;
   }
 
+  /** Starts a segment. It reuses an evicted buffer, which only a full collection would free. */
   #begin(): Segment {
-    const bytes = new Uint8Array(this.#segmentBytes);
-    const segment: Segment = { bytes, mains: [], subs: [], ends: [], used: 0 };
-    this.#segments.push(segment);
+    const segments = this.#segments;
+    let bytes: Uint8Array | null = null;
     this.#bytes += this.#segmentBytes;
-    while (this.#bytes > this.#bytesMax) {
-      const oldest = this.#segments.shift();
-      assert(oldest !== undefined && oldest !== segment, 'the cache fits one segment');
-      this.#bytes -= this.#segmentBytes + (oldest as Segment).ends.length * POSITION_BYTES;
+    for (let oldest = segments[0]; oldest !== undefined; oldest = segments[0]) {
+      if (this.#bytes <= (oldest.isRead ? this.#bytesMax : this.#unreadBytesMax)) break;
+      segments.shift();
+      this.#bytes -= this.#segmentBytes + oldest.ends.length * POSITION_BYTES;
+      if (!oldest.isRead) bytes = oldest.bytes;
     }
+    bytes ??= new Uint8Array(this.#segmentBytes);
+    const segment: Segment = { bytes, mains: [], subs: [], ends: [], used: 0, isRead: false };
+    segments.push(segment);
     return segment;
   }
 
