@@ -46,9 +46,20 @@ function launch() {
   if (cachedData === undefined || script.cachedDataRejected) {
     const write = () => writeCache(script, sum);
     if (name === 'conclavectl') process.once('exit', write);
-    else setTimeout(write, CACHE_DELAY_MS).unref();
+    else writeLater(write);
   }
   script.runInThisContext()(exports, require, module, programFile, __dirname);
+}
+
+/**
+ * A service changes V8 flags when its heap grows. V8 would reject a cache that is written after that,
+ * or by a worker that starts after that.
+ */
+function writeLater(write) {
+  if (!require('node:worker_threads').isMainThread) return;
+  const { cachedDataVersionTag } = require('node:v8');
+  const tag = cachedDataVersionTag();
+  setTimeout(() => cachedDataVersionTag() === tag && write(), CACHE_DELAY_MS).unref();
 }
 
 /** Reads the program directly into its function wrapper, to avoid a copy. Bundles are ASCII. */

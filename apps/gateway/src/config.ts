@@ -8,14 +8,18 @@ import {
   type EndpointConfig,
   type Environment,
   type FlagReader,
+  type GatewayBudget,
   type LogConfig,
+  type MemoryLimit,
   type ServiceDefinition,
+  gatewayBudget,
   listenUrlErrors,
   loadServiceConfig,
   readClientTls,
   readDialFiles,
   readEndpointConfig,
   readLogConfig,
+  readMemoryLimit,
   readTlsFiles,
   serviceUsage,
 } from '@conclave/process';
@@ -37,6 +41,8 @@ export interface GatewayConfig extends EndpointConfig, LogConfig {
   readonly listenMetricsUrls: readonly string[];
   readonly electionTimeoutMs: number;
   readonly shutdownGraceMs: number;
+  readonly memoryLimit: MemoryLimit;
+  readonly memory: GatewayBudget;
   /** Null if the change feed is disabled. */
   readonly feed: FeedOptions | null;
 }
@@ -73,6 +79,7 @@ function build(read: FlagReader<GatewayFlag>, problems: ConfigProblems): Gateway
   const byDiscovery = usesDiscovery(discovery);
   const isAnyServer = read.bool('insecure-skip-tls-verify');
   const { errors } = problems;
+  const memoryLimit = readMemoryLimit(read, errors);
   const config: GatewayConfig = {
     name: read.text('name'),
     endpoints:
@@ -83,6 +90,8 @@ function build(read: FlagReader<GatewayFlag>, problems: ConfigProblems): Gateway
     ...readEndpointConfig(read),
     electionTimeoutMs: read.number('election-timeout'),
     shutdownGraceMs: read.durationMs('shutdown-grace'),
+    memoryLimit,
+    memory: gatewayBudget(memoryLimit),
     clientTls: readClientTls(read, problems),
     peerTls: readTlsFiles(read, 'peer-', errors, isAnyServer ? NO_CERTIFICATE : null),
     peerTlsAnyServer: isAnyServer,

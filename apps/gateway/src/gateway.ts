@@ -44,7 +44,12 @@ export class Gateway {
   private constructor(config: GatewayConfig, telemetry: Telemetry, tracer: Tracer | null) {
     this.#config = config;
     this.#telemetry = telemetry;
-    const options = gatewayOptions(config.electionTimeoutMs);
+    const options = {
+      ...gatewayOptions(config.electionTimeoutMs),
+      cacheBytesMax: config.memory.readCacheBytes,
+      permissionBytesMax: config.memory.permissionCacheBytes,
+      sharedBytesMax: config.memory.sharedWatchBytes,
+    };
     const ports = {
       clock: SYSTEM_CLOCK,
       scheduler: SYSTEM_SCHEDULER,

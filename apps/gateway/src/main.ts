@@ -1,5 +1,5 @@
 /** The entry point of `conclave-gateway`. */
-import { runService, versionText } from '@conclave/process';
+import { applyMemoryBudget, runService, versionText } from '@conclave/process';
 import { GATEWAY_CATALOGUE } from '@conclave/telemetry';
 import { type GatewayConfig, loadConfig, usage } from './config.js';
 import { Gateway } from './gateway.js';
@@ -15,6 +15,7 @@ runService<GatewayConfig>({
   stopMsMax: STOP_MS_MAX,
   catalogue: GATEWAY_CATALOGUE,
   async start(config, lifecycle, tracer) {
+    applyMemoryBudget(config.memoryLimit, config.memory, lifecycle.telemetry);
     const gateway = await Gateway.start(config, lifecycle.telemetry, tracer);
     lifecycle.onShutdown(() => gateway.stop());
   },

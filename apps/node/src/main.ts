@@ -4,6 +4,7 @@ import { runBackupWorker } from '@conclave/backup';
 import type { Tracer } from '@conclave/base';
 import {
   type ProcessLifecycle,
+  applyMemoryBudget,
   enableNativeCrc32c,
   runService,
   versionText,
@@ -46,6 +47,7 @@ async function start(
   tracer: Tracer | null,
 ): Promise<void> {
   const { telemetry } = lifecycle;
+  applyMemoryBudget(config.memoryLimit, config.memory, telemetry);
   const failpoints = CONCLAVE_FAILPOINTS ? await openFailpoints(process.env) : null;
   if (!CONCLAVE_FAILPOINTS && process.env['GOFAIL_HTTP']) {
     telemetry.log('warn', 'ignoring GOFAIL_HTTP because this build does not include failpoints');

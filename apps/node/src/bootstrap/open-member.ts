@@ -87,7 +87,10 @@ function openMemberData(
 ): Promise<OpenedMember> {
   const options = {
     logSegmentBytes: config.logSegmentBytes,
-    store: { compactionBatchRows: config.compactionBatchLimit },
+    store: {
+      compactionBatchRows: config.compactionBatchLimit,
+      cacheBytesMax: config.memory.storeCacheBytes,
+    },
     featureSupported: ports.featureSupported,
     ...(config.auth.token.type === 'simple' ? { tokenTtlMs: config.auth.token.ttlMs } : {}),
     forceNewCluster: config.forceNewCluster,

@@ -7,9 +7,13 @@ import {
   type EndpointConfig,
   FlagReader,
   type LogConfig,
+  type MemberBudget,
+  type MemoryLimit,
   type Settings,
+  memberBudget,
   readEndpointConfig,
   readLogConfig,
+  readMemoryLimit,
 } from '@conclave/process';
 import { holdsMember } from '@conclave/storage';
 import { type AuthConfig, readAuthConfig } from './auth-config.js';
@@ -26,6 +30,8 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly auth: AuthConfig;
   /** The names of the enabled feature gates. */
   readonly featureGates: ReadonlySet<string>;
+  readonly memoryLimit: MemoryLimit;
+  readonly memory: MemberBudget;
   readonly dataDir: string;
   /** Null if the log is in the data directory. */
   readonly walDir: string | null;
@@ -98,9 +104,12 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     errors.push('--compact-hash-check-time must be >0 (set to 0s)');
   }
   const dataDir = read.text('data-dir') || `${name}.etcd`;
+  const memoryLimit = readMemoryLimit(read, errors);
   const config: NodeConfig = Object.freeze({
     name,
     featureGates: gates,
+    memoryLimit,
+    memory: memberBudget(memoryLimit),
     dataDir,
     auth: readAuthConfig(read, problems),
     ...readTlsConfig(read, dataDir, problems),

@@ -31,6 +31,14 @@ export {
 } from './config/log-flags.js';
 export type { ProcessLifecycle } from './lifecycle.js';
 export { enableNativeCrc32c } from './native-crc32c.js';
+export { applyMemoryBudget } from './memory/apply-budget.js';
+export {
+  type GatewayBudget,
+  type MemberBudget,
+  gatewayBudget,
+  memberBudget,
+} from './memory/memory-budget.js';
+export { MEMORY_LIMIT_FLAG, type MemoryLimit, readMemoryLimit } from './memory/memory-limit.js';
 export { runService } from './run-service.js';
 export {
   type Environment,

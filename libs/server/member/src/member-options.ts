@@ -37,6 +37,12 @@ export interface MemberSettings {
   readonly autoCompaction: AutoCompactionPolicy | null;
   readonly corruptCheckMs: number;
   readonly compactHashCheckMs: number;
+  /** The replica's shares of `--memory-limit`. */
+  readonly memory: {
+    readonly raftCacheBytes: number;
+    readonly pendingProposalBytes: number;
+    readonly unwrittenStateBytes: number;
+  };
 }
 
 type ExchangeOptions = ConstructorParameters<typeof SnapshotExchange>[0];
@@ -82,7 +88,9 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       snapshotCount: settings.snapshotCount,
       flushBytes: 32 * MIB,
       flushIntervalMs: 10_000,
-      overlayBytesMax: 64 * MIB,
+      overlayBytesMax: settings.memory.unwrittenStateBytes,
+      raftCacheBytesMax: settings.memory.raftCacheBytes,
+      proposalBytesMax: settings.memory.pendingProposalBytes,
       ...(quotaBytes === 0 ? {} : { quotaBytes }),
       warningApplyMs,
       clusterVersion,
@@ -155,6 +163,11 @@ export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   autoCompaction: null,
   corruptCheckMs: 0,
   compactHashCheckMs: 0,
+  memory: {
+    raftCacheBytes: 16 * MIB,
+    pendingProposalBytes: 256 * MIB,
+    unwrittenStateBytes: 64 * MIB,
+  },
 });
 
 /** Converts `3.7.1` to `3.7.0`. */

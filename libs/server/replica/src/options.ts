@@ -39,6 +39,10 @@ export interface ReplicaOptions {
   readonly quotaBytes?: number;
   /** Applying pauses when this many applied bytes have not been written to the engine. */
   readonly overlayBytesMax: number;
+  /** The size of the applied entries that stay in memory for lagging followers. */
+  readonly raftCacheBytesMax: number;
+  /** Writes are rejected while the pending proposals have this total size. */
+  readonly proposalBytesMax: number;
   /** An entry that takes this long to apply is logged and counted. Defaults to 100. */
   readonly warningApplyMs?: number;
   /** This build's cluster version, as `major.minor.0`. */

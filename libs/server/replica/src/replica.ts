@@ -117,7 +117,7 @@ export class Replica implements ReplicaView {
         timeoutCode: ({ startMs }) => timeoutReason(this, this.#leadership, startMs),
       },
       { ...options, wallMs: ports.clock.wallMs() },
-      options.requestBytesMax,
+      options,
     );
     this.#reads = new ReadQueue({
       ...shared,

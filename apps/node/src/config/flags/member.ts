@@ -1,6 +1,6 @@
 /** Flags for storage, listeners and request limits. */
 import { SETTINGS_DEFAULT as DEFAULTS } from '@conclave/member';
-import { GRPC_LIMIT_FLAGS, JSON_API_FLAG, defineFlags } from '@conclave/process';
+import { GRPC_LIMIT_FLAGS, JSON_API_FLAG, MEMORY_LIMIT_FLAG, defineFlags } from '@conclave/process';
 import { IGNORED } from './support.js';
 
 export const MEMBER = defineFlags([
@@ -112,6 +112,7 @@ export const MEMBER = defineFlags([
     'unresponsive peers are detected by heartbeats',
     IGNORED,
   ],
+  MEMORY_LIMIT_FLAG,
   [
     'memory-mlock',
     'bool',

@@ -1,5 +1,5 @@
 import { type Entry, EntryType } from '@conclave/wire';
-import { PROPOSAL_BYTES_MAX, ProposalTable } from './proposal-table.js';
+import { ProposalTable } from './proposal-table.js';
 import type { PendingProposal } from './proposal-table.js';
 import { NO_ORIGIN, type ProposalResult } from '../types.js';
 
@@ -32,9 +32,11 @@ function pending(
   };
 }
 
+const PROPOSAL_BYTES_MAX = 1024 * 1024;
+
 describe('ProposalTable', () => {
   test('completes a proposal only once', () => {
-    const table = new ProposalTable();
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
     const results: ProposalResult[] = [];
     table.add(pending(1n, results));
     table.applied(entry(7, 3), 1n, OK, 3);
@@ -44,7 +46,7 @@ describe('ProposalTable', () => {
   });
 
   test('fails a proposal at its deadline with the given code', () => {
-    const table = new ProposalTable();
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
     const results: ProposalResult[] = [];
     table.add(pending(1n, results));
     table.expire(99, () => 'timeout');
@@ -54,7 +56,7 @@ describe('ProposalTable', () => {
   });
 
   test('proposes again only what Raft has not accepted or what is repeatable', () => {
-    const table = new ProposalTable();
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
     table.add(pending(1n, []));
     table.add(pending(2n, [], { proposedTerm: 2 }));
     table.add(pending(3n, [], { proposedTerm: 2, repeatable: true }));
@@ -65,7 +67,7 @@ describe('ProposalTable', () => {
   });
 
   test('matches a local entry by both index and term', () => {
-    const table = new ProposalTable();
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
     const results: ProposalResult[] = [];
     table.add(pending(1n, results, { proposedTerm: 2, index: 7 }));
     table.applied(entry(7, 3), 5n, OK, 3);
@@ -77,7 +79,7 @@ describe('ProposalTable', () => {
   });
 
   test('finds a proposal by request ID after its entry was overwritten', () => {
-    const table = new ProposalTable();
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
     const first: ProposalResult[] = [];
     const second: ProposalResult[] = [];
     table.add(pending(1n, first, { proposedTerm: 2, index: 7 }));
@@ -91,7 +93,7 @@ describe('ProposalTable', () => {
   });
 
   test('finds a repeated proposal only at its new index', () => {
-    const table = new ProposalTable();
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
     const results: ProposalResult[] = [];
     const again = pending(1n, results, { proposedTerm: 2, index: 7, repeatable: true });
     table.add(again);
@@ -108,7 +110,7 @@ describe('ProposalTable', () => {
   });
 
   test('finds many proposals with widely spaced indexes', () => {
-    const table = new ProposalTable();
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
     const results: ProposalResult[] = [];
     const near = Array.from({ length: 3_000 }, (_, i) => 7 + i);
     const far = [2 ** 17, 2 ** 18, 2 ** 33].map((distance) => 7 + distance);
@@ -122,7 +124,7 @@ describe('ProposalTable', () => {
   });
 
   test('does not complete a cancelled proposal', () => {
-    const table = new ProposalTable();
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
     const results: ProposalResult[] = [];
     const cancelled = pending(1n, results);
     table.add(cancelled);
@@ -133,7 +135,7 @@ describe('ProposalTable', () => {
   });
 
   test('enforces the byte limit, but always accepts the first proposal', () => {
-    const table = new ProposalTable();
+    const table = new ProposalTable(PROPOSAL_BYTES_MAX);
     expect(table.isFull(PROPOSAL_BYTES_MAX + 1)).toBe(false);
     const data = new Uint8Array(PROPOSAL_BYTES_MAX - 10);
     const results: ProposalResult[] = [];

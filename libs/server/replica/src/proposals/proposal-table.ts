@@ -6,8 +6,6 @@ import { type GroupDone, NO_ORIGIN, type RequestOrigin, type ReplicaErrorCode } 
 
 /** Maximum pending proposals. Further ones are rejected before they reach Raft. */
 export const PROPOSALS_MAX = 65_536;
-/** Maximum total size, which nothing else bounds without a leader. The first proposal is exempt. */
-export const PROPOSAL_BYTES_MAX = 256 * 1024 * 1024;
 
 export interface PendingProposal {
   readonly requestId: bigint;
@@ -45,7 +43,13 @@ export interface PendingProposal {
 export class ProposalTable {
   readonly #byIndex = new ProposalRing<PendingProposal>(2 * PROPOSALS_MAX);
   readonly #byRequestId = new Map<bigint, PendingProposal>();
+  readonly #bytesMax: number;
   #bytes = 0;
+
+  /** Without a leader, only `bytesMax` bounds the total size. The first proposal is exempt. */
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
 
   get size(): number {
     return this.#byIndex.size + this.#byRequestId.size;
@@ -54,7 +58,7 @@ export class ProposalTable {
   /** Whether `count` more proposals with a total of `bytes` would exceed a limit. */
   isFull(bytes: number, count = 1): boolean {
     const size = this.size + count;
-    return size > 1 && (size > PROPOSALS_MAX || this.#bytes + bytes > PROPOSAL_BYTES_MAX);
+    return size > 1 && (size > PROPOSALS_MAX || this.#bytes + bytes > this.#bytesMax);
   }
 
   add(proposal: PendingProposal): void {

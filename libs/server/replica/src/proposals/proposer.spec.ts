@@ -43,7 +43,7 @@ function setUp() {
       timeoutCode: () => 'timeout',
     },
     RUN,
-    1_000,
+    { requestBytesMax: 1_000, proposalBytesMax: 256 * 1024 * 1024 },
   );
   const results: ProposalResult[] = [];
   const proposal = (session: bigint, bytes = 10) => ({

@@ -18,6 +18,7 @@ import {
   EntryType,
   RequestField,
 } from '@conclave/wire';
+import type { ReplicaOptions } from '../options.js';
 import { type PendingProposal, ProposalTable } from './proposal-table.js';
 import { RequestIds, type RequestIdSeed } from './request-ids.js';
 import type { SlotTable } from '../raft/slot-table.js';
@@ -40,6 +41,8 @@ export const PROPOSAL_GROUP_MAX = 1_000;
 type Done = (result: ProposalResult) => void;
 const NOTHING = (): void => undefined;
 
+type ProposerLimits = Pick<ReplicaOptions, 'requestBytesMax' | 'proposalBytesMax'>;
+
 export interface ProposerPorts {
   readonly raft: RawNode;
   readonly slots: SlotTable;
@@ -61,12 +64,13 @@ export interface ProposerPorts {
 export class Proposer {
   readonly #ports: ProposerPorts;
   readonly #requestBytesMax: number;
-  readonly #table = new ProposalTable();
+  readonly #table: ProposalTable;
   readonly #ids: RequestIds;
 
-  constructor(ports: ProposerPorts, run: RequestIdSeed, requestBytesMax: number) {
+  constructor(ports: ProposerPorts, run: RequestIdSeed, limits: ProposerLimits) {
     this.#ports = ports;
-    this.#requestBytesMax = requestBytesMax;
+    this.#requestBytesMax = limits.requestBytesMax;
+    this.#table = new ProposalTable(limits.proposalBytesMax);
     this.#ids = new RequestIds(run);
   }
 

@@ -43,7 +43,7 @@ function raftConfig(options: ReplicaOptions, slots: SlotTable): RaftConfig {
     inflightBytesMax: 16 * MIB,
     uncommittedBytesMax: 64 * MIB,
     committedBytesMax: 4 * MIB,
-    cacheBytesMax: 32 * MIB,
+    cacheBytesMax: options.raftCacheBytesMax,
     diskStallTicks: 0,
     disableProposalForwarding: false,
     stepDownOnRemoval: true,

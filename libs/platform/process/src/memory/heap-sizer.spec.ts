@@ -1,0 +1,35 @@
+import { HeapSizer } from './heap-sizer.js';
+
+const MIB = 2 ** 20;
+
+/** Returns a function that reports a heap's sizes in MiB and returns the flags that were set. */
+function newSizer(): (young: number, old: number, external?: number) => string[] {
+  const flags: string[] = [];
+  const budget = { youngGenerationBytes: 16 * MIB, oldGenerationGrowthBytes: 64 * MIB };
+  const sizer = new HeapSizer(budget, (flag) => flags.push(flag));
+  return (young, old, external = 0) => {
+    sizer.adjust({ youngBytes: young * MIB, oldBytes: old * MIB, externalBytes: external * MIB });
+    return flags.splice(0);
+  };
+}
+
+describe('HeapSizer', () => {
+  it('sets no flag while the heap is small', () => {
+    expect(newSizer()(8, 15, 20)).toEqual([]);
+  });
+
+  it('stops the young generation at its budget, and lets it grow again after it shrinks', () => {
+    const collected = newSizer();
+    expect(collected(15.7, 10)).toEqual(['--semi-space-growth-factor=1']);
+    expect(collected(15.7, 10)).toEqual([]);
+    expect(collected(2, 10)).toEqual(['--semi-space-growth-factor=2']);
+  });
+
+  it('lets the old generation grow by its budget, or by 30% if that is more', () => {
+    const collected = newSizer();
+    expect(collected(2, 16, 100)).toEqual(['--heap-growing-percent=400']);
+    expect(collected(2, 16.1, 120)).toEqual([]);
+    expect(collected(2, 128)).toEqual(['--heap-growing-percent=50']);
+    expect(collected(2, 2_000)).toEqual(['--heap-growing-percent=30']);
+  });
+});

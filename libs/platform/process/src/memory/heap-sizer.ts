@@ -1,0 +1,77 @@
+/**
+ * Keeps the V8 heap within a budget.
+ *
+ * V8 reads its size limits only when the process starts, but it reads its growth rates at every
+ * collection, so this class adjusts those. V8 counts new buffers as old-generation growth. By
+ * default, a small heap that handles large values therefore runs several full collections per
+ * second, while a large heap grows to four times its live size.
+ *
+ * Changing a V8 flag invalidates compiled code caches, so nothing changes while the heap is small.
+ */
+import { PerformanceObserver } from 'node:perf_hooks';
+import * as v8 from 'node:v8';
+import type { HeapBudget } from './memory-budget.js';
+
+export interface HeapUsage {
+  /** The capacity of both semi-spaces. */
+  readonly youngBytes: number;
+  /** The objects in all other spaces. */
+  readonly oldBytes: number;
+  /** Buffers outside the heap. */
+  readonly externalBytes: number;
+}
+
+/** A server that has only started uses less than this in its old generation and buffers. */
+const SMALL_HEAP_BYTES = 48 * 2 ** 20;
+/** A large heap may always grow by this much, which bounds the CPU time of full collections. */
+const GROWTH_PERCENT_MIN = 30;
+/** V8 reports a capacity without page headers, which is slightly below a power of two. */
+const CAPACITY_TOLERANCE = 0.9;
+
+export class HeapSizer {
+  readonly #budget: HeapBudget;
+  readonly #setFlag: (flag: string) => void;
+  #isYoungFull = false;
+  /** 0 selects V8's own heuristic. */
+  #growthPercent = 0;
+
+  constructor(budget: HeapBudget, setFlag: (flag: string) => void) {
+    this.#budget = budget;
+    this.#setFlag = setFlag;
+  }
+
+  /** Call after each collection. */
+  adjust({ youngBytes, oldBytes, externalBytes }: HeapUsage): void {
+    const { youngGenerationBytes, oldGenerationGrowthBytes } = this.#budget;
+    const isYoungFull = youngBytes >= youngGenerationBytes * CAPACITY_TOLERANCE;
+    if (isYoungFull !== this.#isYoungFull) {
+      this.#isYoungFull = isYoungFull;
+      this.#setFlag(`--semi-space-growth-factor=${isYoungFull ? 1 : 2}`);
+    }
+    if (oldBytes + externalBytes < SMALL_HEAP_BYTES) return;
+    const tens = Math.round((10 * oldGenerationGrowthBytes) / oldBytes);
+    const growthPercent = Math.max(GROWTH_PERCENT_MIN, 10 * tens);
+    if (growthPercent === this.#growthPercent) return;
+    this.#growthPercent = growthPercent;
+    this.#setFlag(`--heap-growing-percent=${growthPercent}`);
+  }
+}
+
+/** Applies the budget to this process, unless Node.js was started with its own semi-space size. */
+export function sizeHeap(budget: HeapBudget): void {
+  const options = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ');
+  if (/semi[-_]space/.test(options)) return;
+  const sizer = new HeapSizer(budget, v8.setFlagsFromString);
+  new PerformanceObserver(() => sizer.adjust(heapUsage())).observe({ entryTypes: ['gc'] });
+}
+
+function heapUsage(): HeapUsage {
+  const heap = v8.getHeapStatistics();
+  const young = v8.getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+  const youngUsedBytes = young?.space_used_size ?? 0;
+  return {
+    youngBytes: 2 * (youngUsedBytes + (young?.space_available_size ?? 0)),
+    oldBytes: heap.used_heap_size - youngUsedBytes,
+    externalBytes: heap.external_memory,
+  };
+}
