@@ -107,12 +107,12 @@ const ONE = 0x8000_0000;
 /** Multiplies two reflected polynomials modulo the CRC-32C polynomial. */
 function multiply(a: number, b: number): number {
   let product = 0;
-  let factor = b;
-  for (let bit = ONE; bit !== 0; bit >>>= 1) {
-    if ((a & bit) !== 0) product ^= factor;
-    factor = (factor & 1) === 0 ? factor >>> 1 : (factor >>> 1) ^ POLYNOMIAL;
+  let factor = b | 0;
+  for (let rest = a | 0; rest !== 0; rest <<= 1) {
+    product ^= factor & (rest >> 31);
+    factor = (factor >>> 1) ^ (POLYNOMIAL & -(factor & 1));
   }
-  return product >>> 0;
+  return product;
 }
 
 /** SHIFTS[i] is x to the power of 8 * 2^i. */
@@ -128,14 +128,24 @@ function makeShifts(): number[] {
   return shifts;
 }
 
+/** Caches `shiftOf` for short lengths. 0 means not computed, because no shift is 0. */
+const SHORT_SHIFTS = new Int32Array(32 * 1024);
+
+/** Returns x to the power of 8 * `length`. */
+function shiftOf(length: number): number {
+  let shift = ONE;
+  for (let i = 0, rest = length; rest > 0; i++, rest = Math.floor(rest / 2)) {
+    if (rest % 2 === 1) shift = multiply(SHIFTS[i] as number, shift);
+  }
+  return shift;
+}
+
 /**
  * Returns the checksum of two concatenated buffers from their checksums and the `length` of the
  * second. Takes O(log length) time.
  */
 export function joinCrc32c(first: number, second: number, length: number): number {
-  let shift = ONE;
-  for (let i = 0, rest = length; rest > 0; i++, rest = Math.floor(rest / 2)) {
-    if (rest % 2 === 1) shift = multiply(SHIFTS[i] as number, shift);
-  }
+  const isShort = length < SHORT_SHIFTS.length;
+  const shift = isShort ? (SHORT_SHIFTS[length] ||= shiftOf(length)) : shiftOf(length);
   return (multiply(shift, first) ^ second) >>> 0;
 }

@@ -11,7 +11,8 @@ import {
   recordValue,
 } from './encoding/record.js';
 import { RecordCache } from './records/record-cache.js';
-import { VersionPacker, rowMain, rowSub, unpackVersions, versionRow } from './encoding/rows.js';
+import { VersionPacker, unpackVersions } from './encoding/packed-version.js';
+import { rowMain, rowSub, versionRow } from './encoding/rows.js';
 import { Slab } from './encoding/slab.js';
 import type { KeyRange, Version } from './types.js';
 
@@ -103,20 +104,22 @@ describe('rows', () => {
 
   it('index rows round-trip, and a truncated row returns an error', () => {
     const packer = new VersionPacker();
-    const packed: [string, Version][] = [
-      ['a', { main: 2, sub: 0, create: 2, version: 1, lease: -7n, tombstone: false }],
-      ['\xff'.repeat(300), { main: 2 ** 52, sub: 70_000, create: 1, version: 9, lease: 0n, tombstone: false }],
-      ['b', { main: 3, sub: 1, create: 0, version: 0, lease: 0n, tombstone: true }],
+    const packed: [string, StoredVersion][] = [
+      ['a', { main: 2, sub: 0, create: 2, version: 1, lease: -7n, tombstone: false, crc: -1, size: 9 }],
+      ['\xff'.repeat(300), { main: 2 ** 52, sub: 70_000, create: 1, version: 9, lease: 0n, tombstone: false, crc: 7, size: 2 ** 21 }],
+      ['b', { main: 3, sub: 1, create: 0, version: 0, lease: 0n, tombstone: true, crc: 0, size: 3 }],
     ]; // oxfmt-ignore
     const whole = [1];
     for (const [key, v] of packed) {
-      packer.add(key, v.main, v.sub, v.create, v.version, v.lease, v.tombstone);
+      packer.add(key, v);
       whole.push(packer.byteLength);
     }
     const row = packer.take();
-    const seen: [string, Version][] = [];
-    const wrong = unpackVersions(row, (key, main, sub, create, version, lease, tombstone) =>
-      seen.push([key, { main, sub, create, version, lease, tombstone }]),
+    const seen: [string, StoredVersion][] = [];
+    const wrong = unpackVersions(
+      row,
+      ({ key, main, sub, create, version, lease, tombstone, crc, size }) =>
+        seen.push([key, { main, sub, create, version, lease, tombstone, crc, size }]),
     );
     expect(wrong).toBeNull();
     expect(seen).toEqual(packed);

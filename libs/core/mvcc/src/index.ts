@@ -1,6 +1,8 @@
 export { type KeyChange, changesBetween, changesOf } from './key-index/key-changes.js';
 export { compactionMark } from './compaction/compaction-mark.js';
-export type { KvHasher } from './read/hash-read.js';
+export type { VersionPosition } from './key-index/key-index.js';
+export type { ScrubSlice } from './read/scrub.js';
+export { legacyRows } from './migration/legacy-rows.js';
 export { KeyGlob } from './ranges/key-glob.js';
 export { RangeSet, inRange, keyRangeOf } from './ranges/key-range.js';
 export { bumpedRevisionRow, readCompactions } from './migration/backup-rows.js';

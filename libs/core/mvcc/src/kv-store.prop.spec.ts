@@ -5,7 +5,7 @@
 import { Random, toByteString, toHex } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 import { KeyValue, RangeRequest, type TxnRequest } from '@conclave/wire';
-import type { HistoryEvent, KeyRange, WriteRequest } from './index.js';
+import type { HistoryEvent, KeyRange, VersionPosition, WriteRequest } from './index.js';
 import { NaiveError, NaiveStore, keyValue } from './testing/naive-store.js';
 import { RandomRequests, isReadTxn, withoutIgnore } from './testing/random-requests.js';
 import { StoreHarness } from './testing/store-harness.js';
@@ -59,7 +59,8 @@ class Run {
     this.ours = new StoreHarness({
       cacheBytesMax: this.random.pick([0, 600]),
       rangeSliceRows: 3,
-      compactionBatchRows: 2,
+      compactionBatchRows: this.random.pick([1, 2]),
+      checkpointVersionsMin: this.random.pick([1, 30, 1_000]),
       retainedHashes: kept,
     });
     this.naive.leases = new Set([1n, 2n, -3n]);
@@ -80,7 +81,8 @@ class Run {
     else if (kind < 75) this.#range(requests.range());
     else if (kind < 78) this.#write({ type: 'delete-keys', keys: this.#someKeys() });
     else if (kind < 82) this.#compact();
-    else if (kind < 88) this.#hash();
+    else if (kind < 87) this.#hash();
+    else if (kind < 89) this.#scrub();
     else if (kind < 97) this.#history();
     else if (kind < 98) this.#crash();
     else this.#restart();
@@ -213,6 +215,15 @@ class Run {
     );
   }
 
+  #scrub(from: VersionPosition | null = null): void {
+    this.#later('', (done) =>
+      this.ours.store.scrub(from, (slice) => {
+        done(slice?.damaged.map(({ main, sub }) => `${main}.${sub}`).join(' ') ?? 'replaced');
+        if (slice?.next != null) this.#scrub(slice.next);
+      }),
+    );
+  }
+
   #history(): void {
     const { naive, random } = this;
     const lo = Math.max(0, naive.compactRevision - 1 + random.below(8));
@@ -322,6 +333,7 @@ class Run {
       const keys = this.ours.attached.get(row.lease) ?? new Set();
       this.ours.attached.set(row.lease, keys.add(row.key));
     }
+    if (this.random.chance(0.3)) this.ours.downgrade();
     this.ours.reopen();
     expect(this.ours.store.revision).toBe(this.naive.revision);
     expect(this.ours.store.compactRevision).toBe(this.naive.compactRevision);

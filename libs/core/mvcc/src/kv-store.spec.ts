@@ -1,5 +1,4 @@
-import { encodeUtf8, fromByteString, toByteString } from '@conclave/base';
-import { MemoryEngine, TaskQueue } from '@conclave/testkit';
+import { encodeUtf8, toByteString } from '@conclave/base';
 import {
   DeleteRangeRequest,
   type KeyValue,
@@ -11,7 +10,7 @@ import {
   TxnRequest,
   TxnResponse,
 } from '@conclave/wire';
-import { KvStore, type RangeResult, type WriteResult } from './index.js';
+import { type RangeResult, type WriteResult } from './index.js';
 import { StoreHarness } from './testing/store-harness.js';
 
 const bytes = encodeUtf8;
@@ -439,14 +438,12 @@ describe('load', () => {
     for (const [lo] of ranges.mock.calls) expect(['i', 'k']).toContain(toByteString(lo)[0]);
   });
 
-  it('a hash reads large values about a megabyte at a time', () => {
+  it('a history read scans large values about a megabyte at a time', () => {
     for (let i = 0; i < 40; i++) put(`k${i}`, 'x'.repeat(200_000));
     at.flush();
     const scans = jest.spyOn(at.engine, 'scan');
-    let hash = 0;
-    at.store.hashKv(0, (result) => void (result.ok && (hash = result.hash)));
-    at.tasks.run();
-    expect(hash).not.toBe(0);
+    const ranges = [{ key: 'k39', end: 'k4' }];
+    expect(at.history({ lo: 2, ranges, limit: 100, prevKv: false })).toMatchObject({ next: 42 });
     const [first, ...rest] = scans.mock.calls.map(([, , limit]) => limit);
     expect(first).toBeLessThanOrEqual(16);
     expect(Math.max(...rest)).toBeLessThanOrEqual(6);
@@ -477,25 +474,6 @@ describe('load', () => {
     }
     expect(failure).toBeNull();
     expect(rows(result as unknown as RangeResult)).toEqual(['a=new@2/3/2']);
-  });
-
-  it('rejects rows with an unknown or missing format', () => {
-    const load = (key: string, value: Uint8Array): string | null => {
-      const tasks = new TaskQueue();
-      const engine = new MemoryEngine(tasks);
-      engine.write([{ type: 'put', key: fromByteString(key), value }], () => {});
-      tasks.run();
-      let failure: string | null = 'none';
-      new KvStore({}, { engine, scheduler: tasks }).load((f) => (failure = f));
-      tasks.run();
-      return failure;
-    };
-    expect(load('cformat', new Uint8Array([0, 0, 0, 0, 0, 0, 0, 2]))).toBe(
-      'state: unsupported store format 2',
-    );
-    expect(load('i\0\0\0\0\0\0\0\x02', new Uint8Array([1]))).toMatch('no format version');
-    expect(load('i\0\0\0\0\0\0\0\x02', new Uint8Array([9]))).toMatch('unknown format 9');
-    expect(load('i\0\0\0\0\0\0\0\x02', new Uint8Array([1, 0, 2]))).toMatch('index row');
   });
 
   it('a missing record is fatal', () => {

@@ -22,7 +22,10 @@ import type { ImportVersion, RangeRequest, TxnRequest } from '@conclave/wire';
 import { applyWrite } from './write/apply-write.js';
 import { type CompactionHash, Compactor } from './compaction/compactor.js';
 import { StoreCopy, type CopyPosition, encodeCopyPosition } from './migration/store-copy.js';
-import { KvHasher, readHash } from './read/hash-read.js';
+import { HashQueue } from './read/hash-read.js';
+import { type ScrubSlice, scrubSlice } from './read/scrub.js';
+import { IndexCheckpoint } from './key-index/index-checkpoint.js';
+import { FIRST_VERSION, type VersionPosition } from './key-index/key-index.js';
 import { HistoryRead } from './read/history-read.js';
 import type { KeyGlob } from './ranges/key-glob.js';
 import { type LoadedIndex, IndexLoader } from './key-index/index-loader.js';
@@ -37,7 +40,7 @@ import type { ActiveRead } from './read/active-reads.js';
 import { RecordRead } from './read/record-read.js';
 import { ReadTxn } from './read/read-txn.js';
 import { type ReplayResult, replay } from './migration/replay.js';
-import { FORMAT, allRows, encodeNumber, metaRow } from './encoding/rows.js';
+import { FORMAT, allRows, initialMeta, metaRow, putMeta } from './encoding/rows.js';
 import { type KvOptions, type KvPorts, type StoreState, createState } from './state.js';
 import type { MvccStore } from './store.js';
 import type {
@@ -51,16 +54,22 @@ import type {
   WriteResult,
 } from './types.js';
 
+const EMPTY_INDEX = { checkpoint: 0, changes: 0 };
+
 export class KvStore implements MvccStore {
   readonly #state: StoreState;
   readonly #compactor: Compactor;
+  readonly #hashes: HashQueue;
+  readonly #checkpoint: IndexCheckpoint;
   #loaded = false;
   /** The copy in progress, if any. The store counts as not loaded during a copy. */
   #copy: StoreCopy | null = null;
 
   constructor(options: Partial<KvOptions>, ports: KvPorts) {
     this.#state = createState(options, ports);
-    this.#compactor = new Compactor(this.#state);
+    this.#hashes = new HashQueue(this.#state);
+    this.#checkpoint = new IndexCheckpoint(this.#state);
+    this.#compactor = new Compactor(this.#state, this.#hashes, this.#checkpoint);
   }
 
   get revision(): Revision {
@@ -72,7 +81,7 @@ export class KvStore implements MvccStore {
   }
 
   get keyCount(): number {
-    return this.#state.keyCount;
+    return this.#state.index.live;
   }
 
   changedSince(revision: Revision): Uint8Array | null {
@@ -100,11 +109,16 @@ export class KvStore implements MvccStore {
     assert(!this.#loaded, 'load: once, and again after reset');
     new IndexLoader(this.#state, (failure, loaded) => {
       if (failure !== null || loaded === null) return done(failure);
-      if (loaded.copying === null) this.#begin(loaded);
+      const { format, copying } = loaded;
+      this.#checkpoint.reset(format === null ? EMPTY_INDEX : loaded);
+      if (copying === null) this.#begin(loaded);
       else {
         this.#state.records.reset(new Overlay(1));
-        this.#copyFrom(loaded.copying);
+        this.#copyFrom(copying);
       }
+      const { overlay } = this.#state.records;
+      if (format === null) for (const row of initialMeta()) overlay.addRow(row);
+      else if (format !== FORMAT) overlay.addRow(putMeta('format', FORMAT));
       done(null);
     }).start();
   }
@@ -120,7 +134,8 @@ export class KvStore implements MvccStore {
     state.responseCache.clear();
     state.changed.begin(Number.POSITIVE_INFINITY);
     state.records.reset(new Overlay(1));
-    state.keyCount = 0;
+    this.#hashes.clear();
+    this.#compactor.cancel();
     this.#copy = null;
   }
 
@@ -147,10 +162,11 @@ export class KvStore implements MvccStore {
     assert(state.records.overlay.isSettled, 'beginCopy: settled');
     this.reset();
     this.#compactor.reset(-1, -1);
+    this.#checkpoint.reset(EMPTY_INDEX);
     const position = { floor: state.revision, main: 0, sub: 0 };
     const { overlay } = state.records;
     for (const rows of allRows()) overlay.addRow({ type: 'delete-range', ...rows });
-    overlay.addRow({ type: 'put', key: metaRow('format'), value: encodeNumber(FORMAT) });
+    for (const row of initialMeta()) overlay.addRow(row);
     overlay.addRow({ type: 'put', key: metaRow('copying'), value: encodeCopyPosition(position) });
     this.#copyFrom(position);
   }
@@ -172,7 +188,7 @@ export class KvStore implements MvccStore {
     if (revision < floor) return false;
     this.#copy = null;
     const scheduled = compactRevision > 0 ? compactRevision : -1;
-    this.#begin({ empty: false, revision, scheduled, finished: -1, copying: null });
+    this.#begin({ revision, scheduled, finished: -1 });
     records.overlay.addRow({ type: 'delete', key: metaRow('copying') });
     if (scheduled > 0) this.#noteCompaction(scheduled);
     return true;
@@ -192,11 +208,7 @@ export class KvStore implements MvccStore {
 
   /** Visits every live key that is attached to a lease, to restore the lessor after a load. */
   leasedKeys(visit: (key: ByteString, lease: bigint) => void): void {
-    this.#state.index.walk('', null, Number.MAX_SAFE_INTEGER, (history) => {
-      const at = history.aliveAt(this.#state.revision);
-      if (at >= 0 && history.leaseAt(at) !== 0n) visit(history.key, history.leaseAt(at));
-      return true;
-    });
+    this.#state.index.leasedKeys(visit);
   }
 
   /** Counts keys by their first `depth` path segments. Runs in slices in the background. */
@@ -275,6 +287,7 @@ export class KvStore implements MvccStore {
 
   takeOps(): readonly EngineOp[] {
     this.#state.counts.flush(this.#state.probe);
+    if (this.#loaded) this.#checkpoint.step();
     return this.#state.records.overlay.take();
   }
 
@@ -299,7 +312,7 @@ export class KvStore implements MvccStore {
     if (at > current) done({ ok: false, code: 'future-revision' });
     else if (at > 0 && at < compactRevision) done({ ok: false, code: 'compacted' });
     else {
-      readHash(state, at, compactRevision, (hash) => {
+      this.#hashes.add(at, compactRevision, (hash) => {
         if (hash === null) this.hashKv(revision, done);
         else done({ ok: true, hash, revision: current, hashRevision: at, compactRevision });
       });
@@ -320,11 +333,18 @@ export class KvStore implements MvccStore {
   }
 
   /**
-   * Returns a hasher that computes HashKV at `revision` from rows that the caller reads. It blocks
-   * compaction until its `end`. `replaced` is called if a snapshot is installed first.
+   * Computes HashKV at `revision` with the current compact revision, for a backup. `done` receives
+   * null if a snapshot is installed first.
    */
-  createHasher(revision: Revision, replaced: () => void): KvHasher {
-    return new KvHasher(this.#state, revision, this.#state.compactRevision, replaced);
+  hashAt(revision: Revision, done: (hash: number | null) => void): void {
+    if (this.#loaded) this.#hashes.add(revision, this.#state.compactRevision, done);
+    else this.#state.scheduler.yieldTo(() => done(null));
+  }
+
+  /** Verifies one slice of records, or the first one if `from` is null. See `scrubSlice`. */
+  scrub(from: VersionPosition | null, done: (slice: ScrubSlice | null) => void): void {
+    if (this.#loaded) scrubSlice(this.#state, from ?? FIRST_VERSION, done);
+    else done(null);
   }
 
   walk(...args: Parameters<MvccStore['walk']>): ByteString | null {
@@ -346,8 +366,7 @@ export class KvStore implements MvccStore {
   }
 
   #noteCompaction(revision: Revision): void {
-    const value = encodeNumber(revision);
-    this.#state.records.overlay.addRow({ type: 'put', key: metaRow('scheduled'), value });
+    this.#state.records.overlay.addRow(putMeta('scheduled', revision));
   }
 
   #copyFrom(position: CopyPosition): void {
@@ -356,16 +375,12 @@ export class KvStore implements MvccStore {
     this.#copy = new StoreCopy(this.#state, position);
   }
 
-  #begin(loaded: LoadedIndex): void {
+  #begin(loaded: Pick<LoadedIndex, 'revision' | 'scheduled' | 'finished'>): void {
     const state = this.#state;
     state.revision = loaded.revision;
     state.compactRevision = loaded.scheduled;
     state.changed.begin(loaded.revision);
     state.records.reset(new Overlay(loaded.revision));
-    if (loaded.empty) {
-      const value = encodeNumber(FORMAT);
-      state.records.overlay.addRow({ type: 'put', key: metaRow('format'), value });
-    }
     this.#loaded = true;
     this.#compactor.reset(loaded.scheduled, loaded.finished);
     state.reads.restartAll();

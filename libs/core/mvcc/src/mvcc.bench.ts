@@ -198,7 +198,18 @@ for (const [name, list] of [
   const index = new KeyIndex();
   report(
     `a key restored into the index, ${name}`,
-    time(KEYS, (i) => index.restore(list[i] as string).put(i + 2, 0, 0n)),
+    time(KEYS, (i) =>
+      index.add(list[i] as string, {
+        main: i + 2,
+        sub: 0,
+        create: i + 2,
+        version: 1,
+        lease: 0n,
+        tombstone: false,
+        crc: i,
+        size: 300,
+      }),
+    ),
   );
 }
 if (sink === 0) throw new Error('nothing was measured');

@@ -20,6 +20,8 @@ export interface KvOptions {
   readonly cacheBytesMax: number;
   /** Keys, and dropped versions, per step of physical compaction. Default: 1,000. */
   readonly compactionBatchRows: number;
+  /** Versions written before an index checkpoint is due without a compaction. Default: 250,000. */
+  readonly checkpointVersionsMin: number;
   /** Rows that a read processes per event-loop iteration. Default and maximum: 1,000. */
   readonly rangeSliceRows: number;
   /** The number of compaction hashes to retain. Default: 10, as in etcd since 3.5.5. */
@@ -29,9 +31,15 @@ export interface KvOptions {
 export const KV_OPTIONS: KvOptions = Object.freeze({
   cacheBytesMax: 192 * 1024 * 1024,
   compactionBatchRows: 1_000,
+  checkpointVersionsMin: 250_000,
   rangeSliceRows: 1_000,
   retainedHashes: 10,
 });
+
+/** Returns the index leaves that a count may examine per event-loop iteration. */
+export function sliceLeaves(options: KvOptions): number {
+  return Math.ceil(options.rangeSliceRows / 4);
+}
 
 export interface KvPorts {
   readonly engine: EngineReader;
@@ -57,7 +65,6 @@ export interface StoreState {
   readonly counts: OpCounts;
   revision: Revision;
   compactRevision: Revision;
-  keyCount: number;
   /**
    * Selects the behavior of etcd 3.7 and later: `keys_only` omits leases, and a put in a
    * transaction reports a missing lease before a missing key.
@@ -92,7 +99,6 @@ export function createState(options: Partial<KvOptions>, ports: KvPorts): StoreS
     counts: new OpCounts(),
     revision: 1,
     compactRevision: -1,
-    keyCount: 0,
     etcd37Responses: false,
   };
 }

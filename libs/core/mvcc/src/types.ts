@@ -15,6 +15,13 @@ export interface Version {
   readonly tombstone: boolean;
 }
 
+/** A version with the checksum and size of its record, from which HashKV is computed. */
+export interface StoredVersion extends Version {
+  /** The record's CRC-32C as a signed integer, which V8 stores without allocating. */
+  readonly crc: number;
+  readonly size: number;
+}
+
 /** A change to one key. */
 export interface MvccEvent {
   readonly type: 'put' | 'delete';

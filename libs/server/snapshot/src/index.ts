@@ -1,4 +1,4 @@
-export type { BackupPoint, RowHash, Sha256 } from './backup/backup.js';
+export type { BackupPoint, Sha256 } from './backup/backup.js';
 export {
   BACKUP_HEADER_BYTES_MAX,
   type BackupHeader,

@@ -2,28 +2,20 @@
  * Physical compaction: removes compacted versions from the engine and the key index. Compactions
  * run one at a time, in order, and each call to `step` does a bounded amount of work.
  *
- * A compaction at revision C walks all keys in order. For each key it drops the versions counted by
- * `KeyHistory.droppedBy(C)` and packs the remaining versions <= C into the 'k' rows of C. A final
- * batch commits those rows: it deletes the previous compaction's 'k' rows and all 'i' rows up to C,
- * and records C as finished.
+ * A compaction at revision C drops the versions counted by `KeyHistory.droppedBy(C)`, and then
+ * records C as finished. It visits only the keys that have several versions or a tombstone.
  *
- * A crash before that batch leaves C scheduled but unfinished. The next start loads the older rows
- * and repeats the walk. Those rows may list deleted versions, but no read can request them.
+ * A crash leaves C scheduled but unfinished, and the next start repeats the compaction. The index
+ * may then list deleted versions, but no read can request them.
  *
  * If `retainedHashes` is not 0, each compaction first computes HashKV at C with the previous
  * compact revision, as etcd does since 3.5.5. Members compare these hashes to detect corruption.
  */
 import { type Revision, assert } from '@conclave/base';
-import { readHash } from '../read/hash-read.js';
+import { putMeta, versionRow } from '../encoding/rows.js';
+import type { IndexCheckpoint } from '../key-index/index-checkpoint.js';
 import type { KeyHistory } from '../key-index/key-history.js';
-import {
-  VersionPacker,
-  encodeNumber,
-  indexRow,
-  keysRow,
-  metaRow,
-  versionRow,
-} from '../encoding/rows.js';
+import type { HashQueue } from '../read/hash-read.js';
 import type { StoreState } from '../state.js';
 
 /** Maximum number of queued compactions. At the limit, the oldest waiting one is skipped. */
@@ -40,10 +32,10 @@ interface Job {
   readonly revision: Revision;
   /** The previous compact revision. If it is unknown (null), no hash is computed. */
   readonly before: Revision | null;
-  phase: 'hash' | 'hashing' | 'walk' | 'walking';
-  /** The key at which the walk continues. */
-  from: string;
-  seq: number;
+  phase: 'hash' | 'hashing' | 'walk';
+  histories: Iterator<KeyHistory, void> | null;
+  /** A history that has more versions to drop than fitted into the last step. */
+  unfinished: KeyHistory | null;
 }
 
 interface Waiter {
@@ -53,7 +45,8 @@ interface Waiter {
 
 export class Compactor {
   readonly #state: StoreState;
-  readonly #packer = new VersionPacker();
+  readonly #hashQueue: HashQueue;
+  readonly #checkpoint: IndexCheckpoint;
   #jobs: Job[] = [];
   #hashes: CompactionHash[] = [];
   #waiters: Waiter[] = [];
@@ -61,13 +54,15 @@ export class Compactor {
   /** Total number of versions dropped. */
   dropped = 0;
 
-  constructor(state: StoreState) {
+  constructor(state: StoreState, hashQueue: HashQueue, checkpoint: IndexCheckpoint) {
     this.#state = state;
+    this.#hashQueue = hashQueue;
+    this.#checkpoint = checkpoint;
   }
 
   /** Queues the physical compaction at `revision`. `before` is the previous compact revision. */
   schedule(revision: Revision, before: Revision | null): void {
-    this.#jobs.push({ revision, before, phase: 'hash', from: '', seq: 0 });
+    this.#jobs.push({ revision, before, phase: 'hash', histories: null, unfinished: null });
     if (this.#jobs.length > JOBS_MAX) this.#jobs.splice(1, 1);
   }
 
@@ -94,6 +89,11 @@ export class Compactor {
     else this.#waiters.push({ revision, done });
   }
 
+  /** Abandons the queued compactions, because the index is being replaced. */
+  cancel(): void {
+    this.#jobs = [];
+  }
+
   /** Resumes an unfinished compaction after a load. Waiters are retained. */
   reset(scheduled: Revision, finished: Revision): void {
     this.#jobs = [];
@@ -110,7 +110,7 @@ export class Compactor {
     }
     const before = job.before;
     job.phase = 'hashing';
-    readHash(this.#state, job.revision, before, (hash) => {
+    this.#hashQueue.add(job.revision, before, (hash) => {
       if (hash === null) return;
       this.#hashes.push({ revision: job.revision, hash, compactRevision: before });
       if (this.#hashes.length > retainedHashes) this.#hashes.shift();
@@ -119,74 +119,38 @@ export class Compactor {
   }
 
   #walk(job: Job): void {
-    const { index, reads, records, options } = this.#state;
+    const { index, reads, options } = this.#state;
     if (!reads.allow(job.revision)) return;
-    const { overlay } = records;
-    if (job.phase === 'walk') {
-      job.phase = 'walking';
-      const lo = keysRow(job.revision, 0);
-      overlay.addRow({ type: 'delete-range', lo, hi: keysRow(job.revision + 1, 0) });
-    }
-    const emptyKeys: string[] = [];
-    let budget = options.compactionBatchRows;
-    let cutShort: string | null = null;
-    const next = index.walk(job.from, null, options.compactionBatchRows, (history) => {
-      const drop = history.droppedBy(job.revision);
-      const n = Math.min(drop, budget);
+    job.histories ??= index.residents();
+    for (let left = options.compactionBatchRows; left > 0;) {
+      const history = job.unfinished ?? job.histories.next().value;
+      if (history === undefined) return this.#finish(job);
+      const droppable = history.droppedBy(job.revision);
+      const n = Math.min(droppable, left);
       this.#drop(history, n);
-      budget -= n;
-      if (n < drop) {
-        cutShort = history.key;
-        return false;
-      }
-      if (history.length === 0) emptyKeys.push(history.key);
-      else this.#keep(history, job.revision);
-      return true;
-    });
-    for (const key of emptyKeys) index.remove(key);
-    if (this.#packer.count > 0) {
-      const key = keysRow(job.revision, job.seq++);
-      overlay.addRow({ type: 'put', key, value: this.#packer.take() });
+      job.unfinished = n < droppable ? history : null;
+      left -= Math.max(1, n);
     }
-    const from = cutShort ?? next;
-    if (from !== null) job.from = from;
-    else this.#finish(job);
   }
 
   #drop(history: KeyHistory, n: number): void {
-    const { overlay } = this.#state.records;
+    const { index, records, counts } = this.#state;
     for (let i = 0; i < n; i++) {
       const key = versionRow(history.mainAt(i), history.subAt(i), history.tombstoneAt(i));
-      overlay.addRow({ type: 'delete', key });
+      records.overlay.addRow({ type: 'delete', key });
     }
-    history.cut(n);
-    this.#state.counts.compacted += n;
+    index.cut(history, n);
+    counts.compacted += n;
     this.dropped += n;
-  }
-
-  /** Packs the surviving versions <= `revision` for the compaction's 'k' rows. */
-  #keep(history: KeyHistory, revision: Revision): void {
-    for (let i = 0; i < history.length && history.mainAt(i) <= revision; i++) {
-      this.#packer.add(
-        history.key,
-        history.mainAt(i),
-        history.subAt(i),
-        history.createAt(i),
-        history.versionAt(i),
-        history.leaseAt(i),
-        history.tombstoneAt(i),
-      );
-    }
   }
 
   #finish(job: Job): void {
     const { overlay } = this.#state.records;
     const { revision } = job;
     assert(this.#jobs[0] === job, 'compactions finish in order');
-    overlay.addRow({ type: 'delete-range', lo: keysRow(0, 0), hi: keysRow(revision, 0) });
-    overlay.addRow({ type: 'delete-range', lo: indexRow(0), hi: indexRow(revision + 1) });
-    overlay.addRow({ type: 'put', key: metaRow('finished'), value: encodeNumber(revision) });
+    overlay.addRow(putMeta('finished', revision));
     overlay.whenWritten(() => this.#finished(revision));
+    this.#checkpoint.compacted();
     this.#jobs.shift();
   }
 

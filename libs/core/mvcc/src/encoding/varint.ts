@@ -59,7 +59,7 @@ export function writeId(out: Uint8Array, at: number, id: bigint): number {
 
 /** Reads consecutive varints from a row. */
 export class VarintReader {
-  readonly bytes: Uint8Array;
+  bytes: Uint8Array;
   at: number;
 
   constructor(bytes: Uint8Array, at = 0) {

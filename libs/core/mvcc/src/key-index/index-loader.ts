@@ -1,34 +1,38 @@
 /**
- * Rebuilds the key index without reading any values. It reads the metadata rows, the 'k' rows of
- * the last finished compaction, and then all 'i' rows. Versions in 'i' rows that the compaction
- * already covers are skipped.
+ * Loads the key index from the committed checkpoint and the 'i' rows, without reading any values.
+ *
+ * If there is no checkpoint, it rebuilds the index from the version rows instead. This is also the
+ * migration from format 1. It only reads, and the store then saves an ordinary checkpoint, so a
+ * crash or a full disk at any point merely repeats the rebuild.
  */
-import type { EngineRow, Revision } from '@conclave/base';
-import { type CopyPosition, decodeCopyPosition } from '../migration/store-copy.js';
-import { failureText } from '../records/record-store.js';
+import type { ByteString, EngineRow, Revision } from '@conclave/base';
+import { decodeVersionRow, unpackVersions } from '../encoding/packed-version.js';
 import {
   FORMAT,
-  type VersionVisitor,
+  LEGACY_FORMAT,
+  checkpointRow,
   decodeNumber,
   indexRow,
-  keysRow,
+  isValidVersionRow,
   metaRow,
   rowAfter,
-  unpackVersions,
+  versionRowsFrom,
 } from '../encoding/rows.js';
+import { type CopyPosition, decodeCopyPosition } from '../migration/store-copy.js';
+import { FIRST_PAGE_ROWS, nextPageRows } from '../read/page-size.js';
+import { failureText } from '../records/record-store.js';
 import type { StoreState } from '../state.js';
+import type { StoredVersion } from '../types.js';
+import type { StoredIndex } from './index-checkpoint.js';
 
-/**
- * Target size of one scan, which is processed in one event-loop iteration. A packed row holds from
- * a few to thousands of versions, so the row limit adapts to the bytes received.
- */
-const READ_BYTES = 512 * 1024;
-const ROWS_FIRST = 8;
-const ROWS_MAX = 1_000;
+/** Target size of one scan, which is processed in one event-loop iteration. */
+const PAGE_BYTES = 256 * 1024;
+const PAGE_ROWS_MAX = 256;
+const LAST = Number.MAX_SAFE_INTEGER;
 
-export interface LoadedIndex {
-  /** True if the engine has no rows of this package. */
-  readonly empty: boolean;
+export interface LoadedIndex extends StoredIndex {
+  /** Null if the engine has no rows of this package. */
+  readonly format: number | null;
   readonly revision: Revision;
   readonly scheduled: Revision;
   readonly finished: Revision;
@@ -36,17 +40,14 @@ export interface LoadedIndex {
   readonly copying: CopyPosition | null;
 }
 
+type Metadata = Omit<LoadedIndex, 'revision' | 'changes'>;
+
 export class IndexLoader {
   readonly #state: StoreState;
   readonly #done: (failure: string | null, loaded: LoadedIndex | null) => void;
   readonly #epoch: number;
   #revision: Revision = 1;
-  #scheduled: Revision = -1;
   #finished: Revision = -1;
-  #skip: Revision = -1;
-  #empty = true;
-  #copying: CopyPosition | null = null;
-  #formatted = false;
   #error: string | null = null;
 
   constructor(
@@ -59,91 +60,89 @@ export class IndexLoader {
   }
 
   start(): void {
-    const names = ['format', 'scheduled', 'finished', 'copying'] as const;
+    const names = ['copying', 'format', 'checkpoint', 'scheduled', 'finished'] as const;
     this.#state.records.engine.get(names.map(metaRow), (failure, values) => {
       if (this.#state.records.epoch !== this.#epoch) return;
-      if (failure !== null) this.#fail(failureText('load', failure));
-      else this.#meta(values);
+      const meta = failure === null ? decodeMetadata(values) : failureText('load', failure);
+      if (typeof meta === 'string') this.#fail(meta);
+      else this.#load(meta);
     });
   }
 
-  #meta(values: readonly (Uint8Array | null)[]): void {
-    const [format, scheduled, finished] = values.map((v) => (v === null ? null : decodeNumber(v)));
-    this.#formatted = format !== null;
-    this.#empty = format === null;
-    this.#scheduled = scheduled ?? -1;
-    this.#finished = finished ?? -1;
-    this.#revision = Math.max(1, this.#scheduled);
-    const copying = values[3] ?? null;
-    this.#copying = copying === null ? null : decodeCopyPosition(copying);
-    if (format !== null && format !== FORMAT)
-      this.#fail(`state: unsupported store format ${format}`);
-    else if (copying !== null && this.#copying === null)
-      this.#fail('state: invalid import position');
-    else if (!(this.#finished <= this.#scheduled))
-      this.#fail('state: invalid compaction revisions');
-    else {
-      const lo = Math.max(0, this.#finished);
-      this.#rows(keysRow(lo, 0), keysRow(lo + 1, 0), () => this.#loadIndexRows());
+  #load(meta: Metadata): void {
+    const { index, probe } = this.#state;
+    const { checkpoint, format } = meta;
+    this.#finished = meta.finished;
+    this.#revision = Math.max(1, meta.scheduled);
+    const finish = (changes: number): void => {
+      if (format === null && index.changes > 0) {
+        this.#fail('state: the store has rows but no format version');
+      } else this.#done(null, { ...meta, revision: this.#revision, changes });
+    };
+    if (checkpoint === null) {
+      if (format !== null)
+        probe.log('info', 'rebuilding the key index from all values', { format });
+      this.#scan(versionRowsFrom(0), versionRowsFrom(LAST), this.#addVersionRow, () => finish(0));
+      return;
     }
+    const [lo, hi] = [checkpointRow(checkpoint, 0), checkpointRow(checkpoint + 1, 0)];
+    this.#scan(lo, hi, this.#addIndexRow, () => {
+      const saved = index.versions;
+      this.#scan(indexRow(0), indexRow(LAST), this.#addIndexRow, () =>
+        finish(index.changes - saved),
+      );
+    });
   }
 
-  #loadIndexRows(): void {
-    this.#skip = this.#finished;
-    this.#rows(indexRow(0), indexRow(Number.MAX_SAFE_INTEGER), () => this.#finish());
-  }
-
-  /** Starts the next scan before unpacking the rows of the current one. */
-  #rows(from: Uint8Array, hi: Uint8Array, then: () => void, limit = ROWS_FIRST): void {
+  /** Starts the next scan before adding the rows of the current one. */
+  #scan(
+    from: Uint8Array,
+    hi: Uint8Array,
+    add: (row: EngineRow) => void,
+    then: () => void,
+    limit = FIRST_PAGE_ROWS,
+  ): void {
     this.#state.records.engine.scan(from, hi, limit, (failure, rows) => {
       if (this.#state.records.epoch !== this.#epoch || this.#error !== null) return;
-      if (failure !== null) {
-        this.#fail(failureText('load', failure));
-        return;
+      if (failure !== null) return this.#fail(failureText('load', failure));
+      const last = rows[limit - 1];
+      if (last !== undefined) {
+        this.#scan(
+          rowAfter(last.key),
+          hi,
+          add,
+          then,
+          nextPageRows(rows, PAGE_BYTES, PAGE_ROWS_MAX),
+        );
       }
-      const last = rows[rows.length - 1];
-      const more = last !== undefined && rows.length === limit;
-      if (more) this.#rows(rowAfter(last.key), hi, then, nextLimit(rows, limit));
-      this.#take(rows);
+      for (const row of rows) add(row);
       if (this.#error !== null) this.#fail(this.#error);
-      else if (!more) then();
+      else if (last === undefined) then();
     });
   }
 
-  #take(rows: readonly EngineRow[]): void {
-    for (const row of rows) {
-      this.#empty = false;
-      const error = unpackVersions(row.value, this.#restore);
-      if (error !== null) this.#error ??= error;
-    }
-  }
+  readonly #addIndexRow = (row: EngineRow): void => {
+    const error = unpackVersions(row.value, (version) => this.#add(version.key, version));
+    this.#error ??= error;
+  };
 
-  readonly #restore: VersionVisitor = (key, main, sub, create, version, lease, tombstone) => {
-    if (main <= this.#skip) return;
-    const state = this.#state;
-    const history = state.index.restore(key);
-    const before = history.alive;
-    if (!history.restore(main, sub, create, version, lease, tombstone)) {
+  readonly #addVersionRow = (row: EngineRow): void => {
+    const decoded = isValidVersionRow(row.key) ? decodeVersionRow(row) : null;
+    if (decoded !== null) this.#add(decoded.key, decoded.version);
+    else this.#error ??= `state: invalid version row after revision ${this.#revision}`;
+  };
+
+  #add(key: ByteString, version: StoredVersion): void {
+    const { index } = this.#state;
+    const { main } = version;
+    if (!index.add(key, version)) {
       this.#error ??= `state: index rows out of order at revision ${main}`;
       return;
     }
-    if (before) state.keyCount--;
-    if (!tombstone) state.keyCount++;
     if (main > this.#revision) this.#revision = main;
-  };
-
-  #finish(): void {
-    if (!this.#formatted && !this.#empty) {
-      this.#fail('state: the store has rows but no format version');
-      return;
-    }
-    this.#done(null, {
-      empty: this.#empty,
-      revision: this.#revision,
-      scheduled: this.#scheduled,
-      finished: this.#finished,
-      copying: this.#copying,
-    });
+    // Index rows may list versions that a finished compaction has already deleted.
+    const history = main <= this.#finished ? index.resident(key) : undefined;
+    if (history !== undefined) index.cut(history, history.droppedBy(this.#finished));
   }
 
   /** Fails the load. A scan in flight then ignores its result. */
@@ -153,9 +152,20 @@ export class IndexLoader {
   }
 }
 
-function nextLimit(rows: readonly EngineRow[], limit: number): number {
-  let bytes = 1;
-  for (const row of rows) bytes += row.value.length;
-  const fitting = Math.ceil((READ_BYTES / bytes) * rows.length);
-  return Math.max(1, Math.min(fitting, 4 * limit, ROWS_MAX));
+/** Returns the metadata, or an error message. */
+function decodeMetadata([position = null, ...numbers]: readonly (Uint8Array | null)[]):
+  | Metadata
+  | string {
+  const [format = null, checkpoint = null, ...compactions] = numbers.map(
+    (value) => value && decodeNumber(value),
+  );
+  const [scheduled, finished] = [compactions[0] ?? -1, compactions[1] ?? -1];
+  const copying = position && decodeCopyPosition(position);
+  if (format !== null && format !== FORMAT && format !== LEGACY_FORMAT) {
+    return `state: unsupported store format ${format}`;
+  }
+  if (position !== null && copying === null) return 'state: invalid import position';
+  if (!(finished <= scheduled)) return 'state: invalid compaction revisions';
+  if (Number.isNaN(checkpoint)) return 'state: invalid index checkpoint number';
+  return { format, checkpoint, scheduled, finished, copying };
 }

@@ -1,21 +1,49 @@
 import { Random } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 import { KeyHistory } from './key-history.js';
-import type { Version } from '../types.js';
 
 /** The example from key-history.ts. */
 function example(): KeyHistory {
   const history = new KeyHistory('k');
-  history.put(2, 0, 0n);
-  history.put(3, 0, 0n);
-  history.tombstone(4, 0);
-  history.put(6, 0, 5n);
-  history.put(7, 0, 0n);
+  put(history, 2, 0, 0n);
+  put(history, 3, 0, 0n);
+  tombstone(history, 4, 0);
+  put(history, 6, 0, 5n);
+  put(history, 7, 0, 0n);
   return history;
 }
 
-const restore = (h: KeyHistory, v: Version): boolean =>
-  h.restore(v.main, v.sub, v.create, v.version, v.lease, v.tombstone);
+function restore(
+  history: KeyHistory,
+  ...[main, sub, create, version, lease, isTombstone]: [
+    number,
+    number,
+    number,
+    number,
+    bigint,
+    boolean,
+  ]
+): boolean {
+  return history.add({
+    main,
+    sub,
+    create,
+    version,
+    lease,
+    tombstone: isTombstone,
+    crc: -main,
+    size: main,
+  });
+}
+
+function put(history: KeyHistory, main: number, sub: number, lease: bigint): void {
+  const last = history.alive ? history.version(history.length - 1) : { create: main, version: 0 };
+  restore(history, main, sub, last.create, last.version + 1, lease, false);
+}
+
+function tombstone(history: KeyHistory, main: number, sub: number): void {
+  restore(history, main, sub, 0, 0, 0n, true);
+}
 
 const text = (h: KeyHistory): string =>
   Array.from({ length: h.length }, (_, i) => {
@@ -61,9 +89,9 @@ describe('KeyHistory', () => {
 
   it('a delete and a put in one transaction count as one change', () => {
     const history = new KeyHistory('k');
-    history.put(2, 0, 0n);
-    history.tombstone(3, 0);
-    history.put(3, 1, 0n);
+    put(history, 2, 0, 0n);
+    tombstone(history, 3, 0);
+    put(history, 3, 1, 0n);
     const changes = history.changes(3, 9, -1).map(({ main, version }) => [main, version]);
     expect(changes).toEqual([
       [3, 1],
@@ -73,9 +101,9 @@ describe('KeyHistory', () => {
 
   it('retains every entry written at the compact revision', () => {
     const history = new KeyHistory('k');
-    history.put(2, 0, 0n);
-    history.put(3, 1, 0n);
-    history.tombstone(3, 4);
+    put(history, 2, 0, 0n);
+    put(history, 3, 1, 0n);
+    tombstone(history, 3, 4);
     expect([history.droppedBy(3), history.droppedBy(4)]).toEqual([1, 3]);
     expect([history.exact(3, 1), history.exact(3, 4), history.exact(3, 2)]).toEqual([1, 2, -1]);
   });
@@ -85,18 +113,18 @@ describe('KeyHistory', () => {
     ['of the same revision and sub', 7, 0, 3, false],
     ['that skips a version', 8, 0, 4, false],
     ['that begins a generation inside one', 8, 0, 1, false],
-  ])('rejects a restored version %s', (_what, main, sub, version, tombstone) => {
+  ])('rejects a restored version %s', (_what, main, sub, version, isTombstone) => {
     const history = example();
-    expect(history.restore(main, sub, 6, version, 0n, tombstone)).toBe(false);
+    expect(restore(history, main, sub, 6, version, 0n, isTombstone)).toBe(false);
     expect(text(history)).toBe(text(example()));
   });
 
   it('rejects two consecutive restored tombstones', () => {
     const history = new KeyHistory('k');
-    expect(history.restore(4, 0, 0, 0, 0n, true)).toBe(true);
-    expect(history.restore(5, 0, 0, 0, 0n, true)).toBe(false);
-    expect(history.restore(5, 0, 5, 2, 0n, false)).toBe(false);
-    expect(history.restore(5, 0, 5, 1, 0n, false)).toBe(true);
+    expect(restore(history, 4, 0, 0, 0, 0n, true)).toBe(true);
+    expect(restore(history, 5, 0, 0, 0, 0n, true)).toBe(false);
+    expect(restore(history, 5, 0, 5, 2, 0n, false)).toBe(false);
+    expect(restore(history, 5, 0, 5, 1, 0n, false)).toBe(true);
     expect(text(history)).toBe('4.0:0/0t 5.0:5/1');
   });
 
@@ -107,13 +135,13 @@ describe('KeyHistory', () => {
       const history = new KeyHistory('k');
       let alive = false;
       for (let main = 2, n = random.below(30); n > 0; n--, main += 1 + random.below(3)) {
-        if (alive && random.chance(0.3)) history.tombstone(main, 0);
-        else history.put(main, 0, random.chance(0.2) ? 3n : 0n);
+        if (alive && random.chance(0.3)) tombstone(history, main, 0);
+        else put(history, main, 0, random.chance(0.2) ? 3n : 0n);
         alive = history.aliveAt(main) >= 0;
       }
       history.cut(history.droppedBy(random.below(40)));
       const again = new KeyHistory('k');
-      for (let i = 0; i < history.length; i++) restore(again, history.version(i));
+      for (let i = 0; i < history.length; i++) again.add(history.stored(i));
       if (text(again) !== text(history)) throw new Error(`SEED=${seed}: ${text(history)}`);
     }
   });

@@ -22,20 +22,22 @@
  *     compact(5) drops 2.0 3.0 4.0    a tombstone below C is equivalent to no entry
  *     compact(7) drops all but 7.0    (create 6, version 2)
  *
- * Most keys have one entry, so the newest is stored inline. `#older` holds two numbers for each
- * earlier entry: main, and 2 * sub + (tombstone ? 1 : 0). Versions increase by one within a
- * generation, so the version and create revision are stored only for the oldest entry, whose
- * generation may be partly compacted. `#leases` is allocated only if an entry has a lease.
+ * The newest entry is stored inline. `#older` holds four numbers for each earlier entry: main,
+ * 2 * sub + (tombstone ? 1 : 0), and the record's checksum and size. Versions increase by one
+ * within a generation, so the version and create revision are stored only for the oldest entry,
+ * whose generation may be partly compacted. `#leases` is allocated only if an entry has a lease.
  *
  * Invariants: entries ascend by (main, sub). A generation starts with a tombstone only after a
  * compaction. `#starts` lists the entries that directly follow tombstones, in ascending order.
  */
-import { type ByteString, type Revision, assert, assertLe } from '@conclave/base';
-import type { Version } from '../types.js';
+import { type ByteString, type Revision, assertLe } from '@conclave/base';
+import type { StoredVersion, Version } from '../types.js';
 
 const pack = (sub: number, tombstone: boolean): number => sub * 2 + (tombstone ? 1 : 0);
 /** The packed value of an empty history. */
 const NONE = -1;
+/** The numbers per entry in `#older`. */
+const STRIDE = 4;
 
 /**
  * `etcdutl snapshot restore --bump-revision` stores an empty record at the new revision. etcd
@@ -48,6 +50,8 @@ export class KeyHistory {
   readonly key: ByteString;
   #newestMain: Revision = 0;
   #newest = NONE;
+  #newestCrc = 0;
+  #newestSize = 0;
   #older: number[] | null = null;
   #firstCreate: Revision = 0;
   #firstVersion = 0;
@@ -59,7 +63,7 @@ export class KeyHistory {
   }
 
   get length(): number {
-    if (this.#older !== null) return this.#older.length / 2 + 1;
+    if (this.#older !== null) return this.#older.length / STRIDE + 1;
     return this.#newest === NONE ? 0 : 1;
   }
 
@@ -69,8 +73,7 @@ export class KeyHistory {
   }
 
   mainAt(i: number): Revision {
-    const older = this.#older;
-    return older === null || 2 * i === older.length ? this.#newestMain : (older[2 * i] as number);
+    return this.#field(i, 0, this.#newestMain);
   }
 
   subAt(i: number): number {
@@ -79,6 +82,14 @@ export class KeyHistory {
 
   tombstoneAt(i: number): boolean {
     return this.#packedAt(i) % 2 === 1;
+  }
+
+  crcAt(i: number): number {
+    return this.#field(i, 2, this.#newestCrc);
+  }
+
+  sizeAt(i: number): number {
+    return this.#field(i, 3, this.#newestSize);
   }
 
   leaseAt(i: number): bigint {
@@ -111,6 +122,21 @@ export class KeyHistory {
     };
   }
 
+  /** Returns a copy of entry `i` with its checksum and size. */
+  stored(i: number): StoredVersion {
+    const { main, sub, create, version, lease, tombstone } = this.version(i);
+    return {
+      main,
+      sub,
+      create,
+      version,
+      lease,
+      tombstone,
+      crc: this.crcAt(i),
+      size: this.sizeAt(i),
+    };
+  }
+
   /** Returns the newest entry with main <= revision, which may be a tombstone, or -1. */
   find(revision: Revision): number {
     const last = this.length - 1;
@@ -121,7 +147,7 @@ export class KeyHistory {
     let hi = last;
     while (lo < hi) {
       const mid = (lo + hi) >>> 1;
-      if ((older[2 * mid] as number) <= revision) lo = mid + 1;
+      if ((older[STRIDE * mid] as number) <= revision) lo = mid + 1;
       else hi = mid;
     }
     return lo - 1;
@@ -147,59 +173,39 @@ export class KeyHistory {
     return i < 0 || this.tombstoneAt(i) ? -1 : i;
   }
 
+  /** Returns the first entry at or after (main, sub), or `length` if there is none. */
+  lowerBound(main: Revision, sub: number): number {
+    let i = this.find(main - 1) + 1;
+    while (i < this.length && this.mainAt(i) === main && this.subAt(i) < sub) i++;
+    return i;
+  }
+
   /** Returns the entry written at (main, sub), or -1 if there is none or it was compacted. */
   exact(main: Revision, sub: number): number {
-    let i = this.find(main);
-    while (i >= 0 && this.mainAt(i) === main && this.subAt(i) > sub) i--;
-    return i >= 0 && this.mainAt(i) === main && this.subAt(i) === sub ? i : -1;
+    const i = this.lowerBound(main, sub);
+    return i < this.length && this.mainAt(i) === main && this.subAt(i) === sub ? i : -1;
   }
 
-  /** Appends a put. `lease` is 0n if the key has no lease. */
-  put(main: Revision, sub: number, lease: bigint): void {
+  /** Appends an entry. Returns false, without appending, if it cannot follow the existing ones. */
+  add(entry: StoredVersion): boolean {
+    const { main, sub, lease, tombstone } = entry;
     const n = this.length;
     if (n === 0) {
-      this.#firstCreate = main;
-      this.#firstVersion = 1;
-    } else if (this.tombstoneAt(n - 1)) {
-      this.#begin(n);
+      this.#firstCreate = entry.create;
+      this.#firstVersion = entry.version;
+    } else {
+      if (!this.#isNext(entry, n)) return false;
+      if (!this.alive) this.#begin(n);
+      const before = this.#newestMain;
+      const packed = this.#newest;
+      if (this.#older === null) this.#older = [before, packed, this.#newestCrc, this.#newestSize];
+      else this.#older.push(before, packed, this.#newestCrc, this.#newestSize);
     }
-    this.#append(main, sub, false, lease);
-  }
-
-  /** Appends a tombstone. The key must exist. */
-  tombstone(main: Revision, sub: number): void {
-    assert(this.length > 0 && !this.tombstoneAt(this.length - 1), 'tombstone: the key exists');
-    this.#append(main, sub, true, 0n);
-  }
-
-  /**
-   * Appends a stored entry while the index is being rebuilt. `create` and `version` are 0 for a
-   * tombstone. Returns false, without appending, if the entry cannot follow the existing ones.
-   */
-  restore(
-    main: Revision,
-    sub: number,
-    create: Revision,
-    version: number,
-    lease: bigint,
-    tombstone: boolean,
-  ): boolean {
-    const n = this.length;
-    if (n === 0) {
-      this.#firstCreate = create;
-      this.#firstVersion = version;
-      this.#newestMain = main;
-      this.#newest = pack(sub, tombstone);
-      if (lease !== 0n) this.#leases = [lease];
-      return true;
-    }
-    const before = this.#newestMain;
-    if (main < before || (main === before && sub <= this.subAt(n - 1))) return false;
-    const deleted = this.#newest % 2 === 1;
-    const isNext = tombstone ? !deleted : version === (deleted ? 1 : this.versionAt(n - 1) + 1);
-    if (!isNext && this.key !== BUMP_MARKER_KEY) return false;
-    if (deleted) this.#begin(n);
-    this.#append(main, sub, tombstone, lease);
+    this.#newestMain = main;
+    this.#newest = pack(sub, tombstone);
+    this.#newestCrc = entry.crc;
+    this.#newestSize = entry.size;
+    if (lease !== 0n || this.#leases !== null) this.#addLease(lease, n);
     return true;
   }
 
@@ -237,7 +243,7 @@ export class KeyHistory {
       this.#newestMain = 0;
       this.#newest = NONE;
     } else if (this.#older !== null) {
-      this.#older = n === this.length - 1 ? null : this.#older.slice(2 * n);
+      this.#older = n === this.length - 1 ? null : this.#older.slice(STRIDE * n);
     }
   }
 
@@ -248,8 +254,13 @@ export class KeyHistory {
   }
 
   #packedAt(i: number): number {
+    return this.#field(i, 1, this.#newest);
+  }
+
+  #field(i: number, field: number, newest: number): number {
     const older = this.#older;
-    return older === null || 2 * i === older.length ? this.#newest : (older[2 * i + 1] as number);
+    const at = STRIDE * i;
+    return older === null || at === older.length ? newest : (older[at + field] as number);
   }
 
   #begin(at: number): void {
@@ -257,23 +268,19 @@ export class KeyHistory {
     else this.#starts.push(at);
   }
 
-  #append(main: Revision, sub: number, tombstone: boolean, lease: bigint): void {
-    const n = this.length;
-    if (n > 0) {
-      const before = this.#newestMain;
-      assert(before < main || (before === main && this.subAt(n - 1) < sub), 'entries ascend');
-      if (this.#older === null) this.#older = [before, this.#newest];
-      else this.#older.push(before, this.#newest);
-    }
-    this.#newestMain = main;
-    this.#newest = pack(sub, tombstone);
-    if (this.#leases !== null) {
-      const last = this.#leases[n - 1];
-      this.#leases.push(last === lease ? last : lease);
-    } else if (lease !== 0n) {
-      this.#leases = Array.from({ length: n }, () => 0n);
-      this.#leases.push(lease);
-    }
+  #isNext({ main, sub, version, tombstone }: Version, n: number): boolean {
+    const before = this.#newestMain;
+    if (main < before || (main === before && sub <= this.subAt(n - 1))) return false;
+    if (this.key === BUMP_MARKER_KEY) return true;
+    if (tombstone) return this.alive;
+    return version === (this.alive ? this.versionAt(n - 1) + 1 : 1);
+  }
+
+  /** Appends the lease of entry `n`. Equal IDs share one bigint. */
+  #addLease(lease: bigint, n: number): void {
+    this.#leases ??= Array.from({ length: n }, () => 0n);
+    const last = n === 0 ? 0n : (this.#leases[n - 1] as bigint);
+    this.#leases.push(last === lease ? last : lease);
   }
 
   /** Returns the first entry of the generation that contains entry `i`. */

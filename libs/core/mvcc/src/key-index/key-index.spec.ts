@@ -1,80 +1,162 @@
 import { Random } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
-import { KeyIndex } from './key-index.js';
+import type { StoredVersion } from '../types.js';
+import { FIRST_VERSION, KeyIndex, type VersionPosition } from './key-index.js';
 
 const seed = testSeed(process.env);
 
+/** An index, and a list of each key's versions to compare it with. */
+class Pair {
+  readonly index = new KeyIndex();
+  readonly model = new Map<string, StoredVersion[]>();
+  revision = 1;
+  compacted = 1;
+
+  put(key: string, lease = 0n): void {
+    const main = ++this.revision;
+    const last = this.model.get(key)?.at(-1);
+    const [create, version] =
+      last?.tombstone === false ? [last.create, last.version + 1] : [main, 1];
+    this.#add(key, {
+      main,
+      sub: 0,
+      create,
+      version,
+      lease,
+      tombstone: false,
+      crc: -main,
+      size: main,
+    });
+  }
+
+  delete(key: string): void {
+    if (this.model.get(key)?.at(-1)?.tombstone !== false) return;
+    const main = ++this.revision;
+    this.#add(key, {
+      main,
+      sub: 0,
+      create: 0,
+      version: 0,
+      lease: 0n,
+      tombstone: true,
+      crc: 1,
+      size: 2,
+    });
+  }
+
+  compact(revision: number): void {
+    this.compacted = revision;
+    const residents = this.index.residents();
+    for (let history = residents.next().value; history; history = residents.next().value) {
+      this.index.cut(history, history.droppedBy(revision));
+    }
+    for (const [key, versions] of this.model) {
+      const retained = versions.filter(({ main, tombstone }, i) => {
+        return main >= revision || (!tombstone && (versions[i + 1]?.main ?? Infinity) > revision);
+      });
+      if (retained.length > 0) this.model.set(key, retained);
+      else this.model.delete(key);
+    }
+  }
+
+  /** Counts in steps of `leavesMax` leaves, and returns the count and the number of steps. */
+  count(lo: string, hi: string | null, revision: number, leavesMax: number): [number, number] {
+    let [count, steps] = [0, 0];
+    for (let from: string | null = lo; from !== null; steps++) {
+      const step = this.index.count(from, hi, revision, leavesMax);
+      count += step.count;
+      from = step.next;
+    }
+    return [count, steps];
+  }
+
+  expectedCount(lo: string, hi: string | null, revision: number): number {
+    let count = 0;
+    for (const [key, versions] of this.model) {
+      if (key < lo || (hi !== null && key >= hi)) continue;
+      if (versions.findLast(({ main }) => main <= revision)?.tombstone === false) count++;
+    }
+    return count;
+  }
+
+  #add(key: string, version: StoredVersion): void {
+    if (!this.index.add(key, version)) throw new Error(`${key} rejected revision ${version.main}`);
+    this.model.set(key, [...(this.model.get(key) ?? []), version]);
+  }
+}
+
+const text = (key: string, v: StoredVersion): string =>
+  `${key} ${v.main} ${v.create} ${v.version} ${v.lease} ${v.tombstone} ${v.crc} ${v.size}`;
+
+function expectSameContents({ index, model }: Pair, random: Random): void {
+  const keys = [...model.keys()].sort();
+  const walked: string[] = [];
+  for (let from: string | null = ''; from !== null;) {
+    from = index.walk(from, null, 1 + random.below(300), ({ key }) => walked.push(key) > 0);
+  }
+  expect(walked.join()).toBe(keys.join());
+  const scanned: string[] = [];
+  const add = (line: string): boolean => scanned.push(line) > 0 && !random.chance(0.05);
+  for (let from: VersionPosition | null = FIRST_VERSION; from !== null;) {
+    from = index.scan(from, {
+      packed: (version) => add(text(version.key, version)),
+      resident: (history, i) => add(text(history.key, history.stored(i))),
+    });
+  }
+  const versions = keys.flatMap((key) => (model.get(key) ?? []).map((v) => text(key, v)));
+  expect(scanned.join()).toBe(versions.join());
+  expect([index.size, index.versions]).toEqual([keys.length, versions.length]);
+  const leased: string[] = [];
+  index.leasedKeys((key) => leased.push(key));
+  expect(leased).toEqual(keys.filter((key) => model.get(key)?.at(-1)?.lease !== 0n));
+}
+
 describe('KeyIndex', () => {
-  it(`keeps keys in bytewise order through insertions and removals (SEED=${seed})`, () => {
+  it(`matches a model through writes and compactions (SEED=${seed})`, () => {
     const random = new Random(seed);
-    const index = new KeyIndex();
-    const keys = new Set<string>();
-    const text = (): string => String.fromCharCode(random.below(256), random.below(256));
-    for (let i = 0; i < 6_000; i++) {
-      const key = random.chance(0.5) ? text() : `k${i}`;
-      if (keys.has(key) && random.chance(0.7)) {
-        index.remove(key);
-        keys.delete(key);
-      } else {
-        index.getOrCreate(key);
-        keys.add(key);
+    const pair = new Pair();
+    // Enough keys for a tree of three levels.
+    const keyOf = (n: number): string =>
+      `k${100_000 + n}${n % 997 === 0 ? '\xff'.repeat(1_100) : ''}`;
+    const anyKey = (): string => keyOf(random.below(12_000));
+    for (let round = 0; round < 6; round++) {
+      for (let i = round === 0 ? 12_000 : 2_000; i > 0; i--) {
+        if (random.chance(0.1)) pair.delete(anyKey());
+        else pair.put(anyKey(), random.chance(0.002) ? -5n : 0n);
       }
+      // Deleting a long run of keys empties leaves and branches.
+      const first = random.below(8_000);
+      for (let n = first; round % 2 === 1 && n < first + 5_000; n++) pair.delete(keyOf(n));
+      const past = pair.compacted + random.below(pair.revision - pair.compacted);
+      for (let i = 0; i < 8; i++) {
+        const [lo, hi] = [anyKey(), random.chance(0.2) ? null : anyKey()];
+        const revision = random.pick([past, past, pair.compacted, pair.revision]);
+        const [count] = pair.count(lo, hi, revision, random.pick([1, 7, 1_000]));
+        expect(count).toBe(pair.expectedCount(lo, hi, revision));
+        pair.put(anyKey());
+      }
+      pair.compact(round % 2 === 1 ? pair.revision : past);
+      if (round % 3 === 2) expectSameContents(pair, random);
     }
-    for (const key of [...keys].filter(() => random.chance(0.6))) {
-      index.remove(key);
-      keys.delete(key);
-    }
-    const lo = text();
-    const hi = random.chance(0.2) ? null : text();
-    const inside = [...keys].sort().filter((key) => key >= lo && (hi === null || key < hi));
-    const seen: string[] = [];
-    let from: string | null = lo;
-    while (from !== null) {
-      from = index.walk(from, hi, 1 + random.below(50), (history) => seen.push(history.key) > 0);
-    }
-    expect(seen).toEqual(inside);
-    expect(index.size).toBe(keys.size);
-    for (const key of keys) expect(index.get(key)?.key).toBe(key);
   });
 
-  it(`finds keys restored in any order while the map is incomplete (SEED=${seed})`, () => {
-    const random = new Random(seed);
-    const index = new KeyIndex();
-    const keys = new Set<string>();
-    // Mostly ascending, with some late and repeated keys, as in a log.
-    for (let i = 0; i < 3_000; i++) {
-      const key = random.chance(0.8) ? `k${10_000 + i}` : `k${10_000 + random.below(3_000)}`;
-      const before = index.size;
-      index.restore(key);
-      expect(index.size - before).toBe(keys.has(key) ? 0 : 1);
-      keys.add(key);
-    }
-    expect(index.isMapped).toBe(false);
-    for (let round = 0; !index.isMapped && round < 10_000; round++) {
-      for (let i = 0; i < 10; i++) {
-        const key = `k${10_000 + random.below(4_000)}`;
-        expect(index.get(key)?.key).toBe(keys.has(key) ? key : undefined);
-        if (!random.chance(0.3)) continue;
-        if (keys.delete(key)) index.remove(key);
-        else {
-          index.getOrCreate(key);
-          keys.add(key);
-        }
-      }
-      expect(index.size).toBe(keys.size);
-    }
-    expect(index.isMapped).toBe(true);
-    for (const key of keys) expect(index.get(key)?.key).toBe(key);
-    const seen: string[] = [];
-    index.walk('', null, 10_000, (history) => seen.push(history.key) > 0);
-    expect(seen).toEqual([...keys].sort());
+  it('examines only the two boundary leaves of a count, also for later pages of a list', () => {
+    const pair = new Pair();
+    for (let n = 0; n < 3_000; n++) pair.put(`k${10_000 + n}`);
+    const listed = pair.revision;
+    for (let n = 0; n < 3_000; n += 2) pair.delete(`k${10_000 + n}`);
+    expect(pair.count('k10100', 'k12900', pair.revision, 2)).toEqual([1_400, 1]);
+    expect(pair.count('k10100', 'k12900', listed, 1_000)).toEqual([2_800, 1]);
+    pair.put('k11000');
+    expect(pair.count('k10600', 'k12900', listed, 2)).toEqual([2_300, 1]);
   });
 
-  it('a walk stops when the visitor returns false', () => {
-    const index = new KeyIndex();
-    for (const key of ['a', 'b', 'c']) index.getOrCreate(key);
+  it('a walk stops at the end of its range, or when the visitor returns false', () => {
+    const pair = new Pair();
+    for (const key of ['a', 'b', 'c']) pair.put(key);
     const seen: string[] = [];
-    expect(index.walk('', null, 9, (h) => seen.push(h.key) < 2)).toBeNull();
-    expect(seen).toEqual(['a', 'b']);
+    expect(pair.index.walk('', null, 9, (h) => seen.push(h.key) < 2)).toBeNull();
+    expect(pair.index.walk('b', 'c', 9, (h) => seen.push(h.key) > 0)).toBeNull();
+    expect(seen).toEqual(['a', 'b', 'b']);
   });
 });

@@ -1,116 +1,134 @@
 /**
- * The key index: an in-memory ordered map from keys to their histories.
+ * The key index: an in-memory B+ tree that maps keys to their uncompacted versions.
  *
- * Two structures share the same `KeyHistory` objects. A hash map serves single keys, and a list of
- * sorted leaves serves ranges. A leaf splits when it exceeds `LEAF_MAX` histories. A split shifts
- * at most keys / (LEAF_MAX / 2) pointers once per LEAF_MAX / 2 insertions, which amortizes to less
- * than a microsecond for tens of millions of keys.
+ * A key with one version is packed into its leaf (leaf.ts), and lookups return a temporary history
+ * for it. A second version unpacks it into a resident `KeyHistory`, and compaction packs it again.
+ * Resident histories are also in a hash map. It speeds up frequently written keys, and it lists the
+ * only keys that a compaction has to visit.
  *
- * Startup fills only the leaves, because building the map would cost more than the rest of the
- * load. A lookup that misses the map searches the leaves, which takes twice as long, and adds the
- * key to the map. Every `SEARCHES_PER_LEAF` such searches map one more leaf, so the map is complete
- * after about keys / 4 lookups.
- *
- * Invariants: leaves are non-empty and in ascending order. `#lowest[i]` is the first key of leaf i.
- * Every history in the map is in a leaf, and the reverse holds once `#unmapped` is null.
+ * Callers must treat histories as read-only, and must not retain them across changes.
  */
-import { type ByteString, assert } from '@conclave/base';
+import { type ByteString, type Revision, assertLe } from '@conclave/base';
+import type { PackedVersion } from '../encoding/packed-version.js';
+import type { StoredVersion } from '../types.js';
 import { KeyHistory } from './key-history.js';
 import { KeyMap } from './key-map.js';
-import { lastAtOrBefore } from '../ranges/key-range.js';
+import { Leaf, isPackable } from './leaf.js';
+import { RangeCount } from './range-count.js';
+import { Branch, type TreeNode } from './tree-node.js';
 
-const LEAF_MAX = 128;
-/** The histories that remain in the last leaf when a key that is not its last splits it. */
-const LAST_LEAF_SPLIT = LEAF_MAX - (LEAF_MAX >> 2);
-const SEARCHES_PER_LEAF = 32;
+/** A position among all versions, which are ordered by key and then by revision. */
+export interface VersionPosition {
+  readonly key: ByteString;
+  readonly main: Revision;
+  readonly sub: number;
+}
+
+export const FIRST_VERSION: VersionPosition = Object.freeze({ key: '', main: 0, sub: 0 });
+
+/** Receives the versions of a `scan`, and returns false to stop after the current one. */
+export interface VersionVisitor {
+  /** Receives the only version of a key. The argument is reused after the call. */
+  packed(version: PackedVersion): boolean;
+  resident(history: KeyHistory, i: number): boolean;
+}
 
 export class KeyIndex {
-  readonly #map = new KeyMap();
-  #leaves: KeyHistory[][] = [];
-  #lowest: ByteString[] = [];
+  readonly #resident = new KeyMap();
+  #leaf = new Leaf('');
+  #root = new Branch([this.#leaf]);
   #size = 0;
-  /** Keys from this one on may be missing from the map. Null if the map is complete. */
-  #unmapped: ByteString | null = null;
-  #searches = 0;
+  #versions = 0;
+  #changes = 0;
+  /** The key of the last search, which ended in `#leaf` at `#at`. A write repeats its search. */
+  #searched: ByteString | null = null;
+  #at = 0;
 
   /** The number of keys, including deleted keys that have not been compacted. */
   get size(): number {
     return this.#size;
   }
 
+  /** The number of keys that currently exist. */
+  get live(): number {
+    return this.#root.live;
+  }
+
+  /** The number of versions of all keys. */
+  get versions(): number {
+    return this.#versions;
+  }
+
+  /** The number of versions that were added or cut since the index was empty. */
+  get changes(): number {
+    return this.#changes;
+  }
+
   get(key: ByteString): KeyHistory | undefined {
-    const known = this.#map.get(key);
-    if (known !== undefined || this.#unmapped === null || key < this.#unmapped) return known;
-    const found = this.#search(key);
-    if (found !== undefined) this.#map.set(key, found);
-    if (++this.#searches % SEARCHES_PER_LEAF === 0) this.#mapMore();
-    return found;
-  }
-
-  /** True if the map contains every key. */
-  get isMapped(): boolean {
-    return this.#unmapped === null;
-  }
-
-  /** Returns the history of `key`, creating an empty one if necessary. */
-  getOrCreate(key: ByteString): KeyHistory {
-    const known = this.get(key);
-    if (known !== undefined) return known;
-    const history = new KeyHistory(key);
-    this.#map.set(key, history);
-    this.#insert(history);
-    return history;
+    const resident = this.#resident.get(key);
+    if (resident !== undefined) return resident;
+    const at = this.#search(key);
+    return at < 0 ? undefined : this.#leaf.history(at, key);
   }
 
   /**
-   * Like `getOrCreate`, but for rebuilding the index. It is fastest for keys in nearly ascending
-   * order, and adds new keys only to the leaves.
+   * Appends a version to a key. Returns false, without appending, if it cannot follow the key's
+   * existing versions. During a `walk`, it may be called only for the visited key.
    */
-  restore(key: ByteString): KeyHistory {
-    const end = this.#leaves.length - 1;
-    const last = this.#leaves[end];
-    if (last === undefined || (last[last.length - 1] as KeyHistory).key < key) {
-      return this.#restoreAt(end, last?.length ?? 0, key);
+  add(key: ByteString, version: StoredVersion): boolean {
+    const history = this.#resident.get(key) ?? this.#unpack(key);
+    if (history === undefined) this.#insert(key, version);
+    else {
+      const change = (version.tombstone ? 0 : 1) - (history.alive ? 1 : 0);
+      if (!history.add(version)) return false;
+      if (change !== 0 || version.lease !== 0n) {
+        const leaf = this.#leafOf(key);
+        if (change !== 0) leaf.adjust(change, version.main);
+        leaf.mayHaveLeases ||= version.lease !== 0n;
+      }
     }
-    let at = end;
-    const isLate = key < (this.#lowest[end] as ByteString);
-    // Sequential keys from concurrent writers arrive slightly out of order.
-    if (isLate && end > 0 && (this.#lowest[end - 1] as ByteString) <= key) at = end - 1;
-    else if (isLate) {
-      const mapped = this.#map.get(key);
-      if (mapped !== undefined) return mapped;
-      at = this.#leafOf(key);
-    }
-    const leaf = this.#leaves[at] as KeyHistory[];
-    const i = lowerBound(leaf, key);
-    const known = leaf[i];
-    if (known?.key !== key) return this.#restoreAt(at, i, key);
-    // A key that has been written twice is likely to appear many more times.
-    if (isLate) this.#map.set(key, known);
-    return known;
+    this.#versions++;
+    this.#changes++;
+    return true;
   }
 
-  remove(key: ByteString): void {
-    const mapped = this.#map.delete(key);
-    assert(mapped || this.#unmapped !== null, 'remove: the key is known');
-    const at = this.#leafOf(key);
-    const leaf = this.#leaves[at] as KeyHistory[];
-    const i = lowerBound(leaf, key);
-    assert(leaf[i]?.key === key, 'remove: map and leaves agree');
-    this.#size--;
-    leaf.splice(i, 1);
-    if (leaf.length === 0) {
-      this.#leaves.splice(at, 1);
-      this.#lowest.splice(at, 1);
-    } else if (i === 0) {
-      this.#lowest[at] = (leaf[0] as KeyHistory).key;
+  /** Iterates over the only histories that may have versions to `cut`, even as the index changes. */
+  residents(): Iterator<KeyHistory, void> {
+    return this.#resident.values();
+  }
+
+  /** Returns the history of `key` if it may have versions to `cut`. */
+  resident(key: ByteString): KeyHistory | undefined {
+    return this.#resident.get(key);
+  }
+
+  /** Removes the `n` oldest versions of a resident history. A live key must keep its newest. */
+  cut(history: KeyHistory, n: number): void {
+    if (n === 0) return;
+    assertLe(n, history.length - (history.alive ? 1 : 0), 'cut: a live key keeps a version');
+    history.cut(n);
+    this.#versions -= n;
+    this.#changes += n;
+    if (history.length > 1) return;
+    const { key } = history;
+    const only = history.length === 1 ? history.stored(0) : null;
+    if (only !== null && !isPackable(key, only)) return;
+    this.#resident.delete(key);
+    const at = this.#search(key);
+    const leaf = this.#leaf;
+    if (only !== null) leaf.slots[at] = leaf.pack(key, only);
+    else {
+      leaf.remove(at);
+      this.#size--;
+      this.#searched = null;
+      this.#leaf = leaf.previous ?? leaf;
     }
   }
 
   /**
    * Visits up to `max` histories of `[from, end)` in key order, until `visit` returns false.
    * Returns the key to continue from, or null if the range is exhausted or `visit` stopped the
-   * walk. The index must not change during a call, but may change between calls.
+   * walk. The index may change between calls.
    */
   walk(
     from: ByteString,
@@ -118,105 +136,128 @@ export class KeyIndex {
     max: number,
     visit: (history: KeyHistory) => boolean,
   ): ByteString | null {
-    if (this.#leaves.length === 0) return null;
-    let at = this.#leafOf(from);
-    let i = lowerBound(this.#leaves[at] as KeyHistory[], from);
+    let leaf: Leaf | null = this.#leafOf(from);
     let left = max;
-    for (; at < this.#leaves.length; at++, i = 0) {
-      const leaf = this.#leaves[at] as KeyHistory[];
-      for (; i < leaf.length; i++) {
-        const history = leaf[i] as KeyHistory;
-        if (end !== null && history.key >= end) return null;
+    for (let i = leaf.lowerBound(from); leaf !== null; leaf = leaf.next, i = 0) {
+      const isLast = end !== null && (leaf.next === null || leaf.next.low >= end);
+      for (const to = isLast ? leaf.lowerBound(end) : leaf.slots.length; i < to; i++) {
+        const history = leaf.history(i);
         if (left-- === 0) return history.key;
         if (!visit(history)) return null;
+      }
+      if (isLast) break;
+    }
+    return null;
+  }
+
+  /**
+   * Counts the keys of `[from, end)` that exist at `revision`, which must not be compacted. If that
+   * requires examining more than `leavesMax` leaves, the result names the key to continue from.
+   */
+  count(
+    from: ByteString,
+    end: ByteString | null,
+    revision: Revision,
+    leavesMax: number,
+  ): RangeCount {
+    const count = new RangeCount(revision, leavesMax);
+    if (end === null || from < end) count.add(this.#root, from, end);
+    return count;
+  }
+
+  /**
+   * Visits the versions from `from` on, without allocating. Returns the position at which the
+   * visitor stopped the scan, or null at the end. The index may change between calls.
+   */
+  scan(from: VersionPosition, visitor: VersionVisitor): VersionPosition | null {
+    let leaf: Leaf | null = this.#leafOf(from.key);
+    const found = leaf.search(from.key);
+    let first = found < 0 ? 0 : leaf.history(found, from.key).lowerBound(from.main, from.sub);
+    let goOn = true;
+    for (let i = found < 0 ? ~found : found; leaf !== null; leaf = leaf.next, i = 0) {
+      for (; i < leaf.slots.length; i++, first = 0) {
+        const slot = leaf.slots[i] as number | KeyHistory;
+        for (let n = first; n < (typeof slot === 'number' ? 1 : slot.length); n++) {
+          if (!goOn) return positionOf(leaf.history(i), n);
+          if (typeof slot === 'number') goOn = visitor.packed(leaf.decode(slot));
+          else goOn = visitor.resident(slot, n);
+        }
       }
     }
     return null;
   }
 
+  /** Visits every live key that is attached to a lease. */
+  leasedKeys(visit: (key: ByteString, lease: bigint) => void): void {
+    for (let leaf: Leaf | null = this.#leafOf(''); leaf !== null; leaf = leaf.next) {
+      for (let i = 0; leaf.mayHaveLeases && i < leaf.slots.length; i++) {
+        const history = leaf.history(i);
+        const lease = history.leaseAt(history.length - 1);
+        if (lease !== 0n) visit(history.key, lease);
+      }
+    }
+  }
+
   clear(): void {
-    this.#map.clear();
-    this.#leaves = [];
-    this.#lowest = [];
+    this.#resident.clear();
+    this.#leaf = new Leaf('');
+    this.#root = new Branch([this.#leaf]);
     this.#size = 0;
-    this.#unmapped = null;
+    this.#versions = 0;
+    this.#changes = 0;
+    this.#searched = null;
   }
 
-  /** Adds the next `LEAF_MAX` keys to the map. */
-  #mapMore(): void {
-    if (this.#unmapped === null) return;
-    this.#unmapped = this.walk(this.#unmapped, null, LEAF_MAX, (history) => {
-      this.#map.set(history.key, history);
-      return true;
-    });
-  }
-
-  #search(key: ByteString): KeyHistory | undefined {
-    const leaf = this.#leaves[this.#leafOf(key)];
-    if (leaf === undefined) return undefined;
-    const found = leaf[lowerBound(leaf, key)];
-    return found !== undefined && found.key === key ? found : undefined;
-  }
-
-  /** Inserts a new history into a leaf without adding it to the map. */
-  #restoreAt(at: number, i: number, key: ByteString): KeyHistory {
-    this.#unmapped = '';
-    const history = new KeyHistory(key);
-    this.#insertAt(at, i, history);
+  /** Makes a packed key resident. Returns undefined if the key is absent. */
+  #unpack(key: ByteString): KeyHistory | undefined {
+    const at = this.#search(key);
+    if (at < 0) return undefined;
+    const history = this.#leaf.unpack(at, key);
+    this.#resident.set(key, history);
     return history;
   }
 
-  #insert(history: KeyHistory): void {
-    const { key } = history;
-    const end = this.#leaves.length - 1;
-    const last = this.#leaves[end];
-    // New keys often arrive in ascending order, which needs no search.
-    if (last === undefined || (last[last.length - 1] as KeyHistory).key < key) {
-      this.#insertAt(end, last?.length ?? 0, history);
-      return;
+  #insert(key: ByteString, version: StoredVersion): void {
+    const at = ~this.#search(key);
+    const leaf = this.#leaf;
+    let slot: number | KeyHistory;
+    if (isPackable(key, version)) slot = leaf.pack(key, version);
+    else {
+      slot = new KeyHistory(key);
+      slot.add(version);
+      this.#resident.set(key, slot);
     }
-    const at = this.#leafOf(key);
-    this.#insertAt(at, lowerBound(this.#leaves[at] as KeyHistory[], key), history);
-  }
-
-  /** Inserts `history` at position `i` of leaf `at`, or creates the first leaf. */
-  #insertAt(at: number, i: number, history: KeyHistory): void {
+    if (!version.tombstone) leaf.adjust(1, version.main);
+    leaf.mayHaveLeases ||= version.lease !== 0n;
+    leaf.insert(at, slot);
     this.#size++;
-    const leaf = this.#leaves[at];
-    if (leaf === undefined) {
-      this.#leaves.push([history]);
-      this.#lowest.push(history.key);
-      return;
+    this.#searched = null;
+  }
+
+  /** Sets `#leaf` to the leaf of `key`, and returns the result of `Leaf.search`. */
+  #search(key: ByteString): number {
+    if (key !== this.#searched) {
+      this.#at = this.#leafOf(key).search(key);
+      this.#searched = key;
     }
-    const isAppended = i === leaf.length;
-    if (isAppended) leaf.push(history);
-    else leaf.splice(i, 0, history);
-    if (i === 0) this.#lowest[at] = history.key;
-    if (leaf.length > LEAF_MAX) this.#split(at, leaf, isAppended);
+    return this.#at;
   }
 
-  /** Splits unevenly for ascending keys, so that they leave full or nearly full leaves. */
-  #split(at: number, leaf: KeyHistory[], isAppended: boolean): void {
-    const isLast = at === this.#leaves.length - 1;
-    const upper = leaf.splice(isAppended ? LEAF_MAX : isLast ? LAST_LEAF_SPLIT : LEAF_MAX >> 1);
-    this.#leaves.splice(at + 1, 0, upper);
-    this.#lowest.splice(at + 1, 0, (upper[0] as KeyHistory).key);
-  }
-
-  /** Returns the leaf in which `key` belongs. */
-  #leafOf(key: ByteString): number {
-    return Math.max(0, lastAtOrBefore(this.#lowest, key));
+  /** Returns the leaf in which `key` belongs. Consecutive calls often return the same one. */
+  #leafOf(key: ByteString): Leaf {
+    const last = this.#leaf;
+    if (last.low <= key && (last.next === null || key < last.next.low)) return last;
+    let node: TreeNode = this.#root;
+    while (node instanceof Branch) node = node.children[node.childOf(key)] as TreeNode;
+    this.#searched = null;
+    return (this.#leaf = node as Leaf);
   }
 }
 
-/** Returns the first position in `leaf` whose key is >= `key`. */
-function lowerBound(leaf: readonly KeyHistory[], key: ByteString): number {
-  let lo = 0;
-  let hi = leaf.length;
-  while (lo < hi) {
-    const mid = (lo + hi) >>> 1;
-    if ((leaf[mid] as KeyHistory).key < key) lo = mid + 1;
-    else hi = mid;
-  }
-  return lo;
+/** A position inside a key has the revision of version `n`. At the key's start, it has none. */
+function positionOf(history: KeyHistory, n: number): VersionPosition {
+  const { key } = history;
+  return n === 0
+    ? { key, main: 0, sub: 0 }
+    : { key, main: history.mainAt(n), sub: history.subAt(n) };
 }

@@ -27,6 +27,11 @@ export class KeyMap {
     return this.#shard(key).delete(key);
   }
 
+  /** Iterates over the histories. The map may change meanwhile. */
+  *values(): Generator<KeyHistory, void, void> {
+    for (const shard of this.#shards) yield* shard.values();
+  }
+
   clear(): void {
     for (const shard of this.#shards) shard.clear();
   }

@@ -1,6 +1,6 @@
 /** Access to the store's metadata rows for backup and restore. */
 import { type EngineReader, type EngineRow, type Revision, assertLt } from '@conclave/base';
-import { decodeNumber, encodeNumber, metaRow } from '../encoding/rows.js';
+import { decodeNumber, metaRow, putMeta } from '../encoding/rows.js';
 
 /**
  * Returns the row that makes a restored store start at `revision` with all earlier revisions
@@ -9,7 +9,7 @@ import { decodeNumber, encodeNumber, metaRow } from '../encoding/rows.js';
  */
 export function bumpedRevisionRow(revision: Revision): EngineRow {
   assertLt(0, revision, 'a bumped revision');
-  return { key: metaRow('scheduled'), value: encodeNumber(revision) };
+  return putMeta('scheduled', revision);
 }
 
 /**

@@ -1,9 +1,8 @@
 /**
  * Converts the versions in an etcd database, given in revision order, to this package's rows.
  *
- * Versions are copied unchanged, and the packed index rows are derived from them. Versions that
- * survived a finished compaction go into its 'k' rows, and later ones go into 'i' rows. An
- * unfinished compaction is recorded as scheduled, and the member resumes it at startup.
+ * Versions are copied unchanged, and the packed index rows are derived from them. An unfinished
+ * compaction is recorded as scheduled, and the member resumes it at startup.
  *
  * A revision is never split across packed rows, so memory use grows with the largest revision.
  */
@@ -13,19 +12,14 @@ import {
   NUMBER_MAX,
   type Revision,
   assertLe,
-  toByteString,
 } from '@conclave/base';
-import { DecodeError, KeyValue } from '@conclave/wire';
+import { VersionPacker, decodeVersionRow } from '../encoding/packed-version.js';
 import {
-  FORMAT,
   VERSION_KIND,
-  VersionPacker,
-  encodeNumber,
   indexRow,
-  keysRow,
-  metaRow,
+  initialMeta,
   isValidVersionRow,
-  rowIsTombstone,
+  putMeta,
   rowMain,
   rowSub,
 } from '../encoding/rows.js';
@@ -48,7 +42,6 @@ export class EtcdVersionConverter {
   #rows: EngineRow[] = [];
   #main: Revision = 0;
   #sub = -1;
-  #packedRows = 0;
 
   /**
    * `leases` holds the IDs of the existing leases. A packed row ends with the revision in which it
@@ -81,20 +74,21 @@ export class EtcdVersionConverter {
     row[0] = VERSION_KIND;
     row.set(key, 1);
     if (!isValidVersionRow(row)) return 'a key version has no revision';
-    const [main, sub, tombstone] = [rowMain(row), rowSub(row), rowIsTombstone(row)];
+    const [main, sub] = [rowMain(row), rowSub(row)];
     if (!(main <= NUMBER_MAX && sub <= NUMBER_MAX)) return 'a revision is too large';
     if (main < this.#main || (main === this.#main && sub <= this.#sub)) {
       return `revision ${main} is out of order`;
     }
-    const version = decodeVersion(record);
-    if (version === null) return `cannot decode the key at revision ${main}`;
-    if (main !== this.#main) this.#begin(main);
+    const decoded = decodeVersionRow({ key: row, value: record });
+    if (decoded === null) return `cannot decode the key at revision ${main}`;
+    if (main !== this.#main && this.#packer.byteLength >= this.#packedBytes) this.#pack();
+    this.#main = main;
     this.#sub = sub;
-    const { createRevision, lease } = version;
-    const name = toByteString(version.key);
+    const { key: name, version } = decoded;
+    const { lease } = version;
     if (lease !== 0n && !this.#leases.has(lease)) this.#orphanedKeys.set(name, lease);
     else if (this.#orphanedKeys.size > 0) this.#orphanedKeys.delete(name);
-    this.#packer.add(name, main, sub, createRevision, version.version, lease, tombstone);
+    this.#packer.add(name, version);
     this.#rows.push({ key: row, value: record });
     return null;
   }
@@ -110,35 +104,14 @@ export class EtcdVersionConverter {
   end(): readonly EngineRow[] {
     this.#pack();
     const { scheduled, finished } = this.#compactions;
-    this.#rows.push({ key: metaRow('format'), value: encodeNumber(FORMAT) });
-    if (scheduled >= 0) {
-      this.#rows.push({ key: metaRow('scheduled'), value: encodeNumber(scheduled) });
-    }
-    if (finished >= 0) this.#rows.push({ key: metaRow('finished'), value: encodeNumber(finished) });
+    this.#rows.push(...initialMeta());
+    if (scheduled >= 0) this.#rows.push(putMeta('scheduled', scheduled));
+    if (finished >= 0) this.#rows.push(putMeta('finished', finished));
     return this.take();
-  }
-
-  #begin(main: Revision): void {
-    const { finished } = this.#compactions;
-    const leavesCompacted = this.#main <= finished && main > finished;
-    if (leavesCompacted || this.#packer.byteLength >= this.#packedBytes) this.#pack();
-    this.#main = main;
   }
 
   #pack(): void {
     if (this.#packer.count === 0) return;
-    const { finished } = this.#compactions;
-    const compacted = this.#main <= finished;
-    const key = compacted ? keysRow(finished, this.#packedRows++) : indexRow(this.#main);
-    this.#rows.push({ key, value: this.#packer.take() });
-  }
-}
-
-function decodeVersion(record: Uint8Array): KeyValue | null {
-  try {
-    return KeyValue.decode(record);
-  } catch (error) {
-    if (error instanceof DecodeError) return null;
-    throw error;
+    this.#rows.push({ key: indexRow(this.#main), value: this.#packer.take() });
   }
 }

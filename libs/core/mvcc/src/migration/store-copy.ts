@@ -9,9 +9,9 @@
 import { EMPTY_BYTES, type Revision, assertDefined, toByteString } from '@conclave/base';
 import type { ImportVersion } from '@conclave/wire';
 import { BUMP_MARKER_KEY } from '../key-index/key-history.js';
+import { VersionPacker, storedVersion } from '../encoding/packed-version.js';
 import { encodeRecord, encodeTombstone } from '../encoding/record.js';
 import {
-  VersionPacker,
   copiedIndexRow,
   decodeNumber,
   encodeNumber,
@@ -85,18 +85,14 @@ export class StoreCopy {
       ? acceptsBumpMarker && create === 0 && version === 0 && lease === 0n
       : tombstone || (create >= 1 && create <= main && version >= 1);
     if (sub < 0 || !isValid) return false;
-    const history = index.restore(key);
-    const { alive } = history;
-    const leased = tombstone ? 0n : lease;
-    const stored = tombstone ? 0 : create;
-    if (!history.restore(main, sub, stored, version, leased, tombstone)) return false;
-    this.#state.keyCount += (tombstone ? 0 : 1) - (alive ? 1 : 0);
     let value: Uint8Array;
     if (isMarker) value = EMPTY_BYTES;
     else if (tombstone) value = encodeTombstone(key);
     else value = encodeRecord(recordBytes, kv.key, create, main, version, kv.value, lease);
+    const stored = storedVersion(main, sub, create, version, lease, tombstone, value);
+    if (!index.add(key, stored)) return false;
     records.overlay.addRow({ type: 'put', key: versionRow(main, sub, tombstone), value });
-    this.#packer.add(key, main, sub, stored, version, leased, tombstone);
+    this.#packer.add(key, stored);
     this.#main = main;
     this.#sub = sub;
     return true;

@@ -1,36 +1,10 @@
-import { type EngineRow, type EngineSnapshot, Random, assert, encodeUtf8 } from '@conclave/base';
+import { type EngineSnapshot, Random, encodeUtf8 } from '@conclave/base';
+import { testSeed } from '@conclave/testkit';
 import { DeleteRangeRequest, PutRequest } from '@conclave/wire';
-import { type KvHasher, KvStore, VERSION_KIND, readCompactions } from '../index.js';
+import { KvStore, readCompactions } from '../index.js';
 import { StoreHarness } from '../testing/store-harness.js';
 
-/** Tests hashing as a backup uses it: the rows come from an engine snapshot. */
-const SEED = Number(process.env['SEED'] ?? 31);
-
-interface Moment {
-  readonly snapshot: EngineSnapshot;
-  readonly revision: number;
-  readonly fold: KvHasher;
-}
-
-function take(at: StoreHarness): Moment {
-  let moment: Moment | null = null;
-  at.store.whenWritten(() => {
-    const revision = at.store.writtenRevision;
-    const fold = at.store.createHasher(revision, () => undefined);
-    moment = { snapshot: at.engine.snapshot(), revision, fold };
-  });
-  at.flush();
-  assert(moment !== null, 'written');
-  return moment;
-}
-
-function versions(at: StoreHarness, snapshot: EngineSnapshot): EngineRow[] {
-  const rows = at.waitFor<readonly EngineRow[]>((done) =>
-    snapshot.scan(new Uint8Array([0]), null, 1_000, (_, found) => done(found)),
-  );
-  assert(rows.length < 1_000, 'all rows');
-  return rows.filter(({ key }) => key[0] === VERSION_KIND);
-}
+const SEED = testSeed(process.env);
 
 /** Returns the HashKV of a new store loaded from the snapshot. */
 function hashOf(at: StoreHarness, snapshot: EngineSnapshot): readonly [number, number, number] {
@@ -43,9 +17,9 @@ function hashOf(at: StoreHarness, snapshot: EngineSnapshot): readonly [number, n
   return [result.hash, result.revision, result.compactRevision];
 }
 
-test(`the hash of a snapshot's rows equals HashKV at that revision (SEED=${SEED})`, () => {
+test(`a backup's hash equals HashKV of its snapshot (SEED=${SEED})`, () => {
   const random = new Random(SEED);
-  const at = new StoreHarness({ rangeSliceRows: 5, compactionBatchRows: 4 });
+  const at = new StoreHarness({ rangeSliceRows: 1, compactionBatchRows: 4 });
   const key = (): Uint8Array => encodeUtf8(`k${random.below(12)}`);
   const writeSome = (): void => {
     for (let i = random.below(12); i >= 0; i--) {
@@ -69,22 +43,33 @@ test(`the hash of a snapshot's rows equals HashKV at that revision (SEED=${SEED}
   for (let round = 0; round < 40; round++) {
     writeSome();
     compactSome();
-    const { snapshot, revision, fold } = take(at);
-    const compacted = at.waitFor<number>((done) => readCompactions(snapshot, (_, n) => done(n)));
-    expect(compacted).toBe(fold.floor);
+    at.flush();
+    const snapshot = at.engine.snapshot();
+    const { writtenRevision: revision, compactRevision } = at.store;
+    let hash: number | null = null;
+    at.store.hashAt(revision, (result) => (hash = result));
     // Later writes and compactions must not remove versions that the hash needs.
     writeSome();
     compactSome();
-    at.flush();
-    for (let i = 0; i < 40; i++) {
-      at.store.compactionStep();
-      at.tasks.run();
-    }
-    at.waitFor<null>((done) => fold.begin(() => done(null)));
-    const rows = versions(at, snapshot);
-    for (let i = 0; i < rows.length; i += 3) fold.add(rows.slice(i, i + 3));
-    expect([fold.end(), revision, fold.floor]).toEqual(hashOf(at, snapshot));
+    at.tasks.run();
+    const compacted = at.waitFor<number>((done) => readCompactions(snapshot, (_, n) => done(n)));
+    expect(compacted).toBe(compactRevision);
+    expect([hash, revision, compactRevision]).toEqual(hashOf(at, snapshot));
     snapshot.release();
     if (random.below(3) === 0) at.compactFully();
   }
+});
+
+test('HashKV and compaction read no records', () => {
+  const at = new StoreHarness({ cacheBytesMax: 0 });
+  for (let i = 0; i < 20; i++) {
+    at.write({ type: 'put', request: PutRequest.create({ key: encodeUtf8(`k${i % 7}`) }) });
+  }
+  at.flush();
+  const reads = [jest.spyOn(at.engine, 'get'), jest.spyOn(at.engine, 'scan')];
+  at.store.compact(15);
+  at.compactFully();
+  expect(at.store.compactionHashes).toHaveLength(1);
+  expect(at.hashKv(0).ok).toBe(true);
+  for (const read of reads) expect(read).not.toHaveBeenCalled();
 });

@@ -1,107 +1,103 @@
 /**
  * Computes HashKV exactly as etcd does: CRC-32C over the bytes `key`, followed by the row key and
- * value of each included version in revision order. At revision R with compact revision C:
+ * record of each included version in revision order. At revision R with compact revision C:
  *
  * - If C < main <= R, the version is included, even if it is a tombstone.
  * - If main <= C, the version is included only if it is its key's live value at R. If no key at all
  *   is live at R, it is included if it is its key's live value at C.
  *
- * The hash therefore does not depend on the progress of physical compaction. `KvHasher` hashes rows
- * that its caller supplies, and `readHash` reads the rows from the store.
+ * The hash therefore does not depend on the progress of physical compaction. No record is read:
+ * the checksum of a concatenation follows from the checksums and sizes of its parts, which the key
+ * index holds. The scrub (scrub.ts) verifies the stored records against the same checksums.
  */
-import { type EngineRow, type Revision, crc32c, encodeUtf8, toByteString } from '@conclave/base';
+import type { Revision } from '@conclave/base';
+import { FIRST_VERSION, type VersionPosition } from '../key-index/key-index.js';
+import { type StoreState, sliceLeaves } from '../state.js';
+import type { StoredVersion } from '../types.js';
 import type { ActiveRead } from './active-reads.js';
-import { recordKey } from '../encoding/record.js';
-import { RevisionScan } from './revision-scan.js';
-import { rowIsTombstone, rowMain, rowSub } from '../encoding/rows.js';
-import type { StoreState } from '../state.js';
+import { ChecksumTable } from './checksum-table.js';
 
-/** The initial hash value, which is also the result for a negative revision. */
-const SEED = crc32c(encodeUtf8('key'));
+/** One event-loop iteration processes this many times `rangeSliceRows` versions. */
+const SLICE_FACTOR = 8;
 
-const WALK_FACTOR = 16;
-
-export class KvHasher implements ActiveRead {
-  /** The compact revision used for the hash. Later compactions wait until `end`. */
-  readonly floor: Revision;
+/** Runs one computation at a time, because each needs memory for all versions. */
+export class HashQueue {
   readonly #state: StoreState;
-  readonly #revision: Revision;
-  /** Called if a snapshot replaces the state, which invalidates the hash. */
-  readonly #replaced: () => void;
-  #hash = SEED;
-  #anyAlive = false;
+  readonly #reads: HashRead[] = [];
 
-  /** Blocks physical compaction until `end`. */
-  constructor(
-    state: StoreState,
-    revision: Revision,
-    compactRevision: Revision,
-    replaced: () => void,
-  ) {
+  constructor(state: StoreState) {
     this.#state = state;
-    this.#revision = revision;
-    this.floor = compactRevision;
-    this.#replaced = replaced;
-    state.reads.add(this);
   }
 
-  /** Call once. Rows may be added after `ready` is called. */
-  begin(ready: () => void): void {
-    if (this.floor < 0) ready();
-    else this.#findAlive('', ready);
+  /**
+   * Computes the hash at `revision`. Physical compaction above `compactRevision` waits meanwhile.
+   * `done` is called asynchronously, with null if a snapshot has replaced the state.
+   */
+  add(revision: Revision, compactRevision: Revision, done: (hash: number | null) => void): void {
+    const steps = hashSteps(this.#state, revision, compactRevision);
+    const read = { floor: compactRevision, steps, done, restart: () => undefined };
+    this.#state.reads.add(read);
+    if (this.#reads.push(read) === 1) this.#schedule();
   }
 
-  /** Adds stored versions up to the hashed revision. They must be in revision order. */
-  add(rows: readonly EngineRow[]): void {
-    let hash = this.#hash;
-    for (const row of rows) {
-      if (rowMain(row.key) <= this.floor && !this.#counts(row)) continue;
-      hash = crc32c(row.key, hash, 1);
-      hash = crc32c(row.value, hash);
+  /** Abandons all computations. Call this when the state is discarded. */
+  clear(): void {
+    for (const read of this.#reads.splice(0)) {
+      this.#state.reads.remove(read);
+      this.#state.scheduler.yieldTo(() => read.done(null));
     }
-    this.#hash = hash;
   }
 
-  /** Unblocks compaction and returns the hash. */
-  end(): number {
-    this.#state.reads.remove(this);
-    return this.#hash;
-  }
-
-  restart(): void {
-    this.#replaced();
-  }
-
-  #findAlive(from: string, ready: () => void): void {
-    const { index, options, records } = this.#state;
-    const next = index.walk(from, null, options.rangeSliceRows * WALK_FACTOR, (history) => {
-      this.#anyAlive = history.aliveAt(this.#revision) >= 0;
-      return !this.#anyAlive;
+  #schedule(): void {
+    const { records, reads } = this.#state;
+    records.yieldTo(records.epoch, () => {
+      const read = this.#reads[0] as HashRead;
+      const step = read.steps.next();
+      if (step.done === true) this.#reads.shift();
+      if (this.#reads.length > 0) this.#schedule();
+      if (step.done !== true) return;
+      reads.remove(read);
+      read.done(step.value);
     });
-    if (next === null) ready();
-    else records.yieldTo(records.epoch, () => this.#findAlive(next, ready));
-  }
-
-  /** Reports whether a version at or below the compact revision is included. */
-  #counts(row: EngineRow): boolean {
-    if (rowIsTombstone(row.key)) return false;
-    const history = this.#state.index.get(toByteString(recordKey(row.value)));
-    if (history === undefined) return false;
-    const at = history.aliveAt(this.#anyAlive ? this.#revision : this.floor);
-    if (at < 0) return false;
-    return history.mainAt(at) === rowMain(row.key) && history.subAt(at) === rowSub(row.key);
   }
 }
 
-/** Computes HashKV from the store's own rows. `done` receives null if the state is replaced. */
-export function readHash(
-  state: StoreState,
+interface HashRead extends ActiveRead {
+  readonly steps: Generator<void, number, void>;
+  done(hash: number | null): void;
+}
+
+function* hashSteps(
+  { index, options }: StoreState,
   revision: Revision,
   compactRevision: Revision,
-  done: (hash: number | null) => void,
-): void {
-  const hasher = new KvHasher(state, revision, compactRevision, () => done(null));
-  const add = (rows: readonly EngineRow[]): void => hasher.add(rows);
-  const end = (): void => done(hasher.end());
-  hasher.begin(() => new RevisionScan(state, 0, revision + 1, add, end).step());
+): Generator<void, number, void> {
+  const slice = options.rangeSliceRows * SLICE_FACTOR;
+  let counted = index.count('', null, revision, 1);
+  while (counted.count === 0 && counted.next !== null) {
+    yield;
+    counted = index.count(counted.next, null, revision, sliceLeaves(options));
+  }
+  const liveAt = counted.count > 0 ? revision : compactRevision;
+  const table = new ChecksumTable(index.versions);
+  let visited = 0;
+  /** `until` is the revision of the key's next version. */
+  const visit = (version: StoredVersion, until: Revision): boolean => {
+    const { main } = version;
+    const isIncluded = main > compactRevision || (!version.tombstone && until > liveAt);
+    if (main <= revision && isIncluded) table.add(version);
+    return ++visited % slice !== 0;
+  };
+  let position: VersionPosition | null = FIRST_VERSION;
+  while (position !== null) {
+    position = index.scan(position, {
+      packed: (version) => visit(version, Number.MAX_SAFE_INTEGER),
+      resident(history, i) {
+        const until = i + 1 < history.length ? history.mainAt(i + 1) : Number.MAX_SAFE_INTEGER;
+        return visit(history.stored(i), until);
+      },
+    });
+    if (position !== null) yield;
+  }
+  return yield* table.hash(slice);
 }

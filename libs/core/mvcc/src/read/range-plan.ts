@@ -22,6 +22,7 @@ import {
 } from '@conclave/base';
 import { type RangeRequest, SortOrder, SortTarget } from '@conclave/wire';
 import type { KeyHistory } from '../key-index/key-history.js';
+import type { KeyIndex } from '../key-index/key-index.js';
 import type { KeyGlob } from '../ranges/key-glob.js';
 import { keyRangeOf } from '../ranges/key-range.js';
 import { encodeRecord } from '../encoding/record.js';
@@ -136,6 +137,30 @@ export class RangeSelection {
 
   get collecting(): boolean {
     return this.#collected < this.#plan.collectMax;
+  }
+
+  /**
+   * Visits up to `max` keys of the plan's range, starting at `from`. Keys after the last collected
+   * row are only counted, in up to `leavesMax` leaves. Returns the key to continue from, or null.
+   */
+  advance(index: KeyIndex, from: ByteString, max: number, leavesMax = max): ByteString | null {
+    const { point, range, glob } = this.#plan;
+    if (point) {
+      const history = index.get(from);
+      if (history !== undefined) this.visit(history);
+      return null;
+    }
+    const end = range?.end ?? null;
+    let uncollected: ByteString | null = null;
+    const next = index.walk(from, end, max, (history) => {
+      if (this.collecting || glob !== null) this.visit(history);
+      else uncollected = history.key;
+      return uncollected === null;
+    });
+    if (uncollected === null) return next;
+    const rest = index.count(uncollected, end, this.#revision, leavesMax);
+    this.count += rest.count;
+    return rest.next;
   }
 
   visit(history: KeyHistory): void {

@@ -6,24 +6,27 @@
  * revision is fixed at the start, and physical compaction above it waits for the read
  * (active-reads.ts).
  */
-import { EMPTY_BYTES, type Revision, sortSliced } from '@conclave/base';
+import { type ByteString, EMPTY_BYTES, type Revision, sortSliced } from '@conclave/base';
 import { SortTarget } from '@conclave/wire';
 import { type RangePlan, type RangeRow, RangeSelection, keyOnly, rowOrder } from './range-plan.js';
 import type { ActiveRead } from './active-reads.js';
 import { recordValue } from '../encoding/record.js';
 import { ChunkedBody } from '../encoding/chunked-body.js';
 import { rangeBody } from '../encoding/response.js';
-import type { StoreState } from '../state.js';
+import { type StoreState, sliceLeaves } from '../state.js';
 import type { MvccErrorCode, RangeResult } from '../types.js';
 
 /** Responses of this size or more are chunked, if the caller accepts that. */
 const CHUNKED_BYTES_MIN = 64 * 1024;
 
-/** The rows of one response that may enter the record cache. The rest go to the range cache. */
-const CACHED_ROWS = 10_000;
+/** The engine reads further slices while one is being copied into the response. */
+const SLICES_IN_FLIGHT = 4;
 
-/** A slice can cover this many times more keys if they are only counted. */
-const COUNT_FACTOR = 16;
+interface Slice {
+  /** Null until they have been read. */
+  records: readonly Uint8Array[] | null;
+  readonly isLast: boolean;
+}
 
 /** Resolves a requested revision, where 0 or less means the current one, or returns an error. */
 export function readRevision(state: StoreState, requested: Revision): Revision | MvccErrorCode {
@@ -82,6 +85,11 @@ export class RangeRead implements ActiveRead {
   #chunked: ChunkedBody | null = null;
   /** The number of rows added to the response. */
   #emitted = 0;
+  #hasMore = false;
+  /** The slices that are not yet in the response, in order. */
+  #slices: Slice[] = [];
+  /** Produces the next slice once fewer are in flight. */
+  #nextSlice: (() => void) | null = null;
 
   /**
    * `fixed` overrides the request's revision, and the caller must protect it from compaction.
@@ -109,6 +117,9 @@ export class RangeRead implements ActiveRead {
     this.#bytes = 0;
     this.#chunked = null;
     this.#emitted = 0;
+    this.#hasMore = false;
+    this.#slices = [];
+    this.#nextSlice = null;
     const revision = this.#fixed ?? readRevision(state, this.#plan.request.revision);
     if (typeof revision === 'string') {
       this.#done({ ok: false, code: revision });
@@ -118,41 +129,20 @@ export class RangeRead implements ActiveRead {
     this.#revision = state.revision;
     this.#selection = new RangeSelection(this.#plan, revision);
     if (this.#fixed === null) state.reads.add(this);
-    if (this.#plan.range === null) this.#finish(false);
-    else if (this.#plan.point) this.#point();
+    if (this.#plan.range === null) this.#finish();
     else this.#walk(this.#plan.range.key);
   }
 
-  #point(): void {
-    const range = this.#plan.range;
-    const history = range === null ? undefined : this.#state.index.get(range.key);
-    if (history !== undefined) this.#selection.visit(history);
-    this.#walked(null);
-  }
-
-  #walk(from: string): void {
-    const { index, options } = this.#state;
+  #walk(from: ByteString): void {
     const selection = this.#selection;
-    const end = this.#plan.range?.end ?? null;
-    const isCheap = !selection.collecting && this.#plan.glob === null;
-    const max = isCheap ? options.rangeSliceRows * COUNT_FACTOR : this.#sliceRows;
-    const next = index.walk(from, end, max, (history) => {
-      selection.visit(history);
-      return true;
-    });
-    this.#walked(next);
-  }
-
-  /** Continues after one slice of the walk. `next` is the key at which the walk resumes. */
-  #walked(next: string | null): void {
+    const { index, options } = this.#state;
+    const next = selection.advance(index, from, this.#sliceRows, sliceLeaves(options));
     if (this.#plan.natural) {
-      this.#emit(this.#selection.take(), () => {
-        if (next === null) this.#finish(this.#selection.collected > this.#limit);
-        else this.#later(() => this.#walk(next));
-      });
+      this.#hasMore = selection.collected > this.#limit;
+      this.#emit(selection.take(), next === null ? null : () => this.#walk(next));
     } else if (next !== null) this.#later(() => this.#walk(next));
-    else if (this.#plan.target === SortTarget.VALUE) this.#values(this.#selection.rows, 0);
-    else this.#sort(this.#selection.rows);
+    else if (this.#plan.target === SortTarget.VALUE) this.#values(selection.rows, 0);
+    else this.#sort(selection.rows);
   }
 
   /** Rows per event-loop iteration. Value sizes do not matter if no values are read. */
@@ -187,41 +177,56 @@ export class RangeRead implements ActiveRead {
     const epoch = this.#epoch;
     sortSliced(rows, rowOrder(this.#plan), this.#state.scheduler, (sorted) => {
       if (epoch !== this.#state.records.epoch) return;
-      const more = sorted.length > this.#limit;
-      if (more) sorted.length = this.#limit;
-      this.#emitFrom(sorted, 0, more);
+      this.#hasMore = sorted.length > this.#limit;
+      if (this.#hasMore) sorted.length = this.#limit;
+      this.#emitFrom(sorted, 0);
     });
   }
 
-  #emitFrom(rows: RangeRow[], from: number, more: boolean): void {
+  #emitFrom(rows: RangeRow[], from: number): void {
     const slice = rows.slice(from, from + this.#sliceRows);
-    this.#emit(slice, () => {
-      const next = from + slice.length;
-      if (next >= rows.length) this.#finish(more);
-      else this.#later(() => this.#emitFrom(rows, next, more));
-    });
+    const next = from + slice.length;
+    this.#emit(slice, next >= rows.length ? null : () => this.#emitFrom(rows, next));
   }
 
-  /** Adds rows to the response, up to the limit. */
-  #emit(rows: RangeRow[], then: () => void): void {
+  /**
+   * Adds a slice of rows to the response, up to the limit. `next` produces the following slice, or
+   * is null for the last one. It runs without waiting for this slice's records.
+   */
+  #emit(rows: RangeRow[], next: (() => void) | null): void {
     const remaining = this.#limit - this.#emitted;
     if (rows.length > remaining) rows.length = remaining;
+    const isLarge = next !== null || this.#emitted > 0;
     this.#emitted += rows.length;
-    if (this.#plan.request.keysOnly) {
-      for (const row of rows) this.#add(keyOnly(this.#state, this.#plan, row));
-      then();
-      return;
-    }
-    if (rows[0]?.record != null) {
-      for (const row of rows) this.#add(row.record as Uint8Array);
-      then();
-      return;
-    }
-    const add = (records: readonly Uint8Array[]): void => {
-      for (let i = 0; i < records.length; i++) this.#add(records[i] as Uint8Array);
-      then();
+    const slice: Slice = { records: null, isLast: next === null };
+    this.#slices.push(slice);
+    this.#nextSlice = next;
+    const arrived = (records: readonly Uint8Array[]): void => {
+      slice.records = records;
+      this.#drain();
     };
-    this.#state.records.fetch(rows, add, this.#emitted >= CACHED_ROWS);
+    const state = this.#state;
+    if (this.#plan.request.keysOnly) arrived(rows.map((row) => keyOnly(state, this.#plan, row)));
+    else if (rows[0]?.record != null) arrived(rows.map((row) => row.record as Uint8Array));
+    else state.records.fetch(rows, arrived, isLarge);
+    this.#readAhead();
+  }
+
+  /** Adds the slices that have arrived, in order. */
+  #drain(): void {
+    for (let slice = this.#slices[0]; slice?.records != null; slice = this.#slices[0]) {
+      this.#slices.shift();
+      for (const record of slice.records) this.#add(record);
+      if (slice.isLast) return this.#finish();
+    }
+    this.#readAhead();
+  }
+
+  #readAhead(): void {
+    const next = this.#nextSlice;
+    if (next === null || this.#slices.length >= SLICES_IN_FLIGHT) return;
+    this.#nextSlice = null;
+    this.#later(next);
   }
 
   #add(record: Uint8Array): void {
@@ -238,7 +243,8 @@ export class RangeRead implements ActiveRead {
     this.#state.records.yieldTo(this.#epoch, task);
   }
 
-  #finish(more: boolean): void {
+  #finish(): void {
+    const more = this.#hasMore;
     this.#state.reads.remove(this);
     const count = this.#selection.count;
     const revision = this.#revision;

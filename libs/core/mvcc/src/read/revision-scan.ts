@@ -9,10 +9,10 @@ import type { EngineRow, Revision } from '@conclave/base';
 import { failureText } from '../records/record-store.js';
 import { rowAfter, versionRowsFrom } from '../encoding/rows.js';
 import type { StoreState } from '../state.js';
+import { FIRST_PAGE_ROWS, nextPageRows } from './page-size.js';
 
 /** Target page size. A single value may be larger. */
 const PAGE_BYTES = 1024 * 1024;
-const PAGE_ROWS_FIRST = 16;
 /** Larger pages were measured to be no faster, and overshoot when large rows follow small ones. */
 const PAGE_ROWS_MAX = 128;
 
@@ -42,7 +42,7 @@ export class RevisionScan {
     this.#page = page;
     this.#end = end;
     this.#epoch = state.records.epoch;
-    this.#rowsMax = Math.min(PAGE_ROWS_FIRST, state.options.rangeSliceRows);
+    this.#rowsMax = Math.min(FIRST_PAGE_ROWS, state.options.rangeSliceRows);
   }
 
   /** Call from `page` to stop the scan. `end` is not called. */
@@ -73,19 +73,12 @@ export class RevisionScan {
         this.#from = null;
       } else {
         this.#from = rowAfter(last.key);
+        const rowsMax = Math.min(PAGE_ROWS_MAX, this.#state.options.rangeSliceRows);
+        this.#rowsMax = nextPageRows(rows, PAGE_BYTES, rowsMax);
       }
-      this.#adapt(rows);
       this.#page(rows);
       this.#later();
     });
-  }
-
-  #adapt(rows: readonly EngineRow[]): void {
-    let bytes = 0;
-    for (const row of rows) bytes += row.key.length + row.value.length;
-    const fitting = Math.ceil((PAGE_BYTES / Math.max(1, bytes)) * rows.length);
-    const most = Math.min(4 * this.#rowsMax, PAGE_ROWS_MAX, this.#state.options.rangeSliceRows);
-    this.#rowsMax = Math.max(1, Math.min(fitting, most));
   }
 
   /** Reads a page of complete revisions from the overlay. */

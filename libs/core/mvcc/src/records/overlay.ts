@@ -9,13 +9,9 @@
  * The buffered revisions are consecutive. At most one batch is in flight.
  */
 import { type ByteString, type EngineOp, type Revision, assert, assertEq } from '@conclave/base';
-import {
-  type EnginePut,
-  VersionPacker,
-  indexRow,
-  rowIsTombstone,
-  versionRow,
-} from '../encoding/rows.js';
+import { VersionPacker } from '../encoding/packed-version.js';
+import { type EnginePut, indexRow, rowIsTombstone, versionRow } from '../encoding/rows.js';
+import type { StoredVersion } from '../types.js';
 import { Slab } from '../encoding/slab.js';
 import type { WriteCache } from './write-cache.js';
 
@@ -99,17 +95,9 @@ export class Overlay {
     return this.#versions(main).row(main, sub)?.value ?? null;
   }
 
-  /** Adds a version. Sub revisions count up from 0. A tombstone has `version` and `create` 0. */
-  add(
-    key: ByteString,
-    main: Revision,
-    sub: number,
-    create: Revision,
-    version: number,
-    lease: bigint,
-    record: Uint8Array,
-  ): void {
-    const tombstone = version === 0;
+  /** Adds a version. Sub revisions count up from 0. */
+  add(key: ByteString, version: StoredVersion, record: Uint8Array): void {
+    const { main, sub, tombstone } = version;
     const pending = this.#pending;
     const last = pending.last;
     if (sub === 0) {
@@ -121,7 +109,7 @@ export class Overlay {
     }
     const row = versionRow(main, sub, tombstone, this.#keys);
     pending.rows.push({ type: 'put', key: row, value: record });
-    this.#packer.add(key, main, sub, create, version, lease, tombstone);
+    this.#packer.add(key, version);
     this.#pendingBytes += record.length + key.length + ROW_OVERHEAD_BYTES;
   }
 

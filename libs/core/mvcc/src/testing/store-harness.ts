@@ -1,5 +1,11 @@
 /** Wraps a KvStore on an in-memory engine with synchronous methods for tests. */
-import { type ByteString, assert } from '@conclave/base';
+import {
+  type ByteString,
+  EMPTY_BYTES,
+  type EngineOp,
+  type EngineRow,
+  assert,
+} from '@conclave/base';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import type { RangeRequest, TxnRequest } from '@conclave/wire';
 import {
@@ -11,6 +17,8 @@ import {
   type RangeResult,
   type WriteRequest,
   type WriteResult,
+  legacyRows,
+  rowAfter,
 } from '../index.js';
 
 export class StoreHarness {
@@ -95,6 +103,32 @@ export class StoreHarness {
   compactFully(): void {
     while (this.store.compactionStep()) this.tasks.run();
     this.flush();
+  }
+
+  /** Replaces the engine with a durable copy in format 1, read in pages of `pageRows`. */
+  downgrade(pageRows = 7): void {
+    const view = legacyRows(this.engine);
+    const ops: EngineOp[] = [];
+    for (let from: Uint8Array | null = EMPTY_BYTES; from !== null;) {
+      const lo: Uint8Array = from;
+      const rows = this.#run<readonly EngineRow[]>((done) =>
+        view.scan(lo, null, pageRows, (_, found) => done(found)),
+      );
+      for (const row of rows) ops.push({ type: 'put', ...row });
+      const last = rows[pageRows - 1];
+      from = last === undefined ? null : rowAfter(last.key);
+    }
+    const engine = new MemoryEngine(this.tasks);
+    this.#run((done) => engine.write(ops, () => engine.flush(done)));
+    this.engine = engine;
+  }
+
+  #run<T>(start: (done: (result: T) => void) => void): T {
+    const results: T[] = [];
+    start((result) => results.push(result));
+    this.tasks.run();
+    assert(results.length === 1, 'the operation completes');
+    return results[0] as T;
   }
 
   /** Simulates a restart. Writes since the last `flush` are lost. */

@@ -8,6 +8,7 @@
 import {
   type ByteString,
   type Revision,
+  assert,
   assertDefined,
   assertEq,
   keyHash,
@@ -23,6 +24,7 @@ import { DeletedEvent } from './deleted-event.js';
 import type { KeyHistory } from '../key-index/key-history.js';
 import { keyRangeOf } from '../ranges/key-range.js';
 import { type RangeRow, RangeSelection, keyOnly, planRange, rowOrder } from '../read/range-plan.js';
+import { storedVersion } from '../encoding/packed-version.js';
 import { encodeRecord, encodeTombstone, recordKey, recordValue } from '../encoding/record.js';
 import {
   ResponseField,
@@ -34,7 +36,7 @@ import {
 } from '../encoding/response.js';
 import type { StoreState } from '../state.js';
 import type { TxnPath } from './txn-path.js';
-import type { KeyRange, LeaseMove, MvccEvent, Version } from '../types.js';
+import type { KeyRange, LeaseMove, MvccEvent, StoredVersion, Version } from '../types.js';
 
 export class WriteTxn {
   readonly events: MvccEvent[] = [];
@@ -59,9 +61,8 @@ export class WriteTxn {
   put(request: PutRequest): Uint8Array | null {
     this.#state.counts.puts++;
     const key = toByteString(request.key);
-    const history = this.#state.index.getOrCreate(key);
-    const at = history.aliveAt(this.#main);
-    const before = at < 0 ? null : history.version(at);
+    const history = this.#state.index.get(key);
+    const before = history?.alive === true ? history.version(history.length - 1) : null;
     let previous: Uint8Array | null = null;
     if (before !== null && (request.prevKv || request.ignoreValue)) {
       previous = this.#state.records.now(before.main, before.sub);
@@ -80,12 +81,11 @@ export class WriteTxn {
       value,
       lease,
     );
-    const settled = this.#eventPrevious(history, before);
+    const settled = history === undefined ? null : this.#eventPrevious(history, before);
     const main = this.#main;
     const sub = this.#sub++;
-    history.put(main, sub, lease);
+    this.#store(key, storedVersion(main, sub, create, version, lease, false, record), record);
     this.#invalidate(request.key);
-    this.#state.records.overlay.add(key, main, sub, create, version, lease, record);
     this.events.push({
       type: 'put',
       key,
@@ -95,7 +95,6 @@ export class WriteTxn {
       create,
       previous: settled,
     });
-    if (before === null) this.#state.keyCount++;
     this.#moveLease(key, before === null ? 0n : before.lease, lease);
     return request.prevKv ? previous : null;
   }
@@ -162,15 +161,7 @@ export class WriteTxn {
     const revision = request.revision > 0 ? request.revision : this.revision;
     const selection = new RangeSelection(plan, revision);
     const { index, records, bodies } = this.#state;
-    if (plan.range !== null && plan.point) {
-      const history = index.get(plan.range.key);
-      if (history !== undefined) selection.visit(history);
-    } else if (plan.range !== null) {
-      index.walk(plan.range.key, plan.range.end, Number.MAX_SAFE_INTEGER, (history) => {
-        selection.visit(history);
-        return true;
-      });
-    }
+    if (plan.range !== null) selection.advance(index, plan.range.key, Number.MAX_SAFE_INTEGER);
     const rows: RangeRow[] = selection.rows;
     if (!plan.natural) {
       if (plan.target === SortTarget.VALUE) {
@@ -208,12 +199,15 @@ export class WriteTxn {
     const settled = this.#eventPrevious(history, before);
     const main = this.#main;
     const sub = this.#sub++;
-    history.tombstone(main, sub);
+    this.#store(key, storedVersion(main, sub, 0, 0, 0n, true, record), record);
     this.#invalidate(recordKey(record));
-    this.#state.records.overlay.add(key, main, sub, 0, 0, 0n, record);
     this.events.push(new DeletedEvent(key, main, sub, record, settled));
-    this.#state.keyCount--;
     this.#moveLease(key, before.lease, 0n);
+  }
+
+  #store(key: ByteString, version: StoredVersion, record: Uint8Array): void {
+    assert(this.#state.index.add(key, version), 'write: the version follows the previous one');
+    this.#state.records.overlay.add(key, version, record);
   }
 
   #invalidate(key: Uint8Array): void {

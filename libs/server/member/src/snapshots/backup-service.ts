@@ -6,7 +6,7 @@ import {
   type Revision,
   hexId,
 } from '@conclave/base';
-import { type KvHasher, readCompactions } from '@conclave/mvcc';
+import { readCompactions } from '@conclave/mvcc';
 import {
   type BackupHeader,
   type BackupPoint,
@@ -15,7 +15,6 @@ import {
   CONCLAVE_BUCKET,
   CONCLAVE_KEY_FORM,
   type Throttle,
-  type RowHash,
   type Sha256,
 } from '@conclave/snapshot';
 import {
@@ -73,7 +72,6 @@ export function createBackups(ports: BackupServicePorts): Backups {
       backupsMax: 4,
       retentionTicks: 600,
       stallTicksMax: 3_000,
-      hashTicksMax: 6_000,
       chunkBytes: 32 * KIB,
     },
     {
@@ -103,29 +101,26 @@ function capture(
     const engine = ports.engine();
     const snapshot = engine.snapshot();
     const revision = store.writtenRevision;
-    const fold = store.createHasher(revision, () => hash.replace());
-    const hash = rowHash(fold);
-    const head = createHeader(ports, revision, fold.floor);
-    const abandon = (): void => {
-      hash.end();
-      snapshot.release();
-    };
-    readCompactions(snapshot, (failure, compactRevision) => {
-      // A compaction may be applied but not yet written to the engine.
-      const moved = compactRevision !== fold.floor;
-      if (failure === null && moved && attempt < ATTEMPTS_MAX) {
-        abandon();
-        end();
-        return capture(ports, attempt + 1, begin, done);
-      }
+    const head = createHeader(ports, revision, store.compactRevision);
+    store.hashAt(revision, (hash) => {
       const finish: PointDone = (error, point) => {
-        if (point === null) abandon();
+        if (point === null) snapshot.release();
         done(error, point === null ? null : { ...point, hash });
         end();
       };
-      if (failure !== null) finish(failure, null);
-      else if (moved) finish('a compaction is in progress; try again later', null);
-      else readPoint(engine, snapshot, head, finish);
+      readCompactions(snapshot, (failure, compactRevision) => {
+        // A compaction may have been applied but not yet written to the engine.
+        const moved = compactRevision !== head.compactRevision;
+        if (failure !== null) finish(failure, null);
+        else if (!moved) readPoint(engine, snapshot, head, finish);
+        else if (attempt === ATTEMPTS_MAX)
+          finish('a compaction is in progress; try again later', null);
+        else {
+          snapshot.release();
+          end();
+          capture(ports, attempt + 1, begin, done);
+        }
+      });
     });
   });
 }
@@ -178,21 +173,5 @@ function createHeader(
       peerURLs,
       isLearner,
     })),
-  };
-}
-
-/** Wraps the store's hash so that it returns null if the state was replaced meanwhile. */
-function rowHash(fold: KvHasher): RowHash & { replace(): void } {
-  let replaced = false;
-  return {
-    begin: (ready) => fold.begin(ready),
-    add: (rows) => fold.add(rows),
-    end: () => {
-      const hash = fold.end();
-      return replaced ? null : hash;
-    },
-    replace: () => {
-      replaced = true;
-    },
   };
 }

@@ -16,7 +16,6 @@ import {
   CONCLAVE_KEY_FORM,
 } from './backup-format.js';
 import type { BackupReader } from './backup-reader.js';
-import type { RowHash } from './backup.js';
 import { type BackupOpenError, Backups } from './backups.js';
 import { NO_THROTTLE, type Throttle } from '../types.js';
 
@@ -59,12 +58,10 @@ class BackedUpState {
   takes = true;
   /** Scales the engine's size estimate. Below 1, the estimate is too low. */
   result = 1;
-  /** Counts the calls to the hash. */
-  readonly hashed = { begun: 0, rows: 0, ended: 0 };
   hashes = false;
   throttle: Throttle = NO_THROTTLE;
   readonly backups = new Backups(
-    { backupsMax: 2, retentionTicks: 10, stallTicksMax: 30, hashTicksMax: 50, chunkBytes: 4_000 },
+    { backupsMax: 2, retentionTicks: 10, stallTicksMax: 30, chunkBytes: 4_000 },
     {
       take: (begin, done) => {
         if (!this.takes) return;
@@ -73,7 +70,7 @@ class BackedUpState {
         const head = { ...HEAD, id: (++this.made).toString(16) };
         const snapshot = this.engine.snapshot();
         this.tasks.yieldTo(() => {
-          const hash = this.hashes ? this.#hash() : null;
+          const hash = this.hashes ? 77 : null;
           this.engine.measure((_, { rows, bytes }) => {
             const held = { rows: rows * this.result, bytes: bytes * this.result };
             done(null, {
@@ -98,20 +95,6 @@ class BackedUpState {
       throttle: (bytes, resume) => this.throttle(bytes, resume),
     },
   );
-
-  #hash(): RowHash {
-    return {
-      begin: (ready) => {
-        this.hashed.begun++;
-        this.tasks.yieldTo(ready);
-      },
-      add: (rows) => void (this.hashed.rows += rows.length),
-      end: () => {
-        this.hashed.ended++;
-        return 77;
-      },
-    };
-  }
 
   fill(rows: number, salt = 0): void {
     const ops: EngineOp[] = [];
@@ -289,36 +272,16 @@ test('the remaining size is correct from the first chunk on', () => {
   expect(new Set(left)).toEqual(new Set([got]));
 });
 
-test('each row is hashed once, however often the file is read', () => {
+test('the trailer has the hash and counts each row once, however often the file is read', () => {
   const state = new BackedUpState();
   state.hashes = true;
   state.fill(300);
   const reader = state.open();
   for (let i = 0; i < 5; i++) state.chunk(reader);
   const file = state.rest(state.open({ id: '1', offset: 0 }));
-  expect(state.hashed).toEqual({ begun: 1, rows: 300, ended: 1 });
   expect(parseBackup(file).sum).toEqual({ versions: 300, hash: 77 });
   state.rest(reader);
   state.backups.close(reader, false);
-  expect(state.hashed).toEqual({ begun: 1, rows: 300, ended: 1 });
-});
-
-test('hashing is abandoned after its time limit or when the backup is dropped', () => {
-  const state = new BackedUpState();
-  state.hashes = true;
-  state.fill(300);
-  const slow = state.open();
-  for (let i = 0; i < 50; i++) {
-    state.backups.tick();
-    if (i % 10 === 0) state.chunk(slow);
-  }
-  expect(state.hashed.ended).toBe(1);
-  state.rest(slow);
-  expect(parseBackup(slow.sha256).sum).toEqual({ versions: 300, hash: null });
-  const broken = state.open();
-  state.chunk(broken);
-  state.backups.close(broken, false);
-  expect(state.hashed).toMatchObject({ begun: 2, ended: 2 });
 });
 
 test('a download cannot resume beyond what was read', () => {

@@ -3,9 +3,9 @@
  *
  * The file's size is in its first page, so it is fixed from the engine's estimate before any row is
  * read, and unused space becomes free pages. Every reader encodes the same leaves from the rows.
- * The first reader to reach a leaf records it for the branch pages and adds its rows to HashKV, and
- * the furthest reader updates the SHA-256. A client can therefore resume at any offset that was
- * already read, as long as the backup is retained.
+ * The first reader to reach a leaf records it for the branch pages, and the furthest reader updates
+ * the SHA-256. A client can therefore resume at any offset that was already read, as long as the
+ * backup is retained.
  *
  * Invariants: leaves are recorded in order and without gaps. Each byte is hashed once. The engine
  * snapshot is released once, with no scan in flight.
@@ -13,7 +13,6 @@
 import {
   type ByteString,
   EMPTY_BYTES,
-  type EngineRow,
   type EngineSnapshot,
   assert,
   assertEq,
@@ -33,14 +32,6 @@ import {
 } from './backup-format.js';
 import type { BackupSection, Leaf, LeafMark } from './leaf-source.js';
 
-/** Computes HashKV from the rows that the backup reads anyway. Implemented by `mvcc`. */
-export interface RowHash {
-  begin(ready: () => void): void;
-  add(rows: readonly EngineRow[]): void;
-  /** Returns null if the state was replaced meanwhile. */
-  end(): number | null;
-}
-
 /** Implemented by the app, because pure packages cannot use node:crypto. */
 export interface Sha256 {
   update(bytes: Uint8Array): void;
@@ -51,8 +42,8 @@ export interface Sha256 {
 export interface BackupPoint {
   readonly snapshot: EngineSnapshot;
   readonly head: BackupHeader;
-  /** Null if no hash can be computed for this state. */
-  readonly hash: RowHash | null;
+  /** The state's HashKV, or null if it could not be computed. */
+  readonly hash: number | null;
   readonly tables: BackupTables;
   /** At least one. The sections of a bucket are in key order. */
   readonly sections: readonly BackupSection[];
@@ -74,8 +65,6 @@ export class Backup {
   readonly #head: Uint8Array;
   readonly #leaves: LeafMark[] = [];
   #nextPage: number;
-  /** Null before hashing starts, and after it ends or is abandoned. */
-  #hash: RowHash | null = null;
   #versions = 0;
   /** The pages after the leaves, once all leaves are known. Zeros separate `rest` from `root`. */
   #end: { readonly rest: Uint8Array; readonly root: Uint8Array } | null = null;
@@ -124,30 +113,10 @@ export class Backup {
     return this.#closed;
   }
 
-  /**
-   * Call this once, first. `ready` is not called if the backup is closed or the state is replaced.
-   */
-  prepare(ready: () => void): void {
-    const { hash } = this.#point;
-    if (hash === null) return ready();
-    hash.begin(() => {
-      if (this.#closed) return void hash.end();
-      this.#hash = hash;
-      ready();
-    });
-  }
-
-  /** Abandons HashKV, which blocks compaction while the rows are being read. */
-  abandonHash(): void {
-    this.#hash?.end();
-    this.#hash = null;
-  }
-
   /** Releases the engine snapshot once no reader uses it, and then calls `released`. */
   close(released: () => void = () => undefined): void {
     assert(!this.#closed, 'a backup is closed once');
     this.#closed = true;
-    this.abandonHash();
     this.#whenReleased = released;
     this.#maybeRelease();
   }
@@ -207,7 +176,6 @@ export class Backup {
     this.#nextPage = end;
     if (this.sections[section]?.bucket !== EtcdBucket.key) return null;
     this.#versions += rows.length;
-    this.#hash?.add(rows);
     return null;
   }
 
@@ -216,9 +184,7 @@ export class Backup {
    */
   finish(): string | null {
     if (this.#end !== null) return null;
-    const hash = this.#hash?.end() ?? null;
-    this.#hash = null;
-    const hashBytes = { versions: this.#versions, hash };
+    const hashBytes = { versions: this.#versions, hash: this.#point.hash };
     const pages = this.bytes / PAGE_BYTES;
     this.#end = encodeBackupTrailer(
       this.#nextPage,

@@ -15,8 +15,6 @@ export interface BackupsOptions {
   readonly backupsMax: number;
   readonly retentionTicks: number;
   readonly stallTicksMax: number;
-  /** How long HashKV may block compaction. A slower backup has no hash. */
-  readonly hashTicksMax: number;
   /** The size of one message. etcd uses 32 KiB. */
   readonly chunkBytes: number;
 }
@@ -58,12 +56,10 @@ interface RetainedBackup {
   readonly backup: Backup;
   readonly readers: Set<BackupReader>;
   idleTicks: number;
-  ageTicks: number;
 }
 
 interface PendingBackup {
   cancelled: boolean;
-  backup: Backup | null;
   readonly done: OpenDone;
 }
 
@@ -102,7 +98,7 @@ export class Backups {
       done({ code: 'too-many', text }, null);
       return () => undefined;
     }
-    const opening: PendingBackup = { cancelled: false, backup: null, done };
+    const opening: PendingBackup = { cancelled: false, done };
     this.#openings.add(opening);
     this.#ports.take(
       () => this.#begin(opening),
@@ -125,7 +121,6 @@ export class Backups {
 
   tick(): void {
     for (const retained of [...this.#retained.values()]) {
-      if (++retained.ageTicks === this.#options.hashTicksMax) retained.backup.abandonHash();
       for (const reader of [...retained.readers]) {
         if (++reader.idleTicks < this.#options.stallTicksMax) continue;
         retained.readers.delete(reader);
@@ -190,7 +185,6 @@ export class Backups {
 
   #taken(opening: PendingBackup, failure: string | null, point: BackupPoint | null): void {
     if (opening.cancelled || point === null) {
-      point?.hash?.end();
       point?.snapshot.release();
       this.#openings.delete(opening);
       const text = failure ?? 'cannot read the state';
@@ -198,20 +192,14 @@ export class Backups {
       return;
     }
     const backup = new Backup(point, this.#ports.sha256());
-    opening.backup = backup;
-    backup.prepare(() => {
-      if (opening.cancelled) return;
-      this.#openings.delete(opening);
-      const retained = { backup, readers: new Set<BackupReader>(), idleTicks: 0, ageTicks: 0 };
-      this.#retained.set(backup.id, retained);
-      opening.done(null, this.#read(retained, 0));
-    });
+    this.#openings.delete(opening);
+    const retained = { backup, readers: new Set<BackupReader>(), idleTicks: 0 };
+    this.#retained.set(backup.id, retained);
+    opening.done(null, this.#read(retained, 0));
   }
 
   #cancel(opening: PendingBackup): void {
-    if (!this.#openings.delete(opening)) return;
-    opening.cancelled = true;
-    if (opening.backup !== null) this.#closeBackup(opening.backup);
+    if (this.#openings.delete(opening)) opening.cancelled = true;
   }
 
   /**

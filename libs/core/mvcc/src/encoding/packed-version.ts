@@ -1,0 +1,235 @@
+/**
+ * The binary form of a version without its value. Index rows and the leaves of the key index both
+ * use it. An index row is a format number followed by versions, each with these fields:
+ *
+ *     flags (1: tombstone, 2: lease)  main  sub  key length  key  [create  version]  [lease, 8 BE]
+ *     record size  record CRC-32C (4 LE)
+ *
+ * Numbers are varints. A tombstone has no create revision or version. Format 1 lacks the last two
+ * fields.
+ */
+import {
+  type ByteString,
+  EMPTY_BYTES,
+  type EngineRow,
+  type Revision,
+  crc32c,
+  toByteString,
+} from '@conclave/base';
+import { DecodeError, KeyValue } from '@conclave/wire';
+import type { StoredVersion } from '../types.js';
+import { FORMAT, LEGACY_FORMAT, rowIsTombstone, rowMain, rowSub } from './rows.js';
+import { VarintReader, varintSize, writeVarint } from './varint.js';
+
+const HAS_TOMBSTONE = 1;
+const HAS_LEASE = 2;
+const LEASE_BYTES = 8;
+const CRC_BYTES = 4;
+/** An upper bound on the size of a version without its key. */
+export const PACKED_OVERHEAD_MAX = 1 + 6 * 8 + LEASE_BYTES + CRC_BYTES;
+
+/** Describes the version that is stored as `record`. */
+export function storedVersion(
+  main: Revision,
+  sub: number,
+  create: Revision,
+  version: number,
+  lease: bigint,
+  tombstone: boolean,
+  record: Uint8Array,
+): StoredVersion {
+  const crc = crc32c(record) | 0;
+  const size = record.length;
+  if (tombstone) return { main, sub, create: 0, version: 0, lease: 0n, tombstone, crc, size };
+  return { main, sub, create, version, lease, tombstone, crc, size };
+}
+
+/** Returns the key and version of a version row, or null if its record cannot be decoded. */
+export function decodeVersionRow(
+  row: EngineRow,
+): { readonly key: ByteString; readonly version: StoredVersion } | null {
+  try {
+    const { key, createRevision: create, version, lease } = KeyValue.decode(row.value);
+    const [main, sub, tombstone] = [rowMain(row.key), rowSub(row.key), rowIsTombstone(row.key)];
+    return {
+      key: toByteString(key),
+      version: storedVersion(main, sub, create, version, lease, tombstone, row.value),
+    };
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
+}
+
+/** Writes a version at `at` and returns the end offset. */
+export function packVersion(
+  out: Uint8Array,
+  at: number,
+  key: ByteString,
+  version: StoredVersion,
+): number {
+  const { lease, tombstone, crc } = version;
+  out[at++] = (tombstone ? HAS_TOMBSTONE : 0) | (lease !== 0n ? HAS_LEASE : 0);
+  at = writeVarint(out, at, version.main);
+  at = writeVarint(out, at, version.sub);
+  at = writeVarint(out, at, key.length);
+  for (let i = 0; i < key.length; i++) out[at++] = key.charCodeAt(i);
+  if (!tombstone) {
+    at = writeVarint(out, at, version.create);
+    at = writeVarint(out, at, version.version);
+  }
+  if (lease !== 0n) {
+    let rest = BigInt.asUintN(64, lease);
+    for (let i = LEASE_BYTES - 1; i >= 0; i--, rest >>= 8n) out[at + i] = Number(rest & 255n);
+    at += LEASE_BYTES;
+  }
+  at = writeVarint(out, at, version.size);
+  for (let i = 0; i < CRC_BYTES; i++) out[at++] = crc >> (8 * i);
+  return at;
+}
+
+/** Returns a format 1 index row with one version. */
+export function legacyIndexRow(key: ByteString, version: StoredVersion): Uint8Array {
+  const row = new Uint8Array(1 + PACKED_OVERHEAD_MAX + key.length);
+  row[0] = LEGACY_FORMAT;
+  return row.subarray(0, packVersion(row, 1, key, version) - varintSize(version.size) - CRC_BYTES);
+}
+
+/** Compares `key` with that of the version at `at`. The result is negative if `key` is smaller. */
+export function comparePackedKey(key: ByteString, bytes: Uint8Array, at: number): number {
+  while ((bytes[++at] as number) >= 128); // main
+  while ((bytes[++at] as number) >= 128); // sub
+  let length = 0;
+  for (let shift = 0, byte = 128; byte >= 128; shift += 7) {
+    byte = bytes[++at] as number;
+    length |= (byte & 127) << shift;
+  }
+  at++;
+  const shared = length < key.length ? length : key.length;
+  for (let i = 0; i < shared; i++) {
+    const difference = key.charCodeAt(i) - (bytes[at + i] as number);
+    if (difference !== 0) return difference;
+  }
+  return key.length - length;
+}
+
+/** Decodes versions into its own fields, to avoid allocating an object for each. */
+export class PackedVersion extends VarintReader implements StoredVersion {
+  main: Revision = 0;
+  sub = 0;
+  create: Revision = 0;
+  version = 0;
+  lease = 0n;
+  tombstone = false;
+  crc = 0;
+  size = 0;
+  /** The version is `bytes[start, at)`. */
+  start = 0;
+  #keyStart = 0;
+  #keyEnd = 0;
+
+  constructor() {
+    super(EMPTY_BYTES);
+  }
+
+  /** Creates a string on each access. */
+  get key(): ByteString {
+    return toByteString(this.bytes, this.#keyStart, this.#keyEnd);
+  }
+
+  /** Decodes the version at `start`. Returns false if it is truncated or invalid. */
+  read(bytes: Uint8Array, start: number): boolean {
+    const flags = bytes[start] as number;
+    this.bytes = bytes;
+    this.start = start;
+    this.at = start + 1;
+    this.tombstone = (flags & HAS_TOMBSTONE) !== 0;
+    this.main = this.next();
+    this.sub = this.next();
+    const length = this.next();
+    this.#keyStart = this.at;
+    this.#keyEnd = this.at += length;
+    this.create = this.tombstone ? 0 : this.next();
+    this.version = this.tombstone ? 0 : this.next();
+    this.lease = (flags & HAS_LEASE) === 0 ? 0n : this.#readLease();
+    this.size = this.next();
+    let crc = 0;
+    for (let i = 0; i < CRC_BYTES; i++) crc |= (bytes[this.at++] as number) << (8 * i);
+    this.crc = crc;
+    // An invalid varint is NaN, which fails both comparisons.
+    const numbers = this.main + this.sub + this.create + this.version + this.size;
+    return flags <= (HAS_TOMBSTONE | HAS_LEASE) && numbers >= 0 && this.at <= bytes.length;
+  }
+
+  /** Copies the encoded version to `out` at `at`, and returns the end offset. */
+  copyTo(out: Uint8Array, at: number): number {
+    const { bytes, at: end } = this;
+    for (let i = this.start; i < end; i++) out[at++] = bytes[i] as number;
+    return at;
+  }
+
+  #readLease(): bigint {
+    let lease = 0n;
+    for (let i = 0; i < LEASE_BYTES; i++)
+      lease = (lease << 8n) | BigInt(this.bytes[this.at++] ?? 0);
+    return BigInt.asIntN(64, lease);
+  }
+}
+
+/** Calls `visit` for each version in an index row. Returns an error message, or null. */
+export function unpackVersions(
+  row: Uint8Array,
+  visit: (version: PackedVersion) => void,
+): string | null {
+  if (row[0] !== FORMAT) return `index row: unknown format ${row[0] ?? 'none'}`;
+  const version = new PackedVersion();
+  for (let at = 1; at < row.length; at = version.at) {
+    if (!version.read(row, at)) return `index row: invalid version at offset ${at}`;
+    visit(version);
+  }
+  return null;
+}
+
+/** Packs versions into an index row. */
+export class VersionPacker {
+  #bytes = new Uint8Array(256);
+  #at = 1;
+  #count = 0;
+
+  get count(): number {
+    return this.#count;
+  }
+
+  get byteLength(): number {
+    return this.#at;
+  }
+
+  add(key: ByteString, version: StoredVersion): void {
+    this.#reserve(PACKED_OVERHEAD_MAX + key.length);
+    this.#at = packVersion(this.#bytes, this.#at, key, version);
+    this.#count++;
+  }
+
+  copy(version: PackedVersion): void {
+    this.#reserve(version.at - version.start);
+    this.#at = version.copyTo(this.#bytes, this.#at);
+    this.#count++;
+  }
+
+  /** Returns the row as a new array and resets the packer. */
+  take(): Uint8Array {
+    this.#bytes[0] = FORMAT;
+    const row = this.#bytes.slice(0, this.#at);
+    this.#at = 1;
+    this.#count = 0;
+    if (this.#bytes.length > 1 << 20) this.#bytes = new Uint8Array(256);
+    return row;
+  }
+
+  #reserve(more: number): void {
+    if (this.#at + more <= this.#bytes.length) return;
+    const grown = new Uint8Array(Math.max(this.#bytes.length * 2, this.#at + more));
+    grown.set(this.#bytes.subarray(0, this.#at));
+    this.#bytes = grown;
+  }
+}

@@ -1,0 +1,160 @@
+/**
+ * A leaf of the key index: up to `KEYS_MAX` keys in ascending order.
+ *
+ * Most keys have a single version. Such a key is *packed*: its slot is the offset of its encoded
+ * version in `#bytes`, which is outside the JavaScript heap and costs the garbage collector
+ * nothing. The slot of any other key is a `KeyHistory`. New versions are appended to `#bytes`, and
+ * unused ones are dropped when it is resized.
+ */
+import { type ByteString, EMPTY_BYTES, type Revision } from '@conclave/base';
+import {
+  PACKED_OVERHEAD_MAX,
+  PackedVersion,
+  comparePackedKey,
+  packVersion,
+} from '../encoding/packed-version.js';
+import type { StoredVersion } from '../types.js';
+import { KeyHistory } from './key-history.js';
+import { TreeNode } from './tree-node.js';
+
+const KEYS_MAX = 128;
+/** Longer keys are not packed, which bounds the time that resizing a leaf takes. */
+const PACKED_KEY_MAX = 1_024;
+const GROWTH = 1.5;
+
+const decoded = new PackedVersion();
+
+export function isPackable(key: ByteString, version: StoredVersion): boolean {
+  return !version.tombstone && key.length <= PACKED_KEY_MAX;
+}
+
+export class Leaf extends TreeNode {
+  slots: (number | KeyHistory)[] = [];
+  previous: Leaf | null = null;
+  next: Leaf | null = null;
+  /** False if no key in this leaf has ever had a lease. */
+  mayHaveLeases = false;
+  #bytes: Uint8Array = EMPTY_BYTES;
+  #end = 0;
+  /** The bytes before `#end` that no slot refers to. */
+  #unused = 0;
+
+  /** Returns the position of `key`. If it is absent, returns `~i`, where i is its insertion point. */
+  search(key: ByteString): number {
+    let lo = 0;
+    let hi = this.slots.length;
+    // Keys often arrive in ascending order, so the last key of the index is compared first.
+    for (let mid = this.next === null ? hi - 1 : hi >>> 1; lo < hi; mid = (lo + hi) >>> 1) {
+      const slot = this.slots[mid] as number | KeyHistory;
+      let order: number;
+      if (typeof slot === 'number') order = comparePackedKey(key, this.#bytes, slot);
+      else order = key < slot.key ? -1 : key === slot.key ? 0 : 1;
+      if (order === 0) return mid;
+      if (order > 0) lo = mid + 1;
+      else hi = mid;
+    }
+    return ~lo;
+  }
+
+  /** Returns the position of the first key that is >= `key`. */
+  lowerBound(key: ByteString): number {
+    const i = this.search(key);
+    return i < 0 ? ~i : i;
+  }
+
+  /** Decodes a packed slot. The result is valid until the next call on any leaf. */
+  decode(slot: number): PackedVersion {
+    decoded.read(this.#bytes, slot);
+    return decoded;
+  }
+
+  /** Returns the history at `i`, or a copy if the key is packed. `key` saves decoding the key. */
+  history(i: number, key?: ByteString): KeyHistory {
+    const slot = this.slots[i] as number | KeyHistory;
+    if (typeof slot !== 'number') return slot;
+    const version = this.decode(slot);
+    const history = new KeyHistory(key ?? version.key);
+    history.add(version);
+    return history;
+  }
+
+  /** Counts the keys at positions [from, to) that exist at `revision`. */
+  count(from: number, to: number, revision: Revision): number {
+    let count = 0;
+    for (let i = from; i < to; i++) {
+      const slot = this.slots[i] as number | KeyHistory;
+      if (typeof slot === 'number') count += this.decode(slot).main <= revision ? 1 : 0;
+      else count += slot.aliveAt(revision) >= 0 ? 1 : 0;
+    }
+    return count;
+  }
+
+  /** Stores a version, and returns the value for its slot. */
+  pack(key: ByteString, version: StoredVersion): number {
+    const needed = PACKED_OVERHEAD_MAX + key.length;
+    if (this.#end + needed > this.#bytes.length) {
+      this.#rewrite(this.#bytes, (this.#end - this.#unused + needed) * GROWTH);
+    }
+    const slot = this.#end;
+    this.#end = packVersion(this.#bytes, slot, key, version);
+    return slot;
+  }
+
+  /** Replaces the packed key at `i` with a history, and returns that. */
+  unpack(i: number, key: ByteString): KeyHistory {
+    const history = this.history(i, key);
+    this.#unused += decoded.at - decoded.start;
+    this.slots[i] = history;
+    if (this.#unused > this.#bytes.length / 2) this.#rewrite(this.#bytes, this.#end - this.#unused);
+    return history;
+  }
+
+  /** Inserts a key that the counts already include, and splits the leaf if it is full. */
+  insert(i: number, slot: number | KeyHistory): void {
+    const isAppended = i === this.slots.length;
+    if (isAppended) this.slots.push(slot);
+    else this.slots.splice(i, 0, slot);
+    // Ascending keys leave full leaves behind.
+    if (this.slots.length > KEYS_MAX) this.#split(isAppended ? KEYS_MAX : KEYS_MAX >> 1);
+  }
+
+  /** Removes an empty history. An empty leaf leaves the tree, unless it is the first. */
+  remove(i: number): void {
+    this.slots.splice(i, 1);
+    if (this.slots.length > 0 || this.previous === null) return;
+    this.previous.next = this.next;
+    if (this.next !== null) this.next.previous = this.previous;
+    this.parent?.remove(this);
+  }
+
+  #split(at: number): void {
+    const upper = new Leaf(this.history(at).key);
+    upper.slots = this.slots.splice(at);
+    upper.mayHaveLeases = this.mayHaveLeases;
+    const used = this.#end - this.#unused;
+    upper.#rewrite(this.#bytes, used + 2 * PACKED_OVERHEAD_MAX);
+    this.#unused += upper.#end;
+    upper.previous = this;
+    upper.next = this.next;
+    if (this.next !== null) this.next.previous = upper;
+    this.next = upper;
+    this.addSibling(upper, upper.count(0, upper.slots.length, Number.MAX_SAFE_INTEGER));
+  }
+
+  /** Copies the packed keys from `source` to a new buffer. */
+  #rewrite(source: Uint8Array, capacity: number): void {
+    const bytes = capacity === 0 ? EMPTY_BYTES : new Uint8Array(Math.ceil(capacity));
+    const { slots } = this;
+    let end = 0;
+    for (let i = 0; i < slots.length; i++) {
+      const slot = slots[i];
+      if (typeof slot !== 'number') continue;
+      decoded.read(source, slot);
+      slots[i] = end;
+      end = decoded.copyTo(bytes, end);
+    }
+    this.#bytes = bytes;
+    this.#end = end;
+    this.#unused = 0;
+  }
+}
