@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import type { BackupReader, Backups } from '@conclave/snapshot';
 
-const READ_BYTES = 1024 * 1024;
+/** The size of one write or read. A backup's chunks are much smaller. */
+const IO_BYTES = 1024 * 1024;
 
 export function openBackup(backups: Backups): Promise<BackupReader> {
   return new Promise((resolve, reject) => {
@@ -14,10 +15,7 @@ export function openBackup(backups: Backups): Promise<BackupReader> {
   });
 }
 
-/**
- * Writes all chunks and then the SHA-256, and syncs the file. The chunks are hashed again as they
- * are written.
- */
+/** Writes all chunks and then the SHA-256, and syncs the file. */
 export async function writeBackup(
   tempPath: string,
   reader: BackupReader,
@@ -25,16 +23,18 @@ export async function writeBackup(
 ): Promise<void> {
   const handle = await fs.promises.open(tempPath, 'w', 0o600);
   try {
-    const sha = createHash('sha256');
+    const buffer = Buffer.allocUnsafeSlow(IO_BYTES);
+    let used = 0;
     for (;;) {
       const bytes = await next(reader);
+      if (bytes === null || used + bytes.length > IO_BYTES) {
+        await handle.writeFile(buffer.subarray(0, used));
+        used = 0;
+        onProgress(reader.offset);
+      }
       if (bytes === null) break;
-      sha.update(bytes);
-      await handle.writeFile(bytes);
-      onProgress(reader.offset);
-    }
-    if (!sha.digest().equals(reader.sha256)) {
-      throw new Error('backup checksum mismatch: the state differed between two reads');
+      buffer.set(bytes, used);
+      used += bytes.length;
     }
     await handle.writeFile(reader.sha256);
     await handle.sync();
@@ -47,7 +47,7 @@ export async function writeBackup(
 export async function readBack(tempPath: string, { bytes, sha256 }: BackupReader): Promise<void> {
   const { size } = await fs.promises.stat(tempPath);
   const sha = createHash('sha256');
-  const stream = fs.createReadStream(tempPath, { end: bytes - 1, highWaterMark: READ_BYTES });
+  const stream = fs.createReadStream(tempPath, { end: bytes - 1, highWaterMark: IO_BYTES });
   for await (const chunk of stream) sha.update(chunk as Buffer);
   if (size !== bytes + sha256.length || !sha.digest().equals(sha256)) {
     throw new Error(
