@@ -3,13 +3,19 @@
  *
  * No message has a header. `remaining_bytes` is an estimate until the last chunk, where it is 0.
  * The next chunk is read only when the call has flow-control credit, which bounds the memory that a
- * slow client holds.
+ * slow client holds. The backup's throttle yields to the event loop.
  *
  * After a lost connection, a Conclave client can resume by sending the backup's ID and an offset as
  * `BACKUP_POSITION` metadata to the member that still holds the backup.
  */
-import { BACKUP_POSITION, Status, type StatusCode } from '@conclave/base';
-import { SnapshotRequest, SnapshotResponse } from '@conclave/wire';
+import {
+  BACKUP_POSITION,
+  ChunkedMessage,
+  Status,
+  type StatusCode,
+  sendChunked,
+} from '@conclave/base';
+import { SnapshotRequest, SnapshotResponse, putNumber, sizeOfNumber } from '@conclave/wire';
 import type { BackupBytes, BackupSource } from '../options.js';
 import { ServerStreamingCall } from '../call/streaming-call.js';
 
@@ -19,14 +25,13 @@ const ERROR_CODES = {
   failed: Status.UNAVAILABLE,
 } as const;
 
-/** Eight chunks of 32 KiB fill the flow-control window of a call. */
-const CHUNKS_PER_ITERATION = 8;
+/** The protobuf tag of `SnapshotResponse.blob`: field 3, length-delimited. */
+const BLOB_TAG = (3 << 3) | 2;
 
 export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
   protected readonly codec = SnapshotRequest;
   #startMs = 0;
   #waitingForCredit = false;
-  #chunksThisIteration = 0;
   #cancel: (() => void) | null = null;
   #source: BackupSource | null = null;
   #reading: BackupBytes | null = null;
@@ -77,17 +82,8 @@ export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
         return this.end(Status.UNAVAILABLE, `conclave: snapshot: ${failure}`);
       }
       if (blob === null) return this.#last(reading);
-      const writable = this.#send(reading.bytes - reading.offset, blob);
-      if (!writable) this.#waitingForCredit = true;
-      else if (++this.#chunksThisIteration < CHUNKS_PER_ITERATION) this.#next();
-      else this.#yield();
-    });
-  }
-
-  #yield(): void {
-    this.api.ports.scheduler.yieldTo(() => {
-      this.#chunksThisIteration = 0;
-      this.#next();
+      if (this.#send(reading.bytes - reading.offset, blob)) this.#next();
+      else this.#waitingForCredit = true;
     });
   }
 
@@ -103,8 +99,7 @@ export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
 
   #send(remainingBytes: number, blob: Uint8Array): boolean {
     const version = this.api.replica.machine.clusterVersion;
-    const message = SnapshotResponse.encode({ header: null, remainingBytes, blob, version });
-    return this.call.send(message);
+    return sendChunked(this.call, encodeResponse(remainingBytes, blob, version));
   }
 
   protected release(code: StatusCode): void {
@@ -113,6 +108,17 @@ export class SnapshotCall extends ServerStreamingCall<SnapshotRequest> {
     if (this.#reading !== null) this.#source?.close(this.#reading, code !== Status.OK);
     this.#reading = null;
   }
+}
+
+/** Encodes a `SnapshotResponse` that refers to `blob` instead of copying it. */
+function encodeResponse(remainingBytes: number, blob: Uint8Array, version: string): ChunkedMessage {
+  const before = SnapshotResponse.encode(SnapshotResponse.create({ remainingBytes }));
+  const head = new Uint8Array(before.length + 1 + sizeOfNumber(blob.length));
+  head.set(before);
+  head[before.length] = BLOB_TAG;
+  putNumber(blob.length, head, before.length + 1);
+  const tail = SnapshotResponse.encode(SnapshotResponse.create({ version }));
+  return new ChunkedMessage([head, blob, tail], head.length + blob.length + tail.length);
 }
 
 function parsePosition(text: string | undefined): { id: string; offset: number } | 'bad' | null {

@@ -14,6 +14,7 @@ import {
 import type { Codec } from '@conclave/wire';
 import { LoadHistory, METHODS_BY_PATH } from '@conclave/wire';
 import { API_DEFAULTS, Api, type ApiOptions, type AuthPorts, type ProcessView } from '../index.js';
+import type { BackupSource } from '../options.js';
 import { FakeAuth } from './fake-auth.js';
 import { FakeReplica } from './fake-replica.js';
 
@@ -78,7 +79,11 @@ export class Bench {
   readonly size = { total: 0, inUse: 0 };
   memberIds = 100n;
 
-  constructor(options: Partial<ApiOptions> = {}, jwt: AuthPorts['jwt'] = null) {
+  constructor(
+    options: Partial<ApiOptions> = {},
+    jwt: AuthPorts['jwt'] = null,
+    backups?: BackupSource,
+  ) {
     this.auth.jwt = jwt;
     this.api = new Api(
       { ...API_DEFAULTS, ...options },
@@ -92,6 +97,7 @@ export class Bench {
         newMemberId: () => this.memberIds++,
         auth: this.auth,
         process: PROCESS,
+        ...(backups === undefined ? {} : { backups }),
       },
     );
   }

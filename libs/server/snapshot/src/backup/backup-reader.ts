@@ -1,6 +1,7 @@
 import { type DiskFailure, EMPTY_BYTES, assert } from '@conclave/base';
 import { PAGE_BYTES } from '@conclave/bbolt';
 import type { Backup } from './backup.js';
+import { LEAF_BYTES } from './backup-format.js';
 import { LeafSource } from './leaf-source.js';
 import type { Throttle } from '../types.js';
 
@@ -13,8 +14,8 @@ export class BackupReader {
   readonly #throttle: Throttle;
   #offset: number;
   #source: LeafSource | null = null;
-  /** The unread part of the current leaf. */
-  #leaf: Uint8Array = EMPTY_BYTES;
+  /** The unread part of the current leaf, or of a run of other pages. */
+  #pages: Uint8Array = EMPTY_BYTES;
   #waiting: ((failure: string | null, bytes: Uint8Array | null) => void) | null = null;
   /** Whether the throttle has yet to resume this reader. */
   #pausing = false;
@@ -81,14 +82,18 @@ export class BackupReader {
 
   #pump(): void {
     while (this.#waiting !== null) {
-      if (this.#leaf.length > 0) {
-        const chunk = this.#leaf.subarray(0, this.#chunkBytes);
-        this.#leaf = this.#leaf.subarray(chunk.length);
+      if (this.#pages.length > 0) {
+        const chunk = this.#pages.subarray(0, this.#chunkBytes);
+        this.#pages = this.#pages.subarray(chunk.length);
         return this.#deliver(chunk);
       }
-      const fixed = this.#backup.fixed(this.#offset, this.#chunkBytes);
-      if (fixed !== null) return this.#deliver(fixed);
       if (this.#pausing) return;
+      const fixed = this.#backup.fixed(this.#offset, LEAF_BYTES);
+      if (fixed !== null) {
+        this.#pages = fixed;
+        this.#pause(fixed.length);
+        continue;
+      }
       this.#source ??= this.#open();
       const leaf = this.#source.next();
       if (leaf === 'wait') return;
@@ -97,7 +102,7 @@ export class BackupReader {
       if (leaf === 'end') continue;
       // The first leaf may start before the offset, or end at it.
       const begun = this.#offset - leaf.page * PAGE_BYTES;
-      this.#leaf = leaf.data.subarray(Math.min(begun, leaf.data.length));
+      this.#pages = leaf.data.subarray(Math.min(begun, leaf.data.length));
       this.#pause(leaf.data.length);
     }
   }

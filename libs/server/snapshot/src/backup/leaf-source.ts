@@ -3,6 +3,9 @@ import { type KeyRewrite, PAGE_BYTES, encodeLeaf, rowBytes } from '@conclave/bbo
 import { LEAF_BYTES } from './backup-format.js';
 import { RowScan } from '../rows/row-scan.js';
 
+/** A scan takes several event-loop iterations, so its size limits the rate on a busy member. */
+const SCAN_BYTES = 4 * LEAF_BYTES;
+
 /** A range of engine rows that maps, in order, to the rows of a bucket. */
 export interface BackupSection {
   readonly bucket: ByteString;
@@ -86,7 +89,7 @@ export class LeafSource {
 
   #open(from: Uint8Array): RowScan {
     const { hi } = this.#sections[this.#section] as BackupSection;
-    return new RowScan(this.#snapshot, from, hi, LEAF_BYTES, this.#onRows);
+    return new RowScan(this.#snapshot, from, hi, SCAN_BYTES, this.#onRows);
   }
 
   #emit(): Leaf {

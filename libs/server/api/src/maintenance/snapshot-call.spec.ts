@@ -1,0 +1,45 @@
+import { EMPTY_BYTES, Status } from '@conclave/base';
+import { MaintenanceService, SnapshotResponse } from '@conclave/wire';
+import type { BackupSource } from '../options.js';
+import { Bench } from '../testing/bench.js';
+
+/** The lengths need one, two and three bytes as varints. */
+const CHUNKS = [127, 128, 32_768].map((length) => new Uint8Array(length).fill(length % 251));
+const SHA256 = new Uint8Array(32).fill(9);
+
+const SOURCE: BackupSource = {
+  open: (_position, done) => {
+    const chunks = [...CHUNKS];
+    const reading = {
+      bytes: 33_023,
+      offset: 0,
+      sha256: SHA256,
+      read: (read: (failure: null, bytes: Uint8Array | null) => void): void => {
+        const chunk = chunks.shift() ?? null;
+        reading.offset += chunk?.length ?? 0;
+        read(null, chunk);
+      },
+    };
+    done(null, reading);
+    return () => undefined;
+  },
+  close: () => undefined,
+};
+
+test('streams the chunks and the checksum, and waits for flow-control credit', () => {
+  const bench = new Bench({}, null, SOURCE);
+  jest.spyOn(bench.replica.machine, 'clusterVersion', 'get').mockReturnValue('3.7.0');
+  const call = bench.open(MaintenanceService.snapshot.path);
+  call.credit = 2;
+  bench.send(call, EMPTY_BYTES);
+  expect(call.messages).toHaveLength(2);
+
+  call.credit = 10;
+  call.events?.drained();
+  const expected = [...CHUNKS, SHA256].map((blob, i) => {
+    const remainingBytes = [32_896, 32_768][i] ?? 0;
+    return SnapshotResponse.encode({ header: null, remainingBytes, blob, version: '3.7.0' });
+  });
+  expect(call.messages).toEqual(expected);
+  expect(call.ended?.code).toBe(Status.OK);
+});
