@@ -1,8 +1,10 @@
 import {
+  type ChunkedMessage,
   type RequestHeaders,
   type ServerCall,
   type ServerCallEvents,
   type StatusCode,
+  sendChunked,
   sendFramed,
 } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
@@ -41,6 +43,10 @@ export class TrackedCall implements ServerCall {
 
   send(message: Uint8Array): boolean {
     return this.#call.send(message);
+  }
+
+  sendChunked(message: ChunkedMessage): boolean {
+    return sendChunked(this.#call, message);
   }
 
   sendFramed(framed: Uint8Array, count: number): boolean {
