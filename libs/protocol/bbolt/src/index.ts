@@ -12,6 +12,7 @@ export {
 } from './etcd.js';
 export { META_MAGIC, PAGE_HEAD_BYTES } from './format.js';
 export {
+  BranchBuilder,
   type KeyRewrite,
   PAGE_BYTES,
   type PageRef,

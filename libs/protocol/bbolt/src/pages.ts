@@ -41,11 +41,22 @@ export interface KeyRewrite {
 
 const AS_GIVEN: KeyRewrite = { prefix: EMPTY_BYTES, skip: 0 };
 
-export function rewriteKey({ prefix, skip }: KeyRewrite, key: Uint8Array): Uint8Array {
-  const out = new Uint8Array(prefix.length + key.length - skip);
-  out.set(prefix);
-  out.set(key.subarray(skip), prefix.length);
+export function rewriteKey(form: KeyRewrite, key: Uint8Array): Uint8Array {
+  const out = new Uint8Array(form.prefix.length + key.length - form.skip);
+  writeKey(form, key, out, 0);
   return out;
+}
+
+/** Keys are short, so a loop is much cheaper than creating a view. */
+function writeKey(
+  { prefix, skip }: KeyRewrite,
+  key: Uint8Array,
+  out: Uint8Array,
+  at: number,
+): void {
+  let to = at;
+  for (let i = 0; i < prefix.length; i++) out[to++] = prefix[i] as number;
+  for (let i = skip; i < key.length; i++) out[to++] = key[i] as number;
 }
 
 /** Returns the bytes that a row takes in a leaf, which also needs `PAGE_HEAD_BYTES`. */
@@ -95,11 +106,7 @@ export function encodeLeaf(
     view.setUint32(element + 8, keyBytes, true);
     view.setUint32(element + 12, value.length, true);
     element += ELEMENT_BYTES;
-    out.set(prefix, at);
-    // Keys are short, so a loop is cheaper than creating a view.
-    for (let i = skip, to = at + prefix.length - skip; i < key.length; i++) {
-      out[to + i] = key[i] as number;
-    }
+    writeKey(form, key, out, at);
     at += keyBytes;
     out.set(value, at);
     at += value.length;
@@ -108,26 +115,66 @@ export function encodeLeaf(
   return out;
 }
 
-/** Encodes the branch pages above `below`, with IDs from `page` on, and returns the root's ID. */
-export function encodeBranches(
-  page: number,
-  below: readonly PageRef[],
-): { readonly pages: readonly Uint8Array[]; readonly root: number } {
-  assertLe(1, below.length, 'a tree has leaves');
-  const pages: Uint8Array[] = [];
-  let next = page;
-  let level = below;
-  while (level.length > 1) {
-    const above: PageRef[] = [];
-    for (const group of groups(level)) {
-      const bytes = encodeBranch(next, group);
-      above.push({ key: (group[0] as PageRef).key, page: next });
-      pages.push(bytes);
+/** The branch pages of a tree, in the order of their IDs, and the ID of its root. */
+export interface Branches {
+  readonly pages: readonly Uint8Array[];
+  readonly root: number;
+}
+
+/**
+ * Builds the branch pages above a sequence of pages. The lowest level is encoded as its children
+ * are added, so that `finish` is fast even for a very large tree.
+ */
+export class BranchBuilder {
+  /** Each has at least two children, so the tree narrows. `finish` sets their IDs. */
+  readonly #full: { readonly key: Uint8Array; readonly bytes: Uint8Array }[] = [];
+  #children: PageRef[] = [];
+  #bytes = PAGE_HEAD_BYTES;
+
+  get isEmpty(): boolean {
+    return this.#children.length === 0;
+  }
+
+  /** Children must be added in key order. */
+  add(child: PageRef): void {
+    const more = ELEMENT_BYTES + child.key.length;
+    if (this.#children.length >= 2 && this.#bytes + more > PAGE_BYTES) {
+      this.#full.push(this.#encodeChildren());
+      this.#children = [];
+      this.#bytes = PAGE_HEAD_BYTES;
+    }
+    this.#children.push(child);
+    this.#bytes += more;
+  }
+
+  /** Returns all levels, with IDs from `page` on. */
+  finish(page: number): Branches {
+    assert(!this.isEmpty, 'a tree has leaves');
+    if (this.#full.length === 0 && this.#children.length === 1) {
+      return { pages: [], root: (this.#children[0] as PageRef).page };
+    }
+    const level = [...this.#full, this.#encodeChildren()];
+    const above = new BranchBuilder();
+    let next = page;
+    for (const { key, bytes } of level) {
+      new DataView(bytes.buffer).setBigUint64(0, BigInt(next), true);
+      above.add({ key, page: next });
       next += bytes.length / PAGE_BYTES;
     }
-    level = above;
+    const { pages, root } = above.finish(next);
+    return { pages: [...level.map(({ bytes }) => bytes), ...pages], root };
   }
-  return { pages, root: (level[0] as PageRef).page };
+
+  #encodeChildren(): { readonly key: Uint8Array; readonly bytes: Uint8Array } {
+    return { key: (this.#children[0] as PageRef).key, bytes: encodeBranch(this.#children) };
+  }
+}
+
+/** Encodes the branch pages above `below`, with IDs from `page` on. */
+export function encodeBranches(page: number, below: readonly PageRef[]): Branches {
+  const builder = new BranchBuilder();
+  for (const child of below) builder.add(child);
+  return builder.finish(page);
 }
 
 /** Encodes the file's root. Each bucket maps to its root page, or to null if it is empty. */
@@ -155,29 +202,11 @@ function emptyBucket(): Uint8Array {
   return value;
 }
 
-/** Splits a level into pages. Each but the last has at least two children, so the tree narrows. */
-function groups(level: readonly PageRef[]): PageRef[][] {
-  const all: PageRef[][] = [];
-  let group: PageRef[] = [];
-  let bytes = PAGE_HEAD_BYTES;
-  for (const ref of level) {
-    const more = ELEMENT_BYTES + ref.key.length;
-    if (group.length >= 2 && bytes + more > PAGE_BYTES) {
-      all.push(group);
-      group = [];
-      bytes = PAGE_HEAD_BYTES;
-    }
-    group.push(ref);
-    bytes += more;
-  }
-  all.push(group);
-  return all;
-}
-
-function encodeBranch(page: number, below: readonly PageRef[]): Uint8Array {
+/** The page's own ID is left 0. */
+function encodeBranch(below: readonly PageRef[]): Uint8Array {
   let length = PAGE_HEAD_BYTES;
   for (const { key } of below) length += ELEMENT_BYTES + key.length;
-  const out = wholePages(length, page, PageFlag.branch, below.length);
+  const out = wholePages(length, 0, PageFlag.branch, below.length);
   const view = new DataView(out.buffer);
   let element = PAGE_HEAD_BYTES;
   let at = element + ELEMENT_BYTES * below.length;
