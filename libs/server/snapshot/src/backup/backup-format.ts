@@ -25,11 +25,11 @@ import {
 } from '@conclave/base';
 import {
   type BoltRow,
+  type BranchBuilder,
   type KeyRewrite,
   PAGE_BYTES,
   PAGE_HEAD_BYTES,
   type PageRef,
-  encodeBranches,
   encodeLeaf,
   encodeRoot,
   leafRows,
@@ -190,7 +190,7 @@ export function backupPages(
 export function encodeBackupTrailer(
   page: number,
   pages: number,
-  leaves: ReadonlyMap<ByteString, readonly PageRef[]>,
+  trees: ReadonlyMap<ByteString, BranchBuilder>,
   tables: BackupTables,
   sum: BackupSummary,
 ): { readonly rest: Uint8Array; readonly root: Uint8Array } | null {
@@ -207,11 +207,11 @@ export function encodeBackupTrailer(
     return reference;
   };
   for (const [name, rows] of tables) buckets.set(name, rows.length === 0 ? null : leaf(rows).page);
-  for (const [name, known] of leaves) {
-    const all = name === CONCLAVE_BUCKET ? [...known, leaf([jsonRow(SUM_KEY, sum)])] : known;
-    if (all.length === 0) buckets.set(name, null);
+  for (const [name, builder] of trees) {
+    if (name === CONCLAVE_BUCKET) builder.add(leaf([jsonRow(SUM_KEY, sum)]));
+    if (builder.isEmpty) buckets.set(name, null);
     else {
-      const tree = encodeBranches(next, all);
+      const tree = builder.finish(next);
       for (const branch of tree.pages) put(branch);
       buckets.set(name, tree.root);
     }

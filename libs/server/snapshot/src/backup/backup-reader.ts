@@ -100,7 +100,7 @@ export class BackupReader {
       const error = leaf === 'end' ? this.#backup.finish() : this.#backup.recordLeaf(leaf);
       if (error !== null) return this.#fail(error);
       if (leaf === 'end') continue;
-      // The first leaf may start before the offset, or end at it.
+      // A resumed reader starts at a mark, and skips the bytes before its offset.
       const begun = this.#offset - leaf.page * PAGE_BYTES;
       this.#pages = leaf.data.subarray(Math.min(begun, leaf.data.length));
       this.#pause(leaf.data.length);

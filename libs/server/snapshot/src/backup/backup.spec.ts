@@ -259,6 +259,27 @@ test('an interrupted download resumes at any offset with identical bytes', () =>
   expect(state.engine.openSnapshots).toBe(1);
 });
 
+test('a download of a large file resumes near its offset', () => {
+  const state = new BackedUpState();
+  const ops = Array.from({ length: 50 }, (_, i): EngineOp => {
+    return { type: 'put', key: encodeUtf8(`v${10 + i}`), value: new Uint8Array(100_000).fill(i) };
+  });
+  state.engine.write(ops, () => {});
+  state.tasks.run();
+  const whole = state.rest(state.open());
+  let encoded = 0;
+  state.throttle = (bytes, resume) => {
+    encoded += bytes;
+    resume();
+  };
+  for (const offset of [1_000_000, 3_000_000, 4_900_000]) {
+    encoded = 0;
+    const chunk = state.chunk(state.open({ id: '1', offset })) as Uint8Array;
+    expect(equalBytes(chunk, whole.subarray(offset, offset + 4_000))).toBe(true);
+    expect(encoded).toBeLessThan(2_500_000);
+  }
+});
+
 test('the remaining size is correct from the first chunk on', () => {
   const state = new BackedUpState();
   state.fill(3_000);

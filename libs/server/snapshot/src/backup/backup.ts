@@ -19,7 +19,13 @@ import {
   assertLe,
   concatBytes,
 } from '@conclave/base';
-import { EtcdBucket, PAGE_BYTES, type PageRef, encodeMetaPages, rewriteKey } from '@conclave/bbolt';
+import {
+  BranchBuilder,
+  EtcdBucket,
+  PAGE_BYTES,
+  encodeMetaPages,
+  rewriteKey,
+} from '@conclave/bbolt';
 import {
   type BackupHeader,
   type BackupTables,
@@ -53,6 +59,9 @@ export interface BackupPoint {
 
 const TOO_LARGE = 'the state exceeded its estimated size; try again';
 
+/** The distance between marks, which take memory. A resumed reader encodes this much again. */
+const MARK_PAGES = (2 * 1024 * 1024) / PAGE_BYTES;
+
 /** The contents of free pages. */
 const ZEROS = new Uint8Array(64 * 1024);
 
@@ -63,7 +72,9 @@ export class Backup {
   readonly #point: BackupPoint;
   readonly #sha: Sha256;
   readonly #head: Uint8Array;
-  readonly #leaves: LeafMark[] = [];
+  /** The leaves at which a reader can start. */
+  readonly #marks: LeafMark[] = [];
+  readonly #trees = new Map<ByteString, BranchBuilder>();
   #nextPage: number;
   #versions = 0;
   /** The pages after the leaves, once all leaves are known. Zeros separate `rest` from `root`. */
@@ -85,6 +96,8 @@ export class Backup {
     const pages = backupPages(headPages, tables, sizeBound.rows, sizeBound.bytes, sections.length);
     this.#head = concatBytes([encodeMetaPages(pages - 1, pages), first]);
     this.bytes = pages * PAGE_BYTES;
+    this.#tree(CONCLAVE_BUCKET).add(headerLeaf());
+    for (const { bucket } of sections) this.#tree(bucket);
   }
 
   get head(): BackupHeader {
@@ -145,15 +158,15 @@ export class Backup {
     return root.subarray(offset - rootAt, offset - rootAt + bytesMax);
   }
 
-  /** Returns the last recorded leaf that starts at or before `offset`, or the start of the rows. */
+  /** Returns the last marked leaf that starts at or before `offset`, or the start of the rows. */
   markAt(offset: number): LeafMark {
     const page = Math.floor(offset / PAGE_BYTES);
     const lo = (this.#point.sections[0] as BackupSection).lo;
-    let found: LeafMark = this.#leaves[0] ?? { section: 0, key: lo, page: this.#nextPage };
-    let [from, to] = [0, this.#leaves.length];
+    let found: LeafMark = this.#marks[0] ?? { section: 0, key: lo, page: this.#nextPage };
+    let [from, to] = [0, this.#marks.length];
     while (from < to) {
       const middle = (from + to) >>> 1;
-      const mark = this.#leaves[middle] as LeafMark;
+      const mark = this.#marks[middle] as LeafMark;
       if (mark.page > page) to = middle;
       else {
         found = mark;
@@ -172,10 +185,14 @@ export class Backup {
     }
     assertEq(page, this.#nextPage, 'leaves are recorded without gaps');
     if (end * PAGE_BYTES >= this.bytes) return TOO_LARGE;
-    this.#leaves.push({ section, key: key.slice(), page });
+    const last = this.#marks.at(-1);
+    if (last === undefined || page - last.page >= MARK_PAGES) {
+      this.#marks.push({ section, key: key.slice(), page });
+    }
+    const { bucket, form } = this.sections[section] as BackupSection;
+    this.#tree(bucket).add({ key: rewriteKey(form, key), page });
     this.#nextPage = end;
-    if (this.sections[section]?.bucket !== EtcdBucket.key) return null;
-    this.#versions += rows.length;
+    if (bucket === EtcdBucket.key) this.#versions += rows.length;
     return null;
   }
 
@@ -189,7 +206,7 @@ export class Backup {
     this.#end = encodeBackupTrailer(
       this.#nextPage,
       pages,
-      this.#leavesByBucket(),
+      this.#trees,
       this.#point.tables,
       hashBytes,
     );
@@ -206,14 +223,10 @@ export class Backup {
     if (end === this.bytes) this.#digest = this.#sha.digest();
   }
 
-  #leavesByBucket(): ReadonlyMap<ByteString, readonly PageRef[]> {
-    const byBucket = new Map<ByteString, PageRef[]>([[CONCLAVE_BUCKET, [headerLeaf()]]]);
-    for (const { bucket } of this.sections) if (!byBucket.has(bucket)) byBucket.set(bucket, []);
-    for (const { section, key, page } of this.#leaves) {
-      const { bucket, form } = this.sections[section] as BackupSection;
-      byBucket.get(bucket)?.push({ key: rewriteKey(form, key), page });
-    }
-    return byBucket;
+  #tree(bucket: ByteString): BranchBuilder {
+    const tree = this.#trees.get(bucket) ?? new BranchBuilder();
+    this.#trees.set(bucket, tree);
+    return tree;
   }
 
   #maybeRelease(): void {
