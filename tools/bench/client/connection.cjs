@@ -33,7 +33,7 @@ const { HpackDecoder, RequestEncoder } = require('./hpack.cjs');
 const READ_BYTES = 64 * 1024;
 const WRITE_BYTES = 32 * 1024;
 const GRPC_PREFIX_BYTES = 5;
-/** The connection window is replenished after this many bytes. */
+/** The windows of the connection and of a stream are replenished after this many bytes. */
 const TOP_UP_BYTES = 2 ** 26;
 const STREAM_ID_MAX = 2 ** 30;
 const HEADER_BLOCK_MAX = 256 * 1024;
@@ -48,7 +48,7 @@ const HEADER_BLOCK_MAX = 256 * 1024;
 function newCall() {
   const times = { start: 0, sent: 0 };
   const request = { kind: 0, key: 0 };
-  const stream = { holder: null, wanted: 0 };
+  const stream = { holder: null, wanted: 0, consumed: 0 };
   return {
     id: 0,
     bytes: 0,
@@ -174,6 +174,7 @@ class Connection {
     this.#nextId += 2;
     call.id = id;
     call.bytes = 0;
+    call.consumed = 0;
     call.code = null;
     call.text = '';
     this.calls.set(id, call);
@@ -288,6 +289,11 @@ class Connection {
     const to = padded ? hi - bytes[lo] : hi;
     if (to < from) throw new Error('padding larger than its frame');
     call.bytes += to - from;
+    call.consumed += hi - lo;
+    if (call.consumed >= TOP_UP_BYTES) {
+      this.#append(windowUpdate(id, call.consumed));
+      call.consumed = 0;
+    }
     if (call.sink !== null) call.sink.take(bytes, from, to);
     if (call.capture !== null) call.capture.push(Buffer.from(bytes.subarray(from, to)));
     if ((flags & Flag.END_STREAM) !== 0) this.#finish(call, 'no trailers', '');
