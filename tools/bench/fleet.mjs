@@ -50,17 +50,9 @@ export class Fleet {
       peerUrl: url(ports.shift(), this.#scheme),
     }));
     const initial = members.map((member) => `${member.name}=${member.peerUrl}`).join(',');
+    const bootstrap = ['--initial-cluster', initial, '--initial-cluster-token', letter, ...flags];
     for (const member of members) {
-      const { name, port, peerUrl } = member;
-      const args = [
-        ...command,
-        ...['--name', name, '--data-dir', path.join(this.directory, name)],
-        ...['--listen-client-urls', url(port, this.#scheme)],
-        ...['--advertise-client-urls', url(port, this.#scheme), ...this.#tlsFlags()],
-        ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
-        ...['--initial-cluster', initial, '--initial-cluster-token', letter, ...flags],
-      ];
-      member.child = this.#spawn(name, args, env, port);
+      member.child = this.member(member, { command, flags: bootstrap, env });
     }
     return {
       command,
@@ -71,6 +63,28 @@ export class Fleet {
         return [...this.members, ...this.gateways].map((one) => one.child.process.pid);
       },
     };
+  }
+
+  /** Starts one member, whose data directory is named after it, and returns its process record. */
+  member({ name, port, peerUrl }, { command, flags, env = {} }) {
+    const args = [
+      ...command,
+      ...['--name', name, '--data-dir', path.join(this.directory, name)],
+      ...['--listen-client-urls', url(port, this.#scheme)],
+      ...['--advertise-client-urls', url(port, this.#scheme), ...this.#tlsFlags()],
+      ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl, ...flags],
+    ];
+    return this.#spawn(name, args, env, port);
+  }
+
+  /** Sends SIGKILL to one process and waits for it to exit. */
+  async kill(started) {
+    await endProcess(started, 'SIGKILL');
+  }
+
+  /** Starts a process again after `kill`, with its existing data. */
+  resume(started) {
+    this.#run(started);
   }
 
   /** Starts `count` gateways in front of a Conclave cluster and makes them its endpoints. */
@@ -96,14 +110,14 @@ export class Fleet {
 
   /** Restarts every process with its existing data. */
   async restart() {
-    await Promise.all(this.#processes.map(endProcess));
+    await Promise.all(this.#processes.map((started) => endProcess(started)));
     for (const started of this.#processes) this.#run(started);
     await this.healthy();
   }
 
   /** Stops the processes and removes their data. */
   async stop() {
-    await Promise.all(this.#processes.map(endProcess));
+    await Promise.all(this.#processes.map((started) => endProcess(started)));
     fs.rmSync(this.directory, { recursive: true, force: true });
   }
 
@@ -172,7 +186,7 @@ function makeCertificates(directory) {
   return { ca, cert, key };
 }
 
-function endProcess({ process: child }) {
+function endProcess({ process: child }, signal = 'SIGTERM') {
   return new Promise((resolve) => {
     const timer = setTimeout(() => child.kill('SIGKILL'), STOP_MS);
     child.once('exit', () => {
@@ -182,7 +196,7 @@ function endProcess({ process: child }) {
     if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) {
       clearTimeout(timer);
       resolve();
-    } else child.kill('SIGTERM');
+    } else child.kill(signal);
   });
 }
 

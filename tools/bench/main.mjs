@@ -5,6 +5,7 @@
 // error.
 import { fork } from 'node:child_process';
 import fs from 'node:fs';
+import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import os from 'node:os';
 import { compareIdle } from './idle.mjs';
@@ -40,6 +41,7 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
 try {
   if (options.help) console.log(USAGE);
   else if (options.command === 'report') await runCommand(report);
+  else if (options.args !== undefined) await runTypeScriptCommand();
   else if (options.command === 'self') await self();
   else if (options.command === 'life') await runCommand(life);
   else if (options.command === 'range') await runCommand(ranges);
@@ -50,7 +52,7 @@ try {
   else await remote();
 } catch (error) {
   console.error(`bench: ${error.message}`);
-  process.exitCode = 1;
+  process.exitCode = error.name === 'UsageError' ? 2 : 1;
 } finally {
   await cleanUp();
 }
@@ -105,6 +107,14 @@ async function runCommand(measureAll) {
   const { figures, lines } = await measureAll(options, log, (stop) => (cleanUp = stop));
   if (options.json) console.log(JSON.stringify(figures, null, 2));
   for (const line of lines) log(line);
+}
+
+/** Runs a command that has its own folder and parses its own flags. */
+async function runTypeScriptCommand() {
+  const require = createRequire(import.meta.url);
+  require('../run.cjs');
+  const { main } = require(`./${options.command}/main.ts`);
+  process.exitCode = await main(options.args, (stop) => (cleanUp = stop));
 }
 
 /** Measures the benchmark client's own cost, and the minimum cost of a server in Node.js. */

@@ -17,6 +17,8 @@ Commands:
   start                     Measure the CPU time of starting a member
   self                      Measure the cost of this client against a null server
   report                    Compare with etcd and update docs/reference/benchmarks.md
+  kubernetes                Measure the Kubernetes workload; see kubernetes --help
+  soak                      Run three members under that workload with faults; see soak --help
 
 Flags for report:
   --peer FILE               Also measure this etcd, in addition to the one on PATH
@@ -134,6 +136,9 @@ const camel = (name) => name.replace(/-(\w)/g, (_, letter) => letter.toUpperCase
 
 /** Returns `{options}` or `{errors}`. */
 export function readOptions(args) {
+  if (args[0] === 'kubernetes' || args[0] === 'soak') {
+    return { options: { command: args[0], args: args.slice(1) } };
+  }
   if (args[0] === 'report') return readReportOptions(args.slice(1), readOptions(['put']).options);
   const errors = [];
   const options = { help: false, consistency: 'l', endpoints: null, compare: null, with: null };

@@ -41,9 +41,12 @@ export function threadSeconds(pid) {
   return all / NS_PER_SECOND;
 }
 
-export function residentMib(pid) {
+export const residentMib = (pid) => statusMib(pid, 'VmRSS');
+export const peakResidentMib = (pid) => statusMib(pid, 'VmHWM');
+
+function statusMib(pid, field) {
   const text = fs.readFileSync(`/proc/${pid}/status`, 'utf8');
-  return Math.round(Number(/VmRSS:\s+(\d+)/.exec(text)[1]) / 1024);
+  return Math.round(Number(new RegExp(`${field}:\\s+(\\d+)`).exec(text)[1]) / 1024);
 }
 
 /** Describes the interval between two results of `pressureNow`. */

@@ -31,10 +31,10 @@ function writePart(results) {
 }
 
 /** Replaces the text between the markers in `page` with `part`. */
-function putPart(page, part) {
-  const [from, to] = [page.indexOf(BEGIN), page.indexOf(END)];
-  if (from < 0 || to < from) throw new Error(`the page has no report marker: ${BEGIN}`);
-  return `${page.slice(0, from)}${BEGIN}\n\n${part.join('\n')}\n\n${page.slice(to)}`;
+function putPart(page, part, begin = BEGIN, end = END) {
+  const [from, to] = [page.indexOf(begin), page.indexOf(end)];
+  if (from < 0 || to < from) throw new Error(`the page has no report marker: ${begin}`);
+  return `${page.slice(0, from)}${begin}\n\n${part.join('\n')}\n\n${page.slice(to)}`;
 }
 
 function comparison(results) {
@@ -136,4 +136,16 @@ function writePlots(results) {
   return Object.fromEntries(plots);
 }
 
-module.exports = { BEGIN, END, putPart, writePart, writePlots };
+module.exports = {
+  BEGIN,
+  END,
+  digits,
+  head,
+  machineLine,
+  putPart,
+  row,
+  spread,
+  whole,
+  writePart,
+  writePlots,
+};

@@ -4,8 +4,11 @@
 //
 //   { machine: {..}, scenarios: { 'put-100': [{ x: null, runs: { Conclave: [{..}] } }] } }
 
+const os = require('node:os');
 const { median } = require('../histogram.cjs');
 const { ETCD } = require('./scenarios.cjs');
+
+const FIGURE_DIGITS = 4;
 
 const spreadOf = (values) => ({
   median: median(values),
@@ -52,4 +55,18 @@ function textOf({ machine, scenarios }) {
   return `{"machine": ${JSON.stringify(machine)}, "scenarios": {\n${all}\n}}\n`;
 }
 
-module.exports = { etcdsOf, figureOf, merge, ratioOf, textOf };
+function rounded(run) {
+  const short = (value) => (value == null ? null : Number(value.toPrecision(FIGURE_DIGITS)));
+  return Object.fromEntries(Object.entries(run).map(([name, value]) => [name, short(value)]));
+}
+
+function machineOf() {
+  return {
+    cpus: os.cpus().length,
+    model: os.cpus()[0]?.model ?? 'unknown',
+    memoryGib: Math.round(os.totalmem() / 2 ** 30),
+    node: process.version.slice(1),
+  };
+}
+
+module.exports = { FIGURE_DIGITS, etcdsOf, figureOf, machineOf, merge, ratioOf, rounded, textOf };

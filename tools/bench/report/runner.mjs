@@ -1,13 +1,14 @@
 // Runs scenarios. The systems alternate so that machine noise affects all of them.
 import { execFileSync } from 'node:child_process';
-import os from 'node:os';
 import path from 'node:path';
 import { median } from '../summary.mjs';
 import { MEASURES } from './measures.mjs';
+import results from './results.cjs';
 import scenarios from './scenarios.cjs';
 import { Stage } from './stage.mjs';
 
 const { ETCD, NEWEST, OURS, SCENARIOS, baselineOf } = scenarios;
+const { FIGURE_DIGITS, machineOf, rounded } = results;
 
 const ROUNDS = { seconds: 1, warmup: 0.2, firstWarmup: 0.5, compileSeconds: 2 };
 /** A curve needs fewer rounds, because neighboring points confirm each other. */
@@ -21,7 +22,6 @@ const QUICK_MAX = {
   gatewayCount: 2,
   deliveries: 50_000,
 };
-const FIGURE_DIGITS = 4;
 
 /**
  * Runs the scenarios whose IDs are in `only`. Returns the results (see results.cjs) and the IDs of
@@ -126,11 +126,6 @@ async function runsOf(scenario, systems, options, stage) {
   return runs;
 }
 
-function rounded(run) {
-  const short = (value) => (value == null ? null : Number(value.toPrecision(FIGURE_DIGITS)));
-  return Object.fromEntries(Object.entries(run).map(([name, value]) => [name, short(value)]));
-}
-
 function linesOf({ x, runs }) {
   return Object.entries(runs).map(([name, all]) => {
     const formatted = Object.keys(all[0]).filter((figure) => all[0][figure] !== null);
@@ -139,13 +134,4 @@ function linesOf({ x, runs }) {
     });
     return `  ${x === null ? '' : `${x}, `}${name}: ${figures.join(', ')}`;
   });
-}
-
-function machineOf() {
-  return {
-    cpus: os.cpus().length,
-    model: os.cpus()[0]?.model ?? 'unknown',
-    memoryGib: Math.round(os.totalmem() / 2 ** 30),
-    node: process.version.slice(1),
-  };
 }

@@ -1,0 +1,3 @@
+// Types of the parts of scenarios.cjs that TypeScript modules use.
+
+export const OURS: string;

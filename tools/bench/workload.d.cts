@@ -1,0 +1,8 @@
+// Types of the parts of workload.cjs that TypeScript modules use.
+
+export const RANGE: string;
+export const STATUS: string;
+export const TXN: string;
+export function bytesField(field: number, bytes: Buffer): Buffer;
+export function numberField(field: number, value: number | bigint): Buffer;
+export function decodeMessage(bytes: Buffer): Map<number, bigint | Buffer>;
