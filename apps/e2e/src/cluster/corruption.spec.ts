@@ -32,6 +32,26 @@ test('a corrupted member fails the initial corruption check and does not start',
   }
 });
 
+test('an altered value fails the initial check, and the scrub raises the alarm', async () => {
+  const [cluster, last, client] = await startCorruptedCluster([], 'altered');
+  try {
+    cluster.startMember(last, ['--feature-gates', 'InitialCorruptCheck=true']);
+    expect(await last.process.ended).toEqual({ code: 1, signal: null });
+    expect(last.process.output).toContain('the value of revision 2 is missing or altered');
+    cluster.startMember(last, ['--scrub-interval', '1s']);
+    const alarms = async (): Promise<string> =>
+      (await etcdctl(cluster.endpoints, ['alarm', 'list'])).stdout;
+    await until('the alarm is raised', async () => (await alarms()) !== '', 60_000);
+    const members = await etcdctl(cluster.endpoints, ['member', 'list']);
+    const id = /^([0-9a-f]+), started, m3,/m.exec(members.stdout)?.[1] ?? '0';
+    expect(await alarms()).toBe(`memberID:${BigInt(`0x${id}`)} alarm:CORRUPT \n`);
+    expect(last.process.output).toContain('scrub found a missing or altered value');
+  } finally {
+    client.close();
+    await cluster.stop();
+  }
+});
+
 test.each([
   ['state', ['--corrupt-check-time', '1s']],
   ['compactions', ['--experimental-compact-hash-check-enabled', '--compact-hash-check-time', '1s']],

@@ -1,13 +1,13 @@
 import { type Probe, hexId } from '@conclave/base';
 import type { OpenedMember } from '@conclave/member';
 import type { Tls } from '@conclave/sockets';
-import type { HashResult } from '@conclave/mvcc';
+import type { HashResult, ScrubSlice, VersionPosition } from '@conclave/mvcc';
 import { findDivergentMembers } from '@conclave/replica';
 import { fetchHashes } from '../peers/peer-hash.js';
 
 /**
- * Compares the state hash of a restarting member with the running members, before it serves or
- * votes. Throws if the hashes differ, unless a majority of the cluster agrees with this member.
+ * Verifies the values of a restarting member and compares its state hash with the running members,
+ * before it serves or votes. Throws if the hashes differ, unless a majority agrees with this member.
  * Members that are unreachable or have a different compaction revision are skipped.
  */
 export async function checkInitialHash(
@@ -27,6 +27,7 @@ export async function checkInitialHash(
     );
     return;
   }
+  await verifyValues(member);
   const localHash = await new Promise<HashResult>((done) => machine.store.hashKv(0, done));
   if (!localHash.ok) throw new Error(`${hexId(memberId)} failed to fetch hash (${localHash.code})`);
   const others = machine.members.filter(({ id }) => id !== memberId);
@@ -58,4 +59,23 @@ export async function checkInitialHash(
     'number-of-peers-checked': hashByMember.size - 1,
     'number-of-peers': others.length,
   });
+}
+
+/** Runs a whole scrub at full speed. The hash does not cover the values on disk. */
+async function verifyValues({
+  memberId,
+  machine,
+}: Pick<OpenedMember, 'memberId' | 'machine'>): Promise<void> {
+  let from: VersionPosition | null = null;
+  do {
+    const slice: ScrubSlice | null = await new Promise((done) => machine.store.scrub(from, done));
+    const damaged = slice?.damaged[0];
+    if (damaged !== undefined) {
+      throw new Error(
+        `checkInitialHashKV failed: ${hexId(memberId)} found data inconsistency: the value of revision ` +
+          `${damaged.main} is missing or altered; remove this member and add it again with an empty data directory`,
+      );
+    }
+    from = slice?.next ?? null;
+  } while (from !== null);
 }

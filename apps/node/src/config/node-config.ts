@@ -158,6 +158,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
       ? read.durationMs('lease-checkpoint-interval')
       : 0,
     initialCorruptCheck: gates.has('InitialCorruptCheck'),
+    scrubIntervalMs: read.durationMs('scrub-interval'),
     corruptCheckMs: read.durationMs('corrupt-check-time'),
     compactHashCheckMs: gates.has('CompactHashCheck')
       ? read.durationMs('compact-hash-check-time')

@@ -98,6 +98,11 @@ export const CONCLAVE_METRICS = [
     'conclave_otlp_spans_dropped_total',
     'Total number of spans dropped because the export queue was full.',
   ),
+  counter(
+    'conclave_scrub_bytes_total',
+    'Total bytes of stored values that the scrub has verified.',
+  ),
+  counter('conclave_scrub_passes_total', 'Total number of completed scrubs of all stored values.'),
   counter('conclave_backups_total', 'Total number of scheduled backups attempted by this member.', {
     result: ['success', 'failure'],
   }),

@@ -341,7 +341,6 @@ export class KvStore implements MvccStore {
     else this.#state.scheduler.yieldTo(() => done(null));
   }
 
-  /** Verifies one slice of records, or the first one if `from` is null. See `scrubSlice`. */
   scrub(from: VersionPosition | null, done: (slice: ScrubSlice | null) => void): void {
     if (this.#loaded) scrubSlice(this.#state, from ?? FIRST_VERSION, done);
     else done(null);

@@ -4,6 +4,8 @@ import type { RangeRequest, TxnRequest } from '@conclave/wire';
 import type { CompactionHash } from './compaction/compactor.js';
 import type { KeyGlob } from './ranges/key-glob.js';
 import type { KeyHistory } from './key-index/key-history.js';
+import type { VersionPosition } from './key-index/key-index.js';
+import type { ScrubSlice } from './read/scrub.js';
 import type { OutlineEvents } from './browse/outline-build.js';
 import type { TreeLevel } from './browse/outline.js';
 import type {
@@ -77,6 +79,8 @@ export interface MvccStore {
   readonly overlayBytes: number;
 
   hashKv(revision: Revision, done: (result: HashResult) => void): void;
+  /** Verifies one slice of records, or the first one if `from` is null. See `scrubSlice`. */
+  scrub(from: VersionPosition | null, done: (slice: ScrubSlice | null) => void): void;
   /** The hashes computed by recent compactions, oldest first. Members compare them. */
   readonly compactionHashes: readonly CompactionHash[];
 

@@ -37,6 +37,7 @@ export interface MemberSettings {
   readonly autoCompaction: AutoCompactionPolicy | null;
   readonly corruptCheckMs: number;
   readonly compactHashCheckMs: number;
+  readonly scrubIntervalMs: number;
   /** The replica's shares of `--memory-limit`. */
   readonly memory: {
     readonly raftCacheBytes: number;
@@ -66,6 +67,7 @@ export interface MemberOptions {
     readonly backups: ThrottleOptions;
   };
   readonly autoCompaction: AutoCompactionPolicy | null;
+  readonly scrubIntervalMs: number;
   readonly corruption: CorruptionCheckOptions;
 }
 
@@ -135,6 +137,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       backups: { ...THROTTLE, targetSeconds: 5 },
     },
     autoCompaction: settings.autoCompaction,
+    scrubIntervalMs: scrubIntervalMs(settings),
     corruption: {
       stateEveryMs: settings.corruptCheckMs,
       compactionsEveryMs: settings.compactHashCheckMs,
@@ -163,12 +166,24 @@ export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   autoCompaction: null,
   corruptCheckMs: 0,
   compactHashCheckMs: 0,
+  scrubIntervalMs: 24 * 60 * 60_000,
   memory: {
     raftCacheBytes: 16 * MIB,
     pendingProposalBytes: 256 * MIB,
     unwrittenStateBytes: 64 * MIB,
   },
 });
+
+/** etcd's corruption checks cover the stored values, so enabling one also schedules the scrub. */
+function scrubIntervalMs(settings: MemberSettings): number {
+  const intervals = [
+    settings.scrubIntervalMs,
+    settings.corruptCheckMs,
+    settings.compactHashCheckMs,
+  ];
+  const enabled = intervals.filter((ms) => ms > 0);
+  return enabled.length === 0 ? 0 : Math.min(...enabled);
+}
 
 /** Converts `3.7.1` to `3.7.0`. */
 function clusterVersionOf(version: string): string {

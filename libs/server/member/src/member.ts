@@ -20,6 +20,7 @@ import {
 import {
   AutoCompaction,
   CorruptionCheck,
+  Scrub,
   type MemberHash,
   type PeerTransport,
   Replica,
@@ -276,11 +277,12 @@ export class Member {
   #newPeriodicTasks(): ((nowMs: number) => void)[] {
     const { replica } = this;
     const { probe, clock, requestHashes } = this.#ports;
-    const { autoCompaction, corruption } = this.#options;
+    const { autoCompaction, corruption, scrubIntervalMs } = this.#options;
     const nowMs = clock.monotonicMs();
     const compaction =
       autoCompaction && new AutoCompaction(autoCompaction, { replica, probe }, nowMs);
     const check = new CorruptionCheck(corruption, { replica, probe, requestHashes }, nowMs);
+    const scrub = new Scrub(scrubIntervalMs, { replica, probe }, nowMs);
     const clusterLog = new ClusterLog(probe, replica.machine, replica);
     const prober = new PeerProber({
       probe,
@@ -294,6 +296,7 @@ export class Member {
       () => this.#pollApi(),
       (now) => compaction?.poll(now),
       (now) => check.poll(now),
+      (now) => scrub.poll(now),
       (now) => this.#snapshots.tick(now),
       () => clusterLog.poll(),
       (now) => prober.poll(now),

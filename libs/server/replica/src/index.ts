@@ -35,3 +35,4 @@ export {
   type ReplicaView,
 } from './types.js';
 export { LatencyMeter } from './telemetry/latency-meter.js';
+export { Scrub } from './maintenance/scrub.js';

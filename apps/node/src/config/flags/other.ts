@@ -12,6 +12,12 @@ export const OTHER = defineFlags([
     'Interval at which the leader compares the state hashes of all members. 0 disables the check.',
   ],
   [
+    'scrub-interval',
+    'duration',
+    DEFAULTS.scrubIntervalMs,
+    'Interval at which this member verifies all stored values in the background. 0 disables the scrub.',
+  ],
+  [
     'compact-hash-check-time',
     'duration',
     '1m',

@@ -1,7 +1,6 @@
 import { hexId, type Probe, type Revision } from '@conclave/base';
-import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
-import { proposal } from '../proposals/member-proposal.js';
 import type { ReplicaView } from '../types.js';
+import { hasCorruptAlarm, proposeCorruptAlarm } from './corrupt-alarm.js';
 
 /** A member's HashKV at one revision. Two hashes are comparable if `compactRevision` is equal. */
 export interface StateHash {
@@ -39,7 +38,7 @@ const TIMEOUT_MS = 10_000;
 /**
  * Compares the members' states on the leader, and raises the CORRUPT alarm for those that differ,
  * as etcd does. The alarm blocks writes until an operator disarms it. Equal logs produce equal
- * states, so a difference indicates disk corruption or a bug.
+ * states, so a difference indicates a bug. Damage to the stored values is found by `Scrub`.
  *
  * The state check compares HashKV at the leader's revision. The compaction check compares the
  * hashes that the members already computed while compacting, so it costs no extra scan.
@@ -161,8 +160,7 @@ export class CorruptionCheck {
     fields: Readonly<Record<string, string | number>>,
   ): void {
     const { replica, probe } = this.#ports;
-    const alarms = replica.machine.alarms.filter(({ alarm }) => alarm === AlarmType.CORRUPT);
-    if (alarms.some((alarm) => alarm.memberId === id)) return;
+    if (hasCorruptAlarm(replica, id)) return;
     probe.log('error', message, {
       ...fields,
       'peer-id': hexId(id),
@@ -171,9 +169,7 @@ export class CorruptionCheck {
           ? 'no majority of members has the same hash; compare each member with a backup'
           : 'remove that member, add it again with an empty data directory, then run `conclavectl alarm disarm`',
     });
-    const request = { action: AlarmAction.ACTIVATE, memberID: id, alarm: AlarmType.CORRUPT };
-    const body = AlarmRequest.encode(request);
-    replica.propose(proposal(RequestField.ALARM, body), TIMEOUT_MS, () => undefined);
+    proposeCorruptAlarm(replica, id);
   }
 }
 

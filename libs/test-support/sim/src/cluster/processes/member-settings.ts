@@ -40,6 +40,8 @@ export function toMemberOptions(
 ): MemberOptions {
   const settings: MemberSettings = {
     ...SETTINGS_DEFAULT,
+    // A false CORRUPT alarm blocks writes, which fails the liveness checks.
+    scrubIntervalMs: 2_000,
     name,
     advertisePeerURLs,
     advertiseClientURLs: clientURLs(advertisePeerURLs),

@@ -273,7 +273,7 @@ export class SimMember {
   #open(bootstrap: Parameters<typeof openMember>[1], known: readonly KnownPeer[]): void {
     const { shape, observer } = this.#context;
     const { segmentBytes: logSegmentBytes, compactionBatchRows, cacheBytesMax } = shape;
-    const store = { compactionBatchRows, cacheBytesMax };
+    const store = { compactionBatchRows, cacheBytesMax, checkpointVersionsMin: 50 };
     openMember(
       this.disk.home,
       bootstrap,
