@@ -118,7 +118,8 @@ export class Cluster {
     let target = Infinity;
     const check = async (): Promise<void> => {
       const [revision, wanted] = [await currentRevision(member.channel, true), target];
-      target = await currentRevision(this.members[0]!.channel);
+      // A linearizable read would count as client load, and could slow down the transfer.
+      target = await currentRevision(this.members[0]!.channel, true);
       if (revision < wanted) throw new Error(`it is at revision ${revision} of ${target}`);
     };
     await this.retry(`catching up ${member.name}`, check, CATCH_UP_POLL_MS);

@@ -30,7 +30,7 @@ Each round starts one member, fills it once and runs the phases on it. Systems t
   --peer FILE           Also measure this etcd
   --only etcd           Measure only --peer, and keep the saved figures of Conclave
   --node FILE           The conclave-node bundle (dist/conclave-node.js)
-  --node-flags "..."    Additional flags for Conclave
+  --node-flags="..."    Additional flags for Conclave
   --dir DIR             Parent of the data directories (a temporary directory)
   --json FILE           Results, updated after each phase (${RESULTS_FILE})
   --from FILE           Measure nothing; update the benchmarks page and the sizing guide from FILE

@@ -32,7 +32,7 @@ if a member exits or does not recover, or if memory or disk use grows.
   --growth-percent P    Allowed growth from the second quarter of the run to the last (15)
   --growth-minutes M    Check growth only in a run of at least this duration (20)
   --node FILE           The conclave-node bundle (dist/conclave-node.js)
-  --node-flags "..."    Additional flags for the members
+  --node-flags="..."    Additional flags for the members
   --dir DIR             Parent of the data directories (a temporary directory)
   --json FILE           Also write the summary and the memory and disk samples to FILE
 `;
