@@ -14,7 +14,7 @@ import { RecordCache } from './records/record-cache.js';
 import { VersionPacker, unpackVersions } from './encoding/packed-version.js';
 import { rowMain, rowSub, versionRow } from './encoding/rows.js';
 import { Slab } from './encoding/slab.js';
-import type { KeyRange, Version } from './types.js';
+import type { KeyRange, StoredVersion } from './types.js';
 
 const bytes = encodeUtf8;
 const seed = testSeed(process.env);

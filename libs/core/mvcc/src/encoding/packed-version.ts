@@ -95,8 +95,16 @@ export function legacyIndexRow(key: ByteString, version: StoredVersion): Uint8Ar
   return row.subarray(0, packVersion(row, 1, key, version) - varintSize(version.size) - CRC_BYTES);
 }
 
-/** Compares `key` with that of the version at `at`. The result is negative if `key` is smaller. */
-export function comparePackedKey(key: ByteString, bytes: Uint8Array, at: number): number {
+/**
+ * Compares `key` with that of the version at `at`. Their first `equal` bytes must be the same. The
+ * result is negative if `key` is smaller.
+ */
+export function comparePackedKey(
+  key: ByteString,
+  bytes: Uint8Array,
+  at: number,
+  equal: number,
+): number {
   while ((bytes[++at] as number) >= 128); // main
   while ((bytes[++at] as number) >= 128); // sub
   let length = 0;
@@ -106,7 +114,7 @@ export function comparePackedKey(key: ByteString, bytes: Uint8Array, at: number)
   }
   at++;
   const shared = length < key.length ? length : key.length;
-  for (let i = 0; i < shared; i++) {
+  for (let i = equal; i < shared; i++) {
     const difference = key.charCodeAt(i) - (bytes[at + i] as number);
     if (difference !== 0) return difference;
   }

@@ -136,6 +136,7 @@ export class KeyIndex {
     max: number,
     visit: (history: KeyHistory) => boolean,
   ): ByteString | null {
+    if (end !== null && end <= from) return null;
     let leaf: Leaf | null = this.#leafOf(from);
     let left = max;
     for (let i = leaf.lowerBound(from); leaf !== null; leaf = leaf.next, i = 0) {

@@ -38,8 +38,13 @@ export class Leaf extends TreeNode {
   #end = 0;
   /** The bytes before `#end` that no slot refers to. */
   #unused = 0;
+  /** The length of the prefix that all keys in this leaf's range share. */
+  #prefixLength = 0;
 
-  /** Returns the position of `key`. If it is absent, returns `~i`, where i is its insertion point. */
+  /**
+   * Returns the position of `key`, which must be from `low` to the next leaf's `low`. If it is
+   * absent, returns `~i`, where i is its insertion point.
+   */
   search(key: ByteString): number {
     let lo = 0;
     let hi = this.slots.length;
@@ -47,7 +52,8 @@ export class Leaf extends TreeNode {
     for (let mid = this.next === null ? hi - 1 : hi >>> 1; lo < hi; mid = (lo + hi) >>> 1) {
       const slot = this.slots[mid] as number | KeyHistory;
       let order: number;
-      if (typeof slot === 'number') order = comparePackedKey(key, this.#bytes, slot);
+      if (typeof slot === 'number')
+        order = comparePackedKey(key, this.#bytes, slot, this.#prefixLength);
       else order = key < slot.key ? -1 : key === slot.key ? 0 : 1;
       if (order === 0) return mid;
       if (order > 0) lo = mid + 1;
@@ -122,9 +128,19 @@ export class Leaf extends TreeNode {
   remove(i: number): void {
     this.slots.splice(i, 1);
     if (this.slots.length > 0 || this.previous === null) return;
-    this.previous.next = this.next;
-    if (this.next !== null) this.next.previous = this.previous;
+    this.previous.#link(this.next);
     this.parent?.remove(this);
+  }
+
+  #link(next: Leaf | null): void {
+    this.next = next;
+    this.#prefixLength = 0;
+    if (next === null) return;
+    next.previous = this;
+    const { low } = this;
+    while (low.charCodeAt(this.#prefixLength) === next.low.charCodeAt(this.#prefixLength)) {
+      this.#prefixLength++;
+    }
   }
 
   #split(at: number): void {
@@ -134,10 +150,8 @@ export class Leaf extends TreeNode {
     const used = this.#end - this.#unused;
     upper.#rewrite(this.#bytes, used + 2 * PACKED_OVERHEAD_MAX);
     this.#unused += upper.#end;
-    upper.previous = this;
-    upper.next = this.next;
-    if (this.next !== null) this.next.previous = upper;
-    this.next = upper;
+    upper.#link(this.next);
+    this.#link(upper);
     this.addSibling(upper, upper.count(0, upper.slots.length, Number.MAX_SAFE_INTEGER));
   }
 

@@ -2,8 +2,8 @@
  * A size-bounded cache of records that were read from the engine.
  *
  * Two generations of maps approximate LRU. A hit in the old map moves the record to the young map.
- * When the young map reaches half the limit, it replaces the old map. A promoted record is copied,
- * because it may be a view that keeps a larger buffer alive.
+ * When the young map reaches half the limit, it replaces the old map. Records are copied, because
+ * they may be views that keep a larger buffer alive.
  */
 import type { Revision } from '@conclave/base';
 import { Slab } from '../encoding/slab.js';
@@ -56,7 +56,7 @@ export class RecordCache {
 
   put(main: Revision, sub: number, record: Uint8Array): void {
     const id = recordId(main, sub);
-    if (!this.#young.has(id)) this.#add(id, record);
+    if (!this.#young.has(id)) this.#add(id, this.#slab.copy(record));
   }
 
   clear(): void {
