@@ -69,11 +69,12 @@ export class Recovery {
     trace.note('sim', 'heals');
     network.shape = HEALTHY_NETWORK;
     network.heal();
+    const keptDown = this.#undetectableWipes();
     for (const member of members) {
       member.disk.heal();
       member.host.clock.thaw();
       member.host.resume();
-      member.start();
+      if (!keptDown.includes(member)) member.start();
     }
     for (const gateway of gateways) {
       gateway.host.clock.thaw();
@@ -83,6 +84,22 @@ export class Recovery {
       gateway.start();
     }
     for (const watcher of watchClients) watcher.settle();
+  }
+
+  /**
+   * Returns the wiped initial members if they are a majority, and no other initial member remains at
+   * its initial URL to reject them. Starting them would be identical to the first bootstrap.
+   */
+  #undetectableWipes(): SimMember[] {
+    const cluster = this.#cluster;
+    const initial = cluster.members.slice(0, cluster.scenario.members);
+    const wiped = initial.filter((m) => m.isWiped);
+    const configured = this.#configuredIds();
+    const canReject = ({ id, flags }: SimMember): boolean =>
+      configured.includes(id) &&
+      !cluster.isPermanentlyLost(id) &&
+      flags.advertisePeerURLs.includes(peerURL(id));
+    return 2 * wiped.length > initial.length && !initial.some(canReject) ? wiped : [];
   }
 
   #until(what: string, ms: number, check: () => boolean): boolean {
