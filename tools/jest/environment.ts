@@ -13,6 +13,13 @@ function setTmpdir(directory: string): void {
   for (const name of ['TMPDIR', 'TEMP']) process.env[name] = directory;
 }
 
+// Node.js parses this file at startup, which can double the cost of every process that a test starts.
+// Only tests that install packages need it, and they read the renamed variable.
+if (process.env['NODE_EXTRA_CA_CERTS'] !== undefined) {
+  process.env['HOST_EXTRA_CA_CERTS'] = process.env['NODE_EXTRA_CA_CERTS'];
+  delete process.env['NODE_EXTRA_CA_CERTS'];
+}
+
 // Jest requires the class itself as the module's export.
 module.exports = class extends TestEnvironment {
   readonly #directory: string;

@@ -37,8 +37,10 @@ describe.each([
   /** `line` holds space-separated arguments, in which `''` is an empty argument. */
   async function same(line: string, input = '', variables = {}): Promise<CommandResult> {
     const args = line.split(' ').map((word) => (word === "''" ? '' : word));
-    const theirs = await pair.etcdctl(args, input, variables);
-    const own = await pair.conclavectl(args, input, variables);
+    const [theirs, own] = await Promise.all([
+      pair.etcdctl(args, input, variables),
+      pair.conclavectl(args, input, variables),
+    ]);
     expect({ line, ...shown(own) }).toEqual({ line, ...shown(theirs) });
     return own;
   }

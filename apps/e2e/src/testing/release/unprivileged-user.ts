@@ -17,10 +17,13 @@ export class UnprivilegedUser {
   constructor() {
     this.home = mkdtempSync(join(tmpdir(), 'conclave-user-'));
     this.own(this.home);
-    // Keep the machine's CA configuration.
-    const trust = Object.entries(process.env).filter(([name]) => name === 'NODE_EXTRA_CA_CERTS');
+    // The package registry may need the machine's CA configuration; see tools/jest/environment.ts.
+    const certificates = process.env['HOST_EXTRA_CA_CERTS'];
     this.#environment = [
-      ...trust.map(([name, value]) => `${name}=${value}`),
+      ...(certificates === undefined ? [] : [`NODE_EXTRA_CA_CERTS=${certificates}`]),
+      // Avoid registry requests that do not affect the installation.
+      'npm_config_audit=false',
+      'npm_config_prefer_offline=true',
       // The update notice would change the output of commands.
       'npm_config_update_notifier=false',
       `HOME=${this.home}`,

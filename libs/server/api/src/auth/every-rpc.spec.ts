@@ -119,6 +119,8 @@ const REQUESTS: Readonly<Record<string, object>> = {
 /** The client endpoints implement the health service. */
 const ROWS = METHOD_ROWS.filter(({ service }) => service !== 'grpc.health.v1.Health');
 
+const INVALID_TOKEN: Metadata = new Map([['token', 'AbCdEfGhIjKlMnOp.3']]);
+
 type CallerKind = 'anonymous' | 'invalid token' | 'eve' | 'ann' | 'root';
 
 /** Returns the expected error, or null if the result is the same as without authentication. */
@@ -134,7 +136,7 @@ function expectedError({ permission }: MethodRow, caller: CallerKind): string | 
 
 function metadataOf(bench: SecuredBench, caller: CallerKind): Metadata {
   if (caller === 'anonymous') return EMPTY_METADATA;
-  if (caller === 'invalid token') return new Map([['token', 'AbCdEfGhIjKlMnOp.3']]);
+  if (caller === 'invalid token') return INVALID_TOKEN;
   return bench.loginAs(caller);
 }
 
@@ -170,17 +172,19 @@ describe.each([
 ])('%s', (_name, alarm) => {
   test.each(ROWS.map((row) => [row.path, row] as const))('%s', (path, row) => {
     const open = outcome(benchWith(false, alarm), path, EMPTY_METADATA);
-    const stranger = metadataOf(benchWith(false, alarm), 'invalid token');
     // Tokens are ignored while authentication is disabled.
-    expect(outcome(benchWith(false, alarm), path, stranger)).toBe(open);
+    expect(outcome(benchWith(false, alarm), path, INVALID_TOKEN)).toBe(open);
+    // A rejected call has no effect, so the rejected callers can share a server.
+    let unchanged: SecuredBench | undefined;
     for (const caller of ['anonymous', 'invalid token', 'eve', 'ann', 'root'] as const) {
-      const bench = benchWith(true, alarm);
+      const expected = expectedError(row, caller);
+      const bench =
+        expected === null ? benchWith(true, alarm) : (unchanged ??= benchWith(true, alarm));
       const metadata = metadataOf(bench, caller);
       const { revision } = bench.replica.machine.auth;
       const before = bench.replica.machine.store.revision;
       const v2Before = bench.replica.machine.v2.counts.deleteFail;
       const actual = outcome(bench, path, metadata);
-      const expected = expectedError(row, caller);
       if (expected === null) {
         if (path !== '/etcdserverpb.Auth/Authenticate')
           expect([caller, actual]).toEqual([caller, open]);

@@ -4,14 +4,17 @@
  * halfway or completely. The victim must restart, keep all acknowledged writes and converge with
  * the other members.
  *
- * `ALL=1` tests every operation. By default, a few evenly spaced ones are tested.
+ * By default, three evenly spaced operations are tested, each with one of these outcomes. `POINTS=N`
+ * tests N operations with all outcomes, as CI does, and `ALL=1` tests every operation.
  */
 import type { CrashFate } from '@conclave/testkit';
 import type { SimMember } from './processes/member.js';
 import { ScriptedCluster } from './testing/scripted-cluster.js';
 
 const FATES: readonly CrashFate[] = ['none', 'half', 'all'];
-const POINTS_MAX = process.env['ALL'] === undefined ? 4 : Number.POSITIVE_INFINITY;
+const POINTS = process.env['ALL'] === undefined ? process.env['POINTS'] : 'Infinity';
+const POINTS_MAX = Number(POINTS ?? FATES.length);
+const FATES_PER_POINT = POINTS === undefined ? 1 : FATES.length;
 const SEED = Number(process.env['SEED'] ?? 7);
 const DOWN_MS = 120;
 
@@ -55,7 +58,8 @@ function enumerate(script: CrashScript): { readonly operations: number; readonly
   let crashes = 0;
   for (let i = 0; i < points; i++) {
     const point = Math.floor((i * operations) / points);
-    for (const fate of FATES) {
+    for (let j = 0; j < FATES_PER_POINT; j++) {
+      const fate = FATES[(i + j) % FATES.length] as CrashFate;
       if (perform(script, point, fate) > point) crashes++;
     }
   }
@@ -162,7 +166,7 @@ test.each(Object.keys(SCRIPTS))(
     const { operations, crashes } = enumerate(SCRIPTS[name] as CrashScript);
     console.log(`SEED=${SEED} ${name}: ${operations} operations, ${crashes} crashes`);
     expect(operations).toBeGreaterThan(4);
-    expect(crashes).toBe(3 * Math.min(operations, POINTS_MAX));
+    expect(crashes).toBe(FATES_PER_POINT * Math.min(operations, POINTS_MAX));
   },
   600_000,
 );

@@ -7,7 +7,8 @@ const SEEDS = Number(process.env['SEEDS'] ?? 8);
 const SHORT_MS = 2_000;
 
 function run(seed: number, durationMsMax: number, trace?: (line: string) => void): Outcome {
-  const scenario = drawScenario(seed, { durationMsMax });
+  // A `newcomers` scenario ignores the limit and lasts 60 election timeouts. `npm run sim` covers it.
+  const scenario = drawScenario(seed, { durationMsMax, override: { newcomers: false } });
   return runScenario(scenario, trace === undefined ? {} : { trace });
 }
 

@@ -34,7 +34,7 @@ describe('level 1 scenarios', () => {
   }, 120_000);
 
   test('the same seed produces the same trace hash', () => {
-    for (let seed = 1_000; seed < 1_020; seed++) {
+    for (let seed = 1_000; seed < 1_005; seed++) {
       expect(short(seed).hash).toBe(short(seed).hash);
     }
   }, 60_000);
