@@ -17,6 +17,8 @@ if (spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).st
   process.exit(2);
 }
 
+if (isUpToDate()) process.exit(0);
+
 const tree = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-release-'));
 try {
   const archive = execFileSync('git', ['archive', commit], { cwd: ROOT, maxBuffer: 1 << 30 });
@@ -36,6 +38,15 @@ try {
   }
 } finally {
   fs.rmSync(tree, { recursive: true, force: true });
+}
+
+/** Several test files need the same release. A name such as `HEAD` can move, so it is always built. */
+function isUpToDate(): boolean {
+  const modifiedMs = (file: string): number =>
+    fs.statSync(path.resolve(ROOT, file), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  const outputs = ['node', 'gateway'].map((app) => `dist/conclave-${app}-${commit}.js`);
+  const inputsMs = Math.max(modifiedMs('package-lock.json'), modifiedMs(__filename));
+  return /^[\da-f]{7,40}$/.test(commit) && outputs.every((file) => modifiedMs(file) > inputsMs);
 }
 
 /** From dist/, the bundle can resolve the installed packages that have native addons. */
