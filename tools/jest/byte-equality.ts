@@ -4,7 +4,12 @@
  */
 import { isUint8Array } from 'node:util/types';
 
-expect.addEqualityTesters([
+/** `@types/jest` does not declare this method. */
+interface ExtensibleExpect {
+  addEqualityTesters(testers: ((a: unknown, b: unknown) => boolean | undefined)[]): void;
+}
+
+(expect as jest.Expect & ExtensibleExpect).addEqualityTesters([
   // Jest decides the other cases, such as a `Buffer` compared with a plain `Uint8Array`.
   (a: unknown, b: unknown) =>
     isUint8Array(a) && isUint8Array(b) && a.constructor === b.constructor
