@@ -2,8 +2,8 @@ import type { DiskDone, DiskFailure } from './log-disk.js';
 
 /**
  * The ordered key-value engine that holds the state: RocksDB in production and a sorted map in
- * tests. Rows are opaque, and the adapter checksums them. Every failure is fatal. Ranges are `[lo,
- * hi)`, and a null `hi` means no upper bound.
+ * tests. Rows are opaque, and the adapter checksums and compresses them. Keys are not empty. Every
+ * failure is fatal. Ranges are `[lo, hi)`, and a null `hi` means no upper bound.
  */
 export type EngineOp =
   | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
@@ -15,6 +15,7 @@ export interface EngineRow {
   readonly value: Uint8Array;
 }
 
+/** The values of one read may share a buffer, so copy a value to retain it. */
 export interface EngineReader {
   /** Returns the values in the order of `keys`, with null for missing rows. At most 1,000 keys. */
   get(
@@ -51,14 +52,18 @@ export interface Engine extends EngineReader {
   flush(done: DiskDone): void;
   /**
    * Frees the space of deleted rows once no snapshot is held, without blocking other operations.
-   * May rewrite the whole state. Calls must not overlap.
+   * Unless `isComplete` is set, it may leave space that is costly to free, which does not count as
+   * in use. May rewrite the whole state. Calls must not overlap.
    */
-  reclaim(done: DiskDone): void;
-  /** Returns the size on disk and the size in use. Deleted rows count until they are reclaimed. */
+  reclaim(done: DiskDone, isComplete?: boolean): void;
+  /**
+   * Returns the allocated size and the size in use. Both count values at their uncompressed length.
+   * Deleted rows may count until they are reclaimed.
+   */
   sizeBytes(): { readonly total: number; readonly inUse: number };
   /**
-   * Returns an upper bound on the rows and bytes in any snapshot taken so far. Deleted and replaced
-   * rows may count until they are reclaimed.
+   * Returns an upper bound on the rows and uncompressed bytes in any unreleased snapshot. Deleted
+   * and replaced rows may count until they are reclaimed.
    */
   measure(done: (failure: DiskFailure | null, held: EngineSize) => void): void;
   close(done: DiskDone): void;

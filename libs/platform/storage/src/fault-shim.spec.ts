@@ -73,6 +73,8 @@ async function lastOfEngine(directory: string): Promise<number> {
   return last;
 }
 
+const ADDONS = ['rocksdb-native', '@toondepauw/node-zstd'];
+
 jest.setTimeout(60_000 + ROUNDS * 2_000);
 
 under('under the fault shim', () => {
@@ -84,8 +86,8 @@ under('under the fault shim', () => {
       bundle: true,
       platform: 'node',
       conditions: ['@conclave/source'],
-      alias: { 'rocksdb-native': require.resolve('rocksdb-native') },
-      external: [require.resolve('rocksdb-native')],
+      alias: Object.fromEntries(ADDONS.map((name) => [name, require.resolve(name)])),
+      external: ADDONS.map((name) => require.resolve(name)),
       outfile: child,
     });
   });

@@ -55,6 +55,7 @@ import {
   encodeCurrent,
   encodeIdentity,
 } from './member-files.js';
+import type { StateOptions } from '../rocksdb/open-database.js';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
 
 /** Reports whether the directory contains a bootstrapped member. */
@@ -79,6 +80,7 @@ export class MemberDirectory implements DataDirectory {
   readonly #files: FileBlobStore;
   /** The value of `--wal-dir`, or null. */
   readonly #walDirFlag: string | null;
+  readonly #stateOptions: StateOptions;
   #logDirectory: string;
   #identity: Identity | null = null;
   #current: CurrentState | null = null;
@@ -92,7 +94,9 @@ export class MemberDirectory implements DataDirectory {
     member: string,
     lock: DirectoryLock,
     walDirFlag: string | null,
+    stateOptions: StateOptions,
   ) {
+    this.#stateOptions = stateOptions;
     this.path = directory;
     this.#member = member;
     this.#lock = lock;
@@ -108,6 +112,7 @@ export class MemberDirectory implements DataDirectory {
   static async open(
     dataDirectory: string,
     logDirectory: string | null = null,
+    stateOptions: StateOptions = {},
   ): Promise<MemberDirectory> {
     const directory = path.resolve(dataDirectory);
     const warnings = makeDataDirectory(directory);
@@ -119,7 +124,7 @@ export class MemberDirectory implements DataDirectory {
     const lock = await DirectoryLock.take(member);
     try {
       const walDirFlag = logDirectory === null ? null : path.resolve(logDirectory);
-      const opened = new MemberDirectory(directory, member, lock, walDirFlag);
+      const opened = new MemberDirectory(directory, member, lock, walDirFlag, stateOptions);
       opened.warnings.push(...warnings);
       opened.#read();
       return opened;
@@ -199,7 +204,7 @@ export class MemberDirectory implements DataDirectory {
     onRepair: (what: string) => void = () => {},
   ): void {
     const directory = this.#state(stateNumber);
-    RocksEngine.open(directory, onRepair).then(
+    RocksEngine.open(directory, onRepair, this.#stateOptions).then(
       (engine) => process.nextTick(done, null, engine),
       (error: unknown) => process.nextTick(done, diskFailure(error, `open ${directory}`), null),
     );

@@ -11,6 +11,13 @@ export interface RocksOptions {
   readonly tableBlockSize?: number;
   readonly writeBufferSize?: number;
   readonly maxWriteBufferNumber?: number;
+  /** The block cache has a fixed size of 32 MiB. */
+  readonly blockCache?: boolean;
+  readonly tableCacheIndexAndFilterBlocks?: boolean;
+  readonly enableBlobFiles?: boolean;
+  readonly minBlobSize?: number;
+  readonly blobFileSize?: number;
+  readonly enableBlobGarbageCollection?: boolean;
 }
 
 export interface RocksRange {
@@ -18,9 +25,13 @@ export interface RocksRange {
   readonly lt?: Uint8Array;
 }
 
-export interface RocksReadBatch {
-  /** Resolves once the batch is flushed. */
-  get(key: Uint8Array): Promise<Buffer | null>;
+/** Includes the internals that `multiGet` uses. */
+interface RocksReadBatch {
+  _db: { readonly _columnFamily: { readonly _handle: unknown } };
+  _operations: readonly { type: number; key: Uint8Array; columnFamily: unknown }[];
+  _onread(errors: readonly (Error | undefined)[], values: (ArrayBuffer | null)[]): void;
+  _resize(): void;
+  _onfinished(error: null): void;
   tryFlush(): void;
 }
 
@@ -29,6 +40,7 @@ export interface RocksWriteBatch {
   tryDelete(key: Uint8Array): void;
   tryDeleteRange(start: Uint8Array, end: Uint8Array): void;
   flush(): Promise<void>;
+  destroy(): void;
 }
 
 export interface RocksFound {
@@ -66,12 +78,45 @@ export interface RocksDatabase extends RocksSession {
    * Compacts the tables in the background and drops deleted rows. The lowest level is rewritten
    * only with `FORCE_LOWEST`.
    */
-  compactRange(options: { readonly bottommostLevelCompaction?: number }): Promise<void>;
+  compactRange(options: {
+    readonly bottommostLevelCompaction?: number;
+    readonly blobGarbageCollectionPolicy?: number;
+    /** The oldest fraction of the blob files, whose live values are moved to new files. */
+    readonly blobGarbageCollectionAgeCutoff?: number;
+  }): Promise<void>;
   /** Queries RocksDB synchronously, despite returning a promise. */
   getProperty(name: string): Promise<string | undefined>;
 }
 
 export const FORCE_LOWEST = { bottommostLevelCompaction: 2 };
+export const FORCE_BLOB_COLLECTION = { blobGarbageCollectionPolicy: 1 };
+
+/** The value of `binding.GET`, which the package does not export. */
+const GET = 1;
+
+/**
+ * Returns the rows in the order of `keys`. It bypasses the binding's public `get`, which creates a
+ * promise and a Buffer for each row.
+ */
+export function multiGet(
+  session: RocksSession,
+  keys: readonly Uint8Array[],
+): Promise<(ArrayBuffer | null)[]> {
+  return new Promise((resolve, reject) => {
+    // The binding reuses batches with a capacity of up to 16, whatever capacity is requested.
+    const batch = session.read({ capacity: Math.max(8, keys.length), autoDestroy: true });
+    const columnFamily = batch._db._columnFamily._handle;
+    batch._operations = keys.map((key) => ({ type: GET, key, columnFamily }));
+    batch._resize();
+    batch._onread = (errors, values) => {
+      batch._onfinished(null);
+      const error = errors.find((found) => found !== undefined);
+      if (error === undefined) resolve(values);
+      else reject(error);
+    };
+    batch.tryFlush();
+  });
+}
 
 type RocksConstructor = new (directory: string, options?: RocksOptions) => RocksDatabase;
 

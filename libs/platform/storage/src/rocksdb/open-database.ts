@@ -6,30 +6,67 @@ import { ConclaveError } from '@conclave/base';
 import { storageError } from '../storage-error.js';
 import { NODE_FS, syncDirectory } from '../files/file-system.js';
 import { makeDirectory } from '../files/make-directory.js';
-import { type RocksDatabase, openRocks } from './binding.js';
-import { encodeChecksummed, decodeChecksummed } from '../files/checksummed-text.js';
+import { type RocksDatabase, type RocksOptions, openRocks } from './binding.js';
+import { checkBlobFiles } from './blob-files.js';
+import { FORMAT_FILE, hasCurrentFormat, writeCurrentFormat } from './state-format.js';
 import { repairTornManifest } from './torn-manifest.js';
 
-const STATE_FORMAT = 1;
-const FORMAT_FILE = 'CONCLAVE-FORMAT';
+const MIB = 1024 * 1024;
+const BLOCK_CACHE_BYTES = 32 * MIB;
+const MEMTABLES = 3;
 
-const OPTIONS = {
-  // The binding has no compression, and a fixed shared block cache of 32 MiB.
-  maxBackgroundJobs: 4,
-  avoidFlushDuringShutdown: true,
-  tableBlockSize: 8192,
-  writeBufferSize: 64 * 1024 * 1024,
-  maxWriteBufferNumber: 3,
-};
+export interface StateOptions {
+  /**
+   * The memory for RocksDB's memtables and block cache. At least 8 MiB and at most 128 MiB are
+   * used. Below 48 MiB, there is no block cache, and reads rely on the page cache.
+   */
+  readonly memoryBytes?: number;
+}
+
+export function rocksOptions({ memoryBytes = 128 * MIB }: StateOptions): RocksOptions {
+  const bytes = Math.min(Math.max(memoryBytes, 8 * MIB), 128 * MIB);
+  const blockCache = bytes >= 1.5 * BLOCK_CACHE_BYTES;
+  return {
+    maxBackgroundJobs: 4,
+    avoidFlushDuringShutdown: true,
+    tableBlockSize: 8192,
+    blockCache,
+    tableCacheIndexAndFilterBlocks: blockCache,
+    writeBufferSize: Math.floor((bytes - (blockCache ? BLOCK_CACHE_BYTES : 0)) / MEMTABLES),
+    maxWriteBufferNumber: MEMTABLES,
+    enableBlobFiles: true,
+    // Above the size of a Kubernetes lease. Short-lived rows are cheaper to drop from tables.
+    minBlobSize: 768,
+    blobFileSize: 64 * MIB,
+    // See garbage-collector.ts.
+    enableBlobGarbageCollection: false,
+  };
+}
 
 /** See `RocksEngine.open`. */
 export async function openStateDatabase(
   directory: string,
   onRepair: (message: string) => void,
+  options: StateOptions,
+): Promise<{ readonly database: RocksDatabase; readonly isCurrentFormat: boolean }> {
+  const isCurrentFormat = await prepareDirectory(directory);
+  const database = await openAndRepair(directory, onRepair, rocksOptions(options));
+  try {
+    await checkBlobFiles(database, directory);
+  } catch (error) {
+    await database.close();
+    throw error;
+  }
+  return { database, isCurrentFormat };
+}
+
+async function openAndRepair(
+  directory: string,
+  onRepair: (message: string) => void,
+  options: RocksOptions,
 ): Promise<RocksDatabase> {
-  await prepareDirectory(directory);
   const open = (): Promise<RocksDatabase> =>
-    openRocks(directory, OPTIONS).catch((error: unknown) => {
+    openRocks(directory, options).catch((error: unknown) => {
       throw openError(error, directory);
     });
   try {
@@ -44,31 +81,31 @@ export async function openStateDatabase(
 }
 
 /**
- * Drops RocksDB's own write-ahead logs and old info logs, and checks the format. Asynchronous, because a
- * serving member opens a new state when it receives a snapshot.
+ * Drops RocksDB's own write-ahead logs and old info logs, and reports whether the format is the
+ * current one. Asynchronous, because a serving member opens a new state when it receives a snapshot.
  */
-async function prepareDirectory(directory: string): Promise<void> {
-  const { readdir, readFile, rm, writeFile, mkdir } = fs.promises;
-  const formatFile = path.join(directory, FORMAT_FILE);
+async function prepareDirectory(directory: string): Promise<boolean> {
+  const { readdir, rm, mkdir } = fs.promises;
   await mkdir(directory, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
     // Only start-up and offline commands can lack a parent directory.
     if (error.code !== 'EEXIST') makeDirectory(directory);
   });
   const names = await readdir(directory);
-  if (names.includes(FORMAT_FILE)) {
-    decodeChecksummed(await readFile(formatFile), STATE_FORMAT, `state format ${formatFile}`);
-  } else if (names.includes('CURRENT')) {
-    throw storageError('missing', `state format ${formatFile} is missing`);
-  } else {
-    await writeFile(formatFile, encodeChecksummed(STATE_FORMAT, {}), { mode: 0o600, flush: true });
+  if (!names.includes(FORMAT_FILE)) {
+    if (names.includes('CURRENT')) {
+      throw storageError('missing', `state format ${path.join(directory, FORMAT_FILE)} is missing`);
+    }
+    await writeCurrentFormat(directory);
   }
+  const isCurrentFormat = await hasCurrentFormat(directory);
   for (const name of names) {
     if (name.endsWith('.log') || name.startsWith('LOG.old')) await rm(path.join(directory, name));
   }
   await promisify(syncDirectory)(NODE_FS, directory);
+  return isCurrentFormat;
 }
 
-function openError(error: unknown, directory: string): unknown {
+export function openError(error: unknown, directory: string): unknown {
   const text = error instanceof Error ? error.message : String(error);
   if (/lock/i.test(text) && /temporarily unavailable|No locks available/.test(text)) {
     return storageError('locked', `state ${directory} is in use by another process`, error);

@@ -1,46 +1,12 @@
+import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import {
-  type Engine,
-  type EngineOp,
-  type EngineReader,
-  type EngineSize,
-  Random,
-  encodeUtf8,
-} from '@conclave/base';
+import { type EngineOp, type EngineReader, Random, encodeUtf8 } from '@conclave/base';
 import { encodeChecksummed } from '../files/checksummed-text.js';
 import { RocksEngine } from './rocks-engine.js';
 import { loadRocks, openRocks } from './binding.js';
-import { flipBit, outcome, temporaryDirectory } from '../testing/temporary.js';
-
-const put = (key: string, value: string): EngineOp => ({
-  type: 'put',
-  key: encodeUtf8(key),
-  value: encodeUtf8(value),
-});
-
-const write = (engine: Engine, ...ops: EngineOp[]): Promise<string> =>
-  outcome((done) => engine.write(ops, done));
-const flush = (engine: Engine): Promise<string> => outcome((done) => engine.flush(done));
-const close = (engine: Engine): Promise<string> => outcome((done) => engine.close(done));
-
-function scan(reader: EngineReader, lo: string, hi: string | null, limit = 1000): Promise<string> {
-  return new Promise((resolve) =>
-    reader.scan(encodeUtf8(lo), hi === null ? null : encodeUtf8(hi), limit, (failure, rows) => {
-      const text = rows.map((row) => `${Buffer.from(row.key)}=${Buffer.from(row.value)}`);
-      resolve(failure?.code ?? text.join(' '));
-    }),
-  );
-}
-
-function get(reader: EngineReader, ...keys: string[]): Promise<string> {
-  return new Promise((resolve) =>
-    reader.get(keys.map(encodeUtf8), (failure, values) => {
-      const text = values.map((value) => (value === null ? '-' : Buffer.from(value).toString()));
-      resolve(failure?.code ?? text.join(' '));
-    }),
-  );
-}
+import { flipBit, temporaryDirectory } from '../testing/temporary.js';
+import { close, flush, get, measure, put, reclaim, scan, write } from '../testing/engine-driver.js';
 
 test('reads rows by key and by range, and applies batches in order', async () => {
   const engine = await RocksEngine.open(path.join(temporaryDirectory(), 's'));
@@ -163,7 +129,7 @@ describe('a sequential scan of a snapshot', () => {
 
   test('yields to the event loop while it reads large rows', async () => {
     const engine = await RocksEngine.open(path.join(temporaryDirectory(), 's'));
-    const big = 'x'.repeat(100 * 1024);
+    const big = randomBytes(75 * 1024).toString('base64');
     for (let i = 0; i < 250; i += 50) {
       const part = Array.from({ length: 50 }, (_, j) => put(`k${100 + i + j}`, big));
       await write(engine, ...part);
@@ -203,8 +169,7 @@ test('serves many concurrent reads and limits each to 1,000 rows', async () => {
 
 test('measure never underestimates, and is exact if no row was replaced', async () => {
   const engine = await RocksEngine.open(path.join(temporaryDirectory(), 's'));
-  const held = (): Promise<EngineSize> =>
-    new Promise((resolve) => engine.measure((_, rows) => resolve(rows)));
+  const held = () => measure(engine);
   const ops = Array.from({ length: 1_000 }, (_, i) => put(`k${1_000 + i}`, 'v'.repeat(95)));
   await write(engine, ...ops);
   const all = { rows: 1_000, bytes: 100_000 };
@@ -328,7 +293,7 @@ test('rejects an unsupported state format', async () => {
   fs.writeFileSync(path.join(directory, 'CONCLAVE-FORMAT'), encodeChecksummed(9, {}));
   await expect(RocksEngine.open(directory)).rejects.toMatchObject({
     code: 'unknown-format',
-    message: expect.stringContaining('unsupported format 9; this build supports 1') as string,
+    message: expect.stringContaining('unsupported format 9; this build supports 2') as string,
   });
 });
 
@@ -363,8 +328,7 @@ test.each([
 describe('reclaim', () => {
   const MIB = 1024 * 1024;
   const keys = Array.from({ length: 64 }, (_, i) => `k${`${i}`.padStart(2, '0')}`);
-  const value = 'v'.repeat(MIB / 4);
-  const reclaim = (engine: Engine): Promise<string> => outcome((done) => engine.reclaim(done));
+  const value = randomBytes((MIB / 16) * 3).toString('base64');
 
   /** Returns an engine with 16 MiB in tables, in which all rows but the first were deleted. */
   async function emptied(directory: string): Promise<RocksEngine> {
@@ -385,7 +349,7 @@ describe('reclaim', () => {
     const directory = path.join(temporaryDirectory(), 's');
     await close(await emptied(directory));
     const engine = await RocksEngine.open(directory);
-    expect(engine.sizeBytes().inUse).toBeGreaterThan(16 * MIB);
+    expect(engine.sizeBytes().inUse).toBeGreaterThan(11 * MIB);
     expect(await reclaim(engine)).toBe('ok');
     const { total, inUse } = engine.sizeBytes();
     expect(total).toBeLessThan(MIB);

@@ -5,8 +5,9 @@
  * without an error. Every `*.log` file is therefore deleted before opening. The state is then that
  * of the last completed flush, explicit or automatic, which always ends at a batch boundary.
  *
- * Each row has a CRC-32C of its key and value, which is verified on every read. One batch is in
- * flight at a time. At most `OPERATIONS_MAX` operations use threads, and the rest are queued, with
+ * Large values are compressed, and each row has a checksum that is verified on every read. One
+ * batch is in flight at a time.
+ * At most `OPERATIONS_MAX` operations use threads, and the rest are queued, with
  * writes and flushes ahead of reads. The first failure is permanent.
  */
 import {
@@ -21,28 +22,32 @@ import {
   assert,
   assertLe,
   compareBytes,
-  crc32c,
-  toHex,
 } from '@conclave/base';
-import { diskFailure } from '../storage-error.js';
-import { openStateDatabase } from './open-database.js';
-import { FORCE_LOWEST, type RocksDatabase, type RocksSession } from './binding.js';
-import { RowCursor } from './row-cursor.js';
-import { CRC_BYTES, RowEncoder } from './row-checksum.js';
+import { diskFailure, storageError } from '../storage-error.js';
+import { BatchWriter } from './batch-writer.js';
+import type { RocksDatabase } from './binding.js';
+import { createCheckpoint } from './checkpoint.js';
+import { Compression, type StoredValue } from './compression.js';
+import { CompressionSavings, skipSavingsKey } from './compression-savings.js';
+import { GarbageCollector } from './garbage-collector.js';
+import { type StateOptions, openError, openStateDatabase, rocksOptions } from './open-database.js';
+import type { RowCursor } from './row-cursor.js';
+import { RowReader } from './row-reader.js';
+import { writeCurrentFormat } from './state-format.js';
 import { TableSizes } from './table-sizes.js';
 
 const OPERATIONS_MAX = 5;
 const WAITING_MAX = 65_536;
 const ROWS_MAX = 1_000;
-/** Operations of a batch that are prepared per event-loop iteration. */
-const WRITE_SLICE_OPS = 8_192;
 
 type GetDone = (failure: DiskFailure | null, values: readonly (Uint8Array | null)[]) => void;
 type ScanDone = (failure: DiskFailure | null, rows: readonly EngineRow[]) => void;
 
-/** A snapshot's iterator, positioned where its last scan ended. */
-interface HeldCursor {
+interface HeldSnapshot {
+  /** Its iterator, positioned where its last scan ended. */
   cursor: RowCursor | null;
+  /** At least the bytes that compression saves in its rows. */
+  readonly savedBytes: number;
 }
 
 export class RocksEngine implements Engine {
@@ -52,9 +57,12 @@ export class RocksEngine implements Engine {
   readonly #urgent = new BoundedQueue<() => void>(16);
   #running = 0;
   #writing = false;
-  readonly #encoder = new RowEncoder();
-  /** One entry for each unreleased snapshot. */
-  readonly #held = new Set<HeldCursor>();
+  readonly #reader: RowReader;
+  readonly #writer: BatchWriter;
+  readonly #compression: Compression;
+  readonly #collector: GarbageCollector;
+  #isCurrentFormat = false;
+  readonly #held = new Set<HeldSnapshot>();
   #failure: DiskFailure | null = null;
   #closing: DiskDone | null = null;
   readonly #sizes: TableSizes;
@@ -62,31 +70,50 @@ export class RocksEngine implements Engine {
   #unheld: (() => void) | null = null;
   #reclaiming = false;
 
-  private constructor(database: RocksDatabase, directory: string) {
+  private constructor(
+    database: RocksDatabase,
+    directory: string,
+    compression: Compression,
+    savings: CompressionSavings,
+  ) {
     this.#database = database;
     this.#directory = directory;
+    this.#compression = compression;
     this.#sizes = new TableSizes(database);
+    this.#reader = new RowReader(database, directory);
+    this.#writer = new BatchWriter(database, compression, savings, this.#sizes);
+    this.#collector = new GarbageCollector(database, this.#sizes);
   }
 
   /**
    * Opens or creates the state in `directory`. `onRepair` is called if a torn write was truncated
-   * from the manifest. Throws `ConclaveError<StorageCode>`.
+   * from the manifest. A directory of format 1 is migrated before the first write, so a command
+   * that only reads leaves it usable by older builds. Throws `ConclaveError<StorageCode>`.
    */
   static async open(
     directory: string,
     onRepair: (what: string) => void = () => {},
+    options: StateOptions = {},
   ): Promise<RocksEngine> {
-    const engine = new RocksEngine(await openStateDatabase(directory, onRepair), directory);
-    await engine.#sizes.measure();
-    return engine;
+    const { database, isCurrentFormat } = await openStateDatabase(directory, onRepair, options);
+    try {
+      const savings = await CompressionSavings.load(new RowReader(database, directory));
+      const engine = new RocksEngine(database, directory, new Compression(), savings);
+      engine.#isCurrentFormat = isCurrentFormat;
+      await engine.#sizes.measure();
+      return engine;
+    } catch (error) {
+      await database.close();
+      throw openError(error, directory);
+    }
   }
 
   get(keys: readonly Uint8Array[], done: GetDone): void {
-    this.#get(this.#database, keys, done);
+    this.#get(this.#reader, keys, done);
   }
 
   scan(lo: Uint8Array, hi: Uint8Array | null, limit: number, done: ScanDone): void {
-    this.#scan(this.#database, null, lo, hi, limit, done);
+    this.#scan(this.#reader, null, lo, hi, limit, done);
   }
 
   write(ops: readonly EngineOp[], done: DiskDone): void {
@@ -96,28 +123,9 @@ export class RocksEngine implements Engine {
       this.#urgent,
       'write a batch',
       async () => {
-        const batch = this.#database.write({
-          capacity: Math.max(8, ops.length),
-          autoDestroy: true,
-        });
-        let rows = 0;
-        let bytes = 0;
-        this.#encoder.begin();
-        for (let i = 0; i < ops.length; i++) {
-          const op = ops[i] as EngineOp;
-          // One request may change hundreds of thousands of rows, so yield periodically.
-          if (i % WRITE_SLICE_OPS === WRITE_SLICE_OPS - 1) {
-            await new Promise((go) => setImmediate(go));
-          }
-          if (op.type === 'put') {
-            rows++;
-            bytes += op.key.length + op.value.length;
-            batch.tryPut(op.key, this.#encoder.encode(op.key, op.value));
-          } else if (op.type === 'delete') batch.tryDelete(op.key);
-          else if (compareBytes(op.lo, op.hi) < 0) batch.tryDeleteRange(op.lo, op.hi);
-        }
-        await batch.flush();
-        this.#sizes.wrote(rows, bytes);
+        if (!this.#isCurrentFormat) await writeCurrentFormat(this.#directory);
+        this.#isCurrentFormat = true;
+        await this.#writer.write(ops);
       },
       (failure) => {
         this.#writing = false;
@@ -129,17 +137,18 @@ export class RocksEngine implements Engine {
   snapshot(): EngineSnapshot {
     assert(this.#closing === null, 'engine is open');
     const session = this.#database.snapshot();
-    const held: HeldCursor = { cursor: null };
+    const reader = new RowReader(session, this.#directory);
+    const held: HeldSnapshot = { cursor: null, savedBytes: this.#sizes.savedBytes };
     this.#held.add(held);
     let released = false;
     return {
       get: (keys, done) => {
         assert(!released, 'snapshot is not released');
-        this.#get(session, keys, done);
+        this.#get(reader, keys, done);
       },
       scan: (lo, hi, limit, done) => {
         assert(!released, 'snapshot is not released');
-        this.#scan(session, held, lo, hi, limit, done);
+        this.#scan(reader, held, lo, hi, limit, done);
       },
       release: () => {
         assert(!released, 'snapshot is released once');
@@ -153,14 +162,27 @@ export class RocksEngine implements Engine {
   }
 
   flush(done: DiskDone): void {
-    this.#run(this.#urgent, 'flush', () => this.#flush(), done);
+    const flush = async (): Promise<void> => {
+      await this.#flush();
+      this.#collector.collectIfNeeded().catch((error: unknown) => {
+        this.#fail(rocksFailure(error, `collect blob files in ${this.#directory}`));
+      });
+    };
+    this.#run(this.#urgent, 'flush', flush, done);
   }
 
   /**
-   * Frees the space of deleted rows by compacting RocksDB's tables in the background. RocksDB
-   * triggers compactions by table count and size, so an idle database would never free it.
+   * Flushes, and creates a complete state directory from hard links, while reads and writes
+   * continue. The copy has all completed batches, and may have later ones. `directory` must not
+   * exist, and must be on the same file system. A failure to create it does not fail the engine.
    */
-  reclaim(done: DiskDone): void {
+  async checkpoint(directory: string): Promise<void> {
+    const failure = await new Promise<DiskFailure | null>((done) => this.flush(done));
+    if (failure !== null) throw storageError('disk', failure.message);
+    await createCheckpoint(this.#directory, directory, rocksOptions({ memoryBytes: 0 }));
+  }
+
+  reclaim(done: DiskDone, isComplete = false): void {
     assert(this.#closing === null, 'engine is open');
     assert(!this.#reclaiming, 'one reclaim at a time');
     this.#reclaiming = true;
@@ -170,10 +192,7 @@ export class RocksEngine implements Engine {
       this.#unheld = null;
       if (this.#failure !== null || this.#closing !== null) return;
       await this.#flush();
-      const isFlat = this.#closing === null && (await this.#isFlat());
-      if (this.#closing !== null) return;
-      await this.#database.compactRange(isFlat ? FORCE_LOWEST : {});
-      await this.#measure();
+      await this.#collector.reclaim(isComplete);
     };
     const end = (): void => {
       this.#reclaiming = false;
@@ -198,7 +217,10 @@ export class RocksEngine implements Engine {
   measure(done: (failure: DiskFailure | null, held: EngineSize) => void): void {
     let held: EngineSize = { rows: 0, bytes: 0 };
     const measure = async (): Promise<void> => {
-      held = await this.#sizes.held();
+      let saved = this.#sizes.savedBytes;
+      for (const snapshot of this.#held) saved = Math.max(saved, snapshot.savedBytes);
+      const { rows, bytes } = await this.#sizes.held();
+      held = { rows, bytes: bytes + saved };
     };
     this.#run(this.#reads, 'estimate the data size', measure, (failure) => done(failure, held));
   }
@@ -207,54 +229,50 @@ export class RocksEngine implements Engine {
   close(done: DiskDone): void {
     assert(this.#closing === null, 'engine is closed once');
     this.#closing = done;
+    this.#collector.stop();
     this.#unheld?.();
     this.#next();
   }
 
-  #get(session: RocksSession, keys: readonly Uint8Array[], done: GetDone): void {
+  #get(reader: RowReader, keys: readonly Uint8Array[], done: GetDone): void {
     assertLe(keys.length, ROWS_MAX, 'keys of a get');
     let values: (Uint8Array | null)[] = [];
     const get = async (): Promise<void> => {
-      if (keys.length === 0) return;
-      const batch = session.read({ capacity: Math.max(8, keys.length), autoDestroy: true });
-      const found = keys.map((key) => batch.get(key));
-      batch.tryFlush();
-      const rows = await Promise.all(found);
-      values = rows.map((row, i) =>
-        row === null ? null : this.#decode(keys[i] as Uint8Array, row),
-      );
+      const stored = await reader.get(keys);
+      await this.#compression.decompress(stored);
+      values = stored as (Uint8Array | null)[];
     };
     this.#run(this.#reads, 'read rows', get, (failure) => done(failure, failure ? [] : values));
   }
 
-  /** `held` is the snapshot's cursor, or null for a read of the live database. */
+  /** `held` is null for a read of the live database. */
   #scan(
-    session: RocksSession,
-    held: HeldCursor | null,
-    lo: Uint8Array,
+    reader: RowReader,
+    held: HeldSnapshot | null,
+    start: Uint8Array,
     hi: Uint8Array | null,
     limit: number,
     done: ScanDone,
   ): void {
     assertLe(limit, ROWS_MAX, 'rows of a scan');
+    const lo = skipSavingsKey(start);
     let rows: readonly EngineRow[] = [];
     const scan = async (): Promise<void> => {
       if (limit === 0 || (hi !== null && compareBytes(lo, hi) >= 0)) return;
-      if (held !== null && held.cursor?.busy !== true) {
-        rows = await this.#cursorAt(session, held, lo, hi, limit).next(limit);
-        return;
-      }
-      const cursor = this.#cursor(session, lo, hi, limit, true);
-      rows = await cursor.next(limit);
-      if (!cursor.ended) await new Promise<void>((closed) => cursor.close(closed));
+      const stored = await (held !== null && held.cursor?.busy !== true
+        ? this.#cursorAt(reader, held, lo, hi, limit).next(limit)
+        : reader.scan(lo, hi, limit));
+      const values: StoredValue[] = stored.map((row) => row.value);
+      await this.#compression.decompress(values);
+      rows = stored.map(({ key }, i) => ({ key, value: values[i] as Uint8Array }));
     };
     this.#run(this.#reads, 'scan rows', scan, (failure) => done(failure, failure ? [] : rows));
   }
 
   /** Returns a cursor at `lo`. Sequential scans of a snapshot reuse the same one. */
   #cursorAt(
-    session: RocksSession,
-    held: HeldCursor,
+    reader: RowReader,
+    held: HeldSnapshot,
     lo: Uint8Array,
     hi: Uint8Array | null,
     limit: number,
@@ -264,32 +282,7 @@ export class RocksEngine implements Engine {
     const suits = open !== null && open.capacity <= 2 * limit && limit <= 4 * open.capacity;
     if (suits && open.continues(lo, hi)) return open;
     open?.close(() => undefined);
-    return (held.cursor = this.#cursor(session, lo, hi, limit, false));
-  }
-
-  #cursor(
-    session: RocksSession,
-    lo: Uint8Array,
-    hi: Uint8Array | null,
-    capacity: number,
-    once: boolean,
-  ): RowCursor {
-    return new RowCursor(session, lo, hi, capacity, once, (key, row) => this.#decode(key, row));
-  }
-
-  /** Verifies a stored row's checksum and returns its value. Throws on a mismatch. */
-  #decode(key: Uint8Array, row: Buffer): Uint8Array {
-    const length = row.length - CRC_BYTES;
-    const whole = length >= 0 && row.readUInt32LE(length) === crc32c(row, crc32c(key), 0, length);
-    if (!whole) {
-      throw Object.assign(
-        new Error(
-          `row ${toHex(key.subarray(0, 64))} of ${this.#directory} is corrupt: checksum mismatch`,
-        ),
-        { code: 'ECORRUPT' },
-      );
-    }
-    return new Uint8Array(row.buffer, row.byteOffset, length);
+    return (held.cursor = reader.cursor(lo, hi, limit, false));
   }
 
   #run(
@@ -351,13 +344,6 @@ export class RocksEngine implements Engine {
 
   async #measure(): Promise<void> {
     if (this.#closing === null) await this.#sizes.measure();
-  }
-
-  /** Reports whether all tables are on level 0, in which case there are only a few. */
-  async #isFlat(): Promise<boolean> {
-    const levels = [1, 2, 3, 4, 5, 6].map((level) => `rocksdb.num-files-at-level${level}`);
-    const counts = await Promise.all(levels.map((name) => this.#database.getProperty(name)));
-    return counts.every((count) => Number(count) === 0);
   }
 }
 

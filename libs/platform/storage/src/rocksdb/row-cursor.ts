@@ -9,19 +9,25 @@
  * Invariants: one `next` runs at a time. `decode` is called once per returned row, in order. After
  * an error, every `next` rejects with it.
  */
-import { type EngineRow, assert, equalBytes } from '@conclave/base';
+import { assert, equalBytes } from '@conclave/base';
 import type { RocksFound, RocksIterator, RocksSession } from './binding.js';
+import type { StoredValue } from './compression.js';
+
+export interface StoredRow {
+  readonly key: Uint8Array;
+  readonly value: StoredValue;
+}
 
 /** Returns the value of a stored row. Throws if the row is corrupt. */
-export type DecodeRow = (key: Uint8Array, row: Buffer) => Uint8Array;
+export type DecodeRow = (key: Uint8Array, row: Uint8Array) => StoredValue;
 
 /** Bytes decoded per event-loop iteration, which takes a few milliseconds. */
 const SLICE_BYTES = 1024 * 1024;
 
 interface Waiting {
-  readonly rows: EngineRow[];
+  readonly rows: StoredRow[];
   readonly limit: number;
-  resolve(rows: readonly EngineRow[]): void;
+  resolve(rows: readonly StoredRow[]): void;
   reject(error: unknown): void;
 }
 
@@ -83,7 +89,7 @@ export class RowCursor {
   }
 
   /** Returns the next `limit` rows, or fewer at the end. */
-  next(limit: number): Promise<readonly EngineRow[]> {
+  next(limit: number): Promise<readonly StoredRow[]> {
     assert(this.#waiting === null, 'one read at a time');
     if (this.#error !== null) return Promise.reject(this.#error as Error);
     if (this.#ended || limit === 0) return Promise.resolve([]);

@@ -8,19 +8,34 @@ const AGE_MS_MAX = 500;
 /** Overhead per stored row: RocksDB's sequence number and type, and our checksum. */
 const ADDED_BYTES = 8 + 4;
 
+const PROPERTIES = [
+  // First, so that a flush that ends in between is counted twice instead of not at all.
+  'cur-size-all-mem-tables',
+  'total-sst-files-size',
+  'live-sst-files-size',
+  'total-blob-file-size',
+  'live-blob-file-size',
+  'live-blob-file-garbage-size',
+];
+
 /**
- * Tracks the size of the state: its tables plus the rows written since the last flush.
+ * Tracks the size that the state would have without compression: its files, the rows written since
+ * the last flush, and the bytes that compression saves.
  *
- * `inUse` is the size of the live tables. Deleted and replaced rows count until RocksDB compacts
- * them, so it is an upper bound. RocksDB's own estimate of live data omits whole tables.
+ * `inUse` excludes obsolete files and the garbage in blob files. Deleted and replaced rows count
+ * until RocksDB compacts them, so it is an upper bound. RocksDB's own estimate of live data omits
+ * whole tables.
  */
 export class TableSizes {
+  /** See `CompressionSavings`. */
+  savedBytes = 0;
   readonly #database: RocksDatabase;
-  #tables = { total: 0, inUse: 0 };
+  #files = { total: 0, inUse: 0 };
+  #blobs = { bytes: 0, garbageBytes: 0 };
   #measuredMs = Number.NEGATIVE_INFINITY;
   /** Totals since the database was opened. The difference is not in any table yet. */
   readonly #written = { rows: 0, bytes: 0 };
-  #flushed = { rows: 0, bytes: 0 };
+  readonly #flushed = { rows: 0, bytes: 0 };
 
   constructor(database: RocksDatabase) {
     this.#database = database;
@@ -36,17 +51,22 @@ export class TableSizes {
     const covered = { ...this.#written };
     await flush;
     // Flushes can overlap and finish in any order.
-    if (covered.rows > this.#flushed.rows) this.#flushed = covered;
+    this.#flushed.rows = Math.max(this.#flushed.rows, covered.rows);
+    this.#flushed.bytes = Math.max(this.#flushed.bytes, covered.bytes);
   }
 
   get #freshBytes(): number {
     return this.#written.bytes - this.#flushed.bytes;
   }
 
-  /** Counts the rows in tables and the unflushed rows. See `Engine.measure`. */
+  /** Counts the stored rows and their bytes, without `savedBytes`. See `Engine.measure`. */
   async held(): Promise<EngineSize> {
     const [rows, bytes] = [this.#written.rows - this.#flushed.rows, this.#freshBytes];
-    const text = await this.#database.getProperty('rocksdb.aggregated-table-properties');
+    // Compactions move large rows of format 1 from tables to blob files, so these are read last.
+    const [text] = await Promise.all([
+      this.#database.getProperty('rocksdb.aggregated-table-properties'),
+      this.measure(),
+    ]);
     const number = (name: string): number => {
       const found = new RegExp(`(?:^|; )${name}=(\\d+);`).exec(text ?? '');
       if (found === null) throw new Error(`RocksDB did not report the property ${name}`);
@@ -54,16 +74,26 @@ export class TableSizes {
     };
     const stored = number('# entries') - number('# deletions');
     const inTables = number('raw key size') + number('raw value size') - ADDED_BYTES * stored;
-    return { rows: rows + stored, bytes: bytes + inTables };
+    const inBlobs = this.#blobs.bytes - this.#blobs.garbageBytes;
+    return { rows: rows + stored, bytes: bytes + inTables + inBlobs };
   }
 
   async measure(): Promise<void> {
     this.#measuredMs = performance.now();
-    const [total, inUse] = await Promise.all([
-      this.#database.getProperty('rocksdb.total-sst-files-size'),
-      this.#database.getProperty('rocksdb.live-sst-files-size'),
-    ]);
-    this.#tables = { total: Number(total ?? 0), inUse: Number(inUse ?? 0) };
+    const written = this.#written.bytes;
+    const values = await Promise.all(
+      PROPERTIES.map((name) => this.#database.getProperty(`rocksdb.${name}`)),
+    );
+    const [memtables = 0, allTables = 0, tables = 0, allBlobs = 0, bytes = 0, garbageBytes = 0] =
+      values.map((value) => Number(value ?? 0));
+    this.#files = { total: allTables + allBlobs, inUse: tables + bytes - garbageBytes };
+    this.#blobs = { bytes, garbageBytes };
+    // RocksDB also flushes on its own when a memtable is full.
+    this.#flushed.bytes = Math.max(this.#flushed.bytes, written - memtables);
+  }
+
+  get blobs(): { readonly bytes: number; readonly garbageBytes: number } {
+    return this.#blobs;
   }
 
   get isOld(): boolean {
@@ -72,7 +102,7 @@ export class TableSizes {
 
   /** Cheap enough to call for each request. */
   get bytes(): { readonly total: number; readonly inUse: number } {
-    const { total, inUse } = this.#tables;
-    return { total: total + this.#freshBytes, inUse: inUse + this.#freshBytes };
+    const other = this.#freshBytes + this.savedBytes;
+    return { total: this.#files.total + other, inUse: this.#files.inUse + other };
   }
 }

@@ -6,6 +6,7 @@
  *     flushed 12          batch 12 is durable in the engine
  *     failed EIO          the first failure, after which it exits with status 1
  */
+import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { type EngineOp, encodeUtf8 } from '@conclave/base';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
@@ -43,13 +44,18 @@ function runLog(directory: string, count: number): void {
 }
 
 /** Batch n writes the rows `n/0` to `n/9`, and `last`. */
-export function batchOf(n: number): EngineOp[] {
+export /** Every other value is compressed and stored in a blob file. */
+function valueOf(i: number): string {
+  return i % 2 === 0 ? 'v'.repeat(300) : randomBytes(1_000).toString('hex');
+}
+
+function batchOf(n: number): EngineOp[] {
   const put = (key: string, value: string): EngineOp => ({
     type: 'put',
     key: encodeUtf8(key),
     value: encodeUtf8(value),
   });
-  const ops = Array.from({ length: 10 }, (_, i) => put(`${n}/${i}`, 'v'.repeat(300)));
+  const ops = Array.from({ length: 10 }, (_, i) => put(`${n}/${i}`, valueOf(i)));
   return [...ops, put('last', `${n}`)];
 }
 

@@ -1,10 +1,12 @@
-import type { Clock, Engine, Probe } from '@conclave/base';
+import type { Clock, DiskFailure, Engine, Probe } from '@conclave/base';
 import type { Machine } from '@conclave/statemachine';
 
-/** Above this fraction of the quota, space is reclaimed immediately after every compaction. */
+/** Above this fraction of the quota, space is reclaimed after every compaction. */
 const NEAR_QUOTA = 0.75;
 /** The average rewrite rate for compactions that dropped few versions. */
 const REWRITE_BYTES_PER_SECOND = 1024 * 1024;
+/** After a reclaim, the next one waits this many times its duration, unless it is urgent. */
+const PAUSE_FACTOR = 9;
 /** Maximum callers waiting in `free`. Further ones are called back immediately. */
 const WAITING_MAX = 1_000;
 
@@ -20,8 +22,8 @@ export interface SpaceReclaimPorts {
  * Reclaims the disk space that compactions free, while the member keeps serving.
  *
  * Deleted rows stay in the engine's tables until those are rewritten, at a cost proportional to the
- * live data. The rewrite runs immediately if the dropped versions number at least half the keys, or
- * if the quota is near. Otherwise it is rate limited.
+ * number of live rows. The rewrite runs early if the dropped versions number at least half the keys,
+ * or if the quota is near, but for at most a tenth of the time. Otherwise it is rate limited by size.
  */
 export class SpaceReclaim {
   readonly #ports: SpaceReclaimPorts;
@@ -35,6 +37,9 @@ export class SpaceReclaim {
   /** `store.droppedVersions` when the last reclaim started. */
   #dropped = 0;
   #throttledUntilMs = Number.NEGATIVE_INFINITY;
+  #pausedUntilMs = Number.NEGATIVE_INFINITY;
+  /** Whether the last reclaim may have left space that is costly to free. */
+  #isPartial = false;
   #waiting: (() => void)[] = [];
 
   constructor(engine: Engine, quotaBytes: number, ports: SpaceReclaimPorts) {
@@ -67,8 +72,9 @@ export class SpaceReclaim {
     this.compacted();
   }
 
-  /** Reclaims pending space without the rate limit, and then calls `done`. */
+  /** Reclaims all space without the rate limits, and then calls `done`. */
   free(done: () => void): void {
+    this.#isDue ||= this.#isPartial;
     if (this.#isPending && this.#waiting.length < WAITING_MAX) this.#waiting.push(done);
     else done();
   }
@@ -80,19 +86,23 @@ export class SpaceReclaim {
     this.#dropped = this.#ports.machine.store.droppedVersions;
     const engine = this.#engine;
     const before = engine.sizeBytes().total;
-    engine.reclaim((failure) => {
+    const isComplete = this.#waiting.length > 0;
+    this.#isPartial = !isComplete;
+    const done = (failure: DiskFailure | null): void => {
       this.#running = false;
       if (failure !== null) {
         this.#ports.failed(`cannot reclaim disk space: ${failure.message}`);
         return;
       }
       this.#finish(nowMs, before, engine.sizeBytes().total);
-    });
+    };
+    engine.reclaim(done, isComplete);
   }
 
   #finish(startMs: number, before: number, after: number): void {
     const nowMs = this.#ports.clock.monotonicMs();
     this.#throttledUntilMs = nowMs + (after / REWRITE_BYTES_PER_SECOND) * 1_000;
+    this.#pausedUntilMs = nowMs + PAUSE_FACTOR * (nowMs - startMs);
     this.#ports.probe.log('info', 'reclaimed disk space after compaction', {
       'size-before': before,
       'size-after': after,
@@ -104,11 +114,13 @@ export class SpaceReclaim {
 
   #shouldReclaim(nowMs: number): boolean {
     if (this.#waiting.length > 0) return true;
+    const { inUse } = this.#engine.sizeBytes();
+    if (inUse >= this.#quotaBytes) return true;
+    if (nowMs < this.#pausedUntilMs) return false;
     const { store } = this.#ports.machine;
     const dropped = store.droppedVersions - this.#dropped;
     if (dropped > 0 && (nowMs >= this.#throttledUntilMs || 2 * dropped >= store.keyCount))
       return true;
-    const near = NEAR_QUOTA * this.#quotaBytes;
-    return Number.isFinite(near) && this.#engine.sizeBytes().inUse >= near;
+    return inUse >= NEAR_QUOTA * this.#quotaBytes;
   }
 }

@@ -1,5 +1,5 @@
 import { crc32c, encodeUtf8 } from '@conclave/base';
-import { CRC_BYTES, RowEncoder } from './row-checksum.js';
+import { CRC_BYTES, RowEncoder } from './row-format.js';
 
 test('the rows of a batch remain intact, and each ends with its checksum', () => {
   const seal = new RowEncoder();

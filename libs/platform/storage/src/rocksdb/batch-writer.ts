@@ -1,0 +1,106 @@
+/** Compresses, encodes and writes one batch at a time. */
+import { type EngineOp, assert, compareBytes } from '@conclave/base';
+import type { RocksDatabase, RocksWriteBatch } from './binding.js';
+import { COMPRESSED_BYTES_MIN, type CompressedValue, type Compression } from './compression.js';
+import {
+  type CompressionSavings,
+  SAVINGS_KEY,
+  type SavingsByKey,
+  skipSavingsKey,
+  trackAdded,
+} from './compression-savings.js';
+import { CRC_BYTES, RowEncoder } from './row-format.js';
+import type { TableSizes } from './table-sizes.js';
+
+/** One request may change hundreds of thousands of rows, so a batch is prepared in slices. */
+const SLICE_OPS = 8_192;
+
+interface Batch {
+  readonly native: RocksWriteBatch;
+  readonly added: SavingsByKey;
+  readonly removed: SavingsByKey;
+  /** The number of puts, and their size after compression. */
+  rows: number;
+  bytes: number;
+}
+
+export class BatchWriter {
+  readonly #database: RocksDatabase;
+  readonly #compression: Compression;
+  readonly #savings: CompressionSavings;
+  readonly #sizes: TableSizes;
+  readonly #encoder = new RowEncoder();
+
+  constructor(
+    database: RocksDatabase,
+    compression: Compression,
+    savings: CompressionSavings,
+    sizes: TableSizes,
+  ) {
+    this.#database = database;
+    this.#compression = compression;
+    this.#savings = savings;
+    this.#sizes = sizes;
+    sizes.savedBytes = savings.bytes;
+  }
+
+  async write(ops: readonly EngineOp[]): Promise<void> {
+    const capacity = Math.max(8, ops.length + 1);
+    const native = this.#database.write({ capacity, autoDestroy: true });
+    const batch: Batch = { native, added: new Map(), removed: new Map(), rows: 0, bytes: 0 };
+    this.#encoder.begin();
+    try {
+      for (let start = 0; start < ops.length; start += SLICE_OPS) {
+        if (start > 0) await new Promise((go) => setImmediate(go));
+        await this.#prepare(batch, ops.slice(start, start + SLICE_OPS));
+      }
+    } catch (error) {
+      // Closing the database would wait for the batch.
+      native.destroy();
+      throw error;
+    }
+    if (batch.added.size + batch.removed.size > 0) {
+      const value = this.#savings.update(batch.added, batch.removed);
+      native.tryPut(SAVINGS_KEY, this.#encoder.encode(SAVINGS_KEY, value));
+    }
+    // A snapshot that is taken during the write has either the old rows or the new ones.
+    this.#sizes.savedBytes = Math.max(this.#sizes.savedBytes, this.#savings.bytes);
+    await native.flush();
+    this.#sizes.savedBytes = this.#savings.bytes;
+    this.#sizes.wrote(batch.rows, batch.bytes);
+  }
+
+  async #prepare(batch: Batch, ops: readonly EngineOp[]): Promise<void> {
+    const [compressed] = await Promise.all([
+      this.#compress(ops),
+      this.#savings.findRemoved(ops, batch.removed),
+    ]);
+    let next = 0;
+    for (const op of ops) {
+      const value = isLargePut(op) ? (compressed[next++] as CompressedValue | null) : null;
+      trackAdded(batch.added, op, value);
+      if (op.type === 'put') {
+        const row = this.#encoder.encode(op.key, value ?? op.value);
+        batch.native.tryPut(op.key, row);
+        batch.rows++;
+        batch.bytes += op.key.length + row.length - CRC_BYTES;
+      } else if (op.type === 'delete') batch.native.tryDelete(op.key);
+      else if (compareBytes(op.lo, op.hi) < 0) {
+        batch.native.tryDeleteRange(skipSavingsKey(op.lo), op.hi);
+      }
+    }
+  }
+
+  #compress(ops: readonly EngineOp[]): Promise<(CompressedValue | null)[]> {
+    const values: Uint8Array[] = [];
+    for (const op of ops) {
+      assert(op.type === 'delete-range' || op.key.length > 0, 'a key is not empty');
+      if (op.type === 'put' && isLargePut(op)) values.push(op.value);
+    }
+    return this.#compression.compress(values);
+  }
+}
+
+function isLargePut(op: EngineOp): boolean {
+  return op.type === 'put' && op.value.length >= COMPRESSED_BYTES_MIN;
+}

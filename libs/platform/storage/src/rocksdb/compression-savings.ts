@@ -1,0 +1,131 @@
+/**
+ * Counts the bytes that compression saves in the live rows, so that the engine can report
+ * uncompressed sizes. The count is exact, and is stored in the same batch as the rows.
+ *
+ * A batch must read the compressed rows that it deletes or replaces. To avoid most of these reads,
+ * rows are grouped by the first byte of their key, and each group records its highest compressed
+ * key. Appending rows in key order, or changing a group without compressed rows, reads nothing.
+ *
+ * The stored value is a JSON array with one `[highest key as Latin-1, saved bytes]` per group.
+ */
+import { type EngineOp, assert, compareBytes } from '@conclave/base';
+import type { CompressedValue } from './compression.js';
+import { savedBytes } from './row-format.js';
+import type { RowReader } from './row-reader.js';
+
+/** No other row has an empty key. */
+export const SAVINGS_KEY = new Uint8Array(0);
+
+const FIRST_KEY = new Uint8Array(1);
+
+/** Returns the start of a range, moved past `SAVINGS_KEY`. */
+export const skipSavingsKey = (lo: Uint8Array): Uint8Array => (lo.length === 0 ? FIRST_KEY : lo);
+
+const GET_ROWS = 256;
+const SCAN_ROWS = 64;
+
+interface Group {
+  readonly highest: Uint8Array;
+  readonly bytes: number;
+}
+
+/** The saved bytes of compressed rows, by key in Latin-1. */
+export type SavingsByKey = Map<string, number>;
+
+const toText = (key: Uint8Array): string =>
+  Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
+const toKey = (text: string): Uint8Array => Buffer.from(text, 'latin1');
+const successor = (key: Uint8Array): Uint8Array => toKey(`${toText(key)}\0`);
+
+export class CompressionSavings {
+  readonly #groups = new Map<number, Group>();
+  readonly #reader: RowReader;
+  #bytes = 0;
+
+  private constructor(reader: RowReader) {
+    this.#reader = reader;
+  }
+
+  static async load(reader: RowReader): Promise<CompressionSavings> {
+    const savings = new CompressionSavings(reader);
+    const [row] = (await reader.get([SAVINGS_KEY])) as (Uint8Array | null)[];
+    const groups = row ? (JSON.parse(Buffer.from(row).toString()) as [string, number][]) : [];
+    for (const [highest, bytes] of groups) savings.#add(highest, bytes);
+    return savings;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Adds the stored compressed rows that the operations delete or replace to `removed`. */
+  async findRemoved(ops: readonly EngineOp[], removed: SavingsByKey): Promise<void> {
+    if (this.#groups.size === 0) return;
+    const keys: Uint8Array[] = [];
+    for (const op of ops) {
+      if (op.type === 'delete-range') await this.#findInRange(op.lo, op.hi, removed);
+      else if (this.#mayBeCompressed(op.key)) keys.push(op.key);
+    }
+    for (let start = 0; start < keys.length; start += GET_ROWS) {
+      const values = await this.#reader.get(keys.slice(start, start + GET_ROWS));
+      values.forEach((value, i) => {
+        const bytes = savedBytes(value);
+        if (bytes > 0) removed.set(toText(keys[start + i] as Uint8Array), bytes);
+      });
+    }
+  }
+
+  /** Applies a batch's changes, and returns the value to store under `SAVINGS_KEY`. */
+  update(added: SavingsByKey, removed: SavingsByKey): Uint8Array {
+    for (const [key, bytes] of added) this.#add(key, bytes);
+    for (const [key, bytes] of removed) this.#add(key, -bytes);
+    const groups = [...this.#groups.values()].map(({ highest, bytes }) => [toText(highest), bytes]);
+    return Buffer.from(JSON.stringify(groups));
+  }
+
+  #add(text: string, change: number): void {
+    const id = text.charCodeAt(0);
+    const group = this.#groups.get(id);
+    const bytes = (group?.bytes ?? 0) + change;
+    assert(bytes >= 0, 'removed rows were counted');
+    this.#bytes += change;
+    let highest = group?.highest ?? SAVINGS_KEY;
+    if (change > 0) {
+      const key = toKey(text);
+      if (compareBytes(key, highest) > 0) highest = key;
+    }
+    if (bytes === 0) this.#groups.delete(id);
+    else this.#groups.set(id, { highest, bytes });
+  }
+
+  #mayBeCompressed(key: Uint8Array): boolean {
+    const group = this.#groups.get(key[0] as number);
+    return group !== undefined && compareBytes(key, group.highest) <= 0;
+  }
+
+  async #findInRange(lo: Uint8Array, hi: Uint8Array, removed: SavingsByKey): Promise<void> {
+    for (const [id, { highest }] of this.#groups) {
+      const first = Uint8Array.of(id);
+      let start = compareBytes(lo, first) > 0 ? lo : first;
+      const end = compareBytes(hi, highest) <= 0 ? hi : successor(highest);
+      while (compareBytes(start, end) < 0) {
+        const rows = await this.#reader.scan(start, end, SCAN_ROWS);
+        for (const { key, value } of rows) {
+          if (savedBytes(value) > 0) removed.set(toText(key), savedBytes(value));
+          start = key;
+        }
+        start = rows.length < SCAN_ROWS ? end : successor(start);
+      }
+    }
+  }
+}
+
+/** Updates the compressed rows that a batch has added so far with its next operation. */
+export function trackAdded(added: SavingsByKey, op: EngineOp, value: CompressedValue | null): void {
+  if (value === null && added.size === 0) return;
+  if (op.type === 'delete-range') {
+    const [lo, hi] = [toText(op.lo), toText(op.hi)];
+    for (const key of added.keys()) if (lo <= key && key < hi) added.delete(key);
+  } else if (value === null) added.delete(toText(op.key));
+  else added.set(toText(op.key), savedBytes(value));
+}

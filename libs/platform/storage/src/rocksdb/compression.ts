@@ -1,0 +1,101 @@
+/**
+ * Compresses and decompresses values with zstd on Node's thread pool. Each value is one frame.
+ *
+ * The pool also syncs the Raft log, and runs tasks in order. Each caller therefore queues only
+ * about a millisecond of work per core at a time.
+ */
+import type { Decoder, Encoder } from '@toondepauw/node-zstd';
+import { compressionDictionary } from './compression-dictionary.js';
+import { storageError } from '../storage-error.js';
+
+/** Smaller values cost almost as much to compress, and save little. */
+export const COMPRESSED_BYTES_MIN = 1024;
+const LEVEL = 1;
+const COMPRESS_STEP_BYTES = 512 * 1024;
+const DECOMPRESS_STEP_BYTES = 1024 * 1024;
+/** Up to this size, decompressing costs the event loop less than a thread-pool task does. */
+const INLINE_BYTES_MAX = 16 * 1024;
+
+export class CompressedValue {
+  readonly frame: Uint8Array;
+  /** The length after decompression. */
+  readonly length: number;
+
+  constructor(frame: Uint8Array, length: number) {
+    this.frame = frame;
+    this.length = length;
+  }
+}
+
+export type StoredValue = Uint8Array | CompressedValue;
+
+export class Compression {
+  readonly #encoder: Encoder;
+  readonly #decoder: Decoder;
+
+  /** Throws `missing-library`. */
+  constructor() {
+    try {
+      const zstd = require('@toondepauw/node-zstd') as typeof import('@toondepauw/node-zstd');
+      const dictionary = compressionDictionary();
+      this.#encoder = new zstd.Encoder(LEVEL, dictionary);
+      this.#decoder = new zstd.Decoder(dictionary);
+    } catch (error) {
+      const message =
+        `cannot load zstd for ${process.platform}-${process.arch}; ` +
+        'reinstall Conclave on this platform, with its optional dependencies';
+      throw storageError('missing-library', message, error);
+    }
+  }
+
+  /** Returns the values in order, with null for those that shrink by less than an eighth. */
+  async compress(values: readonly Uint8Array[]): Promise<(CompressedValue | null)[]> {
+    const results: (CompressedValue | null)[] = [];
+    for (const step of splitBySize(values, COMPRESS_STEP_BYTES)) {
+      const frames = await Promise.all(step.map((value) => this.#encoder.encode(value as Buffer)));
+      frames.forEach((frame, i) => {
+        const { length } = step[i] as Uint8Array;
+        results.push(frame.length < length * 0.875 ? new CompressedValue(frame, length) : null);
+      });
+    }
+    return results;
+  }
+
+  /**
+   * Replaces each compressed value in the array. Concatenated frames are decompressed in one call,
+   * so the results are views of a few shared buffers.
+   */
+  async decompress(values: (StoredValue | null)[]): Promise<void> {
+    const compressed = values.filter((value) => value instanceof CompressedValue);
+    let next = 0;
+    for (const step of splitBySize(compressed, DECOMPRESS_STEP_BYTES)) {
+      const length = step.reduce((sum, value) => sum + value.length, 0);
+      const frames = Buffer.concat(step.map((value) => value.frame));
+      const output =
+        length <= INLINE_BYTES_MAX
+          ? this.#decoder.decodeSync(frames)
+          : await this.#decoder.decode(frames);
+      if (output.length !== length) {
+        throw new Error(`decompression returned ${output.length} bytes, expected ${length}`);
+      }
+      const { buffer } = output;
+      let offset = output.byteOffset;
+      for (const value of step) {
+        next = values.indexOf(value, next);
+        values[next] = new Uint8Array(buffer, offset, value.length);
+        offset += value.length;
+      }
+    }
+  }
+}
+
+/** Splits the items into runs that end as soon as they reach `bytes`. */
+function* splitBySize<T extends { readonly length: number }>(
+  items: readonly T[],
+  bytes: number,
+): Generator<T[]> {
+  for (let start = 0, end = 0; start < items.length; start = end) {
+    for (let sum = 0; end < items.length && sum < bytes; end++) sum += (items[end] as T).length;
+    yield items.slice(start, end);
+  }
+}

@@ -1,0 +1,37 @@
+/**
+ * The file that records the format of a state directory. Format 2 adds compressed rows and blob
+ * files. Every directory of format 1 is also valid in format 2, so the migration only replaces this
+ * file, atomically.
+ */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { promisify } from 'node:util';
+import { decodeChecksummed, encodeChecksummed } from '../files/checksummed-text.js';
+import { NODE_FS, syncDirectory } from '../files/file-system.js';
+
+export const FORMAT_FILE = 'CONCLAVE-FORMAT';
+const FORMAT = 2;
+const PREVIOUS_FORMAT = Buffer.from(encodeChecksummed(1, {}));
+
+/** Reports whether the directory has the current format. Throws `corrupt` or `unknown-format`. */
+export async function hasCurrentFormat(directory: string): Promise<boolean> {
+  const file = path.join(directory, FORMAT_FILE);
+  const bytes = await fs.promises.readFile(file);
+  if (bytes.equals(PREVIOUS_FORMAT)) return false;
+  decodeChecksummed(bytes, FORMAT, `state format ${file}`);
+  return true;
+}
+
+/** Durably records the current format, and syncs the directory. */
+export async function writeCurrentFormat(directory: string): Promise<void> {
+  const file = path.join(directory, FORMAT_FILE);
+  const temporary = await fs.promises.open(`${file}.tmp`, 'w', 0o600);
+  try {
+    await temporary.writeFile(encodeChecksummed(FORMAT, {}));
+    await temporary.sync();
+  } finally {
+    await temporary.close();
+  }
+  await fs.promises.rename(`${file}.tmp`, file);
+  await promisify(syncDirectory)(NODE_FS, directory);
+}
