@@ -1,7 +1,8 @@
 /**
  * Upgrades a cluster member by member under load, from the first release and from a build without
  * features. The feature number is raised after the last member. Until then a member can be
- * downgraded; afterwards the older build can neither start on the data nor join.
+ * downgraded, unless its state was migrated to a newer format. Afterwards the older build can
+ * neither start on the data nor join.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -60,6 +61,7 @@ const BUILDS = [
 describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
   'from %s',
   (_name, older, had, [script, ...args]) => {
+    const isMigrated = older === `node-${RELEASE}`;
     // The first release words this message slightly differently.
     const refused = new RegExp(
       `this cluster uses feature number ${FEATURE_SUPPORTED}, (but )?this build supports up to ${had}` +
@@ -98,9 +100,11 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
         expect(await changeMembership(m1, ['member', 'remove', id])).toMatchObject({ code: 0 });
         await waitForRemoval(m4);
         cluster.forget(m4);
-        await restart(m2, older, had);
-        expect(await featuresOf(m2)).toEqual([had, had]);
-        await restart(m2, 'node', FEATURE_SUPPORTED);
+        if (!isMigrated) {
+          await restart(m2, older, had);
+          expect(await featuresOf(m2)).toEqual([had, had]);
+          await restart(m2, 'node', FEATURE_SUPPORTED);
+        }
         await restart(m3, 'node', FEATURE_SUPPORTED);
         await until('the number is raised on every member', async () => {
           const all = await Promise.all(cluster.members.map(featuresOf));
@@ -114,7 +118,7 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
         await m1.process.stop('SIGTERM');
         m1.build = older;
         cluster.startMember(m1);
-        expect(await refusalOf(m1)).toMatch(refused);
+        expect(await refusalOf(m1)).toMatch(isMigrated ? /CONCLAVE-FORMAT.* 2\b/ : refused);
         m1.build = 'node';
         cluster.startMember(m1);
         await cluster.ready();
