@@ -16,6 +16,8 @@ import { assert, assertLe } from '@conclave/base';
  * 'drain', which Node omits if the kernel accepts a single write completely.
  */
 const BUFFER_BYTES = 64 * 1024;
+/** Enough for a server's flush, which ends one write quantum after `SOCKET_BUFFER_BYTES_MAX`. */
+const SPARE_BUFFERS_MAX = 4;
 
 export class OutBuffer {
   /** To write, call `reserve`, fill `bytes` from `at`, and advance `at`. */
@@ -27,6 +29,9 @@ export class OutBuffer {
   /** The socket had no buffered data at `begin`. */
   #wasIdle = false;
   #handedOver = 0;
+  /** Buffers that only the current flush has filled, and buffers that nothing references. */
+  readonly #filled: Buffer<ArrayBuffer>[] = [];
+  readonly #spare: Buffer<ArrayBuffer>[] = [];
 
   begin(socket: Duplex): void {
     assert(this.#socket === null, 'only one connection flushes at a time');
@@ -46,7 +51,9 @@ export class OutBuffer {
     if (this.at + bytes <= this.bytes.length) return;
     assertLe(bytes, BUFFER_BYTES, 'the reservation fits the buffer');
     this.#handOver();
-    this.bytes = Buffer.allocUnsafeSlow(BUFFER_BYTES);
+    // Another socket may still reference the bytes before `#from`.
+    if (this.#from === 0) this.#filled.push(this.bytes);
+    this.bytes = this.#spare.pop() ?? Buffer.allocUnsafeSlow(BUFFER_BYTES);
     this.at = 0;
     this.#from = 0;
   }
@@ -89,6 +96,9 @@ export class OutBuffer {
     }
     const isCopied = isEncrypted || (socket instanceof Socket && socket.writableLength === 0);
     if (isCopied) this.at = this.#from;
+    for (let full = this.#filled.pop(); full !== undefined; full = this.#filled.pop()) {
+      if (isCopied && this.#spare.length < SPARE_BUFFERS_MAX) this.#spare.push(full);
+    }
     this.#from = this.at;
     return this.#handedOver;
   }
