@@ -71,6 +71,25 @@ test('each program serves http and https on one port, and logs "ready" after bin
   }
 });
 
+test('members and gateways log the budget for --memory-limit', async () => {
+  const [clientUrl, peerUrl, gatewayUrl] = await loopbackUrls();
+  const programs = [
+    ['node', memberFlags(clientUrl, peerUrl), { 'store-cache-bytes': 16 * 2 ** 20 }],
+    [
+      'gateway',
+      ['--endpoints', peerUrl, '--listen-client-urls', gatewayUrl],
+      { 'read-cache-bytes': 32 * 2 ** 20 },
+    ],
+  ] as const;
+  for (const [program, flags, sizes] of programs) {
+    const child = startApp(program, [...flags, '--memory-limit', '256MiB']);
+    await logged(child, READY);
+    const line = child.output.split('\n').find((text) => text.includes('"memory budget"'));
+    const limit = { 'limit-bytes': 256 * 2 ** 20, 'limit-source': 'flag' };
+    expect(JSON.parse(line ?? '{}')).toMatchObject({ ...limit, ...sizes });
+  }
+});
+
 test('a member uses linked directories, and logs Node.js warnings as JSON', async () => {
   const [clientUrl, peerUrl] = await loopbackUrls();
   for (const name of ['data', 'wal', 'backups']) {

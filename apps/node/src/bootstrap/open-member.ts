@@ -57,7 +57,9 @@ interface BootstrapPlan {
 export async function openMember(given: NodeConfig, ports: OpenPorts): Promise<OpenedNode> {
   await convertOrRejectEtcdData(given, ports.probe);
   if (!holdsMember(given.dataDir)) await checkAdvertised(given);
-  const home = await MemberDirectory.open(given.dataDir, given.walDir);
+  const home = await MemberDirectory.open(given.dataDir, given.walDir, {
+    memoryBytes: given.memory.engineBytes,
+  });
   for (const warning of home.warnings) ports.probe.log('warn', warning);
   const { identity } = home;
   if (identity === null && given.forceNewCluster) {

@@ -43,7 +43,7 @@ export interface GatewayBudget extends HeapBudget {
 export function memberBudget(limit: MemoryLimit): MemberBudget {
   return {
     storeCacheBytes: share(limit, 1 / 8, 8, 512),
-    engineBytes: share(limit, 1 / 12, 16, 512),
+    engineBytes: share(limit, 1 / 12, 16, 128),
     raftCacheBytes: share(limit, 1 / 96, 2, 32),
     pendingProposalBytes: share(limit, 1 / 6, 16, 256),
     unwrittenStateBytes: share(limit, 1 / 24, 4, 64),
