@@ -1,8 +1,11 @@
 /** Applies the process-wide parts of a memory budget, and logs the budget. */
-import { getHeapStatistics } from 'node:v8';
+import { PerformanceObserver } from 'node:perf_hooks';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import type { Probe } from '@conclave/base';
-import { sizeHeap } from './heap-sizer.js';
-import type { GatewayBudget, MemberBudget } from './memory-budget.js';
+import { SYSTEM_CLOCK } from '../host.js';
+import { HeapSizer, heapUsage, isHeapSmall } from './heap-sizer.js';
+import { MallocTrimmer } from './malloc-trimmer.js';
+import type { GatewayBudget, HeapBudget, MemberBudget } from './memory-budget.js';
 import type { MemoryLimit } from './memory-limit.js';
 
 export function applyMemoryBudget(
@@ -10,7 +13,7 @@ export function applyMemoryBudget(
   budget: MemberBudget | GatewayBudget,
   probe: Probe,
 ): void {
-  sizeHeap(budget);
+  observeCollections(budget);
   const sizes = Object.entries(budget).map(([name, bytes]: [string, number]) => {
     return [name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`), bytes] as const;
   });
@@ -20,4 +23,17 @@ export function applyMemoryBudget(
     ...Object.fromEntries(sizes),
     'heap-limit-bytes': getHeapStatistics().heap_size_limit,
   });
+}
+
+/** Needs no timer, so an idle server does not wake up for it. */
+function observeCollections(budget: HeapBudget): void {
+  const nodeOptions = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ');
+  const isSizedByOperator = /semi[-_]space/.test(nodeOptions);
+  const sizer = isSizedByOperator ? null : new HeapSizer(budget, setFlagsFromString);
+  const trimmer = new MallocTrimmer(SYSTEM_CLOCK);
+  new PerformanceObserver(() => {
+    const usage = heapUsage();
+    sizer?.adjust(usage);
+    if (!isHeapSmall(usage)) trimmer.trimIfDue();
+  }).observe({ entryTypes: ['gc'] });
 }

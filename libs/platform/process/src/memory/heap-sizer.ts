@@ -8,7 +8,6 @@
  *
  * Changing a V8 flag invalidates compiled code caches, so nothing changes while the heap is small.
  */
-import { PerformanceObserver } from 'node:perf_hooks';
 import * as v8 from 'node:v8';
 import type { HeapBudget } from './memory-budget.js';
 
@@ -41,14 +40,15 @@ export class HeapSizer {
   }
 
   /** Call after each collection. */
-  adjust({ youngBytes, oldBytes, externalBytes }: HeapUsage): void {
+  adjust(usage: HeapUsage): void {
+    const { youngBytes, oldBytes } = usage;
     const { youngGenerationBytes, oldGenerationGrowthBytes } = this.#budget;
     const isYoungFull = youngBytes >= youngGenerationBytes * CAPACITY_TOLERANCE;
     if (isYoungFull !== this.#isYoungFull) {
       this.#isYoungFull = isYoungFull;
       this.#setFlag(`--semi-space-growth-factor=${isYoungFull ? 1 : 2}`);
     }
-    if (oldBytes + externalBytes < SMALL_HEAP_BYTES) return;
+    if (isHeapSmall(usage)) return;
     const tens = Math.round((10 * oldGenerationGrowthBytes) / oldBytes);
     const growthPercent = Math.max(GROWTH_PERCENT_MIN, 10 * tens);
     if (growthPercent === this.#growthPercent) return;
@@ -57,15 +57,12 @@ export class HeapSizer {
   }
 }
 
-/** Applies the budget to this process, unless Node.js was started with its own semi-space size. */
-export function sizeHeap(budget: HeapBudget): void {
-  const options = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ');
-  if (/semi[-_]space/.test(options)) return;
-  const sizer = new HeapSizer(budget, v8.setFlagsFromString);
-  new PerformanceObserver(() => sizer.adjust(heapUsage())).observe({ entryTypes: ['gc'] });
+/** True for a server that has had no significant load. */
+export function isHeapSmall({ oldBytes, externalBytes }: HeapUsage): boolean {
+  return oldBytes + externalBytes < SMALL_HEAP_BYTES;
 }
 
-function heapUsage(): HeapUsage {
+export function heapUsage(): HeapUsage {
   const heap = v8.getHeapStatistics();
   const young = v8.getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
   const youngUsedBytes = young?.space_used_size ?? 0;

@@ -1,0 +1,34 @@
+import { MallocTrimmer } from './malloc-trimmer.js';
+
+let nowMs = 0;
+const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
+
+function tryAfter(ms: number, trimmer: MallocTrimmer): void {
+  nowMs += ms;
+  trimmer.trimIfDue();
+}
+
+describe('MallocTrimmer', () => {
+  it('starts a trim five seconds after the previous one has finished', () => {
+    const started: (() => void)[] = [];
+    const trimmer = new MallocTrimmer(clock, () => (done) => started.push(done));
+    tryAfter(4_999, trimmer);
+    expect(started).toHaveLength(0);
+    tryAfter(1, trimmer);
+    tryAfter(60_000, trimmer);
+    expect(started).toHaveLength(1);
+    started[0]?.();
+    tryAfter(4_999, trimmer);
+    expect(started).toHaveLength(1);
+    tryAfter(1, trimmer);
+    expect(started).toHaveLength(2);
+  });
+
+  it('looks for malloc_trim only once if it is missing', () => {
+    const load = jest.fn(() => null);
+    const trimmer = new MallocTrimmer(clock, load);
+    tryAfter(5_000, trimmer);
+    tryAfter(5_000, trimmer);
+    expect(load).toHaveBeenCalledTimes(1);
+  });
+});
