@@ -71,7 +71,7 @@ export interface MemberOptions {
   readonly corruption: CorruptionCheckOptions;
 }
 
-const THROTTLE = { bytesPerSecondMin: 8 * MIB, bytesPerSecondMax: Number.POSITIVE_INFINITY };
+const THROTTLE = { bytesPerSecondMin: 8 * MIB };
 
 /** `version` is the etcd version that the member reports. */
 export function memberOptions(settings: MemberSettings, version: string): MemberOptions {

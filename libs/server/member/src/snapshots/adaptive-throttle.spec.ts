@@ -7,7 +7,6 @@ const CHUNK_BYTES = 250_000;
 const CHUNK_MS = 0.5;
 const OPTIONS: ThrottleOptions = {
   bytesPerSecondMin: 10 * MB,
-  bytesPerSecondMax: Number.POSITIVE_INFINITY,
   targetSeconds: 30,
 };
 
@@ -27,9 +26,9 @@ class Sender {
   readonly #throttle: AdaptiveThrottle;
   #burst = 0;
 
-  constructor(baselineMs: number, options = OPTIONS) {
+  constructor(baselineMs: number) {
     this.commits.record(baselineMs);
-    this.#throttle = new AdaptiveThrottle(options, {
+    this.#throttle = new AdaptiveThrottle(OPTIONS, {
       monotonicMs: () => this.nowMs,
       latencies: () => [this.commits, this.reads],
       stateBytes: () => this.stateBytes,
@@ -115,22 +114,19 @@ test('takes a new baseline after an idle period', () => {
   expect(sender.send(1, () => 20)).toBe(500);
 });
 
-test('does not exceed the maximum rate', () => {
-  const sender = new Sender(1, { ...OPTIONS, bytesPerSecondMax: 50 * MB });
-  expect(sender.send(2, () => null)).toBeCloseTo(50, 0);
-});
-
 test('shares the rate between concurrent transfers', () => {
   const waits: number[] = [];
-  const throttle = new AdaptiveThrottle(
-    { ...OPTIONS, bytesPerSecondMax: 10 * MB },
-    {
-      monotonicMs: () => 1_000,
-      latencies: () => [],
-      stateBytes: () => 0,
-      later: (_task, ms) => void waits.push(ms),
-    },
-  );
+  const meter = new LatencyMeter();
+  let nowMs = 1_000;
+  const throttle = new AdaptiveThrottle(OPTIONS, {
+    monotonicMs: () => nowMs,
+    latencies: () => [meter],
+    stateBytes: () => 0,
+    later: (_task, ms) => void waits.push(ms),
+  });
+  throttle.pause(MB, () => undefined);
+  meter.record(20);
+  nowMs += 100;
   for (let i = 0; i < 4; i++) throttle.pause(MB, () => undefined);
-  expect(waits).toEqual([100, 200, 300, 400]);
+  expect(waits).toEqual([0, 50, 150, 250, 350]);
 });

@@ -1,5 +1,5 @@
 /**
- * Paces background work, such as snapshots and backups, by the latency of client requests (ADR 9).
+ * Paces snapshots and backups by the latency of client requests (ADR 9).
  * All work that uses one instance shares its rate.
  *
  * Work starts at full speed, and the latency just before it is the baseline. After each window, the
@@ -11,8 +11,6 @@ import type { LatencyMeter } from '@conclave/replica';
 export interface ThrottleOptions {
   /** The lowest guaranteed rate. */
   readonly bytesPerSecondMin: number;
-  /** The rate while clients are unaffected. May be infinite. */
-  readonly bytesPerSecondMax: number;
   /** The guaranteed rate covers the whole state in this time, but is at most 96 MiB/s. */
   readonly targetSeconds: number;
 }
@@ -109,11 +107,11 @@ export class AdaptiveThrottle {
   }
 
   #startWindow(nowMs: number, rate: number): void {
-    const { bytesPerSecondMin, bytesPerSecondMax, targetSeconds } = this.#options;
+    const { bytesPerSecondMin, targetSeconds } = this.#options;
     const needed = this.#ports.stateBytes() / targetSeconds;
     this.#guaranteedRate =
       Math.max(bytesPerSecondMin, Math.min(needed, GUARANTEED_BYTES_PER_SECOND_MAX)) / 1_000;
-    this.#rate = Math.max(this.#guaranteedRate, Math.min(rate, bytesPerSecondMax / 1_000));
+    this.#rate = Math.max(this.#guaranteedRate, rate);
     this.#windowStartMs = nowMs;
     this.#windowBytes = 0;
     for (const watched of this.#watched) {
