@@ -68,7 +68,16 @@ export {
 export { type EndOrigin, Status, type StatusCode } from './calls/status.js';
 export { MESSAGE_PREFIX_BYTES, putMessagePrefix, sendFramed } from './calls/framed-messages.js';
 export { AS_ROOT, CallerMetadata } from './calls/caller.js';
-export type { CurrentState, DataDirectory } from './ports/data-directory.js';
+export type {
+  Checkpoint,
+  CurrentState,
+  DataDirectory,
+  FileRange,
+  FileReader,
+  FileWrite,
+  IncomingFiles,
+  StateFile,
+} from './ports/data-directory.js';
 export type { Clock, Scheduler } from './ports/clock.js';
 export type {
   Engine,

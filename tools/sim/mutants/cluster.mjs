@@ -13,6 +13,9 @@ const SNAPSHOTS = {
   kinds: ['isolate', 'kill', 'ambush'],
 };
 
+/** Followers are left behind, and may crash while they receive a snapshot of many chunks. */
+const LAGGING = { member: { ...SNAPSHOTS.member, chunkBytes: 256 }, kinds: ['lag'] };
+
 export const CLUSTER = [
   {
     id: '10b',
@@ -30,6 +33,33 @@ export const CLUSTER = [
         'libs/server/replica/src/snapshots/snapshot-installer.ts',
         "finish('installed');\n        });\n      },\n    );",
         "finish('installed');\n        });\n      },\n    ));",
+      ),
+    ],
+  },
+  {
+    id: '10c',
+    what: 'the progress of received files is saved without syncing them',
+    limit: 300,
+    draw: LAGGING,
+    patches: [
+      patch(
+        'libs/server/snapshot/src/transfer/file-writer.ts',
+        'this.#files.sync((failure) => {',
+        'const isLast = this.#blocks === this.#manifest?.blocks;\n' +
+          '    (isLast ? (synced) => this.#files.sync(synced) : (synced) => synced(null))((failure) => {',
+      ),
+    ],
+  },
+  {
+    id: '10d',
+    what: 'a checkpoint is not released after its transfer',
+    limit: 100,
+    draw: LAGGING,
+    patches: [
+      patch(
+        'libs/server/snapshot/src/transfer/capture-state.ts',
+        'release: () => checkpoint.release()',
+        'release: () => {}',
       ),
     ],
   },

@@ -1,8 +1,9 @@
 /**
- * Lagging members catch up from a 64 MiB snapshot under load: after a kill, after a pause, and when
+ * Lagging members catch up from a 48 MiB snapshot under load: after a kill, after a pause, and when
  * the receiver or the sender is killed during the transfer or the installation.
  */
-import { readFileSync } from 'node:fs';
+import { createCipheriv } from 'node:crypto';
+import { readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { Random, encodeUtf8 } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
@@ -21,11 +22,14 @@ import { type TestProcess, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
 const SEED = testSeed(process.env);
+const MIB = 1024 * 1024;
 const VALUE_BYTES = 64 * 1024;
-const VALUES = 1_024;
+const VALUES = 768;
+/** Beyond the receiver's first flush at 32 MiB, and before the end. */
+const STALL_BYTES = 36 * MIB;
 /** The state is flushed and the log is truncated every 10 s. */
 const CUT_MS_MAX = 60_000;
-/** Allows for two rate-limited transfers, in case the sender is killed. */
+/** Detects a hang; a busy machine must not reach it. */
 const CATCH_UP_MS_MAX = 120_000;
 /** Far above the normal latency, to allow for a busy machine. */
 const WRITE_MS_MAX = 5_000;
@@ -46,7 +50,12 @@ let clients: RawClient[] = [];
 let gateway: string;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ members: 3, gateways: 1, flags: FLAGS });
+  cluster = await TestCluster.start({
+    members: 3,
+    gateways: 1,
+    flags: FLAGS,
+    proxied: new Random(SEED),
+  });
   gateway = (cluster.gateways[0] as { clientUrl: string }).clientUrl;
   clients = cluster.members.map((m) => new RawClient(m.clientUrl, { deadlineMs: 20_000 }));
   const revision = await fill(new RawClient(gateway, { deadlineMs: 20_000 }));
@@ -65,15 +74,14 @@ afterAll(async () => {
 /** Writes incompressible values and leased keys, and returns the revision. */
 async function fill(client: RawClient): Promise<number> {
   const random = new Random(SEED);
-  const value = new Uint8Array(VALUE_BYTES);
-  for (let i = 0; i < value.length; i++) value[i] = random.below(256);
+  const key = Uint8Array.from({ length: 16 }, () => random.below(256));
+  const noise = createCipheriv('aes-128-ctr', key, key);
   let next = 0;
   const putSome = async (): Promise<void> => {
     while (next < VALUES) {
       const i = next++;
-      const own = value.slice();
-      new DataView(own.buffer).setUint32(0, i);
-      await client.put({ key: encodeUtf8(`large/${String(i).padStart(5, '0')}`), value: own });
+      const value = noise.update(new Uint8Array(VALUE_BYTES));
+      await client.put({ key: encodeUtf8(`large/${String(i).padStart(5, '0')}`), value });
     }
   };
   await Promise.all(Array.from({ length: 8 }, putSome));
@@ -127,11 +135,45 @@ async function waitForTruncation(): Promise<void> {
   );
 }
 
-async function applied(member: MemberSlot): Promise<void> {
+async function logged(member: MemberSlot, msg: string): Promise<void> {
   await until(
-    `${member.name} applied a snapshot`,
-    () => lines(member.process, 'applied snapshot').length > 0,
+    `${member.name} logs "${msg}"`,
+    () => lines(member.process, msg).length > 0,
     CATCH_UP_MS_MAX,
+  );
+}
+
+const applied = (member: MemberSlot): Promise<void> => logged(member, 'applied snapshot');
+
+/** Stalls each connection to `member` after `bytesMax`, so that a test can act during a transfer. */
+function stallAfter(member: MemberSlot, bytesMax: number): void {
+  for (const { name } of cluster.members) cluster.mesh.set(name, member.name, { bytesMax });
+}
+
+/** Kills a follower, and restarts it once it needs a snapshot, which stalls after the first flush. */
+async function stalledReceiver(): Promise<MemberSlot> {
+  const victim = await someFollower();
+  await victim.process.stop('SIGKILL');
+  await waitForTruncation();
+  // Existing connections to the member ended with its process.
+  stallAfter(victim, STALL_BYTES);
+  cluster.startMember(victim);
+  await logged(victim, 'flushed partial snapshot');
+  return victim;
+}
+
+async function moveLeader(to: MemberSlot): Promise<void> {
+  const from = await leader();
+  const { header } = await (clients[cluster.members.indexOf(to)] as RawClient).status();
+  const hex = (header?.memberId ?? 0n).toString(16);
+  const moved = await etcdctl(from.clientUrl.replace('http://', ''), ['move-leader', hex]);
+  expect([moved.code, moved.stderr]).toEqual([0, '']);
+}
+
+/** Returns the directories of a member's incoming and outgoing snapshots. */
+function transferDirectories({ dataDir }: MemberSlot): string[] {
+  return readdirSync(path.join(dataDir, 'member')).filter((name) =>
+    /^(incoming|checkpoint)-/.test(name),
   );
 }
 
@@ -203,19 +245,18 @@ function latencies(): string {
   return `${taken.length} writes, p50 ${ms(0.5)} ms, p99 ${ms(0.99)} ms, max ${ms(1)} ms`;
 }
 
-test('a killed member catches up from a snapshot under load', async () => {
+test("a killed member catches up under load, can lead, and applies each session's writes once", async () => {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
   await waitForTruncation();
-  const before = latencies();
-  const startMs = performance.now();
+  const quiet = latencies();
   cluster.startMember(victim);
   await applied(victim);
-  const tookMs = performance.now() - startMs;
-  console.log(
-    `64 MiB, from the start of the process until applied: ${Math.round(tookMs)} ms\n` +
-      `before: ${before}\nmeanwhile: ${latencies()}`,
-  );
+  console.log(`before the transfer: ${quiet}\nmeanwhile: ${latencies()}`);
+  await cluster.ready(CATCH_UP_MS_MAX);
+  await moveLeader(victim);
+  const before = counter.acknowledged;
+  await until('increments continue', () => counter.acknowledged > before + 20);
   await verify();
 });
 
@@ -234,37 +275,46 @@ test('a paused member catches up from a snapshot, and its watch continues', asyn
   expect(watcher.opened).toBe(opened);
 });
 
-test('a receiver that is killed during the transfer resumes it', async () => {
-  const victim = await someFollower();
+test('a receiver resumes the transfer after it is killed, and after it stops in time', async () => {
+  const victim = await stalledReceiver();
   await victim.process.stop('SIGKILL');
-  await waitForTruncation();
-  cluster.startMember(victim);
-  await killOn(victim.process, 'flushed partial snapshot');
-  await victim.process.ended;
   const [flushed] = lines(victim.process, 'flushed partial snapshot');
-  expect(lines(victim.process, 'applied snapshot')).toEqual([]);
+  const resumedAt = [{ chunks: flushed?.['chunks'], index: flushed?.['index'] }];
+  expect(lines(victim.process, 'receiving snapshot')).toMatchObject([{ format: 'files' }]);
+
+  stallAfter(victim, 4 * MIB);
+  cluster.startMember(victim);
+  await logged(victim, 'resuming snapshot transfer');
+  const startMs = performance.now();
+  const exit = await victim.process.stop('SIGTERM');
+  expect([exit.signal, performance.now() - startMs < 5_000]).toEqual(['SIGTERM', true]);
+  expect(lines(victim.process, 'resuming snapshot transfer').slice(0, 1)).toMatchObject(resumedAt);
+
+  cluster.mesh.heal(false);
   cluster.startMember(victim);
   await applied(victim);
-  const [kept] = lines(victim.process, 'found a partially received snapshot');
-  const [resumed] = lines(victim.process, 'resuming snapshot transfer');
-  expect(Number(kept?.['chunks'])).toBeGreaterThanOrEqual(Number(flushed?.['chunks']));
-  expect(resumed).toMatchObject({ chunks: kept?.['chunks'], index: flushed?.['index'] });
-  console.log(`went on at chunk ${String(resumed?.['chunks'])}`);
+  expect(lines(victim.process, 'resuming snapshot transfer').slice(0, 1)).toMatchObject(resumedAt);
   await verify();
+  await until(
+    'the checkpoint is removed',
+    () => cluster.members.flatMap(transferDirectories).length === 0,
+  );
 });
 
 test('if the sender is killed during the transfer, another member sends a snapshot', async () => {
+  const victim = await stalledReceiver();
   const sender = await leader();
-  const victim = await someFollower();
-  await victim.process.stop('SIGKILL');
-  await waitForTruncation();
-  cluster.startMember(victim);
-  await killOn(victim.process, 'flushed partial snapshot', sender.process);
-  await sender.process.ended;
-  await new Promise((done) => setTimeout(done, 500));
+  await sender.process.stop('SIGKILL');
+  const [checkpoint] = transferDirectories(sender);
+  expect(checkpoint).toMatch(/^checkpoint-/);
+  cluster.mesh.heal(false);
   cluster.startMember(sender);
+  await applied(victim);
   await verify();
-  expect(lines(victim.process, 'applied snapshot').length).toBeGreaterThan(0);
+  await until(
+    'the checkpoint is removed',
+    () => !transferDirectories(sender).includes(checkpoint ?? ''),
+  );
 });
 
 test('a member that is killed at each step of the installation catches up', async () => {
@@ -275,48 +325,18 @@ test('a member that is killed at each step of the installation catches up', asyn
   for (const step of ['received snapshot', 'applying snapshot', 'applied snapshot']) {
     // If the kill came after the installation, make another snapshot necessary.
     const state = readFileSync(current, 'utf8');
-    if (state !== cutFor) await waitForTruncation();
+    if (state !== cutFor) {
+      // The leader would retain its log for 30 s, in case the member returns.
+      const sender = await leader();
+      const other = cluster.members.find((m) => m !== victim && m !== sender) as MemberSlot;
+      if (cutFor !== '') await moveLeader(other);
+      await waitForTruncation();
+    }
     cutFor = state;
     cluster.startMember(victim);
     await killOn(victim.process, step);
     await victim.process.ended;
   }
   cluster.startMember(victim);
-  await verify();
-});
-
-test("a member restored from a snapshot can lead, and still applies each session's writes once", async () => {
-  const victim = await someFollower();
-  await victim.process.stop('SIGKILL');
-  await waitForTruncation();
-  cluster.startMember(victim);
-  await applied(victim);
-  await verify();
-  const leading = await leader();
-  const id = (await (clients[cluster.members.indexOf(victim)] as RawClient).status()).header;
-  const hex = (id?.memberId ?? 0n).toString(16);
-  const moved = await etcdctl(leading.clientUrl.replace('http://', ''), ['move-leader', hex]);
-  expect([moved.code, moved.stderr]).toEqual([0, '']);
-  const before = counter.acknowledged;
-  await until('increments continue', () => counter.acknowledged > before + 20);
-  await counter.stop();
-  await verify();
-});
-
-test('a member stops in time while it receives a snapshot, and resumes after a restart', async () => {
-  const victim = await someFollower();
-  await victim.process.stop('SIGKILL');
-  await waitForTruncation();
-  cluster.startMember(victim);
-  await until(
-    'a part is there',
-    () => lines(victim.process, 'flushed partial snapshot').length > 0,
-    CATCH_UP_MS_MAX,
-  );
-  const startMs = performance.now();
-  const exit = await victim.process.stop('SIGTERM');
-  expect([exit.signal, performance.now() - startMs < 5_000]).toEqual(['SIGTERM', true]);
-  cluster.startMember(victim);
-  await applied(victim);
   await verify();
 });

@@ -118,8 +118,11 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       sender: {
         // A chunk blocks the event loop for about 1.5 ms.
         chunkBytes: 128 * KIB,
+        // The largest multiple of the page size that fits in a chunk.
+        fileBlockBytes: MIB - 4 * KIB,
         retainedMax: 2,
-        retentionTicks: 300,
+        // Long enough for a receiver to be restarted, which then resumes the transfer.
+        retentionTicks: 1_200,
         silenceTicksMax: 300,
         attemptsMax: 3,
         retryTicks: 5,
@@ -128,7 +131,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
         rowBytesMax: 64 * MIB,
         creditChunks: 16,
         flushBytes: 32 * MIB,
-        retentionTicks: 600,
+        retentionTicks: 1_200,
       },
     },
     throttle: {

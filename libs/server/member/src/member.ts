@@ -17,6 +17,7 @@ import {
   type Tracer,
   rejectCall,
 } from '@conclave/base';
+import { legacyRows } from '@conclave/mvcc';
 import {
   AutoCompaction,
   CorruptionCheck,
@@ -213,6 +214,7 @@ export class Member {
         backups: this.backups,
         directory: home,
         engine: () => this.#engine,
+        portableRows: legacyRows,
         appliedIndex: () => machine.appliedIndex,
         cutIndex: () => log.cut.index,
         open: (to, events) => this.#peers.openSnapshot(to, events),

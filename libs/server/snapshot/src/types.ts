@@ -1,4 +1,4 @@
-import type { DiskFailure, Engine, EngineReader } from '@conclave/base';
+import type { Engine, EngineReader, EngineSnapshot } from '@conclave/base';
 import type {
   SnapshotAckFrame,
   SnapshotBeginFrame,
@@ -9,8 +9,17 @@ import type {
 
 /** The interfaces that both ends of a snapshot transfer depend on. */
 
-/** The format of the chunks and of the progress row. A receiver rejects any other. */
-export const SNAPSHOT_FORMAT = 1;
+/** The contents of a snapshot's chunks. A receiver rejects any other format. */
+export const SnapshotFormat = {
+  /** The rows of the state, as every build can load them. */
+  ROWS: 1,
+  /** The files of a checkpoint (`transfer/file-rows.ts`). */
+  FILES: 2,
+} as const;
+export type SnapshotFormat = (typeof SnapshotFormat)[keyof typeof SnapshotFormat];
+
+/** Immutable rows, which must be released. */
+export type RowSource = Pick<EngineSnapshot, 'scan' | 'release'>;
 
 /** The metadata that a state's own rows record. */
 export interface SnapshotHeader extends SnapshotMeta {
@@ -34,7 +43,8 @@ export interface OutgoingStream {
 }
 
 export interface OutgoingEvents {
-  opened(): void;
+  /** `acceptsFiles` is true if the receiver can open the files of this build's states. */
+  opened(acceptsFiles: boolean): void;
   ack(frame: SnapshotAckFrame): void;
   drained(): void;
   /** The last event. Called exactly once, even if the connection was never established. */
@@ -68,7 +78,3 @@ export interface ReceivedState {
   readonly stateNumber: number;
   readonly engine: Engine;
 }
-
-export type CreateEmptyState = (
-  done: (failure: DiskFailure | null, state: ReceivedState | null) => void,
-) => void;

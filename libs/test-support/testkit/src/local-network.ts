@@ -85,7 +85,7 @@ export class LocalNetwork {
       },
     };
     this.#streams.add(stream);
-    later(() => events.opened());
+    later(() => events.opened(true));
     return {
       send: (borrowed) => {
         const isChunk = borrowed.type === 'snapshot-chunk';

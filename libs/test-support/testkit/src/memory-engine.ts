@@ -116,6 +116,15 @@ export class MemoryEngine implements Engine {
     this.#rows.shares = 1;
   }
 
+  /** Returns an engine whose durable contents are `rows`. */
+  static of(scheduler: Scheduler, rows: readonly EngineRow[]): MemoryEngine {
+    const engine = new MemoryEngine(scheduler);
+    engine.#apply(rows.map(({ key, value }) => ({ type: 'put', key, value })));
+    engine.#durable = engine.#rows;
+    engine.crash();
+    return engine;
+  }
+
   /** The number of unreleased snapshots, for leak checks. */
   get openSnapshots(): number {
     return this.#snapshots;

@@ -45,6 +45,10 @@ export class MemoryHome implements MemberDirectory {
     return this.states.halfReceived;
   }
 
+  get isHalfReceivedAsFiles(): boolean {
+    return this.states.isHalfReceivedAsFiles;
+  }
+
   beginBootstrapSync(): void {
     this.wipe();
   }
@@ -55,6 +59,14 @@ export class MemoryHome implements MemberDirectory {
 
   openState(...parts: Parameters<DataDirectory['openState']>): void {
     this.states.openState(...parts);
+  }
+
+  openIncoming(...parts: Parameters<DataDirectory['openIncoming']>): void {
+    this.states.openIncoming(...parts);
+  }
+
+  checkpoint(...parts: Parameters<DataDirectory['checkpoint']>): void {
+    this.states.checkpoint(...parts);
   }
 
   switchTo(current: CurrentState, done: DiskDone): void {

@@ -12,9 +12,14 @@ export const LinkVersion = {
   BASE: 1,
   /** Adds the `head`, `unary` and `answer` frames, which carry a small unary call in one frame. */
   UNARY_FRAMES: 2,
+  /**
+   * Snapshots may consist of files. The receiver opens them unchanged, so a build that changes how
+   * states are stored needs a new version, and must send rows on links with an older one.
+   */
+  STATE_FILES: 3,
 } as const;
 
-export const LINK_VERSION_MAX = LinkVersion.UNARY_FRAMES;
+export const LINK_VERSION_MAX = LinkVersion.STATE_FILES;
 
 export const LINK_VERSION_HEADER = 'conclave-link-version';
 

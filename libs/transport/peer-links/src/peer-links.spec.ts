@@ -349,13 +349,13 @@ test('a snapshot stream tries the next URL if one fails', async () => {
   const [a, b] = await pair();
   const events: string[] = [];
   a.snapshots.open(2n, ['not a URL', b.loopback.url], {
-    opened: () => events.push('opened'),
+    opened: (acceptsFiles) => events.push(`accepts files: ${acceptsFiles}`),
     ack() {},
     drained() {},
     closed: (reason) => events.push(reason),
   });
   await until(() => events.length > 0);
-  expect(events).toEqual(['opened']);
+  expect(events).toEqual(['accepts files: true']);
 });
 
 test('a snapshot stream reports a connection failure', async () => {

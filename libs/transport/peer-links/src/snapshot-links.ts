@@ -19,6 +19,7 @@ import {
 } from '@conclave/wire';
 import { Dialer } from './dialer.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
+import { LinkVersion } from './link-version.js';
 import type { LinkOptions } from './options.js';
 import type { PeerLinksPorts } from './peer-links.js';
 
@@ -30,7 +31,8 @@ export interface SnapshotStreamSender {
 }
 
 export interface SnapshotSenderEvents {
-  opened(): void;
+  /** `acceptsFiles` is true if the receiver can open the files of this build's states. */
+  opened(acceptsFiles: boolean): void;
   ack(frame: SnapshotAckFrame): void;
   drained(): void;
   /** The final event. It is called once, even if the connection was never established. */
@@ -80,7 +82,7 @@ export class SnapshotLinks {
       this.#ports,
       { to, urls },
       {
-        opened: () => events.opened(),
+        opened: (acceptsFiles) => events.opened(acceptsFiles),
         ack: (frame) => events.ack(frame),
         drained: () => events.drained(),
         closed: (reason) => {
@@ -172,7 +174,8 @@ class OutgoingStream implements SnapshotStreamSender {
 
   #up(socket: FrameSocket): FrameSocketEvents {
     this.#socket = socket;
-    queueMicrotask(() => !this.#closed && this.#events.opened());
+    const acceptsFiles = socket.linkVersion >= LinkVersion.STATE_FILES;
+    queueMicrotask(() => !this.#closed && this.#events.opened(acceptsFiles));
     return {
       message: (bytes) => {
         for (const frame of readFrames(socket, bytes)) {

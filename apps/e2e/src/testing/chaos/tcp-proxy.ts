@@ -23,9 +23,17 @@ export interface EdgePolicy {
   readonly jitterMs: number;
   /** Probability that a chunk, and everything after it, is delayed by `RETRANSMIT_MS`. */
   readonly lossChance: number;
+  /** A connection is blocked once it has carried this many bytes. */
+  readonly bytesMax: number;
 }
 
-const OPEN: EdgePolicy = { blocked: false, delayMs: 0, jitterMs: 0, lossChance: 0 };
+const OPEN: EdgePolicy = {
+  blocked: false,
+  delayMs: 0,
+  jitterMs: 0,
+  lossChance: 0,
+  bytesMax: Infinity,
+};
 
 export interface ProxiedProcess {
   readonly name: string;
@@ -151,6 +159,7 @@ class Lane {
   readonly #policy: () => EdgePolicy;
   readonly #queue: { readonly bytes: Buffer | null; readonly dueMs: number }[] = [];
   #heldBytes = 0;
+  #carriedBytes = 0;
   #lastDueMs = 0;
   #timer: NodeJS.Timeout | null = null;
   #stopped = false;
@@ -184,6 +193,7 @@ class Lane {
 
   pump(): void {
     while (!this.#stopped && !this.#policy().blocked) {
+      if (this.#carriedBytes >= this.#policy().bytesMax) return;
       const next = this.#queue[0];
       if (next === undefined) return;
       const waitMs = next.dueMs - performance.now();
@@ -202,6 +212,7 @@ class Lane {
         this.#to.destroySoon();
         return;
       }
+      this.#carriedBytes += next.bytes.length;
       if (!this.#to.write(next.bytes)) this.#from.pause();
       else this.#resume();
     }

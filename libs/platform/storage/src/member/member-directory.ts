@@ -8,6 +8,8 @@
  *     member/log/        log segments and the mark file
  *     member/log-place   the path of the log, if it has its own directory
  *     member/state-<n>/  RocksDB; at most one above the current one, for an incoming snapshot
+ *     member/incoming-<n>/    the files of an incoming snapshot, until they become state-<n>
+ *     member/checkpoint-<n>/  the files of an outgoing snapshot; removed at start-up
  *     member/trail       the audit log, with trail.old; optional
  *     member/snap/       created at bootstrap; otherwise unused
  *     restoring/         an unfinished restore, which prevents the member from starting
@@ -18,17 +20,20 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import {
+  type Checkpoint,
   type CurrentState,
   type DataDirectory,
   type DiskDone,
   type DiskFailure,
   type Engine,
+  type EngineReader,
+  type IncomingFiles,
   type LogDisk,
   assert,
   hexId,
 } from '@conclave/base';
 import { DirectoryLock } from './directory-lock.js';
-import { diskFailure, storageError } from '../storage-error.js';
+import { storageError } from '../storage-error.js';
 import { FileBlobStore } from '../files/file-blob-store.js';
 import { FileLogDisk } from '../log/file-log-disk.js';
 import { NODE_FS, syncDirectorySync } from '../files/file-system.js';
@@ -57,6 +62,7 @@ import {
 } from './member-files.js';
 import type { StateOptions } from '../rocksdb/open-database.js';
 import { RocksEngine } from '../rocksdb/rocks-engine.js';
+import { IncomingDirectory, createCheckpoint, settle } from './state-files.js';
 
 /** Reports whether the directory contains a bootstrapped member. */
 export function holdsMember(directory: string): boolean {
@@ -70,7 +76,7 @@ export function holdsEtcd(directory: string): boolean {
 
 /** The subdirectory in which a restore builds the member before moving it into place. */
 export const RESTORING = 'restoring';
-const STATE = /^state-([1-9]\d{0,14})$/;
+const NUMBERED = /^(state|incoming|checkpoint)-([1-9]\d{0,14})$/;
 
 export class MemberDirectory implements DataDirectory {
   /** The absolute path of the data directory. */
@@ -85,6 +91,10 @@ export class MemberDirectory implements DataDirectory {
   #identity: Identity | null = null;
   #current: CurrentState | null = null;
   #halfReceived: number | null = null;
+  #isHalfReceivedAsFiles = false;
+  #checkpointNumber = 0;
+  /** Resolves when all released checkpoints are removed. */
+  #removals: Promise<void> = Promise.resolve();
   #disk: FileLogDisk | null = null;
   /** Non-fatal problems to report to the operator. */
   readonly warnings: string[] = [];
@@ -148,6 +158,10 @@ export class MemberDirectory implements DataDirectory {
     return this.#halfReceived;
   }
 
+  get isHalfReceivedAsFiles(): boolean {
+    return this.#isHalfReceivedAsFiles;
+  }
+
   get logDisk(): LogDisk {
     this.#disk ??= new FileLogDisk(this.#logDirectory);
     return this.#disk;
@@ -204,10 +218,29 @@ export class MemberDirectory implements DataDirectory {
     onRepair: (what: string) => void = () => {},
   ): void {
     const directory = this.#state(stateNumber);
-    RocksEngine.open(directory, onRepair, this.#stateOptions).then(
-      (engine) => process.nextTick(done, null, engine),
-      (error: unknown) => process.nextTick(done, diskFailure(error, `open ${directory}`), null),
-    );
+    settle(RocksEngine.open(directory, onRepair, this.#stateOptions), `open ${directory}`, done);
+  }
+
+  openIncoming(
+    stateNumber: number,
+    done: (failure: DiskFailure | null, files: IncomingFiles | null) => void,
+  ): void {
+    const directory = path.join(this.#member, `incoming-${stateNumber}`);
+    const opened = IncomingDirectory.open(directory, this.#state(stateNumber), this.#stateOptions);
+    settle(opened, `open ${directory}`, done);
+  }
+
+  checkpoint(
+    engine: Engine,
+    inspect: (reader: EngineReader, done: () => void) => void,
+    done: (failure: DiskFailure | null, checkpoint: Checkpoint | null) => void,
+  ): void {
+    assert(engine instanceof RocksEngine, 'the engine was opened by this directory');
+    const directory = path.join(this.#member, `checkpoint-${++this.#checkpointNumber}`);
+    const created = createCheckpoint(engine, directory, inspect, (removal) => {
+      this.#removals = this.#removals.then(() => removal);
+    });
+    settle(created, `create ${directory}`, done);
   }
 
   switchTo(current: CurrentState, done: DiskDone): void {
@@ -219,11 +252,15 @@ export class MemberDirectory implements DataDirectory {
 
   removeState(stateNumber: number, done: DiskDone): void {
     assert(this.#current?.stateNumber !== stateNumber, 'the current state is not removed');
-    this.#files.remove(path.basename(this.#state(stateNumber)), done);
+    this.#files.remove(`incoming-${stateNumber}`, (failure) => {
+      if (failure !== null) done(failure);
+      else this.#files.remove(path.basename(this.#state(stateNumber)), done);
+    });
   }
 
   /** Releases the lock. The log disk and the engines must already be closed. */
   async close(): Promise<void> {
+    await this.#removals;
     await this.#lock.release();
   }
 
@@ -272,19 +309,18 @@ export class MemberDirectory implements DataDirectory {
   }
 
   /**
-   * Removes stale states, except the highest above the current one, which may be a partial
-   * snapshot.
+   * Removes checkpoints and stale states, except the highest above the current one, which may be a
+   * partial snapshot.
    */
   #removeLeftovers(names: readonly string[], current: number): void {
-    const states = names.flatMap((name) => {
-      const number = Number(STATE.exec(name)?.[1] ?? 0);
-      return number > 0 ? [number] : [];
-    });
-    const highest = Math.max(...states);
+    const numbered = names.filter((name) => NUMBERED.test(name));
+    const states = numbered.filter((name) => !name.startsWith('checkpoint'));
+    const highest = Math.max(...states.map((name) => Number(NUMBERED.exec(name)?.[2])));
     this.#halfReceived = highest > current ? highest : null;
-    const leftovers = states
-      .filter((number) => number !== current && number !== this.#halfReceived)
-      .map((number) => `state-${number}`);
+    // If both exist, the files were already moved.
+    this.#isHalfReceivedAsFiles = !names.includes(`state-${highest}`);
+    const partial = `${this.#isHalfReceivedAsFiles ? 'incoming' : 'state'}-${highest}`;
+    const leftovers = numbered.filter((name) => name !== `state-${current}` && name !== partial);
     if (names.includes('birth')) leftovers.push('birth');
     for (const name of leftovers) fs.rmSync(path.join(this.#member, name), { recursive: true });
     makeDirectory(path.join(this.#member, 'snap'));

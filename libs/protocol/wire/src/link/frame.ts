@@ -238,7 +238,7 @@ export interface SnapshotBeginFrame {
   readonly type: 'snapshot-begin';
   /** Identifies the snapshot, so that a later connection can resume the transfer. */
   readonly snapshotId: bigint;
-  /** The format version of the rows in the chunks. The receiver validates it. */
+  /** Whether the chunks hold rows (1) or files (2). The receiver validates it. */
   readonly format: number;
   readonly clusterId: bigint;
   /** The feature number of the state, which the receiver must support. */

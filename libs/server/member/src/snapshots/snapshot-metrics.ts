@@ -58,7 +58,7 @@ export class SnapshotMetrics {
       if (outcome === NOT_RECEIVED) return;
       const seconds = (this.#clock.monotonicMs() - startMs) / MS_PER_S;
       this.#probe.observe('etcd_network_snapshot_receive_total_duration_seconds', seconds, labels);
-      // Rows are written to the engine as they arrive, so saving takes as long as receiving.
+      // Chunks are written to disk as they arrive, so saving takes as long as receiving.
       this.#probe.observe('etcd_snap_db_save_total_duration_seconds', seconds);
     };
     const events = accept({

@@ -174,7 +174,13 @@ export class MiniCluster {
       ...usual,
       replica: { ...usual.replica, ...replica },
       snapshots: {
-        sender: { ...sender, chunkBytes: 256, silenceTicksMax: 50, retryTicks: 2 },
+        sender: {
+          ...sender,
+          chunkBytes: 256,
+          fileBlockBytes: 256,
+          silenceTicksMax: 50,
+          retryTicks: 2,
+        },
         receiver: { ...receiver, rowBytesMax: 1 << 20, creditChunks: 4, flushBytes: 512 },
       },
       throttle: {

@@ -4,14 +4,14 @@ import {
   crc32c,
   type DiskFailure,
   type EngineRow,
-  type EngineSnapshot,
   joinCrc32c,
 } from '@conclave/base';
 import { RowScan } from '../rows/row-scan.js';
 import { sizeOfRow, STREAM_START, type StreamPosition, writeRow } from '../rows/row-stream.js';
+import type { RowSource } from '../types.js';
 
 /**
- * Splits the rows of an engine snapshot into chunks, on demand and deterministically. A chunk holds
+ * Splits the rows of a snapshot into chunks, on demand and deterministically. A chunk holds
  * as many whole rows as fit, and a larger row starts a new chunk and spans several. Chunk n is
  * therefore always the same, so a stream can resume at any chunk.
  *
@@ -80,7 +80,7 @@ export class ChunkSource {
 
   /** `onRows` is called when rows arrive after `next` returned `wait`. */
   constructor(
-    snapshot: EngineSnapshot,
+    snapshot: RowSource,
     marks: ChunkMarks,
     from: ChunkMark,
     chunkBytes: number,

@@ -1,28 +1,28 @@
-import { assert, BoundedQueue, type DiskFailure, type EngineOp } from '@conclave/base';
+import { assert, assertDefined, BoundedQueue, type DiskFailure, type Engine } from '@conclave/base';
 import type { SnapshotChunkFrame, SnapshotEndFrame, SnapshotMeta } from '@conclave/wire';
 import { RowParser } from '../rows/row-stream.js';
 import type { ReadSnapshotHeader, ReceivedState } from '../types.js';
-import { PROGRESS_KEY, progressOp, type ReceiveProgress } from './progress-row.js';
-import { type ExpectedState, ReadBackVerifier } from './read-back.js';
+import type { Destination } from './destination.js';
+import { PROGRESS_KEY, progressRow, type ReceiveProgress } from './progress-row.js';
+import { ReadBackVerifier, sameMeta } from './read-back.js';
 
 /**
- * One incoming snapshot, which is written to its own engine and outlives individual connections.
+ * One incoming snapshot, which is written to its own destination and outlives individual connections.
  *
- *   filling --end--> finishing (flush, read back, delete the progress row, flush) --> complete
+ *   filling --end--> finishing (flush, read back, seal, check the header) --> complete
  *
  * Each chunk is written as one batch together with the progress row, in order, with one batch in
  * flight. A chunk that ends inside a row does not update the progress row, because the stream
  * cannot resume there. Flushed rows are read back between chunks, so that few remain at the end.
  *
- * Invariants: the engine holds the rows of all chunks before `#progress.next`, and possibly
- * complete rows of later ones, which a resumed stream rewrites identically. `#expected` is the next
- * chunk to arrive.
+ * Invariants: the destination holds the rows of all chunks before `#progress.next`. `#expected` is
+ * the next chunk to arrive.
  */
 export interface IncomingSnapshotOptions {
   readonly rowBytesMax: number;
   /** The number of chunks that may be queued for writing. */
   readonly creditChunks: number;
-  /** The engine is flushed after this many bytes, which bounds the progress that a crash loses. */
+  /** The bytes between two flushes, which bound the progress that a crash loses. */
   readonly flushBytes: number;
   readonly readHead: ReadSnapshotHeader;
 }
@@ -32,7 +32,7 @@ export interface IncomingSnapshotEvents {
   acked(): void;
   /** Called after the current progress became durable. */
   flushed(): void;
-  completed(): void;
+  completed(state: ReceivedState): void;
   /** Called if the snapshot is unusable and must be discarded. */
   failed(text: string): void;
 }
@@ -46,11 +46,11 @@ const READ_BACK_FACTOR = 1.25;
 type Stage = 'filling' | 'finishing' | 'whole' | 'over';
 
 export class IncomingSnapshot {
-  readonly state: ReceivedState;
+  readonly destination: Destination;
   readonly #options: IncomingSnapshotOptions;
   readonly #events: IncomingSnapshotEvents;
   readonly #queue: BoundedQueue<SnapshotChunkFrame>;
-  /** The contents of the engine's progress row. */
+  /** The contents of the progress row. */
   #progress: ReceiveProgress;
   #parser: RowParser;
   #stage: Stage = 'filling';
@@ -69,13 +69,13 @@ export class IncomingSnapshot {
   constructor(
     options: IncomingSnapshotOptions,
     from: ReceiveProgress,
-    state: ReceivedState,
+    destination: Destination,
     events: IncomingSnapshotEvents,
   ) {
     this.#options = options;
     this.#progress = from;
-    this.state = state;
-    this.#readBack = new ReadBackVerifier(state.engine);
+    this.destination = destination;
+    this.#readBack = new ReadBackVerifier(destination);
     this.#events = events;
     this.#queue = new BoundedQueue(options.creditChunks);
     this.#parser = new RowParser(from.position, options.rowBytesMax);
@@ -181,7 +181,7 @@ export class IncomingSnapshot {
   #flush(): void {
     this.#unflushedBytes = 0;
     this.#run(
-      (done) => this.state.engine.flush(done),
+      (done) => this.destination.flush(done),
       () => {
         this.#readBack.flushed();
         this.#events.flushed();
@@ -197,21 +197,20 @@ export class IncomingSnapshot {
   #write(frame: SnapshotChunkFrame): void {
     const parsed = this.#parser.push(frame.data, frame.crc);
     if (!parsed.ok) return this.#fail(parsed.text);
-    const ops: EngineOp[] = [];
-    for (const { key, value } of parsed.rows) {
-      if (key[0] === PROGRESS_KEY[0]) return this.#fail('the snapshot contains an invalid row');
-      ops.push({ type: 'put', key, value });
+    const rows = [...parsed.rows];
+    if (rows.some(({ key }) => key[0] === PROGRESS_KEY[0])) {
+      return this.#fail('the snapshot contains an invalid row');
     }
     const next = frame.number + 1;
     let progress = this.#progress;
     if (this.#parser.atRowBoundary) {
       progress = { ...progress, next, position: this.#parser.position };
-      ops.push(progressOp(progress));
+      rows.push(progressRow(progress));
     }
     this.#unflushedBytes += frame.data.length;
     this.#readBackTo = this.#readBack.bytes + READ_BACK_FACTOR * frame.data.length;
     this.#run(
-      (done) => this.state.engine.write(ops, done),
+      (done) => this.destination.write(rows, done),
       () => {
         this.#progress = progress;
         this.#consumed = next;
@@ -232,47 +231,49 @@ export class IncomingSnapshot {
       return this.#fail('the received rows do not match the checksum of the sender');
     }
     this.#stage = 'finishing';
-    const { meta, feature } = this.#progress;
-    const expected = { rows, bytes, crc, meta, feature };
     this.#run(
-      (done) => this.state.engine.flush(done),
+      (done) => this.destination.flush(done),
       () => {
         this.#readBack.flushed();
-        this.#readRest(expected);
+        this.#readRest(end);
       },
     );
   }
 
-  #readRest(expected: ExpectedState): void {
-    if (this.#readBack.isBehind) return this.#read(() => this.#readRest(expected));
-    this.#busy = true;
-    this.#readBack.compare(expected, this.#options.readHead, (error) => {
-      this.#busy = false;
-      if (this.#stage === 'over') this.#work();
-      else if (error !== null) this.#fail(error);
-      else this.#seal();
-    });
-  }
-
-  /** Deletes the progress row, which marks the state as complete. */
-  #seal(): void {
-    const { engine } = this.state;
+  #readRest(end: SnapshotEndFrame): void {
+    if (this.#readBack.isBehind) return this.#read(() => this.#readRest(end));
+    if (!this.#readBack.matches(end)) {
+      return this.#fail('the stored snapshot does not match the one that was sent');
+    }
+    let sealed: Engine | null = null;
     this.#run(
-      (done) => engine.write([{ type: 'delete', key: PROGRESS_KEY }], done),
-      () =>
-        this.#run(
-          (done) => engine.flush(done),
-          () => {
-            this.#stage = 'whole';
-            this.#events.completed();
-            this.#work();
-          },
-        ),
+      (done) =>
+        this.destination.seal((failure, engine) => {
+          sealed = engine;
+          done(failure);
+        }),
+      () => this.#checkHeader(assertDefined<Engine>(sealed, 'a sealed state has an engine')),
     );
   }
 
+  #checkHeader(engine: Engine): void {
+    const { meta, feature } = this.#progress;
+    this.#busy = true;
+    this.#options.readHead(engine, (error, head) => {
+      this.#busy = false;
+      if (this.#stage === 'over') return this.#work();
+      if (head === null) return this.#fail(error ?? 'the snapshot has no metadata');
+      if (head.feature !== feature || !sameMeta(head, meta)) {
+        return this.#fail('the snapshot does not match its announced metadata');
+      }
+      this.#stage = 'whole';
+      this.#events.completed({ stateNumber: this.destination.stateNumber, engine });
+      this.#work();
+    });
+  }
+
   /**
-   * Runs one engine operation, and calls `then` if it succeeded and this snapshot was not retired.
+   * Runs one disk operation, and calls `then` if it succeeded and this snapshot was not retired.
    */
   #run(start: (done: (failure: DiskFailure | null) => void) => void, then: () => void): void {
     assert(!this.#busy, 'one operation in flight');

@@ -1,4 +1,4 @@
-import { encodeUtf8, type EngineOp, type EngineReader } from '@conclave/base';
+import { encodeUtf8, type EngineRow } from '@conclave/base';
 import {
   ByteReader,
   ByteWriter,
@@ -8,7 +8,6 @@ import {
   type SnapshotMeta,
 } from '@conclave/wire';
 import type { StreamPosition } from '../rows/row-stream.js';
-import { SNAPSHOT_FORMAT } from '../types.js';
 
 /**
  * The key of the row that records the progress of an incoming snapshot. That row is written in the
@@ -19,6 +18,7 @@ import { SNAPSHOT_FORMAT } from '../types.js';
  */
 export const PROGRESS_KEY: Uint8Array = encodeUtf8('\0snapshot-progress');
 
+const PROGRESS_FORMAT = 1;
 const KEY_BYTES_MAX = 64 * 1024 * 1024;
 
 export interface ReceiveProgress {
@@ -31,10 +31,10 @@ export interface ReceiveProgress {
   readonly position: StreamPosition;
 }
 
-export function progressOp(progress: ReceiveProgress): EngineOp {
+export function progressRow(progress: ReceiveProgress): EngineRow {
   const { meta, position } = progress;
   const w = new ByteWriter(128 + (position.lastKey?.length ?? 0));
-  w.u8(SNAPSHOT_FORMAT);
+  w.u8(PROGRESS_FORMAT);
   w.u64(progress.snapshotId);
   w.u64(progress.clusterId);
   w.number(progress.feature);
@@ -45,24 +45,15 @@ export function progressOp(progress: ReceiveProgress): EngineOp {
   w.u32(position.crc);
   w.bool(position.lastKey !== null);
   w.bytes(position.lastKey ?? new Uint8Array(0));
-  return { type: 'put', key: PROGRESS_KEY, value: w.finish() };
+  return { key: PROGRESS_KEY, value: w.finish() };
 }
 
-/** Passes null if the row is missing or cannot be decoded, in which case the state is unusable. */
-export function readProgress(
-  reader: EngineReader,
-  done: (progress: ReceiveProgress | null) => void,
-): void {
-  reader.get([PROGRESS_KEY], (failure, values) => {
-    const value = values[0];
-    done(failure !== null || value == null ? null : decodeProgress(value));
-  });
-}
-
-function decodeProgress(bytes: Uint8Array): ReceiveProgress | null {
+/** Returns null if the row is missing or cannot be decoded, in which case the state is unusable. */
+export function decodeProgress(bytes: Uint8Array | null): ReceiveProgress | null {
+  if (bytes === null) return null;
   try {
     const r = new ByteReader(bytes, 'snapshot progress');
-    r.format(SNAPSHOT_FORMAT);
+    r.format(PROGRESS_FORMAT);
     const snapshotId = r.u64();
     const clusterId = r.u64();
     const feature = r.number();

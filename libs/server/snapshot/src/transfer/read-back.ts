@@ -1,12 +1,5 @@
-import {
-  assertDefined,
-  crc32c,
-  type DiskFailure,
-  type Engine,
-  type EngineRow,
-  type EngineSnapshot,
-} from '@conclave/base';
-import type { SnapshotMeta } from '@conclave/wire';
+import { assertDefined, crc32c, type DiskFailure, type EngineRow } from '@conclave/base';
+import type { SnapshotEndFrame, SnapshotMeta } from '@conclave/wire';
 import {
   keyAfter,
   nextScanRows,
@@ -14,23 +7,16 @@ import {
   sizeOfRow,
   writeRow,
 } from '../rows/row-stream.js';
-import type { ReadSnapshotHeader } from '../types.js';
+import type { RowSource } from '../types.js';
+import type { Destination } from './destination.js';
 import { PROGRESS_KEY } from './progress-row.js';
-
-export interface ExpectedState {
-  readonly rows: number;
-  readonly bytes: number;
-  readonly crc: number;
-  readonly meta: SnapshotMeta;
-  readonly feature: number;
-}
 
 /** The target size of one step, which takes about a millisecond. */
 const STEP_BYTES = 128 * 1024;
 
 /**
- * Reads a received state back from its engine in small steps, and compares it with what the sender
- * declared: the row count, size and checksum of the stream, and the header.
+ * Reads a received state back from its destination in small steps, and compares it with what the
+ * sender declared: the row count, size and checksum of the stream.
  *
  * Rows arrive in key order, so flushed rows can be verified while more arrive. This spreads the
  * work over the transfer.
@@ -38,17 +24,17 @@ const STEP_BYTES = 128 * 1024;
  * Invariants: one step runs at a time. The totals cover exactly the rows before `#from`.
  */
 export class ReadBackVerifier {
-  readonly #engine: Engine;
+  readonly #destination: Destination;
   /** A snapshot of the flushed rows, or null if all of them were read. */
-  #snapshot: EngineSnapshot | null = null;
+  #snapshot: RowSource | null = null;
   #from: Uint8Array = new Uint8Array(0);
   #limit = SCAN_ROWS_FIRST;
   #rows = 0;
   #bytes = 0;
   #crc = 0;
 
-  constructor(engine: Engine) {
-    this.#engine = engine;
+  constructor(destination: Destination) {
+    this.#destination = destination;
   }
 
   /** The size of the rows read so far. */
@@ -61,10 +47,10 @@ export class ReadBackVerifier {
     return this.#snapshot !== null;
   }
 
-  /** Call this when everything in the engine has been flushed. */
+  /** Call this when everything written has been flushed. */
   flushed(): void {
     this.close();
-    this.#snapshot = this.#engine.snapshot();
+    this.#snapshot = this.#destination.snapshot();
   }
 
   /** Reads the next rows. Requires `isBehind`. */
@@ -83,24 +69,12 @@ export class ReadBackVerifier {
     });
   }
 
-  /** Passes an error message or null to `done`. Call this once all rows were read. */
-  compare(
-    expected: ExpectedState,
-    readHead: ReadSnapshotHeader,
-    done: (error: string | null) => void,
-  ): void {
-    const { rows, bytes, crc } = expected;
-    if (this.#rows !== rows || this.#bytes !== bytes || this.#crc !== crc) {
-      return done('the stored snapshot does not match the one that was sent');
-    }
-    readHead(this.#engine, (error, head) => {
-      if (error !== null || head === null) return done(error ?? 'the snapshot has no metadata');
-      const matches = head.feature === expected.feature && sameMeta(head, expected.meta);
-      done(matches ? null : 'the snapshot does not match its announced metadata');
-    });
+  /** Call this once all rows were read. */
+  matches({ rows, bytes, crc }: SnapshotEndFrame): boolean {
+    return this.#rows === rows && this.#bytes === bytes && this.#crc === crc;
   }
 
-  /** Releases the engine snapshot. No step may be in flight. */
+  /** Releases the snapshot. No step may be in flight. */
   close(): void {
     this.#snapshot?.release();
     this.#snapshot = null;

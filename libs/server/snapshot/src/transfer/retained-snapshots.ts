@@ -1,32 +1,24 @@
-import { assert, assertLe, type EngineSnapshot, type Index, type Random } from '@conclave/base';
-import type { ReadSnapshotHeader, SnapshotHeader } from '../types.js';
+import { assert, assertLe, type Index, type Random } from '@conclave/base';
+import { SnapshotFormat } from '../types.js';
+import type { CapturedState, CaptureDone } from './capture-state.js';
 import { ChunkMarks } from './chunk-source.js';
 
 /**
- * The engine snapshots that are being sent or may be resumed. An interrupted transfer can resume
- * only from the same snapshot. Each pins space in the engine, so their number and idle time are
- * bounded.
+ * The snapshots that are being sent or may be resumed. An interrupted transfer can resume only from
+ * the same snapshot. Each pins disk space, as an engine snapshot or a checkpoint, so their number
+ * and idle time are bounded.
  *
  * Invariants: a snapshot is released exactly once, and never while in use. After `clear`, the old
  * engine's snapshots are not offered again.
  */
-export class RetainedSnapshot {
+export interface RetainedSnapshot extends CapturedState {
   readonly id: bigint;
-  readonly snapshot: EngineSnapshot;
-  readonly head: SnapshotHeader;
+  /** The member that it is for. */
+  readonly target: bigint;
   readonly source: EngineUsage;
-  readonly marks = new ChunkMarks();
-  /** The members that it was offered to. */
-  readonly targets = new Set<bigint>();
-  users = 0;
-  idleTicks = 0;
-
-  constructor(id: bigint, snapshot: EngineSnapshot, head: SnapshotHeader, source: EngineUsage) {
-    this.id = id;
-    this.snapshot = snapshot;
-    this.head = head;
-    this.source = source;
-  }
+  readonly marks: ChunkMarks;
+  isInUse: boolean;
+  idleTicks: number;
 }
 
 /** Counts the snapshots of one engine. */
@@ -37,7 +29,7 @@ interface EngineUsage {
 }
 
 export interface RetentionOptions {
-  /** Maximum engine snapshots, whether in use or idle. */
+  /** Maximum snapshots, whether in use or idle. */
   readonly retainedMax: number;
   /** How long an idle snapshot is retained. */
   readonly retentionTicks: number;
@@ -45,17 +37,15 @@ export interface RetentionOptions {
 
 export class RetainedSnapshots {
   readonly #options: RetentionOptions;
-  readonly #readHead: ReadSnapshotHeader;
   readonly #random: Random;
   readonly #retained = new Set<RetainedSnapshot>();
-  /** Snapshots whose header is being read. */
+  /** Snapshots that are being captured. */
   #opening = 0;
   #source: EngineUsage = { held: 0, onEmpty: null };
 
-  constructor(options: RetentionOptions, readHead: ReadSnapshotHeader, random: Random) {
+  constructor(options: RetentionOptions, random: Random) {
     assertLe(1, options.retainedMax, 'retainedMax is at least 1');
     this.#options = options;
-    this.#readHead = readHead;
     this.#random = random;
   }
 
@@ -74,57 +64,55 @@ export class RetainedSnapshots {
     return lowest;
   }
 
-  /** Acquires a snapshot that was already offered to `target` and is still recent enough. */
-  reuse(target: bigint, indexMin: Index): RetainedSnapshot | null {
+  /** Acquires an idle snapshot for `target` that it can still use, and drops those that it cannot. */
+  reuse(target: bigint, acceptsFiles: boolean, indexMin: Index): RetainedSnapshot | null {
     for (const retained of this.#retained) {
-      if (retained.source !== this.#source) continue;
-      if (retained.targets.has(target) && retained.head.index >= indexMin) {
-        retained.users++;
+      if (retained.isInUse || retained.target !== target) continue;
+      const isSupported = acceptsFiles || retained.format === SnapshotFormat.ROWS;
+      if (isSupported && retained.head.index >= indexMin) {
+        retained.isInUse = true;
         return retained;
       }
+      this.#drop(retained);
     }
     return null;
   }
 
-  /** Takes and acquires a new snapshot. `done` receives it, or an error message. */
+  /** Captures and acquires a new snapshot. `done` receives it, or an error message. */
   open(
-    take: () => EngineSnapshot,
-    done: (retained: RetainedSnapshot | null, failure: string) => void,
+    target: bigint,
+    capture: (done: CaptureDone) => void,
+    done: (retained: RetainedSnapshot | string) => void,
   ): void {
-    if (!this.#evictIfFull()) {
-      done(null, 'too many snapshots are being sent');
-      return;
-    }
-    const snapshot = take();
+    if (!this.#evictIfFull()) return done('too many snapshots are being sent');
     const source = this.#source;
     source.held++;
     this.#opening++;
-    this.#readHead(snapshot, (failure, head) => {
+    capture((state) => {
       this.#opening--;
-      if (failure !== null || head === null) {
-        snapshot.release();
+      if (typeof state === 'string') {
         releaseUsage(source);
-        done(null, failure ?? 'the state has no metadata');
-        return;
+        return done(state);
       }
-      const retained = new RetainedSnapshot(this.#newId(), snapshot, head, source);
-      retained.users = 1;
+      const id = this.#newId();
+      const marks = new ChunkMarks();
+      const retained = { ...state, id, target, source, marks, isInUse: true, idleTicks: 0 };
       this.#retained.add(retained);
-      done(retained, '');
+      done(retained);
     });
   }
 
   /** Releases a snapshot. If `useful`, it is retained so that the transfer can resume. */
   release(retained: RetainedSnapshot, useful: boolean): void {
-    assert(retained.users > 0, 'only a snapshot in use is released');
-    retained.users--;
+    assert(retained.isInUse, 'only a snapshot in use is released');
+    retained.isInUse = false;
     retained.idleTicks = 0;
-    if (retained.users === 0 && (!useful || retained.source !== this.#source)) this.#drop(retained);
+    if (!useful || retained.source !== this.#source) this.#drop(retained);
   }
 
   tick(): void {
     for (const retained of this.#retained) {
-      if (retained.users === 0 && ++retained.idleTicks >= this.#options.retentionTicks)
+      if (!retained.isInUse && ++retained.idleTicks >= this.#options.retentionTicks)
         this.#drop(retained);
     }
   }
@@ -136,7 +124,7 @@ export class RetainedSnapshots {
   clear(empty: () => void): void {
     const ended = this.#source;
     this.#source = { held: 0, onEmpty: null };
-    for (const retained of this.#retained) if (retained.users === 0) this.#drop(retained);
+    for (const retained of this.#retained) if (!retained.isInUse) this.#drop(retained);
     if (ended.held === 0) empty();
     else ended.onEmpty = empty;
   }
@@ -148,7 +136,7 @@ export class RetainedSnapshots {
     if (this.size < this.#options.retainedMax) return true;
     let idle: RetainedSnapshot | null = null;
     for (const retained of this.#retained) {
-      if (retained.users === 0 && (idle === null || retained.idleTicks > idle.idleTicks))
+      if (!retained.isInUse && (idle === null || retained.idleTicks > idle.idleTicks))
         idle = retained;
     }
     if (idle === null) return false;
@@ -158,7 +146,7 @@ export class RetainedSnapshots {
 
   #drop(retained: RetainedSnapshot): void {
     assert(this.#retained.delete(retained), 'a snapshot is dropped once');
-    retained.snapshot.release();
+    retained.rows.release();
     releaseUsage(retained.source);
   }
 

@@ -1,17 +1,13 @@
 import { assertDefined, type DiskFailure } from '@conclave/base';
 import type { SnapshotAckFrame, SnapshotMeta } from '@conclave/wire';
-import {
-  type OutgoingEvents,
-  type OutgoingStream,
-  SNAPSHOT_FORMAT,
-  type Throttle,
-} from '../types.js';
+import type { OutgoingEvents, OutgoingStream, Throttle } from '../types.js';
 import { ChunkSource } from './chunk-source.js';
 import type { RetainedSnapshot } from './retained-snapshots.js';
 
 /**
  * One attempt to send a snapshot over one connection.
  *
+ *   connecting --opened--> capturing --> offered
  *   offered --ack(next, credit)--> streaming --all sent--> ended --ack(received)--> over
  *
  * There are three kinds of backpressure: the receiver's credit (`ack.next + ack.credit`), the
@@ -27,19 +23,20 @@ export type SendOutcome =
 
 export interface SendAttemptOptions {
   readonly clusterId: bigint;
-  readonly chunkBytes: number;
   readonly silenceTicksMax: number;
   readonly throttle: Throttle;
+  /** Called once the receiver is known. It must lead to a call of `offer` or `close`. */
+  capture(acceptsFiles: boolean): void;
 }
 
-type State = 'connecting' | 'offered' | 'streaming' | 'ended' | 'over';
+type State = 'connecting' | 'capturing' | 'offered' | 'streaming' | 'ended' | 'over';
 
 export class SendAttempt implements OutgoingEvents {
   readonly #options: SendAttemptOptions;
-  readonly retained: RetainedSnapshot;
   readonly #done: (outcome: SendOutcome) => void;
   #state: State = 'connecting';
   #stream: OutgoingStream | null = null;
+  #snapshot: RetainedSnapshot | null = null;
   #source: ChunkSource | null = null;
   /**
    * The first chunk that the receiver lacks, and the first one for which it has given no credit.
@@ -51,38 +48,51 @@ export class SendAttempt implements OutgoingEvents {
   #pausing = false;
   #silentTicks = 0;
 
-  constructor(
-    options: SendAttemptOptions,
-    retained: RetainedSnapshot,
-    done: (outcome: SendOutcome) => void,
-  ) {
+  constructor(options: SendAttemptOptions, done: (outcome: SendOutcome) => void) {
     this.#options = options;
-    this.retained = retained;
     this.#done = done;
+  }
+
+  /** Null until `offer` has accepted a snapshot. */
+  get snapshot(): RetainedSnapshot | null {
+    return this.#snapshot;
+  }
+
+  get #retained(): RetainedSnapshot {
+    return assertDefined(this.#snapshot, 'a snapshot was offered');
   }
 
   connect(open: (events: OutgoingEvents) => OutgoingStream): void {
     this.#stream = open(this);
   }
 
-  opened(): void {
+  opened(acceptsFiles: boolean): void {
     if (this.#state !== 'connecting') return;
+    this.#state = 'capturing';
+    this.#options.capture(acceptsFiles);
+  }
+
+  /** Returns false if the attempt ended while the snapshot was being captured. */
+  offer(snapshot: RetainedSnapshot): boolean {
+    if (this.#state !== 'capturing') return false;
     this.#state = 'offered';
-    const { id, head } = this.retained;
+    this.#snapshot = snapshot;
+    const { id, head, format } = snapshot;
     const { index, term, confState, feature } = head;
     this.#send({
       type: 'snapshot-begin',
       snapshotId: id,
-      format: SNAPSHOT_FORMAT,
+      format,
       clusterId: this.#options.clusterId,
       feature,
       meta: { index, term, confState },
     });
+    return true;
   }
 
   ack(frame: SnapshotAckFrame): void {
-    if (this.#state === 'over' || this.#state === 'connecting') return;
-    if (frame.snapshotId !== this.retained.id) {
+    if (this.#state === 'over' || this.#snapshot === null) return;
+    if (frame.snapshotId !== this.#retained.id) {
       this.#break('received an acknowledgement for a different snapshot');
       return;
     }
@@ -115,7 +125,7 @@ export class SendAttempt implements OutgoingEvents {
 
   /** The receiver may already have had the whole snapshot before this connection. */
   #received(): void {
-    const { index, term, confState } = this.retained.head;
+    const { index, term, confState } = this.#retained.head;
     this.#finish({ type: 'delivered', meta: { index, term, confState } });
   }
 
@@ -123,9 +133,9 @@ export class SendAttempt implements OutgoingEvents {
     this.#state = 'streaming';
     this.#next = frame.next;
     this.#limit = frame.next + frame.credit;
-    const { snapshot, marks } = this.retained;
+    const { rows, marks, chunkBytes } = this.#retained;
     const from = marks.before(frame.next);
-    this.#source = new ChunkSource(snapshot, marks, from, this.#options.chunkBytes, (failure) =>
+    this.#source = new ChunkSource(rows, marks, from, chunkBytes, (failure) =>
       this.#onRows(failure),
     );
     this.#pump();
@@ -158,7 +168,7 @@ export class SendAttempt implements OutgoingEvents {
       if (chunk === 'end') this.#end(source);
       else if (chunk.number >= this.#next) {
         const { number, data, crc } = chunk;
-        this.#send({ type: 'snapshot-chunk', snapshotId: this.retained.id, number, crc, data });
+        this.#send({ type: 'snapshot-chunk', snapshotId: this.#retained.id, number, crc, data });
         this.#pause(data.length);
       }
     }
@@ -184,7 +194,7 @@ export class SendAttempt implements OutgoingEvents {
     this.#state = 'ended';
     const { rows, bytes, crc } = source.position;
     const chunks = source.number;
-    this.#send({ type: 'snapshot-end', snapshotId: this.retained.id, chunks, rows, bytes, crc });
+    this.#send({ type: 'snapshot-end', snapshotId: this.#retained.id, chunks, rows, bytes, crc });
   }
 
   #send(frame: Parameters<OutgoingStream['send']>[0]): void {

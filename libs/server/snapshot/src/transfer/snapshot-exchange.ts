@@ -1,17 +1,14 @@
-import {
-  assert,
-  type DataDirectory,
-  type DiskFailure,
-  type Engine,
-  type Index,
-} from '@conclave/base';
+import { assert, type DataDirectory, type DiskFailure, type Index } from '@conclave/base';
 import type { SnapshotMeta } from '@conclave/wire';
 import {
   type IncomingEvents,
   type IncomingStream,
   NO_THROTTLE,
   type ReceivedState,
+  SnapshotFormat,
 } from '../types.js';
+import { type Destination, engineDestination } from './destination.js';
+import { FileWriter } from './file-writer.js';
 import {
   SnapshotReceiver,
   type SnapshotReceiverOptions,
@@ -24,7 +21,7 @@ import {
 } from './snapshot-sender.js';
 
 /**
- * A member's snapshot transfers in both directions: the sender, the receiver, and the `state-<n>`
+ * A member's snapshot transfers in both directions: the sender, the receiver, and the
  * directories for incoming snapshots.
  *
  * A partially received state survives a shutdown or crash. At startup, it is passed to the
@@ -41,11 +38,9 @@ export interface SnapshotExchangeOptions {
 
 export interface SnapshotExchangePorts extends Pick<
   SnapshotSenderPorts & SnapshotReceiverPorts,
-  'readHead' | 'open' | 'throttle' | 'random' | 'probe'
+  'engine' | 'portableRows' | 'readHead' | 'open' | 'throttle' | 'random' | 'probe'
 > {
   readonly directory: DataDirectory;
-  /** The member's current engine. Installing a snapshot replaces it. */
-  engine(): Engine;
   appliedIndex(): Index;
   /** The log cannot continue a snapshot below this index. */
   cutIndex(): Index;
@@ -68,7 +63,9 @@ export class SnapshotExchange {
     const { directory, readHead, throttle = NO_THROTTLE, random, probe } = ports;
     this.#stateNumber = Math.max(directory.current.stateNumber, directory.halfReceived ?? 0);
     this.#sender = new SnapshotSender(options.sender, {
-      snapshot: () => ports.engine().snapshot(),
+      directory,
+      engine: () => ports.engine(),
+      portableRows: (reader) => ports.portableRows(reader),
       readHead,
       indexMin: () => ports.cutIndex(),
       open: (to, events) => ports.open(to, events),
@@ -77,7 +74,8 @@ export class SnapshotExchange {
       probe,
     });
     this.#receiver = new SnapshotReceiver(options.receiver, {
-      fresh: (done) => this.#open(++this.#stateNumber, done),
+      fresh: (format, done) =>
+        this.#open(++this.#stateNumber, format === SnapshotFormat.FILES, done),
       discard: (state) => this.#discard(state),
       readHead,
       validate: (meta) =>
@@ -97,7 +95,7 @@ export class SnapshotExchange {
     const { directory, probe } = this.#ports;
     const stateNumber = directory.halfReceived;
     if (stateNumber === null) return done();
-    this.#open(stateNumber, (failure, state) => {
+    this.#open(stateNumber, directory.isHalfReceivedAsFiles, (failure, state) => {
       if (state === null) {
         probe.log('warn', 'cannot read a partially received snapshot', {
           error: failure?.message ?? '',
@@ -165,17 +163,25 @@ export class SnapshotExchange {
 
   #open(
     stateNumber: number,
-    done: (failure: DiskFailure | null, state: ReceivedState | null) => void,
+    asFiles: boolean,
+    done: (failure: DiskFailure | null, state: Destination | null) => void,
   ): void {
-    this.#ports.directory.openState(stateNumber, (failure, engine) =>
-      done(failure, engine === null ? null : { stateNumber, engine }),
-    );
+    const { directory } = this.#ports;
+    if (asFiles) {
+      directory.openIncoming(stateNumber, (failure, files) =>
+        done(failure, files && new FileWriter(stateNumber, files)),
+      );
+    } else {
+      directory.openState(stateNumber, (failure, engine) =>
+        done(failure, engine && engineDestination({ stateNumber, engine })),
+      );
+    }
   }
 
-  #discard({ stateNumber, engine }: ReceivedState): void {
+  #discard(state: Destination): void {
     this.#disposing++;
-    engine.close(() => {
-      if (!this.#closing) this.#remove(stateNumber);
+    state.close(() => {
+      if (!this.#closing) this.#remove(state.stateNumber);
       this.#disposed();
     });
   }

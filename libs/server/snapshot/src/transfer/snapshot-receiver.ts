@@ -1,16 +1,16 @@
-import { assertLe, hexId, type Probe } from '@conclave/base';
+import { assertLe, type DiskFailure, hexId, type Probe } from '@conclave/base';
 import type { SnapshotAckState, SnapshotBeginFrame, SnapshotMeta } from '@conclave/wire';
 import { STREAM_START } from '../rows/row-stream.js';
 import {
-  type CreateEmptyState,
   type IncomingEvents,
   type IncomingStream,
   type ReadSnapshotHeader,
   type ReceivedState,
-  SNAPSHOT_FORMAT,
+  SnapshotFormat,
 } from '../types.js';
+import { type Destination, engineDestination } from './destination.js';
 import { IncomingSnapshot } from './incoming-snapshot.js';
-import { readProgress, type ReceiveProgress } from './progress-row.js';
+import { decodeProgress, type ReceiveProgress } from './progress-row.js';
 import { sameMeta } from './read-back.js';
 
 /**
@@ -36,9 +36,13 @@ export interface SnapshotReceiverOptions {
 }
 
 export interface SnapshotReceiverPorts {
-  readonly fresh: CreateEmptyState;
-  /** Closes the engine and removes its directory. */
-  discard(state: ReceivedState): void;
+  /** Creates an empty destination for a snapshot in this format. */
+  fresh(
+    format: number,
+    done: (failure: DiskFailure | null, state: Destination | null) => void,
+  ): void;
+  /** Closes the destination and removes its directory. */
+  discard(state: Destination): void;
   readonly readHead: ReadSnapshotHeader;
   /** Returns why a snapshot with this metadata is not needed, or null if it is. */
   validate(meta: SnapshotMeta): string | null;
@@ -70,8 +74,9 @@ export class SnapshotReceiver {
   }
 
   /** Adopts a partial state from an earlier run. If it is unusable, the caller still owns it. */
-  resume(state: ReceivedState, done: (taken: boolean) => void): void {
-    readProgress(state.engine, (progress) => {
+  resume(state: Destination, done: (taken: boolean) => void): void {
+    state.readProgress((row) => {
+      const progress = decodeProgress(row);
       const usable =
         progress !== null &&
         progress.clusterId === this.#options.clusterId &&
@@ -106,6 +111,7 @@ export class SnapshotReceiver {
         this.#ports.probe.log('info', 'receiving snapshot', {
           from: hexId(from),
           index: frame.meta.index,
+          format: frame.format === SnapshotFormat.FILES ? 'files' : 'rows',
         });
         this.#begin({ stream, frame });
       },
@@ -164,8 +170,8 @@ export class SnapshotReceiver {
   }
 
   #checkCompatibility({ format, clusterId, feature }: SnapshotBeginFrame): string | null {
-    if (format !== SNAPSHOT_FORMAT) {
-      return `unsupported snapshot format ${format}; this member supports ${SNAPSHOT_FORMAT}`;
+    if (format !== SnapshotFormat.ROWS && format !== SnapshotFormat.FILES) {
+      return `unsupported snapshot format ${format}; this member supports up to ${SnapshotFormat.FILES}`;
     }
     if (clusterId !== this.#options.clusterId) return 'the snapshot belongs to a different cluster';
     if (feature > this.#options.feature) {
@@ -201,34 +207,35 @@ export class SnapshotReceiver {
   #prepare(): void {
     if (this.#preparing) return;
     this.#preparing = true;
-    this.#abandon(() =>
-      this.#ports.fresh((failure, state) => {
-        this.#preparing = false;
-        const offer = this.#offer;
-        this.#offer = null;
-        if (state === null) {
-          const text =
-            failure === null
-              ? 'cannot create a state for the snapshot'
-              : `${failure.code}: ${failure.message}`;
-          if (offer !== null) this.#reject(offer, text);
-          return;
-        }
-        if (offer === null) {
-          this.#ports.discard(state);
-          return;
-        }
-        const { snapshotId, clusterId, feature, meta } = offer.frame;
-        const from = { snapshotId, clusterId, feature, meta, next: 0, position: STREAM_START };
-        const incoming = this.#start(from, state);
-        this.#incoming = incoming;
-        this.#stream = offer.stream;
-        this.#ack(offer.stream, incoming, 'receiving');
-      }),
-    );
+    this.#abandon(() => this.#create());
   }
 
-  #start(from: ReceiveProgress, state: ReceivedState): IncomingSnapshot {
+  #create(): void {
+    const format = this.#offer?.frame.format;
+    if (format === undefined) {
+      this.#preparing = false;
+      return;
+    }
+    this.#ports.fresh(format, (failure, state) => {
+      const offer = this.#offer;
+      if (offer?.frame.format !== format) {
+        // The offer was withdrawn, or replaced by one that needs the other kind of destination.
+        if (state !== null) this.#ports.discard(state);
+        return this.#create();
+      }
+      this.#preparing = false;
+      this.#offer = null;
+      if (state === null) return this.#reject(offer, `${failure?.code}: ${failure?.message}`);
+      const { snapshotId, clusterId, feature, meta } = offer.frame;
+      const from = { snapshotId, clusterId, feature, meta, next: 0, position: STREAM_START };
+      const incoming = this.#start(from, state);
+      this.#incoming = incoming;
+      this.#stream = offer.stream;
+      this.#ack(offer.stream, incoming, 'receiving');
+    });
+  }
+
+  #start(from: ReceiveProgress, state: Destination): IncomingSnapshot {
     this.#idleTicks = 0;
     const options = { ...this.#options, readHead: this.#ports.readHead };
     const incoming: IncomingSnapshot = new IncomingSnapshot(options, from, state, {
@@ -236,7 +243,7 @@ export class SnapshotReceiver {
         if (this.#stream !== null) this.#ack(this.#stream, incoming, 'receiving');
       },
       flushed: () => this.#log('flushed partial snapshot', incoming),
-      completed: () => this.#completed(incoming),
+      completed: (received) => this.#completed(incoming, received),
       failed: (text) => this.#failed(incoming, text),
     });
     return incoming;
@@ -249,12 +256,12 @@ export class SnapshotReceiver {
     this.#ports.probe.log('info', message, fields);
   }
 
-  #completed(incoming: IncomingSnapshot): void {
+  #completed(incoming: IncomingSnapshot, state: ReceivedState): void {
     const stream = this.#stream;
     this.#incoming = null;
     this.#stream = null;
     this.#idleTicks = 0;
-    this.#complete = { meta: incoming.meta, state: incoming.state };
+    this.#complete = { meta: incoming.meta, state };
     this.#ports.probe.log('info', 'received snapshot', { index: incoming.meta.index });
     if (stream !== null) this.#ack(stream, incoming, 'received');
   }
@@ -271,7 +278,7 @@ export class SnapshotReceiver {
     const { discard } = this.#ports;
     const complete = this.#complete;
     this.#complete = null;
-    if (complete !== null) discard(complete.state);
+    if (complete !== null) discard(engineDestination(complete.state));
     const incoming = this.#incoming;
     const stream = this.#stream;
     this.#incoming = null;
@@ -281,7 +288,7 @@ export class SnapshotReceiver {
       this.#sendAck(stream, incoming.id, 'refused', 0, 0, 'superseded by a newer snapshot');
     }
     incoming.retire(() => {
-      discard(incoming.state);
+      discard(incoming.destination);
       done();
     });
   }

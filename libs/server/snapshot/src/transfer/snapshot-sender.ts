@@ -1,33 +1,25 @@
-import {
-  assertLe,
-  type EngineSnapshot,
-  hexId,
-  type Index,
-  type Probe,
-  type Random,
-} from '@conclave/base';
+import { assertLe, hexId, type Index, type Random } from '@conclave/base';
 import { SNAPSHOT_CHUNK_BYTES_MAX, type SnapshotMeta } from '@conclave/wire';
+import { NO_THROTTLE, type OutgoingEvents, type OutgoingStream, type Throttle } from '../types.js';
+import { type CaptureOptions, type CapturePorts, captureState } from './capture-state.js';
+import { BLOCK_OVERHEAD_BYTES } from './file-rows.js';
 import {
-  NO_THROTTLE,
-  type OutgoingEvents,
-  type OutgoingStream,
-  type ReadSnapshotHeader,
-  type Throttle,
-} from '../types.js';
-import { RetainedSnapshots, type RetentionOptions } from './retained-snapshots.js';
+  type RetainedSnapshot,
+  RetainedSnapshots,
+  type RetentionOptions,
+} from './retained-snapshots.js';
 import { SendAttempt, type SendOutcome } from './send-attempt.js';
 
 /**
- * Sends this member's state to other members. It takes a snapshot of the engine, streams it, and
- * resumes an interrupted stream from the same snapshot on a new connection.
+ * Sends this member's state to other members. It connects, captures the state in a format that the
+ * receiver supports, and streams it. An interrupted stream resumes from the same snapshot on a new
+ * connection.
  *
  * There is at most one transfer per member. It succeeds once the receiver has verified the whole
  * state.
  */
-export interface SnapshotSenderOptions extends RetentionOptions {
+export interface SnapshotSenderOptions extends RetentionOptions, CaptureOptions {
   readonly clusterId: bigint;
-  /** At most 1 MiB. */
-  readonly chunkBytes: number;
   /** An attempt fails if there is no acknowledgement for this long. */
   readonly silenceTicksMax: number;
   /** Maximum connections per transfer, including the first. */
@@ -36,9 +28,7 @@ export interface SnapshotSenderOptions extends RetentionOptions {
   readonly retryTicks: number;
 }
 
-export interface SnapshotSenderPorts {
-  snapshot(): EngineSnapshot;
-  readonly readHead: ReadSnapshotHeader;
+export interface SnapshotSenderPorts extends CapturePorts {
   /** The log cannot continue a snapshot below this index. */
   indexMin(): Index;
   /** Opens a connection. `events` must not be called synchronously. */
@@ -47,14 +37,13 @@ export interface SnapshotSenderPorts {
   readonly throttle?: Throttle;
   /** Generates snapshot IDs. */
   readonly random: Random;
-  readonly probe: Probe;
 }
 
 interface Delivery {
   readonly to: bigint;
   readonly done: (meta: SnapshotMeta | null) => void;
   attempts: number;
-  /** Null between attempts, and while the snapshot's header is being read. */
+  /** Null between attempts. */
   attempt: SendAttempt | null;
   waitTicks: number;
   cancelled: boolean;
@@ -69,13 +58,15 @@ export class SnapshotSender {
   constructor(options: SnapshotSenderOptions, ports: SnapshotSenderPorts) {
     assertLe(1, options.chunkBytes, 'chunkBytes');
     assertLe(options.chunkBytes, SNAPSHOT_CHUNK_BYTES_MAX, 'chunkBytes');
+    assertLe(1, options.fileBlockBytes, 'fileBlockBytes');
+    assertLe(options.fileBlockBytes + BLOCK_OVERHEAD_BYTES, SNAPSHOT_CHUNK_BYTES_MAX, 'block row');
     assertLe(1, options.attemptsMax, 'attemptsMax');
     this.#options = options;
     this.#ports = ports;
-    this.#retained = new RetainedSnapshots(options, ports.readHead, ports.random);
+    this.#retained = new RetainedSnapshots(options, ports.random);
   }
 
-  /** The number of engine snapshots that are held. */
+  /** The number of snapshots that are held. */
   get retainedCount(): number {
     return this.#retained.size;
   }
@@ -126,32 +117,39 @@ export class SnapshotSender {
 
   #attempt(delivery: Delivery): void {
     delivery.attempts++;
-    const previous = this.#retained.reuse(delivery.to, this.#ports.indexMin());
-    if (previous !== null) {
-      this.#start(delivery, previous);
-      return;
-    }
-    this.#retained.open(this.#ports.snapshot, (retained, failure) => {
-      if (delivery.cancelled) {
-        if (retained !== null) this.#retained.release(retained, false);
-      } else if (retained === null) this.#ended(delivery, { type: 'broken', text: failure });
-      else this.#start(delivery, retained);
-    });
-  }
-
-  #start(delivery: Delivery, retained: SendAttempt['retained']): void {
-    retained.targets.add(delivery.to);
-    const attempt = new SendAttempt(
-      { ...this.#options, throttle: this.#ports.throttle ?? NO_THROTTLE },
-      retained,
+    const attempt: SendAttempt = new SendAttempt(
+      {
+        ...this.#options,
+        throttle: this.#ports.throttle ?? NO_THROTTLE,
+        capture: (acceptsFiles) =>
+          this.#acquire(delivery.to, acceptsFiles, (snapshot) => {
+            if (typeof snapshot === 'string') attempt.close(snapshot);
+            else if (!attempt.offer(snapshot)) this.#retained.release(snapshot, true);
+          }),
+      },
       (outcome) => {
         delivery.attempt = null;
-        this.#retained.release(retained, outcome.type === 'broken' && !delivery.cancelled);
+        const { snapshot } = attempt;
+        if (snapshot !== null) this.#retained.release(snapshot, outcome.type === 'broken');
         if (!delivery.cancelled) this.#ended(delivery, outcome);
       },
     );
     delivery.attempt = attempt;
     attempt.connect((events) => this.#ports.open(delivery.to, events));
+  }
+
+  #acquire(
+    to: bigint,
+    acceptsFiles: boolean,
+    done: (snapshot: RetainedSnapshot | string) => void,
+  ): void {
+    const previous = this.#retained.reuse(to, acceptsFiles, this.#ports.indexMin());
+    if (previous !== null) return done(previous);
+    this.#retained.open(
+      to,
+      (captured) => captureState(acceptsFiles, this.#options, this.#ports, captured),
+      done,
+    );
   }
 
   #ended(delivery: Delivery, outcome: SendOutcome): void {

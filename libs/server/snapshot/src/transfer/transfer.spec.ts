@@ -1,5 +1,5 @@
 import { crc32c, encodeUtf8, type EngineOp, NO_PROBE, Random } from '@conclave/base';
-import { MemoryEngine, TaskQueue } from '@conclave/testkit';
+import { MemoryDataDirectory, MemoryEngine, TaskQueue } from '@conclave/testkit';
 import {
   DecodeError,
   decodeLinkFrames,
@@ -19,6 +19,7 @@ import {
   type ReceivedState,
   type Throttle,
 } from '../types.js';
+import { engineDestination } from './destination.js';
 import { PROGRESS_KEY } from './progress-row.js';
 import { SnapshotReceiver, type SnapshotReceiverOptions } from './snapshot-receiver.js';
 import { SnapshotSender, type SnapshotSenderOptions } from './snapshot-sender.js';
@@ -41,6 +42,8 @@ class Loopback {
   ackHook: (frame: SnapshotAckFrame) => boolean = () => true;
   /** Breaks the last connection and drops its frames in flight. */
   cut: () => void = () => {};
+  /** Opens the last connection without waiting for its task. */
+  opened: () => void = () => {};
   sent = 0;
   connections = 0;
   /** Numbers of the chunks that were sent. */
@@ -62,6 +65,7 @@ class Loopback {
       {
         clusterId: 7n,
         chunkBytes: 200,
+        fileBlockBytes: 200,
         retainedMax: 2,
         retentionTicks: 20,
         silenceTicksMax: 10,
@@ -70,7 +74,9 @@ class Loopback {
         ...senderOptions,
       },
       {
-        snapshot: () => this.source.snapshot(),
+        directory: new MemoryDataDirectory(this.tasks, { stateNumber: 1, firstSegment: 1 }),
+        engine: () => this.source,
+        portableRows: (reader) => reader,
         readHead,
         indexMin: () => this.indexMin,
         open: (_to, events) => this.connect(events),
@@ -93,11 +99,11 @@ class Loopback {
         ...this.receiverOptions,
       },
       {
-        fresh: (done) => {
+        fresh: (_format, done) => {
           const engine = new MemoryEngine(this.tasks);
           const state = { stateNumber: this.states.length + 2, engine };
           this.states.push({ state, engine });
-          this.tasks.yieldTo(() => done(null, state));
+          this.tasks.yieldTo(() => done(null, engineDestination(state)));
         },
         discard: (state) => void this.discarded.push(state.stateNumber),
         readHead,
@@ -136,6 +142,7 @@ class Loopback {
       });
     };
     this.cut = () => end('cut');
+    this.opened = () => events.opened(false);
     const incoming = receiver.accept(1n, {
       ack: (frame) => {
         this.acks.push(frame);
@@ -160,7 +167,7 @@ class Loopback {
         end(error.message);
       }
     };
-    tasks.yieldTo(() => open && events.opened());
+    tasks.yieldTo(() => open && events.opened(false));
     return {
       send: (frame) => {
         if (!open) return true;
@@ -315,7 +322,7 @@ describe('throttling', () => {
 describe('the receiver rejects', () => {
   test.each([
     ['the snapshot belongs to a different cluster', { clusterId: 8n }],
-    ['unsupported snapshot format 9; this member supports 1', { format: 9 }],
+    ['unsupported snapshot format 9; this member supports up to 2', { format: 9 }],
     ['the snapshot requires feature number 6, but this member supports up to 5', { feature: 6 }],
     ['this member is past it', { meta: meta(2) }],
   ])('an offer without creating a state: %s', (text, fields) => {
@@ -504,7 +511,7 @@ describe('an interrupted transfer', () => {
       loopback.receiver = loopback.newReceiver();
       if (crashed !== undefined) {
         let taken: boolean | null = null;
-        loopback.receiver.resume(crashed.state, (t) => (taken = t));
+        loopback.receiver.resume(engineDestination(crashed.state), (t) => (taken = t));
         loopback.tasks.run();
         if (taken === false) loopback.discarded.push(crashed.state.stateNumber);
       }
@@ -681,14 +688,18 @@ describe('bounds', () => {
     loopback.fill(10);
     // The snapshot's header is still being read.
     loopback.sender.send(2n, () => {});
-    let released = false;
-    loopback.sender.close(() => (released = true));
     let result: SnapshotMeta | null | undefined;
-    const older = loopback.source.openSnapshots;
-    loopback.sender.send(2n, (m) => (result = m));
-    expect([older, loopback.source.openSnapshots]).toEqual([1, 2]);
-    while (!released) expect(loopback.tasks.runOne()).toBe(true);
-    expect([loopback.source.openSnapshots, result]).toEqual([1, undefined]);
+    let openAtRelease: number | null = null;
+    // This runs after the first connection has opened, and opens the second before the read ends.
+    loopback.tasks.yieldTo(() => {
+      expect(loopback.source.openSnapshots).toBe(1);
+      loopback.sender.close(() => (openAtRelease = loopback.source.openSnapshots));
+      loopback.sender.send(2n, (m) => (result = m));
+      loopback.opened();
+      expect(loopback.source.openSnapshots).toBe(2);
+    });
+    while (openAtRelease === null) expect(loopback.tasks.runOne()).toBe(true);
+    expect([openAtRelease, result]).toEqual([1, undefined]);
     for (let i = 0; i < 50 && result === undefined; i++) loopback.tick();
     expect([result, loopback.source.openSnapshots]).toEqual([meta(10), 0]);
   });
@@ -720,7 +731,7 @@ describe('bounds', () => {
       seen.add(loopback.sender.retainedIndex);
       loopback.tasks.runOne();
     }
-    expect([...seen]).toEqual([0, 10]);
+    expect([...seen]).toEqual([null, 0, 10]);
   });
 
   test('the entries after a resumable snapshot are retained until it expires', () => {

@@ -95,6 +95,9 @@ export const SOMETIMES: readonly string[] = [
   'member wiped',
   'snapshot installed',
   'killed while it installs',
+  'snapshot offered as rows',
+  'snapshot offered as files',
   'half received state resumed',
+  'half received files resumed',
   'snapshot gone on with',
 ];

@@ -64,7 +64,13 @@ export function toMemberOptions(
     replica: { ...defaults.replica, flushBytes, flushIntervalMs, overlayBytesMax },
     watch: { ...defaults.watch, fragmentBytesMax, historyRowsMax, streamQueueBytesMax },
     snapshots: {
-      sender: { ...defaults.snapshots.sender, chunkBytes, retentionTicks: 50, silenceTicksMax: 50 },
+      sender: {
+        ...defaults.snapshots.sender,
+        chunkBytes,
+        fileBlockBytes: chunkBytes,
+        retentionTicks: 50,
+        silenceTicksMax: 50,
+      },
       receiver: {
         rowBytesMax: 1 << 20,
         creditChunks: 4,

@@ -60,6 +60,8 @@ export interface MemberContext extends PeerContext {
 const ROW_BYTES = 3_000;
 /** An upper bound on the size of a bulk value. */
 export const BULK_ROW_BYTES = 100_000;
+/** The sender's `retainedMax`. */
+const CHECKPOINTS_MAX = 2;
 const SWEEP_MS = 100;
 
 export class SimMember {
@@ -159,6 +161,12 @@ export class SimMember {
         resource: 'bytes to be written',
         amount: replica.machine.overlayBytes,
         max: overlayMax,
+      },
+      {
+        owner,
+        resource: 'checkpoints',
+        amount: this.disk.home.states.checkpoints,
+        max: CHECKPOINTS_MAX,
       },
       { owner, resource: 'proposals', amount: replica.pendingProposals, max: proposalsMax },
     ];
@@ -353,6 +361,13 @@ export class SimMember {
           this.#isJoining = false;
         } else if (message === 'found a partially received snapshot') {
           coverage.count('half received state resumed');
+          if (this.disk.home.isHalfReceivedAsFiles) coverage.count('half received files resumed');
+        } else if (message === 'receiving snapshot') {
+          coverage.count(`snapshot offered as ${String(fields?.['format'])}`);
+        } else if (message === 'cannot use snapshot') {
+          // Crashes and broken connections must never corrupt a transfer.
+          const error = String(fields?.['error']);
+          if (!error.includes('simulated I/O error')) this.#context.fatal(this, error);
         } else if (message === 'resuming snapshot transfer')
           coverage.count('snapshot gone on with');
         this.#context.logged(this, message);
