@@ -18,7 +18,7 @@ import { MembershipSync } from './membership/configuration.js';
 import { EntryTraces } from './telemetry/entry-traces.js';
 import { LeaderRole } from './leadership/leader-role.js';
 import { Leadership } from './leadership/leadership.js';
-import { createLogRetention } from './snapshots/log-retention.js';
+import { createLogRetention, type LogRetention } from './snapshots/log-retention.js';
 import { requestTimeoutMs } from './proposals/member-proposal.js';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
 import { saveWatermarks } from './raft/watermarks.js';
@@ -75,6 +75,7 @@ export class Replica implements ReplicaView {
   readonly #reads: ReadQueue;
   readonly #apply: ApplyLoop;
   readonly #writer: StateWriter;
+  readonly #retention: LogRetention;
   readonly #timers = new Timers();
   readonly #driver: RaftDriver;
   readonly #leadership: Leadership;
@@ -127,6 +128,7 @@ export class Replica implements ReplicaView {
     const traces = ports.tracer ? new EntryTraces(ports.tracer) : null;
     const stateBytes = (): number => this.engine.sizeBytes().inUse;
     const retention = createLogRetention(options, ports, this.#raft, this.slots, stateBytes);
+    this.#retention = retention;
     const fatal = (message: string): void => this.#fatal(message);
     this.#writer = new StateWriter(options, { ...ports, fatal }, this.machine.appliedIndex, {
       cutLimit: (wanted) => retention.limit(wanted),
@@ -300,6 +302,7 @@ export class Replica implements ReplicaView {
       this.#reads.poll(nowMs);
       this.#reads.pollConfirmed(nowMs);
       this.#proposer.proposeWaiting();
+      this.#retention.poll(nowMs);
       reportGauges(this.#ports.probe, this, this.#proposer.size);
     }
     this.#role.poll(nowMs);

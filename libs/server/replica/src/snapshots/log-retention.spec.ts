@@ -83,7 +83,7 @@ test('retains entries for as long as a reachable member installs its snapshot', 
   retention.delivered(2, 280);
   state.peers = [peer(SELF, 900), peer(2, 40)];
   expect(retention.limit(500)).toBe(280);
-  state.nowMs = 3_600_000;
+  retention.poll(3_600_000);
   expect(retention.limit(500)).toBe(280);
 });
 
@@ -94,11 +94,9 @@ test.each([
   const { state, retention } = setup();
   retention.delivered(2, 280);
   state.peers = [peer(SELF, 900), peer(2, match, false)];
-  state.nowMs = 100_000;
+  retention.poll(29_999);
   expect(retention.limit(500)).toBe(index);
-  state.nowMs += 29_999;
-  expect(retention.limit(500)).toBe(index);
-  state.nowMs += 1;
+  retention.poll(30_000);
   expect(retention.limit(500)).toBe(500);
 });
 
@@ -111,10 +109,20 @@ test('uses the match index once the snapshot is acknowledged', () => {
   expect(retention.limit(500)).toBe(500);
 });
 
+test('retains nothing for a member that is unreachable after it has caught up', () => {
+  const { state, retention } = setup();
+  retention.delivered(2, 280);
+  state.lastIndex = 2_000;
+  state.peers = [peer(SELF, 2_000), peer(2, 900, false)];
+  expect(retention.limit(1_500)).toBe(900);
+  retention.poll(0);
+  expect(retention.limit(1_500)).toBe(1_500);
+});
+
 test('forgets delivered snapshots after losing leadership', () => {
   const { state, retention } = setup();
   retention.delivered(2, 280);
-  expect(retention.limit(500)).toBe(500);
+  retention.poll(0);
   state.peers = [peer(SELF, 900), peer(2, 40)];
   expect(retention.limit(500)).toBe(500);
 });
@@ -157,6 +165,7 @@ test('a member joins a 5 GB cluster under 11,000 writes/s with one snapshot', ()
     }
     if (second >= 180) match = Math.min(state.lastIndex, Math.max(match, 900) + 22_000);
     state.peers = [peer(SELF, state.lastIndex), peer(2, match)];
+    retention.poll(state.nowMs);
     state.cut = retention.limit(state.lastIndex - 5_000);
     expect(state.cut).toBeLessThanOrEqual(Math.max(match, 900));
   }

@@ -33,7 +33,9 @@ export interface LogRetentionPorts {
 /** A member that has received a snapshot, and is installing it or replaying the log after it. */
 interface CatchUp {
   readonly snapshotIndex: Index;
-  absentSinceMs: number | null;
+  /** The member has caught up once it has this entry, which was the last at the previous poll. */
+  targetIndex: Index;
+  reachableMs: number;
 }
 
 /**
@@ -53,7 +55,23 @@ export class LogRetention {
 
   /** Records that `slot` has received a snapshot at `index`. */
   delivered(slot: number, index: Index): void {
-    this.#catchUps.set(slot, { snapshotIndex: index, absentSinceMs: null });
+    const { log, clock } = this.#ports;
+    this.#catchUps.set(slot, {
+      snapshotIndex: index,
+      targetIndex: Math.max(index, log.lastIndex),
+      reachableMs: clock.monotonicMs(),
+    });
+  }
+
+  /** Stops tracking the members that have caught up or are gone, and all of them on a follower. */
+  poll(nowMs: number): void {
+    for (const [slot, catchUp] of this.#catchUps) {
+      const peer = this.#ports.progress().find((one) => one.slot === slot);
+      if (peer !== undefined && this.#isReachable(peer)) catchUp.reachableMs = nowMs;
+      const isGone = peer === undefined || nowMs - catchUp.reachableMs >= ABSENCE_MS_MAX;
+      if (isGone || peer.match >= catchUp.targetIndex) this.#catchUps.delete(slot);
+      else catchUp.targetIndex = Math.max(catchUp.snapshotIndex, this.#ports.log.lastIndex);
+    }
   }
 
   /** The index, at most `wanted`, up to which the log may be cut. */
@@ -81,13 +99,9 @@ export class LogRetention {
   /** The lowest index, at most `wanted`, after which a member needs entries. */
   #neededIndex(wanted: Index): Index {
     const { snapshots, log, slot: self } = this.#ports;
-    const peers = this.#ports.progress().filter(({ slot }) => slot !== self);
-    for (const slot of this.#catchUps.keys()) {
-      if (!peers.some((peer) => peer.slot === slot)) this.#catchUps.delete(slot);
-    }
     let needed = Math.min(wanted, Math.max(log.cut.index, snapshots.retainedIndex ?? wanted));
-    for (const peer of peers) {
-      const index = this.#indexFor(peer, wanted);
+    for (const peer of this.#ports.progress()) {
+      const index = peer.slot === self ? null : this.#indexFor(peer);
       // A peer that is behind the cut needs a snapshot anyway.
       if (index !== null && index >= log.cut.index) needed = Math.min(needed, index);
     }
@@ -95,18 +109,14 @@ export class LogRetention {
   }
 
   /** The index after which `peer` needs entries, or null if none are retained for it. */
-  #indexFor({ slot, match, recentActive }: PeerProgress, wanted: Index): Index | null {
-    const isReachable = recentActive || this.#ports.isConnected(slot);
-    const catchUp = this.#catchUps.get(slot);
-    if (catchUp !== undefined) {
-      const nowMs = this.#ports.clock.monotonicMs();
-      catchUp.absentSinceMs = isReachable ? null : (catchUp.absentSinceMs ?? nowMs);
-      const isGone = nowMs - (catchUp.absentSinceMs ?? nowMs) >= ABSENCE_MS_MAX;
-      const hasCaughtUp = match >= Math.max(wanted, catchUp.snapshotIndex);
-      if (!isGone && !hasCaughtUp) return Math.max(match, catchUp.snapshotIndex);
-      this.#catchUps.delete(slot);
-    }
-    return isReachable ? match : null;
+  #indexFor(peer: PeerProgress): Index | null {
+    const catchUp = this.#catchUps.get(peer.slot);
+    if (catchUp !== undefined) return Math.max(peer.match, catchUp.snapshotIndex);
+    return this.#isReachable(peer) ? peer.match : null;
+  }
+
+  #isReachable({ slot, recentActive }: PeerProgress): boolean {
+    return recentActive || this.#ports.isConnected(slot);
   }
 }
 
