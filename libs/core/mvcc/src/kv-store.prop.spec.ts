@@ -127,6 +127,7 @@ class Run {
           return naive.deleteKeys(request.keys);
       }
     });
+    if (this.random.chance(0.3)) this.ours.store.readAhead(request);
     const result = this.ours.write(request);
     expect(result.ok ? `${result.revision} ${toHex(result.body)}` : result.code).toBe(expected);
     const events = naive.rows.slice(before).map((row) => ({

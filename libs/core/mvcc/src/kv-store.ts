@@ -33,7 +33,7 @@ import { PrefixSurvey, type PrefixSizes } from './browse/prefix-survey.js';
 import { OutlineBuild, type OutlineEvents } from './browse/outline-build.js';
 import type { TreeLevel } from './browse/outline.js';
 import { Overlay } from './records/overlay.js';
-import { prefetchRecords } from './write/prefetch.js';
+import { prefetchRecords, readRecordsAhead } from './write/prefetch.js';
 import { isPlainGet, planRange } from './read/range-plan.js';
 import { RangeRead, rangeFromMemory } from './read/range-read.js';
 import type { ActiveRead } from './read/active-reads.js';
@@ -254,6 +254,10 @@ export class KvStore implements MvccStore {
 
   prefetch(request: WriteRequest, ready: () => void): boolean {
     return prefetchRecords(this.#state, request, ready);
+  }
+
+  readAhead(request: WriteRequest): boolean {
+    return this.#loaded && readRecordsAhead(this.#state, request);
   }
 
   write(request: WriteRequest, leaseExists: (id: bigint) => boolean): WriteResult {

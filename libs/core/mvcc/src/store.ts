@@ -55,6 +55,12 @@ export interface MvccStore {
    */
   prefetch(request: WriteRequest, ready: () => void): boolean;
 
+  /**
+   * Starts caching the records that a write would need now, so that its `prefetch` is likely to find
+   * them. Returns false, and does nothing, if the write needs many.
+   */
+  readAhead(request: WriteRequest): boolean;
+
   /** Applies a write at revision + 1. The result is deterministic. */
   write(request: WriteRequest, leaseExists: (id: bigint) => boolean): WriteResult;
 

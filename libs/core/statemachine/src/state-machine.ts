@@ -227,6 +227,12 @@ export class StateMachine implements Machine {
     return needed === null || this.store.prefetch(needed, ready);
   }
 
+  readAhead(entry: Entry): boolean {
+    if (entry.type !== EntryType.NORMAL || entry.data.length === 0) return true;
+    const { command } = decodeEntryRequest(entry);
+    return command.type !== 'write' || this.store.readAhead(command.write);
+  }
+
   apply(entry: Entry, nowMs: number): Applied {
     assert(this.#loaded, 'apply: the state is loaded');
     assert(!this.#confChangePending, 'apply: no configuration change is pending');

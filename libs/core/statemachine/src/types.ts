@@ -130,6 +130,8 @@ export interface Machine {
 
   /** Returns true if `apply(entry)` can run without I/O. Otherwise calls `ready` when it can. */
   prefetch(entry: Entry, ready: () => void): boolean;
+  /** Starts caching what a later entry is likely to read. Returns false if that is too much. */
+  readAhead(entry: Entry): boolean;
   /**
    * Applies the entry at appliedIndex + 1. `nowMs` affects only local lease and token deadlines.
    */

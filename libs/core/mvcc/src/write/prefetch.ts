@@ -46,6 +46,20 @@ export function prefetchRecords(
   return found;
 }
 
+/** A write that needs more records gains little from sharing an engine read with others. */
+const READ_AHEAD_RECORDS_MAX = 16;
+
+/** Starts caching the records that a later write is likely to need. See `Store.readAhead`. */
+export function readRecordsAhead(state: StoreState, request: WriteRequest): boolean {
+  const needed = neededRecords(state, request);
+  if (needed.length > READ_AHEAD_RECORDS_MAX) return false;
+  // Entries before the write may replace these versions and compact them.
+  const read = { floor: state.compactRevision, restart: () => undefined };
+  state.reads.add(read);
+  state.records.fetch(needed, () => state.reads.remove(read));
+  return true;
+}
+
 /** The result may contain duplicates. Does not allocate for a write that reads nothing. */
 function neededRecords(state: StoreState, request: WriteRequest): readonly RecordRevision[] {
   switch (request.type) {

@@ -24,7 +24,8 @@ function setUp(costMs: number) {
       return state.overlayBytes;
     },
     auth: { version: 0 },
-    prefetch: () => true,
+    prefetch: (_entry: Entry, _ready: () => void) => true,
+    readAhead: jest.fn((_entry: Entry) => true),
     apply: (entry: Entry) => {
       state.applied = entry.index;
       state.nowMs += costMs;
@@ -44,7 +45,7 @@ function setUp(costMs: number) {
       sliceDone: (index) => state.slices.push(index),
     },
   );
-  return { tasks, state, loop };
+  return { tasks, state, machine, loop };
 }
 
 function entries(n: number): Entry[] {
@@ -99,4 +100,16 @@ test('pauses while the engine is too far behind, and resumes on run', () => {
   state.overlayBytes = 0;
   loop.run();
   expect(state.applied).toBe(3);
+});
+
+test('reads ahead for each later entry once while an entry waits for the engine', () => {
+  const { state, machine, loop } = setUp(0);
+  const waiting: (() => void)[] = [];
+  machine.prefetch = (entry, ready) =>
+    entry.index !== waiting.length + 1 || waiting.push(ready) < 0;
+  loop.push(entries(200));
+  waiting[0]?.();
+  expect(state.applied).toBe(1);
+  const indexes = machine.readAhead.mock.calls.map(([entry]) => entry.index);
+  expect(indexes).toEqual(Array.from({ length: 129 }, (_, i) => i + 2));
 });

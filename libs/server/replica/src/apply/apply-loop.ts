@@ -9,6 +9,8 @@ import type { ReplicaOptions, ReplicaPorts } from '../options.js';
 /** Limits on the entries and time of one slice, after which the loop yields to the event loop. */
 const SLICE_ENTRIES = 256;
 const SLICE_MS = 10;
+/** While one entry waits for the engine, the values of this many later ones are read as well. */
+const READ_AHEAD_ENTRIES = 128;
 /** etcd's default for --warning-apply-duration. */
 const WARNING_MS = 100;
 
@@ -37,6 +39,8 @@ export class ApplyLoop {
   readonly #events: ApplyEvents;
   #queue: Entry[] = [];
   #head = 0;
+  /** Entries up to this index have been read ahead. */
+  #readAheadIndex: Index = 0;
   #state: 'idle' | 'scheduled' | 'reading' | 'paused' = 'idle';
   /** Incremented by `pause`, so that prefetches for a replaced state are ignored. */
   #generation = 0;
@@ -115,8 +119,18 @@ export class ApplyLoop {
       this.run();
     });
     isSynchronous = false;
-    if (!ready) this.#state = 'reading';
-    return ready;
+    if (ready) return true;
+    this.#state = 'reading';
+    this.#readAhead();
+    return false;
+  }
+
+  #readAhead(): void {
+    for (const entry of this.#queue.slice(this.#head + 1, this.#head + 1 + READ_AHEAD_ENTRIES)) {
+      if (entry.index <= this.#readAheadIndex) continue;
+      this.#readAheadIndex = entry.index;
+      if (!this.#ports.machine.readAhead(entry)) return;
+    }
   }
 
   /** Applies one entry and returns the time at which it finished. */
