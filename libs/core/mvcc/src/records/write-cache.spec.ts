@@ -53,6 +53,19 @@ describe('WrittenRecords', () => {
     expect(written.bytes).toBeLessThan(3_500);
   });
 
+  it('shrinks to the limit for unread records when reads stop', () => {
+    const mib = 1024 * 1024;
+    const written = new WriteCache(8 * mib, mib);
+    const record = new Uint8Array(64 * 1024);
+    for (let main = 1; main <= 100; main++) {
+      written.add(main, 0, record);
+      written.get(main, 0);
+    }
+    expect(written.bytes).toBeGreaterThan(6 * mib);
+    for (let main = 101; main <= 140; main++) written.add(main, 0, record);
+    expect(written.bytes).toBeLessThan(2 * mib);
+  });
+
   it('never overwrites a record that it has returned', () => {
     const written = new WriteCache(800);
     written.add(1, 0, new Uint8Array(100).fill(1));

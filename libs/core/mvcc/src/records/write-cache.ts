@@ -5,8 +5,8 @@
  * copy and three numbers, and no object for the garbage collector to trace. Eviction drops a whole
  * segment. Older records that are read often live in the `RecordCache` instead.
  *
- * The cache exceeds `UNREAD_BYTES_MAX` only while its oldest segment has been read, so a member that
- * serves no reads does not fill it.
+ * The cache exceeds `UNREAD_BYTES_MAX` only while reads continue and its oldest segment has been
+ * read, so a member that serves no reads does not fill it.
  *
  * Invariants: records are added in (main, sub) order. Segments are never empty. A segment that has
  * been read is never overwritten, because the caller may still hold a view of it.
@@ -17,6 +17,8 @@ const SEGMENT_BYTES_MAX = 256 * 1024;
 /** The minimum number of segments, so that one eviction drops a small share of the cache. */
 const SEGMENTS_MIN = 8;
 const UNREAD_BYTES_MAX = 32 * 1024 * 1024;
+/** Reads have stopped if this many segments were written without one. */
+const IDLE_SEGMENTS = 8;
 /** Three numbers per record. */
 const POSITION_BYTES = 24;
 
@@ -36,6 +38,7 @@ export class WriteCache {
   readonly #segmentBytes: number;
   #segments: Segment[] = [];
   #bytes = 0;
+  #segmentsSinceRead = 0;
 
   constructor(bytesMax: number, unreadBytesMax = UNREAD_BYTES_MAX) {
     this.#unreadBytesMax = Math.min(bytesMax, unreadBytesMax);
@@ -73,6 +76,7 @@ export class WriteCache {
     const at = findRecord(segment, main, sub);
     if (at < 0) return null;
     segment.isRead = true;
+    this.#segmentsSinceRead = 0;
     const begin = at === 0 ? 0 : (segment.ends[at - 1] as number);
     return new Uint8Array(segment.bytes.buffer, begin, (segment.ends[at] as number) - begin);
   }
@@ -87,8 +91,9 @@ export class WriteCache {
     const segments = this.#segments;
     let bytes: Uint8Array | null = null;
     this.#bytes += this.#segmentBytes;
+    const isIdle = ++this.#segmentsSinceRead > IDLE_SEGMENTS;
     for (let oldest = segments[0]; oldest !== undefined; oldest = segments[0]) {
-      if (this.#bytes <= (oldest.isRead ? this.#bytesMax : this.#unreadBytesMax)) break;
+      if (this.#bytes <= (oldest.isRead && !isIdle ? this.#bytesMax : this.#unreadBytesMax)) break;
       segments.shift();
       this.#bytes -= this.#segmentBytes + oldest.ends.length * POSITION_BYTES;
       if (!oldest.isRead) bytes = oldest.bytes;
