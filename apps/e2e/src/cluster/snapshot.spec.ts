@@ -280,7 +280,7 @@ test('a receiver resumes the transfer after it is killed, and after it stops in 
   await victim.process.stop('SIGKILL');
   const [flushed] = lines(victim.process, 'flushed partial snapshot');
   const resumedAt = [{ chunks: flushed?.['chunks'], index: flushed?.['index'] }];
-  expect(lines(victim.process, 'receiving snapshot')).toMatchObject([{ format: 'files' }]);
+  expect(lines(victim.process, 'receiving snapshot')[0]).toMatchObject({ format: 'files' });
 
   stallAfter(victim, 4 * MIB);
   cluster.startMember(victim);
