@@ -25,15 +25,18 @@ const GET_ROWS = 256;
 const SCAN_ROWS = 64;
 
 interface Group {
-  readonly highest: Uint8Array;
-  readonly bytes: number;
+  /** In Latin-1, in which strings compare like their bytes. */
+  highest: string;
+  bytes: number;
 }
 
 /** The saved bytes of compressed rows, by key in Latin-1. */
 export type SavingsByKey = Map<string, number>;
 
 const toText = (key: Uint8Array): string =>
-  Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
+  key.length <= 64
+    ? (Reflect.apply(String.fromCharCode, null, key) as string)
+    : Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 const toKey = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 const successor = (key: Uint8Array): Uint8Array => toKey(`${toText(key)}\0`);
 
@@ -79,35 +82,31 @@ export class CompressionSavings {
   update(added: SavingsByKey, removed: SavingsByKey): Uint8Array {
     for (const [key, bytes] of added) this.#add(key, bytes);
     for (const [key, bytes] of removed) this.#add(key, -bytes);
-    const groups = [...this.#groups.values()].map(({ highest, bytes }) => [toText(highest), bytes]);
+    const groups = [...this.#groups.values()].map(({ highest, bytes }) => [highest, bytes]);
     return Buffer.from(JSON.stringify(groups));
   }
 
   #add(text: string, change: number): void {
     const id = text.charCodeAt(0);
-    const group = this.#groups.get(id);
-    const bytes = (group?.bytes ?? 0) + change;
-    assert(bytes >= 0, 'removed rows were counted');
+    const group = this.#groups.get(id) ?? { highest: text, bytes: 0 };
+    group.bytes += change;
     this.#bytes += change;
-    let highest = group?.highest ?? SAVINGS_KEY;
-    if (change > 0) {
-      const key = toKey(text);
-      if (compareBytes(key, highest) > 0) highest = key;
-    }
-    if (bytes === 0) this.#groups.delete(id);
-    else this.#groups.set(id, { highest, bytes });
+    assert(group.bytes >= 0, 'removed rows were counted');
+    if (text > group.highest) group.highest = text;
+    if (group.bytes === 0) this.#groups.delete(id);
+    else this.#groups.set(id, group);
   }
 
   #mayBeCompressed(key: Uint8Array): boolean {
     const group = this.#groups.get(key[0] as number);
-    return group !== undefined && compareBytes(key, group.highest) <= 0;
+    return group !== undefined && toText(key) <= group.highest;
   }
 
   async #findInRange(lo: Uint8Array, hi: Uint8Array, removed: SavingsByKey): Promise<void> {
     for (const [id, { highest }] of this.#groups) {
       const first = Uint8Array.of(id);
       let start = compareBytes(lo, first) > 0 ? lo : first;
-      const end = compareBytes(hi, highest) <= 0 ? hi : successor(highest);
+      const end = toText(hi) <= highest ? hi : successor(toKey(highest));
       while (compareBytes(start, end) < 0) {
         const rows = await this.#reader.scan(start, end, SCAN_ROWS);
         for (const { key, value } of rows) {

@@ -1,17 +1,20 @@
 /**
- * Compresses and decompresses values with zstd on Node's thread pool. Each value is one frame.
+ * Compresses and decompresses values with zstd, off the event loop. Each value is one frame.
  *
- * The pool also syncs the Raft log, and runs tasks in order. Each caller therefore queues only
- * about a millisecond of work per core at a time.
+ * A few values are compressed on Node's thread pool. A worker thread, which takes about 10 MiB, is
+ * started only for a batch with more.
  */
 import type { Decoder, Encoder } from '@toondepauw/node-zstd';
 import { compressionDictionary } from './compression-dictionary.js';
+import { CompressionThread } from './compression-thread.js';
 import { storageError } from '../storage-error.js';
 
 /** Smaller values cost almost as much to compress, and save little. */
 export const COMPRESSED_BYTES_MIN = 1024;
 const LEVEL = 1;
-const COMPRESS_STEP_BYTES = 512 * 1024;
+const POOL_VALUES_MAX = 8;
+/** Limits the bytes that are copied in one event-loop iteration. */
+const COMPRESS_STEP_BYTES = 4 * 1024 * 1024;
 const DECOMPRESS_STEP_BYTES = 1024 * 1024;
 /** Up to this size, decompressing costs the event loop less than a thread-pool task does. */
 const INLINE_BYTES_MAX = 16 * 1024;
@@ -32,6 +35,7 @@ export type StoredValue = Uint8Array | CompressedValue;
 export class Compression {
   readonly #encoder: Encoder;
   readonly #decoder: Decoder;
+  #thread: CompressionThread | null = null;
 
   /** Throws `missing-library`. */
   constructor() {
@@ -48,17 +52,37 @@ export class Compression {
     }
   }
 
-  /** Returns the values in order, with null for those that shrink by less than an eighth. */
+  /**
+   * Returns the values in order, with null for those that shrink by less than an eighth. The frames
+   * are valid until the next call. Calls must not overlap.
+   */
   async compress(values: readonly Uint8Array[]): Promise<(CompressedValue | null)[]> {
     const results: (CompressedValue | null)[] = [];
     for (const step of splitBySize(values, COMPRESS_STEP_BYTES)) {
-      const frames = await Promise.all(step.map((value) => this.#encoder.encode(value as Buffer)));
-      frames.forEach((frame, i) => {
+      const isLast = results.length + step.length === values.length;
+      (await this.#encode(step)).forEach((frame, i) => {
         const { length } = step[i] as Uint8Array;
-        results.push(frame.length < length * 0.875 ? new CompressedValue(frame, length) : null);
+        if (frame === null || frame.length >= length * 0.875) results.push(null);
+        else results.push(new CompressedValue(isLast ? frame : new Uint8Array(frame), length));
       });
     }
     return results;
+  }
+
+  #encode(values: readonly Uint8Array[]): Promise<(Uint8Array | null)[]> {
+    if (values.length <= POOL_VALUES_MAX) {
+      return Promise.all(values.map((value) => this.#encoder.encode(value as Buffer)));
+    }
+    this.#thread ??= new CompressionThread({
+      addon: require.resolve('@toondepauw/node-zstd'),
+      level: LEVEL,
+      dictionary: compressionDictionary(),
+    });
+    return this.#thread.encode(values);
+  }
+
+  async close(): Promise<void> {
+    await this.#thread?.close();
   }
 
   /**

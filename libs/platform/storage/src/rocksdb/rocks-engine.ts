@@ -327,7 +327,7 @@ export class RocksEngine implements Engine {
     this.#running = Number.MAX_SAFE_INTEGER;
     // RocksDB would wait for open iterators.
     for (const { cursor } of this.#held) cursor?.close(() => undefined);
-    this.#database.close().then(
+    Promise.all([this.#database.close(), this.#compression.close()]).then(
       () => process.nextTick(done, this.#failure),
       (error: unknown) => process.nextTick(done, rocksFailure(error, `close ${this.#directory}`)),
     );
