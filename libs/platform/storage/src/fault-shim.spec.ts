@@ -9,6 +9,7 @@ import { Random, encodeUtf8 } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 import { hasPrerequisite } from '@conclave/testkit/prerequisites';
 import { RocksEngine } from './rocksdb/rocks-engine.js';
+import { createFormat1 } from './testing/engine-driver.js';
 import { checkEntries, close, makeLog, openAt } from './testing/log-driver.js';
 import { outcome, temporaryDirectory } from './testing/temporary.js';
 
@@ -133,8 +134,8 @@ under('under the fault shim', () => {
       const seed = SEED + round;
       const random = new Random(seed);
       const directory = path.join(temporaryDirectory(), 'state');
-      const engine = await RocksEngine.open(directory);
-      await outcome((done) => engine.close(done));
+      // The first batch migrates the directory.
+      await createFormat1(directory, { last: '0' });
       for (let crash = 0; crash < 2; crash++) {
         const ended = run('engine', directory, 10, {
           POWER_LOSS_AFTER: `${random.below(250)}`,

@@ -33,20 +33,23 @@ test('the dictionary of state format 2 never changes', () => {
   );
 });
 
-test('values of any size are restored in order, and incompressible ones are left alone', async () => {
-  const compression = new Compression();
-  const values = [2_000, 700_000, 5_000, 1_500_000, 1_024].map((n, i) => Buffer.alloc(n, `v${i}`));
-  values.splice(2, 0, randomBytes(3_000));
-  const compressed = await compression.compress(values);
-  expect(compressed.map((value) => value instanceof CompressedValue).join()).toBe(
-    'true,true,false,true,true,true',
-  );
-  const stored = compressed.map((value, i) => value ?? (values[i] as Buffer));
-  await compression.decompress(stored);
-  expect(stored.map((value, i) => values[i]?.compare(value as Uint8Array))).toEqual([
-    0, 0, 0, 0, 0, 0,
-  ]);
-});
+test.each([1, 6])(
+  '%d sets of values of any size are restored in order, and incompressible ones are left alone',
+  async (sets) => {
+    const compression = new Compression();
+    const sizes = Array.from({ length: sets }, () => [2_000, 300_000, 1_100_000, 1_024]).flat();
+    const values = sizes.map((size, i) => Buffer.alloc(size, `v${i}`));
+    values.splice(2, 0, randomBytes(3_000));
+    const compressed = await compression.compress(values);
+    expect(compressed.map((value) => value instanceof CompressedValue)).toEqual(
+      values.map((_, i) => i !== 2),
+    );
+    const stored = compressed.map((value, i) => value ?? (values[i] as Buffer));
+    await compression.decompress(stored);
+    await compression.close();
+    expect(stored.findIndex((value, i) => !values[i]?.equals(value as Uint8Array))).toBe(-1);
+  },
+);
 
 test('files hold compressed values, but sizes count uncompressed bytes', async () => {
   const directory = newDirectory();
@@ -134,9 +137,9 @@ describe('a blob file', () => {
   test('with a flipped bit fails gets and scans', async () => {
     const { directory, file } = await filled();
     flipBit(file, 1_000, 16);
-    for (const read of [get, (engine: RocksEngine) => scan(engine, '', null)]) {
+    for (const isScan of [false, true]) {
       const engine = await RocksEngine.open(directory);
-      expect(await read(engine, 'a')).toBe('EIO');
+      expect(await (isScan ? scan(engine, '', null) : get(engine, 'a'))).toBe('EIO');
       await close(engine);
     }
   });

@@ -1,6 +1,10 @@
 import * as path from 'node:path';
 import { Random } from '@conclave/base';
+import { FORCE_LOWEST, type RocksWriteBatch, openRocks } from './binding.js';
 import { countFilesToRewrite } from './blob-files.js';
+import { GarbageCollector } from './garbage-collector.js';
+import { rocksOptions } from './open-database.js';
+import { TableSizes } from './table-sizes.js';
 import { RocksEngine } from './rocks-engine.js';
 import {
   blobBytes,
@@ -15,6 +19,8 @@ import {
   write,
 } from '../testing/engine-driver.js';
 import { temporaryDirectory } from '../testing/temporary.js';
+
+const MIB = 1024 * 1024;
 
 test.each([
   [[0, 0, 0], 0.2, 0],
@@ -56,4 +62,27 @@ test('reclaiming rewrites only the oldest blob files, and only if much is garbag
   expect(blobBytes(directory) / rowBytes).toBeCloseTo(42, 0);
   expect(await get(engine, 'k0/14', 'k0/15', 'k1/3')).toBe(`- ${value} ${value}`);
   await close(engine);
+});
+
+test('garbage that RocksDB finds in its own compactions is collected without a reclaim', async () => {
+  const directory = path.join(temporaryDirectory(), 's');
+  const database = await openRocks(directory, rocksOptions({}));
+  const sizes = new TableSizes(database);
+  const collector = new GarbageCollector(database, sizes);
+  const collectAfter = async (change: (batch: RocksWriteBatch) => void): Promise<number> => {
+    const batch = database.write({ autoDestroy: true });
+    change(batch);
+    await batch.flush();
+    await database.flush();
+    await database.compactRange(FORCE_LOWEST);
+    await sizes.measure();
+    await collector.collectIfNeeded();
+    return Math.round(blobBytes(directory) / MIB);
+  };
+  const fill = (batch: RocksWriteBatch): void =>
+    [1, 2, 9].forEach((size) => batch.tryPut(Uint8Array.of(size), new Uint8Array(size * MIB)));
+  expect(await collectAfter(fill)).toBe(12);
+  expect(await collectAfter((batch) => batch.tryDelete(Uint8Array.of(1)))).toBe(12);
+  expect(await collectAfter((batch) => batch.tryDelete(Uint8Array.of(9)))).toBe(2);
+  await database.close();
 });

@@ -11,7 +11,9 @@ import type { TableSizes } from './table-sizes.js';
 const GARBAGE_SHARE_START = 0.25;
 const GARBAGE_SHARE_TARGET = 0.2;
 /** Less garbage is left for `reclaim`. */
-const GARBAGE_BYTES_MIN = 64 * 1024 * 1024;
+const GARBAGE_BYTES_MIN = 8 * 1024 * 1024;
+/** A collection also rewrites every table, which is not worth it for less garbage than this. */
+const GARBAGE_PER_TABLE_BYTE_MIN = 0.25;
 
 export class GarbageCollector {
   readonly #database: RocksDatabase;
@@ -58,12 +60,15 @@ export class GarbageCollector {
 
   async #collect(isComplete: boolean): Promise<void> {
     if (this.#stopped) return;
-    const [files, newTables] = await Promise.all([
+    const [files, newTables, tableBytes] = await Promise.all([
       listBlobFiles(this.#database),
       this.#countTables([0]),
+      this.#database.getProperty('rocksdb.live-sst-files-size'),
     ]);
     const count = countFilesToRewrite(files, isComplete ? 0 : GARBAGE_SHARE_TARGET);
-    if (count > 0 && !this.#stopped) {
+    const garbageBytes = files.reduce((sum, file) => sum + file.garbageBytes, 0);
+    const isWorthwhile = garbageBytes >= GARBAGE_PER_TABLE_BYTE_MIN * Number(tableBytes);
+    if (count > 0 && (isComplete || isWorthwhile) && !this.#stopped) {
       await this.#database.compactRange({
         // Merging level 0 already rewrites the lowest level. A second pass would collect more files.
         ...(isComplete || newTables === 0 ? FORCE_LOWEST : {}),

@@ -9,6 +9,9 @@ import {
   type Random,
   encodeUtf8,
 } from '@conclave/base';
+import { encodeChecksummed } from '../files/checksummed-text.js';
+import { openRocks } from '../rocksdb/binding.js';
+import { RowEncoder } from '../rocksdb/row-format.js';
 import { outcome } from './temporary.js';
 
 export const put = (key: string, value: string): EngineOp => ({
@@ -67,4 +70,21 @@ export function dataFiles(directory: string, suffix: string): string[] {
 
 export function blobBytes(directory: string): number {
   return dataFiles(directory, '.blob').reduce((sum, file) => sum + fs.statSync(file).size, 0);
+}
+
+/** Creates a state directory of format 1, which has plain rows and no blob files. */
+export async function createFormat1(
+  directory: string,
+  rows: Readonly<Record<string, string>>,
+): Promise<void> {
+  const database = await openRocks(directory, {});
+  const batch = database.write({ autoDestroy: true });
+  const encoder = new RowEncoder();
+  for (const [key, value] of Object.entries(rows)) {
+    batch.tryPut(encodeUtf8(key), encoder.encode(encodeUtf8(key), encodeUtf8(value)));
+  }
+  await batch.flush();
+  await database.flush();
+  await database.close();
+  fs.writeFileSync(path.join(directory, 'CONCLAVE-FORMAT'), encodeChecksummed(1, {}));
 }
