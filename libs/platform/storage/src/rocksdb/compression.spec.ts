@@ -33,7 +33,7 @@ test('the dictionary of state format 2 never changes', () => {
   );
 });
 
-test.each([1, 6])(
+test.each([1, 12])(
   '%d sets of values of any size are restored in order, and incompressible ones are left alone',
   async (sets) => {
     const compression = new Compression();
