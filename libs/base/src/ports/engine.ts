@@ -6,7 +6,13 @@ import type { DiskDone, DiskFailure } from './log-disk.js';
  * failure is fatal. Ranges are `[lo, hi)`, and a null `hi` means no upper bound.
  */
 export type EngineOp =
-  | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
+  | {
+      readonly type: 'put';
+      readonly key: Uint8Array;
+      readonly value: Uint8Array;
+      /** The value's CRC-32C, if the caller has it already. */
+      readonly crc?: number;
+    }
   | { readonly type: 'delete'; readonly key: Uint8Array }
   | { readonly type: 'delete-range'; readonly lo: Uint8Array; readonly hi: Uint8Array };
 

@@ -60,7 +60,7 @@ class Run {
       cacheBytesMax: this.random.pick([0, 600]),
       rangeSliceRows: 3,
       compactionBatchRows: this.random.pick([1, 2]),
-      checkpointVersionsMin: this.random.pick([1, 30, 1_000]),
+      smallIndexKeys: this.random.pick([0, 4, 1_000]),
       retainedHashes: kept,
     });
     this.naive.leases = new Set([1n, 2n, -3n]);

@@ -20,8 +20,11 @@ export interface KvOptions {
   readonly cacheBytesMax: number;
   /** Keys, and dropped versions, per step of physical compaction. Default: 1,000. */
   readonly compactionBatchRows: number;
-  /** Versions written before an index checkpoint is due without a compaction. Default: 250,000. */
-  readonly checkpointVersionsMin: number;
+  /**
+   * An index with up to this many keys does not pack them, and is saved only after compactions.
+   * Default: 131,072.
+   */
+  readonly smallIndexKeys: number;
   /** Rows that a read processes per event-loop iteration. Default and maximum: 1,000. */
   readonly rangeSliceRows: number;
   /** The number of compaction hashes to retain. Default: 10, as in etcd since 3.5.5. */
@@ -31,7 +34,7 @@ export interface KvOptions {
 export const KV_OPTIONS: KvOptions = Object.freeze({
   cacheBytesMax: 192 * 1024 * 1024,
   compactionBatchRows: 1_000,
-  checkpointVersionsMin: 250_000,
+  smallIndexKeys: 131_072,
   rangeSliceRows: 1_000,
   retainedHashes: 10,
 });
@@ -86,7 +89,7 @@ export function createState(options: Partial<KvOptions>, ports: KvPorts): StoreS
   const answersBytes = all.cacheBytesMax / 4;
   return {
     options: all,
-    index: new KeyIndex(),
+    index: new KeyIndex(all.smallIndexKeys),
     records: new RecordStore(engine, all.cacheBytesMax - answersBytes, { scheduler, failed }),
     responseCache: new ResponseCache(answersBytes),
     changed: new ChangedKeys(),

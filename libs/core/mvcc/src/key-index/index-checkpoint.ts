@@ -74,8 +74,8 @@ export class IndexCheckpoint {
     if (this.#committed === null) return true;
     const { index, options } = this.#state;
     const changes = index.changes - this.#covered;
-    const changesMin = this.#wasCompacted ? 1 : options.checkpointVersionsMin;
-    return changes >= changesMin && changes * CHANGES_FACTOR >= index.versions;
+    const isUseful = this.#wasCompacted || index.size > options.smallIndexKeys;
+    return isUseful && changes > 0 && changes * CHANGES_FACTOR >= index.versions;
   }
 
   /** Reports whether a compaction dropped the next version of a key that is partly saved. */

@@ -8,7 +8,7 @@ const ALL = RangeRequest.create({ key: encodeUtf8('\0'), rangeEnd: encodeUtf8('\
 
 /** A checkpoint part holds 8 versions. */
 const newStore = (): StoreHarness =>
-  new StoreHarness({ cacheBytesMax: 0, compactionBatchRows: 1, checkpointVersionsMin: 20 });
+  new StoreHarness({ cacheBytesMax: 0, compactionBatchRows: 1, smallIndexKeys: 0 });
 
 function put(at: StoreHarness, key: string, lease = 0n): void {
   const request = PutRequest.create({ key: encodeUtf8(key), value: encodeUtf8(key), lease });

@@ -7,7 +7,7 @@ const seed = testSeed(process.env);
 
 /** An index, and a list of each key's versions to compare it with. */
 class Pair {
-  readonly index = new KeyIndex();
+  readonly index = new KeyIndex(50);
   readonly model = new Map<string, StoredVersion[]>();
   revision = 1;
   compacted = 1;

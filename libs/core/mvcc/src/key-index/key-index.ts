@@ -4,7 +4,7 @@
  * A key with one version is packed into its leaf (leaf.ts), and lookups return a temporary history
  * for it. A second version unpacks it into a resident `KeyHistory`, and compaction packs it again.
  * Resident histories are also in a hash map. It speeds up frequently written keys, and it lists the
- * only keys that a compaction has to visit.
+ * only keys that a compaction has to visit. Packing costs time, so a small index does not pack.
  *
  * Callers must treat histories as read-only, and must not retain them across changes.
  */
@@ -35,6 +35,7 @@ export interface VersionVisitor {
 
 export class KeyIndex {
   readonly #resident = new KeyMap();
+  readonly #residentMin: number;
   #leaf = new Leaf('');
   #root = new Branch([this.#leaf]);
   #size = 0;
@@ -43,6 +44,11 @@ export class KeyIndex {
   /** The key of the last search, which ended in `#leaf` at `#at`. A write repeats its search. */
   #searched: ByteString | null = null;
   #at = 0;
+
+  /** Keys are packed only if that leaves at least `residentMin` resident. */
+  constructor(residentMin = 0) {
+    this.#residentMin = residentMin;
+  }
 
   /** The number of keys, including deleted keys that have not been compacted. */
   get size(): number {
@@ -112,7 +118,8 @@ export class KeyIndex {
     if (history.length > 1) return;
     const { key } = history;
     const only = history.length === 1 ? history.stored(0) : null;
-    if (only !== null && !isPackable(key, only)) return;
+    if (only !== null && (this.#resident.size <= this.#residentMin || !isPackable(key, only)))
+      return;
     this.#resident.delete(key);
     const at = this.#search(key);
     const leaf = this.#leaf;
@@ -222,8 +229,9 @@ export class KeyIndex {
     const at = ~this.#search(key);
     const leaf = this.#leaf;
     let slot: number | KeyHistory;
-    if (isPackable(key, version)) slot = leaf.pack(key, version);
-    else {
+    if (this.#resident.size >= this.#residentMin && isPackable(key, version)) {
+      slot = leaf.pack(key, version);
+    } else {
       slot = new KeyHistory(key);
       slot.add(version);
       this.#resident.set(key, slot);

@@ -14,17 +14,24 @@ const SUFFIX_LENGTH = 4;
 
 export class KeyMap {
   readonly #shards = Array.from({ length: SHARDS }, () => new Map<ByteString, KeyHistory>());
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
 
   get(key: ByteString): KeyHistory | undefined {
     return this.#shard(key).get(key);
   }
 
+  /** Adds a key that is absent. */
   set(key: ByteString, history: KeyHistory): void {
     this.#shard(key).set(key, history);
+    this.#size++;
   }
 
-  delete(key: ByteString): boolean {
-    return this.#shard(key).delete(key);
+  delete(key: ByteString): void {
+    if (this.#shard(key).delete(key)) this.#size--;
   }
 
   /** Iterates over the histories. The map may change meanwhile. */
@@ -34,6 +41,7 @@ export class KeyMap {
 
   clear(): void {
     for (const shard of this.#shards) shard.clear();
+    this.#size = 0;
   }
 
   #shard(key: ByteString): Map<ByteString, KeyHistory> {

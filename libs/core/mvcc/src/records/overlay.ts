@@ -108,7 +108,7 @@ export class Overlay {
       assertEq(pending.rows.length - (pending.starts[main - pending.first] as number), sub, 'subs');
     }
     const row = versionRow(main, sub, tombstone, this.#keys);
-    pending.rows.push({ type: 'put', key: row, value: record });
+    pending.rows.push({ type: 'put', key: row, value: record, crc: version.crc });
     this.#packer.add(key, version);
     this.#pendingBytes += record.length + key.length + ROW_OVERHEAD_BYTES;
   }

@@ -31,7 +31,7 @@ export class StoreHarness {
   readonly #options: Partial<KvOptions>;
 
   constructor(options: Partial<KvOptions> = {}) {
-    this.#options = options;
+    this.#options = { smallIndexKeys: 2, ...options };
     this.store = this.#open();
   }
 

@@ -80,7 +80,7 @@ export class BatchWriter {
       const value = isLargePut(op) ? (compressed[next++] as CompressedValue | null) : null;
       trackAdded(batch.added, op, value);
       if (op.type === 'put') {
-        const row = this.#encoder.encode(op.key, value ?? op.value);
+        const row = this.#encoder.encode(op.key, value ?? op.value, op.crc);
         batch.native.tryPut(op.key, row);
         batch.rows++;
         batch.bytes += op.key.length + row.length - CRC_BYTES;

@@ -25,3 +25,9 @@ test('the next batch reuses the buffer', () => {
   expect(next.buffer).toBe(first.buffer);
   expect(next.byteOffset).toBe(first.byteOffset);
 });
+
+test('a known checksum of the value gives the same row', () => {
+  const [key, value] = [Uint8Array.of(1, 2), new Uint8Array(300).fill(7)];
+  const row = new RowEncoder().encode(key, value, crc32c(value) | 0);
+  expect(row).toEqual(new RowEncoder().encode(key, value));
+});

@@ -7,7 +7,7 @@
  * The checksum is the CRC-32C of the key and the preceding bytes. Format 1 has only plain rows, so
  * its directories need no rewrite.
  */
-import { crc32c } from '@conclave/base';
+import { crc32c, joinCrc32c } from '@conclave/base';
 import { CompressedValue, type StoredValue } from './compression.js';
 
 export const CRC_BYTES = 4;
@@ -52,15 +52,21 @@ export class RowEncoder {
     this.#used = 0;
   }
 
-  /** Returns the stored form of a row. It is valid until the next `begin`. */
-  encode(key: Uint8Array, value: StoredValue): Uint8Array {
+  /**
+   * Returns the stored form of a row. It is valid until the next `begin`. `crc` is optional, and
+   * is the CRC-32C of the uncompressed value.
+   */
+  encode(key: Uint8Array, value: StoredValue, crc?: number): Uint8Array {
     const isCompressed = value instanceof CompressedValue;
     const length = value.length - savedBytes(value);
     const memory = this.#memoryFor(length + CRC_BYTES);
     const at = memory === this.#memory ? this.#used : 0;
     memory.set(isCompressed ? value.frame : value, at);
     if (isCompressed) memory.writeUInt32LE(value.length, at + value.frame.length);
-    const checksum = crc32c(memory, crc32c(key), at, at + length);
+    const checksum =
+      isCompressed || crc === undefined
+        ? crc32c(memory, crc32c(key), at, at + length)
+        : joinCrc32c(crc32c(key), crc, length);
     memory.writeInt32LE(isCompressed ? ~checksum : checksum | 0, at + length);
     if (memory !== this.#memory) return memory;
     this.#used += length + CRC_BYTES;

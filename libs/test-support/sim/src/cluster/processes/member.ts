@@ -281,7 +281,7 @@ export class SimMember {
   #open(bootstrap: Parameters<typeof openMember>[1], known: readonly KnownPeer[]): void {
     const { shape, observer } = this.#context;
     const { segmentBytes: logSegmentBytes, compactionBatchRows, cacheBytesMax } = shape;
-    const store = { compactionBatchRows, cacheBytesMax, checkpointVersionsMin: 50 };
+    const store = { compactionBatchRows, cacheBytesMax, smallIndexKeys: 3 };
     openMember(
       this.disk.home,
       bootstrap,
