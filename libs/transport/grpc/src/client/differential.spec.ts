@@ -120,7 +120,8 @@ test.each(['grpc-js', 'node:http2', 'our own server'])('%s echoes random calls',
       ? await grpcJs()
       : kind === 'node:http2'
         ? await nodeHttp2(random)
-        : await startRig();
+        : // With the smallest window, the client sends more window updates than the default allows.
+          await startRig({ limits: { floodPer10s: 1_000_000 } });
   const channel = new GrpcChannel(`127.0.0.1:${server.port}`, {
     windowBytes: [65_535, 1000, 1 << 20][random.below(3)] as number,
   });
