@@ -49,6 +49,11 @@ test('the systemd sample is valid once its lines are uncommented', () => {
 });
 
 describe('JSON logs', () => {
+  test('rejects a negative scrub interval', () => {
+    const [, message] = loadError(['--scrub-interval=-1h']);
+    expect(message).toContain('--scrub-interval must not be negative');
+  });
+
   test.each([
     [['--bogus', '--log-format', 'json'], {}, 'json'],
     [['--log-format=json', '--election-timeout=1'], {}, 'json'],

@@ -228,6 +228,8 @@ function checkConfig(read: NodeFlags, config: NodeConfig, errors: string[]): voi
   if (config.leaseCheckpointMs !== 0 && config.leaseCheckpointMs < 1_000) {
     errors.push('--lease-checkpoint-interval must be at least 1s');
   }
+  if (config.scrubIntervalMs < 0)
+    errors.push('--scrub-interval must not be negative; use 0 to disable the scrub');
   if (config.logSegmentBytes < 65_536) errors.push('--log-segment-bytes must be at least 65536');
   if (config.backupIntervalMs < 1_000) errors.push('--backup-interval must be at least 1s');
   if (config.backupRetention < 1) errors.push('--backup-retention must be at least 1');

@@ -139,7 +139,7 @@ describe('a blob file', () => {
     flipBit(file, 1_000, 16);
     for (const isScan of [false, true]) {
       const engine = await RocksEngine.open(directory);
-      expect(await (isScan ? scan(engine, '', null) : get(engine, 'a'))).toBe('EIO');
+      expect(await (isScan ? scan(engine, '', null) : get(engine, 'a'))).toBe('ECORRUPT');
       await close(engine);
     }
   });

@@ -349,5 +349,11 @@ export class RocksEngine implements Engine {
 
 function rocksFailure(error: unknown, doing: string): DiskFailure {
   const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
-  return diskFailure(cause, doing);
+  const failure = diskFailure(cause, doing);
+  // The binding reports a failed checksum without an error code.
+  if (failure.code !== 'EIO' || !/(CRC|checksum) mismatch/.test(failure.message)) return failure;
+  return {
+    code: 'ECORRUPT',
+    message: `${failure.message}; the data is corrupt and must be replaced`,
+  };
 }
