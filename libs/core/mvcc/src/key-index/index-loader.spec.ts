@@ -44,15 +44,20 @@ test('a checkpoint replaces the index rows of earlier batches', () => {
 });
 
 test('a checkpoint starts again if a compaction drops versions of the key that it is saving', () => {
-  const at = newStore();
-  for (let i = 0; i < 40; i++) put(at, 'hot');
-  at.flush();
-  at.store.compact(30);
-  at.compactFully();
-  const expected = contents(at);
-  for (let batch = 0; batch < 10; batch++) at.flush();
-  at.reopen();
-  expect(contents(at)).toEqual(expected);
+  for (let batches = 0; batches < 4; batches++) {
+    const at = newStore();
+    for (let i = 0; i < 40; i++) put(at, 'hot');
+    at.flush();
+    at.store.compact(30);
+    while (at.store.droppedVersions < 20) {
+      at.store.compactionStep();
+      at.tasks.run();
+    }
+    const expected = contents(at);
+    for (let batch = 0; batch <= batches; batch++) at.flush();
+    at.reopen();
+    expect(contents(at)).toEqual(expected);
+  }
 });
 
 test('the migration from format 1 survives a crash after any batch', () => {
