@@ -181,14 +181,14 @@ export class KeyIndex {
     let leaf: Leaf | null = this.#leafOf(from.key);
     const found = leaf.search(from.key);
     let first = found < 0 ? 0 : leaf.history(found, from.key).lowerBound(from.main, from.sub);
-    let goOn = true;
+    let proceed = true;
     for (let i = found < 0 ? ~found : found; leaf !== null; leaf = leaf.next, i = 0) {
       for (; i < leaf.slots.length; i++, first = 0) {
         const slot = leaf.slots[i] as number | KeyHistory;
         for (let n = first; n < (typeof slot === 'number' ? 1 : slot.length); n++) {
-          if (!goOn) return positionOf(leaf.history(i), n);
-          if (typeof slot === 'number') goOn = visitor.packed(leaf.decode(slot));
-          else goOn = visitor.resident(slot, n);
+          if (!proceed) return positionOf(leaf.history(i), n);
+          if (typeof slot === 'number') proceed = visitor.packed(leaf.decode(slot));
+          else proceed = visitor.resident(slot, n);
         }
       }
     }
