@@ -6,6 +6,7 @@ import { DISCOVERY_METRICS } from './discovery-metrics.js';
 import { FEED_METRICS } from './feed-metrics.js';
 import type { MetricType } from './metric-spec.js';
 import { CONCLAVE_METRICS, GATEWAY_METRICS, PROCESS_METRICS } from './process-metrics.js';
+import { QUOTA_METRICS } from './quota-metrics.js';
 import { GRPC_METRICS, NETWORK_METRICS, SERVER_METRICS } from './server-metrics.js';
 import { DEBUGGING_METRICS, STORAGE_METRICS } from './storage-metrics.js';
 
@@ -19,6 +20,7 @@ export const METRIC_CATALOGUE = [
   ...PROCESS_METRICS,
   ...GATEWAY_METRICS,
   ...CONCLAVE_METRICS,
+  ...QUOTA_METRICS,
   ...FEED_METRICS,
 ] as const;
 

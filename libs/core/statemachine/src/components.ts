@@ -9,6 +9,7 @@ import { authRows, takeAuthOps } from './persistence/auth-rows.js';
 import { Importer } from './apply/importer.js';
 import { Membership } from './membership.js';
 import { LeaseRows } from './persistence/lease-rows.js';
+import { Quotas } from './quotas/quotas.js';
 import { type SessionLimits, Sessions } from './sessions.js';
 import { takeV2Ops, v2Rows } from './persistence/v2-rows.js';
 
@@ -31,6 +32,7 @@ export class StateComponents {
   readonly v2 = new V2Store();
   readonly membership = new Membership();
   readonly alarms = new Alarms();
+  readonly quotas = new Quotas();
   readonly sessions: Sessions;
   readonly importer: Importer;
 

@@ -31,10 +31,12 @@ export const Feature = {
   V2: 6,
   /** An import accepts the marker that `etcdutl snapshot restore --bump-revision` stores. */
   IMPORT_BUMP_MARKER: 7,
+  /** Isolation between clients: quotas by prefix. */
+  ISOLATION: 8,
 } as const;
 
 /** The highest feature number that this build supports. */
-export const FEATURE_SUPPORTED = 7;
+export const FEATURE_SUPPORTED = 8;
 
 /** Returns the error message for a build that is too old for the cluster. */
 export function featureTooLow(needed: number, supported: number): string {

@@ -48,6 +48,7 @@ import { loadState } from './persistence/load-state.js';
 import { type DecodedEntry, decodeEntryRequest, requireDecodable } from './apply/decoded-entry.js';
 import { EMPTY_CONF_STATE, MetaKey, STATE_FORMAT, encodeNumbers } from './persistence/rows.js';
 import { hashRows } from './persistence/state-hash.js';
+import type { QuotaView } from './quotas/quotas.js';
 import type {
   Alarm,
   Applied,
@@ -89,6 +90,7 @@ export class StateMachine implements Machine {
   readonly auth: AuthStore;
   readonly tokens: Tokens;
   readonly v2: V2Store;
+  readonly quotas: QuotaView;
   readonly featureSupported: number;
   readonly #failed: (message: string) => void;
   #engine: EngineReader;
@@ -118,6 +120,7 @@ export class StateMachine implements Machine {
     this.auth = this.#parts.auth;
     this.tokens = this.#parts.tokens;
     this.v2 = this.#parts.v2;
+    this.quotas = this.#parts.quotas;
     this.#applier = new Applier(this.#parts, {
       probe: ports.probe,
       setClusterVersion: (version) => void (this.#clusterVersion = version),

@@ -127,4 +127,5 @@ export {
   type RaftMessage,
   type SnapshotMeta,
 } from './raft/message.js';
+export { QuotaError } from './quota-errors.js';
 export { EtcdError } from './etcd-errors.js';

@@ -59,6 +59,8 @@ export const RequestField = {
   LEASE_EXPIRE: 20003,
   MEMBER_UPDATE: 20004,
   IMPORT: 20005,
+  QUOTA_SET: 20006,
+  QUOTA_REMOVE: 20007,
 } as const;
 
 const HEADER_FIELD = 100;

@@ -15,6 +15,7 @@ import type {
   LeaseService,
   LockService,
   MaintenanceService,
+  QuotaService,
   SessionService,
   TokensService,
   V2Service,
@@ -212,6 +213,11 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
   'conclave.Import': serviceSpec<typeof ImportService>({
     step: [WRITE_AGAIN, 'admin'],
     state: [READ, 'admin'],
+  }),
+  'conclave.Quota': serviceSpec<typeof QuotaService>({
+    set: [WRITE, 'admin'],
+    remove: [WRITE, 'admin'],
+    list: [READ, 'admin'],
   }),
   'conclave.Insight': serviceSpec<typeof InsightService>({
     tree: [READ, 'keys'],

@@ -117,6 +117,17 @@ export {
   Event,
 } from './mvcc.js';
 export {
+  QuotaPriority,
+  QuotaLimits,
+  QuotaSetRequest,
+  QuotaSetResponse,
+  QuotaRemoveRequest,
+  QuotaRemoveResponse,
+  QuotaListRequest,
+  QuotaListResponse,
+  QuotaStatus,
+} from './quota.js';
+export {
   RequestHeader,
   InternalAuthenticateRequest,
   InternalRaftRequest,
@@ -234,6 +245,7 @@ export {
   MemberUpdate,
   MemberRow,
   SessionAnswer,
+  QuotaViolation,
   SessionRow,
   ImportRow,
   V2NodeRow,

@@ -192,6 +192,18 @@ import {
   type MemberUpdate,
   writeMemberUpdate,
 } from './state.js';
+import {
+  mergeQuotaRemoveRequest,
+  mergeQuotaSetRequest,
+  newQuotaRemoveRequest,
+  newQuotaSetRequest,
+  sizeQuotaRemoveRequest,
+  sizeQuotaSetRequest,
+  type QuotaRemoveRequest,
+  type QuotaSetRequest,
+  writeQuotaRemoveRequest,
+  writeQuotaSetRequest,
+} from './quota.js';
 
 /** `etcdserverpb.RequestHeader` */
 export interface RequestHeader {
@@ -502,6 +514,8 @@ export interface InternalRaftRequest {
   leaseExpire: LeaseExpire | null;
   memberUpdate: MemberUpdate | null;
   import: ImportRequest | null;
+  quotaSet: QuotaSetRequest | null;
+  quotaRemove: QuotaRemoveRequest | null;
 }
 
 const InternalRaftRequestFields: FieldNames = new Map([
@@ -544,6 +558,8 @@ const InternalRaftRequestFields: FieldNames = new Map([
   [20003, 'LeaseExpire'],
   [20004, 'MemberUpdate'],
   [20005, 'Import'],
+  [20006, 'QuotaSet'],
+  [20007, 'QuotaRemove'],
 ]);
 
 export function newInternalRaftRequest(): InternalRaftRequest {
@@ -587,6 +603,8 @@ export function newInternalRaftRequest(): InternalRaftRequest {
     leaseExpire: null,
     memberUpdate: null,
     import: null,
+    quotaSet: null,
+    quotaRemove: null,
   };
 }
 
@@ -789,6 +807,16 @@ export function sizeInternalRaftRequest(m: InternalRaftRequest, sizes: Sizes): n
     const place = sizes.reserve();
     const size = sizeImportRequest(m.import, sizes);
     sizes.fill(place, size);
+    n += 3 + sizeUint32(size) + size;
+  }
+  if (m.quotaSet !== null) {
+    const size = sizeQuotaSetRequest(m.quotaSet);
+    sizes.add(size);
+    n += 3 + sizeUint32(size) + size;
+  }
+  if (m.quotaRemove !== null) {
+    const size = sizeQuotaRemoveRequest(m.quotaRemove);
+    sizes.add(size);
     n += 3 + sizeUint32(size) + size;
   }
   return n;
@@ -1028,6 +1056,20 @@ export function writeInternalRaftRequest(
     out[at++] = 9;
     at = writeUint32(sizes.next(), out, at);
     at = writeImportRequest(m.import, out, at, sizes);
+  }
+  if (m.quotaSet !== null) {
+    out[at++] = 178;
+    out[at++] = 226;
+    out[at++] = 9;
+    at = writeUint32(sizes.next(), out, at);
+    at = writeQuotaSetRequest(m.quotaSet, out, at);
+  }
+  if (m.quotaRemove !== null) {
+    out[at++] = 186;
+    out[at++] = 226;
+    out[at++] = 9;
+    at = writeUint32(sizes.next(), out, at);
+    at = writeQuotaRemoveRequest(m.quotaRemove, out, at);
   }
   return at;
 }
@@ -1303,6 +1345,20 @@ export function mergeInternalRaftRequest(r: Reader, m: InternalRaftRequest): voi
         const v = (m.import ??= newImportRequest());
         const outer = r.enter();
         mergeImportRequest(r, v);
+        r.leave(outer);
+        break;
+      }
+      case 160050: {
+        const v = (m.quotaSet ??= newQuotaSetRequest());
+        const outer = r.enter();
+        mergeQuotaSetRequest(r, v);
+        r.leave(outer);
+        break;
+      }
+      case 160058: {
+        const v = (m.quotaRemove ??= newQuotaRemoveRequest());
+        const outer = r.enter();
+        mergeQuotaRemoveRequest(r, v);
         r.leave(outer);
         break;
       }

@@ -151,6 +151,14 @@ import {
   UnlockRequest,
   UnlockResponse,
 } from './lock.js';
+import {
+  QuotaListRequest,
+  QuotaListResponse,
+  QuotaRemoveRequest,
+  QuotaRemoveResponse,
+  QuotaSetRequest,
+  QuotaSetResponse,
+} from './quota.js';
 
 /** Methods of `conclave.Session`. */
 export const SessionService = {
@@ -526,6 +534,40 @@ export const LockService = {
     serverStreaming: false,
     httpPaths: ['/v3/lock/unlock'],
   } as MethodDescriptor<UnlockRequest, UnlockResponse>,
+} as const;
+
+/** Methods of `conclave.Quota`. */
+export const QuotaService = {
+  set: {
+    path: '/conclave.Quota/Set',
+    service: 'conclave.Quota',
+    name: 'Set',
+    request: QuotaSetRequest,
+    response: QuotaSetResponse,
+    clientStreaming: false,
+    serverStreaming: false,
+    httpPaths: [],
+  } as MethodDescriptor<QuotaSetRequest, QuotaSetResponse>,
+  remove: {
+    path: '/conclave.Quota/Remove',
+    service: 'conclave.Quota',
+    name: 'Remove',
+    request: QuotaRemoveRequest,
+    response: QuotaRemoveResponse,
+    clientStreaming: false,
+    serverStreaming: false,
+    httpPaths: [],
+  } as MethodDescriptor<QuotaRemoveRequest, QuotaRemoveResponse>,
+  list: {
+    path: '/conclave.Quota/List',
+    service: 'conclave.Quota',
+    name: 'List',
+    request: QuotaListRequest,
+    response: QuotaListResponse,
+    clientStreaming: false,
+    serverStreaming: false,
+    httpPaths: [],
+  } as MethodDescriptor<QuotaListRequest, QuotaListResponse>,
 } as const;
 
 /** Methods of `etcdserverpb.KV`. */

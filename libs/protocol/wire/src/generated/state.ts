@@ -507,6 +507,124 @@ export const SessionAnswer: Codec<SessionAnswer> = {
   },
 };
 
+/** `conclave.QuotaViolation` */
+export interface QuotaViolation {
+  prefix: Uint8Array;
+  countsKeys: boolean;
+  limit: number;
+  used: number;
+}
+
+const QuotaViolationFields: FieldNames = new Map([
+  [1, 'Prefix'],
+  [2, 'CountsKeys'],
+  [3, 'Limit'],
+  [4, 'Used'],
+]);
+
+export function newQuotaViolation(): QuotaViolation {
+  return {
+    prefix: EMPTY_BYTES,
+    countsKeys: false,
+    limit: 0,
+    used: 0,
+  };
+}
+
+export function sizeQuotaViolation(m: QuotaViolation): number {
+  let n = 0;
+  if (m.prefix.length !== 0) {
+    n += 1 + sizeBytes(m.prefix);
+  }
+  if (m.countsKeys) {
+    n += 2;
+  }
+  if (m.limit !== 0) {
+    n += 1 + sizeNumber(m.limit);
+  }
+  if (m.used !== 0) {
+    n += 1 + sizeNumber(m.used);
+  }
+  return n;
+}
+
+export function writeQuotaViolation(
+  m: QuotaViolation,
+  out: Uint8Array,
+  at: number,
+): number {
+  if (m.prefix.length !== 0) {
+    out[at++] = 10;
+    at = writeBytes(m.prefix, out, at);
+  }
+  if (m.countsKeys) {
+    out[at++] = 16;
+    out[at++] = 1;
+  }
+  if (m.limit !== 0) {
+    out[at++] = 24;
+    at = writeNumber(m.limit, out, at);
+  }
+  if (m.used !== 0) {
+    out[at++] = 32;
+    at = writeNumber(m.used, out, at);
+  }
+  return at;
+}
+
+export function mergeQuotaViolation(r: Reader, m: QuotaViolation): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.prefix = r.view();
+        break;
+      }
+      case 16: {
+        m.countsKeys = r.bool();
+        break;
+      }
+      case 24: {
+        m.limit = r.uint64Number();
+        break;
+      }
+      case 32: {
+        m.used = r.uint64Number();
+        break;
+      }
+      default:
+        r.other(tag, 'QuotaViolation', QuotaViolationFields);
+    }
+  }
+}
+
+export const QuotaViolation: Codec<QuotaViolation> = {
+  typeName: 'conclave.QuotaViolation',
+  create(fields) {
+    const m = newQuotaViolation();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeQuotaViolation(m);
+  },
+  write(m, out, at) {
+    return writeQuotaViolation(m, out, at);
+  },
+  encode(m) {
+    const size = sizeQuotaViolation(m);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeQuotaViolation(m, out, 0), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newQuotaViolation();
+    mergeQuotaViolation(r, m);
+    return m;
+  },
+};
+
 /** `conclave.SessionRow` */
 export interface SessionRow {
   mark: number;

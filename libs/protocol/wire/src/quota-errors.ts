@@ -1,0 +1,6 @@
+/** The fixed beginnings of the messages with which quotas reject a write (RESOURCE_EXHAUSTED). */
+export const QuotaError = {
+  FULL: 'conclave: quota exceeded',
+  RATE_LIMITED: 'conclave: write rate limit exceeded',
+  RESERVED: 'conclave: the remaining database space is reserved',
+} as const;
