@@ -120,19 +120,17 @@ async function someFollower(): Promise<MemberSlot> {
   return cluster.members.find((m) => m !== leading) as MemberSlot;
 }
 
-/** Waits until the leader has truncated its log past the last entry of the absent member. */
-async function waitForTruncation(): Promise<void> {
+/**
+ * Waits until the given members (by default, the leader) have truncated their logs past the last
+ * entry of the absent member.
+ */
+async function waitForTruncation(members?: readonly MemberSlot[]): Promise<void> {
   const leading = await leader();
   const client = clients[cluster.members.indexOf(leading)] as RawClient;
   const { raftIndex } = await client.status();
-  await until(
-    'the log is truncated',
-    () =>
-      lines(leading.process, 'compacted Raft logs').some(
-        (line) => Number(line['compact-index']) > raftIndex,
-      ),
-    CUT_MS_MAX,
-  );
+  const isTruncated = ({ process }: MemberSlot): boolean =>
+    lines(process, 'compacted Raft logs').some((line) => Number(line['compact-index']) > raftIndex);
+  await until('the log is truncated', () => (members ?? [leading]).every(isTruncated), CUT_MS_MAX);
 }
 
 async function logged(member: MemberSlot, msg: string): Promise<void> {
@@ -154,7 +152,9 @@ function stallAfter(member: MemberSlot, bytesMax: number): void {
 async function stalledReceiver(): Promise<MemberSlot> {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
-  await waitForTruncation();
+  // Each member truncates on its own timer. If the other follower still had the missing entries, it
+  // would send them instead of a snapshot after becoming the leader.
+  await waitForTruncation(cluster.members.filter((m) => m !== victim));
   // Existing connections to the member ended with its process.
   stallAfter(victim, STALL_BYTES);
   cluster.startMember(victim);
