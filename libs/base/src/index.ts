@@ -78,7 +78,7 @@ export type {
   IncomingFiles,
   StateFile,
 } from './ports/data-directory.js';
-export type { Clock, Scheduler } from './ports/clock.js';
+export { type Clock, type Scheduler, yieldToBackground } from './ports/clock.js';
 export type {
   Engine,
   EngineOp,

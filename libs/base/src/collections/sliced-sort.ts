@@ -1,5 +1,5 @@
 /** A stable merge sort that yields to the event loop between slices of work. */
-import type { Scheduler } from '../ports/clock.js';
+import { type Scheduler, yieldToBackground } from '../ports/clock.js';
 
 const RUN = 8_192;
 const MERGE_STEPS = 65_536;
@@ -18,8 +18,8 @@ export function sortSliced<T>(
   const runs: T[][] = [];
   const nextRun = (from: number): void => {
     runs.push(rows.slice(from, from + RUN).sort(order));
-    if (from + RUN < rows.length) scheduler.yieldTo(() => nextRun(from + RUN));
-    else scheduler.yieldTo(() => new Merge(runs, order, scheduler, done).step());
+    if (from + RUN < rows.length) yieldToBackground(scheduler, () => nextRun(from + RUN));
+    else yieldToBackground(scheduler, () => new Merge(runs, order, scheduler, done).step());
   };
   nextRun(0);
 }
@@ -53,7 +53,7 @@ class Merge<T> {
     while (this.#runs.length > 1) {
       left = this.#mergePair(left);
       if (left === 0) {
-        this.#scheduler.yieldTo(() => this.step());
+        yieldToBackground(this.#scheduler, () => this.step());
         return;
       }
     }

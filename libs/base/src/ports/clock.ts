@@ -10,4 +10,16 @@ export interface Clock {
 export interface Scheduler {
   /** Runs `task` in a later event-loop iteration, after pending input has been read. */
   yieldTo(task: () => void): void;
+  /** Implements `yieldToBackground`. A scheduler with a virtual clock does not need it. */
+  background?(slice: () => void): void;
+}
+
+/**
+ * Runs the next slice of a long job, such as a large read. Slices run in order and share one time
+ * budget per event-loop iteration, so a slice may wait for many iterations. Use `yieldTo` for work
+ * that a write or a Raft message waits for.
+ */
+export function yieldToBackground(scheduler: Scheduler, slice: () => void): void {
+  if (scheduler.background === undefined) scheduler.yieldTo(slice);
+  else scheduler.background(slice);
 }

@@ -3,7 +3,7 @@
  * consistent snapshot. It then encodes in slices, so that a large tree does not block the event
  * loop.
  */
-import { type Scheduler, encodeUtf8, sortSliced } from '@conclave/base';
+import { type Scheduler, encodeUtf8, sortSliced, yieldToBackground } from '@conclave/base';
 import { nodeFields, nodeHead, nodeTail } from './event-json.js';
 import type { V2Node } from './node.js';
 import { isHidden } from './path.js';
@@ -68,7 +68,7 @@ export class V2Listing {
     for (let count = 0; this.#levels.length > 0; count++) {
       if (count === SLICE_NODES || this.#text.length > SLICE_LENGTH) {
         this.#cut();
-        this.#scheduler.yieldTo(() => this.#run());
+        yieldToBackground(this.#scheduler, () => this.#run());
         return;
       }
       const level = this.#levels.at(-1) as Level;
@@ -136,7 +136,7 @@ export class V2Listing {
       at += part.length;
     }
     if (next === this.#parts.length) this.#done(out);
-    else this.#scheduler.yieldTo(() => this.#join(out, next, at));
+    else yieldToBackground(this.#scheduler, () => this.#join(out, next, at));
   }
 }
 

@@ -2,7 +2,7 @@
  * Builds an `Outline` in one sliced walk over the keys under a prefix. For a small number of keys,
  * it completes before `restart` returns.
  */
-import type { ByteString, Revision } from '@conclave/base';
+import { type ByteString, type Revision, yieldToBackground } from '@conclave/base';
 import type { KeyHistory } from '../key-index/key-history.js';
 import {
   FOLDER_VISITS,
@@ -103,7 +103,7 @@ export class OutlineBuild implements ActiveRead {
       left -= this.#visits - before + 1;
       if (next === null && (left > 0 || i + 1 === parts.length)) continue;
       const [nextPart, nextKey] = next === null ? [i + 1, ''] : [i, next];
-      scheduler.yieldTo(() => {
+      yieldToBackground(scheduler, () => {
         const isOn = !this.#isCancelled && this.#epoch === this.#state.records.epoch;
         if (isOn) this.#slice(nextPart, nextKey);
       });

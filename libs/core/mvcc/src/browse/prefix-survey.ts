@@ -8,7 +8,7 @@
  * Up to `PREFIXES_MAX` prefixes are reported, and the rest are summed in `other`. Only the
  * `SAMPLED_PREFIXES_MAX` prefixes with the most keys are sampled.
  */
-import { type ByteString, fromByteString } from '@conclave/base';
+import { type ByteString, fromByteString, yieldToBackground } from '@conclave/base';
 import { RangeRequest } from '@conclave/wire';
 import type { StoreState } from '../state.js';
 import type { RangeResult } from '../types.js';
@@ -88,7 +88,7 @@ export class PrefixSurvey {
       this.#count(history.key, history.length, isAlive);
       return true;
     });
-    if (next !== null) scheduler.yieldTo(() => this.#slice(next));
+    if (next !== null) yieldToBackground(scheduler, () => this.#slice(next));
     else this.#sample();
   }
 
@@ -125,7 +125,7 @@ export class PrefixSurvey {
       const [tally, key] = sample;
       this.#range(RangeRequest.create({ key: fromByteString(key) }), (result) => {
         if (result.ok) tally.sampledBytes += result.body.length;
-        this.#state.scheduler.yieldTo(next);
+        yieldToBackground(this.#state.scheduler, next);
       });
     };
     next();

@@ -12,6 +12,7 @@ import {
   type Revision,
   type Scheduler,
   assert,
+  yieldToBackground,
 } from '@conclave/base';
 import { Overlay } from './overlay.js';
 import { RangeCache } from './range-cache.js';
@@ -92,9 +93,9 @@ export class RecordStore {
     return Math.max(SLICE_ROWS_MIN, Math.floor(SLICE_BYTES / this.#meanBytes));
   }
 
-  /** Runs `task` in a later event-loop iteration, unless `epoch` has ended by then. */
+  /** Runs `task` as a background slice, unless `epoch` has ended by then. */
   yieldTo(epoch: number, task: () => void): void {
-    this.#ports.scheduler.yieldTo(() => {
+    yieldToBackground(this.#ports.scheduler, () => {
       if (epoch === this.#epoch) task();
     });
   }

@@ -4,7 +4,7 @@
  *
  * The leader serves it, because only the leader knows the deadlines.
  */
-import { type ByteString, fromByteString, toByteString } from '@conclave/base';
+import { type ByteString, fromByteString, toByteString, yieldToBackground } from '@conclave/base';
 import { LeaseRow, LeasesRequest, LeasesResponse } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { serveAtLessor } from '../lease/lease.js';
@@ -85,7 +85,7 @@ export function walkLeases(
       if (!visit(next.value, keys)) return done();
       left -= keys.length;
     }
-    api.ports.scheduler.yieldTo(slice);
+    yieldToBackground(api.ports.scheduler, slice);
   };
   slice();
 }

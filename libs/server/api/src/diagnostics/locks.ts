@@ -3,7 +3,13 @@
  * keys named `name/<lease ID in hex>` that are attached to that lease, so scanning the leases finds
  * every queue without scanning the keys.
  */
-import { type ByteString, fromByteString, sortSliced, toByteString } from '@conclave/base';
+import {
+  type ByteString,
+  fromByteString,
+  sortSliced,
+  toByteString,
+  yieldToBackground,
+} from '@conclave/base';
 import { lockNameOf } from '@conclave/replica';
 import {
   type KeyValue,
@@ -89,7 +95,7 @@ function readQueues(
       const queue = { name: fromByteString(name), places, placeCount: count, maxHolders };
       response.locks.push(LockQueue.create(queue));
     }
-    api.ports.scheduler.yieldTo(() => readQueues(api, call, rest, response));
+    yieldToBackground(api.ports.scheduler, () => readQueues(api, call, rest, response));
   });
 }
 
