@@ -9,13 +9,24 @@ export interface ProcessRecord {
   readonly ended: string | null;
 }
 
+export interface Gateway {
+  readonly port: number;
+  readonly child: ProcessRecord;
+}
+
 export class Fleet {
   constructor(directory: string);
   readonly directory: string;
   member(
     address: { name: string; port: number; peerUrl: string },
-    program: { command: readonly string[]; flags: readonly string[] },
+    program: { command: readonly string[]; flags: readonly string[]; env: Record<string, string> },
   ): ProcessRecord;
+  gateways(
+    cluster: { command: readonly string[]; members: { peerUrl: string }[]; gateways: Gateway[] },
+    count: number,
+    ports: number[],
+  ): void;
+  healthy(): Promise<void>;
   kill(started: ProcessRecord): Promise<void>;
   resume(started: ProcessRecord): void;
   stop(): Promise<void>;

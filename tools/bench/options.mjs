@@ -19,6 +19,7 @@ Commands:
   report                    Compare with etcd and update docs/reference/benchmarks.md
   kubernetes                Measure the Kubernetes workload; see kubernetes --help
   soak                      Run three members under that workload with faults; see soak --help
+  isolation                 Measure one client while another overloads the cluster; see isolation --help
 
 Flags for report:
   --peer FILE               Also measure this etcd, in addition to the one on PATH
@@ -136,7 +137,7 @@ const camel = (name) => name.replace(/-(\w)/g, (_, letter) => letter.toUpperCase
 
 /** Returns `{options}` or `{errors}`. */
 export function readOptions(args) {
-  if (args[0] === 'kubernetes' || args[0] === 'soak') {
+  if (['kubernetes', 'soak', 'isolation'].includes(args[0])) {
     return { options: { command: args[0], args: args.slice(1) } };
   }
   if (args[0] === 'report') return readReportOptions(args.slice(1), readOptions(['put']).options);

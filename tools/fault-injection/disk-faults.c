@@ -12,6 +12,7 @@
  *
  *   FAULT_STALL_FILE  while this file exists, each matching write, sync, open, rename and unlink blocks
  *   FAULT_DELAY_MS  each matching write and sync is delayed by this long, and does not fail
+ *   FAULT_DELAY_FILE  limits that delay to syncs and O_DSYNC writes, and to the time while this file exists
  *
  *   POWER_LOSS_AFTER  the power fails during the n-th matching write
  *   POWER_LOSS_FILE   the power fails within milliseconds after this file appears
@@ -57,7 +58,7 @@ static const char *fault_path, *fault_except, *fault_calls;
 static long fault_after, fault_times, fault_short, loss_after;
 static int fault_errno, faults_on, loss_on;
 static long delay_ms;
-static const char *loss_file, *stall_file;
+static const char *loss_file, *stall_file, *delay_file;
 static long seen_faults, failed_faults, seen_writes;
 static uint64_t random_state;
 
@@ -122,6 +123,7 @@ __attribute__((constructor)) static void start(void) {
   loss_on = getenv("POWER_LOSS_AFTER") != NULL;
   loss_after = number("POWER_LOSS_AFTER", 0);
   delay_ms = number("FAULT_DELAY_MS", 0);
+  delay_file = getenv("FAULT_DELAY_FILE");
   stall_file = getenv("FAULT_STALL_FILE");
   faults_on = fault_path != NULL && !loss_on && delay_ms == 0 && stall_file == NULL;
   loss_file = loss_on ? getenv("POWER_LOSS_FILE") : NULL;
@@ -160,9 +162,15 @@ static void stall(const char *path) {
   while (stall_file != NULL && matches(path) && access(stall_file, F_OK) == 0) usleep(2000);
 }
 
+static int synced_at_once(int fd) {
+  int flags = fcntl(fd, F_GETFL);
+  return flags >= 0 && (flags & (O_DSYNC | O_SYNC)) != 0;
+}
+
 /* A slow disk also blocks only the calling thread. */
-static void delay(int fd) {
+static void delay(int fd, int is_sync) {
   char path[PATH_MAX];
+  if (delay_file != NULL && (!(is_sync || synced_at_once(fd)) || access(delay_file, F_OK) != 0)) return;
   if ((delay_ms == 0 && stall_file == NULL) || inside || !path_of(fd, path) || !matches(path)) return;
   stall(path);
   if (delay_ms > 0) usleep((useconds_t)delay_ms * 1000);
@@ -291,11 +299,6 @@ static void *wait_for_loss_file(void *unused) {
   return unused;
 }
 
-static int synced_at_once(int fd) {
-  int flags = fcntl(fd, F_GETFL);
-  return flags >= 0 && (flags & (O_DSYNC | O_SYNC)) != 0;
-}
-
 static off64_t position_of(int fd, off64_t offset) {
   if (offset >= 0) return offset;
   struct stat64 info;
@@ -312,7 +315,7 @@ static size_t total_of(const struct iovec *parts, int count) {
 
 /* Implements all write calls. An offset of -1 means the current file position. */
 static ssize_t do_write(int fd, const struct iovec *parts, int count, off64_t offset) {
-  delay(fd);
+  delay(fd, 0);
   if (inside || (!faults_on && !loss_on)) {
     return offset < 0 ? real_writev(fd, parts, count) : real_pwritev(fd, parts, count, offset);
   }
@@ -378,7 +381,7 @@ ssize_t pwritev(int fd, const struct iovec *parts, int count, off_t offset) {
 }
 
 static int do_sync(int fd, int (*real)(int)) {
-  delay(fd);
+  delay(fd, 1);
   if (inside || (!faults_on && !loss_on)) return real(fd);
   pthread_mutex_lock(&mutex);
   inside = 1;

@@ -1,7 +1,7 @@
 /** A local cluster of Conclave or etcd whose members can be killed, restarted, added and removed. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { Fleet, type ProcessRecord, freePorts } from '../fleet.mjs';
+import { Fleet, type Gateway, type ProcessRecord, freePorts } from '../fleet.mjs';
 import { peakResidentMib } from '../resource-usage.mjs';
 import { Channel } from './channel.js';
 import { messageOf, waitUntil } from './polling.js';
@@ -10,6 +10,8 @@ import { addLearner, changeMember, currentRevision } from './requests.js';
 export interface Program {
   readonly command: readonly string[];
   readonly flags: readonly string[];
+  /** Returns additional environment variables for the member with this data directory. */
+  readonly environment?: (directory: string) => Record<string, string>;
   /** If set, each member also logs to a file in this directory. */
   readonly logDirectory?: string;
 }
@@ -86,6 +88,17 @@ export class Cluster {
     const initial = addresses.map(({ peerUrl }, i) => `m${i + 1}=${peerUrl}`);
     for (const address of addresses) this.#start(address, initial, 'new');
     for (const member of this.members) await this.#serving(member);
+  }
+
+  /** Starts a gateway of the same Conclave build in front of the members. */
+  async startGateway(): Promise<Gateway> {
+    const members = this.members.map(({ address }) => address);
+    const gateways: Gateway[] = [];
+    const ports = await freePorts(1);
+    this.assertRunning();
+    this.#fleet.gateways({ command: this.#program.command, members, gateways }, 1, ports);
+    await this.#fleet.healthy();
+    return gateways[0]!;
   }
 
   async kill(member: Member): Promise<void> {
@@ -182,8 +195,10 @@ export class Cluster {
     ];
     const { logDirectory } = this.#program;
     if (logDirectory) flags.push('--log-outputs', `stderr,${path.join(logDirectory, name)}.log`);
-    const child = this.#fleet.member({ name, ...address }, { ...this.#program, flags });
-    const member = new Member(name, address, path.join(this.#fleet.directory, name), child);
+    const directory = path.join(this.#fleet.directory, name);
+    const env = this.#program.environment?.(directory) ?? {};
+    const child = this.#fleet.member({ name, ...address }, { ...this.#program, flags, env });
+    const member = new Member(name, address, directory, child);
     this.members.push(member);
     return member;
   }

@@ -1,4 +1,5 @@
-/** Parses the flags of the `kubernetes` and `soak` commands. */
+/** Parses the flags of the `kubernetes`, `soak` and `isolation` commands. */
+import { execFileSync } from 'node:child_process';
 import * as path from 'node:path';
 import { parseArgs } from 'node:util';
 import { bundle } from '../fleet.mjs';
@@ -10,26 +11,19 @@ export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
 
-/** Flags that both commands accept. */
-const SHARED = [
-  'pods',
-  'nodes',
-  'pod-bytes',
-  'compact-seconds',
-  'node',
-  'node-flags',
-  'dir',
-  'json',
-];
+/** Flags that all commands accept. */
+const SHARED = ['node', 'node-flags', 'dir', 'json'];
+export const WORKLOAD_FLAGS = ['pods', 'nodes', 'pod-bytes', 'compact-seconds'];
 const POD_BYTES_MAX = 2 ** 20;
 
 export class Flags {
   readonly #values: Record<string, unknown>;
 
-  constructor(args: string[], names: readonly string[]) {
+  constructor(args: string[], names: readonly string[], switches: readonly string[] = []) {
     const strings = [...SHARED, ...names].map((name) => [name, { type: 'string' }] as const);
     const options = {
       ...Object.fromEntries(strings),
+      ...Object.fromEntries(switches.map((name) => [name, { type: 'boolean' }] as const)),
       help: { type: 'boolean', short: 'h' } as const,
     };
     try {
@@ -71,6 +65,14 @@ export class Flags {
       nodes: this.integer('nodes', fallback.nodes),
       podBytes: this.integer('pod-bytes', fallback.podBytes, WRITE_ID_BYTES, POD_BYTES_MAX),
     };
+  }
+
+  /** Returns the name and the program of `--peer`. */
+  etcd(): [name: string, program: Program] {
+    const peer = this.text('peer');
+    const version = /etcd Version: (\S+)/.exec(execFileSync(peer, ['--version']).toString())?.[1];
+    if (version === undefined) throw new UsageError(`--peer must be an etcd program, got ${peer}`);
+    return [`etcd ${version}`, { command: [peer], flags: ['--log-level', 'error'] }];
   }
 
   conclave(): Program {

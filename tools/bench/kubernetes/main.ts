@@ -1,16 +1,14 @@
 /** The `kubernetes` command: measures one member of Conclave and of etcd under the Kubernetes workload. */
-import { execFileSync } from 'node:child_process';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { newDirectory } from '../local.mjs';
-import { digits } from '../report/page.cjs';
 import { OURS } from '../report/scenarios.cjs';
 import { Cluster, type Program } from './cluster.js';
-import { Flags, UsageError } from './flags.js';
+import { Flags, UsageError, WORKLOAD_FLAGS } from './flags.js';
 import { PHASES } from './phases.js';
 import { messageOf } from './polling.js';
 import { PROFILES, type Profile } from './profiles.js';
-import { profileTable, publish } from './report.js';
+import { figuresText, profileTable, publish } from './report.js';
 import { type RoundOptions, type RoundOutput, runRound } from './round.js';
 import { ResultsFile, readResults } from './saved-results.js';
 
@@ -18,6 +16,7 @@ const ROOT = path.join(__dirname, '../../..');
 const RESULTS_FILE = path.join(os.tmpdir(), 'conclave-kubernetes.json');
 const PHASE_NAMES = [...Object.keys(PHASES), 'stall'];
 const FLAG_NAMES = [
+  ...WORKLOAD_FLAGS,
   ...['profile', 'peer', 'only', 'rounds', 'phases', 'steps', 'seconds', 'list-passes'],
   ...['steady-rate', 'mix-rate', 'join-rate', 'from', 'docs'],
 ];
@@ -99,12 +98,7 @@ async function measure(
       const record: RoundOutput['record'] = (phase, x, figures) => {
         const { nodes, podBytes } = options;
         file.record(`${name}/${phase}`, { x, nodes, podBytes }, system, round, figures);
-        const texts = Object.entries(figures).flatMap(([figure, value]) => {
-          return value === null
-            ? []
-            : [`${figure} ${Number.isInteger(value) ? value : digits(value)}`];
-        });
-        log(`${phase === 'growth' ? `${x} pods` : phase}: ${texts.join(', ')}`);
+        log(`${phase === 'growth' ? `${x} pods` : phase}: ${figuresText(figures)}`);
       };
       const cluster = new Cluster(newDirectory({ dir: flags.text('dir') }, log), program);
       onStart(() => {
@@ -156,8 +150,5 @@ function systemsOf(flags: Flags): Map<string, Program> {
     throw new UsageError(`--only must be etcd and requires --peer, got ${only}`);
   }
   const systems = new Map(only === '' ? [[OURS, flags.conclave()]] : []);
-  if (peer === '') return systems;
-  const version = /etcd Version: (\S+)/.exec(execFileSync(peer, ['--version']).toString())?.[1];
-  if (version === undefined) throw new UsageError(`--peer must be an etcd program, got ${peer}`);
-  return systems.set(`etcd ${version}`, { command: [peer], flags: ['--log-level', 'error'] });
+  return peer === '' ? systems : systems.set(...flags.etcd());
 }

@@ -3,7 +3,14 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { digits, head, machineLine, putPart, row, spread, whole } from '../report/page.cjs';
 import { plot } from '../report/plots.cjs';
-import { type Spread, etcdsOf, figureOf, ratioOf, textOf } from '../report/results.cjs';
+import {
+  type Figures,
+  type Spread,
+  etcdsOf,
+  figureOf,
+  ratioOf,
+  textOf,
+} from '../report/results.cjs';
 import { OURS } from '../report/scenarios.cjs';
 import { PROFILES } from './profiles.js';
 import { type KubernetesResults, type SizedPoint, readResults } from './saved-results.js';
@@ -56,7 +63,15 @@ const sizeText = ({ x, nodes, podBytes }: SizedPoint): string =>
 const growthOf = (results: KubernetesResults, profile: string): SizedPoint[] =>
   results.scenarios[`${profile}/growth`] ?? [];
 
-function cell(value: Spread | null, text: (n: number) => string): string {
+/** Formats the figures of one run for the progress log. */
+export function figuresText(figures: Figures): string {
+  const texts = Object.entries(figures).flatMap(([figure, value]) => {
+    return value === null ? [] : [`${figure} ${Number.isInteger(value) ? value : digits(value)}`];
+  });
+  return texts.join(', ');
+}
+
+export function cell(value: Spread | null, text: (n: number) => string): string {
   if (value === null) return '';
   return value.min === value.max ? text(value.median) : spread(value, text);
 }

@@ -44,7 +44,8 @@ const RANGE_SELECTION = new Map<number, number>([
 ]);
 const LIST_PAGE_OBJECTS = 10_000;
 
-const integer = (message: Message, field: number): bigint => (message.get(field) ?? 0n) as bigint;
+export const integer = (message: Message, field: number): bigint =>
+  (message.get(field) ?? 0n) as bigint;
 const nested = (message: Message, field: number): Message =>
   decodeMessage(message.get(field) as Buffer);
 const rangeOf = (from: Buffer, { rangeEnd }: Resource): Buffer =>
@@ -134,6 +135,7 @@ export async function status(channel: Channel) {
   return {
     id: integer(nested(response, 1), 2),
     leader: integer(response, 4),
+    term: Number(integer(response, 6)),
     isLearner: integer(response, 10) === 1n,
   };
 }

@@ -20,19 +20,19 @@ export interface SizedPoint extends Point {
 
 export type KubernetesResults = Results<SizedPoint>;
 
-export function readResults(file: string): KubernetesResults {
-  return JSON.parse(fs.readFileSync(file, 'utf8')) as KubernetesResults;
+export function readResults<P extends Point = SizedPoint>(file: string): Results<P> {
+  return JSON.parse(fs.readFileSync(file, 'utf8')) as Results<P>;
 }
 
-export class ResultsFile {
-  readonly results: KubernetesResults;
+export class ResultsFile<P extends Point = SizedPoint> {
+  readonly results: Results<P>;
   readonly #file: string;
   /** The scenarios and systems that this process has measured. */
   readonly #measured = new Set<string>();
 
   constructor(file: string) {
     this.#file = file;
-    const scenarios = fs.existsSync(file) ? readResults(file).scenarios : {};
+    const scenarios = fs.existsSync(file) ? readResults<P>(file).scenarios : {};
     this.results = { machine: machineOf(), scenarios };
     fs.mkdirSync(path.dirname(file), { recursive: true });
   }
@@ -41,25 +41,20 @@ export class ResultsFile {
    * Stores the figures of a round and replaces the file atomically. A system's first figures in a
    * scenario replace its figures from earlier runs. Those of other systems stay if they are comparable.
    */
-  record(
-    id: string,
-    at: Omit<SizedPoint, 'runs'>,
-    system: string,
-    round: number,
-    figures: Figures,
-  ): void {
+  record(id: string, at: Omit<P, 'runs'>, system: string, round: number, figures: Figures): void {
     let points = this.results.scenarios[id] ?? [];
     if (!this.#measured.has(`${id} ${system}`)) {
       this.#measured.add(`${id} ${system}`);
       for (const { runs } of points) delete runs[system];
-      points = points.filter(({ runs, x, nodes, podBytes }) => {
-        const isSameSize = x === at.x || id.endsWith('/growth');
-        const isComparable = isSameSize && nodes === at.nodes && podBytes === at.podBytes;
-        return isComparable && Object.keys(runs).length > 0;
+      points = points.filter((point) => {
+        const isComparable = Object.entries(at).every(([name, value]) => {
+          return point[name as keyof P] === value || (name === 'x' && id.endsWith('/growth'));
+        });
+        return isComparable && Object.keys(point.runs).length > 0;
       });
     }
     let point = points.find(({ x }) => x === at.x);
-    if (point === undefined) points.push((point = { ...at, runs: {} }));
+    if (point === undefined) points.push((point = { ...at, runs: {} } as P));
     const runs = (point.runs[system] ??= []);
     runs[Math.min(round, runs.length)] = rounded(figures);
     this.results.scenarios[id] = points.sort((a, b) => a.x - b.x);

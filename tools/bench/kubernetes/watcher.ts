@@ -9,6 +9,8 @@ import type { ObjectVersion } from './requests.js';
 import { type Resource, WRITE_ID_BYTES, indexOfKey } from './resources.js';
 import { CAPTURE_BYTES_MAX, type FieldVisitor, NESTED, Skimmer } from './skimmer.js';
 
+type KeyRange = Pick<Resource, 'prefix' | 'rangeEnd'>;
+
 const RESUME_MS = 100;
 const WatchPath = {
   CREATED: 3,
@@ -37,7 +39,7 @@ export class Watcher implements FieldVisitor {
   /** If not 0, the server canceled the watch because it had compacted this revision. */
   compactRevision = 0;
   readonly #channel: Channel;
-  readonly #resource: Resource;
+  readonly #resource: KeyRange;
   readonly #visit: ((event: ObjectVersion) => void) | null;
   readonly #event = { index: -1, revision: 0, writeId: 0 };
   #timer: NodeJS.Timeout | undefined;
@@ -45,7 +47,7 @@ export class Watcher implements FieldVisitor {
   /** `visit` borrows each event. */
   constructor(
     port: number,
-    resource: Resource,
+    resource: KeyRange,
     afterRevision: number,
     visit: ((event: ObjectVersion) => void) | null,
   ) {

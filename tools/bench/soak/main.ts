@@ -1,12 +1,13 @@
 /** The `soak` command. */
 import * as fs from 'node:fs';
 import { Cluster } from '../kubernetes/cluster.js';
-import { Flags } from '../kubernetes/flags.js';
+import { Flags, WORKLOAD_FLAGS } from '../kubernetes/flags.js';
 import { newDirectory } from '../local.mjs';
 import { Soak, type SoakOptions } from './soak.js';
 
 const FAULT_INTERVAL_MINUTES = 3;
 const FLAG_NAMES = [
+  ...WORKLOAD_FLAGS,
   'minutes',
   'rate',
   'faults',
