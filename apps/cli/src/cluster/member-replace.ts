@@ -41,6 +41,8 @@ interface Progress {
    * True once this run has requested the removal, so that a missing member is expected on a retry.
    */
   removalRequested: boolean;
+  /** The name of the failed member, which the member list no longer has on a retry. */
+  oldName: string;
 }
 
 /** Retries while there is no leader. Each attempt skips the steps that are complete. */
@@ -49,7 +51,7 @@ export async function replaceMember(
   endpoints: Endpoints,
   printer: MemberOutput,
 ): Promise<void> {
-  const progress: Progress = { removalRequested: false };
+  const progress: Progress = { removalRequested: false, oldName: '' };
   for (let tries = 1; ; tries++) {
     try {
       return await replaceOnce(options, endpoints, printer, progress);
@@ -86,6 +88,7 @@ async function replaceOnce(
   if (rejection !== null) throw new Error(rejection);
   if (dead !== undefined) {
     progress.removalRequested = true;
+    progress.oldName = dead.name;
     const response = await endpoints.request(ClusterService.memberRemove, { ID: id });
     printer.print(memberChangeText(id, 'removed from', response.header));
   } else printer.log(`${hexId(id)} is not in the member list; skipping its removal`);
@@ -96,9 +99,10 @@ async function replaceOnce(
     printer.print(memberChangeText(member.ID, 'added as learner to', header));
     learner = member;
   }
-  const name = options.name || learner.name || dead?.name || 'NAME';
   if (learner.name === '') {
-    printer.print(startingText(name, learner, await listMembers(endpoints)));
+    const name = options.name || progress.oldName;
+    printer.print(startingText(name || 'NAME', learner, await listMembers(endpoints)));
+    if (name === '') log('the name of the old member is unknown; replace NAME, or pass --name');
   }
   const promoted = await promoteWhenReady(endpoints, {
     id: learner.ID,

@@ -1,0 +1,47 @@
+import { ClientError } from '@conclave/sdk';
+import { ClusterService, EtcdError, Member, ResponseHeader, StatusResponse } from '@conclave/wire';
+import type { Endpoints } from '../connection/endpoints.js';
+import { replaceMember } from './member-replace.js';
+
+const peerURLs = ['http://10.0.0.4:2380'];
+const voter = (ID: bigint): Member =>
+  Member.create({ ID, name: `m${ID}`, clientURLs: [`http://10.0.0.${ID}:2379`] });
+const learner = Member.create({ ID: 4n, peerURLs, isLearner: true });
+
+/** Replaces member 3, whose removal succeeds but reports a leader change. Returns the output. */
+async function replace(initial: readonly Member[]): Promise<string> {
+  let members = initial;
+  const request = async (method: unknown): Promise<unknown> => {
+    if (method === ClusterService.memberRemove) {
+      members = members.filter(({ ID }) => ID !== 3n);
+      throw new ClientError('unavailable', EtcdError.LEADER_CHANGED);
+    }
+    if (method === ClusterService.memberAdd) members = [...members, learner];
+    return { members, member: learner, header: null };
+  };
+  const requestAt = async (url: string): Promise<StatusResponse> => {
+    const memberId = members.find(({ clientURLs }) => clientURLs.includes(url))?.ID ?? 0n;
+    if (memberId === 3n) throw new Error('connect ECONNREFUSED');
+    return StatusResponse.create({ header: ResponseHeader.create({ memberId }) });
+  };
+  const endpoints = { urls: [], use: () => {}, request, requestAt } as unknown as Endpoints;
+  const lines: string[] = [];
+  const print = (line: string): void => void lines.push(line);
+  const options = { id: 3n, name: '', peerURLs, force: false, waitMs: 0 };
+  const done = replaceMember(options, endpoints, { print, log: print });
+  await Promise.all([expect(done).rejects.toThrow('timed out'), jest.runAllTimersAsync()]);
+  return lines.join('\n');
+}
+
+beforeEach(() => void jest.useFakeTimers());
+afterEach(() => void jest.useRealTimers());
+
+test('keeps the name of the old member when it retries after the removal', async () => {
+  expect(await replace([voter(1n), voter(2n), voter(3n)])).toContain('--name m3 ');
+});
+
+test('explains the placeholder if an earlier run removed the old member', async () => {
+  const output = await replace([voter(1n), voter(2n), learner]);
+  expect(output).toContain('--name NAME ');
+  expect(output).toContain('replace NAME, or pass --name');
+});
