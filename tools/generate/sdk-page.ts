@@ -107,6 +107,7 @@ export function sdkPage(): string {
     'This page lists the exports of `@conclave/client`. It is generated from the source by `npm run generate`.',
     'The package also exports `KvService`, `LeaseService`, `ClusterService`, `MaintenanceService` and `AuthService`. They hold',
     'a `MethodDescriptor` for each etcd RPC, such as `MaintenanceService.status`, for use with `client.request()`.',
+    '`QuotaService` does the same for [quotas by prefix](../guides/operators/quotas.md).',
     '',
     parts.map(({ name }) => `[${name}](#${name.toLowerCase()})`).join(' · '),
     '',

@@ -1,5 +1,5 @@
 import { ConclaveError, type EndOrigin, Status, type StatusCode } from '@conclave/base';
-import { EtcdError } from '@conclave/wire';
+import { EtcdError, QuotaError } from '@conclave/wire';
 
 /**
  * The values of `ClientError.code`.
@@ -14,6 +14,8 @@ import { EtcdError } from '@conclave/wire';
  * - `lost`: a lease, lock or leadership has been lost, or may have been.
  * - `unauthenticated`: the credentials or the token were rejected.
  * - `permission-denied`: the user lacks the required permission.
+ * - `quota-exceeded`: the write would exceed the byte or key limit of a prefix, and was not applied.
+ * - `rate-limited`: the write rate limit of a prefix was exceeded, and the write was not applied.
  *
  * The other codes correspond to the gRPC status codes of the same name.
  */
@@ -28,6 +30,8 @@ export type ClientErrorCode =
   | 'lost'
   | 'unauthenticated'
   | 'permission-denied'
+  | 'quota-exceeded'
+  | 'rate-limited'
   | 'invalid-argument'
   | 'not-found'
   | 'already-exists'
@@ -109,10 +113,13 @@ const CODES: Readonly<Record<StatusCode, ClientErrorCode>> = {
   [Status.UNAUTHENTICATED]: 'unauthenticated',
 };
 
-/**
- * etcd returns OUT_OF_RANGE for both compacted and future revisions, so only the text identifies this.
- */
-const COMPACTED = EtcdError.COMPACTED;
+/** Some errors share their status with others, so only the text identifies them. */
+function codeOf(status: StatusCode, message: string): ClientErrorCode {
+  if (message === EtcdError.COMPACTED) return 'compacted';
+  if (message.startsWith(QuotaError.FULL)) return 'quota-exceeded';
+  if (message.startsWith(QuotaError.RATE_LIMITED)) return 'rate-limited';
+  return CODES[status] ?? 'unknown';
+}
 
 /** Converts a gRPC status to an error. The server's message is not changed. */
 export function errorFromStatus(
@@ -120,8 +127,7 @@ export function errorFromStatus(
   message: string,
   details: ClientErrorDetails = {},
 ): ClientError {
-  const code = message === COMPACTED ? 'compacted' : (CODES[status] ?? 'unknown');
-  return new ClientError(code, message, { ...details, status });
+  return new ClientError(codeOf(status, message), message, { ...details, status });
 }
 
 export function closedError(): ClientError {

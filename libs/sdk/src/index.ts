@@ -56,4 +56,5 @@ export {
   LeaseService,
   MaintenanceService,
   type MethodDescriptor,
+  QuotaService,
 } from '@conclave/wire';

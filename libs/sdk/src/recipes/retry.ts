@@ -7,7 +7,13 @@ import { LinkedAbortController, pause, type WaitOptions } from './pause.js';
 /** Long enough for a leader election or a restart, even if the client's request timeout is shorter. */
 const MIN_RETRY_MS = 5_000;
 /** `not-found` means that a lease expired before the client noticed. */
-const TRANSIENT_CODES: readonly string[] = ['unavailable', 'timeout', 'lost', 'not-found'];
+const TRANSIENT_CODES: readonly string[] = [
+  'unavailable',
+  'timeout',
+  'lost',
+  'not-found',
+  'rate-limited',
+];
 const MAX_CONFLICTS = 32;
 const CONFLICT_BASE_DELAY_MS = 4;
 const CONFLICT_MAX_DELAY_MS = 250;
@@ -22,7 +28,7 @@ export interface Attempt {
   blocked(reason: string): void;
 }
 
-/** True for errors that a retry may fix: an outage, or a lease that was lost during one. */
+/** True for errors that a retry may fix: an outage, a lease lost during one, or a rate limit. */
 export function isTransient(error: unknown): error is ClientError {
   return error instanceof ClientError && TRANSIENT_CODES.includes(error.code);
 }

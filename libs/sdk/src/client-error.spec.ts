@@ -1,0 +1,15 @@
+import { Status } from '@conclave/base';
+import { QuotaError } from '@conclave/wire';
+import { errorFromStatus } from './client-error.js';
+import { isTransient } from './recipes/retry.js';
+
+test.each([
+  [`${QuotaError.FULL} for prefix "a/": 1 of 1 keys used`, 'quota-exceeded', false],
+  [`${QuotaError.RATE_LIMITED} for prefix "a/"`, 'rate-limited', true],
+  [`${QuotaError.RESERVED} for higher-priority prefixes`, 'resource-exhausted', false],
+  ['etcdserver: mvcc: database space exceeded', 'resource-exhausted', false],
+])('%s has the code %s', (message, code, isRetriedByRecipes) => {
+  const error = errorFromStatus(Status.RESOURCE_EXHAUSTED, message);
+  expect(error).toMatchObject({ code, message, outcomeUnknown: false });
+  expect(isTransient(error)).toBe(isRetriedByRecipes);
+});
