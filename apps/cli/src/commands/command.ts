@@ -97,4 +97,5 @@ export type ArgumentKind =
   | 'member'
   | 'user'
   | 'role'
+  | 'quota'
   | readonly string[];

@@ -1,5 +1,5 @@
 /**
- * Completes keys, members, users and roles from the cluster. Errors and timeouts yield no
+ * Completes keys, members, users, roles and quotas from the cluster. Errors and timeouts yield no
  * candidates.
  */
 import {
@@ -10,7 +10,7 @@ import {
   toByteString,
   prefixEnd,
 } from '@conclave/base';
-import { AuthService, ClusterService, KvService } from '@conclave/wire';
+import { AuthService, ClusterService, KvService, QuotaService } from '@conclave/wire';
 import type { Environment } from '../commands/command.js';
 import { readConnection } from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
@@ -21,8 +21,10 @@ import type { Candidate } from './complete.js';
 /** After this long, typing is faster than waiting. */
 const TIMEOUT_MS = 400;
 const CANDIDATES_MAX = 100;
+/** Excludes whitespace and control characters, which the shell would misread. */
+const SHELL_SAFE = /^[^\s\p{C}]+$/u;
 
-type Kind = 'key' | 'member' | 'user' | 'role' | 'endpoint';
+type Kind = 'key' | 'member' | 'user' | 'role' | 'quota' | 'endpoint';
 
 /** The last of `words` is the one being completed. */
 export async function clusterCandidates(
@@ -79,6 +81,11 @@ async function found(
       return named((await endpoints.request(AuthService.userList, {})).users);
     case 'role':
       return named((await endpoints.request(AuthService.roleList, {})).roles);
+    case 'quota': {
+      const { quotas } = await endpoints.request(QuotaService.list, { serializable: true });
+      const prefixes = quotas.flatMap(({ limits }) => (limits ? decodeUtf8(limits.prefix) : []));
+      return named(prefixes.filter((prefix) => SHELL_SAFE.test(prefix)));
+    }
     case 'member':
     case 'endpoint': {
       const { members } = await endpoints.request(ClusterService.memberList, {
@@ -111,8 +118,7 @@ async function keysFrom(typed: string, endpoints: Endpoints): Promise<readonly C
     const slash = key.indexOf('/', start.length);
     const upTo = slash < 0 ? key : key.slice(0, slash + 1);
     const text = decodeUtf8(fromByteString(upTo));
-    // Skip keys with whitespace or control characters, which the shell would misread.
-    if (/^[^\s\p{C}]+$/u.test(text)) candidates.push({ text, about: '' });
+    if (SHELL_SAFE.test(text)) candidates.push({ text, about: '' });
     const next = slash < 0 ? `${key}\0` : prefixEnd(upTo);
     if (next === null) break;
     from = next;

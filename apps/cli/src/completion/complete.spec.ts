@@ -28,6 +28,8 @@ describe('completion', () => {
     ['user grant-role ', 'user'],
     ['user grant-role ann ', 'role'],
     ['role grant-permission r ', 'read write readwrite'],
+    ['quota remove ', 'quota'],
+    ['quota set a/ --priority ', 'high normal low none'],
     ['get --endpoints ', 'endpoint'],
     ['migrate sw', 'switch'],
     ['version ', ''],

@@ -11,7 +11,7 @@ export type Completion =
   | { readonly type: 'these'; readonly candidates: readonly Candidate[] }
   | { readonly type: 'file' | 'dir' }
   /** The cluster has to be queried. */
-  | { readonly type: 'key' | 'member' | 'user' | 'role' | 'endpoint' };
+  | { readonly type: 'key' | 'member' | 'user' | 'role' | 'quota' | 'endpoint' };
 
 /** Completions for flag values, by placeholder. */
 const VALUES: Readonly<Record<string, ArgumentKind>> = {

@@ -22,7 +22,7 @@ import { type NativeContext, nativeCommand } from '../subcommand/native-command.
 
 const EXIT_UNKNOWN = 3;
 
-export const doctorCommand = nativeCommand(DOCTOR, runDoctor, EXIT_UNKNOWN);
+export const doctorCommand = nativeCommand(DOCTOR, runDoctor, { failureCode: EXIT_UNKNOWN });
 
 async function runDoctor(context: NativeContext): Promise<number> {
   const { flags, endpoints, connection, isJson, colours, out } = context;

@@ -20,6 +20,8 @@ import {
   LeaseService,
   MaintenanceService,
   type Member,
+  type QuotaListResponse,
+  QuotaService,
   type StatusResponse,
 } from '@conclave/wire';
 import type { ConnectionSettings } from '../connection/connection-settings.js';
@@ -65,6 +67,7 @@ export async function inspectCluster(
   return {
     ...facts,
     prefixes: isLowOnSpace(members, alarms) ? await prefixesOf(members, connection) : null,
+    quotas: await listQuotas(endpoints, members),
     backup: null,
     showedCertificate: (connection.tls?.files.certFile ?? '') !== '',
     nowMs: Date.now(),
@@ -187,6 +190,18 @@ async function withHashes(
     hashed.push({ ...one, hash });
   }
   return hashed;
+}
+
+/** Queries every member, because each reports only the writes that it rejected itself. */
+async function listQuotas(
+  endpoints: Endpoints,
+  members: readonly MemberFacts[],
+): Promise<readonly QuotaListResponse[]> {
+  const urls = members.flatMap(({ url }) => url ?? []);
+  const list = (url: string): Promise<QuotaListResponse> =>
+    endpoints.requestAt(url, QuotaService.list, { serializable: true }, { timeoutMs: READ_MS });
+  const responses = await Promise.all(urls.map((url) => orNull(() => list(url))));
+  return responses.filter((response) => response !== null);
 }
 
 /** Returns the largest prefixes from the first member that serves `/debug/top`. */

@@ -115,6 +115,15 @@ export const COMPACTION = flagsOf([
   ['physical', '', '', 'wait until the old revisions are removed from storage'],
 ]);
 
+export const QUOTA_SET = flagsOf([
+  ['bytes', 'SIZE', '', 'limit on the total size of keys and values, such as 512MiB, or none'],
+  ['keys', 'N', '', 'limit on the number of keys, or none'],
+  ['writes-per-second', 'N', '', 'limit on the rate of requests that put keys, or none'],
+  ['priority', 'high|normal|low|none', '', 'priority under overload and when space is low'],
+]);
+
+export const QUOTA_LIST = MEMBER.filter(({ name }) => name === 'consistency');
+
 export const USER = flagsOf([
   ['new-user-password', 'PASSWORD', '', 'password of the new user'],
   ['no-password', '', '', 'create a user who authenticates only by certificate'],

@@ -19,27 +19,38 @@ export interface NativeContext extends CommandCall {
   readonly connection: ConnectionSettings;
   /** Connects on its first request. */
   readonly endpoints: Endpoints;
+  /** The value of `--write-out`. */
+  readonly format: string;
   readonly isJson: boolean;
   /** For standard output. */
   readonly colours: Colours;
 }
 
-/** `run` resolves with the exit code, or with nothing for 0. `failureCode` applies to every error. */
+interface NativeOptions {
+  /** The exit code for every error. */
+  readonly failureCode?: number;
+  /** The accepted values of `--write-out`. */
+  readonly formats?: readonly string[];
+}
+
+/** `run` resolves with the exit code, or with nothing for 0. */
 export function nativeCommand(
   ownFlags: readonly CliFlag[],
   run: (context: NativeContext) => Promise<number | void>,
-  failureCode?: number,
+  { failureCode, formats = ['simple', 'json'] }: NativeOptions = {},
 ): CommandRunner {
   return withEtcdctlErrors(async (call) => {
     const flags = orUsageError(readFlags(call.args, [...CONNECTION, ...ownFlags]));
     const connection = orUsageError(readConnection(flags, call.environment));
     const format = settingOf(flags, call.environment, 'write-out');
-    if (format !== 'simple' && format !== 'json') {
-      throw new UsageError(`--write-out must be simple or json for this command, got ${format}`);
+    if (!formats.includes(format)) {
+      const accepted = `${formats.slice(0, -1).join(', ')} or ${formats.at(-1)}`;
+      throw new UsageError(`--write-out must be ${accepted} for this command, got ${format}`);
     }
     const endpoints = new Endpoints(connection);
     const colours = coloursFor(process.stdout.isTTY, call.environment);
-    const context = { ...call, flags, connection, endpoints, colours, isJson: format === 'json' };
+    const isJson = format === 'json';
+    const context = { ...call, flags, connection, endpoints, colours, format, isJson };
     return run(context).finally(() => endpoints.close());
   }, failureCode);
 }

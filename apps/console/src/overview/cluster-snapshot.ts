@@ -53,7 +53,7 @@ export interface ClusterSnapshot {
   readonly members: readonly MemberSnapshot[];
   /** The reports of the members that responded. */
   readonly reports: readonly ReportResponse[];
-  /** Excludes leases, prefixes and backups, which are polled less often. */
+  /** Excludes leases, prefixes, quotas and backups, which are polled less often. */
   readonly cluster: ClusterFacts;
   /** The user may change the cluster. */
   readonly isAdmin: boolean;
@@ -113,6 +113,7 @@ export function buildSnapshot({ startedMs, atMs, results, ...rest }: PollResults
       silent: [],
       leases: null,
       prefixes: null,
+      quotas: [],
       backup: null,
       showedCertificate: reports.some(({ wantsCertificate }) => wantsCertificate),
       // Compute ages with the members' clock, which produced the timestamps.

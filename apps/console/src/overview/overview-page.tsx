@@ -9,6 +9,7 @@ import {
   fetchLatestBackup,
   fetchKeyspaceUsage,
   fetchLeaseCount,
+  fetchQuotas,
   fetchSnapshot,
 } from './requests.js';
 import { ClusterCard } from './cluster-card.js';
@@ -16,10 +17,12 @@ import { Findings } from './findings.js';
 import { healthHeadline } from './headline.js';
 import { LoadCard } from './load-card.js';
 import { MemberCards } from './members.js';
+import { PrefixQuotasCard } from './prefix-quotas-card.js';
 import { QuotaCard } from './quota-card.js';
 import { POLL_INTERVAL_MS, type ClusterSnapshot } from './cluster-snapshot.js';
 import { useEvidence } from './use-evidence.js';
 
+const QUOTAS_POLL_MS = 5_000;
 const USAGE_POLL_MS = 20_000;
 const SLOW_POLL_MS = 60_000;
 
@@ -61,10 +64,16 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
     [reporting.length],
     SLOW_POLL_MS,
   );
+  const quotas = useQuery(
+    async (client, signal) => (snapshot.isAdmin ? fetchQuotas(client, signal) : null),
+    [snapshot.isAdmin],
+    QUOTAS_POLL_MS,
+  );
   const facts = {
     ...snapshot.cluster,
     leases: leases.value,
     prefixes: usage.value?.prefixes ?? null,
+    quotas: quotas.value === null ? [] : [quotas.value],
     backup: backup.value,
   };
   const findings = snapshot.lacksReports ? [] : diagnoseCluster(facts);
@@ -74,6 +83,7 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
       <Findings of={findings} facts={facts} isAdmin={snapshot.isAdmin} done={refresh} />
       <MemberCards of={snapshot.members} evidence={evidence} />
       <LoadCard members={facts.members} />
+      <PrefixQuotasCard facts={facts} />
       <div class="halves">
         <QuotaCard facts={facts} usage={usage} />
         <ClusterCard facts={facts} reports={snapshot.reports} usage={usage.value} />

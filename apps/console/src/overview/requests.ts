@@ -8,6 +8,8 @@ import {
   InsightService,
   LeaseService,
   MaintenanceService,
+  type QuotaListResponse,
+  QuotaService,
 } from '@conclave/wire';
 import { toClientError } from '../query.js';
 import { errorMessage } from '../session.js';
@@ -163,6 +165,15 @@ export async function fetchLatestBackup(
     .flatMap((one) => one?.backups ?? [])
     .toSorted((a, b) => b.timeMs - a.timeMs);
   return newest === undefined ? null : { atMs: newest.timeMs, bytes: newest.bytes };
+}
+
+/** Returns null if the request fails, for example on an older release. Requires the root role. */
+export function fetchQuotas(
+  client: Client,
+  signal: AbortSignal,
+): Promise<QuotaListResponse | null> {
+  const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
+  return resultOrNull(client.request(QuotaService.list, { serializable: true }, options));
 }
 
 export async function fetchLeaseCount(client: Client, signal: AbortSignal): Promise<number> {

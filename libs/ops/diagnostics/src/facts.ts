@@ -3,7 +3,13 @@
  * skip it.
  */
 import { escapeText } from '@conclave/base';
-import type { AlarmMember, HashKVResponse, Member, StatusResponse } from '@conclave/wire';
+import type {
+  AlarmMember,
+  HashKVResponse,
+  Member,
+  QuotaListResponse,
+  StatusResponse,
+} from '@conclave/wire';
 import type { MetricsText } from './metrics-text.js';
 
 /** The facts that membership changes need. */
@@ -51,6 +57,8 @@ export interface ClusterFacts {
   readonly leases: number | null;
   /** The largest prefixes, or null if no member reported them. */
   readonly prefixes: readonly PrefixFacts[] | null;
+  /** The quotas by prefix, as reported by each member that was queried and supports them. */
+  readonly quotas: readonly QuotaListResponse[];
   /**
    * The newest backup in the members' directories. Null if there is none or they were not checked.
    */
@@ -87,6 +95,11 @@ export const CODES = [
   'even-members',
   'no-space',
   'quota-near',
+  'space-reserved',
+  'prefix-full',
+  'prefix-near',
+  'prefix-rate-limited',
+  'prefix-history',
   'corrupt',
   'hash-differs',
   'no-backup',

@@ -16,6 +16,7 @@ function diagnose(
     alarms: [],
     authEnabled: true,
     leases: 0,
+    quotas: [],
   };
   const rest = { prefixes: null, backup: null, showedCertificate: false, nowMs: NOW_MS };
   return diagnoseCluster({ members, ...fine, ...rest, ...more });

@@ -1,6 +1,7 @@
 /** Runs every health check. `conclavectl doctor` and the console both use this. */
 import { checkMachines } from './check-hosts.js';
 import { checkMembers } from './check-members.js';
+import { checkQuotas } from './check-quotas.js';
 import { checkState } from './check-state.js';
 import { checkProbes, checkStatusErrors } from './check-writes.js';
 import type { ClusterFacts, Finding, FindingLevel } from './facts.js';
@@ -25,7 +26,12 @@ export function diagnoseCluster(
     });
   if (!('members' in facts))
     return unreachable.map((one) => ({ ...one, level: 'trouble', code: 'no-answer' }));
-  const known = [...checkMembers(facts), ...checkStatusErrors(facts), ...checkState(facts)];
+  const known = [
+    ...checkMembers(facts),
+    ...checkStatusErrors(facts),
+    ...checkState(facts),
+    ...checkQuotas(facts),
+  ];
   const all = [...known, ...checkProbes(facts, known), ...checkMachines(facts), ...unreachable];
   return all.toSorted((a, b) => LEVELS.indexOf(b.level) - LEVELS.indexOf(a.level));
 }

@@ -33,6 +33,14 @@ export {
 export { LEVELS, diagnoseCluster, levelLabel, describeWriteOutage } from './findings.js';
 export { MetricsText } from './metrics-text.js';
 export { type LearnerProgress, learnerProgress } from './learner-progress.js';
+export {
+  type PrefixQuota,
+  type QuotaMeter,
+  mergeQuotas,
+  priorityName,
+  quotaWarnings,
+  meterText,
+} from './prefix-quotas.js';
 export { findReplacement, replacementBlocker } from './replace-check.js';
 export { isMemberUp, applyLag, reportsLeadership } from './member-state.js';
 export {
@@ -53,4 +61,4 @@ export {
   type SlowCallExplanation,
   explainSlowCall,
 } from './slow-call.js';
-export { listOf, plural } from './wording.js';
+export { formatBinaryBytes, listOf, plural } from './wording.js';

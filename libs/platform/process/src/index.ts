@@ -38,7 +38,12 @@ export {
   gatewayBudget,
   memberBudget,
 } from './memory/memory-budget.js';
-export { MEMORY_LIMIT_FLAG, type MemoryLimit, readMemoryLimit } from './memory/memory-limit.js';
+export {
+  MEMORY_LIMIT_FLAG,
+  type MemoryLimit,
+  parseBytes,
+  readMemoryLimit,
+} from './memory/memory-limit.js';
 export { runService } from './run-service.js';
 export {
   type Environment,

@@ -51,7 +51,7 @@ export function readMemoryLimit(
 }
 
 /** Accepts only binary units, because `M` is decimal in Kubernetes and binary in Docker. */
-function parseBytes(text: string): number | null {
+export function parseBytes(text: string): number | null {
   const [, amount, prefix] = /^(\d+(?:\.\d+)?)(?: ?([KMGT])iB?)?$/.exec(text) ?? [];
   const power = prefix === undefined ? 0 : 'KMGT'.indexOf(prefix) + 1;
   const bytes = Math.floor(Number(amount) * 1024 ** power);

@@ -1,0 +1,33 @@
+import { encodeUtf8 } from '@conclave/base';
+import { QuotaPriority, QuotaSetRequest } from '@conclave/wire';
+import { QUOTA_SET } from '../flags/flag-table.js';
+import { readFlags } from '../flags/parse-flags.js';
+import { UsageError, orUsageError } from '../subcommand/errors.js';
+import { readSetRequest } from './quota-arguments.js';
+
+const read = (line: string): QuotaSetRequest =>
+  readSetRequest(orUsageError(readFlags(line.split(' '), QUOTA_SET)));
+
+test.each<[string, Partial<QuotaSetRequest>]>([
+  ['a/', {}],
+  ['a/ --bytes 1.5KiB --keys 7', { maxBytes: 1536, maxKeys: 7 }],
+  ['a/ --writes-per-second 9 --priority low', { writesPerSecond: 9, priority: QuotaPriority.LOW }],
+  ['a/ --bytes none --priority none', { clearMaxBytes: true, clearPriority: true }],
+  ['a/ --keys none --writes-per-second none', { clearMaxKeys: true, clearWritesPerSecond: true }],
+])('quota set %s changes only the given settings', (line, fields) => {
+  expect(read(line)).toEqual(QuotaSetRequest.create({ prefix: encodeUtf8('a/'), ...fields }));
+});
+
+test.each([
+  ['--keys 1', 'expected one PREFIX argument, got 0'],
+  ['a/ 4MiB', 'expected one PREFIX argument, got 2'],
+  ['', 'PREFIX must not be empty'],
+  ['a/ --bytes 4MB', '--bytes must be a size such as'],
+  ['a/ --bytes=', 'got ""'],
+  ['a/ --keys 0', '--keys must be a positive integer, or none to remove the limit, got "0"'],
+  ['a/ --writes-per-second 0.5', 'got "0.5"'],
+  ['a/ --priority urgent', '--priority must be high, normal, low or none, got "urgent"'],
+])('quota set %s is rejected', (line, message) => {
+  expect(() => read(line)).toThrow(UsageError);
+  expect(() => read(line)).toThrow(message);
+});
