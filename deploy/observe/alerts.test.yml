@@ -255,3 +255,107 @@ tests:
               summary: 'The cluster rejects writes.'
               description: 'The NOSPACE alarm is active on conclave-etcd. Run conclavectl doctor for recovery steps.'
       - { alertname: conclaveAlarmActive, eval_time: 15m, exp_alerts: [] }
+
+  - name: a prefix near its byte or key limit fires once, and a prefix without a limit does not
+    interval: 1m
+    input_series:
+      - series: 'conclave_quota_used_bytes{job="conclave-etcd",instance="node1:2379",prefix="a/"}'
+        values: '90x20'
+      - series: 'conclave_quota_limit_bytes{job="conclave-etcd",instance="node1:2379",prefix="a/"}'
+        values: '100x20'
+      - series: 'conclave_quota_used_bytes{job="conclave-etcd",instance="node2:2379",prefix="a/"}'
+        values: '90x20'
+      - series: 'conclave_quota_limit_bytes{job="conclave-etcd",instance="node2:2379",prefix="a/"}'
+        values: '100x20'
+      - series: 'conclave_quota_used_bytes{job="conclave-etcd",instance="node1:2379",prefix="b/"}'
+        values: '10x20'
+      - series: 'conclave_quota_limit_bytes{job="conclave-etcd",instance="node1:2379",prefix="b/"}'
+        values: '100x20'
+      - series: 'conclave_quota_used_keys{job="conclave-etcd",instance="node1:2379",prefix="b/"}'
+        values: '8x20'
+      - series: 'conclave_quota_limit_keys{job="conclave-etcd",instance="node1:2379",prefix="b/"}'
+        values: '10x20'
+      - series: 'conclave_quota_used_bytes{job="conclave-etcd",instance="node1:2379",prefix="c/"}'
+        values: '900x20'
+    alert_rule_test:
+      - alertname: conclavePrefixQuotaNearlyFull
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: conclave-etcd, prefix: a/ }
+            exp_annotations:
+              summary: 'The quota of a prefix is almost exhausted.'
+              description: 'a/ uses 90% of its byte or key limit. Delete keys, or raise the limit with conclavectl quota set.'
+          - exp_labels: { severity: warning, job: conclave-etcd, prefix: b/ }
+            exp_annotations:
+              summary: 'The quota of a prefix is almost exhausted.'
+              description: 'b/ uses 80% of its byte or key limit. Delete keys, or raise the limit with conclavectl quota set.'
+
+  - name: rejections by a quota fire while they continue
+    interval: 1m
+    input_series:
+      - series: 'conclave_quota_rejected_total{job="conclave-etcd",instance="node1:2379",prefix="a/",reason="keys"}'
+        values: '0+60x15 900x15'
+      - series: 'conclave_quota_rejected_total{job="conclave-etcd",instance="node1:2379",prefix="b/",reason="rate"}'
+        values: '0+60x15 900x15'
+      - series: 'conclave_quota_rejected_total{job="conclave-etcd",instance="node2:2379",prefix="b/",reason="rate"}'
+        values: '0+120x15 1800x15'
+    alert_rule_test:
+      - alertname: conclavePrefixQuotaExceeded
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: conclave-etcd, prefix: a/, reason: keys }
+            exp_annotations:
+              summary: 'A full prefix rejects writes.'
+              description: 'Writes to a/ exceed its limit on keys. Delete keys, or raise the limit with conclavectl quota set.'
+      - alertname: conclavePrefixRateLimited
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: conclave-etcd, prefix: b/, reason: rate }
+            exp_annotations:
+              summary: 'A prefix exceeds its write rate limit.'
+              description: '3.0 writes per second to b/ are rejected. Run conclavectl top to find the client.'
+      - { alertname: conclavePrefixQuotaExceeded, eval_time: 25m, exp_alerts: [] }
+      - { alertname: conclavePrefixRateLimited, eval_time: 25m, exp_alerts: [] }
+
+  - name: the history of a prefix fills the database up to the reserve
+    interval: 1m
+    input_series:
+      - series: 'etcd_server_quota_backend_bytes{job="conclave-etcd",instance="node1:2379"}'
+        values: '1000x30'
+      - series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="conclave-etcd",instance="node1:2379"}'
+        values: '700x9 800x9 900x10'
+      - series: 'conclave_quota_history_bytes{job="conclave-etcd",instance="node1:2379",prefix="a/"}'
+        values: '600x30'
+      - series: 'conclave_quota_history_bytes{job="conclave-etcd",instance="node1:2379",prefix="b/"}'
+        values: '10x30'
+      - series: 'conclave_quota_db_size_limit_bytes{job="conclave-etcd",instance="node1:2379",priority="low"}'
+        values: '800x30'
+      - series: 'conclave_quota_db_size_limit_bytes{job="conclave-etcd",instance="node1:2379",priority="normal"}'
+        values: '900x30'
+    alert_rule_test:
+      - alertname: conclavePrefixHistoryLarge
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: conclave-etcd, prefix: a/ }
+            exp_annotations:
+              summary: 'The history of one prefix is filling the database.'
+              description: 'The history of a/ uses 60% of the storage quota. Compact more often, or limit the write rate of the prefix.'
+      - { alertname: conclaveDatabaseSpaceReserved, eval_time: 5m, exp_alerts: [] }
+      - alertname: conclaveDatabaseSpaceReserved
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: conclave-etcd, priority: low }
+            exp_annotations:
+              summary: 'The database is nearly full and rejects low-priority puts.'
+              description: 'The remaining space of conclave-etcd is reserved for higher-priority prefixes. Compact, delete keys, or raise --quota-backend-bytes.'
+      - alertname: conclaveDatabaseSpaceReserved
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: conclave-etcd, priority: low }
+            exp_annotations:
+              summary: 'The database is nearly full and rejects low-priority puts.'
+              description: 'The remaining space of conclave-etcd is reserved for higher-priority prefixes. Compact, delete keys, or raise --quota-backend-bytes.'
+          - exp_labels: { severity: critical, job: conclave-etcd, priority: normal }
+            exp_annotations:
+              summary: 'The database is nearly full and accepts only high-priority puts.'
+              description: 'The remaining space of conclave-etcd is reserved for higher-priority prefixes. Compact, delete keys, or raise --quota-backend-bytes.'

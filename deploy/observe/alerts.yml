@@ -183,3 +183,50 @@ groups:
         annotations:
           summary: 'A TLS certificate expires within 14 days.'
           description: 'The certificate for {{ $labels.port }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Replace its files; no restart is required.'
+      - alert: conclavePrefixQuotaNearlyFull
+        expr: |
+          max without (instance, pod) (
+            conclave_quota_used_bytes / conclave_quota_limit_bytes >= 0.8
+            or
+            conclave_quota_used_keys / conclave_quota_limit_keys >= 0.8
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The quota of a prefix is almost exhausted.'
+          description: '{{ $labels.prefix }} uses {{ $value | humanizePercentage }} of its byte or key limit. Delete keys, or raise the limit with conclavectl quota set.'
+      - alert: conclavePrefixQuotaExceeded
+        expr: sum without (instance, pod) (rate(conclave_quota_rejected_total{reason=~"bytes|keys"}[5m])) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A full prefix rejects writes.'
+          description: 'Writes to {{ $labels.prefix }} exceed its limit on {{ $labels.reason }}. Delete keys, or raise the limit with conclavectl quota set.'
+      - alert: conclavePrefixRateLimited
+        expr: sum without (instance, pod) (rate(conclave_quota_rejected_total{reason="rate"}[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A prefix exceeds its write rate limit.'
+          description: '{{ $value | printf "%.1f" }} writes per second to {{ $labels.prefix }} are rejected. Run conclavectl top to find the client.'
+      - alert: conclavePrefixHistoryLarge
+        expr: max without (instance, pod) (conclave_quota_history_bytes / ignoring (prefix) group_left () etcd_server_quota_backend_bytes) >= 0.25
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The history of one prefix is filling the database.'
+          description: 'The history of {{ $labels.prefix }} uses {{ $value | humanizePercentage }} of the storage quota. Compact more often, or limit the write rate of the prefix.'
+      - alert: conclaveDatabaseSpaceReserved
+        expr: max without (instance, pod) (conclave_quota_db_size_limit_bytes{priority="low"} <= ignoring (priority) group_left () etcd_mvcc_db_total_size_in_use_in_bytes)
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The database is nearly full and rejects low-priority puts.'
+          description: 'The remaining space of {{ $labels.job }} is reserved for higher-priority prefixes. Compact, delete keys, or raise --quota-backend-bytes.'
+      - alert: conclaveDatabaseSpaceReserved
+        expr: max without (instance, pod) (conclave_quota_db_size_limit_bytes{priority="normal"} <= ignoring (priority) group_left () etcd_mvcc_db_total_size_in_use_in_bytes)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The database is nearly full and accepts only high-priority puts.'
+          description: 'The remaining space of {{ $labels.job }} is reserved for higher-priority prefixes. Compact, delete keys, or raise --quota-backend-bytes.'
