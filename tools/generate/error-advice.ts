@@ -24,6 +24,13 @@ export const ADVICE: Readonly<Record<string, string>> = {
     'Another command completed, aborted or restarted the migration. Run only one `conclavectl migrate` at a time.',
   'import-order':
     'The source history does not match the copied data. Migrate again with `--start-over`.',
+  'quota-exceeded':
+    'The write would grow a full prefix. The text normally continues with `for prefix "<prefix>": <used> of <limit> bytes used`, or `keys used`. Delete keys under that prefix, or raise its limit with `conclavectl quota set`.',
+  'invalid-quota': 'Correct the prefix or the priority.',
+  'too-many-quotas': 'Remove a quota, or use one quota for a shorter, shared prefix.',
+  'quota-not-found': 'The prefix must match exactly. Check it with `conclavectl quota list`.',
+  'quotas-not-supported':
+    'Upgrade all members, including learners; the cluster then enables quotas automatically.',
   'session-unknown':
     "A gateway's write deduplication session expired, and this attempt was not applied. The gateway handles this error itself.",
   'sequence-too-low':
@@ -59,6 +66,16 @@ export const EXTENSION_ERRORS: readonly DocumentedError[] = [
     'INVALID_ARGUMENT',
     'conclave: depth must be at most <depth>, and limit at most <limit>',
     'Lower `depth` or `limit`.',
+  ],
+  [
+    'RESOURCE_EXHAUSTED',
+    'conclave: write rate limit exceeded for prefix "<prefix>": the limit is <rate> writes per second; retry later',
+    'The write was not applied. Retry with backoff, or raise the limit with `conclavectl quota set`.',
+  ],
+  [
+    'RESOURCE_EXHAUSTED',
+    'conclave: the remaining database space is reserved for higher-priority prefixes: <used> of <quota> bytes used; compact the history or delete keys',
+    'The database is close to `--quota-backend-bytes`. Compact the history, delete keys or raise that flag. Writes resume automatically.',
   ],
   ['RESOURCE_EXHAUSTED', 'conclave: too many pending requests; try again later', RETRY],
   ['NOT_FOUND', 'conclave: member <id> not found', 'Check the ID with `conclavectl member list`.'],

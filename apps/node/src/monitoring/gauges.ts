@@ -6,6 +6,7 @@ import type { Alarm } from '@conclave/statemachine';
 import type { Telemetry } from '@conclave/telemetry';
 import { GATES } from '../config/feature-gates.js';
 import type { NodeConfig } from '../config/node-config.js';
+import { collectQuotas } from './quota-gauges.js';
 
 const PERIOD_MS = 1_000;
 const ALARMS_MAX = 256;
@@ -18,6 +19,7 @@ export class Gauges {
   readonly #probe: Telemetry;
   readonly #replica: Replica;
   readonly #view: NodeView;
+  readonly #quotaBytes: number;
   /** Keyed by member and alarm. The value is 1 while the alarm is active. */
   readonly #alarms = new Map<string, 0 | 1>();
   #clusterVersion: string | null = null;
@@ -27,6 +29,7 @@ export class Gauges {
     this.#probe = probe;
     this.#replica = replica;
     this.#view = view;
+    this.#quotaBytes = config.quotaBytes;
     probe.info('etcd_server_version', { server_version: view.versions().server });
     probe.info('etcd_server_go_version', { server_go_version: process.version });
     probe.info('etcd_server_id', { server_id: hexId(replica.memberId) });
@@ -58,6 +61,7 @@ export class Gauges {
     probe.gauge('conclave_cluster_feature_number', feature);
     probe.gauge('conclave_supported_feature_number', featureSupported);
     this.#collectAlarms(alarms);
+    collectQuotas(probe, this.#replica.machine.quotas, this.#quotaBytes);
     const { cluster } = this.#view.versions();
     if (cluster === null || cluster === this.#clusterVersion) return;
     this.#clusterVersion = cluster;

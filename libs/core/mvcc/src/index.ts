@@ -13,6 +13,9 @@ export type { OutlineResult } from './browse/outline-build.js';
 export type { Outline, TreeLevel, TreeRow } from './browse/outline.js';
 export type { PrefixSizes } from './browse/prefix-survey.js';
 export { KV_OPTIONS, type KvOptions, type KvPorts } from './state.js';
+export type { PrefixUsage } from './usage/prefix-usage.js';
+export { putKeys } from './usage/size-limits.js';
+export type { UsageTracker } from './usage/usage-tracker.js';
 export type { MvccStore } from './store.js';
 export type {
   HashResult,

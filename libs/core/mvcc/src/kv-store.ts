@@ -43,7 +43,10 @@ import { type ReplayResult, replay } from './migration/replay.js';
 import { FORMAT, allRows, initialMeta, metaRow, putMeta } from './encoding/rows.js';
 import { type KvOptions, type KvPorts, type StoreState, createState } from './state.js';
 import type { MvccStore } from './store.js';
+import { needsUsageCount } from './usage/size-limits.js';
+import type { UsageTracker } from './usage/usage-tracker.js';
 import type {
+  CheckedWriteResult,
   HashResult,
   HistoryQuery,
   HistoryResult,
@@ -82,6 +85,10 @@ export class KvStore implements MvccStore {
 
   get keyCount(): number {
     return this.#state.index.live;
+  }
+
+  get usage(): UsageTracker {
+    return this.#state.usage;
   }
 
   changedSince(revision: Revision): Uint8Array | null {
@@ -130,6 +137,7 @@ export class KvStore implements MvccStore {
   reset(): void {
     const state = this.#state;
     this.#loaded = false;
+    state.usage.suspend();
     state.index.clear();
     state.responseCache.clear();
     state.changed.begin(Number.POSITIVE_INFINITY);
@@ -253,6 +261,10 @@ export class KvStore implements MvccStore {
   }
 
   prefetch(request: WriteRequest, ready: () => void): boolean {
+    if (needsUsageCount(this.#state, request)) {
+      this.#state.usage.whenCounted(ready);
+      return false;
+    }
     return prefetchRecords(this.#state, request, ready);
   }
 
@@ -260,7 +272,7 @@ export class KvStore implements MvccStore {
     return this.#loaded && readRecordsAhead(this.#state, request);
   }
 
-  write(request: WriteRequest, leaseExists: (id: bigint) => boolean): WriteResult {
+  write(request: WriteRequest, leaseExists: (id: bigint) => boolean): CheckedWriteResult {
     assert(this.#loaded, 'write: after load');
     return applyWrite(this.#state, request, leaseExists);
   }
@@ -376,6 +388,7 @@ export class KvStore implements MvccStore {
     this.#state.revision = position.floor;
     this.#state.compactRevision = -1;
     this.#copy = new StoreCopy(this.#state, position);
+    this.#state.usage.resume();
   }
 
   #begin(loaded: Pick<LoadedIndex, 'revision' | 'scheduled' | 'finished'>): void {
@@ -386,6 +399,7 @@ export class KvStore implements MvccStore {
     state.records.reset(new Overlay(loaded.revision));
     this.#loaded = true;
     this.#compactor.reset(loaded.scheduled, loaded.finished);
+    state.usage.resume();
     state.reads.restartAll();
   }
 }

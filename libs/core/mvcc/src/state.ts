@@ -14,6 +14,7 @@ import { OpCounts } from './op-counts.js';
 import { ActiveReads } from './read/active-reads.js';
 import { RecordStore } from './records/record-store.js';
 import { Slab } from './encoding/slab.js';
+import { UsageTracker } from './usage/usage-tracker.js';
 
 export interface KvOptions {
   /** Total size of the caches, excluding unwritten records. Default: 192 MiB. */
@@ -55,6 +56,7 @@ export interface KvPorts {
 export interface StoreState {
   readonly options: KvOptions;
   readonly index: KeyIndex;
+  readonly usage: UsageTracker;
   readonly records: RecordStore;
   readonly responseCache: ResponseCache;
   readonly changed: ChangedKeys;
@@ -87,9 +89,12 @@ export function createState(options: Partial<KvOptions>, ports: KvPorts): StoreS
     });
   const { engine, scheduler } = ports;
   const answersBytes = all.cacheBytesMax / 4;
+  const index = new KeyIndex(all.smallIndexKeys);
   return {
     options: all,
-    index: new KeyIndex(all.smallIndexKeys),
+    index,
+    // Counting a key is much cheaper than reading its row.
+    usage: new UsageTracker(index, scheduler, 8 * all.rangeSliceRows),
     records: new RecordStore(engine, all.cacheBytesMax - answersBytes, { scheduler, failed }),
     responseCache: new ResponseCache(answersBytes),
     changed: new ChangedKeys(),

@@ -9,6 +9,7 @@ import type { ScrubSlice } from './read/scrub.js';
 import type { OutlineEvents } from './browse/outline-build.js';
 import type { TreeLevel } from './browse/outline.js';
 import type {
+  CheckedWriteResult,
   HashResult,
   HistoryQuery,
   HistoryResult,
@@ -62,7 +63,7 @@ export interface MvccStore {
   readAhead(request: WriteRequest): boolean;
 
   /** Applies a write at revision + 1. The result is deterministic. */
-  write(request: WriteRequest, leaseExists: (id: bigint) => boolean): WriteResult;
+  write(request: WriteRequest, leaseExists: (id: bigint) => boolean): CheckedWriteResult;
 
   /** Sets the compact revision immediately. `compactionStep` does the physical work later. */
   compact(

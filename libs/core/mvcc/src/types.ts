@@ -1,5 +1,5 @@
 import type { ByteString, ChunkedMessage, Revision } from '@conclave/base';
-import type { DeleteRangeRequest, PutRequest, TxnRequest } from '@conclave/wire';
+import type { DeleteRangeRequest, PutRequest, QuotaViolation, TxnRequest } from '@conclave/wire';
 
 /** The data types of the store's requests, results and events. */
 
@@ -78,6 +78,11 @@ export type WriteResult =
       readonly leaseMoves: readonly LeaseMove[];
     }
   | { readonly ok: false; readonly code: MvccErrorCode };
+
+/** The result of a write that was applied from the log, and so checked against the quotas. */
+export type CheckedWriteResult =
+  | WriteResult
+  | { readonly ok: false; readonly code: 'quota-exceeded'; readonly violation: QuotaViolation };
 
 export type WriteRequest =
   | { readonly type: 'put'; readonly request: PutRequest }

@@ -32,7 +32,7 @@ export class StateComponents {
   readonly v2 = new V2Store();
   readonly membership = new Membership();
   readonly alarms = new Alarms();
-  readonly quotas = new Quotas();
+  readonly quotas: Quotas;
   readonly sessions: Sessions;
   readonly importer: Importer;
 
@@ -43,6 +43,7 @@ export class StateComponents {
       ttlMs: options.tokenTtlMs ?? ETCD_DEFAULTS.tokenTtlMs,
       tokensMax: TOKENS_MAX,
     });
+    this.quotas = new Quotas(store.usage);
     this.sessions = new Sessions(options.sessions);
     const { leases, leaseRows, auth, tokens } = this;
     this.importer = new Importer({ store, leases, leaseRows, auth, tokens, feature });
@@ -58,6 +59,7 @@ export class StateComponents {
     this.membership.reset();
     this.alarms.reset();
     this.sessions.reset();
+    this.quotas.reset();
   }
 
   /** Appends the changes since the last call to `ops`. */
@@ -69,6 +71,7 @@ export class StateComponents {
     takeAuthOps(this.auth, ops);
     this.importer.takeOps(ops);
     takeV2Ops(this.v2, ops);
+    this.quotas.takeOps(ops);
   }
 
   /** Returns all current rows in a fixed order. */
@@ -82,6 +85,7 @@ export class StateComponents {
         authRows(this.auth),
         this.importer.rows(),
         v2Rows(this.v2),
+        this.quotas.rows(),
       );
   }
 }

@@ -11,7 +11,7 @@ export { forgetOldCluster, restoredRows, survivesRestore } from './backup/restor
 export { STATE_FORMAT, readSnapshotHead } from './persistence/rows.js';
 export { StateMachine, type StateMachineOptions, type StateMachinePorts } from './state-machine.js';
 export { CONVERTED_BUCKETS, authStatusRow, convertBucketRow } from './backup/from-etcd-buckets.js';
-export type { Priority, QuotaView } from './quotas/quotas.js';
+export { type Priority, type QuotaView, effectivePriority, isValidQuota } from './quotas/quotas.js';
 export { v2Rows } from './persistence/v2-rows.js';
 export type {
   Alarm,

@@ -123,12 +123,12 @@ export class Sessions {
       sequence >= session.mark && !session.responses.has(sequence),
       'a recorded sequence number is new',
     );
-    const body = result.ok ? result.body : null;
+    const body = result.ok ? result.body : (result.violation ?? null);
     const keeps = body !== null && this.#canStore(session, body.length);
     const response = SessionAnswer.create({ sequence, index, revision: result.revision });
+    if (keeps) response.body = compact(body);
     if (!result.ok) response.error = result.code;
-    else if (keeps) response.body = compact(body);
-    else response.dropped = true;
+    else response.dropped = !keeps;
     session.responses.set(sequence, response);
     session.bytes += response.body.length;
     this.#totalBytes += response.body.length;
@@ -232,7 +232,10 @@ function encodeSession({ mark, lastIndex, responses: stored }: Session): Uint8Ar
 
 function resultOf(response: SessionAnswer): ApplyResult {
   const { revision, error, dropped, body } = response;
-  if (error !== '') return { ok: false, code: error as ApplyErrorCode, revision };
+  if (error !== '') {
+    const failure = { ok: false, code: error as ApplyErrorCode, revision } as const;
+    return body.length === 0 ? failure : { ...failure, violation: body };
+  }
   return dropped ? { ok: true, revision, body: null } : { ok: true, revision, body };
 }
 

@@ -4,11 +4,13 @@ import type { MvccEvent, MvccStore } from '@conclave/mvcc';
 import type { Leases } from '@conclave/lease';
 import type { V2Store } from '@conclave/v2';
 import type { ConfChange, ConfState, Entry, TxnRequest } from '@conclave/wire';
-import type { QuotaView } from './quotas/quotas.js';
+import type { QuotaErrorCode, QuotaView } from './quotas/quotas.js';
 
 /** The errors of a committed request. The `api` package maps them to etcd's codes and messages. */
 export type ApplyErrorCode =
   | AuthErrorCode
+  | QuotaErrorCode
+  | 'quota-exceeded'
   | 'compacted'
   | 'future-revision'
   | 'key-not-found'
@@ -46,7 +48,13 @@ export type ApplyResult =
     }
   /** A duplicate write whose original response was too large to store. */
   | { readonly ok: true; readonly revision: Revision; readonly body: null }
-  | { readonly ok: false; readonly code: ApplyErrorCode; readonly revision: Revision };
+  | {
+      readonly ok: false;
+      readonly code: ApplyErrorCode;
+      readonly revision: Revision;
+      /** The encoded QuotaViolation of `quota-exceeded`, unless a session could not store it. */
+      readonly violation?: Uint8Array;
+    };
 
 /** The side effects of one entry, filled in by the applier. */
 export interface ApplyEffects {

@@ -114,6 +114,11 @@ export class Telemetry implements Probe {
     this.gauge(name, 1, labels);
   }
 
+  /** Removes all series of a metric with labels. */
+  clear(name: MetricName): void {
+    this.#registry.clear(name);
+  }
+
   beforeReading(task: () => void): void {
     this.#beforeReading.push(task);
   }

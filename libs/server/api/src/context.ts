@@ -26,6 +26,7 @@ import { HeaderEncoder } from './call/header-encoder.js';
 import { Outlines } from './diagnostics/outlines.js';
 import { SlowCalls } from './diagnostics/slow-calls.js';
 import { type ApiOptions, type ApiPorts, QUOTA_BYTES_DEFAULT } from './options.js';
+import { QuotaAdmission } from './quota/quota-admission.js';
 import { originOf } from './call/session-metadata.js';
 import { SharedReads } from './call/shared-reads.js';
 import { TokenSync } from './auth/token-sync.js';
@@ -53,6 +54,7 @@ export class ApiContext implements CallRecorder {
   readonly replica: ReplicaView;
   readonly durations: Durations;
   readonly access: Access;
+  readonly quotas: QuotaAdmission;
   readonly tokenSync: TokenSync;
   readonly v2Times: V2Times;
   readonly outlines: Outlines;
@@ -71,6 +73,7 @@ export class ApiContext implements CallRecorder {
     this.replica = ports.replica;
     this.durations = new Durations(ports.probe);
     this.access = new Access(ports.replica, ports.auth);
+    this.quotas = new QuotaAdmission(ports, this.access, this.quotaBytes);
     this.tokenSync = new TokenSync(ports.replica);
     this.v2Times = new V2Times(ports.replica);
     this.outlines = new Outlines(ports.replica, ports.scheduler);
@@ -186,7 +189,10 @@ export class ApiContext implements CallRecorder {
     if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
     const applied = result.result;
-    if (!applied.ok) return call.fail(applied.code);
+    if (!applied.ok) {
+      if (applied.violation === undefined) return call.fail(applied.code);
+      return this.quotas.rejections.full(call, applied.violation);
+    }
     if (applied.body === null) return call.fail('answer-dropped');
     if (written !== null) written(applied.body, applied.revision);
     else call.reply(this.encodeResponse(applied.revision, applied.body));

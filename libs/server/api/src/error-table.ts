@@ -16,7 +16,7 @@ import {
 import type { MvccErrorCode } from '@conclave/mvcc';
 import type { CallFailure, ReplicaErrorCode } from '@conclave/replica';
 import type { ApplyErrorCode } from '@conclave/statemachine';
-import { EtcdError } from '@conclave/wire';
+import { EtcdError, QuotaError } from '@conclave/wire';
 
 /** The errors that originate in this package. */
 export type RequestErrorCode =
@@ -53,6 +53,7 @@ export type RequestErrorCode =
   | 'downgrade-target'
   | 'cluster-version-not-found'
   | 'unknown-method'
+  | 'quotas-not-supported'
   | 'import-copying';
 
 export type ApiErrorCode = RequestErrorCode | MvccErrorCode | ApplyErrorCode | ReplicaErrorCode;
@@ -167,6 +168,20 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
   'import-order': row(
     Status.FAILED_PRECONDITION,
     'conclave: the imported revisions do not continue the history that this cluster holds',
+  ),
+  'quota-exceeded': row(Status.RESOURCE_EXHAUSTED, QuotaError.FULL),
+  'invalid-quota': row(
+    Status.INVALID_ARGUMENT,
+    'conclave: a quota needs a prefix of 1 to 256 bytes and a valid priority',
+  ),
+  'too-many-quotas': row(
+    Status.FAILED_PRECONDITION,
+    'conclave: the cluster already has the maximum of 256 quotas',
+  ),
+  'quota-not-found': row(Status.NOT_FOUND, 'conclave: no quota is set for this prefix'),
+  'quotas-not-supported': row(
+    Status.FAILED_PRECONDITION,
+    'conclave: quotas require every member to support feature number 8; finish upgrading the cluster',
   ),
   'session-unknown': row(Status.FAILED_PRECONDITION, SESSION_UNKNOWN),
   'sequence-too-low': row(Status.FAILED_PRECONDITION, SEQUENCE_BELOW_MARK),

@@ -66,7 +66,7 @@ import { lock, unlock } from './concurrency/lock.js';
 import { authenticate } from './auth/login.js';
 import { alarm, defragment, hash, hashKv, moveLeader, status } from './maintenance/maintenance.js';
 import { ObserveCall } from './concurrency/observe.js';
-import { quotaUnsupported } from './quota/quota.js';
+import { quotaList, quotaRemove, quotaSet } from './quota/quota.js';
 import { RangeStream } from './kv/range-stream.js';
 import { sessionClose, sessionOpen } from './gateway/session.js';
 import { SnapshotCall } from './maintenance/snapshot-call.js';
@@ -162,11 +162,7 @@ export const METHOD_IMPLEMENTATIONS: ReadonlyMap<string, MethodImplementation> =
     resign,
   }),
   ...serve(ImportService, { step: importStep, state: importState }),
-  ...serve(QuotaService, {
-    set: quotaUnsupported,
-    remove: quotaUnsupported,
-    list: quotaUnsupported,
-  }),
+  ...serve(QuotaService, { set: quotaSet, remove: quotaRemove, list: quotaList }),
   ...serve(InsightService, {
     tree,
     authors,

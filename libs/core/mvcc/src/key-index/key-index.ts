@@ -33,7 +33,16 @@ export interface VersionVisitor {
   resident(history: KeyHistory, i: number): boolean;
 }
 
+/** Is notified of every change to the versions in the index. */
+export interface IndexObserver {
+  /** `history` includes the new version. It is undefined if the key has no other version. */
+  added(key: ByteString, version: StoredVersion, history: KeyHistory | undefined): void;
+  /** Runs before the `n` oldest versions are removed. */
+  cutting(history: KeyHistory, n: number): void;
+}
+
 export class KeyIndex {
+  observer: IndexObserver | null = null;
   readonly #resident = new KeyMap();
   readonly #residentMin: number;
   #leaf = new Leaf('');
@@ -95,6 +104,7 @@ export class KeyIndex {
     }
     this.#versions++;
     this.#changes++;
+    this.observer?.added(key, version, history);
     return true;
   }
 
@@ -112,6 +122,7 @@ export class KeyIndex {
   cut(history: KeyHistory, n: number): void {
     if (n === 0) return;
     assertLe(n, history.length - (history.alive ? 1 : 0), 'cut: a live key keeps a version');
+    this.observer?.cutting(history, n);
     history.cut(n);
     this.#versions -= n;
     this.#changes += n;

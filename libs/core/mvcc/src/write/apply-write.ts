@@ -10,14 +10,15 @@ import {
   needsMissingLease,
   choosePath,
 } from './txn-path.js';
-import type { WriteRequest, WriteResult } from '../types.js';
+import type { WriteRequest, CheckedWriteResult } from '../types.js';
+import { checkPutLimits, checkTxnLimits } from '../usage/size-limits.js';
 import { WriteTxn } from './write-txn.js';
 
 export function applyWrite(
   state: StoreState,
   request: WriteRequest,
   leaseExists: LeaseExists,
-): WriteResult {
+): CheckedWriteResult {
   const { counts, records } = state;
   const before = counts.ops;
   const result = dispatch(state, request, leaseExists);
@@ -26,7 +27,11 @@ export function applyWrite(
   return result;
 }
 
-function dispatch(state: StoreState, request: WriteRequest, leaseExists: LeaseExists): WriteResult {
+function dispatch(
+  state: StoreState,
+  request: WriteRequest,
+  leaseExists: LeaseExists,
+): CheckedWriteResult {
   switch (request.type) {
     case 'put':
       return put(state, request.request, leaseExists);
@@ -42,31 +47,39 @@ function dispatch(state: StoreState, request: WriteRequest, leaseExists: LeaseEx
   }
 }
 
-function put(state: StoreState, request: PutRequest, leaseExists: LeaseExists): WriteResult {
+function put(state: StoreState, request: PutRequest, leaseExists: LeaseExists): CheckedWriteResult {
   const code = needsMissingLease(request, leaseExists) ?? needsMissingKey(state, request);
   if (code !== null) return { ok: false, code };
+  const violation = checkPutLimits(state, request);
+  if (violation !== null) return { ok: false, code: 'quota-exceeded', violation };
   const txn = new WriteTxn(state);
   return commit(state, txn, putBody(0, txn.put(request)));
 }
 
-function deleteRange(state: StoreState, request: DeleteRangeRequest): WriteResult {
+function deleteRange(state: StoreState, request: DeleteRangeRequest): CheckedWriteResult {
   const txn = new WriteTxn(state);
   const range = keyRangeOf(request.key, request.rangeEnd);
   const deleted = txn.deleteRange(range, request.rangeEnd.length === 0, request.prevKv);
   return commit(state, txn, deleteBody(0, deleted.count, deleted.previous));
 }
 
-function runTxn(state: StoreState, request: TxnRequest, leaseExists: LeaseExists): WriteResult {
+function runTxn(
+  state: StoreState,
+  request: TxnRequest,
+  leaseExists: LeaseExists,
+): CheckedWriteResult {
   const path = choosePath(state.index, request, state.revision, (main, sub) =>
     state.records.now(main, sub),
   );
   const code = checkPath(state, path, leaseExists);
   if (code !== null) return { ok: false, code };
+  const violation = checkTxnLimits(state, path);
+  if (violation !== null) return { ok: false, code: 'quota-exceeded', violation };
   const txn = new WriteTxn(state);
   return commit(state, txn, txn.run(path, false));
 }
 
-function commit(state: StoreState, txn: WriteTxn, body: Uint8Array): WriteResult {
+function commit(state: StoreState, txn: WriteTxn, body: Uint8Array): CheckedWriteResult {
   const revision = txn.revision;
   state.revision = revision;
   return { ok: true, revision, body, events: txn.events, leaseMoves: txn.leaseMoves };

@@ -23,6 +23,9 @@ import {
   type LeaseExpire,
   type LeaseGrantRequest,
   LeaseGrantResponse,
+  type QuotaSetRequest,
+  QuotaSetResponse,
+  QuotaViolation,
   type RequestHeader,
   type V2Request,
 } from '@conclave/wire';
@@ -74,6 +77,8 @@ export class Applier {
     nowMs: number,
     effects: ApplyEffects,
   ): ApplyResult {
+    // Older builds do not check permissions for an unknown entry, so this check comes first.
+    if (this.#isEarlyQuotaChange(command)) return this.#fail('unknown-request');
     const rejection = this.#checkAlarms(command) ?? this.#auth.check(command, header);
     if (rejection !== null) return this.#fail(rejection);
     if (this.#parts.importer.blocks(command)) return this.#fail('importing');
@@ -120,6 +125,10 @@ export class Applier {
         return this.#authenticate(command.request, header, entry, nowMs);
       case 'v2':
         return this.#changeV2(command.request);
+      case 'quota-set':
+        return this.#setQuota(command.request);
+      case 'quota-remove':
+        return this.#from(this.#parts.quotas.remove(command.request.prefix));
       case 'unknown':
         return this.#fail('unknown-request');
       default:
@@ -165,7 +174,11 @@ export class Applier {
   #write(request: WriteRequest, effects: ApplyEffects): ApplyResult {
     const { store, leases } = this.#parts;
     const result = store.write(request, this.#leaseExists);
-    if (!result.ok) return this.#fail(result.code);
+    if (!result.ok) {
+      if (result.code !== 'quota-exceeded') return this.#fail(result.code);
+      const violation = QuotaViolation.encode(result.violation);
+      return { ok: false, code: result.code, revision: store.revision, violation };
+    }
     for (const { key, from, to } of result.leaseMoves) leases.move(key, from, to);
     effects.events = result.events;
     return { ok: true, revision: result.revision, body: result.body };
@@ -322,6 +335,17 @@ export class Applier {
     const copying = importer.phase === 'copying';
     const state = { id: importer.id, copying, revision, compactRevision };
     return this.#ok(ImportResponse.encode(ImportResponse.create(state)));
+  }
+
+  #isEarlyQuotaChange({ type }: Command): boolean {
+    if (type !== 'quota-set' && type !== 'quota-remove') return false;
+    return this.#ports.feature() < Feature.ISOLATION;
+  }
+
+  #setQuota(request: QuotaSetRequest): ApplyResult {
+    const limits = this.#parts.quotas.set(request);
+    if (typeof limits === 'string') return this.#fail(limits);
+    return this.#ok(QuotaSetResponse.encode({ header: null, limits }));
   }
 
   #clusterVersion(version: string): ApplyResult {

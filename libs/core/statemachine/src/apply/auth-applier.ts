@@ -44,6 +44,8 @@ export class AuthApplier {
       case 'compaction':
       case 'member-update':
       case 'import':
+      case 'quota-set':
+      case 'quota-remove':
       case 'auth':
       case 'v2':
         return auth.checkAdmin(caller);

@@ -21,6 +21,8 @@ import {
   LeaseRevokeRequest,
   MemberUpdate,
   PutRequest,
+  QuotaRemoveRequest,
+  QuotaSetRequest,
   RequestField,
   type RequestOp,
   SessionClose,
@@ -50,6 +52,8 @@ export type Command =
   | { readonly type: 'session-close'; readonly request: SessionClose }
   | { readonly type: 'feature'; readonly request: FeatureSet }
   | { readonly type: 'import'; readonly request: ImportRequest }
+  | { readonly type: 'quota-set'; readonly request: QuotaSetRequest }
+  | { readonly type: 'quota-remove'; readonly request: QuotaRemoveRequest }
   | AuthCommand
   | { readonly type: 'v2'; readonly request: V2Request }
   | { readonly type: 'authenticate'; readonly request: InternalAuthenticateRequest }
@@ -73,6 +77,8 @@ const OPERATIONS: ReadonlyMap<number, string> = new Map([
   [RequestField.FEATURE_SET, 'FeatureSet'],
   [RequestField.MEMBER_UPDATE, 'MemberUpdate'],
   [RequestField.IMPORT, 'Import'],
+  [RequestField.QUOTA_SET, 'QuotaSet'],
+  [RequestField.QUOTA_REMOVE, 'QuotaRemove'],
   [RequestField.V2, 'V2'],
   [RequestField.AUTH_ENABLE, 'AuthEnable'],
   [RequestField.AUTH_DISABLE, 'AuthDisable'],
@@ -138,6 +144,10 @@ function decodeOwnCommand(field: number, body: Uint8Array): Command {
       return { type: 'member-update', request: MemberUpdate.decode(body) };
     case RequestField.IMPORT:
       return { type: 'import', request: ImportRequest.decode(body) };
+    case RequestField.QUOTA_SET:
+      return { type: 'quota-set', request: QuotaSetRequest.decode(body) };
+    case RequestField.QUOTA_REMOVE:
+      return { type: 'quota-remove', request: QuotaRemoveRequest.decode(body) };
     case RequestField.V2:
       return { type: 'v2', request: V2Request.decode(body) };
     case RequestField.AUTHENTICATE:

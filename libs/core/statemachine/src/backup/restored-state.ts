@@ -1,10 +1,10 @@
 /**
  * Determines which rows survive when a backup is restored into a new cluster.
  *
- * Keys and their history, leases, users, roles and v2 keys are retained. Members, removed IDs,
- * alarms and sessions belong to the old cluster and are dropped. A write that is retried in an old
- * session is therefore rejected, not applied twice. An import in progress is dropped too, and the
- * data copied so far becomes writable.
+ * Keys and their history, leases, users, roles, quotas and v2 keys are retained. Members, removed
+ * IDs, alarms and sessions belong to the old cluster and are dropped. A write that is retried in an
+ * old session is therefore rejected, not applied twice. An import in progress is dropped too, and
+ * the data copied so far becomes writable.
  */
 import type { EngineOp, EngineRow, Index, Term } from '@conclave/base';
 import { type ConfState, encodeConfState } from '@conclave/wire';

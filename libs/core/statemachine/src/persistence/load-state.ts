@@ -65,6 +65,8 @@ function restoreRow(kind: number, row: EngineRow, parts: StateComponents): strin
         return restoreV2Node(row, parts.v2);
       case RowKind.V2_EVENT:
         return restoreV2Event(row, parts.v2);
+      case RowKind.QUOTA:
+        return parts.quotas.restore(row);
       default:
         return null; // The metadata rows have already been read.
     }

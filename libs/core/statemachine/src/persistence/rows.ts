@@ -15,6 +15,7 @@
  *     'V' v2 index and counters: conclave.V2HeadRow, after the first change
  *     'n' + path                   v2 key or directory: conclave.V2NodeRow
  *     'h' + index(8)               v2 event: conclave.V2EventRow
+ *     'q' + prefix                 quota: conclave.QuotaLimits
  *
  * Numbers are big-endian, so the rows of a kind sort by ID. The `mvcc` package has its own rows and
  * format version. The engine adds a checksum to each row.
@@ -48,6 +49,7 @@ export const RowKind = {
   V2_HEAD: 0x56,
   V2_NODE: 0x6e,
   V2_EVENT: 0x68,
+  QUOTA: 0x71,
 } as const;
 
 export const MetaKey = {

@@ -27,6 +27,8 @@ import type { Applied } from '../types.js';
 export interface MemberSettings {
   readonly cacheBytesMax?: number;
   readonly compactionBatchRows?: number;
+  readonly rangeSliceRows?: number;
+  readonly smallIndexKeys?: number;
   readonly sessions?: SessionLimits;
   readonly featureSupported?: number;
 }

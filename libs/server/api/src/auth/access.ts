@@ -30,7 +30,7 @@ import {
 import type { KeyRange, RangeSet } from '@conclave/mvcc';
 import type { ProposalResult, ReplicaView } from '@conclave/replica';
 import type { WatchPermissions } from '@conclave/watch';
-import type { MethodPermission, RangeRequest, TxnRequest } from '@conclave/wire';
+import type { MethodPermission, PutRequest, RangeRequest, TxnRequest } from '@conclave/wire';
 import { failureOf, statusText } from '../error-table.js';
 import type { AuthPorts } from '../options.js';
 
@@ -106,10 +106,14 @@ export class Access {
 
   /** Checks the key permissions of a read that does not go through the log. */
   checkKeys(headers: RequestHeaders, type: 'range', request: RangeRequest): AccessErrorCode | null;
-  checkKeys(headers: RequestHeaders, type: 'txn', request: TxnRequest): AccessErrorCode | null;
   checkKeys(
     headers: RequestHeaders,
-    type: 'range' | 'txn',
+    type: 'put' | 'txn',
+    request: PutRequest | TxnRequest,
+  ): AccessErrorCode | null;
+  checkKeys(
+    headers: RequestHeaders,
+    type: KeyRequest['type'],
     request: object,
   ): AccessErrorCode | null {
     if (!this.isEnforced) return null;

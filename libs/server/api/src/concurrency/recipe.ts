@@ -3,7 +3,7 @@
  * deletions, run sequentially by this member.
  *
  * etcd implements these services by running its client-side recipes inside the server, which loses
- * status codes. So every failure here is UNKNOWN with the original text.
+ * status codes. So every failure that etcd has is UNKNOWN with the original text.
  */
 import {
   EMPTY_BYTES,
@@ -61,7 +61,11 @@ export class Recipe {
 
   /** Proposes a transaction. `revision` is the revision of its response header. */
   txn(request: TxnRequest, next: (response: TxnResponse, revision: number) => void): void {
+    // A lock call may wait for a long time after its write, and must not hold a token meanwhile.
+    const release = this.#api.quotas.admit(this.#call, { type: 'txn', request });
+    if (release === null) return;
     this.#propose(RequestField.TXN, TxnRequest.encode(request), (body, revision) => {
+      release(false);
       next(TxnResponse.decode(body), revision);
     });
   }
@@ -150,7 +154,10 @@ export class Recipe {
           if (this.#call.isFinished) return;
           if (!result.ok) return this.fail(result.code);
           const applied = result.result;
-          if (!applied.ok) return this.fail(applied.code);
+          if (!applied.ok) {
+            if (applied.violation === undefined) return this.fail(applied.code);
+            return this.#api.quotas.rejections.full(this.#call, applied.violation);
+          }
           next(applied.body ?? EMPTY_BYTES, applied.revision);
         },
       ),

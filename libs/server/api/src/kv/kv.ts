@@ -67,6 +67,7 @@ function readRange(api: ApiContext, call: UnaryCall, startMs: number): void {
 
 export function put(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = PutRequest.decode(body);
+  if (api.quotas.isActive && api.quotas.admit(call, { type: 'put', request }) === null) return;
   if (!api.checkQuota(call, putCost(request))) return;
   const error = checkPut(request);
   if (error !== null) return call.fail(error);
@@ -95,6 +96,7 @@ export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   }
   if (call.scope.hasGlob) return call.end(Status.INVALID_ARGUMENT, GLOB_READS_ONLY);
   const request = TxnRequest.decode(body);
+  if (api.quotas.isActive && api.quotas.admit(call, { type: 'txn', request }) === null) return;
   if (!api.checkQuota(call, txnCost(request))) return;
   const error = checkTxn(request, api.options.maxTxnOps);
   if (error !== null) return call.fail(error);
