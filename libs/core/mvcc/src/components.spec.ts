@@ -11,7 +11,7 @@ import {
   recordValue,
 } from './encoding/record.js';
 import { RecordCache } from './records/record-cache.js';
-import { VersionPacker, unpackVersions } from './encoding/packed-version.js';
+import { IndexRowReader, VersionPacker } from './encoding/packed-version.js';
 import { rowMain, rowSub, versionRow } from './encoding/rows.js';
 import { Slab } from './encoding/slab.js';
 import type { KeyRange, StoredVersion } from './types.js';
@@ -115,17 +115,18 @@ describe('rows', () => {
       whole.push(packer.byteLength);
     }
     const row = packer.take();
-    const seen: [string, StoredVersion][] = [];
-    const wrong = unpackVersions(
-      row,
-      ({ key, main, sub, create, version, lease, tombstone, crc, size }) =>
-        seen.push([key, { main, sub, create, version, lease, tombstone, crc, size }]),
-    );
-    expect(wrong).toBeNull();
-    expect(seen).toEqual(packed);
+    const unpack = (bytes: Uint8Array): [string, StoredVersion][] | null => {
+      const reader = new IndexRowReader(bytes);
+      const seen: [string, StoredVersion][] = [];
+      for (let next = reader.next(); next !== null; next = reader.next()) {
+        const { key, main, sub, create, version, lease, tombstone, crc, size } = next;
+        seen.push([key, { main, sub, create, version, lease, tombstone, crc, size }]);
+      }
+      return reader.error === null ? seen : null;
+    };
+    expect(unpack(row)).toEqual(packed);
     for (let n = 0; n < row.length; n++) {
-      const wrong = unpackVersions(row.subarray(0, n), () => {});
-      expect(wrong === null).toBe(whole.includes(n));
+      expect(unpack(row.subarray(0, n)) !== null).toBe(whole.includes(n));
     }
   });
 });

@@ -133,8 +133,8 @@ export class PackedVersion extends VarintReader implements StoredVersion {
   size = 0;
   /** The version is `bytes[start, at)`. */
   start = 0;
-  #keyStart = 0;
-  #keyEnd = 0;
+  keyStart = 0;
+  keyEnd = 0;
 
   constructor() {
     super(EMPTY_BYTES);
@@ -142,7 +142,7 @@ export class PackedVersion extends VarintReader implements StoredVersion {
 
   /** Creates a string on each access. */
   get key(): ByteString {
-    return toByteString(this.bytes, this.#keyStart, this.#keyEnd);
+    return toByteString(this.bytes, this.keyStart, this.keyEnd);
   }
 
   /** Decodes the version at `start`. Returns false if it is truncated or invalid. */
@@ -155,8 +155,8 @@ export class PackedVersion extends VarintReader implements StoredVersion {
     this.main = this.next();
     this.sub = this.next();
     const length = this.next();
-    this.#keyStart = this.at;
-    this.#keyEnd = this.at += length;
+    this.keyStart = this.at;
+    this.keyEnd = this.at += length;
     this.create = this.tombstone ? 0 : this.next();
     this.version = this.tombstone ? 0 : this.next();
     this.lease = (flags & HAS_LEASE) === 0 ? 0n : this.#readLease();
@@ -167,6 +167,31 @@ export class PackedVersion extends VarintReader implements StoredVersion {
     // An invalid varint is NaN, which fails both comparisons.
     const numbers = this.main + this.sub + this.create + this.version + this.size;
     return flags <= (HAS_TOMBSTONE | HAS_LEASE) && numbers >= 0 && this.at <= bytes.length;
+  }
+
+  /** Locates only the key of the valid version at `start`. */
+  readKey(bytes: Uint8Array, start: number): void {
+    let at = start;
+    while ((bytes[++at] as number) >= 128); // main
+    while ((bytes[++at] as number) >= 128); // sub
+    this.bytes = bytes;
+    this.at = at + 1;
+    const length = this.next();
+    this.keyStart = this.at;
+    this.keyEnd = this.at + length;
+  }
+
+  /** Returns a negative number if this version's key is smaller, and 0 if the keys are equal. */
+  compareKey(other: PackedVersion): number {
+    const { bytes, keyEnd } = this;
+    const { bytes: otherBytes, keyEnd: otherEnd } = other;
+    let at = this.keyStart;
+    let otherAt = other.keyStart;
+    for (; at < keyEnd && otherAt < otherEnd; at++, otherAt++) {
+      const difference = (bytes[at] as number) - (otherBytes[otherAt] as number);
+      if (difference !== 0) return difference;
+    }
+    return keyEnd - at - (otherEnd - otherAt);
   }
 
   /** Copies the encoded version to `out` at `at`, and returns the end offset. */
@@ -184,18 +209,28 @@ export class PackedVersion extends VarintReader implements StoredVersion {
   }
 }
 
-/** Calls `visit` for each version in an index row. Returns an error message, or null. */
-export function unpackVersions(
-  row: Uint8Array,
-  visit: (version: PackedVersion) => void,
-): string | null {
-  if (row[0] !== FORMAT) return `index row: unknown format ${row[0] ?? 'none'}`;
-  const version = new PackedVersion();
-  for (let at = 1; at < row.length; at = version.at) {
-    if (!version.read(row, at)) return `index row: invalid version at offset ${at}`;
-    visit(version);
+/** Iterates over the versions of an index row. */
+export class IndexRowReader {
+  error: string | null;
+  readonly #row: Uint8Array;
+  readonly #version = new PackedVersion();
+  #at = 1;
+
+  constructor(row: Uint8Array) {
+    this.#row = row;
+    this.error = row[0] === FORMAT ? null : `index row: unknown format ${row[0] ?? 'none'}`;
   }
-  return null;
+
+  /** Returns null at the end of the row, or after setting `error`. The result is reused. */
+  next(): PackedVersion | null {
+    if (this.error !== null || this.#at === this.#row.length) return null;
+    if (!this.#version.read(this.#row, this.#at)) {
+      this.error = `index row: invalid version at offset ${this.#at}`;
+      return null;
+    }
+    this.#at = this.#version.at;
+    return this.#version;
+  }
 }
 
 /** Packs versions into an index row. */

@@ -43,6 +43,20 @@ test('a checkpoint replaces the index rows of earlier batches', () => {
   expect(contents(at)).toEqual(expected);
 });
 
+test.each([0, 2 ** 20])('merges later batches into the checkpoint (cache: %i bytes)', (cache) => {
+  const at = new StoreHarness({ cacheBytesMax: cache, compactionBatchRows: 30, smallIndexKeys: 0 });
+  for (let i = 0; i < 900; i++) put(at, `k${(i * 7) % 900}`);
+  for (let batch = 0; batch < 5; batch++) at.flush();
+  for (let i = 0; i < 200; i++) {
+    put(at, ['a', 'k', 'z'][i % 3] + String((i * 37) % 150) + (i % 2 === 0 ? '' : '+'));
+    if (i % 50 === 49) at.flush();
+  }
+  expect([rowsOf(at, 'i'), rowsOf(at, 'k')]).toEqual([4, 4]);
+  const expected = contents(at);
+  at.reopen();
+  expect(contents(at)).toEqual(expected);
+});
+
 test('a checkpoint starts again if a compaction drops versions of the key that it is saving', () => {
   for (let batches = 0; batches < 4; batches++) {
     const at = newStore();

@@ -108,6 +108,22 @@ export class KeyIndex {
     return true;
   }
 
+  /**
+   * A faster `add` for loading in key order, which does not decode the key. Returns false, without
+   * adding, unless the key can be packed after all others.
+   */
+  append(version: PackedVersion): boolean {
+    const leaf = this.#leaf;
+    if (!isPackable(version.keyEnd - version.keyStart, version) || !leaf.endsBefore(version)) {
+      return false;
+    }
+    this.#insertSlot(leaf.slots.length, leaf.copy(version), version);
+    this.#leaf = leaf.next ?? leaf;
+    this.#versions++;
+    this.#changes++;
+    return true;
+  }
+
   /** Iterates over the only histories that may have versions to `cut`, even as the index changes. */
   residents(): Iterator<KeyHistory, void> {
     return this.#resident.values();
@@ -129,8 +145,8 @@ export class KeyIndex {
     if (history.length > 1) return;
     const { key } = history;
     const only = history.length === 1 ? history.stored(0) : null;
-    if (only !== null && (this.#resident.size <= this.#residentMin || !isPackable(key, only)))
-      return;
+    const mayPack = this.#resident.size > this.#residentMin;
+    if (only !== null && !(mayPack && isPackable(key.length, only))) return;
     this.#resident.delete(key);
     const at = this.#search(key);
     const leaf = this.#leaf;
@@ -240,13 +256,19 @@ export class KeyIndex {
     const at = ~this.#search(key);
     const leaf = this.#leaf;
     let slot: number | KeyHistory;
-    if (this.#resident.size >= this.#residentMin && isPackable(key, version)) {
+    if (this.#resident.size >= this.#residentMin && isPackable(key.length, version)) {
       slot = leaf.pack(key, version);
     } else {
       slot = new KeyHistory(key);
       slot.add(version);
       this.#resident.set(key, slot);
     }
+    this.#insertSlot(at, slot, version);
+  }
+
+  /** Inserts a new key at position `at` of `#leaf`. */
+  #insertSlot(at: number, slot: number | KeyHistory, version: StoredVersion): void {
+    const leaf = this.#leaf;
     if (!version.tombstone) leaf.adjust(1, version.main);
     leaf.mayHaveLeases ||= version.lease !== 0n;
     leaf.insert(at, slot);

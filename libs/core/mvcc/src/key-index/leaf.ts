@@ -24,8 +24,8 @@ const GROWTH = 1.5;
 
 const decoded = new PackedVersion();
 
-export function isPackable(key: ByteString, version: StoredVersion): boolean {
-  return !version.tombstone && key.length <= PACKED_KEY_MAX;
+export function isPackable(keyLength: number, version: StoredVersion): boolean {
+  return !version.tombstone && keyLength <= PACKED_KEY_MAX;
 }
 
 export class Leaf extends TreeNode {
@@ -97,13 +97,24 @@ export class Leaf extends TreeNode {
 
   /** Stores a version, and returns the value for its slot. */
   pack(key: ByteString, version: StoredVersion): number {
-    const needed = PACKED_OVERHEAD_MAX + key.length;
-    if (this.#end + needed > this.#bytes.length) {
-      this.#rewrite(this.#bytes, (this.#end - this.#unused + needed) * GROWTH);
-    }
-    const slot = this.#end;
+    const slot = this.#reserve(PACKED_OVERHEAD_MAX + key.length);
     this.#end = packVersion(this.#bytes, slot, key, version);
     return slot;
+  }
+
+  /** Like `pack`, for a version that is already encoded. */
+  copy(version: PackedVersion): number {
+    const slot = this.#reserve(version.at - version.start);
+    this.#end = version.copyTo(this.#bytes, slot);
+    return slot;
+  }
+
+  /** Reports whether the index ends in this leaf with a packed key that is below that of `version`. */
+  endsBefore(version: PackedVersion): boolean {
+    const slot = this.slots[this.slots.length - 1];
+    if (this.next !== null || typeof slot !== 'number') return false;
+    decoded.readKey(this.#bytes, slot);
+    return decoded.compareKey(version) < 0;
   }
 
   /** Replaces the packed key at `i` with a history, and returns that. */
@@ -130,6 +141,14 @@ export class Leaf extends TreeNode {
     if (this.slots.length > 0 || this.previous === null) return;
     this.previous.#link(this.next);
     this.parent?.remove(this);
+  }
+
+  /** Makes space for `needed` more bytes, and returns their offset. */
+  #reserve(needed: number): number {
+    if (this.#end + needed > this.#bytes.length) {
+      this.#rewrite(this.#bytes, (this.#end - this.#unused + needed) * GROWTH);
+    }
+    return this.#end;
   }
 
   #link(next: Leaf | null): void {
