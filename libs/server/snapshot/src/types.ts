@@ -69,9 +69,9 @@ export interface IncomingEvents {
  * Called after each chunk of a snapshot or backup. It calls `resume`, possibly synchronously, when
  * the next chunk may be produced. Delaying it gives client requests priority.
  */
-export type Throttle = (bytes: number, goOn: () => void) => void;
+export type Throttle = (bytes: number, resume: () => void) => void;
 
-export const NO_THROTTLE: Throttle = (_bytes, goOn) => goOn();
+export const NO_THROTTLE: Throttle = (_bytes, resume) => resume();
 
 /** An engine in its own directory, for a snapshot that is being or has been received. */
 export interface ReceivedState {

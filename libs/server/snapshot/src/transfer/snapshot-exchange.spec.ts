@@ -75,7 +75,7 @@ class MemberPair {
         open: (_to, events) => this.#connect(events),
         readHead,
         portableRows: (reader) => this.portableRows(reader),
-        throttle: (bytes, goOn) => this.throttle(bytes, goOn),
+        throttle: (bytes, resume) => this.throttle(bytes, resume),
         random: this.random,
         probe: NO_PROBE,
       },

@@ -69,7 +69,7 @@ export class SnapshotExchange {
       readHead,
       indexMin: () => ports.cutIndex(),
       open: (to, events) => ports.open(to, events),
-      throttle: (bytes, goOn) => (this.#isUrgent ? goOn() : throttle(bytes, goOn)),
+      throttle: (bytes, resume) => (this.#isUrgent ? resume() : throttle(bytes, resume)),
       random,
       probe,
     });
