@@ -181,12 +181,15 @@ export class PackedVersion extends VarintReader implements StoredVersion {
     this.keyEnd = this.at + length;
   }
 
-  /** Returns a negative number if this version's key is smaller, and 0 if the keys are equal. */
-  compareKey(other: PackedVersion): number {
+  /**
+   * Returns a negative number if this version's key is smaller, and 0 if the keys are equal. Their
+   * first `equal` bytes must be the same.
+   */
+  compareKey(other: PackedVersion, equal = 0): number {
     const { bytes, keyEnd } = this;
     const { bytes: otherBytes, keyEnd: otherEnd } = other;
-    let at = this.keyStart;
-    let otherAt = other.keyStart;
+    let at = this.keyStart + equal;
+    let otherAt = other.keyStart + equal;
     for (; at < keyEnd && otherAt < otherEnd; at++, otherAt++) {
       const difference = (bytes[at] as number) - (otherBytes[otherAt] as number);
       if (difference !== 0) return difference;

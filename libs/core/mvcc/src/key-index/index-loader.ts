@@ -10,7 +10,11 @@
  * crash or a full disk at any point merely repeats the rebuild.
  */
 import type { ByteString, EngineRow, Revision } from '@conclave/base';
-import { IndexRowReader, type PackedVersion, decodeVersionRow } from '../encoding/packed-version.js';
+import {
+  IndexRowReader,
+  type PackedVersion,
+  decodeVersionRow,
+} from '../encoding/packed-version.js';
 import {
   FORMAT,
   LEGACY_FORMAT,
@@ -33,8 +37,9 @@ import { VersionSorter } from './version-sorter.js';
 /** Target size of one scan. */
 const PAGE_BYTES = 1024 * 1024;
 const PAGE_ROWS_MAX = 1_000;
-/** Versions per event-loop iteration, as a multiple of `compactionBatchRows`. */
+/** Versions per event-loop iteration, as multiples of `compactionBatchRows`. */
 const SLICE_FACTOR = 2;
+const SORT_SLICE_FACTOR = 32;
 const LAST = Number.MAX_SAFE_INTEGER;
 
 export interface LoadedIndex extends StoredIndex {
@@ -116,7 +121,8 @@ export class IndexLoader {
 
   *#loadIndexRows(checkpoint: number): Steps {
     const rest = yield* this.#scan(indexRow(0), indexRow(LAST), this.#collectRow);
-    for (const sorting = this.#sorter.sort(); sorting.next().done !== true; ) yield 'slice';
+    const sorting = this.#sorter.sort(SORT_SLICE_FACTOR * this.#state.options.compactionBatchRows);
+    while (sorting.next().done !== true) yield 'slice';
     const [lo, hi] = [checkpointRow(checkpoint, 0), checkpointRow(checkpoint + 1, 0)];
     yield* this.#scan(lo, hi, this.#mergeRow);
     while (!this.#addSorted(null)) yield 'slice';
@@ -129,7 +135,7 @@ export class IndexLoader {
    */
   *#scan(lo: Uint8Array, hi: Uint8Array, visit: RowVisitor): Steps<Uint8Array | null> {
     if (this.#error !== null) return null;
-    for (let page = this.#readPage(lo, hi, FIRST_PAGE_ROWS); ; ) {
+    for (let page = this.#readPage(lo, hi, FIRST_PAGE_ROWS); ;) {
       while (page.rows === null) yield 'scan';
       const { rows } = page;
       const last = rows[page.limit - 1];

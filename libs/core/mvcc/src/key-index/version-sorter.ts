@@ -9,10 +9,10 @@ import { PackedVersion } from '../encoding/packed-version.js';
 /** An address is a chunk number followed by this many bits of offset. */
 const OFFSET_BITS = 18;
 const CHUNK_BYTES = 2 ** OFFSET_BITS;
-/** Versions that one pass visits between two yields. */
-const SLICE_VERSIONS = 32_768;
 /** Bounds the time of `#distribute`, which does not yield. */
 const VERSIONS_MAX = 4_000_000;
+/** Smaller groups are sorted by insertion. */
+const GROUP_MIN = 16;
 /** The digit of a key that has ended is 0, and that of a byte is its value plus one. */
 const DIGITS = 257;
 
@@ -60,30 +60,35 @@ export class VersionSorter {
     this.#end = version.copyTo(this.#chunks[chunk] as Uint8Array, this.#end);
   }
 
-  /** Call it once, after the last `add`. It yields after each slice of work. */
-  *sort(): Generator<void, void, void> {
+  /** Call it once, after the last `add`. It yields after visiting about `sliceVersions`. */
+  *sort(sliceVersions: number): Generator<void, void, void> {
     const digits = new Uint16Array(this.#count);
     const sorted = new Uint32Array(this.#count);
-    const groups: Group[] = this.#count > 1 ? [{ lo: 0, hi: this.#count, depth: 0 }] : [];
+    const groups: Group[] = [{ lo: 0, hi: this.#count, depth: 0 }];
     let visited = 0;
     for (let group = groups.pop(); group !== undefined; group = groups.pop()) {
       const { lo, hi } = group;
+      if ((visited += hi - lo) >= sliceVersions) {
+        visited = 0;
+        yield;
+      }
+      if (hi - lo < GROUP_MIN) {
+        this.#sortByInsertion(group);
+        continue;
+      }
       let shared = Number.MAX_SAFE_INTEGER;
-      for (let at = lo + 1; at < hi && shared > group.depth; at += SLICE_VERSIONS) {
+      for (let at = lo + 1; at < hi && shared > group.depth; at += sliceVersions) {
         if (at > lo + 1) yield;
-        shared = this.#sharedLength(group, at, Math.min(hi, at + SLICE_VERSIONS), shared);
+        shared = this.#sharedLength(group, at, Math.min(hi, at + sliceVersions), shared);
       }
       group.depth = shared;
-      [this.#digitMin, this.#digitMax] = [DIGITS, 0];
-      for (let at = lo; at < hi; at += SLICE_VERSIONS) {
+      this.#digitMin = DIGITS;
+      this.#digitMax = 0;
+      for (let at = lo; at < hi; at += sliceVersions) {
         if (at > lo) yield;
-        this.#countDigits(shared, at, Math.min(hi, at + SLICE_VERSIONS), digits);
+        this.#countDigits(shared, at, Math.min(hi, at + sliceVersions), digits);
       }
       this.#distribute(group, digits, sorted, groups);
-      visited += hi - lo;
-      if (visited < SLICE_VERSIONS) continue;
-      visited = 0;
-      yield;
     }
     this.advance();
   }
@@ -95,6 +100,19 @@ export class VersionSorter {
       const address = this.#addresses[this.#next++] as number;
       this.#version.read(this.#chunkOf(address), address % CHUNK_BYTES);
       this.first = this.#version;
+    }
+  }
+
+  #sortByInsertion({ lo, hi, depth }: Group): void {
+    const addresses = this.#addresses;
+    for (let i = lo + 1; i < hi; i++) {
+      const address = addresses[i] as number;
+      const key = this.#keyAt(i, this.#other);
+      let at = i;
+      for (; at > lo && this.#keyAt(at - 1, this.#version).compareKey(key, depth) > 0; at--) {
+        addresses[at] = addresses[at - 1] as number;
+      }
+      addresses[at] = address;
     }
   }
 
@@ -126,7 +144,8 @@ export class VersionSorter {
 
   /** Orders a group by its counted digits, and adds the parts that need more sorting to `groups`. */
   #distribute(group: Group, digits: Uint16Array, sorted: Uint32Array, groups: Group[]): void {
-    const [counts, addresses] = [this.#counts, this.#addresses];
+    const counts = this.#counts;
+    const addresses = this.#addresses;
     for (let digit = this.#digitMin, lo = group.lo; digit <= this.#digitMax; digit++) {
       const hi = lo + (counts[digit] as number);
       if (digit > 0 && hi - lo > 1) groups.push({ lo, hi, depth: group.depth + 1 });
