@@ -121,6 +121,7 @@ export class Member {
       throttle: this.#newThrottle(throttle.backups),
       sha256: () => ports.sha256(),
       newId: () => ports.newBackupId(),
+      fatal: (message) => ports.fatal(message),
     });
     this.#snapshots = this.#newSnapshots(this.#newThrottle(throttle.members));
     this.#peers = this.#newPeers();

@@ -1,5 +1,6 @@
 import {
   type Clock,
+  type DiskFailure,
   EMPTY_BYTES,
   type Engine,
   type EngineSnapshot,
@@ -57,6 +58,8 @@ export interface BackupServicePorts {
   sha256(): Sha256;
   /** Returns a unique 64-bit ID in hex. */
   newId(): string;
+  /** Called if the state cannot be read. The process must exit. */
+  fatal(message: string): void;
 }
 
 /**
@@ -99,7 +102,7 @@ function capture(
     const end = begin();
     if (end === null) return;
     const engine = ports.engine();
-    const snapshot = engine.snapshot();
+    const snapshot = withFatalFailures(engine.snapshot(), ports);
     const revision = store.writtenRevision;
     const head = createHeader(ports, revision, store.compactRevision);
     store.hashAt(revision, (hash) => {
@@ -123,6 +126,22 @@ function capture(
       });
     });
   });
+}
+
+/** A failed read means that the disk is damaged, so it stops the member, as for any other read. */
+function withFatalFailures(snapshot: EngineSnapshot, ports: BackupServicePorts): EngineSnapshot {
+  const checked =
+    <T>(done: (failure: DiskFailure | null, result: T) => void): typeof done =>
+    (failure, result) => {
+      done(failure, result);
+      if (failure === null) return;
+      ports.fatal(`state: read for a backup failed: ${failure.code} ${failure.message}`);
+    };
+  return {
+    get: (keys, done) => snapshot.get(keys, checked(done)),
+    scan: (lo, hi, limit, done) => snapshot.scan(lo, hi, limit, checked(done)),
+    release: () => snapshot.release(),
+  };
 }
 
 type PointDone = (failure: string | null, point: Omit<BackupPoint, 'hash'> | null) => void;
