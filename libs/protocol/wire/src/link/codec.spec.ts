@@ -97,6 +97,15 @@ const FRAMES: LinkFrame[] = [
     ],
   },
   {
+    type: 'members',
+    term: 5,
+    leaderId: 2n,
+    appliedTerm: 5,
+    appliedIndex: 9,
+    members: [],
+    diskLatencyMs: 200,
+  },
+  {
     type: 'snapshot-begin',
     snapshotId: MAX_ID,
     meta: {

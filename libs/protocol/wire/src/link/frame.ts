@@ -231,6 +231,11 @@ export interface MembersFrame {
   readonly appliedTerm: Term;
   readonly appliedIndex: Index;
   readonly members: readonly LinkMember[];
+  /**
+   * The typical latency of the sender's log writes, in whole milliseconds. Absent means 0. Other
+   * values require link protocol version 3.
+   */
+  readonly diskLatencyMs?: number;
 }
 
 /** Offers a snapshot. The `snapshot-ack` reply selects the first chunk to send. */

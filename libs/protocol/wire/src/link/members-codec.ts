@@ -1,0 +1,63 @@
+/** Encodes and decodes the `members` frame, in which a member reports its state to a gateway. */
+import { assertLe } from '@conclave/base';
+import type { ByteReader } from '../format/byte-reader.js';
+import type { ByteWriter } from '../format/byte-writer.js';
+import { FrameType, NAME_BYTES_MAX, putUrls, truncate } from './fields-codec.js';
+import type { LinkMember, MembersFrame } from './frame.js';
+
+const MEMBERS_MAX = 1_024;
+const URLS_MAX = 64;
+
+export function putMembers(frame: MembersFrame, w: ByteWriter): void {
+  assertLe(frame.members.length, MEMBERS_MAX, 'members in a frame');
+  const { diskLatencyMs = 0 } = frame;
+  if (diskLatencyMs > 0) {
+    w.u8(FrameType.DISK_LATENCY);
+    w.number(diskLatencyMs);
+  }
+  w.u8(frame.appliedIndex === 0 ? FrameType.MEMBERS : FrameType.MEMBERS_DATED);
+  w.number(frame.term);
+  w.u64(frame.leaderId);
+  if (frame.appliedIndex > 0) {
+    w.number(frame.appliedTerm);
+    w.number(frame.appliedIndex);
+  }
+  w.number(frame.members.length);
+  for (const member of frame.members) {
+    w.u64(member.id);
+    w.bool(member.learner);
+    w.string(truncate(member.name, NAME_BYTES_MAX));
+    putUrls(member.linkUrls, URLS_MAX, w);
+  }
+}
+
+/** `type` is the frame's first byte. */
+export function readMembers(r: ByteReader, type: number): MembersFrame {
+  if (type !== FrameType.DISK_LATENCY) return readMemberList(r, type);
+  const diskLatencyMs = r.number();
+  if (diskLatencyMs === 0) r.fail('the disk latency must not be 0');
+  return { ...readMemberList(r, r.u8()), diskLatencyMs };
+}
+
+function readMemberList(r: ByteReader, type: number): MembersFrame {
+  const dated = type === FrameType.MEMBERS_DATED;
+  if (!dated && type !== FrameType.MEMBERS) r.fail(`expected a members frame, got type ${type}`);
+  const term = r.number();
+  const leaderId = r.u64();
+  const appliedTerm = dated ? r.number() : 0;
+  const appliedIndex = dated ? r.number() : 0;
+  if (dated && appliedIndex === 0) r.fail('the membership index must not be 0');
+  const count = r.count(MEMBERS_MAX, 11);
+  const members: LinkMember[] = [];
+  for (let i = 0; i < count; i++) {
+    const id = r.u64();
+    if (id === 0n) r.fail('member ID must not be 0');
+    const learner = r.bool();
+    const name = r.string(NAME_BYTES_MAX);
+    const urls = r.count(URLS_MAX, 1);
+    const linkUrls: string[] = [];
+    for (let k = 0; k < urls; k++) linkUrls.push(r.string(NAME_BYTES_MAX));
+    members.push({ id, name, linkUrls, learner });
+  }
+  return { type: 'members', term, leaderId, appliedTerm, appliedIndex, members };
+}
