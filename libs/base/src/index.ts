@@ -20,6 +20,7 @@ export {
 } from './bytes.js';
 export { ConclaveError } from './conclave-error.js';
 export { type NativeCrc32c, crc32c, joinCrc32c, registerNativeCrc32c } from './crc32c.js';
+export { SLOW_DISK_MS, isComparableDisk, isMuchSlowerDisk } from './disk-latency.js';
 export { Fifo } from './collections/fifo.js';
 export { DeadlineHeap, type HeapItem } from './collections/deadline-heap.js';
 export { DeadlineWheel, type Expiring, type Ticker } from './collections/deadline-wheel.js';

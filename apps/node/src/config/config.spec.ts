@@ -163,6 +163,7 @@ describe('flags', () => {
       'invalid value "foo" for flag -initial-cluster-state: invalid value',
     ],
     [['--heartbeat-interval', 'x'], 2, 'invalid value "x" for flag -heartbeat-interval'],
+    [['--leader-priority=1001'], 1, '--leader-priority must be at most 1000, got 1001'],
     [['--pre-vote=maybe'], 2, 'invalid boolean value "maybe" for -pre-vote: parse error'],
     [['foo'], 1, "'foo' is not a valid flag"],
     [

@@ -25,6 +25,8 @@ import { type Bootstrap, readBootstrap } from './bootstrap-config.js';
 import { type InitialMember, checkLocalName, parseInitialCluster } from './initial-cluster.js';
 import { type TlsConfig, readTlsConfig } from './tls-config.js';
 
+const LEADER_PRIORITY_MAX = 1_000;
+
 /** The validated configuration of a member, with defaults applied. */
 export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, TlsConfig {
   readonly auth: AuthConfig;
@@ -137,6 +139,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     strictReconfigCheck: read.bool('strict-reconfig-check'),
     maxLearners: read.number('max-learners'),
     preVote: read.bool('pre-vote'),
+    leaderPriority: read.number('leader-priority'),
     quotaBytes: quota === 0 ? SETTINGS_DEFAULT.quotaBytes : Math.max(0, quota),
     maxTxnOps: read.number('max-txn-ops'),
     ...readEndpointConfig(read),
@@ -205,6 +208,11 @@ function checkConfig(read: NodeFlags, config: NodeConfig, errors: string[]): voi
     if (!url.startsWith('unix') && !isAddress && host !== 'localhost') {
       errors.push(`expected IP in URL for binding (${url})`);
     }
+  }
+  if (config.leaderPriority > LEADER_PRIORITY_MAX) {
+    errors.push(
+      `--leader-priority must be at most ${LEADER_PRIORITY_MAX}, got ${config.leaderPriority}`,
+    );
   }
   if (config.reusePort && !canReusePort()) {
     errors.push(

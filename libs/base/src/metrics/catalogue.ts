@@ -5,6 +5,7 @@
 import { DISCOVERY_METRICS } from './discovery-metrics.js';
 import { FEED_METRICS } from './feed-metrics.js';
 import type { MetricType } from './metric-spec.js';
+import { PLACEMENT_METRICS } from './placement-metrics.js';
 import { CONCLAVE_METRICS, GATEWAY_METRICS, PROCESS_METRICS } from './process-metrics.js';
 import { QUOTA_METRICS } from './quota-metrics.js';
 import { GRPC_METRICS, NETWORK_METRICS, SERVER_METRICS } from './server-metrics.js';
@@ -21,6 +22,7 @@ export const METRIC_CATALOGUE = [
   ...GATEWAY_METRICS,
   ...CONCLAVE_METRICS,
   ...QUOTA_METRICS,
+  ...PLACEMENT_METRICS,
   ...FEED_METRICS,
 ] as const;
 

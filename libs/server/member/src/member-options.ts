@@ -23,6 +23,7 @@ export interface MemberSettings {
   readonly heartbeatMs: number;
   readonly electionMs: number;
   readonly preVote: boolean;
+  readonly leaderPriority: number;
   readonly snapshotCount: number;
   readonly catchUpEntries: number;
   /** 0 means no limit. */
@@ -85,6 +86,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       tickMs: heartbeatMs,
       electionTicks: Math.ceil(electionMs / heartbeatMs),
       preVote: settings.preVote,
+      leaderPriority: settings.leaderPriority,
       requestBytesMax: maxRequestBytes,
       catchUpEntries: settings.catchUpEntries,
       snapshotCount: settings.snapshotCount,
@@ -156,6 +158,7 @@ export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   heartbeatMs: 100,
   electionMs: ETCD_DEFAULTS.electionMs,
   preVote: true,
+  leaderPriority: 0,
   snapshotCount: 10_000,
   catchUpEntries: 5_000,
   quotaBytes: QUOTA_BYTES_DEFAULT,

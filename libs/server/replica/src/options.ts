@@ -26,6 +26,10 @@ export interface ReplicaOptions {
   readonly tickMs: number;
   readonly electionTicks: number;
   readonly preVote: boolean;
+  /** Leadership moves to the healthy voter with the highest priority. */
+  readonly leaderPriority: number;
+  /** How long priorities are suspended after a requested transfer. Defaults to 5 minutes. */
+  readonly manualLeaderHoldMs?: number;
   /** The maximum size of an entry, including its header. */
   readonly requestBytesMax: number;
   /** The number of applied entries that the log retains for lagging followers. */

@@ -16,6 +16,7 @@ import { ApplyEffects } from './apply/apply-effects.js';
 import { ApplyLoop } from './apply/apply-loop.js';
 import { MembershipSync } from './membership/configuration.js';
 import { EntryTraces } from './telemetry/entry-traces.js';
+import { DiskMeter } from './leadership/disk-meter.js';
 import { LeaderRole } from './leadership/leader-role.js';
 import { Leadership } from './leadership/leadership.js';
 import { createLogRetention, type LogRetention } from './snapshots/log-retention.js';
@@ -82,6 +83,7 @@ export class Replica implements ReplicaView {
   readonly #publisher: MemberPublisher;
   readonly #waiters = new AppliedWaiters(this.#timers);
   readonly #role: LeaderRole;
+  readonly disk: DiskMeter;
 
   readonly #configuration: MembershipSync;
   #stopped = false;
@@ -97,6 +99,7 @@ export class Replica implements ReplicaView {
     this.watches = ports.watches;
     this.electionMs = options.electionTicks * options.tickMs;
     this.clock = ports.clock;
+    this.disk = new DiskMeter(ports.log);
     this.#leadership = new Leadership(options.memberId, ports.probe);
     this.#raft = newRaft(options, ports, this.slots, (message) => this.#fatal(message));
     this.#pollScheduler = new PollScheduler(options.tickMs, this.#raft, this.timeline, this.nowMs);
@@ -145,6 +148,8 @@ export class Replica implements ReplicaView {
       ...shared,
       replica: this,
       leadership: this.#leadership,
+      disk: this.disk,
+      isPublished: () => this.published,
       proposer: this.#proposer,
       reads: this.#reads,
     });
@@ -173,7 +178,8 @@ export class Replica implements ReplicaView {
       },
       {
         softState: (state) => this.#role.update(state),
-        written: (ms) => this.#role.transfer.slowDisk.recordWrite(ms),
+        written: () => this.disk.appended(),
+        outgoing: (message) => this.#role.placement.outgoing(message),
         installed: () => effects.snapshotInstalled(),
         fatal,
       },
@@ -257,6 +263,7 @@ export class Replica implements ReplicaView {
     this.#pollScheduler.beforeMessages(messages, this.nowMs);
     for (const message of messages) {
       this.#raft.step(message, this.slots.snapshotOf(message));
+      this.#role.placement.incoming(from, message);
     }
     this.#driver.wake();
   }
@@ -285,6 +292,7 @@ export class Replica implements ReplicaView {
     if (this.#stopped) return;
     const nowMs = this.nowMs;
     this.timeline.polled(nowMs);
+    this.disk.poll(nowMs, this.#driver.isWriting);
     this.#ports.log.tick(nowMs);
     const lateMs = this.#pollScheduler.advance(nowMs);
     if (this.isLeader) reportLateHeartbeat(this.#ports.probe, this, this.#options.tickMs, lateMs);
@@ -342,7 +350,7 @@ export class Replica implements ReplicaView {
   }
 
   transferLeader(to: bigint, timeoutMs: number, done: ReplicaDone): void {
-    this.#role.transfer.transferTo(to, timeoutMs, done);
+    this.#role.placement.moveLeader(to, timeoutMs, done);
   }
 
   whenApplied(index: Index, timeoutMs: number, done: (ok: boolean) => void): Cancel {
@@ -386,13 +394,9 @@ export class Replica implements ReplicaView {
     this.#writer.space.free(done);
   }
 
-  /**
-   * Transfers leadership, if this member has it, to the most up-to-date voter before a shutdown.
-   */
+  /** Call this before a shutdown. Transfers leadership, if this member has it. */
   handOver(timeoutMs: number, done: () => void): void {
-    const to = this.#role.transfer.bestTransferee();
-    if (to === 0n) return done();
-    this.#role.transfer.transferTo(to, timeoutMs, () => done());
+    this.#role.placement.handOver(timeoutMs, done);
     this.#driver.drain();
   }
 

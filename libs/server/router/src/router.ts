@@ -220,6 +220,7 @@ export class Router implements CallHandler {
     const { probe, members } = this.#context;
     probe.gauge('conclave_router_open_calls', this.#openCalls);
     probe.gauge('conclave_router_links', members.linkCount);
+    probe.gauge('conclave_router_slow_members', members.slowCount);
   }
 
   #retryWaiting(): void {

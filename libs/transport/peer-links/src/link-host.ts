@@ -22,7 +22,8 @@ export interface LinkHostPorts extends LinkPorts {
 export class LinkHost {
   readonly #options: LinkOptions;
   readonly #ports: LinkHostPorts;
-  readonly #links = new Set<MuxServer>();
+  /** The protocol version of each link. */
+  readonly #links = new Map<MuxServer, number>();
   readonly #toGateways: ProbeSeries;
   /** Null while there are no links. */
   #beat: Beat | null = null;
@@ -49,10 +50,10 @@ export class LinkHost {
       LINK_CALLS_PORTS,
     );
     if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) link.allowUnary();
-    this.#links.add(link);
+    this.#links.set(link, socket.linkVersion);
     const { clock } = this.#ports;
     this.#beat ??= startBeat(clock, this.#options.reportMs, () => this.#heartbeat());
-    link.pushMembers(this.#ports.members());
+    link.pushMembers(forVersion(this.#ports.members(), socket.linkVersion));
     return link;
   }
 
@@ -75,11 +76,15 @@ export class LinkHost {
   }
 
   #broadcast(frame: MembersFrame): void {
-    for (const link of this.#links) link.pushMembers(frame);
+    for (const [link, version] of this.#links) link.pushMembers(forVersion(frame, version));
   }
 
   close(reason: string): void {
     this.#beat?.stop();
-    for (const link of [...this.#links]) link.close(reason);
+    for (const link of [...this.#links.keys()]) link.close(reason);
   }
+}
+
+function forVersion(frame: MembersFrame, version: number): MembersFrame {
+  return version >= LinkVersion.STATE_FILES ? frame : { ...frame, diskLatencyMs: 0 };
 }

@@ -1,7 +1,15 @@
 import type { AddressInfo } from 'node:net';
-import { type Hello, encodeLinkFrames, memberHello } from '@conclave/wire';
+import { Status, rejectCall } from '@conclave/base';
+import {
+  type Hello,
+  type LinkFrame,
+  decodeLinkFrames,
+  encodeLinkFrames,
+  memberHello,
+} from '@conclave/wire';
 import { WebSocket, WebSocketServer } from 'ws';
 import { Dialer } from './dialer.js';
+import { LinkHost } from './link-host.js';
 import { LinkServer } from './link-server.js';
 import { LINK_VERSION_HEADER } from './link-version.js';
 import { Loopback, TEST_OPTIONS, identity, testPorts, until } from './testing/loopback.js';
@@ -80,3 +88,43 @@ test.each(CASES)('a dialer uses version $version with $other', async (expected) 
   await until(() => versions.length > 0);
   expect([offered, versions]).toEqual(['3', [version]]);
 });
+
+test.each([
+  { header: '2', diskLatencyMs: undefined },
+  { header: '3', diskLatencyMs: 200 },
+])(
+  'version $header receives the disk latency $diskLatencyMs',
+  async ({ header, diskLatencyMs }) => {
+    const state = { term: 1, leaderId: 1n, appliedTerm: 1, appliedIndex: 1, members: [] };
+    const host = new LinkHost(TEST_OPTIONS, {
+      ...testPorts(),
+      handler: { open: (call) => rejectCall(call, Status.UNIMPLEMENTED, '') },
+      members: () => ({ type: 'members', ...state, diskLatencyMs: 200 }),
+    });
+    const server = new LinkServer(TEST_OPTIONS, {
+      ...testPorts(),
+      identity: () => identity(1n),
+      admit: (_hello, _path, done) => done(null),
+      accepted: (socket, hello, _path, peer) => host.accepted(socket, hello, peer),
+    });
+    const loopback = new Loopback(() => server);
+    cleanups.push(
+      () => loopback.close(),
+      () => server.close('test finished'),
+      () => host.close('test finished'),
+    );
+    await loopback.listen();
+    const headers = { [LINK_VERSION_HEADER]: header };
+    const ws = new WebSocket(`ws://127.0.0.1:${loopback.port}/link`, { headers });
+    const reports: LinkFrame[] = [];
+    ws.on('error', () => {});
+    ws.on('message', (bytes: Buffer) => {
+      reports.push(...decodeLinkFrames(bytes).filter(({ type }) => type === 'members'));
+    });
+    ws.on('open', () => ws.send(encodeLinkFrames([memberHello(identity(2n), 1n)])));
+    // The first report is sent on connect, and the second as a heartbeat.
+    await until(() => reports.length >= 2);
+    for (const report of reports)
+      expect(report).toEqual({ type: 'members', ...state, diskLatencyMs });
+  },
+);

@@ -122,6 +122,13 @@ export const CLUSTERING = defineFlags([
     'Use the Raft pre-vote phase, which prevents a rejoining member from disrupting the cluster.',
   ],
   [
+    'leader-priority',
+    'uint',
+    DEFAULTS.leaderPriority,
+    'Preference for this member as the leader, from 0 to 1000. Leadership moves to the ' +
+      'healthy, caught-up voting member with the highest priority.',
+  ],
+  [
     'auto-compaction-mode',
     'string',
     'periodic',

@@ -236,6 +236,7 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
       appliedTerm: replica?.machine.appliedTerm ?? 0,
       appliedIndex: replica?.machine.appliedIndex ?? 0,
       members,
+      diskLatencyMs: replica?.disk.latencyMs ?? 0,
     };
   }
 

@@ -10,6 +10,8 @@ import { saveWatermarks } from '../raft/watermarks.js';
 import { Proposer } from '../proposals/proposer.js';
 import { ReadQueue } from '../reads/read-queue.js';
 import { SlotTable } from '../raft/slot-table.js';
+import type { DiskMeter } from './disk-meter.js';
+import { LeaderPlacement } from './placement.js';
 import { LeadershipTransfer } from './transfer.js';
 import type { ReplicaView } from '../types.js';
 
@@ -20,6 +22,8 @@ export interface LeaderRoleParts {
   readonly leadership: Leadership;
   readonly proposer: Proposer;
   readonly reads: ReadQueue;
+  readonly disk: DiskMeter;
+  readonly isPublished: () => boolean;
   /** Schedules a drain of Raft's output. */
   readonly wake: () => void;
 }
@@ -27,7 +31,7 @@ export interface LeaderRoleParts {
 /** Reacts to changes of leadership, and runs the work that only the leader does. */
 export class LeaderRole {
   readonly primacy: LeasePrimacy;
-  readonly transfer: LeadershipTransfer;
+  readonly placement: LeaderPlacement;
   readonly #ports: ReplicaPorts;
   readonly #parts: LeaderRoleParts;
   readonly #grace: LeaseGrace;
@@ -43,11 +47,12 @@ export class LeaderRole {
       replica.electionMs,
       options.leaseCheckpointMs,
     );
-    this.transfer = new LeadershipTransfer(options, {
+    const transfer = new LeadershipTransfer(options.memberId, {
       ...parts,
       probe: ports.probe,
       after: (delayMs, task) => replica.after(delayMs, task),
     });
+    this.placement = new LeaderPlacement(options, { ...parts, probe: ports.probe, transfer });
     this.#grace = new LeaseGrace(replica.electionMs, 2 * options.tickMs, replica.nowMs);
     this.#duties = new LeaderDuties(
       {
@@ -73,7 +78,7 @@ export class LeaderRole {
     if (!isLeader && wasLeader) {
       this.primacy.follow();
       this.#duties.stop();
-      this.transfer.slowDisk.reset();
+      this.placement.stepDown();
       // These reads wait for entries that this member cannot apply.
       if (raft.isDiskStalled) reads.failAll('leader-changed');
     }
@@ -97,10 +102,10 @@ export class LeaderRole {
 
   poll(nowMs: number): void {
     const { replica, raft } = this.#parts;
+    this.placement.poll(nowMs);
     // Raft may have stepped down since the last drain, and an expiry must never carry the next
     // leader's term.
     if (!replica.isLeader || !raft.isLeader) return;
     if (replica.machine.appliedTerm === raft.term) this.#duties.poll(nowMs, raft.term);
-    this.transfer.pollSlowDisk(nowMs);
   }
 }

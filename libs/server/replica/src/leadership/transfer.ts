@@ -1,13 +1,10 @@
 import { hexId, type Probe } from '@conclave/base';
-import type { PeerProgress, RawNode } from '@conclave/raft';
+import type { RawNode } from '@conclave/raft';
 import type { Leadership } from './leadership.js';
-import type { ReplicaOptions } from '../options.js';
 import type { SlotTable } from '../raft/slot-table.js';
-import { SlowDiskDetector } from './slow-disk.js';
 import type { Cancel, ReplicaDone } from '../types.js';
 
-/** A leader transfers leadership if its disk is slow for this many consecutive seconds. */
-const SLOW_DISK_SECONDS = 10;
+export type TransferReason = 'requested' | 'shutdown' | 'slow-disk' | 'priority';
 
 export interface LeadershipTransferPorts {
   readonly raft: RawNode;
@@ -19,33 +16,42 @@ export interface LeadershipTransferPorts {
   wake(): void;
 }
 
-/** Transfers leadership on request, before a shutdown, or because the leader's disk is slow. */
+/** Performs leadership transfers. `LeaderPlacement` decides when, and to which member. */
 export class LeadershipTransfer {
-  readonly slowDisk: SlowDiskDetector;
-  readonly #options: ReplicaOptions;
+  readonly #memberId: bigint;
   readonly #ports: LeadershipTransferPorts;
 
-  constructor(options: ReplicaOptions, ports: LeadershipTransferPorts) {
-    this.#options = options;
+  constructor(memberId: bigint, ports: LeadershipTransferPorts) {
+    this.#memberId = memberId;
     this.#ports = ports;
-    this.slowDisk = new SlowDiskDetector({ limitMs: options.tickMs, windows: SLOW_DISK_SECONDS });
   }
 
   /**
    * Transfers leadership to `to` (thesis 3.10), and waits up to `timeoutMs` for it to lead. A
-   * follower can only request a transfer to itself.
+   * follower can only request a transfer to itself. Returns false if the request was rejected.
    */
-  transferTo(to: bigint, timeoutMs: number, done: ReplicaDone): void {
-    const { raft, slots, leadership } = this.#ports;
-    if (leadership.isLeader && to === this.#options.memberId) return done(null);
+  transferTo(to: bigint, reason: TransferReason, timeoutMs: number, done: ReplicaDone): boolean {
+    const { raft, slots, leadership, probe } = this.#ports;
+    if (leadership.isLeader && to === this.#memberId) {
+      done(null);
+      return true;
+    }
     const result = raft.transferLeader(slots.slotOf(to));
-    if (result === 'not-leader') return done('not-leader');
-    if (result === 'unknown' || result === 'learner') return done('bad-transferee');
+    if (result === 'not-leader' || result === 'unknown' || result === 'learner') {
+      done(result === 'not-leader' ? result : 'bad-transferee');
+      return false;
+    }
+    probe.count('conclave_leader_transfers_total', 1, { reason });
     let cancelTimer: Cancel = () => undefined;
     const stopListening = leadership.onChange(() => {
       if (leadership.leaderId !== to) return;
       cancelTimer();
       stopListening();
+      probe.log('info', 'leadership transfer finished', {
+        'local-member-id': hexId(this.#memberId),
+        'new-leader-member-id': hexId(to),
+        reason,
+      });
       done(null);
     });
     cancelTimer = this.#ports.after(timeoutMs, () => {
@@ -53,32 +59,17 @@ export class LeadershipTransfer {
       done('transfer-timeout');
     });
     this.#ports.wake();
+    return true;
   }
 
-  /** Every write waits for the leader's disk, so a leader with a slow one transfers leadership. */
-  pollSlowDisk(nowMs: number): void {
-    if (!this.slowDisk.poll(nowMs)) return;
-    const { tickMs, electionTicks } = this.#options;
-    const to = this.bestTransferee();
-    if (to === 0n) return;
-    const fields = { to: hexId(to), 'slower-than': `${tickMs}ms` };
-    this.#ports.probe.log('warn', 'transferring leadership because the disk is slow', fields);
-    this.transferTo(to, electionTicks * tickMs, () => undefined);
-  }
-
-  /**
-   * Returns the most up-to-date active voter, or 0n if there is none or this member is not the
-   * leader.
-   */
-  bestTransferee(): bigint {
-    const { raft, slots, leadership } = this.#ports;
-    if (!leadership.isLeader) return 0n;
-    let best: PeerProgress | null = null;
-    for (const progress of raft.status().progress) {
-      if (progress.learner || !progress.recentActive) continue;
-      if (slots.idOf(progress.slot) === this.#options.memberId) continue;
-      if (best === null || progress.match > best.match) best = progress;
-    }
-    return best === null ? 0n : slots.idOf(best.slot);
+  /** Returns the other active voters, the most up-to-date first. Empty on a follower. */
+  activeVoters(): bigint[] {
+    const { raft, slots } = this.#ports;
+    return raft
+      .status()
+      .progress.filter(({ learner, recentActive }) => !learner && recentActive)
+      .sort((a, b) => b.match - a.match)
+      .map(({ slot }) => slots.idOf(slot))
+      .filter((id) => id !== this.#memberId);
   }
 }

@@ -6,16 +6,24 @@ import type { SlotTable } from './slot-table.js';
 export class Outbox {
   readonly #slots: SlotTable;
   readonly #transport: PeerTransport;
+  readonly #annotate: (message: RaftMessage) => RaftMessage;
   /** By slot. */
   readonly #messages = new Map<number, RaftMessage[]>();
 
-  constructor(slots: SlotTable, transport: PeerTransport) {
+  /** `annotate` returns the message to send in place of its argument. */
+  constructor(
+    slots: SlotTable,
+    transport: PeerTransport,
+    annotate: (message: RaftMessage) => RaftMessage,
+  ) {
     this.#slots = slots;
     this.#transport = transport;
+    this.#annotate = annotate;
   }
 
   add(messages: readonly RaftMessage[]): void {
-    for (const message of messages) {
+    for (const original of messages) {
+      const message = this.#annotate(original);
       const queue = this.#messages.get(message.to);
       if (queue) queue.push(message);
       else this.#messages.set(message.to, [message]);

@@ -1,6 +1,6 @@
 import type { Index } from '@conclave/base';
 import type { RaftAppend, RawNode, Ready, SlotSnapshotMeta, SoftState } from '@conclave/raft';
-import type { Entry, SnapshotMeta } from '@conclave/wire';
+import type { Entry, RaftMessage, SnapshotMeta } from '@conclave/wire';
 import type { ApplyLoop } from '../apply/apply-loop.js';
 import type { EntryTraces } from '../telemetry/entry-traces.js';
 import type { LogRetention } from '../snapshots/log-retention.js';
@@ -32,8 +32,10 @@ export interface RaftDriverParts {
 
 export interface RaftDriverEvents {
   softState(state: SoftState): void;
-  /** Called when a log write with entries became durable, with its duration. */
-  written(ms: number): void;
+  /** Called when an append became durable. */
+  written(): void;
+  /** Returns the message to send in place of `message`. */
+  outgoing(message: RaftMessage): RaftMessage;
   /** Called after a snapshot replaced the state. */
   installed(): void;
   fatal(message: string): void;
@@ -63,12 +65,16 @@ export class RaftDriver {
     this.#ports = ports;
     this.#parts = parts;
     this.#events = events;
-    this.#outbox = new Outbox(parts.slots, ports.transport);
+    this.#outbox = new Outbox(parts.slots, ports.transport, (m) => events.outgoing(m));
     this.#installer = new SnapshotInstaller(ports, parts.apply, parts.writer);
   }
 
   get installing(): boolean {
     return this.#installer.running;
+  }
+
+  get isWriting(): boolean {
+    return this.#appendsInFlight > 0;
   }
 
   /** Makes the driver ignore all later completions. */
@@ -155,8 +161,8 @@ export class RaftDriver {
         probe.observe('etcd_disk_wal_write_duration_seconds', ms / 1_000);
         probe.gauge('etcd_disk_wal_write_bytes_total', log.writtenBytes);
         if (ms > SLOW_SYNC_MS) reportSlowSync(probe, ms, SLOW_SYNC_MS);
-        this.#events.written(ms);
       }
+      this.#events.written();
       this.#appended(append);
       let next = append.sequence + 1;
       while (this.#messageOnlyAppends[0]?.sequence === next) {

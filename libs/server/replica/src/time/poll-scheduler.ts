@@ -7,7 +7,7 @@ import type { RawNode } from '@conclave/raft';
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import type { LatencyTimeline } from '../telemetry/timeline.js';
 
-const POLL_MS = 10;
+export const POLL_MS = 10;
 const QUIET_MS = 1_000;
 
 export class PollScheduler {

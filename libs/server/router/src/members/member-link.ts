@@ -25,6 +25,11 @@ export interface LinkEntry extends MemberLink {
   revision: number;
   /** When the member lost its leader, or -1 if it has one. */
   leaderlessMs: number;
+  diskLatencyMs: number;
+  /** Whether the member is avoided because of its disk. See `slow-members.ts`. */
+  isSlow: boolean;
+  /** When the reports last agreed with `isSlow`. */
+  slowConfirmedMs: number;
   /** The calls on this link, except for the balanced reads in `reads`. */
   readonly users: Set<LinkUser>;
   readonly reads: MemberReads;

@@ -3,7 +3,8 @@
  *
  * A link is healthy if its member has reported recently and knows a leader. Members report every
  * few hundred milliseconds, so a member that lost its quorum reports no leader, and a partitioned
- * member becomes silent.
+ * member becomes silent. A healthy member with a slow disk serves only the calls that go to the
+ * leader, or for which no other member qualifies.
  *
  * If this process's event loop stalls, the duration of the stall is added to every timestamp, so
  * that it does not count as silence.
@@ -12,9 +13,10 @@ import { assert } from '@conclave/base';
 import type { LinkMember, MembersFrame, MethodTarget } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import { type LinkEntry, type LinkUser, type MemberLink, MemberReads } from './member-link.js';
+import { markSlowMembers } from './slow-members.js';
 
 /** A member's report. An empty `members` means that the list is unchanged. */
-export type MemberReport = Pick<MembersFrame, 'leaderId' | 'term' | 'members'>;
+export type MemberReport = Pick<MembersFrame, 'leaderId' | 'term' | 'members' | 'diskLatencyMs'>;
 
 export class MemberTable {
   readonly #options: RouterOptions;
@@ -36,6 +38,10 @@ export class MemberTable {
     return this.#links.size;
   }
 
+  get slowCount(): number {
+    return [...this.#links.values()].filter((e) => e.isSlow).length;
+  }
+
   /** The term of the newest reported leader, or 0 before the first report. */
   get leaderTerm(): number {
     return this.#leaderTerm;
@@ -53,6 +59,9 @@ export class MemberTable {
       learner: this.#learners.has(link.memberId),
       revision: 0,
       leaderlessMs: nowMs,
+      diskLatencyMs: 0,
+      isSlow: false,
+      slowConfirmedMs: nowMs,
       users: new Set(),
       reads: new MemberReads(),
     });
@@ -74,6 +83,7 @@ export class MemberTable {
     const changed = entry.leaderId !== report.leaderId;
     entry.lastReportMs = nowMs;
     entry.term = report.term;
+    entry.diskLatencyMs = report.diskLatencyMs ?? 0;
     entry.leaderId = report.leaderId;
     if (report.leaderId !== 0n) entry.leaderlessMs = -1;
     else if (entry.leaderlessMs < 0) entry.leaderlessMs = nowMs;
@@ -104,11 +114,16 @@ export class MemberTable {
     if (gapMs > 0) {
       for (const e of this.#links.values()) {
         e.lastReportMs += gapMs;
+        e.slowConfirmedMs += gapMs;
         if (e.leaderlessMs >= 0) e.leaderlessMs += gapMs;
       }
       if (this.#noLeaderSinceMs >= 0) this.#noLeaderSinceMs += gapMs;
       if (this.#noLinkSinceMs >= 0) this.#noLinkSinceMs += gapMs;
     }
+    markSlowMembers(
+      this.reachable(nowMs).filter((e) => this.isHealthy(e, nowMs)),
+      nowMs,
+    );
     this.#updateLeaderState(nowMs);
   }
 
@@ -119,7 +134,9 @@ export class MemberTable {
   suspectUsers(nowMs: number): LinkUser[] {
     const out: LinkUser[] = [];
     for (const e of this.#links.values()) {
-      if (!this.isSuspect(e, nowMs)) continue;
+      // Writes and keepalives stay with a slow leader, which soon transfers leadership.
+      const isSlowFollower = e.isSlow && e.leaderId !== e.memberId;
+      if (!isSlowFollower && !this.isSuspect(e, nowMs)) continue;
       for (const user of e.users) out.push(user);
       for (const { users } of e.reads.batches) for (const user of users) out.push(user);
     }
@@ -181,7 +198,7 @@ export class MemberTable {
 
   /**
    * Returns the next link in round-robin order whose member has reached `revision`. Unless
-   * `healthyOnly` is set, a member without a leader also qualifies.
+   * `healthyOnly` is set, a member without a leader also qualifies. A slow member is the last resort.
    */
   #pickRoundRobin(
     avoid: number,
@@ -189,20 +206,22 @@ export class MemberTable {
     healthyOnly: boolean,
     revision = 0,
   ): LinkEntry | null {
-    const n = this.#links.size;
-    if (n === 0) return null;
-    const start = this.#round++ % n;
+    let n = 0;
+    for (const e of this.#links.values()) if (!e.isSlow) n++;
+    const start = this.#round++ % Math.max(1, n);
     let found: LinkEntry | null = null;
+    let slow: LinkEntry | null = null;
     let at = 0;
     for (const e of this.#links.values()) {
-      const here = at++;
+      const here = e.isSlow ? -1 : at++;
       if (e.linkId === avoid || e.learner || e.revision < revision) continue;
       if (healthyOnly ? !this.isHealthy(e, nowMs) : nowMs - e.lastReportMs > this.#options.silentMs)
         continue;
       if (here >= start) return e;
-      found ??= e;
+      if (e.isSlow) slow ??= e;
+      else found ??= e;
     }
-    return found;
+    return found ?? slow;
   }
 
   #pickFallback(target: MethodTarget, avoid: number, nowMs: number): LinkEntry | null {

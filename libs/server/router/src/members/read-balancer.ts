@@ -5,6 +5,7 @@
  *
  * Under light load the leader serves all reads, because a ReadIndex request costs it as much as
  * dozens of reads. Under heavy load, each batch goes to the member with the fewest pending batches.
+ * A member with a slow disk receives none, because a read waits until it has applied the log.
  *
  * A follower may be partitioned from a leader that the gateway can reach. If a follower completes
  * no read during a tick, it is probed with a request that needs the leader. If the probe times out,
@@ -56,16 +57,18 @@ export class ReadBalancer {
   #choose(leader: LinkEntry, nowMs: number): LinkEntry {
     const followers = this.#table.reachable(nowMs).filter((entry) => {
       const isLed = entry !== leader && entry.leaderId === leader.memberId;
-      return isLed && !this.#isStuck(entry);
+      return isLed && !entry.isSlow && !this.#isStuck(entry);
     });
     const count = followers.reduce((sum, { reads }) => sum + reads.count(), leader.reads.count());
     // A stalled leader also counts as loaded, because a few large ranges can keep it busy.
-    if (count < this.#options.readsAtLeader && !leader.reads.isStalled) return leader;
+    const isLight = count < this.#options.readsAtLeader && !leader.reads.isStalled;
+    if (isLight && !leader.isSlow) return leader;
+    const first = leader.isSlow ? (followers[0] ?? leader) : leader;
     return followers.reduce((best, entry) => {
       const [{ batches, lastBatchMs }, least] = [entry.reads, best.reads];
       const order = batches.size - least.batches.size || lastBatchMs - least.lastBatchMs;
       return order < 0 ? entry : best;
-    }, leader);
+    }, first);
   }
 
   #isStuck({ reads }: LinkEntry): boolean {

@@ -1,0 +1,184 @@
+/**
+ * Leader placement (ADR 19). A follower reports its state in its heartbeat responses. The leader
+ * collects the reports, determines which voters could lead, and performs the transfers that
+ * `PlacementPolicy` decides on. A member of an older release sends no reports, so it receives
+ * leadership only on request or at a shutdown.
+ */
+import { hexId, type Index, type Probe, type Term } from '@conclave/base';
+import type { RawNode } from '@conclave/raft';
+import type { RaftMessage } from '@conclave/wire';
+import type { ReplicaOptions } from '../options.js';
+import type { ReplicaDone, ReplicaView } from '../types.js';
+import type { DiskMeter } from './disk-meter.js';
+import { canCarryReport, type FollowerReport, reportOf, withReport } from './follower-report.js';
+import { best, type Candidate, comparableToFastest, PlacementPolicy } from './placement-policy.js';
+import type { LeadershipTransfer } from './transfer.js';
+
+const DECIDE_MS = 100;
+const MANUAL_HOLD_MS = 300_000;
+
+export interface PlacementParts {
+  readonly replica: ReplicaView;
+  readonly raft: RawNode;
+  readonly probe: Probe;
+  readonly disk: DiskMeter;
+  readonly transfer: LeadershipTransfer;
+  readonly isPublished: () => boolean;
+}
+
+interface ReceivedReport {
+  readonly report: FollowerReport;
+  readonly receivedMs: number;
+  readonly isCaughtUp: boolean;
+}
+
+export class LeaderPlacement {
+  readonly #options: ReplicaOptions;
+  readonly #parts: PlacementParts;
+  readonly #policy: PlacementPolicy;
+  /** The reports of the last election timeout, by member ID. Empty unless this member leads. */
+  readonly #reports = new Map<bigint, ReceivedReport>();
+  /** The last transfer that an operator requested from this member, and the term at that time. */
+  #hold: { readonly to: bigint; readonly term: Term; readonly endMs: number } | null = null;
+  /** A follower is caught up if it has applied this earlier commit index. */
+  #caughtUpIndex: Index = 0;
+  #nextCaughtUp = { index: 0, dueMs: 0 };
+  #reportedMs = Number.NEGATIVE_INFINITY;
+  #decidedMs = Number.NEGATIVE_INFINITY;
+  #isStopping = false;
+
+  constructor(options: ReplicaOptions, parts: PlacementParts) {
+    this.#options = options;
+    this.#parts = parts;
+    this.#policy = new PlacementPolicy(options.leaderPriority);
+    parts.probe.gauge('conclave_leader_priority', options.leaderPriority);
+  }
+
+  /** Adds this member's report to a heartbeat response, at most twice per heartbeat interval. */
+  outgoing(message: RaftMessage): RaftMessage {
+    if (!canCarryReport(message)) return message;
+    const { replica, disk, isPublished } = this.#parts;
+    const { nowMs } = replica;
+    if (nowMs - this.#reportedMs < this.#options.tickMs / 2) return message;
+    this.#reportedMs = nowMs;
+    return withReport(message, {
+      priority: this.#policy.claimedPriority(nowMs),
+      diskLatencyMs: disk.latencyMs,
+      appliedIndex: replica.appliedIndex,
+      connectedVoters: this.#connectedVoters(),
+      canLead: isPublished() && !this.#isStopping && !replica.isDiskStalled,
+      holdsLeader: this.#hold?.to === replica.leaderId,
+    });
+  }
+
+  /** Records the report in a message, if it has one. */
+  incoming(from: bigint, message: RaftMessage): void {
+    const report = reportOf(message);
+    const { replica, raft } = this.#parts;
+    if (report === null || !raft.isLeader || message.term !== raft.term) return;
+    const isCaughtUp = report.appliedIndex >= this.#caughtUpIndex;
+    this.#reports.set(from, { report, receivedMs: replica.nowMs, isCaughtUp });
+  }
+
+  /** Transfers leadership on an operator's request, and suspends priorities for a while. */
+  moveLeader(to: bigint, timeoutMs: number, done: ReplicaDone): void {
+    const { replica, transfer } = this.#parts;
+    const endMs = replica.nowMs + (this.#options.manualLeaderHoldMs ?? MANUAL_HOLD_MS);
+    const hold = { to, term: replica.term, endMs };
+    if (transfer.transferTo(to, 'requested', timeoutMs, done)) this.#hold = hold;
+  }
+
+  /** Stops being a candidate, and transfers leadership if this member has it. */
+  handOver(timeoutMs: number, done: () => void): void {
+    this.#isStopping = true;
+    const { transfer } = this.#parts;
+    const voters = transfer.activeVoters();
+    const to = best(comparableToFastest(this.#candidates(voters)))?.id ?? voters[0];
+    if (to === undefined) return done();
+    transfer.transferTo(to, 'shutdown', timeoutMs, () => done());
+  }
+
+  /** Call this on every poll, in any role. */
+  poll(nowMs: number): void {
+    const elapsedMs = nowMs - this.#decidedMs;
+    if (elapsedMs < DECIDE_MS) return;
+    this.#decidedMs = nowMs;
+    const { replica, raft, probe, disk } = this.#parts;
+    probe.gauge('conclave_disk_write_latency_seconds', disk.latencyMs / 1_000);
+    this.#expire(nowMs);
+    if (nowMs >= this.#nextCaughtUp.dueMs) {
+      this.#caughtUpIndex = this.#nextCaughtUp.index;
+      this.#nextCaughtUp = { index: raft.commit, dueMs: nowMs + replica.electionMs / 2 };
+    }
+    // Nothing was observed while this process was paused.
+    if (elapsedMs > DECIDE_MS + replica.electionMs) this.#policy.reset();
+    if (raft.isLeader && !this.#isStopping) this.#decide(nowMs);
+  }
+
+  /** Call this when the member stops leading. */
+  stepDown(): void {
+    this.#reports.clear();
+    this.#policy.reset();
+  }
+
+  #expire(nowMs: number): void {
+    const { leaderId, term, electionMs } = this.#parts.replica;
+    for (const [id, { receivedMs }] of this.#reports) {
+      if (nowMs - receivedMs > electionMs) this.#reports.delete(id);
+    }
+    if (this.#hold === null) return;
+    // In the first term after the request, `leaderId` may still be the previous leader.
+    const isReplaced = term > this.#hold.term + 1 && leaderId !== 0n && leaderId !== this.#hold.to;
+    if (isReplaced || nowMs >= this.#hold.endMs) this.#hold = null;
+  }
+
+  #decide(nowMs: number): void {
+    const { replica, raft, probe, disk, transfer } = this.#parts;
+    if (raft.status().leadTransferee !== 0) return this.#policy.reset();
+    const { latencyMs, slowWrites } = disk;
+    const decision = this.#policy.decide(nowMs, {
+      diskLatencyMs: latencyMs,
+      slowWrites,
+      isHeld:
+        this.#hold?.to === replica.memberId ||
+        [...this.#reports.values()].some(({ report }) => report.holdsLeader),
+      candidates: this.#candidates(replica.machine.confState.voters),
+    });
+    if (decision === null) return;
+    const { to, reason } = decision;
+    if (reason === 'slow-disk') {
+      probe.log('warn', 'transferring leadership because the disk is slow', {
+        to: hexId(to.id),
+        'disk-latency': `${latencyMs}ms`,
+        'transferee-disk-latency': `${to.diskLatencyMs}ms`,
+      });
+    } else {
+      probe.log('info', 'transferring leadership to a member with a higher priority', {
+        to: hexId(to.id),
+        priority: this.#options.leaderPriority,
+        'transferee-priority': to.priority,
+      });
+    }
+    transfer.transferTo(to.id, reason, replica.electionMs, () => undefined);
+  }
+
+  /** Returns those of `voters` that could lead, in the same order. */
+  #candidates(voters: readonly bigint[]): Candidate[] {
+    const connectedVoters = this.#connectedVoters();
+    const candidates: Candidate[] = [];
+    for (const id of voters) {
+      const received = this.#reports.get(id);
+      if (received?.isCaughtUp !== true || !this.#parts.replica.isConnected(id)) continue;
+      const { report } = received;
+      // In a partial partition, a leader with fewer connections would cut off a member.
+      if (!report.canLead || report.connectedVoters < connectedVoters) continue;
+      candidates.push({ id, priority: report.priority, diskLatencyMs: report.diskLatencyMs });
+    }
+    return candidates;
+  }
+
+  #connectedVoters(): number {
+    const { replica } = this.#parts;
+    return replica.machine.confState.voters.filter((id) => replica.isConnected(id)).length;
+  }
+}
