@@ -1,11 +1,4 @@
 // The simulator's command line. See docs/internals/testing.md.
-//   npm run sim -- --seeds 1000 --from 1        run a range; exit 0 only if all seeds pass
-//   npm run sim -- --seeds 500 --fresh          run seeds derived from the current commit
-//   npm run sim -- --seed 7 --hash              print the trace hash of one seed
-//   npm run sim -- --seed 7 --until 900 --trace print a trace
-//   npm run sim -- --seed 7 --shrink            reduce a failure to a regression script
-//   npm run sim -- --script FILE [--trace]      replay a script (level 2 names start with l2-)
-//   npm run sim -- ... --mutant 11              run with a mutant applied
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { createRequire } from 'node:module';
@@ -17,8 +10,34 @@ import { MUTANTS } from './mutants/index.mjs';
 import { lineCoverage } from './line-coverage.mjs';
 import { runSeeds } from './pool.mjs';
 
+const USAGE = `Usage: npm run sim -- [FLAGS]
+
+Runs a range of seeds, or one scenario. Exits with code 0 only if all of them pass.
+
+  --level 1|2           1 simulates Raft and the log, and 2 simulates whole clusters (1)
+  --mutant ID           Apply a mutant from tools/sim/mutants
+  --real-log SHARE      Share of the level 1 scenarios that use the real log, from 0 to 1
+  --duration-ms N       Longest virtual duration of a scenario
+
+A range of seeds:
+  --seeds N             Number of seeds (100)
+  --from N              First seed (1)
+  --fresh               Derive the first seed from the current commit
+  --workers N           Number of seeds that run in parallel (2)
+  --coverage            Report the events that occurred and the lines that never ran
+
+One scenario:
+  --seed N              Run this seed
+  --script FILE         Replay a script; a name that starts with l2- selects level 2
+  --trace               Print a trace
+  --until N             Stop after N events
+  --hash                Print only the hash of the trace
+  --shrink              Reduce a failure to a regression script
+  --name NAME           The name of that script`;
+
 const { values } = parseArgs({
   options: {
+    help: { type: 'boolean', short: 'h' },
     seeds: { type: 'string', default: '100' },
     from: { type: 'string', default: '1' },
     fresh: { type: 'boolean', default: false },
@@ -37,6 +56,10 @@ const { values } = parseArgs({
     mutant: { type: 'string' },
   },
 });
+if (values.help) {
+  console.log(USAGE);
+  process.exit(0);
+}
 
 /** Outcome names, indexed by the simulator's exit code. */
 const OUTCOMES = ['clean', 'crash', 'safety', 'liveness', 'correctness'];
