@@ -1,66 +1,77 @@
 /**
  * Finds the leases that have expired. Only the primary uses it. The leader proposes the expiries,
  * and the state machine revokes the leases when it applies them.
+ *
+ * If more leases expire than the leader can revoke at once, they are reported in order of deadline
+ * plus TTL. A lock with a short TTL therefore overtakes a backlog of longer leases, but a lease that
+ * is overdue by its own TTL is never overtaken by one that expires later.
  */
 import { DeadlineHeap, assertLe } from '@conclave/base';
-import { type Lease, compareDeadlines } from './lease.js';
+import type { Lease } from './lease.js';
 
-/** `rebuild` spreads deadlines at this many leases or more. It is etcd's revoke rate per second. */
-const SPREAD_LEASES_MIN = 1_000;
-/** Maximum deadlines per second after spreading: three quarters of the revoke rate. */
-const SPREAD_PER_SECOND_MAX = 750;
+/** The number of due leases that one call of `expired` examines, which takes about a millisecond. */
+const SCAN_LEASES_MAX = 2_000;
+/** Deleting this many keys costs about as much as the log entry of an expiry. */
+const KEYS_PER_COST_UNIT = 8;
 
 export class LeaseExpiryQueue {
-  readonly #heap = new DeadlineHeap<Lease>();
+  /** Ordered by the time at which a lease must next be examined. */
+  readonly #waiting = new DeadlineHeap<Lease>();
+  /** Leases that have expired and are waiting to be reported. */
+  readonly #overdue = new DeadlineHeap<Lease>();
 
-  /** Replaces the contents with `leases`. It may reorder them and delay their deadlines. */
-  rebuild(leases: Lease[]): void {
-    this.#heap.clear();
-    if (leases.length >= SPREAD_LEASES_MIN) spread(leases);
-    for (const lease of leases) this.#heap.schedule(lease, lease.deadlineMs);
+  has(lease: Lease): boolean {
+    return lease.slot >= 0;
   }
 
   /** A later deadline enters the heap lazily, because most leases are renewed again before it. */
   setDeadline(lease: Lease, deadlineMs: number): void {
+    if (lease.isOverdue) this.remove(lease);
     lease.deadlineMs = deadlineMs;
-    if (lease.slot < 0 || deadlineMs < lease.dueMs) this.#heap.schedule(lease, deadlineMs);
+    if (lease.slot < 0 || deadlineMs < lease.dueMs) this.#waiting.schedule(lease, deadlineMs);
   }
 
   remove(lease: Lease): void {
-    this.#heap.remove(lease);
+    (lease.isOverdue ? this.#overdue : this.#waiting).remove(lease);
+    lease.isOverdue = false;
   }
 
   clear(): void {
-    this.#heap.clear();
+    this.#waiting.clear();
+    this.#overdue.clear();
   }
 
-  /** Returns up to `max` leases that expired by `untilMs`, and requeues each for a retry. */
-  expired(nowMs: number, untilMs: number, max: number, retryMs: number): bigint[] {
+  hasBacklog(untilMs: number): boolean {
+    return this.#overdue.size > 0 || (this.#waiting.peek()?.dueMs ?? Infinity) <= untilMs;
+  }
+
+  /** Returns leases that expired by `untilMs`, and requeues each for a retry. See `Leases.expired`. */
+  expired(nowMs: number, untilMs: number, costMax: number, retryMs: number): bigint[] {
+    this.#scan(untilMs);
     const ids: bigint[] = [];
-    while (ids.length < max) {
-      const lease = this.#heap.peek();
-      if (lease === undefined || lease.dueMs > untilMs) break;
-      if (lease.dueMs < lease.deadlineMs) {
-        this.#heap.schedule(lease, lease.deadlineMs);
-        continue;
-      }
+    for (let cost = 0; cost < costMax;) {
+      const lease = this.#overdue.peek();
+      if (lease === undefined) break;
       assertLe(lease.deadlineMs, nowMs, 'only a lease past its deadline is reported');
       ids.push(lease.id);
-      this.#heap.schedule(lease, nowMs + retryMs);
+      cost += 1 + Math.floor((lease.keys?.size ?? 0) / KEYS_PER_COST_UNIT);
+      this.remove(lease);
+      this.#waiting.schedule(lease, nowMs + retryMs);
     }
     return ids;
   }
-}
 
-/**
- * Delays deadlines, preserving their order, so that at most `SPREAD_PER_SECOND_MAX` fall in any one
- * second.
- */
-function spread(leases: Lease[]): void {
-  leases.sort(compareDeadlines);
-  for (let i = SPREAD_PER_SECOND_MAX; i < leases.length; i++) {
-    const lease = leases[i] as Lease;
-    const floor = (leases[i - SPREAD_PER_SECOND_MAX] as Lease).deadlineMs + 1_000;
-    if (lease.deadlineMs < floor) lease.deadlineMs = floor;
+  #scan(untilMs: number): void {
+    for (let scans = 0; scans < SCAN_LEASES_MAX; scans++) {
+      const lease = this.#waiting.peek();
+      if (lease === undefined || lease.dueMs > untilMs) return;
+      if (lease.deadlineMs > untilMs) {
+        this.#waiting.schedule(lease, lease.deadlineMs);
+        continue;
+      }
+      this.#waiting.remove(lease);
+      lease.isOverdue = true;
+      this.#overdue.schedule(lease, lease.deadlineMs + lease.ttl * 1_000);
+    }
   }
 }

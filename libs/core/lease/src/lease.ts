@@ -7,9 +7,11 @@ export class Lease implements HeapItem {
   readonly ttl: number;
   /** When the lease expires. Valid only on the primary. */
   deadlineMs = 0;
-  /** When `expired` next examines the lease: a current or earlier deadline, or the next retry. */
+  /** The sort key in the expiry queue: a current or earlier deadline, the next retry, or a rank. */
   dueMs = 0;
   slot = -1;
+  /** Selects the heap of the expiry queue that `slot` refers to. */
+  isOverdue = false;
   /** Replicated. See `LeaseView`. */
   checkpointed = 0;
   /** The next scheduled checkpoint on the primary, or null if none was ever scheduled. */

@@ -30,14 +30,23 @@ import type { Checkpoint, GrantResult, LeaseView, Leases, Renewal } from './type
  * an acknowledged renewal.
  *
  * Invariants:
- * - Leases are in the queue exactly while this member is primary. Until a lease has been reported,
- *   it is due no later than its deadline.
+ * - Leases are in the queue only while this member is primary. `promote` does not visit every lease:
+ *   one that is not in the queue yet is adopted before its deadline or its checkpoint is used.
  * - A checkpoint is between 1 and the TTL, or 0 for none.
  * - A key is attached to at most one lease. The store ensures this through `move`.
  */
 
-/** Bounds a scan in which most leases need no checkpoint, as happens after spreading. */
+/** Bounds a scan in which most leases need no checkpoint, as happens after an election. */
 const SCANS_PER_CHECKPOINT = 4;
+/** The number of leases that a new primary adopts per step, which takes about 2 ms. */
+const ADOPTIONS_PER_STEP = 5_000;
+
+/** A promotion whose deadlines have not all been assigned yet. */
+interface Promotion {
+  readonly nowMs: number;
+  readonly extendMs: number;
+  readonly unvisited: Iterator<Lease>;
+}
 
 export interface LessorOptions {
   /**
@@ -62,6 +71,7 @@ export class Lessor implements Leases {
   /** The checkpoint interval. 0 disables checkpoints. */
   #checkpointMs = 0;
   #primary = false;
+  #promotion: Promotion | null = null;
   #enforcedUntilMs = Number.POSITIVE_INFINITY;
 
   constructor(options: LessorOptions) {
@@ -86,6 +96,7 @@ export class Lessor implements Leases {
   /** Sorted by deadline on the primary, and by signed ID elsewhere. O(n log n). */
   ids(): readonly bigint[] {
     const all = [...this.#leases.values()];
+    for (const lease of all) this.#adopt(lease);
     return all.sort(this.#primary ? compareDeadlines : compareIds).map((lease) => lease.id);
   }
 
@@ -94,7 +105,7 @@ export class Lessor implements Leases {
   }
 
   view(id: bigint, nowMs: number): LeaseView | null {
-    const lease = this.#leases.get(id);
+    const lease = this.#get(id);
     if (lease === undefined) return null;
     if (!this.#primary) return new LiveLeaseView(lease, lease.ttl);
     const remaining = Math.floor((lease.deadlineMs - nowMs) / 1_000);
@@ -152,7 +163,7 @@ export class Lessor implements Leases {
   /** `remaining` is clamped to [0, TTL]. */
   checkpoint(id: bigint, remaining: number, measuredIndex: number, index: number): boolean {
     assertLe(measuredIndex, index, 'a checkpoint is measured before it is applied');
-    const lease = this.#leases.get(id);
+    const lease = this.#get(id);
     if (lease === undefined) return false;
     const left = Math.max(0, Math.min(remaining, lease.ttl));
     if (left > 0 && lease.freshIndex > measuredIndex) return false;
@@ -196,17 +207,11 @@ export class Lessor implements Leases {
   promote(nowMs: number, extendMs: number, checkpointMs = 0): void {
     assertLe(0, extendMs, 'extendMs is not negative');
     assertLe(0, checkpointMs, 'checkpointMs is not negative');
+    this.demote();
     this.#primary = true;
-    this.#checkpoints.clear();
     this.#checkpointMs = checkpointMs;
-    const leases = [...this.#leases.values()];
-    for (const lease of leases) {
-      const left = lease.checkpointed === 0 ? lease.ttl : lease.checkpointed;
-      lease.deadlineMs = nowMs + left * 1_000 + extendMs;
-      lease.proposed = false;
-    }
-    this.#expiry.rebuild(leases);
-    for (const lease of leases) this.#scheduleCheckpoint(lease, nowMs);
+    this.#promotion = { nowMs, extendMs, unvisited: this.#leases.values() };
+    this.#continuePromotion();
   }
 
   restart(nowMs: number): void {
@@ -215,6 +220,7 @@ export class Lessor implements Leases {
 
   demote(): void {
     this.#primary = false;
+    this.#promotion = null;
     this.#expiry.clear();
     this.#checkpoints.clear();
   }
@@ -225,7 +231,7 @@ export class Lessor implements Leases {
 
   renew(id: bigint, nowMs: number): Renewal {
     if (!this.#primary) return 'not-primary';
-    const lease = this.#leases.get(id);
+    const lease = this.#get(id);
     if (lease === undefined) return 'not-found';
     if (lease.deadlineMs <= Math.min(nowMs, this.#enforcedUntilMs)) return 'expired';
     if (needsReset(lease)) return 'checkpointed';
@@ -234,14 +240,16 @@ export class Lessor implements Leases {
     return lease.ttl;
   }
 
-  /**
-   * Returns the longest overdue leases first, with ties ordered by ID, or none on a follower. O(k
-   * log n), where k counts the leases reported and those renewed since they were last examined.
-   */
-  expired(nowMs: number, max: number, retryMs: number): readonly bigint[] {
+  expired(nowMs: number, costMax: number, retryMs: number): readonly bigint[] {
     assertLe(1, retryMs, 'retryMs is positive');
     if (!this.#primary) return [];
-    return this.#expiry.expired(nowMs, Math.min(nowMs, this.#enforcedUntilMs), max, retryMs);
+    this.#continuePromotion();
+    return this.#expiry.expired(nowMs, Math.min(nowMs, this.#enforcedUntilMs), costMax, retryMs);
+  }
+
+  hasExpiryBacklog(nowMs: number): boolean {
+    if (this.#promotion !== null) return true;
+    return this.#expiry.hasBacklog(Math.min(nowMs, this.#enforcedUntilMs));
   }
 
   /** O(max log n). The scan is bounded, so an empty result does not mean that none are due. */
@@ -268,8 +276,33 @@ export class Lessor implements Leases {
   }
 
   needsReset(id: bigint): boolean {
-    const lease = this.#leases.get(id);
+    const lease = this.#get(id);
     return lease !== undefined && needsReset(lease);
+  }
+
+  #get(id: bigint): Lease | undefined {
+    const lease = this.#leases.get(id);
+    if (lease !== undefined) this.#adopt(lease);
+    return lease;
+  }
+
+  #continuePromotion(): void {
+    for (let i = 0; i < ADOPTIONS_PER_STEP && this.#promotion !== null; i++) {
+      const next = this.#promotion.unvisited.next();
+      if (next.done === true) this.#promotion = null;
+      else this.#adopt(next.value);
+    }
+  }
+
+  /** Assigns the deadline that follows from the last promotion, unless the lease already has one. */
+  #adopt(lease: Lease): void {
+    if (this.#promotion === null || this.#expiry.has(lease)) return;
+    const { nowMs, extendMs } = this.#promotion;
+    const left = lease.checkpointed === 0 ? lease.ttl : lease.checkpointed;
+    lease.deadlineMs = nowMs + left * 1_000 + extendMs;
+    lease.proposed = false;
+    this.#expiry.setDeadline(lease, lease.deadlineMs);
+    this.#scheduleCheckpoint(lease, nowMs);
   }
 
   /** As in etcd, only a lease that outlives the next interval gets a checkpoint. */

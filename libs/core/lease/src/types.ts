@@ -73,8 +73,14 @@ export interface Leases {
   /** A lease with a deadline after `untilMs` can still be renewed and is not reported as expired. */
   enforceDeadlines(untilMs: number): void;
   renew(id: bigint, nowMs: number): Renewal;
-  /** Returns up to `max` expired leases. Each is reported again only after `retryMs`. */
-  expired(nowMs: number, max: number, retryMs: number): readonly bigint[];
+  /**
+   * Returns expired leases until their cost reaches `costMax`. A lease costs 1, or more if it has many
+   * keys. Each is reported again only after `retryMs`. The work per call is bounded, so a short result
+   * does not mean that no other lease has expired.
+   */
+  expired(nowMs: number, costMax: number, retryMs: number): readonly bigint[];
+  /** Reports whether another call of `expired` has work to do. */
+  hasExpiryBacklog(nowMs: number): boolean;
   /** Returns up to `max` checkpoints that are due, and schedules the next for each lease. */
   dueCheckpoints(nowMs: number, max: number): readonly Checkpoint[];
   /** Reports whether the lease has an applied or proposed checkpoint. */

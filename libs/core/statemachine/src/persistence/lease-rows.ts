@@ -27,7 +27,7 @@ export class LeaseRows {
 
   /** Returns all rows, sorted by ID. */
   rows(leases: Lessor): EngineRow[] {
-    const ids = [...leases.ids()].sort((a, b) => (a < b ? -1 : 1));
+    const ids = [...BigInt64Array.from(leases.walk()).sort()];
     return ids.map((id) => ({ key: leaseKey(id), value: encodeLease(leases, id) }));
   }
 }

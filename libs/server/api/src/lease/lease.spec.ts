@@ -131,6 +131,23 @@ describe('TimeToLive and Leases', () => {
     bench.ok(GRANT, { TTL: 30, ID: 2n });
     expect(bench.ok(LEASES).leases).toEqual([{ ID: 2n }, { ID: 1n }]);
   });
+
+  test('encodes long lists over several event-loop iterations', () => {
+    const bench = new Bench();
+    const { leases } = bench.replica.machine;
+    const ids = Array.from({ length: 10_001 }, (_, i) => BigInt(i + 1));
+    for (const id of ids) {
+      leases.grant(id, 600, bench.replica.nowMs);
+      leases.move(`k${id}`, 0n, 1n);
+    }
+    const yields = jest.spyOn(bench.replica.tasks, 'yieldTo');
+    const listed = bench.ok(LEASES).leases.map(({ ID }: { ID: bigint }) => ID);
+    expect(listed.join()).toBe(ids.join());
+    const { keys, grantedTTL } = bench.ok(TTL, { ID: 1n, keys: true });
+    expect(grantedTTL).toBe(600);
+    expect(keys.map((key: Uint8Array) => toByteString(key)).join()).toBe(`k${ids.join(',k')}`);
+    expect(yields.mock.calls.length).toBeGreaterThanOrEqual(20);
+  });
 });
 
 describe('KeepAlive', () => {

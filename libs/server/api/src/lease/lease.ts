@@ -4,7 +4,7 @@
  * The proposing member chooses a grant's ID and applies the minimum TTL, because every member must
  * apply the same TTL regardless of its own election timeout.
  */
-import { fromByteString } from '@conclave/base';
+import { EMPTY_BYTES, concatBytes, fromByteString, yieldToBackground } from '@conclave/base';
 import { MAX_TTL_SECONDS } from '@conclave/lease';
 import {
   type Codec,
@@ -22,6 +22,9 @@ import type { UnaryCall } from '../call/unary-call.js';
 
 /** How long to wait for the leader to apply its commit index. */
 const APPLIED_WAIT_MS = 1_000;
+/** Longer lists of leases or keys are returned unsorted, because sorting would block the member. */
+const SORTED_ITEMS_MAX = 10_000;
+const SLICE_ITEMS = 1_000;
 
 /** The minimum lease TTL: 1.5 election timeouts, rounded up to whole seconds. */
 export function minTtlSeconds(electionMs: number): number {
@@ -57,7 +60,7 @@ export function leaseTimeToLive(api: ApiContext, call: UnaryCall, body: Uint8Arr
   serveAtLessor(api, call, body, LeaseTimeToLiveResponse, () => {
     const denial = request.keys ? api.access.checkLease(call.headers, request.ID, 'read') : null;
     if (denial !== null) return call.fail(denial);
-    api.reply(call, remaining(api, request));
+    replyWithRemaining(api, call, request);
   });
 }
 
@@ -88,16 +91,21 @@ export function serveAtLessor<T extends { header: ResponseHeader | null }>(
 }
 
 /** Reports TTL -1 for an unknown or expired lease. */
-function remaining(api: ApiContext, request: LeaseTimeToLiveRequest): Uint8Array {
-  const { ID, keys } = request;
-  const view = api.replica.machine.leases.view(ID, api.replica.nowMs);
-  const response = LeaseTimeToLiveResponse.create({ ID, TTL: -1 });
-  if (view !== null && view.remaining >= 0) {
-    response.TTL = view.remaining;
-    response.grantedTTL = view.ttl;
-    if (keys) response.keys = view.keys.map(fromByteString);
-  }
-  return LeaseTimeToLiveResponse.encode(response);
+function replyWithRemaining(
+  api: ApiContext,
+  call: UnaryCall,
+  request: LeaseTimeToLiveRequest,
+): void {
+  const { ID } = request;
+  const { leases } = api.replica.machine;
+  const encode = (fields: Partial<LeaseTimeToLiveResponse>): Uint8Array =>
+    LeaseTimeToLiveResponse.encode(LeaseTimeToLiveResponse.create(fields));
+  const view = leases.view(ID, api.replica.nowMs);
+  if (view === null || view.remaining < 0) return api.reply(call, encode({ ID, TTL: -1 }));
+  const head = encode({ ID, TTL: view.remaining, grantedTTL: view.ttl });
+  const keys = request.keys ? [...leases.attached(ID)] : [];
+  if (keys.length <= SORTED_ITEMS_MAX) keys.sort();
+  replyInSlices(api, call, head, keys, (slice) => encode({ keys: slice.map(fromByteString) }));
 }
 
 /**
@@ -109,13 +117,40 @@ export function leaseLeases(api: ApiContext, call: UnaryCall): void {
     api.replica.whenApplied(1, APPLIED_WAIT_MS, (applied) => {
       if (call.isFinished) return;
       if (!applied) return call.fail('applied-index-slow');
-      const ids = api.replica.machine.leases.ids();
-      for (const id of api.access.isEnforced ? ids : []) {
-        const denial = api.access.checkLease(call.headers, id, 'read');
-        if (denial !== null) return call.fail(denial);
-      }
-      const leases = ids.map((ID) => ({ ID }));
-      api.reply(call, LeaseLeasesResponse.encode(LeaseLeasesResponse.create({ leases })));
+      const { leases } = api.replica.machine;
+      const ids = leases.size <= SORTED_ITEMS_MAX ? leases.ids() : [...leases.walk()];
+      replyInSlices(api, call, EMPTY_BYTES, ids, (slice) => {
+        for (const id of slice) {
+          const denial = api.access.checkLease(call.headers, id, 'read');
+          if (denial === null) continue;
+          call.fail(denial);
+          return EMPTY_BYTES;
+        }
+        const response = LeaseLeasesResponse.create({ leases: slice.map((ID) => ({ ID })) });
+        return LeaseLeasesResponse.encode(response);
+      });
     }),
   );
+}
+
+/**
+ * Responds with `head` and a repeated field that is encoded over several event-loop iterations.
+ * `encode` may fail the call.
+ */
+function replyInSlices<T>(
+  api: ApiContext,
+  call: UnaryCall,
+  head: Uint8Array,
+  items: readonly T[],
+  encode: (slice: readonly T[]) => Uint8Array,
+): void {
+  const parts = [head];
+  const step = (from: number): void => {
+    const to = from + SLICE_ITEMS;
+    parts.push(encode(items.slice(from, to)));
+    if (call.isFinished) return;
+    if (to >= items.length) api.reply(call, concatBytes(parts));
+    else yieldToBackground(api.ports.scheduler, () => step(to));
+  };
+  step(0);
 }

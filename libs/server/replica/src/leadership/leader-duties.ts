@@ -14,7 +14,7 @@ const LEAVING_RETRY_MS = 1_000;
 const NS_PER_MS = 1_000_000n;
 
 export interface LeaderDutiesPorts {
-  readonly replica: Pick<ReplicaView, 'machine' | 'isConnected' | 'clock'>;
+  readonly replica: Pick<ReplicaView, 'machine' | 'isConnected' | 'clock' | 'after'>;
   readonly propose: (proposal: Proposal, done: (result: ProposalResult) => void) => void;
   /** Proposes the removal of a demoted member, and calls `done` when the proposal completes. */
   removeLeaving(id: bigint, done: () => void): void;
@@ -39,7 +39,11 @@ export class LeaderDuties {
     this.#ports = ports;
     this.#clusterVersion = options.clusterVersion;
     this.#leases = new LeaseExpiry(
-      { machine: ports.replica.machine, propose: ports.propose },
+      {
+        machine: ports.replica.machine,
+        propose: ports.propose,
+        after: (delayMs, task) => ports.replica.after(delayMs, task),
+      },
       options.leaseRetryMs,
     );
   }
@@ -49,21 +53,20 @@ export class LeaderDuties {
     this.#leases.term = term;
     this.#setVersion(nowMs);
     this.#removeLeaving(nowMs);
+    // During an import, leases expire in the source cluster.
+    const isImporting = this.#ports.replica.machine.importPhase !== 'none';
     if (nowMs >= this.#dueMs) {
       this.#dueMs = nowMs + LEASE_PASS_MS;
       this.#raiseFeature(nowMs);
-      // During an import, leases expire in the source cluster.
-      const isImporting = this.#ports.replica.machine.importPhase !== 'none';
       if (!isImporting) this.#leases.proposeCheckpoints(nowMs);
       this.#expireV2();
-      if (!isImporting) this.#leases.collectExpired(nowMs);
+      this.#leases.startPass();
     }
-    this.#leases.proposeExpiries();
+    if (!isImporting) this.#leases.proposeExpiries(nowMs);
   }
 
   /** Call this when the member stops leading. */
   stop(): void {
-    this.#leases.stop();
     this.#removalProposedMs = Number.NEGATIVE_INFINITY;
   }
 

@@ -2,17 +2,22 @@ import type { Term } from '@conclave/base';
 import { Feature, type Machine } from '@conclave/statemachine';
 import { LeaseCheckpointRequest, LeaseExpire, RequestField } from '@conclave/wire';
 import { proposal } from '../proposals/member-proposal.js';
-import type { Proposal } from '../types.js';
+import type { Proposal, ReplicaView } from '../types.js';
 
-/** As in etcd: 500 leases per pass, and 16 proposals in flight. */
-const LEASES_PER_PASS = 500;
-const REVOKES_IN_FLIGHT_MAX = 16;
+/**
+ * The cost of the expiries that one poll proposes, in leases with few keys. With a poll every 10 ms, a
+ * backlog drains at over 10,000 leases per second, and a write waits behind few of them.
+ */
+const BATCH_COST_MAX = 128;
+/** Sustains that rate while a commit takes up to 80 ms. */
+const BATCHES_IN_FLIGHT_MAX = 8;
 /** As in etcd. At two passes per second, this also matches etcd's rate. */
 const CHECKPOINTS_PER_ENTRY = 1_000;
 const CHECKPOINT_ENTRIES_IN_FLIGHT_MAX = 4;
 
 export interface LeaseExpiryPorts {
   readonly machine: Machine;
+  readonly after: ReplicaView['after'];
   propose(proposal: Proposal, done: () => void): void;
 }
 
@@ -24,8 +29,8 @@ export interface LeaseExpiryPorts {
 export class LeaseExpiry {
   readonly #ports: LeaseExpiryPorts;
   readonly #retryMs: number;
-  #due: bigint[] = [];
-  #inFlight = 0;
+  #isBatchDue = false;
+  #batchesInFlight = 0;
   #checkpointsInFlight = 0;
   /**
    * The term of the last poll. Applying an expiry or checkpoint from another term has no effect.
@@ -38,29 +43,28 @@ export class LeaseExpiry {
     this.#retryMs = retryMs;
   }
 
-  /** Queues the leases that are past their deadline. */
-  collectExpired(nowMs: number): void {
-    const limit = LEASES_PER_PASS - this.#due.length;
-    if (limit > 0)
-      this.#due.push(...this.#ports.machine.leases.expired(nowMs, limit, this.#retryMs));
+  /** Makes `proposeExpiries` propose batches until no expired lease is left. */
+  startPass(): void {
+    this.#isBatchDue = true;
   }
 
-  /** Discards the queue when the member stops leading. The next leader expires those leases. */
-  stop(): void {
-    this.#due = [];
-  }
-
-  proposeExpiries(): void {
-    while (this.#inFlight < REVOKES_IN_FLIGHT_MAX && this.#due.length > 0) {
-      const lease = this.#due.shift() as bigint;
-      this.#inFlight++;
-      const expire = LeaseExpire.create({ leaseID: [lease], term: this.term });
-      const body = LeaseExpire.encode(expire);
-      this.#ports.propose(proposal(RequestField.LEASE_EXPIRE, body), () => {
-        this.#inFlight--;
-        this.proposeExpiries();
-      });
+  /** Call this on every poll. Each lease has its own entry, and therefore its own revision. */
+  proposeExpiries(nowMs: number): void {
+    if (!this.#isBatchDue || this.#batchesInFlight === BATCHES_IN_FLIGHT_MAX) return;
+    this.#isBatchDue = false;
+    const { leases } = this.#ports.machine;
+    const ids = leases.expired(nowMs, BATCH_COST_MAX, this.#retryMs);
+    let inFlight = ids.length;
+    if (inFlight > 0) this.#batchesInFlight++;
+    const done = (): void => {
+      if (--inFlight === 0) this.#batchesInFlight--;
+    };
+    for (const id of ids) {
+      const body = LeaseExpire.encode({ leaseID: [id], term: this.term });
+      this.#ports.propose(proposal(RequestField.LEASE_EXPIRE, body), done);
     }
+    // The timer also keeps an otherwise idle member polling at its full rate.
+    if (leases.hasExpiryBacklog(nowMs)) this.#ports.after(0, () => this.startPass());
   }
 
   /** Checkpoints are written only if the whole cluster supports them. */

@@ -1,0 +1,47 @@
+import { assertDefined, encodeUtf8 } from '@conclave/base';
+import { LeaseGrantRequest, PutRequest, RequestField } from '@conclave/wire';
+import { proposal } from '../proposals/member-proposal.js';
+import { MiniCluster } from '../testing/mini-cluster.js';
+
+const LEASES = 1_500;
+const LOCK = BigInt(LEASES + 1);
+const TTL_MS = 6_000;
+const LOCK_TTL_MS = 3_000;
+const STEP_MS = 20;
+
+/** Returns a cluster in which `LEASES` leases and then a lock are about to expire. */
+function beforeMassExpiry() {
+  const cluster = new MiniCluster({ members: 1, seed: 1 });
+  cluster.until('a leader', () => cluster.leader !== undefined);
+  cluster.advance(1_000);
+  const replica = assertDefined(cluster.leader, 'a leader').running;
+  const propose = (field: number, body: Uint8Array) =>
+    replica.propose(proposal(field, body), 7_000, () => undefined);
+  const grantWithKey = (ID: bigint, ttlMs: number): void => {
+    propose(RequestField.LEASE_GRANT, LeaseGrantRequest.encode({ ID, TTL: ttlMs / 1_000 }));
+    const put = PutRequest.create({ key: encodeUtf8(`k${ID}`), lease: ID });
+    propose(RequestField.PUT, PutRequest.encode(put));
+  };
+  for (let id = 1n; id <= LEASES; id++) grantWithKey(id, TTL_MS);
+  cluster.advance(TTL_MS - LOCK_TTL_MS);
+  grantWithKey(LOCK, LOCK_TTL_MS);
+  cluster.advance(LOCK_TTL_MS);
+  return { cluster, machine: replica.machine };
+}
+
+test('a mass expiry proceeds in small batches, with a short lock first and a revision per lease', () => {
+  const { cluster, machine } = beforeMassExpiry();
+  const { leases, store } = machine;
+  expect(leases.size).toBe(LEASES + 1);
+  const { revision } = store;
+  cluster.until('the first batch', () => leases.size <= LEASES, 500 + STEP_MS);
+  expect(leases.exists(LOCK)).toBe(false);
+  const batches = [LEASES + 1 - leases.size];
+  while (leases.size > 0 && batches.length < 100) {
+    const before = leases.size;
+    cluster.advance(STEP_MS);
+    batches.push(before - leases.size);
+  }
+  expect(batches).toEqual([...Array<number>(11).fill(128), 93]);
+  expect(store.revision).toBe(revision + LEASES + 1);
+});
