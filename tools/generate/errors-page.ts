@@ -122,7 +122,7 @@ export function errorsPage(): string {
     '## etcd errors',
     '',
     "These errors have the same text and status as in etcd, so etcd's clients recognize them. After a timeout, a write may or may not",
-    'have been applied. A gateway or connection that has reached its own limit returns `etcdserver: too many requests` with',
+    'have been applied. A full write queue, gateway or connection returns `etcdserver: too many requests` with',
     'RESOURCE_EXHAUSTED (429) instead of the status below.',
     '',
     ...errorTable(etcdErrors, false),

@@ -8,6 +8,7 @@ import type { MetricType } from './metric-spec.js';
 import { PLACEMENT_METRICS } from './placement-metrics.js';
 import { CONCLAVE_METRICS, GATEWAY_METRICS, PROCESS_METRICS } from './process-metrics.js';
 import { QUOTA_METRICS } from './quota-metrics.js';
+import { SCHEDULING_METRICS } from './scheduling-metrics.js';
 import { GRPC_METRICS, NETWORK_METRICS, SERVER_METRICS } from './server-metrics.js';
 import { DEBUGGING_METRICS, STORAGE_METRICS } from './storage-metrics.js';
 
@@ -23,6 +24,7 @@ export const METRIC_CATALOGUE = [
   ...CONCLAVE_METRICS,
   ...QUOTA_METRICS,
   ...PLACEMENT_METRICS,
+  ...SCHEDULING_METRICS,
   ...FEED_METRICS,
 ] as const;
 

@@ -66,6 +66,7 @@ export class Api implements CallHandler {
   /** Runs background work. Call it periodically, from the moment when the member has caught up. */
   poll(): void {
     this.#api.tokenSync.poll();
+    this.#api.writeScheduler.poll();
   }
 
   #startStream(Stream: StreamingCallClass, scope: CallScope, call: ServerCall): ServerCallEvents {

@@ -28,6 +28,7 @@ import { SlowCalls } from './diagnostics/slow-calls.js';
 import { type ApiOptions, type ApiPorts, QUOTA_BYTES_DEFAULT } from './options.js';
 import { QuotaAdmission } from './quota/quota-admission.js';
 import { originOf } from './call/session-metadata.js';
+import { WriteScheduler } from './scheduling/write-scheduler.js';
 import { SharedReads } from './call/shared-reads.js';
 import { TokenSync } from './auth/token-sync.js';
 import type { CallRecorder, ReadStep, UnaryCall, WriteCallback } from './call/unary-call.js';
@@ -60,6 +61,7 @@ export class ApiContext implements CallRecorder {
   readonly outlines: Outlines;
   readonly slow: SlowCalls;
   readonly writes = new WriteBatcher(this);
+  readonly writeScheduler: WriteScheduler;
   readonly reads: SharedReads<StreamReader>;
   readonly #unaryReads: SharedReads<UnaryCall>;
   /** When the most recent call finished. */
@@ -78,6 +80,16 @@ export class ApiContext implements CallRecorder {
     this.v2Times = new V2Times(ports.replica);
     this.outlines = new Outlines(ports.replica, ports.scheduler);
     this.slow = new SlowCalls(ports.replica, this.access);
+    this.writeScheduler = new WriteScheduler(
+      {
+        probe: ports.probe,
+        scheduler: ports.scheduler,
+        replica: ports.replica,
+        requestTimeoutMs: () => this.requestTimeoutMs,
+        batch: (start) => this.writes.batch(start),
+      },
+      options.queuedWriteBytesMax,
+    );
     this.reads = new SharedReads(ports.replica, this.requestTimeoutMs, (readers, error) => {
       for (const reader of readers) reader.confirmed(error);
     });
@@ -95,6 +107,7 @@ export class ApiContext implements CallRecorder {
 
   record(call: UnaryCall, code: StatusCode, responseBytes: number, nowMs: number): void {
     this.#lastFinishMs = nowMs;
+    if (call.flow !== null) this.writeScheduler.finished(call, nowMs);
     const tookMs = nowMs - call.startMs;
     const { metricType } = call;
     if (metricType !== '') this.durations.requestDone(metricType, code === Status.OK, tookMs);

@@ -18,6 +18,8 @@ export interface ApiOptions {
   readonly maxTxnOps: number;
   /** 0 selects etcd's default of 2 GiB, and a negative value disables the quota. */
   readonly quotaBytes: number;
+  /** The limit on the writes of heavy clients that wait to be proposed. */
+  readonly queuedWriteBytesMax: number;
   readonly maxLearners: number;
   readonly strictReconfigCheck: boolean;
   /** A read that takes longer is logged and counted. Defaults to 100. */
@@ -29,6 +31,7 @@ export const API_DEFAULTS: ApiOptions = Object.freeze({
   maxRequestBytes: ETCD_DEFAULTS.maxRequestBytes,
   maxTxnOps: 128,
   quotaBytes: 0,
+  queuedWriteBytesMax: 256 * 1024 * 1024,
   maxLearners: 1,
   strictReconfigCheck: true,
 });

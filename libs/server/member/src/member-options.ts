@@ -74,6 +74,27 @@ export interface MemberOptions {
 
 const THROTTLE = { bytesPerSecondMin: 8 * MIB };
 
+const SNAPSHOTS: MemberOptions['snapshots'] = {
+  sender: {
+    // A chunk blocks the event loop for about 1.5 ms.
+    chunkBytes: 128 * KIB,
+    // The largest multiple of the page size that fits in a chunk.
+    fileBlockBytes: MIB - 4 * KIB,
+    retainedMax: 2,
+    // Long enough for a receiver to be restarted, which then resumes the transfer.
+    retentionTicks: 1_200,
+    silenceTicksMax: 300,
+    attemptsMax: 3,
+    retryTicks: 5,
+  },
+  receiver: {
+    rowBytesMax: 64 * MIB,
+    creditChunks: 16,
+    flushBytes: 32 * MIB,
+    retentionTicks: 1_200,
+  },
+};
+
 /** `version` is the etcd version that the member reports. */
 export function memberOptions(settings: MemberSettings, version: string): MemberOptions {
   const { heartbeatMs, electionMs, quotaBytes, maxRequestBytes, warningApplyMs } = settings;
@@ -105,6 +126,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       maxRequestBytes,
       maxTxnOps: settings.maxTxnOps,
       quotaBytes: quotaBytes === 0 ? -1 : quotaBytes,
+      queuedWriteBytesMax: settings.memory.pendingProposalBytes,
       maxLearners: settings.maxLearners,
       strictReconfigCheck: settings.strictReconfigCheck,
       warningApplyMs,
@@ -116,26 +138,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       historyRowsMax: 1_000,
       streamQueueBytesMax: 4 * MIB,
     },
-    snapshots: {
-      sender: {
-        // A chunk blocks the event loop for about 1.5 ms.
-        chunkBytes: 128 * KIB,
-        // The largest multiple of the page size that fits in a chunk.
-        fileBlockBytes: MIB - 4 * KIB,
-        retainedMax: 2,
-        // Long enough for a receiver to be restarted, which then resumes the transfer.
-        retentionTicks: 1_200,
-        silenceTicksMax: 300,
-        attemptsMax: 3,
-        retryTicks: 5,
-      },
-      receiver: {
-        rowBytesMax: 64 * MIB,
-        creditChunks: 16,
-        flushBytes: 32 * MIB,
-        retentionTicks: 1_200,
-      },
-    },
+    snapshots: SNAPSHOTS,
     throttle: {
       members: { ...THROTTLE, targetSeconds: 30 },
       // A client is waiting for a backup, often with a timeout.

@@ -329,6 +329,7 @@ describe('sessions', () => {
   test.each([
     [Status.RESOURCE_EXHAUSTED, 'etcdserver: mvcc: database space exceeded'],
     [Status.RESOURCE_EXHAUSTED, 'etcdserver: too many requests'],
+    [Status.UNKNOWN, 'etcdserver: too many requests'],
     [Status.UNAUTHENTICATED, 'etcdserver: invalid auth token'],
     [Status.PERMISSION_DENIED, 'etcdserver: permission denied'],
     [Status.INVALID_ARGUMENT, 'etcdserver: user name is empty'],

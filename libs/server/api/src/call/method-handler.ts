@@ -1,14 +1,23 @@
 /** Admits the unary calls that share one set of request headers, and runs their method. */
 import { Status, type UnaryHandler, type UnaryResponder, type WriteSequence } from '@conclave/base';
-import { DecodeError, ElectionService, KvService, LockService, copyOf } from '@conclave/wire';
+import {
+  DecodeError,
+  ElectionService,
+  EtcdError,
+  KvService,
+  LockService,
+  copyOf,
+} from '@conclave/wire';
 import { awaitAdmission, mayBegin } from './admission.js';
 import type { CallScope } from './call-scope.js';
 import type { ApiContext, UnaryMethod } from '../context.js';
+import { SCHEDULED_METHODS, writePriority } from '../scheduling/write-priority.js';
+import type { WriteRunner } from '../scheduling/write-scheduler.js';
 import { UnaryCall } from './unary-call.js';
 
 const NO_TIME = -1;
 
-export class MethodHandler implements UnaryHandler {
+export class MethodHandler implements UnaryHandler, WriteRunner<UnaryCall> {
   readonly #api: ApiContext;
   readonly #scope: CallScope;
   readonly #method: UnaryMethod;
@@ -16,6 +25,7 @@ export class MethodHandler implements UnaryHandler {
   readonly #copiesRequest: boolean;
   /** A call may wait for longer than the TTL of its token. */
   readonly #isLongLived: boolean;
+  readonly #isScheduled: boolean;
   /** Consecutive linearizable reads in a batch share one reading of the clock. */
   #sharedStartMs = NO_TIME;
 
@@ -26,6 +36,7 @@ export class MethodHandler implements UnaryHandler {
     this.#method = method;
     this.#copiesRequest = service !== KvService.put.service;
     this.#isLongLived = path === LockService.lock.path || path === ElectionService.campaign.path;
+    this.#isScheduled = SCHEDULED_METHODS.has(path);
   }
 
   handle(
@@ -80,6 +91,18 @@ export class MethodHandler implements UnaryHandler {
     const release = this.#isLongLived ? this.#api.holdToken(this.#scope.headers) : null;
     if (release !== null) call.onFinished(release);
     call.isStarted = true;
+    if (!this.#isScheduled) return this.start(call);
+    const { replica, writeScheduler } = this.#api;
+    const priority = writePriority(replica.machine.quotas, this.#scope.row.path, call.request);
+    writeScheduler.submit(call, call.clientAddress, priority, this);
+  }
+
+  /** Gateways of every version treat RESOURCE_EXHAUSTED as a rejection before the proposal. */
+  reject(call: UnaryCall): void {
+    call.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
+  }
+
+  start(call: UnaryCall): void {
     try {
       this.#method(this.#api, call, call.request);
     } catch (error) {

@@ -25,6 +25,7 @@ import type { CallScope } from './call-scope.js';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
 import type { FinishedCall } from '../diagnostics/slow-calls.js';
 import type { WaitPhase } from '../diagnostics/call-phases.js';
+import type { Flow, ScheduledWrite } from '../scheduling/flow.js';
 
 /** Receives the result of a write: the response without its header, and the header's revision. */
 export type WriteCallback = (body: Uint8Array, revision: Revision) => void;
@@ -39,7 +40,7 @@ export interface CallRecorder {
   record(call: UnaryCall, code: StatusCode, responseBytes: number, nowMs: number): void;
 }
 
-export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall {
+export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall, ScheduledWrite {
   readonly scope: CallScope;
   readonly callId: number;
   readonly request: Uint8Array;
@@ -57,6 +58,11 @@ export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall {
   entry = 0;
   round: ReadRound | null = null;
   engineUs = 0;
+
+  // The state of `WriteScheduler`.
+  flow: Flow | null = null;
+  isHeavy = false;
+  queuedUs = 0;
 
   // The pending proposal.
   field = 0;
@@ -134,6 +140,12 @@ export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall {
     const { writeSequence, scope } = this;
     if (writeSequence === null || writeSequence.address === '') return scope.origin;
     return { client: writeSequence.address, gateway: scope.headers.peer.address };
+  }
+
+  /** Equals `origin.client`, without an allocation. */
+  get clientAddress(): string {
+    const address = this.writeSequence === null ? '' : this.writeSequence.address;
+    return address === '' ? this.scope.origin.client : address;
   }
 
   get trace(): TraceSpan | null {

@@ -34,6 +34,14 @@ export class WriteBatcher {
     if (!this.isCollecting || this.#pending.length === PROPOSAL_GROUP_MAX) this.flush();
   }
 
+  /** Runs `start`, and proposes the writes that it adds together. */
+  batch(start: () => void): void {
+    this.isCollecting = true;
+    start();
+    this.isCollecting = false;
+    this.flush();
+  }
+
   flush(): void {
     const pending = this.#pending;
     if (pending.length === 0) return;

@@ -41,6 +41,7 @@ const PRE_PROPOSAL_ERRORS: ReadonlySet<StatusCode | string> = new Set<StatusCode
   Status.RESOURCE_EXHAUSTED,
   Status.UNAUTHENTICATED,
   Status.PERMISSION_DENIED,
+  EtcdError.TOO_MANY_REQUESTS,
   EtcdError.USER_EMPTY,
   EtcdError.NOT_FOR_LEARNER,
 ]);
