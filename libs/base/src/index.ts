@@ -82,6 +82,7 @@ export type {
 export { type Clock, type Scheduler, yieldToBackground } from './ports/clock.js';
 export type {
   Engine,
+  EngineInsert,
   EngineOp,
   EngineReader,
   EngineRow,

@@ -14,7 +14,20 @@ export type EngineOp =
       readonly crc?: number;
     }
   | { readonly type: 'delete'; readonly key: Uint8Array }
-  | { readonly type: 'delete-range'; readonly lo: Uint8Array; readonly hi: Uint8Array };
+  | { readonly type: 'delete-range'; readonly lo: Uint8Array; readonly hi: Uint8Array }
+  | EngineInsert;
+
+/**
+ * Adds rows to a range that is empty and that no earlier operation of the batch touches. A batch of
+ * any size can be written this way without blocking, because `rows` is called only when the engine
+ * writes that part. Reads outside a snapshot may see these rows before the batch is complete.
+ */
+export interface EngineInsert {
+  readonly type: 'insert';
+  readonly lo: Uint8Array;
+  readonly hi: Uint8Array;
+  readonly rows: () => readonly EngineRow[];
+}
 
 export interface EngineRow {
   readonly key: Uint8Array;

@@ -23,6 +23,7 @@ export type {
   HistoryQuery,
   HistoryResult,
   KeyRange,
+  LargeRevision,
   MvccErrorCode,
   MvccEvent,
   RangeResult,

@@ -59,6 +59,7 @@ class Run {
     this.ours = new StoreHarness({
       cacheBytesMax: this.random.pick([0, 600]),
       rangeSliceRows: 3,
+      writeSliceKeys: this.random.pick([1, 2, 5, 4_096]),
       compactionBatchRows: this.random.pick([1, 2]),
       smallIndexKeys: this.random.pick([0, 4, 1_000]),
       retainedHashes: kept,
@@ -86,6 +87,26 @@ class Run {
     else if (kind < 97) this.#history();
     else if (kind < 98) this.#crash();
     else this.#restart();
+    this.#background();
+  }
+
+  /** Starts a read, which must see the revision before the staged write. */
+  #betweenSlices(before: NaiveStore): void {
+    const { naive, random, requests } = this;
+    this.naive = before;
+    expect(this.ours.store.keyCount).toBe(before.alive(before.revision).length);
+    const kind = random.below(12);
+    if (kind < 2) this.#range(requests.range());
+    else if (kind < 4) this.#range(RangeRequest.create({ key: requests.key() }));
+    else if (kind < 5) this.#readTxn(requests.readTxn());
+    else if (kind < 6) this.#hash();
+    else if (kind < 7) this.#history();
+    if (random.chance(0.3)) this.#background();
+    this.naive = naive;
+  }
+
+  #background(): void {
+    const { random } = this;
     if (random.chance(0.3)) this.batch();
     for (let i = random.below(this.#steps); i > 0; i--) this.ours.store.compactionStep();
     for (let i = random.below(this.#tasks); i > 0; i--) this.ours.tasks.runOne();
@@ -113,6 +134,7 @@ class Run {
   #write(request: WriteRequest): void {
     const { naive } = this;
     const before = naive.rows.length;
+    const old = this.ours.store.isLarge(request) ? naive.clone() : naive;
     const expected = this.#expected(() => {
       switch (request.type) {
         case 'put':
@@ -128,7 +150,7 @@ class Run {
       }
     });
     if (this.random.chance(0.3)) this.ours.store.readAhead(request);
-    const result = this.ours.write(request);
+    const result = this.ours.write(request, () => this.#betweenSlices(old));
     expect(result.ok ? `${result.revision} ${toHex(result.body)}` : result.code).toBe(expected);
     const events = naive.rows.slice(before).map((row) => ({
       type: row.tombstone ? 'delete' : 'put',
@@ -138,7 +160,7 @@ class Run {
       create: row.create,
       previous: naive.before(row)?.main ?? null,
     }));
-    const made = result.ok ? result.events : [];
+    const made = result.ok ? [...(result.large?.events() ?? result.events)] : [];
     expect(
       made.map(({ type, key, main, sub, kv, create, previous }) => {
         const at = `${main}.${sub}`;

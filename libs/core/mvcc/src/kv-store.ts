@@ -4,7 +4,8 @@
  * The in-memory key index holds everything except values. Records (encoded KeyValues) are in the
  * engine, in unfinished batches and in bounded caches. The state machine applies writes one at a
  * time. After `prefetch`, a write needs no I/O and is visible immediately, and the next `takeOps`
- * returns its rows. Reads can start at any time. Each runs in slices at a single revision.
+ * returns its rows. A large write is staged in slices first. Reads can start at any time. Each runs
+ * in slices at a single revision.
  *
  * Invariants: each write that changes something increments the revision, which never decreases.
  * compactRevision <= revision. Nothing depends on a clock, randomness or cache contents, so the
@@ -20,6 +21,8 @@ import {
 } from '@conclave/base';
 import type { ImportVersion, RangeRequest, TxnRequest } from '@conclave/wire';
 import { applyWrite } from './write/apply-write.js';
+import { StagedWrite } from './write/staged-write.js';
+import { isLargeWrite } from './write/write-size.js';
 import { type CompactionHash, Compactor } from './compaction/compactor.js';
 import { StoreCopy, type CopyPosition, encodeCopyPosition } from './migration/store-copy.js';
 import { HashQueue } from './read/hash-read.js';
@@ -46,6 +49,7 @@ import type { MvccStore } from './store.js';
 import { needsUsageCount } from './usage/size-limits.js';
 import type { UsageTracker } from './usage/usage-tracker.js';
 import type {
+  AttachedKeys,
   CheckedWriteResult,
   HashResult,
   HistoryQuery,
@@ -67,6 +71,7 @@ export class KvStore implements MvccStore {
   #loaded = false;
   /** The copy in progress, if any. The store counts as not loaded during a copy. */
   #copy: StoreCopy | null = null;
+  #staged: StagedWrite | null = null;
 
   constructor(options: Partial<KvOptions>, ports: KvPorts) {
     this.#state = createState(options, ports);
@@ -84,7 +89,7 @@ export class KvStore implements MvccStore {
   }
 
   get keyCount(): number {
-    return this.#state.index.live;
+    return this.#staged?.keyCount ?? this.#state.index.live;
   }
 
   get usage(): UsageTracker {
@@ -144,6 +149,7 @@ export class KvStore implements MvccStore {
     state.records.reset(new Overlay(1));
     this.#hashes.clear();
     this.#compactor.cancel();
+    this.#staged = null;
     this.#copy = null;
   }
 
@@ -272,15 +278,36 @@ export class KvStore implements MvccStore {
     return this.#loaded && readRecordsAhead(this.#state, request);
   }
 
+  isLarge(request: WriteRequest): boolean {
+    return isLargeWrite(this.#state, request);
+  }
+
+  stage(request: WriteRequest, leases: AttachedKeys): void {
+    assert(this.#loaded && this.#staged === null, 'stage: after load, and one write at a time');
+    this.#staged = new StagedWrite(this.#state, request, leases);
+  }
+
+  get isStaging(): boolean {
+    return this.#staged !== null;
+  }
+
+  continueStaging(ready: () => void): boolean {
+    return assertDefined(this.#staged, 'continueStaging: after stage').advance(ready);
+  }
+
   write(request: WriteRequest, leaseExists: (id: bigint) => boolean): CheckedWriteResult {
     assert(this.#loaded, 'write: after load');
-    return applyWrite(this.#state, request, leaseExists);
+    const staged = this.#staged;
+    if (staged === null) return applyWrite(this.#state, request, leaseExists);
+    this.#staged = null;
+    return staged.commit();
   }
 
   compact(
     revision: Revision,
   ): { readonly ok: true } | { readonly ok: false; readonly code: MvccErrorCode } {
     const state = this.#state;
+    assert(this.#staged === null, 'compact: no write is staged');
     if (revision <= state.compactRevision) return { ok: false, code: 'compacted' };
     if (revision > state.revision) return { ok: false, code: 'future-revision' };
     this.#compactor.schedule(revision, state.compactRevision);

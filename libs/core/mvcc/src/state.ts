@@ -28,6 +28,11 @@ export interface KvOptions {
   readonly smallIndexKeys: number;
   /** Rows that a read processes per event-loop iteration. Default and maximum: 1,000. */
   readonly rangeSliceRows: number;
+  /**
+   * Keys that a write visits per event-loop iteration. A larger write is staged in slices. It does
+   * not affect results. Default: 4,096.
+   */
+  readonly writeSliceKeys: number;
   /** The number of compaction hashes to retain. Default: 10, as in etcd since 3.5.5. */
   readonly retainedHashes: number;
 }
@@ -37,6 +42,7 @@ export const KV_OPTIONS: KvOptions = Object.freeze({
   compactionBatchRows: 1_000,
   smallIndexKeys: 131_072,
   rangeSliceRows: 1_000,
+  writeSliceKeys: 4_096,
   retainedHashes: 10,
 });
 
@@ -82,6 +88,7 @@ export function createState(options: Partial<KvOptions>, ports: KvPorts): StoreS
   const all: KvOptions = Object.freeze({ ...KV_OPTIONS, ...options });
   assert(all.rangeSliceRows >= 1 && all.rangeSliceRows <= 1_000, 'rangeSliceRows: 1 to 1,000');
   assert(all.compactionBatchRows >= 1, 'compactionBatchRows is at least 1');
+  assert(all.writeSliceKeys >= 1, 'writeSliceKeys is at least 1');
   const failed =
     ports.failed ??
     ((message: string): void => {

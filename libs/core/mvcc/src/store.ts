@@ -9,6 +9,7 @@ import type { ScrubSlice } from './read/scrub.js';
 import type { OutlineEvents } from './browse/outline-build.js';
 import type { TreeLevel } from './browse/outline.js';
 import type {
+  AttachedKeys,
   CheckedWriteResult,
   HashResult,
   HistoryQuery,
@@ -62,7 +63,19 @@ export interface MvccStore {
    */
   readAhead(request: WriteRequest): boolean;
 
-  /** Applies a write at revision + 1. The result is deterministic. */
+  /** Reports whether a write is too large for one event-loop iteration, and should be staged. */
+  isLarge(request: WriteRequest): boolean;
+  /**
+   * Starts executing a large write in slices, in place of `prefetch`. It cannot be canceled, and it
+   * moves keys between `leases` as it proceeds. Reads do not see it until `write` commits it.
+   */
+  stage(request: WriteRequest, leases: AttachedKeys): void;
+  /** True from `stage` until `write`. */
+  readonly isStaging: boolean;
+  /** Runs one slice. Returns true after the last one. Otherwise calls `ready` for the next. */
+  continueStaging(ready: () => void): boolean;
+
+  /** Applies a write at revision + 1, or commits the staged one. The result is deterministic. */
   write(request: WriteRequest, leaseExists: (id: bigint) => boolean): CheckedWriteResult;
 
   /** Sets the compact revision immediately. `compactionStep` does the physical work later. */
@@ -94,7 +107,7 @@ export interface MvccStore {
   /**
    * Reads the events in `ranges` for up to `limit` complete revisions starting at `lo`, in order.
    * `next` is the revision to continue from, and exceeds `revision` once the reader has caught up.
-   * Fails with `compacted` if lo < compactRevision.
+   * The events own their bytes. Fails with `compacted` if lo < compactRevision.
    */
   history(query: HistoryQuery, done: (result: HistoryResult) => void): void;
 

@@ -66,6 +66,21 @@ export interface LeaseMove {
   readonly to: bigint;
 }
 
+/** The leases, as a staged write uses them. */
+export interface AttachedKeys {
+  exists(id: bigint): boolean;
+  move(key: ByteString, from: bigint, to: bigint): void;
+}
+
+/** A revision with too many changes to list. Watchers read its events from the history. */
+export interface LargeRevision {
+  readonly main: Revision;
+  /** Ranges that contain all changed keys. */
+  readonly ranges: readonly KeyRange[];
+  /** Creates the events. Valid until the next compaction. */
+  events(): Iterable<MvccEvent>;
+}
+
 export type WriteResult =
   | {
       readonly ok: true;
@@ -73,9 +88,11 @@ export type WriteResult =
       readonly revision: Revision;
       /** The response message without its header. */
       readonly body: Uint8Array;
-      /** In order, and all with `main === revision`. Empty if nothing was modified. */
+      /** In order, and all with `main === revision`. Empty if nothing changed, or for `large`. */
       readonly events: readonly MvccEvent[];
+      /** Empty for a staged write, which has already moved its keys. */
       readonly leaseMoves: readonly LeaseMove[];
+      readonly large?: LargeRevision;
     }
   | { readonly ok: false; readonly code: MvccErrorCode };
 
@@ -111,10 +128,20 @@ export interface HistoryQuery {
   readonly ranges: readonly KeyRange[];
   readonly limit: number;
   readonly prevKv: boolean;
+  /** The first sub revision to read in revision `lo`. Default: 0. */
+  readonly sub?: number;
+  /** The number of versions to examine. If it is set, the result may end inside revision `lo`. */
+  readonly rowsMax?: number;
 }
 
 export type HistoryResult =
-  | { readonly ok: true; readonly events: readonly HistoryEvent[]; readonly next: Revision }
+  | {
+      readonly ok: true;
+      readonly events: readonly HistoryEvent[];
+      readonly next: Revision;
+      /** Set if the result ends inside revision `next`: the sub revision to continue from. */
+      readonly nextSub?: number;
+    }
   | { readonly ok: false; readonly code: 'compacted'; readonly compactRevision: Revision };
 
 /** The range `[key, end)`. A null `end` is unbounded. A single key k is [k, k + '\0'). */

@@ -101,6 +101,13 @@ export class Sessions {
     this.#dirty.add(id);
   }
 
+  /** Reports whether `admit` would let the write be applied, without changing anything. */
+  isNew(id: bigint, sequence: number, lowest: number): boolean {
+    const session = this.#sessions.get(id);
+    if (session === undefined || lowest > sequence) return false;
+    return sequence >= session.mark && !session.responses.has(sequence);
+  }
+
   /** Advances the mark and decides whether the write must be applied. */
   admit(id: bigint, sequence: number, lowest: number, index: Index): Admission {
     const session = this.#sessions.get(id);

@@ -123,19 +123,31 @@ class RandomLog {
       });
       ops.push({ request: { $case: 'requestPut', requestPut } });
     }
+    if (this.#random.chance(0.2)) {
+      const range = { key: encodeUtf8(this.#key()), rangeEnd: encodeUtf8('l'), prevKv: true };
+      ops.push({ request: { $case: 'requestDeleteRange', requestDeleteRange: range } });
+    }
     return TxnRequest.encode(TxnRequest.create({ success: ops }));
   }
 }
 
-function outline(applied: Applied): unknown {
-  return { ...applied, result: { ...applied.result } };
+function outline({ large, ...applied }: Applied): unknown {
+  const events = [...(large?.events() ?? applied.events)].map(
+    ({ type, key, main, sub, kv, previous }) => ({ type, key, main, sub, kv, previous }),
+  );
+  return { ...applied, events, result: { ...applied.result } };
 }
 
 function run(seed: number): void {
   const random = new Random(seed);
   const source = new RandomLog(random.fork());
   const steady = new Member({ sessions: LIMITS });
-  const restless = new Member({ sessions: LIMITS, cacheBytesMax: 1, compactionBatchRows: 1 });
+  const restless = new Member({
+    sessions: LIMITS,
+    cacheBytesMax: 1,
+    compactionBatchRows: 1,
+    writeSliceKeys: 1,
+  });
   const written: Entry[] = [];
   for (let i = 0; i < ENTRIES; i++) {
     const entry = source.next(steady.machine);

@@ -9,6 +9,8 @@
  *
  * Checks run in this order: session, CORRUPT alarm, NOSPACE alarm, permissions, store.
  *
+ * `prefetch` stages a large write in slices, and `apply` then only commits it (ADR 18).
+ *
  * Invariants: each entry is applied once, in log order. An entry's changes are in the same batch as
  * its index and term. After a configuration change, `confStateChanged` is called before the next
  * entry or batch.
@@ -218,6 +220,7 @@ export class StateMachine implements Machine {
 
   prefetch(entry: Entry, ready: () => void): boolean {
     assert(this.#loaded, 'prefetch: the state is loaded');
+    if (this.store.isStaging) return this.store.continueStaging(ready);
     if (entry.type !== EntryType.NORMAL || entry.data.length === 0) return true;
     const { command } = this.#decode(entry);
     const unsupported = this.#applier.unsupportedFeature(command);
@@ -227,7 +230,11 @@ export class StateMachine implements Machine {
     }
     if (command.type === 'import') return this.#parts.importer.prefetch(command.request, ready);
     const needed = this.#applier.reads(command);
-    return needed === null || this.store.prefetch(needed, ready);
+    if (needed === null) return true;
+    if (!this.store.isLarge(needed)) return this.store.prefetch(needed, ready);
+    if (!this.#reachesStore(entry)) return true;
+    this.store.stage(needed, this.leases);
+    return this.store.continueStaging(ready);
   }
 
   readAhead(entry: Entry): boolean {
@@ -245,11 +252,12 @@ export class StateMachine implements Machine {
     this.#appliedTerm = entry.term;
     this.#dirty = true;
     if (entry.type === EntryType.CONF_CHANGE) return this.#applyConfChange(entry);
-    const effects: ApplyEffects = { events: NO_EVENTS, compacted: null, restored: false };
+    const effects: ApplyEffects = noEffects();
     if (entry.data.length === 0) return this.#applied(NO_HEADER, '', this.#done(), effects, null);
     const decoded = this.#decode(entry);
     this.#decoded = null;
     const result = this.#applyOnce(decoded, entry, nowMs, effects);
+    assert(!this.store.isStaging, 'apply: a staged write is committed');
     const { header, operation, command } = decoded;
     const write = command.type === 'write' ? command.write : null;
     const txn = write?.type === 'txn' ? write.request : null;
@@ -310,6 +318,14 @@ export class StateMachine implements Machine {
     return this.#decoded as DecodedEntry;
   }
 
+  /** Reports whether a write passes every check that `apply` makes before the store's. */
+  #reachesStore(entry: Entry): boolean {
+    const decoded = this.#decode(entry);
+    const { session, sequence, lowestUnanswered } = decoded.header;
+    const isNew = session === 0n || this.#parts.sessions.isNew(session, sequence, lowestUnanswered);
+    return isNew && this.#applier.admits(decoded, entry);
+  }
+
   /** Applies the entry unless its session reports a duplicate or rejects it. */
   #applyOnce(
     decoded: DecodedEntry,
@@ -330,7 +346,7 @@ export class StateMachine implements Machine {
   }
 
   #applyConfChange(entry: Entry): Applied {
-    const effects: ApplyEffects = { events: NO_EVENTS, compacted: null, restored: false };
+    const effects: ApplyEffects = noEffects();
     const change = requireDecodable(entry, () => decodeConfChange(entry.data));
     const decoded = requireDecodable(entry, () => MemberChange.decode(change.context));
     const leaving = decoded.leaving && this.#feature >= Feature.JOINT_REMOVAL;
@@ -362,6 +378,7 @@ export class StateMachine implements Machine {
       txn,
       revision: this.store.revision,
       events: effects.events,
+      large: effects.large,
       compacted: effects.compacted,
       restored: effects.restored,
       confChange,
@@ -383,6 +400,10 @@ export class StateMachine implements Machine {
       { key: MetaKey.FEATURE, value: encodeNumbers(this.#feature) },
     ];
   }
+}
+
+function noEffects(): ApplyEffects {
+  return { events: NO_EVENTS, large: null, compacted: null, restored: false };
 }
 
 function throwFailure(message: string): never {

@@ -1,6 +1,6 @@
 import type { AuthErrorCode, AuthStore, Tokens } from '@conclave/auth';
 import type { EngineOp, Index, Revision, Term } from '@conclave/base';
-import type { MvccEvent, MvccStore } from '@conclave/mvcc';
+import type { LargeRevision, MvccEvent, MvccStore } from '@conclave/mvcc';
 import type { Leases } from '@conclave/lease';
 import type { V2Store } from '@conclave/v2';
 import type { ConfChange, ConfState, Entry, TxnRequest } from '@conclave/wire';
@@ -59,6 +59,7 @@ export type ApplyResult =
 /** The side effects of one entry, filled in by the applier. */
 export interface ApplyEffects {
   events: readonly MvccEvent[];
+  large: LargeRevision | null;
   compacted: Revision | null;
   restored: boolean;
 }
@@ -77,6 +78,8 @@ export interface Applied {
   /** The store's revision after the entry. Only an import has `events` of several revisions. */
   readonly revision: Revision;
   readonly events: readonly MvccEvent[];
+  /** Set instead of `events` if the entry changed too many keys to list them. */
+  readonly large: LargeRevision | null;
   /** The new compact revision, if the entry was a compaction. */
   readonly compacted: Revision | null;
   /** True if an import replaced the store, so watchers must resync from its history. */
@@ -138,7 +141,11 @@ export interface Machine {
   /** The ID of the import in progress, or empty. */
   readonly importId: string;
 
-  /** Returns true if `apply(entry)` can run without I/O. Otherwise calls `ready` when it can. */
+  /**
+   * Returns true if `apply(entry)` can run at once and without I/O. Otherwise calls `ready` when the
+   * caller should call this again. Each call stages one slice of a large write, and that entry must
+   * then be applied next, unless `attach` replaces the state.
+   */
   prefetch(entry: Entry, ready: () => void): boolean;
   /** Starts caching what a later entry is likely to read. Returns false if that is too much. */
   readAhead(entry: Entry): boolean;

@@ -2,6 +2,7 @@ import { ChunkedMessage, type Revision, assert, assertLt } from '@conclave/base'
 import { bytesFieldSize, writeBytesField } from '@conclave/mvcc';
 import { WatchResponse } from '@conclave/wire';
 import type { EncodedEvent } from './encoded-event.js';
+import { EventBlock, type QueuedEvent } from './event-block.js';
 import type { EventEncoding } from './event-encoding.js';
 
 /**
@@ -43,7 +44,7 @@ const SEVERAL_REVISIONS_BYTES_MAX = 2 * 1024 * 1024;
  * One watcher's events, sent as one or more consecutive responses. `take` returns the next response
  * until `done` is true. Each has at least one event.
  *
- * With `fragment`, events can be split anywhere, and every response but the last is marked as a
+ * With `fragment`, events can be split anywhere outside a block, and every response but the last is marked as a
  * fragment. Without it, events are split only between revisions, and each header has the last
  * revision that the watcher has fully received.
  *
@@ -52,15 +53,16 @@ const SEVERAL_REVISIONS_BYTES_MAX = 2 * 1024 * 1024;
 export class EventsResponse {
   readonly revision: Revision;
   readonly #watchId: number;
-  readonly #events: readonly EncodedEvent[];
+  readonly #events: readonly QueuedEvent[];
   readonly #withPrevious: boolean;
   readonly #fragment: boolean;
   #at = 0;
+  #taken = 0;
 
   constructor(
     watchId: number,
     revision: Revision,
-    events: readonly EncodedEvent[],
+    events: readonly QueuedEvent[],
     withPrevious: boolean,
     fragment: boolean,
   ) {
@@ -74,7 +76,7 @@ export class EventsResponse {
 
   /** The number of events taken so far. */
   get taken(): number {
-    return this.#at;
+    return this.#taken;
   }
 
   get done(): boolean {
@@ -85,15 +87,18 @@ export class EventsResponse {
   firstUnready(): EncodedEvent | null {
     if (!this.#withPrevious) return null;
     for (let i = this.#at; i < this.#events.length; i++) {
-      const encoded = this.#events[i] as EncodedEvent;
-      if (!encoded.previousKnown) return encoded;
+      const encoded = this.#events[i] as QueuedEvent;
+      if (!(encoded instanceof EventBlock) && !encoded.previousKnown) return encoded;
     }
     return null;
   }
 
   estimateSize(): number {
     let size = 0;
-    for (const encoded of this.#events) size += encoded.estimateSize(this.#withPrevious);
+    for (const encoded of this.#events) {
+      size +=
+        encoded instanceof EventBlock ? encoded.length : encoded.estimateSize(this.#withPrevious);
+    }
     return size;
   }
 
@@ -117,6 +122,7 @@ export class EventsResponse {
       const encoding = this.#encoding(this.#at);
       for (const chunk of encoding.chunks) chunks.push(chunk);
       size += encoding.length;
+      this.#taken += encoding instanceof EventBlock ? encoding.count : 1;
     }
     return new ChunkedMessage(chunks, size);
   }
@@ -153,11 +159,12 @@ export class EventsResponse {
   }
 
   #revisionAt(i: number): Revision {
-    return (this.#events[i] as EncodedEvent).revision;
+    return (this.#events[i] as QueuedEvent).revision;
   }
 
-  #encoding(i: number): EventEncoding {
-    return (this.#events[i] as EncodedEvent).encoding(this.#withPrevious);
+  #encoding(i: number): EventEncoding | EventBlock {
+    const event = this.#events[i] as QueuedEvent;
+    return event instanceof EventBlock ? event : event.encoding(this.#withPrevious);
   }
 }
 

@@ -8,6 +8,7 @@ import {
   type WatchResponseBatch,
 } from '@conclave/wire';
 import type { EncodedEvent } from './encoded-event.js';
+import { type QueuedEvent, countEvents } from './event-block.js';
 import { Outbox, type OutboxOptions } from './outbox.js';
 import {
   type ControlFields,
@@ -165,11 +166,11 @@ export class ServerWatchStream implements WatchStream {
   }
 
   /** Queues a watcher's next events, which must be complete revisions. */
-  sendEvents(watcher: Watcher, revision: Revision, events: readonly EncodedEvent[]): void {
+  sendEvents(watcher: Watcher, revision: Revision, events: readonly QueuedEvent[]): void {
     watcher.idle = false;
     const { id, prevKv, fragment } = watcher;
     const response = new EventsResponse(id, revision, events, prevKv, fragment);
-    watcher.events += events.length;
+    watcher.events += countEvents(events);
     watcher.bytes += this.outbox.sendEvents(response);
   }
 

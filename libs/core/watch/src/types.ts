@@ -1,5 +1,5 @@
 import type { ChunkedMessage, Revision } from '@conclave/base';
-import type { KeyGlob, KeyRange, MvccEvent } from '@conclave/mvcc';
+import type { KeyGlob, KeyRange, LargeRevision, MvccEvent } from '@conclave/mvcc';
 import type { WatchRequest } from '@conclave/wire';
 
 /**
@@ -40,7 +40,7 @@ export interface WatchOptions {
   /** The size at which responses are fragmented on request: max-request-bytes + 512 KiB. */
   readonly fragmentBytesMax: number;
   readonly watchersPerStreamMax: number;
-  /** Maximum revisions per history read for unsynced watchers. */
+  /** Maximum revisions and versions per history read for unsynced watchers. */
   readonly historyRowsMax: number;
   /** Estimated bytes queued for a stream above which its watchers become unsynced. */
   readonly streamQueueBytesMax: number;
@@ -64,6 +64,8 @@ export interface WatchHub {
   permissionsChanged(): void;
   /** Publishes an applied revision. Call it once per revision, in order. */
   publish(revision: Revision, events: readonly MvccEvent[]): void;
+  /** Publishes a large revision. The watchers that it may affect read it from history. */
+  publishLarge(revision: LargeRevision): void;
   /** Call after the compact revision changes. */
   compacted(revision: Revision): void;
   /** Call after a snapshot is installed. Every watcher resyncs from its next revision. */

@@ -4,10 +4,11 @@ import {
   assert,
   assertDefined,
   assertLe,
-  assertLt,
+  yieldToBackground,
 } from '@conclave/base';
-import { type HistoryEvent, type MvccEvent, RangeSet, type MvccStore } from '@conclave/mvcc';
+import { type HistoryResult, type MvccEvent, RangeSet, type MvccStore } from '@conclave/mvcc';
 import { EncodedEvent } from './encoded-event.js';
+import { BlockEncoder, type QueuedEvent } from './event-block.js';
 import { toKeyRange } from './watch-range.js';
 import { WatcherIndex } from './watcher-index.js';
 import type { Watcher, WatcherState } from './watcher.js';
@@ -22,6 +23,9 @@ import type { Watcher, WatcherState } from './watcher.js';
  * Events published during a read are buffered in `#tail` and delivered after it, so the switch to
  * live delivery has no gap. If the buffer overflows, the watchers need another read.
  *
+ * A revision that exceeds one read takes several. Its events are encoded as they arrive, held in
+ * `Watcher.partial`, and delivered together with the last ones.
+ *
  * Invariants: at most one read is in flight, and its watchers are in `#group`. Every other unsynced
  * watcher is either in one bucket or parked on its stream.
  */
@@ -34,11 +38,13 @@ const TAIL_EVENTS_MAX = 10_000;
 /** Target size of a read. The revision limit adapts to the size of the previous result. */
 const SLICE_BYTES_TARGET = 2 * 1024 * 1024;
 const FIRST_ROWS = 128;
+/** Blocks are small compared to a fragment, which cannot end inside one. */
+const BLOCKS_PER_FRAGMENT = 16;
 
 export interface UnsyncedWatchersHost {
   readonly published: Revision;
   /** Delivers historical events to a watcher. */
-  deliver(watcher: Watcher, revision: Revision, events: EncodedEvent[]): void;
+  deliver(watcher: Watcher, revision: Revision, events: readonly QueuedEvent[]): void;
   /** Called when a watcher has received everything up to `published`. */
   synced(watcher: Watcher): void;
   /** Called when a watcher's next revision has been compacted. */
@@ -47,6 +53,7 @@ export interface UnsyncedWatchersHost {
 
 export interface UnsyncedWatchersOptions {
   readonly historyRowsMax: number;
+  readonly fragmentBytesMax: number;
 }
 
 export class UnsyncedWatchers {
@@ -90,7 +97,9 @@ export class UnsyncedWatchers {
       watcher.stream.parked.add(watcher);
       return;
     }
-    const number = Math.floor(watcher.next / BUCKET_REVISIONS);
+    // Watchers inside a revision do not wait for others that have yet to start it.
+    const { partial } = watcher;
+    const number = partial === null ? Math.floor(watcher.next / BUCKET_REVISIONS) : -partial.sub;
     let bucket = this.#buckets.get(number);
     if (bucket === undefined) {
       bucket = new Set();
@@ -103,6 +112,7 @@ export class UnsyncedWatchers {
 
   /** Removes an unsynced watcher from its bucket, its read or the parked set. */
   remove(watcher: Watcher): void {
+    watcher.partial = null;
     watcher.stream.parked.delete(watcher);
     watcher.bucket?.delete(watcher);
     watcher.bucket = null;
@@ -117,6 +127,11 @@ export class UnsyncedWatchers {
     if (this.#group === null || this.#tail === null) return;
     if (this.#tail.length + events.length > TAIL_EVENTS_MAX) this.#tail = null;
     else for (const event of events) this.#tail.push(event);
+  }
+
+  /** Notes that a revision was published without its events. */
+  skipped(): void {
+    this.#tail = null;
   }
 
   /** True while a read is in flight, when published events must be passed to `record`. */
@@ -143,7 +158,7 @@ export class UnsyncedWatchers {
   #schedule(): void {
     if (this.#scheduled || this.#group !== null || this.#buckets.size === 0) return;
     this.#scheduled = true;
-    this.#scheduler.yieldTo(() => {
+    yieldToBackground(this.#scheduler, () => {
       this.#scheduled = false;
       if (this.#group === null) this.#readNextBucket();
     });
@@ -176,9 +191,12 @@ export class UnsyncedWatchers {
   #read(members: Watcher[]): void {
     const group = new WatcherIndex();
     let lo = Number.MAX_SAFE_INTEGER;
+    let sub = 0;
     let prevKv = false;
     for (const watcher of members) {
       group.add(watcher);
+      const nextSub = watcher.partial?.sub ?? 0;
+      if (watcher.next < lo || (watcher.next === lo && nextSub < sub)) sub = nextSub;
       if (watcher.next < lo) lo = watcher.next;
       if (watcher.prevKv) prevKv = true;
     }
@@ -189,26 +207,33 @@ export class UnsyncedWatchers {
     const revision = Math.max(this.#store.revision, this.#host.published);
     const epoch = this.#epoch;
     const ranges = new RangeSet(members.map(toKeyRange)).within({ key: '', end: null });
-    const query = { lo, ranges, limit: this.#rows, prevKv };
+    const query = {
+      lo,
+      sub,
+      ranges,
+      limit: this.#rows,
+      rowsMax: this.#options.historyRowsMax,
+      prevKv,
+    };
     this.#store.history(query, (result) => {
       if (epoch !== this.#epoch) return;
-      if (result.ok) this.#deliver(result.events, lo, result.next, revision, prevKv);
+      if (result.ok) this.#deliver(result, lo, revision, prevKv);
       else this.#compacted(result.compactRevision);
       this.#schedule();
     });
   }
 
   #deliver(
-    history: readonly HistoryEvent[],
+    { events: history, next, nextSub = 0 }: Extract<HistoryResult, { ok: true }>,
     lo: Revision,
-    next: Revision,
     revisionAtStart: Revision,
     prevKv: boolean,
   ): void {
-    assertLt(lo, next, 'a history read makes progress');
+    assert(lo < next || nextSub > 0, 'a history read makes progress');
     this.#adapt(history);
     const group = assertDefined(this.#group, 'a read that ends was in flight');
     for (const event of history) group.collect(EncodedEvent.fromHistory(event, prevKv), null);
+    if (nextSub > 0) return this.#holdPart(next, nextSub);
     let reached = next;
     // `#tail` has everything published since the read began, so there is no gap after it.
     if (next > revisionAtStart && this.#tail !== null) {
@@ -219,17 +244,33 @@ export class UnsyncedWatchers {
     for (const watcher of members) this.#advance(watcher, reached);
   }
 
+  /** Ends a read that covered only the changes of `revision` before `sub`. */
+  #holdPart(revision: Revision, sub: number): void {
+    const encoder = new BlockEncoder(this.#options.fragmentBytesMax / BLOCKS_PER_FRAGMENT);
+    for (const watcher of this.#endRead()) {
+      const events = takeNewEvents(watcher) ?? [];
+      if (watcher.next === revision) {
+        const partial = (watcher.partial ??= { sub, blocks: [] });
+        partial.sub = Math.max(partial.sub, sub);
+        for (const block of encoder.encode(events, watcher.prevKv)) partial.blocks.push(block);
+      }
+      this.add(watcher);
+    }
+  }
+
   /** Rechecks the watcher's state, because sending can close streams or drain outboxes. */
   #advance(watcher: Watcher, reached: Revision): void {
-    const events = watcher.batch;
-    watcher.batch = null;
+    let events: readonly QueuedEvent[] | null = takeNewEvents(watcher);
     if (watcher.state !== 'unsynced') return;
+    const held = reached > watcher.next ? (watcher.partial?.blocks ?? []) : [];
+    if (held.length > 0) events = [...held, ...(events ?? [])];
     if (events !== null && watcher.stream.outbox.full) {
       // Drop the events. They are read again when the outbox drains.
-      watcher.next = (events[0] as EncodedEvent).revision;
+      if (watcher.partial === null) watcher.next = (events[0] as QueuedEvent).revision;
       watcher.stream.parked.add(watcher);
       return;
     }
+    if (reached > watcher.next) watcher.partial = null;
     watcher.next = Math.max(watcher.next, reached);
     // The header has the last revision that the watcher has fully received, not the current one.
     if (events !== null) this.#host.deliver(watcher, reached - 1, events);
@@ -265,4 +306,13 @@ export class UnsyncedWatchers {
     const fitting = bytes === 0 ? grown : Math.ceil((SLICE_BYTES_TARGET / bytes) * events.length);
     this.#rows = Math.max(1, Math.min(grown, fitting, this.#options.historyRowsMax));
   }
+}
+
+/** Takes the events that a read collected for a watcher, except those that it already holds. */
+function takeNewEvents(watcher: Watcher): EncodedEvent[] | null {
+  const { batch, partial, next } = watcher;
+  watcher.batch = null;
+  if (batch === null || partial === null) return batch;
+  const events = batch.filter(({ event }) => event.main > next || event.sub >= partial.sub);
+  return events.length === 0 ? null : events;
 }

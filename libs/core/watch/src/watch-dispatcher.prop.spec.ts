@@ -255,7 +255,11 @@ function run(seed: number): { replies: number; fragments: number; compacted: num
   const unpublished: { revision: number; events: readonly MvccEvent[] }[] = [];
   const publish = (): void => {
     const next = unpublished.shift();
-    if (next !== undefined) dispatcher.publish(next.revision, next.events);
+    if (next === undefined) return;
+    const { revision, events } = next;
+    if (random.chance(0.9)) return dispatcher.publish(revision, events);
+    const ranges = events.map(({ key }) => ({ key, end: `${key}\0` }));
+    dispatcher.publishLarge({ main: revision, ranges, events: () => events });
   };
   const checkers: StreamChecker[] = [];
   const write = (to: FakeStore): readonly MvccEvent[] => {

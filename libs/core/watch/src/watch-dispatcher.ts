@@ -7,13 +7,21 @@ import {
   assertEq,
   assertLe,
 } from '@conclave/base';
-import type { KeyGlob, MvccEvent, MvccStore } from '@conclave/mvcc';
+import {
+  type KeyGlob,
+  type LargeRevision,
+  type MvccEvent,
+  type MvccStore,
+  RangeSet,
+} from '@conclave/mvcc';
 import { WatchResponseBatch } from '@conclave/wire';
 import { UnsyncedWatchers, type UnsyncedWatchersHost } from './unsynced-watchers.js';
 import { EncodedEvent, PreviousRecords } from './encoded-event.js';
+import { EventBlock, type QueuedEvent, countEvents } from './event-block.js';
 import { WATCHERS_MAX } from './outbox.js';
 import { ServerWatchStream, type StreamHost, type StreamOptions } from './server-watch-stream.js';
 import type { WatchHub, WatchOptions, WatchPermissions, WatchSink, WatchStream } from './types.js';
+import { toKeyRange } from './watch-range.js';
 import { type WatchersByRange, surveyWatchers } from './watch-survey.js';
 import { WatcherIndex } from './watcher-index.js';
 import type { Watcher } from './watcher.js';
@@ -125,10 +133,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   }
 
   publish(revision: Revision, events: readonly MvccEvent[]): void {
-    assert(!this.#publishing, 'a publication ends before the next begins');
-    assertEq(revision, this.#published + 1, 'revisions are published one by one');
-    assertLe(revision, this.#ports.store.revision, 'the published revision is in the store');
-    this.#published = revision;
+    this.#advanceTo(revision);
     if (this.#watcherCount === 0) return;
     this.#publishing = true;
     const touched: Watcher[] = [];
@@ -142,6 +147,18 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     if (recorded !== null) this.#unsynced.record(recorded);
     this.#deliverAll(touched, revision);
     this.#publishing = false;
+  }
+
+  publishLarge({ main, ranges }: LargeRevision): void {
+    this.#advanceTo(main);
+    this.#unsynced.skipped();
+    const changed = new RangeSet(ranges);
+    for (const stream of this.#streams) {
+      for (const watcher of stream.watchers) {
+        if (watcher.state !== 'synced' || watcher.next > main) continue;
+        if (changed.overlaps(toKeyRange(watcher))) this.#fallBack(watcher, main);
+      }
+    }
   }
 
   compacted(revision: Revision): void {
@@ -247,9 +264,11 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
 
   // ---- UnsyncedWatchersHost
 
-  deliver(watcher: Watcher, revision: Revision, events: EncodedEvent[]): void {
-    if (watcher.prevKv) for (const encoded of events) this.#previous.require(encoded);
-    this.#ports.probe.count('etcd_debugging_mvcc_events_total', events.length);
+  deliver(watcher: Watcher, revision: Revision, events: readonly QueuedEvent[]): void {
+    if (watcher.prevKv) {
+      for (const event of events) if (!(event instanceof EventBlock)) this.#previous.require(event);
+    }
+    this.#ports.probe.count('etcd_debugging_mvcc_events_total', countEvents(events));
     watcher.stream.sendEvents(watcher, revision, events);
   }
 
@@ -266,6 +285,13 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   }
 
   // ---- delivery and state transitions
+
+  #advanceTo(revision: Revision): void {
+    assert(!this.#publishing, 'a publication ends before the next begins');
+    assertEq(revision, this.#published + 1, 'revisions are published one by one');
+    assertLe(revision, this.#ports.store.revision, 'the published revision is in the store');
+    this.#published = revision;
+  }
 
   /** A stream's watchers are often adjacent, so their responses are sent as one batch. */
   #deliverAll(touched: readonly Watcher[], revision: Revision): void {

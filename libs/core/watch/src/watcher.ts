@@ -1,6 +1,7 @@
 import type { ByteString, Revision } from '@conclave/base';
 import type { KeyGlob } from '@conclave/mvcc';
 import type { EncodedEvent } from './encoded-event.js';
+import type { EventBlock, QueuedEvent } from './event-block.js';
 import type { Outbox } from './outbox.js';
 import type { WatchRange } from './watch-range.js';
 
@@ -34,7 +35,7 @@ export interface WatcherStream {
   readonly size: number;
   unsynced: number;
   compacted: number;
-  sendEvents(watcher: Watcher, revision: Revision, events: readonly EncodedEvent[]): void;
+  sendEvents(watcher: Watcher, revision: Revision, events: readonly QueuedEvent[]): void;
   sendBatched(watcher: Watcher, revision: Revision, encoded: EncodedEvent): boolean;
   sendCompacted(watcher: Watcher, compactRevision: Revision): void;
   holdProgress(watcher: Watcher): void;
@@ -54,6 +55,8 @@ export class Watcher {
   state: WatcherState = 'closed';
   /** The lowest revision that the watcher still needs. */
   next: Revision = 0;
+  /** Set if history reads have covered only the changes of revision `next` before `sub`. */
+  partial: { sub: number; readonly blocks: EventBlock[] } | null = null;
   /** The lowest revision at which progress may be reported to this watcher. */
   floor: Revision = 0;
   /** The events and queued bytes sent so far, for the survey. */

@@ -135,7 +135,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       progressIntervalMs: settings.watchProgressMs,
       fragmentBytesMax: maxRequestBytes + GRPC_OVERHEAD_BYTES,
       watchersPerStreamMax: 131_072,
-      historyRowsMax: 1_000,
+      historyRowsMax: 256,
       streamQueueBytesMax: 4 * MIB,
     },
     snapshots: SNAPSHOTS,

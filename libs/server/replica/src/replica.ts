@@ -126,7 +126,8 @@ export class Replica implements ReplicaView {
     this.#reads = new ReadQueue({
       ...shared,
       requestIndex: (context) => this.#raft.readIndex(context),
-      applied: () => this.machine.appliedIndex,
+      // A staged write has already detached keys from leases, so reads wait for its commit.
+      applied: () => (this.machine.store.isStaging ? -1 : this.machine.appliedIndex),
     });
     const traces = ports.tracer ? new EntryTraces(ports.tracer) : null;
     const stateBytes = (): number => this.engine.sizeBytes().inUse;

@@ -288,6 +288,10 @@ export class MemoryEngine implements Engine {
           this.#rows.put(toByteString(op.key), op.value.slice());
           this.#putBytes += op.key.length + op.value.length;
           break;
+        case 'insert':
+          assert(this.#rows.scan(op.lo, op.hi, 1).length === 0, 'an insert has an empty range');
+          this.#apply(op.rows().map((row) => ({ type: 'put', ...row })));
+          break;
         case 'delete':
           this.#rows.delete(toByteString(op.key));
           break;

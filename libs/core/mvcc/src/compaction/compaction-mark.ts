@@ -6,7 +6,7 @@ import { metaRow, rowIsVersion } from '../encoding/rows.js';
  * compaction. Crash tests use it to stop a member at each step.
  */
 export function compactionMark(op: EngineOp): 'scheduled' | 'dropped' | 'finished' | null {
-  if (op.type === 'delete-range') return null;
+  if (op.type === 'delete-range' || op.type === 'insert') return null;
   if (op.type === 'delete') return rowIsVersion(op.key) ? 'dropped' : null;
   for (const name of ['scheduled', 'finished'] as const) {
     const row = metaRow(name);

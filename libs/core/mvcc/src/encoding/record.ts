@@ -58,9 +58,11 @@ export function encodeRecord(
   return out;
 }
 
-export function encodeTombstone(key: ByteString): Uint8Array {
+/** Encodes the record of a delete, allocated from `slab` if one is given. */
+export function encodeTombstone(key: ByteString, slab: Slab | null = null): Uint8Array {
   const { length } = key;
-  const out = new Uint8Array(1 + varintSize(length) + length);
+  const size = 1 + varintSize(length) + length;
+  const out = slab === null ? new Uint8Array(size) : slab.cut(size);
   out[0] = KEY;
   const at = writeVarint(out, 1, length);
   for (let i = 0; i < length; i++) out[at + i] = key.charCodeAt(i);

@@ -3,7 +3,7 @@
  *
  *     'v' main(8 BE) '_' sub(8 BE) ['t']   a version's encoded KeyValue; 't' marks a tombstone
  *     'i' main(8 BE)                       index row: the versions of one batch, ending at `main`
- *     'i' main(8 BE) sub(8 BE)             index row: copied versions, ending at this one
+ *     'i' main(8 BE) sub(8 BE)             index row: versions ending at this one, within a revision
  *     'k' number(8 BE) seq(4 BE)           index row: part of an index checkpoint, in key order
  *     'c' name                             metadata (`MetaName`)
  *

@@ -20,10 +20,11 @@ export class Slab {
   }
 
   /**
-   * Like `allocate`, but always returns a view of the slab. Used for row keys: the engine's binding
-   * needs a stable address, and V8 would move each on-heap array individually.
+   * Like `allocate`, but returns a view of the slab if it fits. Used for row keys: the engine's
+   * binding needs a stable address, and V8 would move each on-heap array individually.
    */
   cut(size: number): Uint8Array {
+    if (size > SLAB_BYTES) return new Uint8Array(size);
     if (this.#used + size > SLAB_BYTES) {
       this.#buffer = new ArrayBuffer(SLAB_BYTES);
       this.#used = 0;

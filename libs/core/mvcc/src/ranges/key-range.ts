@@ -51,6 +51,13 @@ export class RangeSet {
     return end === null || (range.end !== null && range.end <= end);
   }
 
+  /** Reports whether the set contains any key of `range`, which must not be empty. */
+  overlaps({ key, end }: KeyRange): boolean {
+    if (this.has(key)) return true;
+    const next = this.#starts[lastAtOrBefore(this.#starts, key) + 1];
+    return next !== undefined && (end === null || next < end);
+  }
+
   /** Returns the intersection of `range` with the set, in key order. */
   within(range: KeyRange): KeyRange[] {
     const parts: KeyRange[] = [];

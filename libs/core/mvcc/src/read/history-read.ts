@@ -1,6 +1,9 @@
 /**
- * Reads past events in a set of key ranges for unsynced watchers. The result contains only complete
- * revisions, in order.
+ * Reads past events in a set of key ranges for unsynced watchers. The result contains complete
+ * revisions in order, or a part of one large revision.
+ *
+ * Records are copied, because an event may wait for a slow client while a view would retain a whole
+ * read buffer or cache segment.
  */
 import { type ByteString, type EngineRow, type Revision, toByteString } from '@conclave/base';
 import { RangeSet } from '../ranges/key-range.js';
@@ -24,6 +27,8 @@ export class HistoryRead implements ActiveRead {
   readonly #done: (result: HistoryResult) => void;
   #events: MutableEvent[] = [];
   #bytes = 0;
+  #examined = 0;
+  #nextSub = 0;
   #scan: RevisionScan | null = null;
   #compactRevision: Revision = -1;
 
@@ -36,13 +41,15 @@ export class HistoryRead implements ActiveRead {
 
   restart(): void {
     const { revision, compactRevision, reads } = this.#state;
-    const { lo, limit } = this.#query;
+    const { lo, sub = 0, limit } = this.#query;
     if (lo < compactRevision) {
       this.#done({ ok: false, code: 'compacted', compactRevision });
       return;
     }
     this.#events = [];
     this.#bytes = 0;
+    this.#examined = 0;
+    this.#nextSub = 0;
     this.#compactRevision = compactRevision;
     // The previous values of the first revision's events are read at `lo - 1`.
     this.floor = Math.max(lo - 1, compactRevision);
@@ -55,6 +62,7 @@ export class HistoryRead implements ActiveRead {
     this.#scan = new RevisionScan(
       this.#state,
       lo,
+      sub,
       hi,
       (rows) => this.#add(rows),
       () => this.#previous(0, hi),
@@ -63,7 +71,10 @@ export class HistoryRead implements ActiveRead {
   }
 
   #add(rows: readonly EngineRow[]): void {
+    const { rowsMax = Number.POSITIVE_INFINITY } = this.#query;
     for (const row of rows) {
+      const isFull = this.#examined++ >= rowsMax || this.#bytes > BYTES_MAX;
+      if (isFull && this.#endBefore(rowMain(row.key), rowSub(row.key))) return;
       const key = toByteString(recordKey(row.value));
       if (!this.#ranges.has(key)) continue;
       const event = this.#event(row, key);
@@ -71,20 +82,20 @@ export class HistoryRead implements ActiveRead {
       this.#events.push(event);
       this.#bytes += event.kv.length;
     }
-    if (this.#bytes > BYTES_MAX) this.#cutShort();
   }
 
   /**
-   * Leaves the last revision, which may be incomplete, for the next read. If it is the only
-   * revision, it is read to its end.
+   * Leaves revision `main`, which may be incomplete, for the next read. If it is the first
+   * revision, the read ends at `sub`, or continues and returns false if the query has no `rowsMax`.
    */
-  #cutShort(): void {
-    const last = (this.#events[this.#events.length - 1] as MutableEvent).main;
-    const completeCount = this.#events.findIndex((event) => event.main === last);
-    if (completeCount === 0) return;
-    this.#events.length = completeCount;
+  #endBefore(main: Revision, sub: number): boolean {
+    const isFirst = main === this.#query.lo;
+    if (isFirst && this.#query.rowsMax === undefined) return false;
+    if (isFirst) this.#nextSub = sub;
+    else while (this.#events.at(-1)?.main === main) this.#events.pop();
     this.#scan?.stop();
-    this.#previous(0, last);
+    this.#previous(0, main);
+    return true;
   }
 
   /** Returns null if compaction has dropped the version but not yet deleted its row. */
@@ -103,7 +114,7 @@ export class HistoryRead implements ActiveRead {
       key,
       main,
       sub,
-      kv: tombstone ? encodeDeleted(row.value, main) : row.value,
+      kv: tombstone ? encodeDeleted(row.value, main) : new Uint8Array(row.value),
       create,
       previous: before < 0 ? null : history.version(before),
       prevKv: null,
@@ -116,7 +127,8 @@ export class HistoryRead implements ActiveRead {
     const to = Math.min(this.#events.length, from + options.rangeSliceRows);
     if (!this.#query.prevKv || from === to) {
       reads.remove(this);
-      this.#done({ ok: true, events: this.#events, next });
+      const part = this.#nextSub > 0 ? { nextSub: this.#nextSub } : {};
+      this.#done({ ok: true, events: this.#events, next, ...part });
       return;
     }
     const withPrevious = this.#events.slice(from, to).filter((event) => event.previous !== null);
@@ -124,7 +136,7 @@ export class HistoryRead implements ActiveRead {
     const epoch = records.epoch;
     records.fetch(revisions, (found) => {
       for (let i = 0; i < withPrevious.length; i++) {
-        (withPrevious[i] as MutableEvent).prevKv = found[i] as Uint8Array;
+        (withPrevious[i] as MutableEvent).prevKv = new Uint8Array(found[i] as Uint8Array);
       }
       records.yieldTo(epoch, () => this.#previous(to, next));
     });

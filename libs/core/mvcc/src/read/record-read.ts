@@ -43,7 +43,8 @@ export class RecordRead implements ActiveRead {
     this.#state.reads.add(this);
     this.#state.records.fetch([this.#version], (records) => {
       this.#state.reads.remove(this);
-      this.#done(records[0] as Uint8Array);
+      // The event may be queued for long, and a view would retain the engine's read buffer.
+      this.#done(new Uint8Array(records[0] as Uint8Array));
     });
   }
 

@@ -7,7 +7,7 @@
  */
 import type { EngineRow, Revision } from '@conclave/base';
 import { failureText } from '../records/record-store.js';
-import { rowAfter, versionRowsFrom } from '../encoding/rows.js';
+import { rowMain, rowSub, versionRow, versionRowsFrom } from '../encoding/rows.js';
 import type { StoreState } from '../state.js';
 import { FIRST_PAGE_ROWS, nextPageRows } from './page-size.js';
 
@@ -22,22 +22,24 @@ export class RevisionScan {
   readonly #page: (rows: readonly EngineRow[]) => void;
   readonly #end: () => void;
   readonly #epoch: number;
-  /** The revision at which the next page starts. `#from` is the exact row key, if there is one. */
+  /** The main and sub revision at which the next page starts. */
   #next: Revision;
-  #from: Uint8Array | null = null;
+  #sub: number;
   #rowsMax: number;
   #stopped = false;
 
-  /** Scans versions with lo <= main < hi. Calls `page` for each page and then `end` once. */
+  /** Scans from (lo, sub) to the start of `hi`. Calls `page` for each page and then `end` once. */
   constructor(
     state: StoreState,
     lo: Revision,
+    sub: number,
     hi: Revision,
     page: (rows: readonly EngineRow[]) => void,
     end: () => void,
   ) {
     this.#state = state;
     this.#next = Math.max(lo, 0);
+    this.#sub = sub;
     this.#hi = hi;
     this.#page = page;
     this.#end = end;
@@ -60,7 +62,7 @@ export class RevisionScan {
     const { records, failed } = this.#state;
     const hi = Math.min(this.#hi, records.overlay.engineMain + 1);
     const limit = this.#rowsMax;
-    const from = this.#from ?? versionRowsFrom(this.#next);
+    const from = versionRow(this.#next, this.#sub, false);
     records.engine.scan(from, versionRowsFrom(hi), limit, (failure, rows) => {
       if (this.#epoch !== records.epoch) return;
       if (failure !== null) {
@@ -70,9 +72,10 @@ export class RevisionScan {
       const last = rows[rows.length - 1];
       if (rows.length < limit || last === undefined) {
         this.#next = hi;
-        this.#from = null;
+        this.#sub = 0;
       } else {
-        this.#from = rowAfter(last.key);
+        this.#next = rowMain(last.key);
+        this.#sub = rowSub(last.key) + 1;
         const rowsMax = Math.min(PAGE_ROWS_MAX, this.#state.options.rangeSliceRows);
         this.#rowsMax = nextPageRows(rows, PAGE_BYTES, rowsMax);
       }
@@ -81,13 +84,19 @@ export class RevisionScan {
     });
   }
 
-  /** Reads a page of complete revisions from the overlay. */
+  /** Reads a page from the overlay. */
   #copy(): void {
     const { overlay } = this.#state.records;
     const rows: EngineRow[] = [];
-    while (this.#next < this.#hi && rows.length < this.#state.options.rangeSliceRows) {
-      for (const row of overlay.rows(this.#next)) rows.push(row);
-      this.#next++;
+    const rowsMax = this.#state.options.rangeSliceRows;
+    while (this.#next < this.#hi && rows.length < rowsMax) {
+      const found = overlay.rows(this.#next, this.#sub, rowsMax - rows.length);
+      for (const row of found) rows.push(row);
+      if (rows.length === rowsMax) this.#sub += found.length;
+      else {
+        this.#next++;
+        this.#sub = 0;
+      }
     }
     this.#page(rows);
     if (this.#stopped) return;

@@ -3,16 +3,25 @@
  * and serves reads of their versions.
  *
  * A batch contains version rows, then one index row for those versions, then compaction and
- * metadata rows. A compaction's deletes therefore follow any puts of the same rows.
+ * metadata rows. A compaction's deletes therefore follow any puts of the same rows. A large
+ * revision has its own index rows, and the engine creates all its rows as it writes them.
  *
  * Invariants: versions with main <= `engineMain` are in the engine, and all later ones are here.
  * The buffered revisions are consecutive. At most one batch is in flight.
  */
-import { type ByteString, type EngineOp, type Revision, assert, assertEq } from '@conclave/base';
+import {
+  type ByteString,
+  type EngineOp,
+  type EngineRow,
+  type Revision,
+  assert,
+  assertEq,
+} from '@conclave/base';
 import { VersionPacker } from '../encoding/packed-version.js';
 import { type EnginePut, indexRow, rowIsTombstone, versionRow } from '../encoding/rows.js';
 import type { StoredVersion } from '../types.js';
 import { Slab } from '../encoding/slab.js';
+import type { RevisionChanges } from './revision-changes.js';
 import type { WriteCache } from './write-cache.js';
 
 /** Estimated memory per row in addition to its bytes. */
@@ -20,12 +29,13 @@ const ROW_OVERHEAD_BYTES = 200;
 
 /**
  * The version rows of one batch, ordered by (main, sub). `starts[i]` is the position in `rows` at
- * which revision `first + i` starts.
+ * which revision `first + i` starts. A large revision has no entries in `rows`.
  */
 class BatchVersions {
   readonly first: Revision;
   readonly rows: EnginePut[] = [];
   readonly starts: number[] = [];
+  large: Map<Revision, RevisionChanges> | null = null;
 
   constructor(first: Revision) {
     this.first = first;
@@ -40,14 +50,18 @@ class BatchVersions {
     return this.starts[main - this.first + 1] ?? this.rows.length;
   }
 
-  row(main: Revision, sub: number): EnginePut | null {
+  record(main: Revision, sub: number): Uint8Array | null {
     const start = this.starts[main - this.first];
-    if (start === undefined || start + sub >= this.endOf(main)) return null;
-    return this.rows[start + sub] ?? null;
+    if (start === undefined) return null;
+    if (start + sub < this.endOf(main)) return (this.rows[start + sub] as EnginePut).value;
+    return this.large?.get(main)?.at(sub).record ?? null;
   }
 
-  slice(main: Revision): EnginePut[] {
-    return this.rows.slice(this.starts[main - this.first], this.endOf(main));
+  slice(main: Revision, sub: number, max: number): EngineRow[] {
+    const large = this.large?.get(main);
+    if (large !== undefined) return large.rows(sub, max);
+    const from = (this.starts[main - this.first] as number) + sub;
+    return this.rows.slice(from, Math.min(from + max, this.endOf(main)));
   }
 }
 
@@ -55,6 +69,8 @@ export class Overlay {
   readonly #packer = new VersionPacker();
   #flight: BatchVersions;
   #pending: BatchVersions;
+  /** The operations of the pending large revisions, and the index rows that precede them. */
+  #largeOps: EngineOp[] = [];
   #others: EngineOp[] = [];
   #pendingBytes = 0;
   #flightBytes = 0;
@@ -81,18 +97,18 @@ export class Overlay {
 
   /** True if nothing is pending or in flight. */
   get isSettled(): boolean {
-    const isEmpty = this.#pending.rows.length === 0 && this.#others.length === 0;
+    const isEmpty = this.#pending.starts.length === 0 && this.#others.length === 0;
     return isEmpty && !this.#inFlight && this.#pendingDones.length === 0;
   }
 
-  /** Returns the rows of a revision, ordered by sub revision. */
-  rows(main: Revision): readonly EnginePut[] {
-    return this.#versions(main).slice(main);
+  /** Returns up to `max` rows of a revision, starting at `sub`. */
+  rows(main: Revision, sub: number, max: number): readonly EngineRow[] {
+    return this.#versions(main).slice(main, sub, max);
   }
 
   record(main: Revision, sub: number): Uint8Array | null {
     if (main <= this.#engineMain) return null;
-    return this.#versions(main).row(main, sub)?.value ?? null;
+    return this.#versions(main).record(main, sub);
   }
 
   /** Adds a version. Sub revisions count up from 0. */
@@ -113,6 +129,17 @@ export class Overlay {
     this.#pendingBytes += record.length + key.length + ROW_OVERHEAD_BYTES;
   }
 
+  /** Adds a whole revision. The engine writes it in parts of `partRows` versions. */
+  addLarge(changes: RevisionChanges, partRows: number): void {
+    const pending = this.#pending;
+    assertEq(changes.main, pending.last + 1, 'overlay: revisions have no gap');
+    this.#appendIndexRow(this.#largeOps);
+    changes.appendOps(this.#largeOps, partRows);
+    pending.starts.push(pending.rows.length);
+    (pending.large ??= new Map()).set(changes.main, changes);
+    this.#pendingBytes += changes.bytes;
+  }
+
   /** Adds a compaction or metadata row to the next batch. */
   addRow(op: EngineOp): void {
     this.#others.push(op);
@@ -130,9 +157,8 @@ export class Overlay {
     this.#inFlight = true;
     const flight = this.#pending;
     const ops: EngineOp[] = flight.rows.slice();
-    if (this.#packer.count > 0) {
-      ops.push({ type: 'put', key: indexRow(flight.last), value: this.#packer.take() });
-    }
+    if (flight.large !== null) for (const op of this.#largeOps.splice(0)) ops.push(op);
+    this.#appendIndexRow(ops);
     for (const op of this.#others) ops.push(op);
     this.#others = [];
     this.#flight = flight;
@@ -162,6 +188,12 @@ export class Overlay {
     const dones = this.#flightDones;
     this.#flightDones = [];
     for (const done of dones) done();
+  }
+
+  /** Appends the index row of the versions that were added since the last one. */
+  #appendIndexRow(ops: EngineOp[]): void {
+    if (this.#packer.count === 0) return;
+    ops.push({ type: 'put', key: indexRow(this.#pending.last), value: this.#packer.take() });
   }
 
   #versions(main: Revision): BatchVersions {

@@ -64,20 +64,28 @@ export class StoreHarness {
     return this.waitFor((done) => this.store.history(query, done));
   }
 
-  write(request: WriteRequest): WriteResult {
+  /** Applies a write. If it is staged, `betweenSlices` runs whenever it waits. */
+  write(request: WriteRequest, betweenSlices: () => void = () => {}): WriteResult {
+    const { store } = this;
+    const exists = (id: bigint): boolean => this.leases.has(id);
     const now = { ready: false };
-    if (!this.store.prefetch(request, () => (now.ready = true))) {
-      while (!now.ready) assert(this.tasks.runOne(), 'prefetch ends');
-    }
-    const result = this.store.write(request, (id) => this.leases.has(id));
-    if (!result.ok) return result;
-    for (const { key, from, to } of result.leaseMoves) {
-      if (from !== 0n) this.attached.get(from)?.delete(key);
-      if (to === 0n) continue;
-      const keys = this.attached.get(to) ?? new Set();
-      this.attached.set(to, keys.add(key));
-    }
+    const ready = (): void => void (now.ready = true);
+    const wait = (): void => {
+      while (!now.ready) assert(this.tasks.runOne(), 'the write continues');
+      now.ready = false;
+    };
+    if (store.isLarge(request)) {
+      store.stage(request, { exists, move: (key, from, to) => this.#move(key, from, to) });
+      for (; !store.continueStaging(ready); wait()) betweenSlices();
+    } else if (!store.prefetch(request, ready)) wait();
+    const result = store.write(request, exists);
+    if (result.ok) for (const { key, from, to } of result.leaseMoves) this.#move(key, from, to);
     return result;
+  }
+
+  #move(key: ByteString, from: bigint, to: bigint): void {
+    if (from !== 0n) this.attached.get(from)?.delete(key);
+    if (to !== 0n) this.attached.set(to, (this.attached.get(to) ?? new Set<string>()).add(key));
   }
 
   revoke(lease: bigint): WriteResult {

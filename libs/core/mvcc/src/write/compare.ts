@@ -4,7 +4,7 @@
  * A compare over a range must hold for every key in the range. For a missing key or an empty range,
  * the version, revisions and lease compare as 0, and a VALUE compare is always false.
  */
-import { EMPTY_BYTES, type Revision, assert, compareBytes } from '@conclave/base';
+import { EMPTY_BYTES, type Revision, compareBytes } from '@conclave/base';
 import { type Compare, CompareResult, CompareTarget } from '@conclave/wire';
 import type { KeyHistory } from '../key-index/key-history.js';
 import type { KeyIndex } from '../key-index/key-index.js';
@@ -48,20 +48,30 @@ export function matches(
   let ok = true;
   eachCompared(index, compare, revision, (history, at) => {
     found = true;
-    ok = satisfies(compare.result, orderOf(compare, history, at, recordOf));
+    ok = comparesValue(compare)
+      ? matchesValue(compare, recordOf(history.mainAt(at), history.subAt(at)))
+      : matchesMetadata(compare, history, at);
     return ok;
   });
-  if (found) return ok;
-  return !comparesValue(compare) && satisfies(compare.result, orderOf(compare, null, 0, recordOf));
+  return found ? ok : matchesMissing(compare);
+}
+
+export function matchesValue({ result, targetUnion }: Compare, record: Uint8Array): boolean {
+  const value = targetUnion?.$case === 'value' ? targetUnion.value : EMPTY_BYTES;
+  return satisfies(result, compareBytes(recordValue(record), value));
+}
+
+/** Evaluates a compare of anything except the value against version `at` of a key. */
+export function matchesMetadata(compare: Compare, history: KeyHistory, at: number): boolean {
+  return satisfies(compare.result, orderOf(compare, history, at));
+}
+
+export function matchesMissing(compare: Compare): boolean {
+  return !comparesValue(compare) && satisfies(compare.result, orderOf(compare, null, 0));
 }
 
 /** Returns the sign of (stored value - compared value). A null `history` is a missing key. */
-function orderOf(
-  compare: Compare,
-  history: KeyHistory | null,
-  at: number,
-  recordOf: RecordOf,
-): number {
+function orderOf(compare: Compare, history: KeyHistory | null, at: number): number {
   const union = compare.targetUnion;
   switch (compare.target) {
     case CompareTarget.VERSION:
@@ -76,11 +86,6 @@ function orderOf(
         history?.mainAt(at) ?? 0,
         union?.$case === 'modRevision' ? union.modRevision : 0,
       );
-    case CompareTarget.VALUE: {
-      assert(history !== null, 'a missing key has no value to compare');
-      const value = recordValue(recordOf(history.mainAt(at), history.subAt(at)));
-      return compareBytes(value, union?.$case === 'value' ? union.value : EMPTY_BYTES);
-    }
     case CompareTarget.LEASE:
       return order(history?.leaseAt(at) ?? 0n, union?.$case === 'lease' ? union.lease : 0n);
     default:

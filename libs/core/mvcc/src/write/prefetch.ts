@@ -21,6 +21,7 @@ import { RangeSelection, planRange, rowOrder } from '../read/range-plan.js';
 import type { RecordRevision } from '../records/record-store.js';
 import type { StoreState } from '../state.js';
 import { type TxnPath, choosePath } from './txn-path.js';
+import { isLargeWrite } from './write-size.js';
 import type { KeyRange, WriteRequest } from '../types.js';
 
 /** Pins the records that a write needs in memory. See `Store.prefetch`. */
@@ -51,6 +52,7 @@ const READ_AHEAD_RECORDS_MAX = 16;
 
 /** Starts caching the records that a later write is likely to need. See `Store.readAhead`. */
 export function readRecordsAhead(state: StoreState, request: WriteRequest): boolean {
+  if (isLargeWrite(state, request)) return false;
   const needed = neededRecords(state, request);
   if (needed.length > READ_AHEAD_RECORDS_MAX) return false;
   // Entries before the write may replace these versions and compact them.

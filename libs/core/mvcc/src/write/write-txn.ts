@@ -4,6 +4,8 @@
  * The request has been validated and prefetched, so it cannot fail partway. Each change goes
  * directly into the key index and the overlay, where later ranges see it. All changes share one
  * main revision and have consecutive sub revisions starting at 0.
+ *
+ * A staged write (staged-write.ts) collects its changes instead of adding them to the overlay.
  */
 import {
   type ByteString,
@@ -34,6 +36,7 @@ import {
   responseOp,
   txnBody,
 } from '../encoding/response.js';
+import type { RevisionChanges } from '../records/revision-changes.js';
 import type { StoreState } from '../state.js';
 import type { TxnPath } from './txn-path.js';
 import type { KeyRange, LeaseMove, MvccEvent, StoredVersion, Version } from '../types.js';
@@ -44,9 +47,11 @@ export class WriteTxn {
   readonly #state: StoreState;
   readonly #begin: Revision;
   readonly #main: Revision;
+  readonly #staged: RevisionChanges | null;
   #sub = 0;
 
-  constructor(state: StoreState) {
+  constructor(state: StoreState, staged: RevisionChanges | null = null) {
+    this.#staged = staged;
     this.#state = state;
     this.#begin = state.revision;
     this.#main = state.revision + 1;
@@ -84,8 +89,12 @@ export class WriteTxn {
     const settled = history === undefined ? null : this.#eventPrevious(history, before);
     const main = this.#main;
     const sub = this.#sub++;
-    this.#store(key, storedVersion(main, sub, create, version, lease, false, record), record);
-    this.#invalidate(request.key);
+    this.#store(
+      key,
+      storedVersion(main, sub, create, version, lease, false, record),
+      record,
+      request.key,
+    );
     this.events.push({
       type: 'put',
       key,
@@ -122,6 +131,15 @@ export class WriteTxn {
     for (const key of keys.slice().sort((a, b) => (a < b ? -1 : a > b ? 1 : 0))) {
       this.deleteRange({ key, end: key + '\0' }, true, false);
     }
+  }
+
+  /** Deletes a live key in a staged write, without creating an event. */
+  stageDelete(history: KeyHistory): void {
+    const { key } = history;
+    this.#moveLease(key, history.leaseAt(history.length - 1), 0n);
+    this.#sub++;
+    const version = validated(this.#staged).addDelete(key);
+    assert(this.#state.index.add(key, version), 'write: the deleted key is live');
   }
 
   /** Runs the operations of a validated path and returns the TxnResponse body. */
@@ -199,21 +217,17 @@ export class WriteTxn {
     const settled = this.#eventPrevious(history, before);
     const main = this.#main;
     const sub = this.#sub++;
-    this.#store(key, storedVersion(main, sub, 0, 0, 0n, true, record), record);
-    this.#invalidate(recordKey(record));
+    this.#store(key, storedVersion(main, sub, 0, 0, 0n, true, record), record, recordKey(record));
     this.events.push(new DeletedEvent(key, main, sub, record, settled));
     this.#moveLease(key, before.lease, 0n);
   }
 
-  #store(key: ByteString, version: StoredVersion, record: Uint8Array): void {
-    assert(this.#state.index.add(key, version), 'write: the version follows the previous one');
-    this.#state.records.overlay.add(key, version, record);
-  }
-
-  #invalidate(key: Uint8Array): void {
-    const hash = keyHash(key);
-    this.#state.responseCache.invalidate(hash);
-    this.#state.changed.add(hash, this.#main);
+  #store(key: ByteString, version: StoredVersion, record: Uint8Array, keyBytes: Uint8Array): void {
+    const state = this.#state;
+    assert(state.index.add(key, version), 'write: the version follows the previous one');
+    if (this.#staged === null) return publishChange(state, key, version, record, keyBytes);
+    this.#staged.addPut({ key, version, record });
+    state.records.pin(version.main, version.sub, record);
   }
 
   /**
@@ -228,6 +242,20 @@ export class WriteTxn {
   #moveLease(key: ByteString, from: bigint, to: bigint): void {
     if (from !== to) this.leaseMoves.push({ key, from, to });
   }
+}
+
+/** Adds a change to the next engine batch, and invalidates the cached reads of its key. */
+export function publishChange(
+  state: StoreState,
+  key: ByteString,
+  version: StoredVersion,
+  record: Uint8Array,
+  keyBytes = recordKey(record),
+): void {
+  state.records.overlay.add(key, version, record);
+  const hash = keyHash(keyBytes);
+  state.responseCache.invalidate(hash);
+  state.changed.add(hash, version.main);
 }
 
 export interface DeletedKeys {

@@ -71,6 +71,12 @@ export class Applier {
     return null;
   }
 
+  /** Reports whether `apply` will pass the write that `reads` returned to the store. */
+  admits({ command, header }: DecodedEntry, entry: Entry): boolean {
+    if (command.type === 'lease-expire' && command.request.term !== entry.term) return false;
+    return this.#check(command, header) === null;
+  }
+
   apply(
     { command, header }: DecodedEntry,
     entry: Entry,
@@ -79,9 +85,8 @@ export class Applier {
   ): ApplyResult {
     // Older builds do not check permissions for an unknown entry, so this check comes first.
     if (this.#isEarlyQuotaChange(command)) return this.#fail('unknown-request');
-    const rejection = this.#checkAlarms(command) ?? this.#auth.check(command, header);
+    const rejection = this.#check(command, header);
     if (rejection !== null) return this.#fail(rejection);
-    if (this.#parts.importer.blocks(command)) return this.#fail('importing');
     switch (command.type) {
       case 'write':
         return this.#write(command.write, effects);
@@ -146,6 +151,11 @@ export class Applier {
     return feature > this.#ports.featureSupported && this.#mayRaise(feature) ? feature : null;
   }
 
+  #check(command: Command, header: RequestHeader): ApplyErrorCode | null {
+    const rejection = this.#checkAlarms(command) ?? this.#auth.check(command, header);
+    return rejection ?? (this.#parts.importer.blocks(command) ? 'importing' : null);
+  }
+
   /** Returns the error of an alarm that blocks this request, or null. */
   #checkAlarms(command: Command): ApplyErrorCode | null {
     const { alarms } = this.#parts;
@@ -181,6 +191,7 @@ export class Applier {
     }
     for (const { key, from, to } of result.leaseMoves) leases.move(key, from, to);
     effects.events = result.events;
+    effects.large = result.large ?? null;
     return { ok: true, revision: result.revision, body: result.body };
   }
 
@@ -275,8 +286,9 @@ export class Applier {
       leaseRows.changed(id);
     }
     this.#ports.probe.count('etcd_debugging_lease_revoked_total', ids.length);
-    if (request === null) return this.#ok();
-    const written = this.#write(request, effects);
+    // Staging has already detached the keys.
+    if (request === null && !this.#parts.store.isStaging) return this.#ok();
+    const written = this.#write(request ?? { type: 'delete-keys', keys: [] }, effects);
     assert(written.ok, 'keys of a lease can be deleted');
     return this.#ok();
   }
@@ -285,8 +297,7 @@ export class Applier {
   #keysOf(ids: readonly bigint[]): WriteRequest | null {
     const keys: ByteString[] = [];
     for (const id of new Set(ids)) {
-      const view = this.#parts.leases.view(id, 0);
-      if (view !== null) for (const key of view.keys) keys.push(key);
+      for (const key of this.#parts.leases.attached(id)) keys.push(key);
     }
     return keys.length === 0 ? null : { type: 'delete-keys', keys };
   }

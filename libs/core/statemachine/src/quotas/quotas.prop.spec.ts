@@ -144,7 +144,12 @@ function expectUsage({ machine, tasks }: Member, model: Model): void {
 
 function run(seed: number): void {
   const random = new Random(seed);
-  const member = new Member({ rangeSliceRows: 1, smallIndexKeys: 3, compactionBatchRows: 5 });
+  const member = new Member({
+    rangeSliceRows: 1,
+    smallIndexKeys: 3,
+    compactionBatchRows: 5,
+    writeSliceKeys: 3,
+  });
   const log = new LogWriter();
   const model = new Model();
   for (const entry of [...withQuotas(log), log.grant(5n), log.grant(-7n)]) member.apply(entry);

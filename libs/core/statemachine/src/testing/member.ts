@@ -76,7 +76,7 @@ export class Member {
     while (!this.machine.prefetch(entry, () => undefined)) {
       this.tasks.run();
       if (this.failure !== null) throw new Error(this.failure);
-      assert(++tries < 10, 'prefetch terminates');
+      assert(++tries < 10_000, 'prefetch terminates');
     }
     const applied = this.machine.apply(entry, this.nowMs);
     const change = applied.confChange?.change ?? null;

@@ -93,6 +93,11 @@ export class FakeStore implements WatchedStore {
       for (; next <= this.revision && revisions < limit; next++) {
         revisions++;
         for (const event of this.#at(next)) {
+          const first = next === query.lo ? (query.sub ?? 0) : 0;
+          if (event.sub < first) continue;
+          if (next === query.lo && event.sub > first && this.#random?.chance(0.3) === true) {
+            return done({ ok: true, events, next, nextSub: event.sub });
+          }
           if (!query.ranges.some((range) => inRange(event.key, range))) continue;
           events.push({ ...event, prevKv: query.prevKv ? this.#previousOf(event) : null });
         }

@@ -101,7 +101,8 @@ export class ReplayMachine {
     const machine = this.#machine;
     const entry = { index: machine.appliedIndex + 1, term: TERM, type: EntryType.NORMAL, data };
     await new Promise<void>((resolve) => {
-      if (machine.prefetch(entry, resolve)) resolve();
+      const prefetch = (): void => void (machine.prefetch(entry, prefetch) && resolve());
+      prefetch();
     });
     const { result } = machine.apply(entry, 0);
     if (machine.overlayBytes > BATCH_BYTES || entry.index % BATCH_ENTRIES === 0)

@@ -1,18 +1,20 @@
 /** Compresses, encodes and writes one batch at a time. */
-import { type EngineOp, assert, compareBytes } from '@conclave/base';
-import type { RocksDatabase, RocksWriteBatch } from './binding.js';
+import { type EngineOp, type EngineRow, assert, compareBytes } from '@conclave/base';
+import type { RocksDatabase, RocksSession, RocksWriteBatch } from './binding.js';
 import { COMPRESSED_BYTES_MIN, type CompressedValue, type Compression } from './compression.js';
 import {
   type CompressionSavings,
+  type RowOp,
   SAVINGS_KEY,
   type SavingsByKey,
   skipSavingsKey,
   trackAdded,
 } from './compression-savings.js';
+import { UNDO_KEY, encodeUndo } from './partial-batch.js';
 import { CRC_BYTES, RowEncoder } from './row-format.js';
 import type { TableSizes } from './table-sizes.js';
 
-/** One request may change hundreds of thousands of rows, so a batch is prepared in slices. */
+/** A batch that accumulated behind a slow one may be large, so it is prepared in slices. */
 const SLICE_OPS = 8_192;
 
 interface Batch {
@@ -30,6 +32,8 @@ export class BatchWriter {
   readonly #savings: CompressionSavings;
   readonly #sizes: TableSizes;
   readonly #encoder = new RowEncoder();
+  /** The state before the batch in flight, while that is partly written. */
+  #before: RocksSession | null = null;
 
   constructor(
     database: RocksDatabase,
@@ -44,7 +48,41 @@ export class BatchWriter {
     sizes.savedBytes = savings.bytes;
   }
 
+  /** Returns a view that has only complete batches. */
+  snapshot(): RocksSession {
+    return (this.#before ?? this.#database).snapshot();
+  }
+
   async write(ops: readonly EngineOp[]): Promise<void> {
+    const inserts = ops.filter((op) => op.type === 'insert');
+    if (inserts.length === 0) return this.#writeRows(ops as readonly RowOp[]);
+    const before = (this.#before = this.#database.snapshot());
+    try {
+      for (const insert of inserts) {
+        const undo = insert === inserts[0] ? [{ key: UNDO_KEY, value: encodeUndo(inserts) }] : [];
+        await this.#writePart([...undo, ...insert.rows()]);
+      }
+      const others = ops.filter((op) => op.type !== 'insert');
+      await this.#writeRows([...others, { type: 'delete', key: UNDO_KEY }]);
+    } finally {
+      this.#before = null;
+      await before.close();
+    }
+  }
+
+  async #writePart(rows: readonly EngineRow[]): Promise<void> {
+    const native = this.#database.write({ capacity: Math.max(8, rows.length), autoDestroy: true });
+    let bytes = 0;
+    this.#encoder.begin();
+    for (const { key, value } of rows) {
+      native.tryPut(key, this.#encoder.encode(key, value));
+      bytes += key.length + value.length;
+    }
+    await native.flush();
+    this.#sizes.wrote(rows.length, bytes);
+  }
+
+  async #writeRows(ops: readonly RowOp[]): Promise<void> {
     const capacity = Math.max(8, ops.length + 1);
     const native = this.#database.write({ capacity, autoDestroy: true });
     const batch: Batch = { native, added: new Map(), removed: new Map(), rows: 0, bytes: 0 };
@@ -70,7 +108,7 @@ export class BatchWriter {
     this.#sizes.wrote(batch.rows, batch.bytes);
   }
 
-  async #prepare(batch: Batch, ops: readonly EngineOp[]): Promise<void> {
+  async #prepare(batch: Batch, ops: readonly RowOp[]): Promise<void> {
     const [compressed] = await Promise.all([
       this.#compress(ops),
       this.#savings.findRemoved(ops, batch.removed),
@@ -91,7 +129,7 @@ export class BatchWriter {
     }
   }
 
-  #compress(ops: readonly EngineOp[]): Promise<(CompressedValue | null)[]> {
+  #compress(ops: readonly RowOp[]): Promise<(CompressedValue | null)[]> {
     const values: Uint8Array[] = [];
     for (const op of ops) {
       assert(op.type === 'delete-range' || op.key.length > 0, 'a key is not empty');

@@ -65,13 +65,13 @@ export interface RocksSession {
     range: RocksRange,
     options: { readonly limit?: number; readonly capacity: number },
   ): RocksIterator;
+  /** Returns a point-in-time view. A snapshot returns another view of the same point. */
+  snapshot(): RocksSession;
   close(): Promise<void>;
 }
 
 export interface RocksDatabase extends RocksSession {
   ready(): Promise<void>;
-  /** Returns a point-in-time view. */
-  snapshot(): RocksSession;
   write(options?: { readonly capacity?: number; readonly autoDestroy?: boolean }): RocksWriteBatch;
   flush(): Promise<void>;
   /**

@@ -8,10 +8,13 @@
  *
  * The stored value is a JSON array with one `[highest key as Latin-1, saved bytes]` per group.
  */
-import { type EngineOp, assert, compareBytes } from '@conclave/base';
+import { type EngineInsert, type EngineOp, assert, compareBytes } from '@conclave/base';
 import type { CompressedValue } from './compression.js';
 import { savedBytes } from './row-format.js';
 import type { RowReader } from './row-reader.js';
+
+/** An operation that is part of the last RocksDB batch. Inserted rows are not compressed. */
+export type RowOp = Exclude<EngineOp, EngineInsert>;
 
 /** No other row has an empty key. */
 export const SAVINGS_KEY = new Uint8Array(0);
@@ -62,7 +65,7 @@ export class CompressionSavings {
   }
 
   /** Adds the stored compressed rows that the operations delete or replace to `removed`. */
-  async findRemoved(ops: readonly EngineOp[], removed: SavingsByKey): Promise<void> {
+  async findRemoved(ops: readonly RowOp[], removed: SavingsByKey): Promise<void> {
     if (this.#groups.size === 0) return;
     const keys: Uint8Array[] = [];
     for (const op of ops) {
@@ -120,7 +123,7 @@ export class CompressionSavings {
 }
 
 /** Updates the compressed rows that a batch has added so far with its next operation. */
-export function trackAdded(added: SavingsByKey, op: EngineOp, value: CompressedValue | null): void {
+export function trackAdded(added: SavingsByKey, op: RowOp, value: CompressedValue | null): void {
   if (value === null && added.size === 0) return;
   if (op.type === 'delete-range') {
     const [lo, hi] = [toText(op.lo), toText(op.hi)];

@@ -3,7 +3,7 @@
  *
  * The binding can neither sync nor disable RocksDB's write-ahead log, and a corrupt one opens
  * without an error. Every `*.log` file is therefore deleted before opening. The state is then that
- * of the last completed flush, explicit or automatic, which always ends at a batch boundary.
+ * of the last completed flush, explicit or automatic, without any incomplete batch.
  *
  * Large values are compressed, and each row has a checksum that is verified on every read. One
  * batch is in flight at a time.
@@ -31,6 +31,7 @@ import { Compression, type StoredValue } from './compression.js';
 import { CompressionSavings, skipSavingsKey } from './compression-savings.js';
 import { GarbageCollector } from './garbage-collector.js';
 import { type StateOptions, openError, openStateDatabase, rocksOptions } from './open-database.js';
+import { undoPartialBatch } from './partial-batch.js';
 import type { RowCursor } from './row-cursor.js';
 import { RowReader } from './row-reader.js';
 import { writeCurrentFormat } from './state-format.js';
@@ -97,7 +98,9 @@ export class RocksEngine implements Engine {
   ): Promise<RocksEngine> {
     const { database, isCurrentFormat } = await openStateDatabase(directory, onRepair, options);
     try {
-      const savings = await CompressionSavings.load(new RowReader(database, directory));
+      const reader = new RowReader(database, directory);
+      await undoPartialBatch(database, reader);
+      const savings = await CompressionSavings.load(reader);
       const engine = new RocksEngine(database, directory, new Compression(), savings);
       engine.#isCurrentFormat = isCurrentFormat;
       await engine.#sizes.measure();
@@ -136,7 +139,7 @@ export class RocksEngine implements Engine {
 
   snapshot(): EngineSnapshot {
     assert(this.#closing === null, 'engine is open');
-    const session = this.#database.snapshot();
+    const session = this.#writer.snapshot();
     const reader = new RowReader(session, this.#directory);
     const held: HeldSnapshot = { cursor: null, savedBytes: this.#sizes.savedBytes };
     this.#held.add(held);

@@ -43,7 +43,8 @@ export class ApplyEffects implements ApplyEvents {
       primacy.appliedOwn(entry.term, replica.clock);
     if (entry.type === EntryType.CONF_CHANGE) configuration.applied(applied);
     if (applied.restored) watches.restored();
-    publishEntry(watches, applied.events);
+    if (applied.large === null) publishEntry(watches, applied.events);
+    else watches.publishLarge(applied.large);
     if (applied.compacted !== null) {
       watches.compacted(applied.compacted);
       compaction.start();

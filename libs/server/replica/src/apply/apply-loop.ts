@@ -28,8 +28,8 @@ export interface ApplyEvents {
 
 /**
  * Applies committed entries in order. The data that an entry reads is prefetched, so applying it
- * performs no I/O. The loop pauses while the engine is too far behind, and while a snapshot is
- * being installed.
+ * performs no I/O. A large write is prefetched repeatedly, one slice each time. The loop pauses
+ * while the engine is too far behind, and while a snapshot is being installed.
  *
  * Invariant: entries are applied without gaps.
  */

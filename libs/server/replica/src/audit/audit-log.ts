@@ -70,7 +70,7 @@ export class AuditLog {
    */
   applied(applied: Applied, { client, gateway }: RequestOrigin): void {
     if (applied.restored) this.#clear();
-    if (applied.events.length === 0) return;
+    if (applied.events.length === 0 && !applied.large) return;
     const { index, revision, username, operation, txn } = applied;
     if (txn) this.lockCapacities.observe(txn);
     // Imported revisions were written elsewhere, and replayed ones are already recorded.

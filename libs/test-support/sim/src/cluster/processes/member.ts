@@ -281,7 +281,9 @@ export class SimMember {
   #open(bootstrap: Parameters<typeof openMember>[1], known: readonly KnownPeer[]): void {
     const { shape, observer } = this.#context;
     const { segmentBytes: logSegmentBytes, compactionBatchRows, cacheBytesMax } = shape;
-    const store = { compactionBatchRows, cacheBytesMax, smallIndexKeys: 3 };
+    // Small steps of compaction go with small slices of writes, so most transactions are staged.
+    const writeSliceKeys = Math.ceil(compactionBatchRows / 3);
+    const store = { compactionBatchRows, cacheBytesMax, writeSliceKeys, smallIndexKeys: 3 };
     openMember(
       this.disk.home,
       bootstrap,

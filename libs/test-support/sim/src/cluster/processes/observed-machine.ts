@@ -34,7 +34,8 @@ export class ObservedMachine extends StateMachine {
 
   override apply(entry: Entry, nowMs: number): Applied {
     const applied = super.apply(entry, nowMs);
-    this.#observer.applied(this.#member, this, entry, applied);
+    const events = applied.large === null ? applied.events : [...applied.large.events()];
+    this.#observer.applied(this.#member, this, entry, { ...applied, events });
     return applied;
   }
 
