@@ -17,6 +17,9 @@ export const ADVICE: Readonly<Record<string, string>> = {
     'A member does not support the proposed feature number. Upgrade all members, including learners; the cluster then raises the number automatically.',
   importing:
     'Write to the source cluster until you run `conclavectl migrate switch`. To abandon the migration, run `conclavectl migrate abort`.',
+  'response-memory':
+    'The memory budget for large responses is exhausted. Retry with backoff, read responses promptly, or request smaller pages.',
+  'response-too-large': 'Read the range in pages, or with `RangeStream`.',
   'import-copying':
     'A migration is still copying the initial data, so this cluster cannot serve reads. Retry after the copy finishes.',
   'import-not-empty': 'Bootstrap a new cluster with empty data directories, and migrate into it.',

@@ -48,6 +48,7 @@ export class Gateway {
       ...gatewayOptions(config.electionTimeoutMs),
       cacheBytesMax: config.memory.readCacheBytes,
       permissionBytesMax: config.memory.permissionCacheBytes,
+      responseBytesMax: config.memory.responseBytes,
       sharedBytesMax: config.memory.sharedWatchBytes,
     };
     const ports = {

@@ -29,6 +29,14 @@ export { type FileText, fileText } from './text/file-text.js';
 export { jsonText, quoteText } from './text/quote-text.js';
 export { ResponseCache, keyHash } from './collections/response-cache.js';
 export { ChunkedMessage } from './calls/chunked-message.js';
+export { FieldReader } from './calls/field-reader.js';
+export {
+  type BudgetHolder,
+  type EvictionReason,
+  RESPONSE_MEMORY_EXHAUSTED,
+  ResponseBudget,
+} from './calls/response-budget.js';
+export { type MessageSource, StreamedMessage } from './calls/streamed-message.js';
 export { NumberMap } from './collections/number-map.js';
 export { parsePeerUrls } from './text/peer-urls.js';
 export { Random } from './random.js';
@@ -111,6 +119,7 @@ export {
   withWriteSequence,
 } from './calls/session.js';
 export type {
+  FragmentFlow,
   UnaryServerCall,
   UnaryResponder,
   UnaryClientCall,

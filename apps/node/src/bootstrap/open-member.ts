@@ -92,6 +92,7 @@ function openMemberData(
     store: {
       compactionBatchRows: config.compactionBatchLimit,
       cacheBytesMax: config.memory.storeCacheBytes,
+      responseBytesMax: config.memory.responseBytes,
     },
     featureSupported: ports.featureSupported,
     ...(config.auth.token.type === 'simple' ? { tokenTtlMs: config.auth.token.ttlMs } : {}),

@@ -10,7 +10,8 @@
 import type { ChunkedMessage } from './chunked-message.js';
 import type { Metadata, RequestHeaders } from './request-headers.js';
 import type { EndOrigin, StatusCode } from './status.js';
-import type { UnaryClientCall, UnaryHandler } from './unary-call.js';
+import type { StreamedMessage } from './streamed-message.js';
+import type { FragmentReceiver, UnaryClientCall, UnaryHandler } from './unary-call.js';
 
 /** The server side of a call. All methods do nothing after `end`. */
 export interface ServerCall {
@@ -24,6 +25,11 @@ export interface ServerCall {
   sendFramed?(framed: Uint8Array, count: number): boolean;
   /** Sends a chunked message without joining it, if the transport supports it. */
   sendChunked?(message: ChunkedMessage): boolean;
+  /**
+   * Sends the only response while it is being produced, if the transport supports it. This also ends
+   * the call, with OK or with the message's failure.
+   */
+  endWithStreamed?(message: StreamedMessage): void;
   end(code: StatusCode, message: string): void;
   /** Stops the delivery of request messages, so that a handler can bound its memory. */
   pauseInput(): void;
@@ -94,7 +100,7 @@ export const NO_CALL: ClientCall = Object.freeze({
   resumeInput() {},
 });
 
-export interface ClientCallEvents {
+export interface ClientCallEvents extends FragmentReceiver {
   message(bytes: Uint8Array): void;
   /** Receives a chunked message for forwarding. If absent, the message is joined. */
   chunkedMessage?(message: ChunkedMessage): void;

@@ -10,7 +10,7 @@ const VIEW_BYTES_MIN = 32 * 1024;
 
 export class ChunkedMessage {
   /** The total size, including consumed bytes. */
-  readonly length: number;
+  length: number;
   readonly #chunks: Uint8Array[];
   #next = 0;
   /** The bytes already consumed from the next chunk. */
@@ -24,10 +24,17 @@ export class ChunkedMessage {
     this.#left = length;
   }
 
-  /** Returns a message that starts with `first`. This message must be unread, and is consumed. */
-  prepend(first: Uint8Array): ChunkedMessage {
+  /** The number of bytes that can be read now. */
+  get available(): number {
+    return this.#left;
+  }
+
+  /** Inserts `first` at the start. The message must be unread. */
+  prepend(first: Uint8Array): this {
     this.#chunks.unshift(first);
-    return new ChunkedMessage(this.#chunks, first.length + this.length);
+    this.length += first.length;
+    this.#left += first.length;
+    return this;
   }
 
   /** The first chunk, which holds the response header. Valid only before reading. */
@@ -47,10 +54,11 @@ export class ChunkedMessage {
       out.set(n === chunk.length ? chunk : chunk.subarray(this.#at, this.#at + n), at);
       at += n;
       this.#at += n;
-      if (this.#at < chunk.length) return;
+      if (this.#at < chunk.length) break;
       chunks[this.#next++] = EMPTY_BYTES;
       this.#at = 0;
     }
+    this.consumed(length);
   }
 
   /** Returns a copy of the next `length` bytes. */
@@ -61,7 +69,7 @@ export class ChunkedMessage {
   }
 
   /**
-   * Returns up to `max` bytes, and at least one unless the message is exhausted. The result is a
+   * Returns up to `max` bytes, and at least one unless none is available. The result is a
    * view of a large chunk or a copy of consecutive small ones.
    */
   next(max: number): Uint8Array {
@@ -90,11 +98,27 @@ export class ChunkedMessage {
       this.#chunks[this.#next++] = EMPTY_BYTES;
       this.#at = 0;
     }
+    this.consumed(length);
     return chunk.subarray(from, from + length);
   }
 
-  /** Returns the remaining bytes as one array. */
+  /** Returns the available bytes as one array. */
   join(): Uint8Array {
     return this.cut(this.#left);
   }
+
+  protected append(chunk: Uint8Array): void {
+    this.#chunks.push(chunk);
+    this.#left += chunk.length;
+  }
+
+  /** Drops the unread chunks. */
+  protected discard(): void {
+    this.#chunks.length = this.#next;
+    this.#at = 0;
+    this.#left = 0;
+  }
+
+  /** Runs after `bytes` were read. */
+  protected consumed(_bytes: number): void {}
 }

@@ -5,6 +5,7 @@
 import { ChunkedMessage } from './chunked-message.js';
 import { type ServerCall, type ServerCallEvents, sendChunked } from './call.js';
 import { Status, type StatusCode } from './status.js';
+import { StreamedMessage } from './streamed-message.js';
 import type { UnaryHandler, UnaryResponder, UnaryServerCall } from './unary-call.js';
 
 /**
@@ -26,7 +27,8 @@ class UnaryAdapter implements ServerCallEvents, UnaryResponder {
   readonly #call: ServerCall;
   readonly #onIncomplete: ((reason: 'eof' | 'cancelled') => void) | null;
   #state: 'waiting' | 'started' | 'finished' = 'waiting';
-  #started: UnaryServerCall | null = null;
+  /** The handler's call, or its response while that is being collected. */
+  #started: { cancel(): void } | null = null;
 
   constructor(
     handler: UnaryHandler,
@@ -41,7 +43,8 @@ class UnaryAdapter implements ServerCallEvents, UnaryResponder {
   message(bytes: Uint8Array): void {
     if (this.#state !== 'waiting') return;
     this.#state = 'started';
-    this.#started = this.#handler.handle(this, 1, bytes, this.#call.headers.timeoutMs, null);
+    const started = this.#handler.handle(this, 1, bytes, this.#call.headers.timeoutMs, null);
+    this.#started ??= started;
     this.#handler.flush();
   }
 
@@ -62,11 +65,24 @@ class UnaryAdapter implements ServerCallEvents, UnaryResponder {
   /** The single response is sent regardless of flow-control credit. */
   drained(): void {}
 
-  onResponse(_call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void {
+  onResponse(call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void {
+    if (message instanceof StreamedMessage) return this.#onStreamed(call, message);
     this.#state = 'finished';
     if (message instanceof ChunkedMessage) sendChunked(this.#call, message);
     else this.#call.send(message);
     this.#call.end(Status.OK, '');
+  }
+
+  #onStreamed(call: UnaryServerCall, message: StreamedMessage): void {
+    if (this.#call.endWithStreamed !== undefined) {
+      this.#state = 'finished';
+      return this.#call.endWithStreamed(message);
+    }
+    this.#started = message;
+    message.collect(
+      (bytes) => this.onResponse(call, bytes),
+      (code, text) => this.onError(call, code, text),
+    );
   }
 
   onError(_call: UnaryServerCall, code: StatusCode, text: string): void {

@@ -55,13 +55,29 @@ export interface UnaryServerCall {
 
 /** Receives exactly one result for each call that is not cancelled. */
 export interface UnaryResponder {
-  /** Takes ownership of `message`, which must not change afterwards. */
+  /** Takes ownership of `message`. The response of a Range or Txn may be a `StreamedMessage`. */
   onResponse(call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void;
   onError(call: UnaryServerCall, code: StatusCode, text: string): void;
 }
 
+/** Controls the fragments of one response. */
+export interface FragmentFlow {
+  /** Withholds credit. Fragments for which the sender has credit already still arrive. */
+  pauseInput(): void;
+  resumeInput(): void;
+}
+
+/** Lets a client receive a streamed response in fragments, instead of as one message. */
+export interface FragmentReceiver {
+  /**
+   * A response of `length` bytes follows. Returns the function that receives its fragments, or null
+   * to receive the whole message as usual. A fragment is a view of a larger buffer.
+   */
+  streamStarted?(length: number, flow: FragmentFlow): ((fragment: Uint8Array) => void) | null;
+}
+
 /** The client side of a unary call on a `Channel`. Receives exactly one result. */
-export interface UnaryClientCall {
+export interface UnaryClientCall extends FragmentReceiver {
   readonly method: string;
   /** Sent once per link. Calls that share the same object are the cheapest to match. */
   readonly metadata: Metadata;

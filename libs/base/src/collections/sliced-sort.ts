@@ -1,25 +1,29 @@
 /** A stable merge sort that yields to the event loop between slices of work. */
 import { type Scheduler, yieldToBackground } from '../ports/clock.js';
 
-const RUN = 8_192;
-const MERGE_STEPS = 65_536;
+/** The total cost of the rows in one sorted run, and of those merged in one slice. */
+const RUN = 1_024;
+const MERGE_STEPS = 8_192;
 
-/** Sorts `rows` and passes them to `done`, synchronously if there are few. */
+/**
+ * Sorts `rows` and passes them to `done`, synchronously if there are few. `cost` is an upper bound on
+ * the work of comparing a row with any other, where 1 is a comparison of numbers.
+ */
 export function sortSliced<T>(
   rows: T[],
   order: (a: T, b: T) => number,
   scheduler: Scheduler,
   done: (sorted: T[]) => void,
+  cost: (row: T) => number = () => 1,
 ): void {
-  if (rows.length <= RUN) {
-    done(rows.sort(order));
-    return;
-  }
   const runs: T[][] = [];
   const nextRun = (from: number): void => {
-    runs.push(rows.slice(from, from + RUN).sort(order));
-    if (from + RUN < rows.length) yieldToBackground(scheduler, () => nextRun(from + RUN));
-    else yieldToBackground(scheduler, () => new Merge(runs, order, scheduler, done).step());
+    let to = from;
+    for (let left = RUN; left > 0 && to < rows.length; to++) left -= cost(rows[to] as T);
+    if (to - from === rows.length) return done(rows.sort(order));
+    runs.push(rows.slice(from, to).sort(order));
+    if (to < rows.length) yieldToBackground(scheduler, () => nextRun(to));
+    else yieldToBackground(scheduler, () => new Merge(runs, order, cost, scheduler, done).step());
   };
   nextRun(0);
 }
@@ -33,17 +37,20 @@ class Merge<T> {
   #b = 0;
   #out: T[] = [];
   readonly #order: (a: T, b: T) => number;
+  readonly #cost: (row: T) => number;
   readonly #scheduler: Scheduler;
   readonly #done: (sorted: T[]) => void;
 
   constructor(
     runs: T[][],
     order: (a: T, b: T) => number,
+    cost: (row: T) => number,
     scheduler: Scheduler,
     done: (sorted: T[]) => void,
   ) {
     this.#runs = runs;
     this.#order = order;
+    this.#cost = cost;
     this.#scheduler = scheduler;
     this.#done = done;
   }
@@ -52,7 +59,7 @@ class Merge<T> {
     let left = MERGE_STEPS;
     while (this.#runs.length > 1) {
       left = this.#mergePair(left);
-      if (left === 0) {
+      if (left <= 0) {
         yieldToBackground(this.#scheduler, () => this.step());
         return;
       }
@@ -68,8 +75,9 @@ class Merge<T> {
       const takeA =
         this.#b === b.length ||
         (this.#a < a.length && this.#order(a[this.#a] as T, b[this.#b] as T) <= 0);
-      this.#out.push((takeA ? a[this.#a++] : b[this.#b++]) as T);
-      left--;
+      const row = (takeA ? a[this.#a++] : b[this.#b++]) as T;
+      this.#out.push(row);
+      left -= this.#cost(row);
     }
     if (this.#a === a.length && this.#b === b.length) this.#nextPair();
     return left;

@@ -54,6 +54,14 @@ export const CONCLAVE_METRICS = [
     'conclave_gateway_sent_bytes_total',
     'Total number of bytes of responses and events sent to gateways.',
   ),
+  gauge('conclave_response_memory_bytes', 'Memory that large responses have reserved.'),
+  gauge('conclave_response_memory_limit_bytes', 'Memory budget for large responses.'),
+  gauge('conclave_responses_waiting', 'Number of large responses that are waiting for memory.'),
+  counter(
+    'conclave_responses_aborted_total',
+    'Total number of large responses that were rejected, or evicted because of a slow reader.',
+    { reason: ['rejected', 'stalled', 'compaction'] },
+  ),
   gauge('conclave_router_links', 'Number of members that this gateway is connected to.'),
   gauge(
     'conclave_router_open_calls',

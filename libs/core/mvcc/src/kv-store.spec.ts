@@ -256,21 +256,6 @@ describe('reads', () => {
     expect((result as unknown as { revision: number }).revision).toBe(101);
   });
 
-  it('a chunked response yields between slices and equals the contiguous response', () => {
-    for (let i = 0; i < 100; i++)
-      put(row(i), 'x'.repeat(i % 3 === 2 ? 20_000 : 10 + (i % 2) * 3_000));
-    at.flush();
-    const request = RangeRequest.create({ ...all, limit: 90 });
-    let result: RangeResult | null = null;
-    at.store.range(request, (r) => (result = r), null, true);
-    let iterations = 0;
-    while (result === null && at.tasks.runOne()) iterations++;
-    expect(iterations).toBeGreaterThanOrEqual(9);
-    const { body, long, count } = result as unknown as RangeResult & { ok: true };
-    expect({ short: body.length, count }).toEqual({ short: 0, count: 100 });
-    expect(at.range(request)).toMatchObject({ body: long?.join() });
-  });
-
   it('physical compaction waits for an older range, and new ranges at that revision fail', () => {
     for (let i = 0; i < 40; i++) put(row(i), 'old');
     for (let i = 0; i < 40; i++) put(row(i), 'new');

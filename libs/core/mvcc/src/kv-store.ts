@@ -55,10 +55,11 @@ import type {
   HistoryQuery,
   HistoryResult,
   MvccErrorCode,
+  PendingRead,
   RangeResult,
+  ReadTxnResult,
   Version,
   WriteRequest,
-  WriteResult,
 } from './types.js';
 
 const EMPTY_INDEX = { checkpoint: 0, changes: 0 };
@@ -143,6 +144,8 @@ export class KvStore implements MvccStore {
     const state = this.#state;
     this.#loaded = false;
     state.usage.suspend();
+    state.reads.suspendAll();
+    state.fetchSlots.clear();
     state.index.clear();
     state.responseCache.clear();
     state.changed.begin(Number.POSITIVE_INFINITY);
@@ -241,29 +244,47 @@ export class KvStore implements MvccStore {
     request: RangeRequest,
     done: (result: RangeResult) => void,
     glob?: KeyGlob | null,
-    acceptsChunks = false,
-  ): void {
+    acceptsStream = false,
+  ): PendingRead | null {
     if (this.#loaded && glob == null && isPlainGet(request)) {
       const body = this.#state.responseCache.get(request.key);
       if (body !== null) {
         this.#state.counts.ranges++;
-        return done({ ok: true, revision: this.#state.revision, body, count: 1 });
+        done({ ok: true, revision: this.#state.revision, body, count: 1 });
+        return null;
       }
     }
     const plan = planRange(request, glob);
     if (plan === null) {
       done({ ok: false, code: 'invalid-sort-option' });
-      return;
+      return null;
     }
     this.#state.counts.ranges++;
-    if (plan.point && this.#loaded && rangeFromMemory(this.#state, plan, done)) return;
+    if (plan.point && this.#loaded && rangeFromMemory(this.#state, plan, done)) return null;
     const read = new RangeRead(this.#state, plan, done);
-    read.acceptsChunks = acceptsChunks;
+    read.acceptsStream = acceptsStream;
     this.#startRead(read);
+    return read;
   }
 
-  readTxn(request: TxnRequest, done: (result: WriteResult) => void): void {
-    this.#startRead(new ReadTxn(this.#state, request, done));
+  readTxn(
+    request: TxnRequest,
+    done: (result: ReadTxnResult) => void,
+    acceptsStream = false,
+  ): PendingRead {
+    const read = new ReadTxn(this.#state, request, done);
+    read.acceptsStream = acceptsStream;
+    this.#startRead(read);
+    return read;
+  }
+
+  /** Evicts slow readers. Call it several times per second. */
+  pollResponses(nowMs: number): void {
+    this.#state.responses.tick(nowMs);
+  }
+
+  afterResponses(resume: () => void): void {
+    this.#state.reads.afterResponses(resume);
   }
 
   prefetch(request: WriteRequest, ready: () => void): boolean {

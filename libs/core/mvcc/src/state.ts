@@ -1,6 +1,7 @@
 /** The store's options, and the state that its components share. */
 import {
   type EngineReader,
+  ResponseBudget,
   ResponseCache,
   NO_PROBE,
   type Probe,
@@ -12,6 +13,7 @@ import { ChangedKeys } from './key-index/changed-keys.js';
 import { KeyIndex } from './key-index/key-index.js';
 import { OpCounts } from './op-counts.js';
 import { ActiveReads } from './read/active-reads.js';
+import { FetchSlots } from './read/fetch-slots.js';
 import { RecordStore } from './records/record-store.js';
 import { Slab } from './encoding/slab.js';
 import { UsageTracker } from './usage/usage-tracker.js';
@@ -33,6 +35,10 @@ export interface KvOptions {
    * not affect results. Default: 4,096.
    */
   readonly writeSliceKeys: number;
+  /** The memory for large responses. Default: 96 MiB. */
+  readonly responseBytesMax: number;
+  /** Responses of this size or more are streamed, if the caller accepts that. Default: 64 KiB. */
+  readonly streamedBytesMin: number;
   /** The number of compaction hashes to retain. Default: 10, as in etcd since 3.5.5. */
   readonly retainedHashes: number;
 }
@@ -43,8 +49,13 @@ export const KV_OPTIONS: KvOptions = Object.freeze({
   smallIndexKeys: 131_072,
   rangeSliceRows: 1_000,
   writeSliceKeys: 4_096,
+  responseBytesMax: 96 * 1024 * 1024,
+  streamedBytesMin: 64 * 1024,
   retainedHashes: 10,
 });
+
+/** A waiting response holds up to `rangeSliceRows` rows outside the budget. */
+const RESPONSES_WAITING_MAX = 512;
 
 /** Returns the index leaves that a count may examine per event-loop iteration. */
 export function sliceLeaves(options: KvOptions): number {
@@ -67,6 +78,8 @@ export interface StoreState {
   readonly responseCache: ResponseCache;
   readonly changed: ChangedKeys;
   readonly reads: ActiveReads;
+  readonly responses: ResponseBudget;
+  readonly fetchSlots: FetchSlots;
   readonly scheduler: Scheduler;
   readonly probe: Probe;
   readonly failed: (message: string) => void;
@@ -106,6 +119,12 @@ export function createState(options: Partial<KvOptions>, ports: KvPorts): StoreS
     responseCache: new ResponseCache(answersBytes),
     changed: new ChangedKeys(),
     reads: new ActiveReads(),
+    responses: new ResponseBudget(
+      { bytesMax: all.responseBytesMax, waitingMax: RESPONSES_WAITING_MAX },
+      scheduler,
+      ports.probe ?? NO_PROBE,
+    ),
+    fetchSlots: new FetchSlots(),
     scheduler,
     probe: ports.probe ?? NO_PROBE,
     failed,

@@ -15,10 +15,11 @@ import type {
   HistoryQuery,
   HistoryResult,
   MvccErrorCode,
+  PendingRead,
   RangeResult,
+  ReadTxnResult,
   Version,
   WriteRequest,
-  WriteResult,
 } from './types.js';
 
 export interface MvccStore {
@@ -36,20 +37,25 @@ export interface MvccStore {
   /**
    * Serves a validated Range at a single revision. `done` runs synchronously if the result is small
    * and in memory. Longer reads run in slices. If `glob` is set, keys that do not match are
-   * ignored. If `acceptsChunks` is set, a large body may be returned in chunks.
+   * ignored. If `acceptsStream` is set, a large body is streamed. Returns null only if `done` has
+   * run.
    */
   range(
     request: RangeRequest,
     done: (result: RangeResult) => void,
     glob?: KeyGlob | null,
-    acceptsChunks?: boolean,
-  ): void;
+    acceptsStream?: boolean,
+  ): PendingRead | null;
 
   /** Builds an outline at `revision`, or at the current one if 0. Returns a cancel function. */
   outline(level: TreeLevel, revision: Revision, events: OutlineEvents): () => void;
 
   /** Serves a transaction that contains only ranges. It runs like `range`. */
-  readTxn(request: TxnRequest, done: (result: WriteResult) => void): void;
+  readTxn(
+    request: TxnRequest,
+    done: (result: ReadTxnResult) => void,
+    acceptsStream?: boolean,
+  ): PendingRead;
 
   /**
    * Loads the records that `write` needs. Returns true if they are already in memory. Otherwise
@@ -84,6 +90,8 @@ export interface MvccStore {
   ): { readonly ok: true } | { readonly ok: false; readonly code: MvccErrorCode };
   /** Does one step of physical compaction for the next `takeOps`. Returns false when done. */
   compactionStep(): boolean;
+  /** Calls `resume` once no response delays the last `compactionStep`, possibly at once. */
+  afterResponses(resume: () => void): void;
   /** The total number of versions that physical compaction has dropped. */
   readonly droppedVersions: number;
   /** Calls `done` when the physical compaction at `revision` is in a finished batch. */

@@ -1,4 +1,4 @@
-import type { ByteString, ChunkedMessage, Revision } from '@conclave/base';
+import type { ByteString, Revision, StreamedMessage } from '@conclave/base';
 import type { DeleteRangeRequest, PutRequest, QuotaViolation, TxnRequest } from '@conclave/wire';
 
 /** The data types of the store's requests, results and events. */
@@ -46,6 +46,9 @@ export type MvccErrorCode =
   | 'lease-not-found'
   | 'invalid-sort-option';
 
+/** The last two occur only if the caller accepts a stream. */
+export type ReadErrorCode = MvccErrorCode | 'response-memory' | 'response-too-large';
+
 export type RangeResult =
   | {
       readonly ok: true;
@@ -54,10 +57,10 @@ export type RangeResult =
       /** The encoded RangeResponse without its header. */
       readonly body: Uint8Array;
       readonly count: number;
-      /** The chunked body of a large response, if the caller accepts one. `body` is then empty. */
-      readonly long?: ChunkedMessage;
+      /** The body of a large response, if the caller accepts a stream. `body` is then empty. */
+      readonly stream?: StreamedMessage;
     }
-  | { readonly ok: false; readonly code: MvccErrorCode };
+  | { readonly ok: false; readonly code: ReadErrorCode };
 
 /** A change of the lease that a key is attached to. 0n means no lease. */
 export interface LeaseMove {
@@ -100,6 +103,17 @@ export type WriteResult =
 export type CheckedWriteResult =
   | WriteResult
   | { readonly ok: false; readonly code: 'quota-exceeded'; readonly violation: QuotaViolation };
+
+/** `stream` is as in `RangeResult`. */
+export type ReadTxnResult =
+  | (WriteResult & { readonly ok: true; readonly stream?: StreamedMessage })
+  | { readonly ok: false; readonly code: ReadErrorCode };
+
+/** A read that has not delivered its result. */
+export interface PendingRead {
+  /** Stops the read and frees its memory. No result is delivered. */
+  cancel(): void;
+}
 
 export type WriteRequest =
   | { readonly type: 'put'; readonly request: PutRequest }

@@ -28,7 +28,6 @@ import {
   LINK_FRAGMENT_BYTES_MAX,
   LINK_UNARY_BYTES_MAX,
   type LinkFrame,
-  type OpenFrame,
   encodeLinkFrames,
   sizeOfLinkFrame,
 } from '@conclave/wire';
@@ -36,10 +35,10 @@ import { SentHeaderTable, writeSequenceOf } from './header-table.js';
 import type { MessageSocket } from './message-socket.js';
 import type { CallsOptions } from './options.js';
 import {
-  type EndItem,
-  type Item,
+  type ControlItem,
   type Message,
   type OutboundQueue,
+  availableBytes,
   isMessage,
 } from './outbound.js';
 
@@ -122,7 +121,7 @@ export class CallScheduler {
     this.#schedule();
   }
 
-  push(out: OutboundQueue, item: OpenFrame | { readonly type: 'half-close' } | EndItem): void {
+  push(out: OutboundQueue, item: ControlItem): void {
     if (out.isDropped) return;
     out.items.push(item);
     this.#enqueue(out);
@@ -136,12 +135,17 @@ export class CallScheduler {
       return false;
     }
     out.items.push(bytes);
-    out.queuedBytes += bytes.length;
-    this.#queuedBytes += bytes.length;
-    this.#enqueue(out);
+    this.addBytes(out, availableBytes(bytes, 0));
     if (out.queuedBytes <= out.credit) return true;
     out.needsDrain = true;
     return false;
+  }
+
+  /** Records that more bytes of the call's messages are available. */
+  addBytes(out: OutboundQueue, bytes: number): void {
+    out.queuedBytes += bytes;
+    this.#queuedBytes += bytes;
+    this.#enqueue(out);
   }
 
   addCredit(out: OutboundQueue, bytes: number): void {
@@ -154,8 +158,14 @@ export class CallScheduler {
   drop(out: OutboundQueue): void {
     if (out.isDropped) return;
     out.isDropped = true;
+    this.clear(out);
+  }
+
+  /** Discards the queued items, including the rest of a partly sent message. */
+  clear(out: OutboundQueue): void {
     this.#queuedBytes -= out.queuedBytes;
     out.queuedBytes = 0;
+    out.at = 0;
     out.items.clear();
   }
 
@@ -287,7 +297,8 @@ export class CallScheduler {
   #canSend(out: OutboundQueue): boolean {
     const item = out.items.peek();
     if (item === undefined) return false;
-    return !isMessage(item) || out.credit > 0 || item.length === out.at;
+    if (!isMessage(item) || item.length === out.at) return true;
+    return out.credit > 0 && availableBytes(item, out.at) > 0;
   }
 
   /** Takes one call's items, up to one frame of data. Returns the number of bytes added. */
@@ -317,7 +328,7 @@ export class CallScheduler {
         if (item.type === 'end') ended.push(out);
         continue;
       }
-      const max = Math.min(item.length - out.at, budget, out.credit);
+      const max = Math.min(availableBytes(item, out.at), budget, out.credit);
       if (max === 0 && item.length > out.at) break;
       const fragment =
         item instanceof ChunkedMessage ? item.next(max) : item.subarray(out.at, out.at + max);
@@ -379,8 +390,8 @@ export class CallScheduler {
 }
 
 /** Avoids object spread, which would dominate the cost. */
-function frameOf(item: Exclude<Item, Message>, callId: number): LinkFrame {
-  if (item.type === 'open') return item;
+function frameOf(item: ControlItem, callId: number): LinkFrame {
+  if (item.type === 'open' || item.type === 'length') return item;
   if (item.type === 'half-close') return { type: 'half-close', callId };
   return { type: 'end', callId, status: item.status, message: item.message };
 }

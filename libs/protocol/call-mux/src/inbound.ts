@@ -48,6 +48,9 @@ export class InboundMessages {
   /** Delivers the half-close or end after the last message. */
   #finish: (() => void) | null = null;
   #dropped = false;
+  /** Receives the fragments of the current message, of which `#streamedLeft` bytes remain. */
+  #onFragment: ((fragment: Uint8Array) => void) | null = null;
+  #streamedLeft = 0;
 
   constructor(
     creditBytes: number,
@@ -62,6 +65,12 @@ export class InboundMessages {
     this.#allowed = creditBytes;
   }
 
+  /** Passes on the fragments of the next message, which has `length` bytes, as they arrive. */
+  stream(length: number, onFragment: (fragment: Uint8Array) => void): void {
+    this.#onFragment = onFragment;
+    this.#streamedLeft = length;
+  }
+
   /** `over-credit` and `bad-order` are protocol violations. `too-large` fails only this call. */
   data(fragment: Uint8Array, last: boolean): 'ok' | 'over-credit' | 'bad-order' | 'too-large' {
     if (this.#dropped) return 'ok';
@@ -69,7 +78,13 @@ export class InboundMessages {
     this.#allowed -= fragment.length;
     if (this.#allowed < 0) return 'over-credit';
     this.#taken += fragment.length;
-    if (last && this.#fragments.length === 0) {
+    const onFragment = this.#onFragment;
+    if (onFragment !== null) {
+      this.#streamedLeft -= fragment.length;
+      if (this.#streamedLeft < 0 || last !== (this.#streamedLeft === 0)) return 'bad-order';
+      if (last) this.#onFragment = null;
+      onFragment(fragment);
+    } else if (last && this.#fragments.length === 0) {
       this.#accept(fragment.length <= COPY_BYTES_MAX ? copyOf(fragment) : fragment);
     } else {
       this.#fragments.push(fragment);
@@ -115,10 +130,15 @@ export class InboundMessages {
     this.#owner.credit(bytes);
   }
 
+  /** True if only part of a message has arrived. */
+  get isInsideMessage(): boolean {
+    return this.#fragments.length > 0 || this.#onFragment !== null;
+  }
+
   /** Runs `then` after all earlier messages. Returns false if repeated or inside a message. */
   finish(then: () => void): boolean {
     if (this.#dropped) return true;
-    if (this.#finish !== null || this.#fragments.length > 0) return false;
+    if (this.#finish !== null || this.isInsideMessage) return false;
     this.#finish = then;
     this.#deliver();
     return true;

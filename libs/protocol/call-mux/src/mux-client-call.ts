@@ -107,6 +107,11 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
     this.#finish(Status.OK, '', 'handler');
   }
 
+  streamStarted(length: number): void {
+    const onFragment = this.#events.streamStarted?.(length, this) ?? null;
+    if (onFragment !== null) this.#input().stream(length, onFragment);
+  }
+
   data(fragment: Uint8Array, last: boolean, socket: MessageSocket): void {
     const outcome = this.#input().data(fragment, last);
     if (outcome === 'ok' || this.isFinished) return;
@@ -120,7 +125,8 @@ export class MuxClientCall implements ClientCall, OutboundEvents, InboundOwner, 
   }
 
   end(status: StatusCode, message: string, socket: MessageSocket): void {
-    if (this.#in === null) return this.#finish(status, message, 'handler');
+    const isAborted = status !== Status.OK && this.#in?.isInsideMessage === true;
+    if (this.#in === null || isAborted) return this.#finish(status, message, 'handler');
     const inOrder = this.#in.finish(() => this.#finish(status, message, 'handler'));
     if (!inOrder) socket.destroy('a call ended in the middle of a message');
   }

@@ -13,6 +13,7 @@ import {
   type ClientCallEvents,
   type EndOrigin,
   Fifo,
+  type FragmentFlow,
   type ChunkedMessage,
   type Metadata,
   NO_CALL,
@@ -249,6 +250,9 @@ export class MuxClient implements Channel, FrameSocketEvents {
       case 'data':
         if (this.#unaryCalls.has(frame.callId)) this.#continueAsStream(frame.callId);
         return this.#calls.get(frame.callId)?.data(frame.fragment, frame.last, this.#socket);
+      case 'length':
+        if (this.#unaryCalls.has(frame.callId)) this.#continueAsStream(frame.callId);
+        return this.#calls.get(frame.callId)?.streamStarted(frame.bytes);
       case 'end':
         return this.#end(frame.callId, frame.status, frame.message);
       case 'credit':
@@ -332,6 +336,10 @@ class FragmentedResponse implements ClientCallEvents {
 
   constructor(call: UnaryClientCall) {
     this.#call = call;
+  }
+
+  streamStarted(length: number, flow: FragmentFlow): ((fragment: Uint8Array) => void) | null {
+    return this.#call.streamStarted?.(length, flow) ?? null;
   }
 
   message(bytes: Uint8Array): void {

@@ -9,6 +9,7 @@ import {
   type ServerCallEvents,
   Status,
   type StatusCode,
+  StreamedMessage,
 } from '@conclave/base';
 import { EtcdError, copyOf } from '@conclave/wire';
 import type { CallScheduler } from './call-scheduler.js';
@@ -23,6 +24,8 @@ export interface MuxServerContext {
   readonly scheduler: CallScheduler;
   readonly budget: LinkBudget;
   readonly deadlines: DeadlineWheel | null;
+  /** Whether the client supports `length` frames. */
+  sendsLengths: boolean;
   /** Reports that no more frames will be sent for the call. */
   onFinished(callId: number): unknown;
 }
@@ -43,6 +46,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
   #isSingleFrame = false;
   /** The size of a single-frame request, which counts against the budget. */
   #heldBytes = 0;
+  #streamed: StreamedMessage | null = null;
 
   constructor(callId: number, headers: RequestHeaders, context: MuxServerContext) {
     this.#callId = callId;
@@ -75,6 +79,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
   /** Sends a unary response that is too large for one frame. */
   sendLargeResponse(message: Uint8Array | ChunkedMessage): void {
     this.#isSingleFrame = true;
+    if (message instanceof StreamedMessage) return this.endWithStreamed(message);
     this.#context.scheduler.message(this.#out, message);
     this.end(Status.OK, '');
   }
@@ -96,6 +101,25 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
 
   sendChunked(message: ChunkedMessage): boolean {
     return this.#isFinished || this.#context.scheduler.message(this.#out, message);
+  }
+
+  endWithStreamed(message: StreamedMessage): void {
+    if (this.#isFinished) return message.cancel();
+    const { scheduler, sendsLengths } = this.#context;
+    const out = this.#out;
+    this.#streamed = message;
+    message.open({
+      readable: (bytes) => scheduler.addBytes(out, bytes),
+      failed: (status, text) => {
+        // A released client closes the connection if this follows part of the message.
+        scheduler.clear(out);
+        scheduler.push(out, { type: 'end', status, message: text });
+      },
+    });
+    const length = { type: 'length', callId: this.#callId, bytes: message.length } as const;
+    if (sendsLengths) scheduler.push(out, length);
+    scheduler.message(out, message);
+    this.end(Status.OK, '');
   }
 
   end(status: StatusCode, message: string): void {
@@ -140,6 +164,7 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
   cancelled(): void {
     const wasFinished = this.#isFinished;
     this.#context.scheduler.drop(this.#out);
+    this.#streamed?.cancel();
     this.#finish();
     this.#context.onFinished(this.#callId);
     if (!wasFinished) this.#events?.cancelled();

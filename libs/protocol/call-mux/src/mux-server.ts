@@ -18,6 +18,7 @@ import {
   type PeerIdentity,
   Status,
   type StatusCode,
+  StreamedMessage,
   type UnaryHandler,
   withWriteSequence,
 } from '@conclave/base';
@@ -79,6 +80,7 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
       scheduler: this.#scheduler,
       budget: new LinkBudget(options.linkBytesMax),
       deadlines: ports.deadlines,
+      sendsLengths: false,
       onFinished: (callId) => this.#calls.delete(callId),
     };
     this.#deadlines =
@@ -99,6 +101,11 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
   /** Enables single-frame calls. The client must support them. */
   allowUnary(): void {
     this.#scheduler.allowUnary();
+  }
+
+  /** Announces the length of streamed responses. The client must support that. */
+  allowLengths(): void {
+    this.#context.sendsLengths = true;
   }
 
   /** Requests that the client open no more calls and close the connection after its last one. */
@@ -204,8 +211,9 @@ export class MuxServer implements FrameSocketEvents, UnaryResponder {
 
   onResponse(call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void {
     const callId = this.#untrack(call);
-    if (this.#closed) return;
-    if (message.length <= LINK_UNARY_BYTES_MAX) {
+    const isStreamed = message instanceof StreamedMessage;
+    if (this.#closed) return isStreamed ? message.cancel() : undefined;
+    if (message.length <= LINK_UNARY_BYTES_MAX && !isStreamed) {
       const bytes = message instanceof ChunkedMessage ? message.join() : message;
       return this.#scheduler.queueResponse({ type: 'answer', callId, message: bytes });
     }

@@ -1,9 +1,10 @@
 /** The send queue of one call. Only `CallScheduler` modifies it. */
 import { Fifo, ChunkedMessage, type StatusCode } from '@conclave/base';
-import type { OpenFrame } from '@conclave/wire';
+import type { LengthFrame, OpenFrame } from '@conclave/wire';
 
 export type Message = Uint8Array | ChunkedMessage;
-export type Item = Message | OpenFrame | { readonly type: 'half-close' } | EndItem;
+export type ControlItem = OpenFrame | LengthFrame | { readonly type: 'half-close' } | EndItem;
+export type Item = Message | ControlItem;
 
 export interface EndItem {
   readonly type: 'end';
@@ -13,6 +14,11 @@ export interface EndItem {
 
 export function isMessage(item: Item): item is Message {
   return item instanceof Uint8Array || item instanceof ChunkedMessage;
+}
+
+/** Returns the unsent bytes of a message that are available now. `at` bytes have been sent. */
+export function availableBytes(message: Message, at: number): number {
+  return message instanceof ChunkedMessage ? message.available : message.length - at;
 }
 
 export interface OutboundEvents {
@@ -29,7 +35,7 @@ export class OutboundQueue {
   /** Part of the call has been passed to the socket. */
   isSent = false;
   readonly items = new Fifo<Item>();
-  /** The message bytes in `items`. */
+  /** The available message bytes in `items`. */
   queuedBytes = 0;
   /** The bytes of the first item that have been sent. */
   at = 0;

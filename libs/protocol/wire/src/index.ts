@@ -41,6 +41,7 @@ export {
   type ClientHello,
   type CreditFrame,
   type DataFrame,
+  type LengthFrame,
   type EndFrame,
   type HalfCloseFrame,
   type HeadersFrame,

@@ -6,6 +6,7 @@
  * `conclave:` have no etcd equivalent.
  */
 import {
+  RESPONSE_MEMORY_EXHAUSTED,
   SEQUENCE_BELOW_MARK,
   SESSION_UNKNOWN,
   STATUS_NAMES,
@@ -13,7 +14,7 @@ import {
   Status,
   type StatusCode,
 } from '@conclave/base';
-import type { MvccErrorCode } from '@conclave/mvcc';
+import type { ReadErrorCode } from '@conclave/mvcc';
 import type { CallFailure, ReplicaErrorCode } from '@conclave/replica';
 import type { ApplyErrorCode } from '@conclave/statemachine';
 import { EtcdError, QuotaError } from '@conclave/wire';
@@ -56,7 +57,7 @@ export type RequestErrorCode =
   | 'quotas-not-supported'
   | 'import-copying';
 
-export type ApiErrorCode = RequestErrorCode | MvccErrorCode | ApplyErrorCode | ReplicaErrorCode;
+export type ApiErrorCode = RequestErrorCode | ReadErrorCode | ApplyErrorCode | ReplicaErrorCode;
 
 function row(code: StatusCode, message: string): CallFailure {
   return Object.freeze({ code, message });
@@ -73,6 +74,11 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
   'invalid-client-api-version': row(Status.INVALID_ARGUMENT, EtcdError.INVALID_CLIENT_API_VERSION),
   'invalid-sort-option': row(Status.INVALID_ARGUMENT, EtcdError.INVALID_SORT_OPTION),
   compacted: row(Status.OUT_OF_RANGE, EtcdError.COMPACTED),
+  'response-memory': row(Status.UNAVAILABLE, RESPONSE_MEMORY_EXHAUSTED),
+  'response-too-large': row(
+    Status.RESOURCE_EXHAUSTED,
+    'conclave: the response exceeds 2 GiB; set a limit or use RangeStream',
+  ),
   'future-revision': row(Status.OUT_OF_RANGE, EtcdError.FUTURE_REVISION),
   'no-space': row(Status.RESOURCE_EXHAUSTED, EtcdError.NO_SPACE),
   'lease-not-found': row(Status.NOT_FOUND, EtcdError.LEASE_NOT_FOUND),

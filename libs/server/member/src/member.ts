@@ -297,6 +297,7 @@ export class Member {
       (now) => this.#auditLog.tick(now),
       () => replica.poll(),
       () => this.#pollApi(),
+      (now) => this.opened.machine.store.pollResponses(now),
       (now) => compaction?.poll(now),
       (now) => check.poll(now),
       (now) => scrub.poll(now),

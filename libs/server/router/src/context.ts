@@ -1,5 +1,5 @@
 /** The state that all calls of one router share. Calls have no other reference to the router. */
-import type { Probe, StatusCode } from '@conclave/base';
+import type { Probe, ResponseBudget, StatusCode } from '@conclave/base';
 import type { LinkEntry } from './members/member-link.js';
 import type { MemberTable } from './members/member-table.js';
 import type { ReadCache } from './cache/read-cache.js';
@@ -38,6 +38,7 @@ export interface RouterContext {
   readonly floor: RevisionFloor;
   readonly reads: ReadBalancer;
   readonly cache: ReadCache;
+  readonly responses: ResponseBudget;
   readonly timers: TimerWheel;
   readonly sessions: SessionPool;
   /** Calls for which no member is available. */

@@ -39,6 +39,8 @@ export interface RouterOptions {
   readonly cacheBytesMax: number;
   /** The memory for the permissions of clients that use the read cache. */
   readonly permissionBytesMax: number;
+  /** The memory for large responses on their way to clients. */
+  readonly responseBytesMax: number;
   readonly callsMax: number;
   /** Each session has a window of `SESSION_WINDOW` sequence numbers. */
   readonly sessionsMax: number;
@@ -71,6 +73,7 @@ export const DEFAULT_ROUTER_OPTIONS: RouterOptions = Object.freeze({
   readsBeforeCache: 1,
   cacheBytesMax: 64 * 1024 * 1024,
   permissionBytesMax: 16 * 1024 * 1024,
+  responseBytesMax: 128 * 1024 * 1024,
   callsMax: 100_000,
   sessionsMax: 16,
   writesWaitingMax: 16_384,

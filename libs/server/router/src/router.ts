@@ -37,6 +37,7 @@ import { RouterUnaryHandler } from './calls/unary-handler.js';
 import { RevisionFloor, leaderLostMs } from './members/revision-floor.js';
 import { type Session, SessionPool } from './calls/session.js';
 import { MetadataInterner } from './calls/metadata-interner.js';
+import { relayBudget } from './calls/response-relay.js';
 import type { CallRoute } from './calls/retrying-call.js';
 import { RoutedServerStream } from './calls/server-stream.js';
 import { RoutedUnaryCall } from './calls/unary-call.js';
@@ -74,6 +75,7 @@ export class Router implements CallHandler {
       floor,
       reads,
       cache: new ReadCache(options, { members, floor, reads }, ports),
+      responses: relayBudget(options.responseBytesMax, ports),
       sessions: new SessionPool(options.sessionsMax, options.writesWaitingMax, {
         random,
         open: (session, done) => this.#openSession(session, done),
@@ -209,6 +211,7 @@ export class Router implements CallHandler {
     this.#context.timers.advance(now);
     this.#context.floor.tick(now);
     this.#context.cache.tick(now);
+    this.#context.responses.tick(now);
     if (this.#context.members.hasHealthy()) {
       this.#context.sessions.prepare();
       for (const user of this.#context.members.suspectUsers(now)) user.reconsider();

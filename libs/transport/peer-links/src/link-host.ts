@@ -50,6 +50,7 @@ export class LinkHost {
       LINK_CALLS_PORTS,
     );
     if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) link.allowUnary();
+    if (socket.linkVersion >= LinkVersion.STATE_FILES) link.allowLengths();
     this.#links.set(link, socket.linkVersion);
     const { clock } = this.#ports;
     this.#beat ??= startBeat(clock, this.#options.reportMs, () => this.#heartbeat());

@@ -16,6 +16,7 @@ export const LinkVersion = {
    * Snapshots may consist of files. The receiver opens them unchanged, so a build that changes how
    * states are stored needs a new version, and must send rows on links with an older one.
    * A `members` frame may include the disk latency.
+   * A streamed response is preceded by a `length` frame.
    */
   STATE_FILES: 3,
 } as const;

@@ -1,64 +1,82 @@
 /**
- * Builds a large Range response incrementally, as a list of chunks.
+ * Encodes one slice of a response, whose size is known, as a list of chunks.
  *
  * Records are copied into chunks, and only a large record becomes a chunk of its own. Referencing
  * small records would retain cache segments or engine buffers until a slow client has read them,
  * which costs more in garbage collection than the copies do.
  */
-import { ChunkedMessage } from '@conclave/base';
-import { RANGE_KVS, writeRangeEnd } from './response.js';
-import { writeVarint } from './varint.js';
+import { EMPTY_BYTES, assertEq } from '@conclave/base';
+import { RANGE_KVS } from './response.js';
+import type { Slab } from './slab.js';
+import { varintSize, writeVarint } from './varint.js';
 
 const CHUNK_BYTES = 64 * 1024;
 /** Records up to this size are cheaper to copy than to reference. */
 const COPY_BYTES_MAX = 16 * 1024;
-/** Upper bound on a record's tag and length, and on the trailing `more` and `count` fields. */
-const OVERHEAD_BYTES_MAX = 16;
+/** The size of a chunk that starts with the prefix of a large record. */
+const PREFIX_CHUNK_BYTES = 64;
 
 export class ChunkedBody {
+  readonly #slab: Slab;
   readonly #chunks: Uint8Array[] = [];
-  #bytes = 0;
-  #chunk = new Uint8Array(CHUNK_BYTES);
+  /** The bytes that have not been added yet. */
+  #left: number;
+  #chunk: Uint8Array = EMPTY_BYTES;
   /** `#chunk[#from, #at)` has been written but is not yet in `#chunks`. */
   #from = 0;
   #at = 0;
 
-  add(record: Uint8Array): void {
+  constructor(slab: Slab, bytes: number) {
+    this.#slab = slab;
+    this.#left = bytes;
+  }
+
+  /** Adds a record as a `kvs` field. */
+  addRecord(record: Uint8Array): void {
     const { length } = record;
+    const prefixBytes = 1 + varintSize(length);
     const isCopied = length <= COPY_BYTES_MAX;
-    this.#reserve(OVERHEAD_BYTES_MAX + (isCopied ? length : 0));
-    const chunk = this.#chunk;
-    chunk[this.#at] = RANGE_KVS;
-    this.#at = writeVarint(chunk, this.#at + 1, length);
-    if (isCopied) {
-      chunk.set(record, this.#at);
-      this.#at += length;
-      return;
-    }
+    if (isCopied) this.#reserve(prefixBytes + length, CHUNK_BYTES);
+    else this.#reserve(prefixBytes, PREFIX_CHUNK_BYTES);
+    this.#chunk[this.#at] = RANGE_KVS;
+    this.#at = writeVarint(this.#chunk, this.#at + 1, length);
+    if (isCopied) return this.#copy(record);
     this.#cut();
     this.#chunks.push(record);
-    this.#bytes += length;
+    this.#left -= length;
   }
 
-  finish(more: boolean, count: number): ChunkedMessage {
-    this.#reserve(OVERHEAD_BYTES_MAX);
-    this.#at = writeRangeEnd(this.#chunk, this.#at, more, count);
-    this.#cut();
-    return new ChunkedMessage(this.#chunks, this.#bytes);
+  /** Adds a few bytes of encoded fields. */
+  addFields(fields: Uint8Array): void {
+    this.#reserve(fields.length, CHUNK_BYTES);
+    this.#copy(fields);
   }
 
-  #reserve(bytes: number): void {
-    if (this.#at + bytes <= CHUNK_BYTES) return;
+  finish(): Uint8Array[] {
+    assertEq(this.#left, 0, 'a slice has the measured size');
     this.#cut();
-    this.#chunk = new Uint8Array(CHUNK_BYTES);
-    this.#from = 0;
-    this.#at = 0;
+    return this.#chunks;
+  }
+
+  #copy(bytes: Uint8Array): void {
+    this.#chunk.set(bytes, this.#at);
+    this.#at += bytes.length;
+  }
+
+  #reserve(bytes: number, chunkBytes: number): void {
+    if (this.#at + bytes > this.#chunk.length) {
+      this.#cut();
+      this.#chunk = this.#slab.allocate(Math.min(this.#left, chunkBytes));
+      this.#from = 0;
+      this.#at = 0;
+    }
+    this.#left -= bytes;
   }
 
   #cut(): void {
     if (this.#at === this.#from) return;
-    this.#chunks.push(this.#chunk.subarray(this.#from, this.#at));
-    this.#bytes += this.#at - this.#from;
+    const isWhole = this.#at - this.#from === this.#chunk.length;
+    this.#chunks.push(isWhole ? this.#chunk : this.#chunk.subarray(this.#from, this.#at));
     this.#from = this.#at;
   }
 }

@@ -21,6 +21,21 @@ function copy(out: Uint8Array, at: number, bytes: Uint8Array): number {
   return at + n;
 }
 
+/** Returns the size of the record of a put. */
+export function recordSize(
+  keyLength: number,
+  create: number,
+  mod: number,
+  version: number,
+  valueLength: number,
+  lease: bigint,
+): number {
+  let size = 4 + varintSize(keyLength) + keyLength;
+  size += varintSize(create) + varintSize(mod) + varintSize(version);
+  if (valueLength > 0) size += 1 + varintSize(valueLength) + valueLength;
+  return lease === 0n ? size : size + 1 + idSize(lease);
+}
+
 /** Encodes the record of a put, allocated from `slab`. `create`, `mod` and `version` are >= 1. */
 export function encodeRecord(
   slab: Slab,
@@ -33,10 +48,7 @@ export function encodeRecord(
 ): Uint8Array {
   const keyLength = key.length;
   const valueLength = value.length;
-  let size = 4 + varintSize(keyLength) + keyLength;
-  size += varintSize(create) + varintSize(mod) + varintSize(version);
-  if (valueLength > 0) size += 1 + varintSize(valueLength) + valueLength;
-  if (lease !== 0n) size += 1 + idSize(lease);
+  const size = recordSize(keyLength, create, mod, version, valueLength, lease);
   const out = slab.allocate(size);
   out[0] = KEY;
   let at = copy(out, writeVarint(out, 1, keyLength), key);

@@ -42,7 +42,7 @@ export function rangeBody(
   more: boolean,
   count: number,
 ): Uint8Array {
-  let size = headerSize(revision) + (more ? 2 : 0) + (count > 0 ? 1 + varintSize(count) : 0);
+  let size = headerSize(revision) + rangeEndSize(more, count);
   for (let i = 0; i < kvs.length; i++) size += bytesFieldSize((kvs[i] as Uint8Array).length);
   if (size === 0) return EMPTY_BYTES;
   const out = slab.allocate(size);
@@ -54,8 +54,36 @@ export function rangeBody(
   return out;
 }
 
-/** Writes the `more` and `count` fields that follow the rows. */
-export function writeRangeEnd(out: Uint8Array, at: number, more: boolean, count: number): number {
+/** Encodes the header that precedes the rows of a range in a transaction. */
+export function rangeStart(revision: number): Uint8Array {
+  const out = new Uint8Array(headerSize(revision));
+  writeHeader(out, 0, revision);
+  return out;
+}
+
+/** Encodes the `more` and `count` fields that follow the rows. */
+export function rangeEnd(more: boolean, count: number): Uint8Array {
+  const out = new Uint8Array(rangeEndSize(more, count));
+  writeRangeEnd(out, 0, more, count);
+  return out;
+}
+
+function rangeEndSize(more: boolean, count: number): number {
+  return (more ? 2 : 0) + (count > 0 ? 1 + varintSize(count) : 0);
+}
+
+/** Encodes what precedes a RangeResponse of `bytes` in the `responses` of a TxnResponse. */
+export function txnRangePrefix(bytes: number): Uint8Array {
+  const opBytes = bytesFieldSize(bytes);
+  const out = new Uint8Array(bytesFieldSize(opBytes) - bytes);
+  out[0] = TXN_RESPONSES;
+  const at = writeVarint(out, 1, opBytes);
+  out[at] = (ResponseField.range << 3) | 2;
+  writeVarint(out, at + 1, bytes);
+  return out;
+}
+
+function writeRangeEnd(out: Uint8Array, at: number, more: boolean, count: number): number {
   if (more) {
     out[at++] = RANGE_MORE;
     out[at++] = 1;

@@ -2,8 +2,8 @@
  * Tracks reads that span several event-loop iterations.
  *
  * Physical compaction at a revision above a read's `floor` waits for that read. New reads below the
- * compact revision are rejected, so the wait is bounded. When a snapshot replaces the state, every
- * read restarts on the new state.
+ * compact revision are rejected, and the response budget evicts a slow reader, so the wait is
+ * bounded. When a snapshot replaces the state, every read restarts on the new state.
  */
 import type { Revision } from '@conclave/base';
 
@@ -12,10 +12,17 @@ export interface ActiveRead {
   readonly floor: Revision;
   /** Starts or restarts the read. Earlier results are discarded and earlier callbacks never run. */
   restart(): void;
+  /** The state was discarded. A read that cannot restart must remove itself. */
+  suspend?(): void;
+  /** A physical compaction is waiting for this read. */
+  delaysCompaction?(): void;
 }
 
 export class ActiveReads {
   readonly #reads = new Set<ActiveRead>();
+  /** The reads that depend on a client's speed, and for which a compaction is waiting. */
+  readonly #delaying = new Set<ActiveRead>();
+  #resume: (() => void) | null = null;
 
   add(read: ActiveRead): void {
     this.#reads.add(read);
@@ -23,17 +30,44 @@ export class ActiveReads {
 
   remove(read: ActiveRead): void {
     this.#reads.delete(read);
+    if (this.#delaying.size > 0 && this.#delaying.delete(read)) this.#notify();
   }
 
   /** Reports whether physical compaction at `revision` is safe for every active read. */
   allow(revision: Revision): boolean {
-    for (const read of this.#reads) if (read.floor < revision) return false;
-    return true;
+    let isAllowed = true;
+    for (const read of this.#reads) {
+      if (read.floor >= revision) continue;
+      isAllowed = false;
+      if (read.delaysCompaction === undefined) continue;
+      this.#delaying.add(read);
+      read.delaysCompaction();
+    }
+    return isAllowed;
+  }
+
+  /** Calls `resume` once the responses that `allow` last found have ended, possibly at once. */
+  afterResponses(resume: () => void): void {
+    this.#resume = resume;
+    this.#notify();
+  }
+
+  suspendAll(): void {
+    for (const read of [...this.#reads]) read.suspend?.();
+    this.#delaying.clear();
+    this.#notify();
   }
 
   restartAll(): void {
     const reads = [...this.#reads];
     this.#reads.clear();
     for (const read of reads) read.restart();
+  }
+
+  #notify(): void {
+    const resume = this.#resume;
+    if (resume === null || this.#delaying.size > 0) return;
+    this.#resume = null;
+    resume();
   }
 }

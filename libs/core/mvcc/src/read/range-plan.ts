@@ -25,7 +25,7 @@ import type { KeyHistory } from '../key-index/key-history.js';
 import type { KeyIndex } from '../key-index/key-index.js';
 import type { KeyGlob } from '../ranges/key-glob.js';
 import { keyRangeOf } from '../ranges/key-range.js';
-import { encodeRecord } from '../encoding/record.js';
+import { encodeRecord, recordSize } from '../encoding/record.js';
 import type { StoreState } from '../state.js';
 import type { KeyRange } from '../types.js';
 
@@ -90,7 +90,7 @@ export function planRange(request: RangeRequest, glob: KeyGlob | null = null): R
   };
 }
 
-/** A selected version. `record` is null until it has been fetched. */
+/** A selected version. */
 export interface RangeRow {
   readonly key: ByteString;
   readonly main: Revision;
@@ -98,7 +98,8 @@ export interface RangeRow {
   readonly create: Revision;
   readonly version: number;
   readonly lease: bigint;
-  record: Uint8Array | null;
+  /** The size of its record. */
+  readonly size: number;
   /** Set for sorting by value. */
   value: Uint8Array | null;
 }
@@ -180,7 +181,7 @@ export class RangeSelection {
       create,
       version: history.versionAt(i),
       lease: history.leaseAt(i),
-      record: null,
+      size: history.sizeAt(i),
       value: null,
     });
     this.#trim();
@@ -194,11 +195,14 @@ export class RangeSelection {
   }
 
   /** A limited, descending read by key needs only the last rows. */
+  get keepsLastRows(): boolean {
+    const { descending, target, limit } = this.#plan;
+    return descending && target === SortTarget.KEY && limit > 0 && this.#touched === null;
+  }
+
   #trim(): void {
-    const plan = this.#plan;
-    if (!plan.descending || plan.target !== SortTarget.KEY || plan.limit === 0) return;
-    if (this.#touched !== null) return;
-    const keep = plan.limit + 1;
+    if (!this.keepsLastRows) return;
+    const keep = this.#plan.limit + 1;
     if (this.rows.length >= 2 * keep + SLACK) this.rows.splice(0, this.rows.length - keep);
   }
 }
@@ -227,9 +231,29 @@ export function rowOrder(plan: RangePlan): (a: RangeRow, b: RangeRow) => number 
   }
 }
 
-/** Encodes a `keys_only` KeyValue from the index. If sorted by value, it always has the lease. */
-export function keyOnly(state: StoreState, { target }: RangePlan, row: RangeRow): Uint8Array {
+export type KeyOnlyFormat = Pick<StoreState, 'bodies' | 'etcd37Responses'>;
+
+/** Encodes a `keys_only` KeyValue from the index. */
+export function keyOnly(format: KeyOnlyFormat, plan: RangePlan, row: RangeRow): Uint8Array {
   const { key, create, main, version } = row;
-  const lease = state.etcd37Responses && target !== SortTarget.VALUE ? 0n : row.lease;
-  return encodeRecord(state.bodies, fromByteString(key), create, main, version, EMPTY_BYTES, lease);
+  const lease = keyOnlyLease(format, plan, row);
+  return encodeRecord(
+    format.bodies,
+    fromByteString(key),
+    create,
+    main,
+    version,
+    EMPTY_BYTES,
+    lease,
+  );
+}
+
+export function keyOnlySize(format: KeyOnlyFormat, plan: RangePlan, row: RangeRow): number {
+  const { key, create, main, version } = row;
+  return recordSize(key.length, create, main, version, 0, keyOnlyLease(format, plan, row));
+}
+
+/** A row that was sorted by value always has its lease. */
+function keyOnlyLease(format: KeyOnlyFormat, { target }: RangePlan, row: RangeRow): bigint {
+  return format.etcd37Responses && target !== SortTarget.VALUE ? 0n : row.lease;
 }

@@ -1,45 +1,41 @@
 /** Serves a read-only transaction at a single revision, in slices like a Range. */
-import { type Revision, assert } from '@conclave/base';
+import { type Revision, type StreamedMessage, assert } from '@conclave/base';
 import type { RangeRequest, RequestOp, TxnRequest } from '@conclave/wire';
 import { compareRecords } from '../write/prefetch.js';
 import { type RangePlan, planRange } from './range-plan.js';
-import { RangeRead } from './range-read.js';
-import type { ActiveRead } from './active-reads.js';
+import type { BodyPart } from './body-producer.js';
+import { RangeRows } from './range-rows.js';
+import { ResponseRead } from './response-read.js';
 import { type RecordId, recordId } from '../records/record-cache.js';
-import { ResponseField, responseOp, txnBody } from '../encoding/response.js';
+import { rangeEnd, rangeStart, txnBody, txnRangePrefix } from '../encoding/response.js';
 import type { StoreState } from '../state.js';
 import { type TxnPath, checkPath, choosePath } from '../write/txn-path.js';
-import type { LeaseMove, MvccEvent, WriteResult } from '../types.js';
+import type { LeaseMove, ReadErrorCode, MvccEvent, ReadTxnResult } from '../types.js';
 
 const NO_EVENTS: readonly MvccEvent[] = [];
 const NO_MOVES: readonly LeaseMove[] = [];
 
-const RANGES_PER_SLICE = 64;
-
-export class ReadTxn implements ActiveRead {
-  floor: Revision = 0;
-  readonly #state: StoreState;
+export class ReadTxn extends ResponseRead {
   readonly #request: TxnRequest;
-  readonly #done: (result: WriteResult) => void;
+  readonly #done: (result: ReadTxnResult) => void;
   #revision: Revision = 0;
   #compactRevision: Revision = -1;
-  #responses: Uint8Array[] = [];
+  #succeeded = false;
 
-  constructor(state: StoreState, request: TxnRequest, done: (result: WriteResult) => void) {
-    this.#state = state;
+  constructor(state: StoreState, request: TxnRequest, done: (result: ReadTxnResult) => void) {
+    super(state);
     this.#request = request;
     this.#done = done;
   }
 
   restart(): void {
-    const state = this.#state;
+    const { state } = this;
     this.#revision = state.revision;
     this.#compactRevision = state.compactRevision;
-    this.#responses = [];
     this.floor = this.#oldest();
     state.reads.add(this);
     const revisions = compareRecords(state, this.#request);
-    state.records.fetch(revisions, (records) => {
+    const compare = this.guarded((records: readonly Uint8Array[]) => {
       const found = new Map<RecordId, Uint8Array>();
       for (let i = 0; i < revisions.length; i++) {
         const revision = revisions[i] as { main: number; sub: number };
@@ -49,6 +45,7 @@ export class ReadTxn implements ActiveRead {
         found.get(recordId(main, sub)) as Uint8Array;
       this.#take(choosePath(state.index, this.#request, this.#revision, recordOf));
     });
+    state.records.fetch(revisions, compare);
   }
 
   /** Returns the oldest revision that any of the ranges may read. */
@@ -63,59 +60,45 @@ export class ReadTxn implements ActiveRead {
     };
     look(this.#request.success);
     look(this.#request.failure);
-    return Math.max(oldest, this.#state.compactRevision);
+    return Math.max(oldest, this.state.compactRevision);
   }
 
   #take(path: TxnPath): void {
     const begin = {
-      index: this.#state.index,
+      index: this.state.index,
       revision: this.#revision,
       compactRevision: this.#compactRevision,
-      etcd37Responses: this.#state.etcd37Responses,
+      etcd37Responses: this.state.etcd37Responses,
     };
     const code = checkPath(begin, path, () => true);
-    if (code === null) this.#next(path, 0);
-    else this.#finish({ ok: false, code });
+    if (code !== null) return this.fail(code);
+    this.#succeeded = path.succeeded;
+    this.state.counts.ranges += path.ops.length;
+    const ranges = path.ops.map((op) => {
+      const request = (op.request as { requestRange: RangeRequest }).requestRange;
+      const revision = request.revision > 0 ? request.revision : this.#revision;
+      return new RangeRows(this.state, planRange(request) as RangePlan, revision);
+    });
+    this.read(ranges);
   }
 
-  #next(path: TxnPath, at: number): void {
-    const op = path.ops[at];
-    if (op === undefined) {
-      const body = txnBody(false, path.succeeded, this.#responses);
-      this.#finish({
-        ok: true,
-        revision: this.#revision,
-        body,
-        events: NO_EVENTS,
-        leaseMoves: NO_MOVES,
-      });
-      return;
+  protected layout(ranges: readonly RangeRows[]): BodyPart[] {
+    const parts: BodyPart[] = [txnBody(false, this.#succeeded, [])];
+    const start = rangeStart(this.#revision);
+    for (const range of ranges) {
+      const end = rangeEnd(range.hasMore, range.count);
+      parts.push(txnRangePrefix(start.length + range.bytes + end.length), start, range, end);
     }
-    const request = (op.request as { requestRange: RangeRequest }).requestRange;
-    const { counts, records } = this.#state;
-    counts.ranges++;
-    const plan = planRange(request) as RangePlan;
-    const fixed = request.revision > 0 ? request.revision : this.#revision;
-    const read = new RangeRead(
-      this.#state,
-      plan,
-      (result) => {
-        if (!result.ok) {
-          this.#finish(result);
-          return;
-        }
-        this.#responses.push(responseOp(ResponseField.range, result.body));
-        if ((at + 1) % RANGES_PER_SLICE !== 0) this.#next(path, at + 1);
-        else records.yieldTo(records.epoch, () => this.#next(path, at + 1));
-      },
-      fixed,
-      this.#revision,
-    );
-    read.restart();
+    return parts;
   }
 
-  #finish(result: WriteResult): void {
-    this.#state.reads.remove(this);
-    this.#done(result);
+  protected succeeded(body: Uint8Array, stream: StreamedMessage | undefined): void {
+    const revision = this.#revision;
+    const result = { ok: true, revision, body, events: NO_EVENTS, leaseMoves: NO_MOVES } as const;
+    this.#done(stream === undefined ? result : { ...result, stream });
+  }
+
+  protected failed(code: ReadErrorCode): void {
+    this.#done({ ok: false, code });
   }
 }

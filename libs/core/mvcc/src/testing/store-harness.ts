@@ -15,6 +15,7 @@ import {
   type KvOptions,
   KvStore,
   type RangeResult,
+  type ReadTxnResult,
   type WriteRequest,
   type WriteResult,
   legacyRows,
@@ -52,7 +53,7 @@ export class StoreHarness {
     return this.waitFor((done) => this.store.range(request, done));
   }
 
-  readTxn(request: TxnRequest): WriteResult {
+  readTxn(request: TxnRequest): ReadTxnResult {
     return this.waitFor((done) => this.store.readTxn(request, done));
   }
 

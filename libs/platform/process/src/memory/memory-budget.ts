@@ -2,8 +2,8 @@
  * Divides a memory limit among the caches and queues of a member or a gateway. Each size is an
  * upper bound that fills on demand.
  *
- * The shares add up to about half of the limit. The rest is for the key index, connections and
- * responses in flight, which grow with the data and the load.
+ * The shares add up to about half of the limit. The rest is for the key index and connections,
+ * which grow with the data and the load.
  */
 import type { MemoryLimit } from './memory-limit.js';
 
@@ -31,6 +31,8 @@ export interface MemberBudget extends HeapBudget {
   readonly pendingProposalBytes: number;
   /** Writes that were applied but are not in RocksDB yet. */
   readonly unwrittenStateBytes: number;
+  /** Large responses that clients have not read yet. */
+  readonly responseBytes: number;
 }
 
 export interface GatewayBudget extends HeapBudget {
@@ -38,6 +40,8 @@ export interface GatewayBudget extends HeapBudget {
   readonly permissionCacheBytes: number;
   /** Events of shared watches that are retained for slow clients. */
   readonly sharedWatchBytes: number;
+  /** Large responses that clients have not read yet. */
+  readonly responseBytes: number;
 }
 
 export function memberBudget(limit: MemoryLimit): MemberBudget {
@@ -47,6 +51,7 @@ export function memberBudget(limit: MemoryLimit): MemberBudget {
     raftCacheBytes: share(limit, 1 / 96, 2, 32),
     pendingProposalBytes: share(limit, 1 / 6, 16, 256),
     unwrittenStateBytes: share(limit, 1 / 24, 4, 64),
+    responseBytes: share(limit, 1 / 16, 16, 256),
     ...heapBudget(limit),
   };
 }
@@ -56,6 +61,7 @@ export function gatewayBudget(limit: MemoryLimit): GatewayBudget {
     readCacheBytes: share(limit, 1 / 4, 8, 64),
     permissionCacheBytes: share(limit, 1 / 16, 2, 16),
     sharedWatchBytes: share(limit, 1 / 8, 8, 32),
+    responseBytes: share(limit, 1 / 12, 32, 256),
     ...heapBudget(limit),
   };
 }

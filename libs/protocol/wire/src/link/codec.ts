@@ -109,7 +109,8 @@ function putFrame(frame: LinkFrame, w: ByteWriter): void {
       w.u8(frame.status);
       return w.string(truncate(frame.message, TEXT_BYTES_MAX));
     case 'credit':
-      putCall(FrameType.CREDIT, frame.callId, w);
+    case 'length':
+      putCall(frame.type === 'credit' ? FrameType.CREDIT : FrameType.LENGTH, frame.callId, w);
       return w.number(frame.bytes);
     case 'half-close':
       return putCall(FrameType.HALF_CLOSE, frame.callId, w);
@@ -244,6 +245,8 @@ function readFrame(r: ByteReader): LinkFrame {
       if (credit === 0) r.fail('credit must not be 0');
       return { type: 'credit', callId, bytes: credit };
     }
+    case FrameType.LENGTH:
+      return { type: 'length', callId: readCallId(r), bytes: r.number() };
     case FrameType.HALF_CLOSE:
       return { type: 'half-close', callId: readCallId(r) };
     case FrameType.CANCEL:

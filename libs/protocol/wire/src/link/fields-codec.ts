@@ -34,6 +34,7 @@ export const FrameType = {
   WRITE: 24,
   /** A prefix of a `members` frame. */
   DISK_LATENCY: 25,
+  LENGTH: 26,
 } as const;
 
 /** Truncates `text` to a length that the decoder accepts. */

@@ -140,6 +140,16 @@ export interface DataFrame {
   readonly last: boolean;
 }
 
+/**
+ * Announces the size of the response whose `data` frames follow, so that a gateway can forward it
+ * without collecting it. Sent only on links of version 3 or later.
+ */
+export interface LengthFrame {
+  readonly type: 'length';
+  readonly callId: CallId;
+  readonly bytes: number;
+}
+
 /** The caller will send no more messages. */
 export interface HalfCloseFrame {
   readonly type: 'half-close';
@@ -151,7 +161,7 @@ export interface CancelFrame {
   readonly callId: CallId;
 }
 
-/** The server's final frame of a call. */
+/** The server's final frame of a call. Only an error may follow an incomplete message. */
 export interface EndFrame {
   readonly type: 'end';
   readonly callId: CallId;
@@ -293,6 +303,7 @@ export type LinkFrame =
   | Refusal
   | OpenFrame
   | DataFrame
+  | LengthFrame
   | HalfCloseFrame
   | HeadersFrame
   | UnaryFrame

@@ -435,9 +435,9 @@ describe('RangeStream', () => {
     expect(call.messages.map((m) => streamed(m).kvs.length)).toEqual([10, 20, 40, 30]);
   });
 
-  test('keeps messages with several keys below the size limit of clients', () => {
+  test('keeps messages with several keys below 256 KiB', () => {
     const bench = new Bench();
-    const value = new Uint8Array(900_000);
+    const value = new Uint8Array(100_000);
     for (const key of ['k1', 'k2', 'k3', 'k4', 'k5']) bench.ok(PUT, { key: b(key), value });
     for (const more of [{}, { sortTarget: 2 }]) {
       const call = bench.call(STREAM, { ...all, ...more });

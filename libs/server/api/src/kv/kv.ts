@@ -7,7 +7,7 @@
  */
 import { hasInvertedRange, withoutInvertedRanges } from '@conclave/auth';
 import { ExtensionMetadata, Status } from '@conclave/base';
-import type { KeyGlob, RangeResult } from '@conclave/mvcc';
+import type { KeyGlob, PendingRead, RangeResult, ReadTxnResult } from '@conclave/mvcc';
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -55,14 +55,18 @@ function readRange(api: ApiContext, call: UnaryCall, startMs: number): void {
   const done = (result: RangeResult): void => {
     span?.end(result.ok ? '' : result.code);
     const { nowMs } = api.replica;
-    const bytes = result.ok ? (result.long ?? result.body).length : 0;
+    const bytes = result.ok ? (result.stream ?? result.body).length : 0;
     api.recordRead(call, 'range', nowMs - startMs, bytes, result.ok);
-    if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
     const response = api.encodeResponse(result.revision, result.body);
-    call.reply(result.long === undefined ? response : result.long.prepend(response), nowMs);
+    call.reply(result.stream?.prepend(response) ?? response, nowMs);
   };
-  api.replica.machine.store.range(request, done, glob as KeyGlob | null, true);
+  holdRead(call, api.replica.machine.store.range(request, done, glob as KeyGlob | null, true));
+}
+
+/** Cancels the read if the client goes away, so that its result always has a receiver. */
+function holdRead(call: UnaryCall, read: PendingRead | null): void {
+  if (read !== null && !call.isFinished) call.hold(() => () => read.cancel());
 }
 
 export function put(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
@@ -139,14 +143,15 @@ function readTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
 function serveTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
   const startMs = api.replica.nowMs;
   const span = call.scope.headers.trace?.child('engine read');
-  api.replica.machine.store.readTxn(request, (result) => {
+  const done = (result: ReadTxnResult): void => {
     span?.end(result.ok ? '' : result.code);
-    const bytes = result.ok ? (result.body?.length ?? 0) : 0;
+    const bytes = result.ok ? (result.stream ?? result.body).length : 0;
     api.recordRead(call, 'txn', api.replica.nowMs - startMs, bytes);
-    if (call.isFinished) return;
-    if (!result.ok) call.fail(result.code);
-    else call.reply(api.encodeResponse(result.revision, result.body));
-  });
+    if (!result.ok) return call.fail(result.code);
+    const response = api.encodeResponse(result.revision, result.body);
+    call.reply(result.stream?.prepend(response) ?? response);
+  };
+  holdRead(call, api.replica.machine.store.readTxn(request, done, true));
 }
 
 /** A physical compaction responds once this member has removed the compacted data. */

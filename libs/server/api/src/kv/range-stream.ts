@@ -2,13 +2,22 @@
  * KV/RangeStream: returns a range in several messages, all at one revision.
  *
  * The first chunk fixes the revision. Each further chunk starts after the last key and is read once
- * the previous one has been sent, so memory use is bounded by one chunk. Only the final message has
- * a header, `more` and `count`, so merging all messages gives the Range response.
+ * the previous one has been sent. A large chunk is streamed from the store, and is split into several
+ * messages at the client's speed. Only the final message has a header, `more` and `count`, so merging
+ * all messages gives the Range response.
  *
  * A sort target without a sort order sorts as Range does, and therefore reads everything as one
  * chunk. (etcd sorts each chunk separately, which duplicates or skips keys.)
  */
-import { RESUMABLE, type Revision, type ServerCall, Status } from '@conclave/base';
+import {
+  ChunkedMessage,
+  FieldReader,
+  RESUMABLE,
+  type Revision,
+  type ServerCall,
+  Status,
+  yieldToBackground,
+} from '@conclave/base';
 import type { KeyGlob, RangeResult } from '@conclave/mvcc';
 import type { Cancel } from '@conclave/replica';
 import {
@@ -28,29 +37,33 @@ import { ServerStreamingCall } from '../call/streaming-call.js';
 
 const FIRST_CHUNK_KEYS = 10;
 const CHUNK_KEYS_MAX = 65_536;
-/** The limit for a message with several keys. Most clients accept 4 MiB. */
-const MESSAGE_BYTES_MAX = 2 * 1024 * 1024;
-
-type Fields = Partial<RangeResponse>;
+/** The limit for a message with several keys. It bounds what a transport holds for a slow client. */
+const MESSAGE_BYTES_MAX = 256 * 1024;
+const KVS_TAG = 0x12;
 
 export class RangeStream extends ServerStreamingCall<RangeRequest> {
   protected readonly codec = RangeRequest;
   #request: RangeRequest | null = null;
   #glob: KeyGlob | null = null;
-  #waitingForCredit = false;
+  /** Set after each message, until `drained` or the next background slice. */
+  #isPaused = false;
   #cancel: Cancel | null = null;
   /** The store's revision when the stream began. */
   #storeRevision: Revision = 0;
   #count = 0;
   #sent = 0;
   #chunkKeys = FIRST_CHUNK_KEYS;
-  /** The current chunk. The rows before `#at` have been sent. */
-  #rows: readonly KeyValue[] = [];
-  #at = 0;
+  /** The rest of the current chunk, or null while the store is reading it. */
+  #chunk: FieldReader | null = null;
+  #chunkBytes = 0;
+  /** The rows of the next message. */
+  #kvs: KeyValue[] = [];
+  #kvsBytes = 0;
+  #lastKey: Uint8Array | null = null;
+  /** The `more` field of the current chunk. */
+  #hasMore = false;
   /** True until the read revision has been sent to a gateway that may resume the stream. */
   #sendsRevision: boolean;
-  /** The fields of the final message, or null while there are more chunks to read. */
-  #final: Fields | null = null;
 
   constructor(api: ApiContext, call: ServerCall) {
     super(api, call);
@@ -79,9 +92,16 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
   }
 
   drained(): void {
-    if (!this.#waitingForCredit) return;
-    this.#waitingForCredit = false;
-    this.#next();
+    if (this.#isPaused) this.#resumeLater();
+  }
+
+  #resumeLater(): void {
+    yieldToBackground(this.api.ports.scheduler, () => {
+      if (!this.#isPaused || this.isEnded) return;
+      this.#isPaused = false;
+      if (this.#chunk === null) this.#read();
+      else this.#split();
+    });
   }
 
   #read(): void {
@@ -90,20 +110,27 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
     if (denial !== null) return this.fail(denial);
     const { store } = this.api.replica.machine;
     if (this.#storeRevision === 0) this.#storeRevision = store.revision;
-    const revision = this.#revision;
-    if (request.countOnly || request.sortTarget !== SortTarget.KEY) {
-      // A result that is not in key order cannot be resumed.
-      this.#sendsRevision = false;
-      return store.range(
-        { ...request, revision },
-        (result) => this.#onFullResult(result),
-        this.#glob,
-      );
-    }
+    // A result that is not in key order cannot be resumed.
+    if (this.#isOneChunk) this.#sendsRevision = false;
     const left = request.limit > 0 ? request.limit - this.#sent : Number.POSITIVE_INFINITY;
-    const limit = Math.min(this.#chunkKeys, left);
-    const done = (result: RangeResult): void => this.#chunk(result, limit);
-    store.range({ ...request, revision, limit }, done, this.#glob);
+    const limit = this.#isOneChunk ? request.limit : Math.min(this.#chunkKeys, left);
+    let isPending = true;
+    const done = (result: RangeResult): void => {
+      isPending = false;
+      this.#onChunk(result);
+    };
+    const read = store.range(
+      { ...request, revision: this.#revision, limit },
+      done,
+      this.#glob,
+      true,
+    );
+    if (isPending) this.#cancel = () => read?.cancel();
+  }
+
+  get #isOneChunk(): boolean {
+    const { countOnly, sortTarget } = this.#request as RangeRequest;
+    return countOnly || sortTarget !== SortTarget.KEY;
   }
 
   /** The revision that is being read. */
@@ -112,83 +139,89 @@ export class RangeStream extends ServerStreamingCall<RangeRequest> {
     return requested > 0 ? requested : this.#storeRevision;
   }
 
-  #onFullResult(result: RangeResult): void {
-    if (this.isEnded) return;
-    if (!result.ok) return this.fail(result.code);
-    const { kvs, more, count } = RangeResponse.decode(result.body);
-    this.#take(kvs, { more, count });
-  }
-
-  #chunk(result: RangeResult, requested: number): void {
-    if (this.isEnded) return;
-    if (!result.ok) return this.fail(result.code);
-    const request = this.#request as RangeRequest;
-    const { kvs, more } = RangeResponse.decode(result.body);
-    if (this.#sent === 0) this.#count = result.count;
-    this.#sent += kvs.length;
-    const full = request.limit > 0 && this.#sent >= request.limit;
-    const last = kvs[kvs.length - 1];
-    if (full || !more || last === undefined) {
-      return this.#take(kvs, { more: full && this.#count > this.#sent, count: this.#count });
+  #onChunk(result: RangeResult): void {
+    if (!result.ok) {
+      if (result.code !== 'response-too-large' || this.#isOneChunk) return this.fail(result.code);
+      this.#chunkKeys >>>= 1;
+      return this.#read();
     }
-    const key = new Uint8Array(last.key.length + 1);
-    key.set(last.key);
-    this.#request = { ...request, key };
-    this.#resize(result.body.length, requested);
-    this.#take(kvs, null);
+    const { body, stream } = result;
+    if (this.#sent === 0) this.#count = result.count;
+    this.#chunk = new FieldReader(stream ?? new ChunkedMessage([body], body.length));
+    this.#chunkBytes = (stream ?? body).length;
+    this.#hasMore = false;
+    if (stream !== undefined) {
+      this.#cancel = () => stream.cancel();
+      stream.open({ readable: () => this.#split(), failed: (code, text) => this.end(code, text) });
+    }
+    this.#split();
   }
 
-  #take(rows: readonly KeyValue[], final: Fields | null): void {
-    this.#rows = rows;
-    this.#at = 0;
-    this.#final = final;
+  /** Takes the rows that have arrived, and sends a message once it is full or the chunk ends. */
+  #split(): void {
+    const chunk = this.#chunk;
+    if (chunk === null || this.#isPaused) return;
+    while (!chunk.isDone) {
+      const field = chunk.peek();
+      if (field === null) return;
+      const isRow = field.tag === KVS_TAG;
+      const isFull = this.#kvs.length > 0 && this.#kvsBytes + field.bytes > MESSAGE_BYTES_MAX;
+      if (isRow && isFull) return this.#send();
+      const bytes = chunk.take(field.bytes);
+      if (bytes === null) return;
+      if (isRow) this.#add(KeyValue.decode(bytes.subarray(field.prefixBytes)), field.bytes);
+      else this.#hasMore ||= RangeResponse.decode(bytes).more;
+    }
+    this.#endChunk();
+  }
+
+  #add(kv: KeyValue, bytes: number): void {
+    this.#kvs.push(kv);
+    this.#kvsBytes += bytes;
+    this.#lastKey = kv.key;
+    this.#sent++;
+  }
+
+  #endChunk(): void {
+    const request = this.#request as RangeRequest;
+    const last = this.#lastKey;
+    const isFull = request.limit > 0 && this.#sent >= request.limit;
+    if (isFull || !this.#hasMore || last === null) return this.#sendLast();
+    const key = new Uint8Array(last.length + 1);
+    key.set(last);
+    this.#request = { ...request, key };
+    this.#chunk = null;
+    this.#resize();
     this.#send();
   }
 
   /** Sends one message, and schedules the next unless backpressure applies. */
   #send(): void {
-    const kvs = this.#takeMessageRows();
-    if (this.#final !== null && this.#at === this.#rows.length) return this.#last(kvs, this.#final);
-    const rangeResponse = RangeResponse.create({ kvs });
+    const rangeResponse = RangeResponse.create({ kvs: this.#kvs });
     const readRevision = this.#sendsRevision ? this.#revision : 0;
     this.#sendsRevision = false;
-    const sent = this.call.send(RangeStreamResponse.encode({ rangeResponse, readRevision }));
-    if (!sent) this.#waitingForCredit = true;
-    else this.api.ports.scheduler.yieldTo(() => this.#next());
-  }
-
-  /** Takes as many rows as fit into a message, and at least one if any remain. */
-  #takeMessageRows(): KeyValue[] {
-    const kvs: KeyValue[] = [];
-    let bytes = 0;
-    for (; this.#at < this.#rows.length; this.#at++) {
-      const kv = this.#rows[this.#at] as KeyValue;
-      bytes += KeyValue.sizeOf(kv);
-      if (bytes > MESSAGE_BYTES_MAX && kvs.length > 0) break;
-      kvs.push(kv);
-    }
-    return kvs;
-  }
-
-  #next(): void {
-    if (this.isEnded) return;
-    if (this.#at < this.#rows.length) this.#send();
-    else this.#read();
+    this.#kvs = [];
+    this.#kvsBytes = 0;
+    this.#isPaused = true;
+    const message = RangeStreamResponse.encode({ rangeResponse, readRevision });
+    if (this.call.send(message)) this.#resumeLater();
   }
 
   /**
    * Doubles the chunk's key count if it was below half of the target size, and halves it if it was
    * above twice that size.
    */
-  #resize(bytes: number, keys: number): void {
+  #resize(): void {
     const targetBytes = this.api.options.maxRequestBytes;
-    if (bytes < targetBytes / 2) this.#chunkKeys = Math.min(keys * 2, CHUNK_KEYS_MAX);
-    else if (bytes > targetBytes * 2) this.#chunkKeys = Math.max(1, keys >>> 1);
+    const keys = this.#chunkKeys;
+    if (this.#chunkBytes < targetBytes / 2) this.#chunkKeys = Math.min(keys * 2, CHUNK_KEYS_MAX);
+    else if (this.#chunkBytes > targetBytes * 2) this.#chunkKeys = Math.max(1, keys >>> 1);
   }
 
-  #last(kvs: KeyValue[], fields: Fields): void {
+  #sendLast(): void {
     const header = ResponseHeader.decode(this.api.header(this.#storeRevision));
-    const rangeResponse = RangeResponse.create({ ...fields, header, kvs });
+    const fields = { header, kvs: this.#kvs, more: this.#hasMore, count: this.#count };
+    const rangeResponse = RangeResponse.create(fields);
     this.call.send(RangeStreamResponse.encode({ rangeResponse, readRevision: 0 }));
     this.end(Status.OK, '');
   }

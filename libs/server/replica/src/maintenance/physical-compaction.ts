@@ -62,7 +62,7 @@ export class PhysicalCompaction {
     }
     if (more) {
       this.#steps++;
-      scheduler.yieldTo(() => this.#step());
+      machine.store.afterResponses(() => scheduler.yieldTo(() => this.#step()));
       return;
     }
     this.#running = false;

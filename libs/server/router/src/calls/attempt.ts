@@ -7,6 +7,7 @@ import {
   type ClientCallEvents,
   type EndOrigin,
   type ChunkedMessage,
+  type FragmentFlow,
   type Metadata,
   Status,
   type StatusCode,
@@ -20,6 +21,12 @@ import type { LinkEntry } from '../members/member-link.js';
 export interface AttemptOwner {
   responded(attempt: Attempt, bytes: Uint8Array | ChunkedMessage): void;
   attemptEnded(attempt: Attempt, code: StatusCode, message: string, origin: EndOrigin): void;
+  /** See `FragmentReceiver`. */
+  streamStarted?(
+    attempt: Attempt,
+    length: number,
+    flow: FragmentFlow,
+  ): (fragment: Uint8Array) => void;
 }
 
 export interface AttemptRequest {
@@ -90,6 +97,10 @@ export class Attempt implements ClientCallEvents, UnaryClientCall {
 
   message(bytes: Uint8Array): void {
     this.owner?.responded(this, bytes);
+  }
+
+  streamStarted(length: number, flow: FragmentFlow): ((fragment: Uint8Array) => void) | null {
+    return this.owner?.streamStarted?.(this, length, flow) ?? null;
   }
 
   chunkedMessage(message: ChunkedMessage): void {

@@ -4,7 +4,7 @@
  * inspecting the request.
  */
 import { METHOD_ROWS, type MethodRule, MethodRules } from '@conclave/wire';
-import { FieldScanner, varintField, withFields } from '../protobuf/scanner.js';
+import { FieldScanner, pushVarintField, varintField, withFields } from '../protobuf/scanner.js';
 
 const { READ, READ_KEYS, READ_ANY, READ_SEEN, MANY_SEEN } = MethodRules;
 
@@ -108,6 +108,14 @@ export function withLeaseId(request: Uint8Array, id: bigint): Uint8Array {
   let rest = id;
   for (; rest > 127n; rest >>= 7n) extra.push(Number(rest & 127n) | 128);
   extra.push(Number(rest));
+  return withFields(request, 0, request.length, extra);
+}
+
+/** Makes a RangeRequest read at `revision`, unless it has a revision already. */
+export function atRevision(request: Uint8Array, revision: number): Uint8Array {
+  if ((varintField(request, 0, request.length, 4) ?? 0) > 0) return request;
+  const extra: number[] = [];
+  pushVarintField(extra, 4, revision);
   return withFields(request, 0, request.length, extra);
 }
 

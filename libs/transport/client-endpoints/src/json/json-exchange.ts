@@ -5,7 +5,7 @@
  * - `open`: the handler is running.
  * - `ended`: the response is final, and further input is ignored.
  *
- * A unary response is one JSON body. A stream has one line per message, and its headers are sent
+ * A unary response is one JSON body, which is converted at the client's speed if it is large. A stream has one line per message, and its headers are sent
  * with the first. As in gRPC, `send` returns false above `callCreditBytes`.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -16,6 +16,7 @@ import {
   type ServerCallEvents,
   Status,
   type StatusCode,
+  type StreamedMessage,
   timerMs,
 } from '@conclave/base';
 import type { MethodDescriptor } from '@conclave/wire';
@@ -25,6 +26,7 @@ import type { JsonGatewayLimits } from './json-limits.js';
 import { errorBody, errorLine, httpStatusOf } from './json-status.js';
 import type { MessagePlan } from './message-plan.js';
 import { writeMessage } from './message-writer.js';
+import { StreamedJson } from './streamed-json.js';
 
 export interface JsonMethod {
   readonly descriptor: MethodDescriptor<object, object>;
@@ -62,6 +64,7 @@ export class JsonExchange implements ServerCall {
   #isHalfClosed = false;
   #isDrainWanted = false;
   #unaryResponse: Uint8Array | null = null;
+  #streamed: { readonly message: StreamedMessage; readonly json: StreamedJson } | null = null;
   #deadline: NodeJS.Timeout | null = null;
   /** Fires if a request message is not complete within `bodyMs`. */
   #bodyTimer: NodeJS.Timeout | null = null;
@@ -249,6 +252,8 @@ export class JsonExchange implements ServerCall {
     const wasOpen = this.#isOpen();
     this.#finish();
     this.#output.clear();
+    this.#streamed?.message.cancel();
+    this.#streamed = null;
     this.#host.closed(this);
     if (wasOpen) events?.cancelled();
   }
@@ -304,6 +309,26 @@ export class JsonExchange implements ServerCall {
     this.#end(code, message, false);
   }
 
+  endWithStreamed(message: StreamedMessage): void {
+    if (!this.#isOpen()) return message.cancel();
+    this.#finish();
+    const { descriptor, response } = this.#method;
+    this.#streamed = { message, json: new StreamedJson(message, response, descriptor.response) };
+    this.#setHeaders(200);
+    // The status has been sent, so only an incomplete body can report a failure.
+    message.open({ readable: () => this.#writeStreamed(), failed: () => this.#response.destroy() });
+    this.#writeStreamed();
+  }
+
+  #writeStreamed(): void {
+    const json = this.#streamed?.json;
+    if (json === undefined || this.#output.bytes > SINGLE_WRITE_BYTES_MAX) return;
+    this.#output.push(json.next(SINGLE_WRITE_BYTES_MAX));
+    if (!json.isDone) return;
+    this.#streamed = null;
+    this.#output.end();
+  }
+
   pauseInput(): void {
     if (this.#state === 'over') return;
     this.#isPaused = true;
@@ -318,6 +343,8 @@ export class JsonExchange implements ServerCall {
   }
 
   #onFlushed(): void {
+    // Deferred, so that a fast client does not keep the event loop in write callbacks.
+    if (this.#streamed !== null) setImmediate(() => this.#writeStreamed());
     if (!this.#isDrainWanted || !this.#isOpen()) return;
     if (this.#output.bytes > this.#host.limits.callCreditBytes / 2) return;
     this.#isDrainWanted = false;

@@ -22,7 +22,7 @@ export function writeMessage(plan: MessagePlan, message: object): string {
 }
 
 /** '' for a field that has its default value. */
-function fieldText(field: FieldPlan, values: Values): string {
+export function fieldText(field: FieldPlan, values: Values): string {
   const { property, oneof, isRepeated } = field.shape;
   if (oneof !== null) {
     const chosen = values[oneof] as (Values & { $case: string }) | null;

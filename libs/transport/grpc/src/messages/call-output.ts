@@ -26,9 +26,13 @@ export class CallOutput {
     this.prefixBytes = prefixBytes;
   }
 
-  /** If there are no prefixes, the message must not be empty. */
+  /**
+   * If there are no prefixes, the message must not be empty. A streamed message must be the last, and
+   * the caller adds the size of its later chunks to `bytes`.
+   */
   push(message: Uint8Array | ChunkedMessage): void {
-    this.bytes += this.prefixBytes + message.length;
+    this.bytes +=
+      this.prefixBytes + (message instanceof ChunkedMessage ? message.available : message.length);
     if (this.#first === null) this.#first = message;
     else if (this.#more === null) this.#more = [message];
     else this.#more.push(message);

@@ -11,6 +11,7 @@ import {
   ChunkedMessage,
   Status,
   type StatusCode,
+  StreamedMessage,
   type UnaryHandler,
   type UnaryResponder,
   type UnaryServerCall,
@@ -89,6 +90,8 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
   /** A unary response that fits in one frame. It usually never needs `#output`. */
   #response: Uint8Array | null = null;
   #output: CallOutput | null = null;
+  /** A response that is being produced. It counts as queued only as far as it is available. */
+  #streamed: StreamedMessage | null = null;
   #takenBytes = 0;
   #takenSeen = -1;
   #code: StatusCode = Status.OK;
@@ -146,12 +149,37 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
   }
 
   onResponse(_call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void {
+    if (message instanceof StreamedMessage) return this.endWithStreamed(message);
     if (this.#state !== 'open') return;
     const length = MESSAGE_PREFIX_BYTES + message.length;
     if (length > FRAME_BYTES_MAX || message instanceof ChunkedMessage) this.output.push(message);
     else this.#response = message;
     this.host.countMessage();
     this.host.countQueued(length);
+    this.end(Status.OK, '');
+  }
+
+  endWithStreamed(message: StreamedMessage): void {
+    if (this.#state !== 'open') return message.cancel();
+    const { output, host } = this;
+    this.#streamed = message;
+    output.push(message);
+    host.countMessage();
+    host.countQueued(output.bytes);
+    message.open({
+      readable: (bytes) => {
+        output.bytes += bytes;
+        host.countQueued(bytes);
+        host.scheduleWrite(this);
+      },
+      failed: (code, text) => {
+        // The trailers follow an incomplete message, which every client treats as an error.
+        this.#dropOutput();
+        this.#code = code;
+        this.#message = text;
+        host.scheduleWrite(this);
+      },
+    });
     this.end(Status.OK, '');
   }
 
@@ -187,10 +215,16 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
     this.#state = 'closed';
     this.work = null;
     this.#stopDeadline();
+    this.#dropOutput();
+    work?.cancel();
+  }
+
+  #dropOutput(): void {
     this.host.countQueued(-this.queuedBytes);
     this.#response = null;
     this.#output?.clear();
-    work?.cancel();
+    this.#streamed?.cancel();
+    this.#streamed = null;
   }
 
   /** Writes as much as the flow-control windows allow. */
@@ -211,7 +245,8 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
       } else this.#writeHeaders(out);
     }
     const result = this.queuedBytes > 0 ? this.#writeData(out) : WriteResult.All;
-    if (this.queuedBytes === 0 && this.#state === 'ending') this.#writeTrailers(out);
+    const isWritten = this.queuedBytes === 0 && (this.#streamed?.missing ?? 0) === 0;
+    if (isWritten && this.#state === 'ending') this.#writeTrailers(out);
     else if (result !== WriteResult.All) this.output.own();
     return result;
   }

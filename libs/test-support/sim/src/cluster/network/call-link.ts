@@ -78,6 +78,7 @@ export class CallLink {
     if (!hasUnaryFrames) return;
     this.opener.allowUnary();
     this.answerer.allowUnary();
+    this.answerer.allowLengths();
   }
 
   /** Closes the link from the opener's side. */

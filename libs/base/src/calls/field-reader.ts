@@ -1,0 +1,72 @@
+/**
+ * Splits a protobuf message that is still arriving into its fields. The message must come from a
+ * member, and contain only varint and length-delimited fields with one-byte tags.
+ */
+import { EMPTY_BYTES, concatBytes } from '../bytes.js';
+import type { ChunkedMessage } from './chunked-message.js';
+
+const READ_BYTES = 64 * 1024;
+/** A tag and the longest varint. */
+const PREFIX_BYTES_MAX = 11;
+const LENGTH_DELIMITED = 2;
+
+export interface FieldPrefix {
+  readonly tag: number;
+  /** The size of the tag and the varint that follows it. */
+  readonly prefixBytes: number;
+  /** The size of the whole field. */
+  readonly bytes: number;
+}
+
+export class FieldReader {
+  /** The number of bytes that have been taken. */
+  offset = 0;
+  readonly #message: ChunkedMessage;
+  #chunks: Uint8Array[] = [];
+  #bytes = 0;
+
+  constructor(message: ChunkedMessage) {
+    this.#message = message;
+  }
+
+  get isDone(): boolean {
+    return this.offset === this.#message.length;
+  }
+
+  /** Describes the next field, or returns null if its start has not arrived. */
+  peek(): FieldPrefix | null {
+    const bytes = this.#buffer(Math.min(PREFIX_BYTES_MAX, this.#message.length - this.offset));
+    if (bytes === null) return null;
+    const tag = bytes[0] as number;
+    let value = 0;
+    let at = 1;
+    for (let unit = 1, byte = 128; byte >= 128; unit *= 128) {
+      byte = bytes[at++] ?? 0;
+      value += (byte & 127) * unit;
+    }
+    return { tag, prefixBytes: at, bytes: at + ((tag & 7) === LENGTH_DELIMITED ? value : 0) };
+  }
+
+  /** Returns the next `length` bytes, or null if they have not all arrived. */
+  take(length: number): Uint8Array | null {
+    const bytes = this.#buffer(length);
+    if (bytes === null) return null;
+    if (bytes.length === length) this.#chunks.shift();
+    else this.#chunks[0] = bytes.subarray(length);
+    this.#bytes -= length;
+    this.offset += length;
+    return bytes.subarray(0, length);
+  }
+
+  /** Returns an array that starts with the next `length` bytes, or null. */
+  #buffer(length: number): Uint8Array | null {
+    while (this.#bytes < length && this.#message.available > 0) {
+      const chunk = this.#message.next(READ_BYTES);
+      this.#chunks.push(chunk);
+      this.#bytes += chunk.length;
+    }
+    if (this.#bytes < length) return null;
+    if ((this.#chunks[0]?.length ?? 0) < length) this.#chunks = [concatBytes(this.#chunks)];
+    return this.#chunks[0] ?? EMPTY_BYTES;
+  }
+}

@@ -1,0 +1,178 @@
+/**
+ * The memory for the large responses of one process. Small responses do not use it.
+ *
+ * A response reserves the minimum that it needs before its first byte is sent, and waits if that is
+ * not available. It never waits again, so holders cannot deadlock. Optional memory, such as
+ * read-ahead, is granted only from the first half of the budget.
+ *
+ * While responses are waiting, those whose readers have stalled are evicted.
+ */
+import type { Scheduler } from '../ports/clock.js';
+import type { Probe } from '../ports/probe.js';
+
+/** UNAVAILABLE: the response was rejected or evicted because the budget was exhausted. */
+export const RESPONSE_MEMORY_EXHAUSTED =
+  'conclave: too many large responses are in progress; retry the request';
+
+/** A reader has stalled if it took less than `PROGRESS_BYTES` in this time. */
+const STALLED_MS = 2_000;
+const PROGRESS_BYTES = 16 * 1024;
+/** How long a response may delay a physical compaction. */
+const COMPACTION_DELAY_MS = 30_000;
+/** A longer gap between ticks means that this process stalled, not the readers. */
+const TICK_MS_MAX = 500;
+
+export type EvictionReason = 'stalled' | 'compaction';
+
+export interface BudgetHolder {
+  /** True if bytes are ready that the reader has not taken. */
+  readonly hasUnreadBytes: boolean;
+  /** A queued reservation was granted. */
+  admitted(): void;
+  /** The reservation was revoked. The holder must fail its response. */
+  evicted(reason: EvictionReason): void;
+}
+
+interface Reservation {
+  bytes: number;
+  stalledMs: number;
+  consumedBytes: number;
+}
+
+export interface ResponseBudgetOptions {
+  readonly bytesMax: number;
+  /** Further responses are rejected. */
+  readonly waitingMax: number;
+}
+
+export class ResponseBudget {
+  readonly #options: ResponseBudgetOptions;
+  readonly #scheduler: Scheduler;
+  readonly #probe: Probe;
+  readonly #granted = new Map<BudgetHolder, Reservation>();
+  readonly #waiting = new Map<BudgetHolder, number>();
+  /** How long each holder has delayed a compaction. */
+  readonly #delaying = new Map<BudgetHolder, number>();
+  #bytes = 0;
+  #isAdmitting = false;
+  #tickMs: number | null = null;
+
+  constructor(options: ResponseBudgetOptions, scheduler: Scheduler, probe: Probe) {
+    this.#options = options;
+    this.#scheduler = scheduler;
+    this.#probe = probe;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Counts at most half of the budget, so that any response can be served and none excludes others. */
+  reserve(holder: BudgetHolder, wanted: number): 'granted' | 'queued' | 'rejected' {
+    const { bytesMax, waitingMax } = this.#options;
+    const bytes = Math.min(wanted, bytesMax / 2);
+    if (!this.#isAdmitting && this.#bytes + bytes <= bytesMax) {
+      this.#grant(holder, bytes);
+      return 'granted';
+    }
+    if (this.#waiting.size < waitingMax) {
+      this.#waiting.set(holder, bytes);
+      return 'queued';
+    }
+    this.#probe.count('conclave_responses_aborted_total', 1, { reason: 'rejected' });
+    return 'rejected';
+  }
+
+  /** Adds optional memory to a granted reservation. Returns false if there is none to spare. */
+  tryExtend(holder: BudgetHolder, bytes: number): boolean {
+    const reservation = this.#granted.get(holder);
+    if (reservation === undefined || this.#waiting.size > 0) return false;
+    if (this.#bytes + bytes > this.#options.bytesMax / 2) return false;
+    reservation.bytes += bytes;
+    this.#bytes += bytes;
+    return true;
+  }
+
+  /** Reduces a reservation to at most `bytes`. */
+  shrink(holder: BudgetHolder, bytes: number): void {
+    const reservation = this.#granted.get(holder);
+    if (reservation === undefined || reservation.bytes <= bytes) return;
+    this.#bytes -= reservation.bytes - bytes;
+    reservation.bytes = bytes;
+    this.#scheduleAdmission();
+  }
+
+  /** Records that the holder's reader took `bytes`. */
+  consumed(holder: BudgetHolder, bytes: number): void {
+    const reservation = this.#granted.get(holder);
+    if (reservation === undefined) return;
+    reservation.consumedBytes += bytes;
+    if (reservation.consumedBytes < PROGRESS_BYTES) return;
+    reservation.consumedBytes = 0;
+    reservation.stalledMs = 0;
+  }
+
+  /** Starts or stops the time after which the holder is evicted for delaying a compaction. */
+  setDelaysCompaction(holder: BudgetHolder, isDelaying: boolean): void {
+    if (!isDelaying) this.#delaying.delete(holder);
+    else if (!this.#delaying.has(holder)) this.#delaying.set(holder, 0);
+  }
+
+  /** Frees a granted or queued reservation. Idempotent. */
+  release(holder: BudgetHolder): void {
+    this.shrink(holder, 0);
+    this.#granted.delete(holder);
+    this.#waiting.delete(holder);
+    this.#delaying.delete(holder);
+  }
+
+  /** Evicts holders and updates the metrics. Call it several times per second. */
+  tick(nowMs: number): void {
+    const elapsedMs = Math.min(nowMs - (this.#tickMs ?? nowMs), TICK_MS_MAX);
+    this.#tickMs = nowMs;
+    for (const [holder, delayedMs] of this.#delaying) {
+      if (delayedMs >= COMPACTION_DELAY_MS) this.#evict(holder, 'compaction');
+      else this.#delaying.set(holder, delayedMs + elapsedMs);
+    }
+    for (const [holder, reservation] of this.#granted) {
+      reservation.stalledMs = holder.hasUnreadBytes ? reservation.stalledMs + elapsedMs : 0;
+      if (reservation.stalledMs < STALLED_MS || this.#waiting.size === 0) continue;
+      this.#evict(holder, 'stalled');
+      this.#admit();
+    }
+    this.#probe.gauge('conclave_response_memory_bytes', this.#bytes);
+    this.#probe.gauge('conclave_response_memory_limit_bytes', this.#options.bytesMax);
+    this.#probe.gauge('conclave_responses_waiting', this.#waiting.size);
+  }
+
+  #evict(holder: BudgetHolder, reason: EvictionReason): void {
+    this.release(holder);
+    this.#probe.count('conclave_responses_aborted_total', 1, { reason });
+    holder.evicted(reason);
+  }
+
+  #grant(holder: BudgetHolder, bytes: number): void {
+    this.#granted.set(holder, { bytes, stalledMs: 0, consumedBytes: 0 });
+    this.#bytes += bytes;
+  }
+
+  /** Deferred, because memory is released while a transport is writing. */
+  #scheduleAdmission(): void {
+    if (this.#isAdmitting || this.#waiting.size === 0) return;
+    this.#isAdmitting = true;
+    this.#scheduler.yieldTo(() => {
+      this.#isAdmitting = false;
+      this.#admit();
+    });
+  }
+
+  /** Grants the queued reservations that fit, oldest first. */
+  #admit(): void {
+    for (const [holder, bytes] of this.#waiting) {
+      if (this.#bytes + bytes > this.#options.bytesMax) continue;
+      this.#waiting.delete(holder);
+      this.#grant(holder, bytes);
+      holder.admitted();
+    }
+  }
+}

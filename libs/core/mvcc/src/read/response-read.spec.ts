@@ -1,0 +1,196 @@
+import {
+  RESPONSE_MEMORY_EXHAUSTED,
+  Status,
+  type StreamedMessage,
+  concatBytes,
+  encodeUtf8 as b,
+} from '@conclave/base';
+import {
+  EtcdError,
+  PutRequest,
+  RangeRequest,
+  SortOrder,
+  SortTarget,
+  TxnRequest,
+} from '@conclave/wire';
+import type { KvOptions, PendingRead, RangeResult, ReadTxnResult } from '../index.js';
+import { StoreHarness } from '../testing/store-harness.js';
+
+const KIB = 1024;
+const ALL = { key: b('k'), rangeEnd: b('l') };
+
+/** Reads a response only when the test says so. */
+class Reader {
+  stream: StreamedMessage | null = null;
+  failure = '';
+  readonly pending: PendingRead | null;
+  readonly #harness: StoreHarness;
+  readonly #chunks: Uint8Array[] = [];
+
+  constructor(harness: StoreHarness, request: Partial<RangeRequest> | TxnRequest = ALL) {
+    this.#harness = harness;
+    const done = (result: RangeResult | ReadTxnResult): void => {
+      if (!result.ok) return void (this.failure = result.code);
+      this.#chunks.push(result.body);
+      this.stream = result.stream ?? null;
+      this.stream?.open({
+        readable() {},
+        failed: (code, text) => (this.failure = `${code} ${text}`),
+      });
+    };
+    this.pending =
+      'success' in request
+        ? harness.store.readTxn(request, done, true)
+        : harness.store.range(RangeRequest.create(request), done, null, true);
+    harness.tasks.run();
+  }
+
+  readAll(): Buffer {
+    while (this.stream !== null && this.stream.available > 0) {
+      this.#chunks.push(this.stream.next(50_000));
+      this.#harness.tasks.run();
+    }
+    return Buffer.from(concatBytes(this.#chunks));
+  }
+}
+
+function put(harness: StoreHarness, i: number, bytes: number): void {
+  const value = new Uint8Array(bytes).fill((i * 37) % 251);
+  harness.write({ type: 'put', request: PutRequest.create({ key: b(`k${1000 + i}`), value }) });
+}
+
+/** Returns a store with 2 MiB in 200 values of varying size, all of them in the engine. */
+function filled(options: Partial<KvOptions>): StoreHarness {
+  const harness = new StoreHarness({ cacheBytesMax: 1_000, rangeSliceRows: 16, ...options });
+  for (let i = 0; i < 200; i++) put(harness, (i * 7) % 200, (i % 21) * KIB);
+  harness.flush();
+  return harness;
+}
+
+function collected(harness: StoreHarness, fields: Partial<RangeRequest> = ALL): Buffer {
+  const result = harness.range(RangeRequest.create(fields));
+  if (!result.ok) throw new Error(result.code);
+  return Buffer.from(result.body);
+}
+
+function pass(harness: StoreHarness, fromMs: number, toMs: number): void {
+  for (let nowMs = fromMs; nowMs <= toMs; nowMs += 100) harness.store.pollResponses(nowMs);
+  harness.tasks.run();
+}
+
+test('a streamed body equals the collected one', () => {
+  const harness = filled({ streamedBytesMin: 100 });
+  const requests: Partial<RangeRequest>[] = [
+    {},
+    { limit: 50 },
+    { keysOnly: true },
+    { minModRevision: 150, limit: 30 },
+    { sortOrder: SortOrder.DESCEND, limit: 10 },
+    { sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.MOD },
+    { sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.VALUE, limit: 70 },
+  ].map((fields) => ({ ...ALL, ...fields }));
+  for (const request of requests) {
+    const reader = new Reader(harness, request);
+    expect(reader.stream).not.toBeNull();
+    expect(reader.readAll().equals(collected(harness, request))).toBe(true);
+  }
+  const success = requests.map((fields) => ({
+    request: { $case: 'requestRange' as const, requestRange: RangeRequest.create(fields) },
+  }));
+  const txn = TxnRequest.create({ success });
+  const expected = harness.readTxn(txn);
+  expect(expected.ok && new Reader(harness, txn).readAll().equals(expected.body)).toBe(true);
+});
+
+test('produces a bounded window ahead of the reader, at the original revision', () => {
+  const harness = filled({});
+  const expected = collected(harness);
+  const reader = new Reader(harness);
+  expect(reader.stream?.length).toBe(expected.length);
+  expect(reader.stream?.available).toBeLessThan(800 * KIB);
+  put(harness, 199, 5);
+  put(harness, 200, 5);
+  expect(reader.readAll().equals(expected)).toBe(true);
+});
+
+describe('a budget for two responses', () => {
+  const options = { responseBytesMax: 320 * KIB };
+
+  test('a third waits until one is read or cancelled, and a small one never waits', () => {
+    const harness = filled(options);
+    const [first, second, third, fourth, fifth] = Array.from(
+      { length: 5 },
+      () => new Reader(harness),
+    );
+    expect(third?.stream).toBeNull();
+    expect(new Reader(harness, { ...ALL, limit: 2 }).readAll().length).toBeGreaterThan(0);
+    first?.readAll();
+    expect([third?.stream === null, fourth?.stream === null]).toEqual([false, true]);
+    fourth?.pending?.cancel();
+    second?.stream?.cancel();
+    harness.tasks.run();
+    expect(fourth?.stream).toBeNull();
+    expect(fifth?.readAll().equals(collected(harness))).toBe(true);
+  });
+
+  test('a stalled reader is evicted only while another response waits', () => {
+    const harness = filled(options);
+    const [slow, stalled] = [new Reader(harness), new Reader(harness)];
+    pass(harness, 0, 60_000);
+    expect([slow.failure, stalled.failure]).toEqual(['', '']);
+    slow.stream?.cut(20 * KIB);
+    const waiting = new Reader(harness);
+    pass(harness, 60_100, 60_200);
+    expect([slow.failure, stalled.failure]).toEqual([
+      '',
+      `${Status.UNAVAILABLE} ${RESPONSE_MEMORY_EXHAUSTED}`,
+    ]);
+    expect(waiting.readAll().equals(collected(harness))).toBe(true);
+  });
+});
+
+describe('compaction', () => {
+  function compactDuringRead(options: Partial<KvOptions>) {
+    const harness = filled({ retainedHashes: 0, ...options });
+    const expected = collected(harness);
+    const reader = new Reader(harness);
+    put(harness, 199, 5);
+    const { store } = harness;
+    store.compact(store.revision);
+    store.compactionStep();
+    store.compactionStep();
+    const resumed = jest.fn();
+    store.afterResponses(resumed);
+    harness.tasks.run();
+    return { harness, expected, reader, resumed };
+  }
+
+  test('buffers the rest of a response that fits into the budget', () => {
+    const { harness, expected, reader, resumed } = compactDuringRead({});
+    expect(resumed).toHaveBeenCalledTimes(1);
+    harness.compactFully();
+    pass(harness, 0, 60_000);
+    expect(reader.readAll().equals(expected)).toBe(true);
+  });
+
+  test('waits 30 s for a response that does not fit', () => {
+    const { harness, reader, resumed } = compactDuringRead({ responseBytesMax: 1024 * KIB });
+    pass(harness, 0, 29_000);
+    expect(resumed).not.toHaveBeenCalled();
+    pass(harness, 29_100, 31_000);
+    expect(resumed).toHaveBeenCalledTimes(1);
+    expect(reader.failure).toBe(`${Status.OUT_OF_RANGE} ${EtcdError.COMPACTED}`);
+    harness.compactFully();
+    expect(harness.store.droppedVersions).toBe(1);
+  });
+});
+
+test('replacing the state fails a stream that has begun, and restarts a waiting one', () => {
+  const harness = filled({ responseBytesMax: 320 * KIB });
+  const [begun, , waiting] = Array.from({ length: 3 }, () => new Reader(harness));
+  harness.store.reset();
+  expect(begun?.failure).toMatch(/^14 .*replaced its state/);
+  harness.store.load(() => {});
+  harness.tasks.run();
+  expect(waiting?.readAll().equals(collected(harness))).toBe(true);
+});
