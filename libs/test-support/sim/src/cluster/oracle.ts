@@ -1,8 +1,8 @@
 /**
  * The reference record of applied entries. The first member to apply an entry defines its result,
  * and every other member must match it (I5, I14), including after a crash, replay or snapshot. The
- * check runs after every apply. It takes constant time, except for a full state hash every
- * `HASH_EVERY` entries.
+ * check runs after every apply. It takes constant time, except for recounting quota usage, and a
+ * full state hash every `HASH_EVERY` entries.
  */
 import { type ByteString, crc32c, encodeUtf8 } from '@conclave/base';
 import type { Applied } from '@conclave/statemachine';
@@ -23,6 +23,7 @@ import { GUEST, GUEST_KEYS } from './workload/guest.js';
 import type { Commit, CommittedEvent, Compaction } from './checkers/history.js';
 import type { LeaseEnd } from './checkers/lease.js';
 import type { GuestPermissions } from './checkers/permissions.js';
+import { QuotaUsageChecker } from './checkers/quota-usage.js';
 import { EffectLog } from './checkers/unknown-outcomes.js';
 import type {
   ApplyObserver,
@@ -61,6 +62,7 @@ export class Oracle implements ApplyObserver {
   readonly #leaseOfKey = new Map<ByteString, bigint>();
   /** What each process has applied, and when. */
   readonly effects = new EffectLog();
+  readonly #quotas = new QuotaUsageChecker();
   readonly configurations = new ConfHistory();
 
   constructor(timeline: Timeline, trace: Trace, stamp: () => number) {
@@ -99,7 +101,7 @@ export class Oracle implements ApplyObserver {
     }
     const known = this.#entries[index];
     if (known === undefined) {
-      this.#recordFirstApply(member, entry, applied, digest);
+      this.#recordFirstApply(member, machine, entry, applied, digest);
       const { revision, enabled } = machine.auth;
       const state = `${revision} ${enabled}`;
       if (state !== this.#authState) this.#recordPermissions(machine);
@@ -110,6 +112,7 @@ export class Oracle implements ApplyObserver {
         `${member.host.name} applied index ${index} differently from another member`,
       );
     }
+    this.#quotas.check(member.host.name, index, machine.quotas);
     // A configuration entry is not fully applied until Raft has returned the new configuration.
     if (index % HASH_EVERY === 0 && entry.type === EntryType.NORMAL) {
       this.hash(member, machine, index);
@@ -140,7 +143,13 @@ export class Oracle implements ApplyObserver {
     });
   }
 
-  #recordFirstApply(member: ObservedMember, entry: Entry, applied: Applied, digest: number): void {
+  #recordFirstApply(
+    member: ObservedMember,
+    machine: ObservedMachine,
+    entry: Entry,
+    applied: Applied,
+    digest: number,
+  ): void {
     const { index } = entry;
     if (index !== this.#entries.length) {
       failSafety(
@@ -164,6 +173,9 @@ export class Oracle implements ApplyObserver {
     const field = this.#leaseCommand(entry, applied);
     if (grown > 0) this.#commit(applied, field);
     this.#checkEndedLeases();
+    const events = grown > 0 ? (this.commits.at(-1) as Commit).events : [];
+    const isQuotaChange = field === RequestField.QUOTA_SET || field === RequestField.QUOTA_REMOVE;
+    this.#quotas.record(events, isQuotaChange ? machine.quotas : null);
   }
 
   #recordPermissions({ auth, store: { revision } }: ObservedMachine): void {

@@ -61,6 +61,8 @@ export interface Scenario {
   readonly changesRights?: boolean;
   /** The number of v2 API clients. */
   readonly v2Clients?: number;
+  /** Whether clients set quotas and priorities, and write under their prefixes. */
+  readonly prefixQuotas?: boolean;
   /** Whether `SingleFaultDriver` runs instead of `faults`. */
   readonly newcomers?: boolean;
   /** Bytes written in bulk while a member is isolated. */
@@ -188,6 +190,7 @@ export function drawScenario(seed: number, options: DrawOptions = {}): Scenario 
     mixesBuilds: late.chance(0.5),
     crowdBytes: gateways === 0 ? 0 : late.pick([0, 0, 2_000, 10_000, 32 * 1024 * 1024]),
     readsAtLeader: late.pick([0, 0, 2, 256]),
+    prefixQuotas: new Random(seed ^ 0x5eed_0026).chance(0.3),
     ...override,
   };
   return scenario.newcomers === true ? withoutScheduledFaults(scenario) : scenario;

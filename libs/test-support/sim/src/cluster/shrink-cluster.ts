@@ -12,6 +12,7 @@ const SIMPLER: readonly Partial<Scenario>[] = [
   { movesLeader: false },
   { changesRights: false },
   { v2Clients: 0 },
+  { prefixQuotas: false },
   { driftPpm: 0 },
   { readerStallChance: 0 },
   { clientCreditBytes: 256 * 1024 },

@@ -10,6 +10,7 @@ import { AuthAdmin, GUEST, Guest, readGuestKeys } from './workload/guest.js';
 import { LeaseClient } from './workload/lease-client.js';
 import { LockClient, type LockRecord } from './workload/lock-client.js';
 import { Operator, type OperatorContext } from './workload/operator.js';
+import { PrefixQuotaClient } from './workload/prefix-quota-client.js';
 import { QuotaClient } from './workload/quota-client.js';
 import { V2Client } from './workload/v2-client.js';
 import { WatchClient } from './workload/watch-client.js';
@@ -79,6 +80,9 @@ export function startClients(cluster: WorkloadContext): void {
   }
   for (let i = 1; i <= (scenario.v2Clients ?? 0); i++) {
     new V2Client(cluster.newClient(`v${i}`, accepts), cluster.queueObservations);
+  }
+  if (scenario.prefixQuotas === true) {
+    for (const name of ['pq1', 'pq2']) new PrefixQuotaClient(cluster.newClient(name, accepts));
   }
 }
 

@@ -10,6 +10,7 @@ import {
   Status,
   type StatusCode,
 } from '@conclave/base';
+import { QuotaError } from '@conclave/wire';
 import { CallConnection } from '../network/call-connection.js';
 import type { ConnectionPorts } from '../network/connection.js';
 import type { Coverage } from '../../coverage.js';
@@ -220,5 +221,7 @@ export function outcomeOf(
 
 function describe(outcome: Outcome): string {
   if (outcome.type === 'ok') return 'ok';
-  return `${outcome.type} ${outcome.code} ${outcome.message}`;
+  // The details of a quota error would create a coverage counter for every usage figure.
+  const quotaError = Object.values(QuotaError).find((start) => outcome.message.startsWith(start));
+  return `${outcome.type} ${outcome.code} ${quotaError ?? outcome.message}`;
 }

@@ -11,6 +11,7 @@ import {
   DeleteRangeRequest,
   DeleteRangeResponse,
   PutRequest,
+  QuotaError,
 } from '@conclave/wire';
 import type { SimClient } from './client.js';
 import type { Outcome } from '../checkers/history.js';
@@ -39,7 +40,8 @@ export class QuotaClient {
     const name = `${this.#client.host.name}-${++this.#sequence}`;
     const body = PutRequest.encode(putRequest(`${PREFIX}${name}`, name.padEnd(VALUE_BYTES, '.')));
     this.#client.unary('fill', Method.PUT, body, 5_000, (outcome) => {
-      const isFull = outcome.type === 'refused' && outcome.message.includes('space exceeded');
+      const message = outcome.type === 'refused' ? outcome.message : '';
+      const isFull = message.includes('space exceeded') || message.startsWith(QuotaError.RESERVED);
       if (isFull) this.#client.context.coverage.count('store is full');
       else if (outcome.type !== 'ok') this.#client.disconnect();
       this.#later(() => (isFull ? freeSpace(this.#client, () => this.#fill()) : this.#fill()));

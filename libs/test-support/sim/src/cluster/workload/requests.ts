@@ -43,6 +43,8 @@ export const Method = {
   ROLE_REVOKE: '/etcdserverpb.Auth/RoleRevokePermission',
   LOCK: '/v3lockpb.Lock/Lock',
   UNLOCK: '/v3lockpb.Lock/Unlock',
+  QUOTA_SET: '/conclave.Quota/Set',
+  QUOTA_REMOVE: '/conclave.Quota/Remove',
   V2_DO: '/conclave.V2/Do',
   V2_WAIT: '/conclave.V2/Wait',
 } as const;
