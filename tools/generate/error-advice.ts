@@ -72,7 +72,7 @@ export const EXTENSION_ERRORS: readonly DocumentedError[] = [
   ],
   [
     'RESOURCE_EXHAUSTED',
-    'conclave: write rate limit exceeded for prefix "<prefix>": the limit is <rate> writes per second; retry later',
+    'conclave: write rate limit exceeded for prefix "<prefix>": the limit is <rate> per second; retry later',
     'The write was not applied. Retry with backoff, or raise the limit with `conclavectl quota set`.',
   ],
   [

@@ -1,4 +1,4 @@
-/** The fixed beginnings of the messages with which quotas reject a write (RESOURCE_EXHAUSTED). */
+/** The fixed beginnings of the messages with which quotas reject a write. */
 export const QuotaError = {
   FULL: 'conclave: quota exceeded',
   RATE_LIMITED: 'conclave: write rate limit exceeded',

@@ -175,7 +175,7 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
     Status.FAILED_PRECONDITION,
     'conclave: the imported revisions do not continue the history that this cluster holds',
   ),
-  'quota-exceeded': row(Status.RESOURCE_EXHAUSTED, QuotaError.FULL),
+  'quota-exceeded': row(Status.FAILED_PRECONDITION, QuotaError.FULL),
   'invalid-quota': row(
     Status.INVALID_ARGUMENT,
     'conclave: a quota needs a prefix of 1 to 256 bytes and a valid priority',

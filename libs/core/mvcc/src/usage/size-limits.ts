@@ -7,9 +7,11 @@
  */
 import { type ByteString, assert, toByteString } from '@conclave/base';
 import type { PutRequest, QuotaViolation, RequestOp, TxnRequest } from '@conclave/wire';
+import type { KeyHistory } from '../key-index/key-history.js';
 import { RangeSet, inRange, keyRangeOf } from '../ranges/key-range.js';
 import type { StoreState } from '../state.js';
 import type { KeyRange, WriteRequest } from '../types.js';
+import type { SliceBudget, Steps } from '../write/slices.js';
 import type { TxnPath } from '../write/txn-path.js';
 import { currentBytes } from './live-bytes.js';
 import type { PrefixUsage } from './prefix-usage.js';
@@ -17,6 +19,16 @@ import type { PrefixUsage } from './prefix-usage.js';
 interface Growth {
   bytes: number;
   keys: number;
+}
+
+/** A prefix whose limit the puts exceed, unless the deletes make up for them. */
+interface Excess {
+  readonly usage: PrefixUsage;
+  readonly growth: Growth;
+  /** The deleted ranges within the prefix. */
+  readonly deleted: readonly KeyRange[];
+  /** Subtracts a deleted key from `growth`. Returns false once the write fits. */
+  readonly credit: (history: KeyHistory) => boolean;
 }
 
 /** Returns the keys that a request may put, in either branch of a transaction. */
@@ -60,6 +72,26 @@ export function checkTxnLimits(state: StoreState, path: TxnPath): QuotaViolation
   return effect.violation();
 }
 
+/** Like `checkTxnLimits`, for a transaction whose deletes may cover any number of keys. */
+export function* checkTxnLimitsInSlices(
+  state: StoreState,
+  path: TxnPath,
+  budget: SliceBudget,
+): Steps<QuotaViolation | null> {
+  if (state.usage.list.length === 0) return null;
+  const effect = new WriteEffect(state);
+  effect.run(path);
+  for (const { usage, growth, deleted, credit } of effect.excesses()) {
+    for (const { key, end } of deleted) {
+      let from: ByteString | null = key;
+      while (from !== null) from = yield* budget.walk(from, end, false, credit);
+    }
+    const violation = exceededLimit(usage, growth);
+    if (violation !== null) return violation;
+  }
+  return null;
+}
+
 /** The keys that a write leaves behind and the ranges that it deletes. */
 class WriteEffect {
   readonly #state: StoreState;
@@ -93,13 +125,30 @@ class WriteEffect {
 
   /** Returns the first limit that the write exceeds. Inner prefixes are checked first. */
   violation(): QuotaViolation | null {
-    for (const [usage, growth] of this.#growthByPuts()) {
-      if (exceededLimit(usage, growth) === null) continue;
-      this.#subtractDeletes(usage, growth);
+    for (const { usage, growth, deleted, credit } of this.excesses()) {
+      for (const { key, end } of deleted) {
+        this.#state.index.walk(key, end, Number.MAX_SAFE_INTEGER, credit);
+      }
       const violation = exceededLimit(usage, growth);
       if (violation !== null) return violation;
     }
     return null;
+  }
+
+  excesses(): Excess[] {
+    const excesses: Excess[] = [];
+    for (const [usage, growth] of this.#growthByPuts()) {
+      if (exceededLimit(usage, growth) === null) continue;
+      const deleted = new RangeSet(this.#deleted).within(usage.range);
+      const credit = (history: KeyHistory): boolean => {
+        if (!history.alive || this.#puts.has(history.key)) return true;
+        growth.bytes -= currentBytes(history);
+        growth.keys--;
+        return exceededLimit(usage, growth) !== null;
+      };
+      excesses.push({ usage, growth, deleted, credit });
+    }
+    return excesses;
   }
 
   #delete(range: KeyRange | null): void {
@@ -123,27 +172,15 @@ class WriteEffect {
     }
     return growths;
   }
-
-  /** Stops as soon as the write fits, so that the cost depends on its puts, not on the range. */
-  #subtractDeletes(usage: PrefixUsage, growth: Growth): void {
-    for (const { key, end } of new RangeSet(this.#deleted).within(usage.range)) {
-      this.#state.index.walk(key, end, Number.MAX_SAFE_INTEGER, (history) => {
-        if (!history.alive || this.#puts.has(history.key)) return true;
-        growth.bytes -= currentBytes(history);
-        growth.keys--;
-        return exceededLimit(usage, growth) !== null;
-      });
-    }
-  }
 }
 
 function exceededLimit(usage: PrefixUsage, growth: Growth): QuotaViolation | null {
   const { prefix, maxBytes, maxKeys } = usage.limits;
   if (maxKeys > 0 && growth.keys > 0 && usage.keys + growth.keys > maxKeys) {
-    return { prefix, countsKeys: true, limit: maxKeys, used: usage.keys };
+    return { prefix, countsKeys: true, limit: maxKeys, used: usage.keys, growth: growth.keys };
   }
   if (maxBytes > 0 && growth.bytes > 0 && usage.bytes + growth.bytes > maxBytes) {
-    return { prefix, countsKeys: false, limit: maxBytes, used: usage.bytes };
+    return { prefix, countsKeys: false, limit: maxBytes, used: usage.bytes, growth: growth.bytes };
   }
   return null;
 }

@@ -25,7 +25,7 @@ import type { RecordRevision } from '../records/record-store.js';
 import { RevisionChanges } from '../records/revision-changes.js';
 import type { StoreState } from '../state.js';
 import type { AttachedKeys, CheckedWriteResult, RangeResult, WriteRequest } from '../types.js';
-import { checkTxnLimits, needsUsageCount } from '../usage/size-limits.js';
+import { checkTxnLimitsInSlices, needsUsageCount } from '../usage/size-limits.js';
 import { choosePathInSlices } from './sliced-path.js';
 import { BYTES_PER_KEY, SliceBudget, SlicedTask, type Steps, resultOf } from './slices.js';
 import { type TxnPath, checkPath } from './txn-path.js';
@@ -92,7 +92,7 @@ export class StagedWrite {
     const code = checkPath(state, path, (id) => this.#leases.exists(id));
     if (code !== null) return { ok: false, code };
     if (needsUsageCount(state, write)) yield (resume) => state.usage.whenCounted(resume);
-    const violation = checkTxnLimits(state, path);
+    const violation = yield* checkTxnLimitsInSlices(state, path, this.#budget);
     if (violation !== null) return { ok: false, code: 'quota-exceeded', violation };
     if (path.ops.length > 1) state.counts.txns++;
     return yield* this.#runPath(path, false);

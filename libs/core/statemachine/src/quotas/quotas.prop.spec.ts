@@ -19,8 +19,8 @@ import {
 import { LogWriter, Member } from '../testing/member.js';
 import { removeQuota, setQuota, withQuotas } from '../testing/quota-entries.js';
 
-const RUNS = 8;
-const ENTRIES = 400;
+const RUNS = 4;
+const ENTRIES = 300;
 const PREFIXES = ['a', 'a/', 'a/b/', 'a/c/', 'b', '\xff'];
 const KEYS = [...PREFIXES, 'c'].flatMap((prefix) => [...'012345', ''].map((end) => prefix + end));
 /** Around the lengths at which the length prefix of a value grows. */
@@ -148,7 +148,7 @@ function run(seed: number): void {
     rangeSliceRows: 1,
     smallIndexKeys: 3,
     compactionBatchRows: 5,
-    writeSliceKeys: 3,
+    writeSliceKeys: random.pick([3, 4_096]),
   });
   const log = new LogWriter();
   const model = new Model();

@@ -81,7 +81,7 @@ test('a session repeats a rejection with its details, even after a restart', () 
   member.apply(log.put('a1'));
   const header = { session: 9n, sequence: 1, lowestUnanswered: 1 };
   const { result } = member.apply(log.put('a2', 'v', 0n, header));
-  const violation = { prefix: encodeUtf8('a'), countsKeys: false, limit: 3, used: 3 };
+  const violation = { prefix: encodeUtf8('a'), countsKeys: false, limit: 3, used: 3, growth: 3 };
   expect(result).toMatchObject({ violation: QuotaViolation.encode(violation) });
   member.apply(log.delete('a1'));
   member.write();

@@ -513,6 +513,7 @@ export interface QuotaViolation {
   countsKeys: boolean;
   limit: number;
   used: number;
+  growth: number;
 }
 
 const QuotaViolationFields: FieldNames = new Map([
@@ -520,6 +521,7 @@ const QuotaViolationFields: FieldNames = new Map([
   [2, 'CountsKeys'],
   [3, 'Limit'],
   [4, 'Used'],
+  [5, 'Growth'],
 ]);
 
 export function newQuotaViolation(): QuotaViolation {
@@ -528,6 +530,7 @@ export function newQuotaViolation(): QuotaViolation {
     countsKeys: false,
     limit: 0,
     used: 0,
+    growth: 0,
   };
 }
 
@@ -544,6 +547,9 @@ export function sizeQuotaViolation(m: QuotaViolation): number {
   }
   if (m.used !== 0) {
     n += 1 + sizeNumber(m.used);
+  }
+  if (m.growth !== 0) {
+    n += 1 + sizeNumber(m.growth);
   }
   return n;
 }
@@ -569,6 +575,10 @@ export function writeQuotaViolation(
     out[at++] = 32;
     at = writeNumber(m.used, out, at);
   }
+  if (m.growth !== 0) {
+    out[at++] = 40;
+    at = writeNumber(m.growth, out, at);
+  }
   return at;
 }
 
@@ -590,6 +600,10 @@ export function mergeQuotaViolation(r: Reader, m: QuotaViolation): void {
       }
       case 32: {
         m.used = r.uint64Number();
+        break;
+      }
+      case 40: {
+        m.growth = r.uint64Number();
         break;
       }
       default:

@@ -10,7 +10,7 @@ const LOCK = '/v3lockpb.Lock/Lock';
 const GRANT = '/etcdserverpb.Lease/LeaseGrant';
 const OK = '0 ';
 const RATE_LIMITED =
-  '8 conclave: write rate limit exceeded for prefix "a/": the limit is 2 writes per second; retry later';
+  '8 conclave: write rate limit exceeded for prefix "a/": the limit is 2 per second; retry later';
 
 class QuotaBench extends Bench {
   constructor() {
@@ -64,7 +64,7 @@ describe('a full prefix', () => {
     bench.set('\x1b\xff', { maxBytes: 5 });
     expect([bench.put('\x1b\xff1'), bench.put('\x1b\xff1', 'w')]).toEqual([OK, OK]);
     expect(bench.put('\x1b\xff2')).toBe(
-      '8 conclave: quota exceeded for prefix "\\x1b\\xff": 4 of 5 bytes used; delete keys or raise the quota',
+      '9 conclave: quota exceeded for prefix "\\x1b\\xff": 4 of 5 bytes used, and this write needs 4 more; delete keys or raise the quota',
     );
     expect(bench.replica.machine.alarms).toEqual([]);
     const usage = { usedBytes: 4, usedKeys: 1, historyBytes: 14, writes: 2, writtenBytes: 8 };
@@ -77,7 +77,7 @@ describe('a full prefix', () => {
     const bench = new QuotaBench();
     bench.set('a/', { maxKeys: 1 });
     bench.put('a/x');
-    expect(bench.status(LOCK, { name: encodeUtf8('a') })).toMatch(/^8 .*1 of 1 keys used/);
+    expect(bench.status(LOCK, { name: encodeUtf8('a') })).toMatch(/^9 .*1 of 1 keys used/);
   });
 });
 

@@ -28,29 +28,31 @@ export class QuotaRejections {
 
   /** `violation` is the encoded `QuotaViolation` of an apply result. */
   full(call: UnaryCall, violation: Uint8Array): void {
-    const { prefix, countsKeys, limit, used } = QuotaViolation.decode(violation);
+    const { prefix, countsKeys, limit, used, growth } = QuotaViolation.decode(violation);
     const unit = countsKeys ? 'keys' : 'bytes';
     const usage = this.#replica.machine.quotas.usage.get(toByteString(prefix));
     if (usage !== null) this.#record(usage, unit);
-    reject(
-      call,
-      `${QuotaError.FULL} for prefix "${escapeBytes(prefix)}": ${used} of ${limit} ${unit} used; delete keys or raise the quota`,
+    const needed = countsKeys ? '' : `, and this write needs ${growth} more`;
+    // Some clients retry RESOURCE_EXHAUSTED and then stop using the member for all keys.
+    call.end(
+      Status.FAILED_PRECONDITION,
+      `${QuotaError.FULL} for prefix "${escapeBytes(prefix)}": ${used} of ${limit} ${unit} used${needed}; delete keys or raise the quota`,
     );
   }
 
   rateLimited(call: UnaryCall, usage: PrefixUsage): void {
     const { prefix, writesPerSecond } = usage.limits;
     this.#record(usage, 'rate');
-    reject(
-      call,
-      `${QuotaError.RATE_LIMITED} for prefix "${escapeBytes(prefix)}": the limit is ${writesPerSecond} writes per second; retry later`,
+    call.end(
+      Status.RESOURCE_EXHAUSTED,
+      `${QuotaError.RATE_LIMITED} for prefix "${escapeBytes(prefix)}": the limit is ${writesPerSecond} per second; retry later`,
     );
   }
 
   reserved(call: UnaryCall, usedBytes: number, quotaBytes: number): void {
     this.#probe.count('conclave_quota_rejected_total', 1, { prefix: '', reason: 'reserve' });
-    reject(
-      call,
+    call.end(
+      Status.RESOURCE_EXHAUSTED,
       `${QuotaError.RESERVED} for higher-priority prefixes: ${usedBytes} of ${quotaBytes} bytes used; compact the history or delete keys`,
     );
   }
@@ -60,9 +62,4 @@ export class QuotaRejections {
     this.#lastMs.set(usage, last.set(reason, this.#replica.nowMs));
     this.#probe.count('conclave_quota_rejected_total', 1, { prefix: usage.label, reason });
   }
-}
-
-/** Neither etcd's clients nor gateways retry this status, and etcd uses it for its own quota. */
-function reject(call: UnaryCall, message: string): void {
-  call.end(Status.RESOURCE_EXHAUSTED, message);
 }

@@ -66,7 +66,7 @@ export const SOMETIMES: readonly string[] = [
   'disarm ok',
   'quota set ok',
   'quota remove ok',
-  'limited txn refused 8 conclave: quota exceeded',
+  'limited txn refused 9 conclave: quota exceeded',
   'limited put refused 8 conclave: write rate limit exceeded',
   'bulk ok',
   'first write ok',

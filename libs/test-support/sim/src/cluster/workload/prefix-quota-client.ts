@@ -2,10 +2,11 @@
  * A client that changes the quotas of nested prefixes and writes under them, often beyond their
  * limits. It also sets priorities, without limits, on the prefixes of the other clients.
  */
-import { Status, encodeUtf8 } from '@conclave/base';
+import { encodeUtf8 } from '@conclave/base';
 import {
   DeleteRangeRequest,
   PutRequest,
+  QuotaError,
   QuotaPriority,
   QuotaRemoveRequest,
   QuotaSetRequest,
@@ -39,9 +40,8 @@ export class PrefixQuotaClient {
       client.connect(() => {
         const [label, method, body] = random.chance(0.12) ? this.#quotaChange() : this.#write();
         client.unary(label, method, body, 5_000, (outcome) => {
-          const isLimited =
-            outcome.type === 'refused' && outcome.code === Status.RESOURCE_EXHAUSTED;
-          if (outcome.type !== 'ok' && !isLimited) client.disconnect();
+          // The endpoint may be a learner or cut off, unless a quota caused the error.
+          if (outcome.type !== 'ok' && !isQuotaError(outcome.message)) client.disconnect();
           this.#next();
         });
       });
@@ -103,4 +103,8 @@ export class PrefixQuotaClient {
     const { host, random } = this.#client;
     return `${host.name}-${++this.#sequence}`.padEnd(random.below(140), '.');
   }
+}
+
+function isQuotaError(message: string): boolean {
+  return Object.values(QuotaError).some((start) => message.startsWith(start));
 }
