@@ -92,6 +92,8 @@ export class Raft {
 
   /** The snapshot being installed, or null. */
   installing: SlotSnapshotMeta | null = null;
+  /** See `RawNode.applyAhead`. */
+  appliesAhead = false;
   /** Configuration changes applied or rejected since the last `appliedTo`. */
   confChangesHandled = 0;
   /** The ID of the pending `EntriesRequest` for entries to apply, or 0. */

@@ -119,6 +119,19 @@ export class RawNode {
     return this.#raft.isDiskStalled;
   }
 
+  /**
+   * Allows committed entries to be applied while their append is still in flight, because a quorum
+   * already has them. The caller must not persist their effects until that append is durable.
+   */
+  applyAhead(isEnabled: boolean): void {
+    this.#raft.appliesAhead = isEnabled;
+  }
+
+  /** Whether an entry that was returned for applying is not yet durable on this node. */
+  get hasAppliedAhead(): boolean {
+    return this.#raft.log.applying > this.#raft.unstable.durableIndex;
+  }
+
   /** How many ticks the caller may sleep before the next `tick`. May be fractional. */
   get idleTicks(): number {
     return idleTicks(this.#raft);
@@ -319,7 +332,7 @@ export class RawNode {
     const softState = this.#takeSoftState();
     const append = r.unstable.takeAppend(r.term, r.vote, r.log, r.tick);
     const committed = takeCommitted(r);
-    assertLe(r.log.applying, Math.max(r.log.applied, r.unstable.durableIndex), 'applying: durable');
+    assertLe(r.log.applying, r.unstable.emittedIndex, 'applying: durable or being written');
     const ready: Ready = {
       softState,
       append,

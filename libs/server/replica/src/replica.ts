@@ -4,6 +4,7 @@ import {
   type Clock,
   type Engine,
   type Index,
+  SLOW_DISK_MS,
   type Term,
   type TraceSpan,
 } from '@conclave/base';
@@ -139,6 +140,7 @@ export class Replica implements ReplicaView {
       cut: () => this.#raft.logCut(this.#ports.log.cut.index, this.#ports.log.cut.term),
       // Applying may have paused because the engine was too far behind.
       batchDone: () => this.#apply.run(),
+      whenAppliedIsDurable: (done) => this.#driver.whenAppliedIsDurable(done),
     });
     const compaction = new PhysicalCompaction({
       ...ports,
@@ -263,6 +265,7 @@ export class Replica implements ReplicaView {
     if (this.#stopped || this.machine.isRemoved(from)) return;
     this.#pollScheduler.beforeMessages(messages, this.nowMs);
     for (const message of messages) {
+      if (this.#role.relay.take(message)) continue;
       this.#raft.step(message, this.slots.snapshotOf(message));
       this.#role.placement.incoming(from, message);
     }
@@ -312,6 +315,8 @@ export class Replica implements ReplicaView {
       this.#reads.pollConfirmed(nowMs);
       this.#proposer.proposeWaiting();
       this.#retention.poll(nowMs);
+      // Clients of a member with a slow disk then wait only for the quorum.
+      this.#raft.applyAhead(this.disk.latencyMs >= SLOW_DISK_MS);
       reportGauges(this.#ports.probe, this, this.#proposer.size);
     }
     this.#role.poll(nowMs);

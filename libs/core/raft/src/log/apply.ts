@@ -1,6 +1,6 @@
 /**
- * Hands committed entries to the state machine: in order, exactly once, only when they are durable
- * locally, and with a bound on the bytes that are being applied.
+ * Hands committed entries to the state machine: in order, exactly once, and with a bound on the bytes
+ * that are being applied. Unless the node applies ahead, they must also be durable locally.
  */
 import { assertEq, assertLe, type Index } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
@@ -13,7 +13,9 @@ import { Role } from '../types.js';
 /** The last index that may be applied now. */
 function applyLimit(r: Raft): Index {
   if (r.installing !== null) return 0;
-  return Math.min(r.log.commit, r.unstable.durableIndex);
+  // A configuration must not take effect and then be forgotten in a crash.
+  const isAhead = r.appliesAhead && !r.log.hasUnappliedConfChange;
+  return Math.min(r.log.commit, isAhead ? r.unstable.emittedIndex : r.unstable.durableIndex);
 }
 
 /** Whether `takeCommitted` would return entries or request them from disk. */
@@ -42,7 +44,7 @@ export function takeCommitted(r: Raft): readonly Entry[] {
     return NO_ENTRIES;
   }
   const last = (entries[entries.length - 1] as Entry).index;
-  assertLe(last, limit, 'takeCommitted: committed and durable');
+  assertLe(last, limit, 'takeCommitted: within the apply limit');
   let bytes = 0;
   for (const entry of entries) bytes += entryBytes(entry);
   r.log.applying = last;

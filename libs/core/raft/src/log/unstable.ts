@@ -55,6 +55,11 @@ export class Unstable {
     this.#emittedCommit = hardState.commit;
   }
 
+  /** The last index that was returned in an append. */
+  get emittedIndex(): Index {
+    return this.#emittedIndex;
+  }
+
   /** Whether no write is pending or in flight. */
   isClean(term: Term, vote: Slot, lastIndex: Index): boolean {
     return (

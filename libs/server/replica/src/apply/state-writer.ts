@@ -1,4 +1,4 @@
-import type { Engine, Index } from '@conclave/base';
+import type { Engine, EngineOp, Index } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import type { Machine } from '@conclave/statemachine';
 import type { ReplicaOptions, ReplicaPorts } from '../options.js';
@@ -14,6 +14,8 @@ export interface StateWriterEvents {
   /** Called after the log was cut. */
   cut(): void;
   batchDone(): void;
+  /** Calls `done`, possibly synchronously, once every applied entry is in the durable log. */
+  whenAppliedIsDurable(done: () => void): void;
 }
 
 /**
@@ -24,7 +26,8 @@ export interface StateWriterEvents {
  * on. The engine is flushed every `flushBytes` or `flushIntervalMs`. The log is cut only up to the
  * index that was written before a completed flush, and only as far as `LogRetention` allows.
  *
- * Invariant: cut <= flushed <= written <= applied.
+ * Invariant: cut <= flushed <= written <= applied. The written index is also in the durable log, which
+ * recovery relies on, so a batch waits for entries that were applied ahead of a slow disk.
  */
 export class StateWriter {
   readonly #options: ReplicaOptions;
@@ -87,6 +90,10 @@ export class StateWriter {
     const { ops, appliedIndex } = this.machine.takeBatch();
     if (ops.length === 0) return;
     this.#writing = true;
+    this.#events.whenAppliedIsDurable(() => this.#write(ops, appliedIndex));
+  }
+
+  #write(ops: readonly EngineOp[], appliedIndex: Index): void {
     let bytes = 0;
     for (const op of ops) {
       if (op.type === 'put') bytes += op.key.length + op.value.length;

@@ -12,6 +12,7 @@ import { ReadQueue } from '../reads/read-queue.js';
 import { SlotTable } from '../raft/slot-table.js';
 import type { DiskMeter } from './disk-meter.js';
 import { LeaderPlacement } from './placement.js';
+import { ProposalRelay } from './proposal-relay.js';
 import { LeadershipTransfer } from './transfer.js';
 import type { ReplicaView } from '../types.js';
 
@@ -32,6 +33,7 @@ export interface LeaderRoleParts {
 export class LeaderRole {
   readonly primacy: LeasePrimacy;
   readonly placement: LeaderPlacement;
+  readonly relay: ProposalRelay;
   readonly #ports: ReplicaPorts;
   readonly #parts: LeaderRoleParts;
   readonly #grace: LeaseGrace;
@@ -47,9 +49,12 @@ export class LeaderRole {
       replica.electionMs,
       options.leaseCheckpointMs,
     );
+    this.relay = new ProposalRelay(parts.raft);
     const transfer = new LeadershipTransfer(options.memberId, {
       ...parts,
       probe: ports.probe,
+      // One election timeout for the transfer, and one for the election.
+      started: () => this.relay.open(replica.nowMs + 2 * replica.electionMs),
       after: (delayMs, task) => replica.after(delayMs, task),
     });
     this.placement = new LeaderPlacement(options, { ...parts, probe: ports.probe, transfer });
@@ -102,6 +107,7 @@ export class LeaderRole {
 
   poll(nowMs: number): void {
     const { replica, raft } = this.#parts;
+    this.relay.poll(nowMs);
     this.placement.poll(nowMs);
     // Raft may have stepped down since the last drain, and an expiry must never carry the next
     // leader's term.

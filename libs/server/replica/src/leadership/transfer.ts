@@ -12,6 +12,8 @@ export interface LeadershipTransferPorts {
   readonly leadership: Leadership;
 
   readonly probe: Probe;
+  /** Called when a transfer starts. */
+  started(): void;
   after(delayMs: number, task: () => void): Cancel;
   wake(): void;
 }
@@ -42,6 +44,7 @@ export class LeadershipTransfer {
       return false;
     }
     probe.count('conclave_leader_transfers_total', 1, { reason });
+    this.#ports.started();
     let cancelTimer: Cancel = () => undefined;
     const stopListening = leadership.onChange(() => {
       if (leadership.leaderId !== to) return;

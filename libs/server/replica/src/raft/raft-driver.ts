@@ -1,4 +1,4 @@
-import type { Index } from '@conclave/base';
+import { assert, type Index } from '@conclave/base';
 import type { RaftAppend, RawNode, Ready, SlotSnapshotMeta, SoftState } from '@conclave/raft';
 import type { Entry, RaftMessage, SnapshotMeta } from '@conclave/wire';
 import type { ApplyLoop } from '../apply/apply-loop.js';
@@ -58,6 +58,8 @@ export class RaftDriver {
   #draining = false;
   #stopped = false;
   #appendsInFlight = 0;
+  /** The pending call of `whenAppliedIsDurable`, and the number of appends that it waits for. */
+  #barrier: { appends: number; readonly done: () => void } | null = null;
   /** Appends that contain only messages and wait for an earlier write, in order. */
   #messageOnlyAppends: RaftAppend[] = [];
 
@@ -81,6 +83,16 @@ export class RaftDriver {
   stop(): void {
     this.#stopped = true;
     this.#parts.traces?.clear();
+  }
+
+  /**
+   * Calls `done` once every applied entry is in the durable log, even after `stop`. At most one call
+   * may be pending.
+   */
+  whenAppliedIsDurable(done: () => void): void {
+    assert(this.#barrier === null, 'whenAppliedIsDurable: one call at a time');
+    if (!this.#parts.raft.hasAppliedAhead || this.#appendsInFlight === 0) done();
+    else this.#barrier = { appends: this.#appendsInFlight, done };
   }
 
   /** Schedules a drain. */
@@ -149,6 +161,7 @@ export class RaftDriver {
         this.#events.fatal(`cannot write the WAL: ${failure.message}`);
         return;
       }
+      this.#advanceBarrier();
       if (this.#stopped) return;
       if (traced !== null) traces?.written(traced);
       if (entries.length > 0) {
@@ -172,6 +185,13 @@ export class RaftDriver {
       this.drain();
       if (this.#appendsInFlight === 0) this.#installer.appendsDone();
     });
+  }
+
+  #advanceBarrier(): void {
+    const barrier = this.#barrier;
+    if (barrier === null || --barrier.appends > 0) return;
+    this.#barrier = null;
+    barrier.done();
   }
 
   #appended({ messages, sequence }: RaftAppend): void {

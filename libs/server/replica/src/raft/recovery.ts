@@ -39,7 +39,8 @@ function raftConfig(options: ReplicaOptions, slots: SlotTable): RaftConfig {
     preVote: options.preVote,
     checkQuorum: true,
     messageBytesMax: MIB,
-    inflightMessagesMax: 256,
+    // Enough for a follower with a slow disk to receive entries while its acknowledgements lag.
+    inflightMessagesMax: 2_048,
     inflightBytesMax: 16 * MIB,
     uncommittedBytesMax: 64 * MIB,
     committedBytesMax: 4 * MIB,
