@@ -4,6 +4,7 @@ import { CALL_MUX } from './call-mux.mjs';
 import { CLUSTER } from './cluster.mjs';
 import { CONSENSUS } from './consensus.mjs';
 import { MEMBERSHIP } from './membership.mjs';
+import { PLACEMENT } from './placement.mjs';
 import { QUOTA_MUTANTS } from './quotas.mjs';
 import { READ_CACHE } from './read-cache.mjs';
 import { SHARED_WATCHES } from './shared-watches.mjs';
@@ -12,5 +13,14 @@ const atLevel = (level, ...lists) => lists.flat().map((mutant) => ({ ...mutant, 
 
 export const MUTANTS = [
   ...atLevel('1', CONSENSUS),
-  ...atLevel('2', CLUSTER, MEMBERSHIP, CALL_MUX, SHARED_WATCHES, READ_CACHE, QUOTA_MUTANTS),
+  ...atLevel(
+    '2',
+    CLUSTER,
+    MEMBERSHIP,
+    CALL_MUX,
+    SHARED_WATCHES,
+    READ_CACHE,
+    PLACEMENT,
+    QUOTA_MUTANTS,
+  ),
 ];

@@ -62,6 +62,7 @@ export const SOMETIMES: readonly string[] = [
   'add voter ok',
   'update ok',
   'member moved',
+  'leadership settled',
   'store is full',
   'disarm ok',
   'quota set ok',

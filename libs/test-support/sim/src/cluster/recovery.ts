@@ -17,6 +17,7 @@ import type { Cluster } from './cluster.js';
 import { memberIds } from './conf-history.js';
 import { freeSpace } from './workload/quota-client.js';
 import { checkBounds } from './checkers/bounds.js';
+import { leadershipSettles } from './placement.js';
 import { SimMember } from './processes/member.js';
 import { clientURLs, peerURL } from './processes/member-settings.js';
 import { Method, putRequest } from './workload/requests.js';
@@ -53,6 +54,7 @@ export class Recovery {
       ) &&
       this.#until('removed members have stopped', SETTLE_MS, () => this.#removedMembersStopped()) &&
       this.#probes() &&
+      leadershipSettles(cluster, (what, ms, check) => this.#until(what, ms, check)) &&
       this.#until('all client calls have finished', SETTLE_MS, () =>
         cluster.clients.every((client) => client.pending === 0),
       ) &&

@@ -4,7 +4,7 @@
  * run.
  */
 import { Random } from '@conclave/base';
-import type { DrawnMemberSettings } from './processes/member-settings.js';
+import { type DrawnMemberSettings, drawPlacement } from './processes/member-settings.js';
 import type { NetworkSettings } from './network/network.js';
 import type { WorkloadSettings } from './workload/worker.js';
 
@@ -193,7 +193,16 @@ export function drawScenario(seed: number, options: DrawOptions = {}): Scenario 
     prefixQuotas: new Random(seed ^ 0x5eed_0026).chance(0.3),
     ...override,
   };
-  return scenario.newcomers === true ? withoutScheduledFaults(scenario) : scenario;
+  if (scenario.newcomers === true) return withoutScheduledFaults(scenario);
+  // A caller that chooses the faults or the settings also chooses the placement.
+  return (options.kinds ?? options.member) === undefined ? withPlacement(scenario) : scenario;
+}
+
+/** Adds leader priorities and slow disks to some scenarios. */
+function withPlacement(scenario: Scenario): Scenario {
+  const random = new Random(scenario.seed ^ 0x5eed_0019);
+  if (!random.chance(0.2)) return scenario;
+  return { ...scenario, member: { ...scenario.member, ...drawPlacement(random) } };
 }
 
 function drawMember(random: Random, late: Random): DrawnMemberSettings {

@@ -28,6 +28,7 @@ const SIMPLER_NETWORK: readonly Partial<Scenario['network']>[] = [
 ];
 const SIMPLER_MEMBER: readonly Partial<Scenario['member']>[] = [
   { disk: { minMs: 0.05, meanMs: 0.2 } },
+  { placement: [] },
   { snapshotCount: 10_000 },
   { catchUpEntries: 5_000 },
   { compactionBatchRows: 1_000 },

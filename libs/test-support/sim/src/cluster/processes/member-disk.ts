@@ -29,6 +29,8 @@ export class MemberDisk {
   #fullEndMs = 0;
   #nowMs: () => number;
   home: MemoryHome;
+  /** Added to every log operation. Crashes and `heal` do not change it. */
+  slowLogMs = 0;
   /** Called after each completed operation. */
   afterOperation: (() => void) | null = null;
 
@@ -38,7 +40,7 @@ export class MemberDisk {
     this.#random = random;
     this.#settings = shape;
     this.home = new MemoryHome({
-      log: { yieldTo: (task) => this.#later(1, task) },
+      log: { yieldTo: (task) => this.#later(1, task, this.slowLogMs) },
       state: { yieldTo: (task) => this.#later(0.5, task, this.#slowMs()) },
       random,
     });

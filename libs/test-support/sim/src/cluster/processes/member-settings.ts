@@ -1,5 +1,5 @@
 /** The randomized settings of a member, and their translation to `MemberOptions`. */
-import { assert } from '@conclave/base';
+import { assert, type Random } from '@conclave/base';
 import {
   type MemberOptions,
   type MemberSettings,
@@ -8,7 +8,7 @@ import {
 } from '@conclave/member';
 import type { DiskLatency } from './member-disk.js';
 
-/** Settings drawn from the seed. They are the same on every member. */
+/** Settings drawn from the seed. Except for `placement`, they are the same on every member. */
 export interface DrawnMemberSettings {
   readonly tickMs: number;
   readonly electionTicks: number;
@@ -30,11 +30,34 @@ export interface DrawnMemberSettings {
   /** Absent or 0: no quota. */
   readonly quotaBytes?: number;
   readonly disk: DiskLatency;
+  /** By member, repeating for higher IDs. Absent: no priorities and no slow disks. */
+  readonly placement?: readonly MemberPlacement[];
+}
+
+export interface MemberPlacement {
+  readonly priority: number;
+  /** Added to every log operation, for the whole run. */
+  readonly slowDiskMs: number;
+}
+
+/** Draws priorities and slow disks. A slow disk needs an election timeout of several writes. */
+export function drawPlacement(random: Random): Partial<DrawnMemberSettings> {
+  const slowChance = random.pick([0, 0.3, 0.3, 1]);
+  const placement = Array.from({ length: 5 }, () => ({
+    priority: random.below(3),
+    slowDiskMs: random.chance(slowChance) ? 90 : 0,
+  }));
+  return { placement, electionTicks: 10 };
+}
+
+export function placementOf({ placement = [] }: DrawnMemberSettings, id: bigint): MemberPlacement {
+  return placement[Number(id - 1n) % placement.length] ?? { priority: 0, slowDiskMs: 0 };
 }
 
 /** Returns the production options, overridden by the drawn settings. */
 export function toMemberOptions(
   shape: DrawnMemberSettings,
+  id: bigint,
   name: string,
   advertisePeerURLs: readonly string[],
 ): MemberOptions {
@@ -47,6 +70,7 @@ export function toMemberOptions(
     advertiseClientURLs: clientURLs(advertisePeerURLs),
     heartbeatMs: shape.tickMs,
     electionMs: shape.tickMs * shape.electionTicks,
+    leaderPriority: placementOf(shape, id).priority,
     snapshotCount: shape.snapshotCount,
     catchUpEntries: shape.catchUpEntries,
     quotaBytes: shape.quotaBytes ?? 0,
@@ -61,7 +85,13 @@ export function toMemberOptions(
   const { fragmentBytesMax, historyRowsMax, streamQueueBytesMax } = shape;
   return {
     ...defaults,
-    replica: { ...defaults.replica, flushBytes, flushIntervalMs, overlayBytesMax },
+    replica: {
+      ...defaults.replica,
+      flushBytes,
+      flushIntervalMs,
+      overlayBytesMax,
+      manualLeaderHoldMs: 5_000,
+    },
     watch: { ...defaults.watch, fragmentBytesMax, historyRowsMax, streamQueueBytesMax },
     snapshots: {
       sender: {

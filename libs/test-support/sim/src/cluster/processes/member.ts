@@ -29,6 +29,7 @@ import {
   memberOfURL,
   toMemberOptions,
   peerURL,
+  placementOf,
 } from './member-settings.js';
 import { ObservedMachine, type ApplyObserver } from './observed-machine.js';
 import { type PeerContext, SimPeerNetwork } from '../network/peer-network.js';
@@ -108,6 +109,7 @@ export class SimMember {
     this.flags = { name: this.host.name, advertisePeerURLs: [peerURL(id)], initialCluster: [] };
     const { timeline } = context.links;
     this.disk = new MemberDisk(this.host, () => timeline.nowMs, context.shape.disk, random.fork());
+    this.disk.slowLogMs = placementOf(context.shape, id).slowDiskMs;
     this.handler = {
       open: (call) => (this.#running?.api ?? NOT_READY).open(call),
       unary: (head) => this.#running?.api.unary?.(head) ?? null,
@@ -306,7 +308,12 @@ export class SimMember {
 
   #run(opened: OpenedMember, known: readonly KnownPeer[]): void {
     const { host } = this;
-    const options = toMemberOptions(this.#context.shape, host.name, this.flags.advertisePeerURLs);
+    const options = toMemberOptions(
+      this.#context.shape,
+      this.id,
+      host.name,
+      this.flags.advertisePeerURLs,
+    );
     this.#running = new Member(opened, options, this.#createPorts(known));
     const running = this.#running;
     running.resume(() => {

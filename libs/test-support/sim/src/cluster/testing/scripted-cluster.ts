@@ -13,7 +13,7 @@ import type { SimClient } from '../workload/client.js';
 import { Cluster } from '../cluster.js';
 import { checkHistory } from '../check-history.js';
 import type { SimMember } from '../processes/member.js';
-import { peerURL } from '../processes/member-settings.js';
+import { type DrawnMemberSettings, peerURL } from '../processes/member-settings.js';
 import { Recovery } from '../recovery.js';
 import { Method, putRequest } from '../workload/requests.js';
 import { type Scenario, drawScenario } from '../scenario.js';
@@ -22,7 +22,11 @@ const STEP_MS = 1;
 const TIMEOUT_MS = 60_000;
 
 /** A small, fast scenario with a snapshot every five entries and 256-byte chunks. */
-function quietScenario(seed: number, members: number): Scenario {
+function quietScenario(
+  seed: number,
+  members: number,
+  settings: Partial<DrawnMemberSettings>,
+): Scenario {
   const scenario = drawScenario(seed, {
     durationMsMax: 1,
     kinds: [],
@@ -45,6 +49,7 @@ function quietScenario(seed: number, members: number): Scenario {
       },
       ...{ flushBytes: 1 << 20, overlayBytesMax: 1 << 26 },
       ...{ cacheBytesMax: 100_000, maxLearners: 1, disk: { minMs: 0.05, meanMs: 0.2 } },
+      ...settings,
     },
   });
   return scenario;
@@ -55,8 +60,8 @@ export class ScriptedCluster {
   readonly #client: SimClient;
   #values = 0;
 
-  constructor(seed: number, members: number) {
-    this.cluster = new Cluster(quietScenario(seed, members), null);
+  constructor(seed: number, members: number, settings: Partial<DrawnMemberSettings> = {}) {
+    this.cluster = new Cluster(quietScenario(seed, members, settings), null);
     this.#client = this.cluster.newClient('director', () => true);
   }
 
