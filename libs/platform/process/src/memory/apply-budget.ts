@@ -1,8 +1,9 @@
 /** Applies the process-wide parts of a memory budget, and logs the budget. */
-import { PerformanceObserver } from 'node:perf_hooks';
+import { PerformanceObserver, performance } from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import type { Probe } from '@conclave/base';
 import { SYSTEM_CLOCK } from '../host.js';
+import { limitMallocArenas } from './glibc.js';
 import { HeapSizer, heapUsage, isHeapSmall } from './heap-sizer.js';
 import { MallocTrimmer } from './malloc-trimmer.js';
 import type { GatewayBudget, HeapBudget, MemberBudget } from './memory-budget.js';
@@ -13,6 +14,7 @@ export function applyMemoryBudget(
   budget: MemberBudget | GatewayBudget,
   probe: Probe,
 ): void {
+  if ('engineBytes' in budget) limitMallocArenas();
   observeCollections(budget);
   const sizes = Object.entries(budget).map(([name, bytes]: [string, number]) => {
     return [name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`), bytes] as const;
@@ -30,7 +32,10 @@ function observeCollections(budget: HeapBudget): void {
   const nodeOptions = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ');
   const isSizedByOperator = /semi[-_]space/.test(nodeOptions);
   const sizer = isSizedByOperator ? null : new HeapSizer(budget, setFlagsFromString);
-  const trimmer = new MallocTrimmer(SYSTEM_CLOCK);
+  const trimmer = new MallocTrimmer({
+    ...SYSTEM_CLOCK,
+    busyMs: () => performance.eventLoopUtilization().active,
+  });
   new PerformanceObserver(() => {
     const usage = heapUsage();
     sizer?.adjust(usage);

@@ -1,7 +1,8 @@
 import { MallocTrimmer } from './malloc-trimmer.js';
 
 let nowMs = 0;
-const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
+let busyMs = 0;
+const clock = { monotonicMs: () => nowMs, busyMs: () => busyMs };
 
 function tryAfter(ms: number, trimmer: MallocTrimmer): void {
   nowMs += ms;
@@ -22,6 +23,17 @@ describe('MallocTrimmer', () => {
     expect(started).toHaveLength(1);
     tryAfter(1, trimmer);
     expect(started).toHaveLength(2);
+  });
+
+  it('does not trim after an interval in which the event loop was busy', () => {
+    const trim = jest.fn();
+    const trimmer = new MallocTrimmer(clock, () => trim);
+    busyMs += 2_000;
+    tryAfter(5_000, trimmer);
+    expect(trim).not.toHaveBeenCalled();
+    busyMs += 1_000;
+    tryAfter(5_000, trimmer);
+    expect(trim).toHaveBeenCalledTimes(1);
   });
 
   it('looks for malloc_trim only once if it is missing', () => {
