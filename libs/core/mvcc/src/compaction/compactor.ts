@@ -121,7 +121,7 @@ export class Compactor {
   #walk(job: Job): void {
     const { index, reads, options } = this.#state;
     if (!reads.allow(job.revision)) return;
-    job.histories ??= index.residents();
+    job.histories ??= index.residents(job.revision);
     for (let left = options.compactionBatchRows; left > 0;) {
       const history = job.unfinished ?? job.histories.next().value;
       if (history === undefined) return this.#finish(job);

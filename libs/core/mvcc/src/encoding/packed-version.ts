@@ -28,6 +28,9 @@ const CRC_BYTES = 4;
 /** An upper bound on the size of a version without its key. */
 export const PACKED_OVERHEAD_MAX = 1 + 6 * 8 + LEASE_BYTES + CRC_BYTES;
 
+/** Scratch space. Combining the bytes of a lease ID with bigint arithmetic is far slower. */
+const leaseBytes = new DataView(new ArrayBuffer(LEASE_BYTES));
+
 /** Describes the version that is stored as `record`. */
 export function storedVersion(
   main: Revision,
@@ -68,7 +71,7 @@ export function packVersion(
   key: ByteString,
   version: StoredVersion,
 ): number {
-  const { lease, tombstone, crc } = version;
+  const { lease, tombstone } = version;
   out[at++] = (tombstone ? HAS_TOMBSTONE : 0) | (lease !== 0n ? HAS_LEASE : 0);
   at = writeVarint(out, at, version.main);
   at = writeVarint(out, at, version.sub);
@@ -83,7 +86,11 @@ export function packVersion(
     for (let i = LEASE_BYTES - 1; i >= 0; i--, rest >>= 8n) out[at + i] = Number(rest & 255n);
     at += LEASE_BYTES;
   }
-  at = writeVarint(out, at, version.size);
+  return packRecordFields(out, at, version);
+}
+
+function packRecordFields(out: Uint8Array, at: number, { size, crc }: StoredVersion): number {
+  at = writeVarint(out, at, size);
   for (let i = 0; i < CRC_BYTES; i++) out[at++] = crc >> (8 * i);
   return at;
 }
@@ -205,10 +212,8 @@ export class PackedVersion extends VarintReader implements StoredVersion {
   }
 
   #readLease(): bigint {
-    let lease = 0n;
-    for (let i = 0; i < LEASE_BYTES; i++)
-      lease = (lease << 8n) | BigInt(this.bytes[this.at++] ?? 0);
-    return BigInt.asIntN(64, lease);
+    for (let i = 0; i < LEASE_BYTES; i++) leaseBytes.setUint8(i, this.bytes[this.at++] ?? 0);
+    return leaseBytes.getBigInt64(0);
   }
 }
 
@@ -253,6 +258,19 @@ export class VersionPacker {
   add(key: ByteString, version: StoredVersion): void {
     this.#reserve(PACKED_OVERHEAD_MAX + key.length);
     this.#at = packVersion(this.#bytes, this.#at, key, version);
+    this.#count++;
+  }
+
+  /** A faster `add` for a tombstone whose key is `key[start, end)`. */
+  addTombstone(key: Uint8Array, start: number, end: number, version: StoredVersion): void {
+    this.#reserve(PACKED_OVERHEAD_MAX + end - start);
+    const out = this.#bytes;
+    out[this.#at] = HAS_TOMBSTONE;
+    let at = writeVarint(out, this.#at + 1, version.main);
+    at = writeVarint(out, at, version.sub);
+    at = writeVarint(out, at, end - start);
+    for (let i = start; i < end; i++) out[at++] = key[i] as number;
+    this.#at = packRecordFields(out, at, version);
     this.#count++;
   }
 

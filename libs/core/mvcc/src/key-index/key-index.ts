@@ -4,11 +4,12 @@
  * A key with one version is packed into its leaf (leaf.ts), and lookups return a temporary history
  * for it. A second version unpacks it into a resident `KeyHistory`, and compaction packs it again.
  * Resident histories are also in a hash map. It speeds up frequently written keys, and it lists the
- * only keys that a compaction has to visit. Packing costs time, so a small index does not pack.
+ * only keys that a compaction has to visit, apart from those that a large write deleted. Packing
+ * costs time, so a small index does not pack.
  *
  * Callers must treat histories as read-only, and must not retain them across changes.
  */
-import { type ByteString, type Revision, assertLe } from '@conclave/base';
+import { type ByteString, type Revision, assert, assertLe } from '@conclave/base';
 import type { PackedVersion } from '../encoding/packed-version.js';
 import type { StoredVersion } from '../types.js';
 import { KeyHistory } from './key-history.js';
@@ -40,6 +41,9 @@ export interface IndexObserver {
   /** Runs before the `n` oldest versions are removed. */
   cutting(history: KeyHistory, n: number): void;
 }
+
+/** Creates the tombstone for a live key. The index does not retain the result. */
+export type TombstoneFor = (key: ByteString | PackedVersion, lease: bigint) => StoredVersion;
 
 export class KeyIndex {
   observer: IndexObserver | null = null;
@@ -124,9 +128,49 @@ export class KeyIndex {
     return true;
   }
 
-  /** Iterates over the only histories that may have versions to `cut`, even as the index changes. */
-  residents(): Iterator<KeyHistory, void> {
-    return this.#resident.values();
+  /**
+   * Deletes the live keys among the first `max` keys of `[from, end)`, without unpacking them.
+   * Returns the key to continue from, or null.
+   */
+  deleteRange(
+    from: ByteString,
+    end: ByteString | null,
+    max: number,
+    tombstoneFor: TombstoneFor,
+  ): ByteString | null {
+    let leaf: Leaf | null = this.#leafOf(from);
+    let left = max;
+    for (let i = leaf.lowerBound(from); leaf !== null; leaf = leaf.next, i = 0) {
+      const isLast = end !== null && (leaf.next === null || leaf.next.low >= end);
+      const to = isLast ? leaf.lowerBound(end) : leaf.slots.length;
+      this.#deleteSlots(leaf, i, Math.min(to, i + left), tombstoneFor);
+      if (i + left < to) return leaf.history(i + left).key;
+      if (isLast) break;
+      left -= to - i;
+    }
+    return null;
+  }
+
+  /** Like `deleteRange`, for one key. */
+  delete(key: ByteString, tombstoneFor: TombstoneFor): void {
+    const at = this.#search(key);
+    if (at >= 0) this.#deleteSlots(this.#leaf, at, at + 1, tombstoneFor);
+  }
+
+  /**
+   * Iterates over the only histories that may have versions to `cut` for a compaction at
+   * `revision`, even as the index changes. It makes deleted packed keys resident as it goes.
+   */
+  *residents(revision: Revision = Number.MAX_SAFE_INTEGER): Generator<KeyHistory, void, void> {
+    for (let from: ByteString | null = ''; from !== null;) {
+      let leaf = this.#leafOf(from);
+      while (!leaf.mayHavePackedDeletions && leaf.next !== null) leaf = leaf.next;
+      from = leaf.next?.low ?? null;
+      const histories = leaf.unpackDeleted(revision);
+      for (const history of histories) this.#resident.set(history.key, history);
+      yield* histories;
+    }
+    yield* this.#resident.values();
   }
 
   /** Returns the history of `key` if it may have versions to `cut`. */
@@ -211,7 +255,8 @@ export class KeyIndex {
     let proceed = true;
     for (let i = found < 0 ? ~found : found; leaf !== null; leaf = leaf.next, i = 0) {
       for (; i < leaf.slots.length; i++, first = 0) {
-        const slot = leaf.slots[i] as number | KeyHistory;
+        let slot = leaf.slots[i] as number | KeyHistory;
+        if (typeof slot === 'number' && slot < 0) slot = leaf.history(i);
         for (let n = first; n < (typeof slot === 'number' ? 1 : slot.length); n++) {
           if (!proceed) return positionOf(leaf.history(i), n);
           if (typeof slot === 'number') proceed = visitor.packed(leaf.decode(slot));
@@ -241,6 +286,33 @@ export class KeyIndex {
     this.#versions = 0;
     this.#changes = 0;
     this.#searched = null;
+  }
+
+  #deleteSlots(leaf: Leaf, from: number, to: number, tombstoneFor: TombstoneFor): void {
+    let deleted = 0;
+    let main = 0;
+    for (let i = from; i < to; i++) {
+      const slot = leaf.slots[i] as number | KeyHistory;
+      let tombstone: StoredVersion;
+      if (typeof slot === 'number') {
+        if (slot < 0) continue;
+        const version = leaf.decode(slot);
+        tombstone = tombstoneFor(version, version.lease);
+        leaf.deletePacked(i, tombstone);
+      } else {
+        if (!slot.alive) continue;
+        tombstone = tombstoneFor(slot.key, slot.leaseAt(slot.length - 1));
+        assert(slot.add(tombstone), 'a tombstone follows a live version');
+      }
+      deleted++;
+      main = tombstone.main;
+      if (this.observer === null) continue;
+      const history = leaf.history(i);
+      this.observer.added(history.key, tombstone, history);
+    }
+    if (deleted > 0) leaf.adjust(-deleted, main);
+    this.#versions += deleted;
+    this.#changes += deleted;
   }
 
   /** Makes a packed key resident. Returns undefined if the key is absent. */

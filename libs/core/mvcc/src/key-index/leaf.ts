@@ -5,6 +5,9 @@
  * version in `#bytes`, which is outside the JavaScript heap and costs the garbage collector
  * nothing. The slot of any other key is a `KeyHistory`. New versions are appended to `#bytes`, and
  * unused ones are dropped when it is resized.
+ *
+ * A packed key that a large write deletes stays packed, because unpacking would cost ten times as
+ * much. Its slot is then negative, and refers to its offset and its tombstone in `#deletions`.
  */
 import { type ByteString, EMPTY_BYTES, type Revision } from '@conclave/base';
 import {
@@ -13,6 +16,7 @@ import {
   comparePackedKey,
   packVersion,
 } from '../encoding/packed-version.js';
+import { bytesFieldSize } from '../encoding/varint.js';
 import type { StoredVersion } from '../types.js';
 import { KeyHistory } from './key-history.js';
 import { TreeNode } from './tree-node.js';
@@ -36,6 +40,8 @@ export class Leaf extends TreeNode {
   mayHaveLeases = false;
   #bytes: Uint8Array = EMPTY_BYTES;
   #end = 0;
+  /** For a negative slot s, at `~s`: the offset, and the tombstone's main, sub and checksum. */
+  #deletions: number[] | null = null;
   /** The bytes before `#end` that no slot refers to. */
   #unused = 0;
   /** The length of the prefix that all keys in this leaf's range share. */
@@ -53,7 +59,7 @@ export class Leaf extends TreeNode {
       const slot = this.slots[mid] as number | KeyHistory;
       let order: number;
       if (typeof slot === 'number')
-        order = comparePackedKey(key, this.#bytes, slot, this.#prefixLength);
+        order = comparePackedKey(key, this.#bytes, this.#offsetOf(slot), this.#prefixLength);
       else order = key < slot.key ? -1 : key === slot.key ? 0 : 1;
       if (order === 0) return mid;
       if (order > 0) lo = mid + 1;
@@ -68,9 +74,9 @@ export class Leaf extends TreeNode {
     return i < 0 ? ~i : i;
   }
 
-  /** Decodes a packed slot. The result is valid until the next call on any leaf. */
+  /** Decodes a packed slot's put. The result is valid until the next call on any leaf. */
   decode(slot: number): PackedVersion {
-    decoded.read(this.#bytes, slot);
+    decoded.read(this.#bytes, this.#offsetOf(slot));
     return decoded;
   }
 
@@ -81,7 +87,32 @@ export class Leaf extends TreeNode {
     const version = this.decode(slot);
     const history = new KeyHistory(key ?? version.key);
     history.add(version);
+    if (slot < 0) history.add(this.#tombstoneOf(slot, history.key));
     return history;
+  }
+
+  /** Adds a tombstone to the live packed key at `i`. The caller adjusts the counts. */
+  deletePacked(i: number, { main, sub, crc }: StoredVersion): void {
+    const deletions = (this.#deletions ??= []);
+    const offset = this.slots[i] as number;
+    this.slots[i] = ~deletions.length;
+    deletions.push(offset, main, sub, crc);
+  }
+
+  /** Unpacks the packed keys that were deleted at or before `revision`. */
+  unpackDeleted(revision: Revision): KeyHistory[] {
+    const histories: KeyHistory[] = [];
+    for (let i = 0; this.#deletions !== null && i < this.slots.length; i++) {
+      const slot = this.slots[i];
+      if (typeof slot !== 'number' || this.#deletedAt(slot) > revision) continue;
+      histories.push(this.#replaceByHistory(i));
+    }
+    if (histories.length > 0) this.#rewrite(this, this.#end - this.#unused);
+    return histories;
+  }
+
+  get mayHavePackedDeletions(): boolean {
+    return this.#deletions !== null;
   }
 
   /** Counts the keys at positions [from, to) that exist at `revision`. */
@@ -89,8 +120,8 @@ export class Leaf extends TreeNode {
     let count = 0;
     for (let i = from; i < to; i++) {
       const slot = this.slots[i] as number | KeyHistory;
-      if (typeof slot === 'number') count += this.decode(slot).main <= revision ? 1 : 0;
-      else count += slot.aliveAt(revision) >= 0 ? 1 : 0;
+      if (typeof slot !== 'number') count += slot.aliveAt(revision) >= 0 ? 1 : 0;
+      else if (this.#deletedAt(slot) > revision && this.decode(slot).main <= revision) count++;
     }
     return count;
   }
@@ -113,16 +144,14 @@ export class Leaf extends TreeNode {
   endsBefore(version: PackedVersion): boolean {
     const slot = this.slots[this.slots.length - 1];
     if (this.next !== null || typeof slot !== 'number') return false;
-    decoded.readKey(this.#bytes, slot);
+    decoded.readKey(this.#bytes, this.#offsetOf(slot));
     return decoded.compareKey(version) < 0;
   }
 
   /** Replaces the packed key at `i` with a history, and returns that. */
   unpack(i: number, key: ByteString): KeyHistory {
-    const history = this.history(i, key);
-    this.#unused += decoded.at - decoded.start;
-    this.slots[i] = history;
-    if (this.#unused > this.#bytes.length / 2) this.#rewrite(this.#bytes, this.#end - this.#unused);
+    const history = this.#replaceByHistory(i, key);
+    if (this.#unused > this.#bytes.length / 2) this.#rewrite(this, this.#end - this.#unused);
     return history;
   }
 
@@ -143,10 +172,35 @@ export class Leaf extends TreeNode {
     this.parent?.remove(this);
   }
 
+  #replaceByHistory(i: number, key?: ByteString): KeyHistory {
+    const history = this.history(i, key);
+    this.#unused += decoded.at - decoded.start;
+    this.slots[i] = history;
+    return history;
+  }
+
+  #offsetOf(slot: number): number {
+    return slot >= 0 ? slot : ((this.#deletions as number[])[~slot] as number);
+  }
+
+  /** Returns Infinity if the packed key is live. */
+  #deletedAt(slot: number): Revision {
+    return slot >= 0 ? Infinity : ((this.#deletions as number[])[~slot + 1] as number);
+  }
+
+  #tombstoneOf(slot: number, key: ByteString): StoredVersion {
+    const deletions = this.#deletions as number[];
+    const main = deletions[~slot + 1] as number;
+    const sub = deletions[~slot + 2] as number;
+    const crc = deletions[~slot + 3] as number;
+    const size = bytesFieldSize(key.length);
+    return { main, sub, create: 0, version: 0, lease: 0n, tombstone: true, crc, size };
+  }
+
   /** Makes space for `needed` more bytes, and returns their offset. */
   #reserve(needed: number): number {
     if (this.#end + needed > this.#bytes.length) {
-      this.#rewrite(this.#bytes, (this.#end - this.#unused + needed) * GROWTH);
+      this.#rewrite(this, (this.#end - this.#unused + needed) * GROWTH);
     }
     return this.#end;
   }
@@ -167,7 +221,7 @@ export class Leaf extends TreeNode {
     upper.slots = this.slots.splice(at);
     upper.mayHaveLeases = this.mayHaveLeases;
     const used = this.#end - this.#unused;
-    upper.#rewrite(this.#bytes, used + 2 * PACKED_OVERHEAD_MAX);
+    upper.#rewrite(this, used + 2 * PACKED_OVERHEAD_MAX);
     this.#unused += upper.#end;
     upper.#link(this.next);
     this.#link(upper);
@@ -175,17 +229,22 @@ export class Leaf extends TreeNode {
   }
 
   /** Copies the packed keys from `source` to a new buffer. */
-  #rewrite(source: Uint8Array, capacity: number): void {
+  #rewrite(source: Leaf, capacity: number): void {
     const bytes = capacity === 0 ? EMPTY_BYTES : new Uint8Array(Math.ceil(capacity));
     const { slots } = this;
+    let deletions: number[] | null = null;
     let end = 0;
     for (let i = 0; i < slots.length; i++) {
       const slot = slots[i];
       if (typeof slot !== 'number') continue;
-      decoded.read(source, slot);
-      slots[i] = end;
-      end = decoded.copyTo(bytes, end);
+      if (slot >= 0) slots[i] = end;
+      else {
+        slots[i] = ~(deletions ??= []).length;
+        deletions.push(end, ...(source.#deletions as number[]).slice(~slot + 1, ~slot + 4));
+      }
+      end = source.decode(slot).copyTo(bytes, end);
     }
+    this.#deletions = deletions;
     this.#bytes = bytes;
     this.#end = end;
     this.#unused = 0;

@@ -54,7 +54,7 @@ class BatchVersions {
     const start = this.starts[main - this.first];
     if (start === undefined) return null;
     if (start + sub < this.endOf(main)) return (this.rows[start + sub] as EnginePut).value;
-    return this.large?.get(main)?.at(sub).record ?? null;
+    return this.large?.get(main)?.putRecord(sub) ?? null;
   }
 
   slice(main: Revision, sub: number, max: number): EngineRow[] {
@@ -129,15 +129,15 @@ export class Overlay {
     this.#pendingBytes += record.length + key.length + ROW_OVERHEAD_BYTES;
   }
 
-  /** Adds a whole revision. The engine writes it in parts of `partRows` versions. */
-  addLarge(changes: RevisionChanges, partRows: number): void {
+  /** Adds a whole revision, which the engine writes in parts. */
+  addLarge(changes: RevisionChanges): void {
     const pending = this.#pending;
     assertEq(changes.main, pending.last + 1, 'overlay: revisions have no gap');
     this.#appendIndexRow(this.#largeOps);
-    changes.appendOps(this.#largeOps, partRows);
+    changes.appendOps(this.#largeOps);
     pending.starts.push(pending.rows.length);
     (pending.large ??= new Map()).set(changes.main, changes);
-    this.#pendingBytes += changes.bytes;
+    this.#pendingBytes += changes.putBytes + ROW_OVERHEAD_BYTES;
   }
 
   /** Adds a compaction or metadata row to the next batch. */

@@ -1,128 +1,160 @@
 /**
  * The changes of one revision in compact form, for a write that may delete millions of keys.
  *
- * A deletion costs one reference to a key that the index holds anyway. Its record, its engine rows
- * and its event are derived from that key on demand.
+ * The versions are packed into index rows as they are added. A deletion has no object of its own:
+ * its record, its version row and its event are derived from the index row on demand.
+ *
+ * Invariant: every index row except the last has `partRows` versions.
  */
-import type { ByteString, EngineOp, EngineRow, Revision } from '@conclave/base';
-import { VersionPacker, storedVersion } from '../encoding/packed-version.js';
+import {
+  type ByteString,
+  type EngineOp,
+  type EngineRow,
+  type Revision,
+  assert,
+  assertDefined,
+  crc32c,
+} from '@conclave/base';
+import { IndexRowReader, type PackedVersion, VersionPacker } from '../encoding/packed-version.js';
 import { encodeDeleted, encodeTombstone } from '../encoding/record.js';
 import { copiedIndexRow, versionRow } from '../encoding/rows.js';
 import { Slab } from '../encoding/slab.js';
+import { bytesFieldSize } from '../encoding/varint.js';
 import type { KeyIndex } from '../key-index/key-index.js';
 import type { KeyRange, LargeRevision, MvccEvent, StoredVersion } from '../types.js';
 
-/** Estimated memory per change, and per put in addition to its record. */
-const CHANGE_BYTES = 8;
+/** Estimated memory per put in addition to its record. */
 const PUT_BYTES = 200;
-
-export interface Change {
-  readonly key: ByteString;
-  readonly version: StoredVersion;
-  readonly record: Uint8Array;
-}
 
 export class RevisionChanges implements LargeRevision {
   readonly main: Revision;
   readonly ranges: KeyRange[] = [];
+  size = 0;
+  /**
+   * The estimated memory of the puts. Deletions do not count: they are bounded by the size of the
+   * index, and later writes must not wait for them to reach the engine.
+   */
+  putBytes = 0;
   readonly #index: KeyIndex;
-  /** By sub revision. */
-  readonly #keys: ByteString[] = [];
-  readonly #puts = new Map<number, Change>();
+  readonly #partRows: number;
+  readonly #packer = new VersionPacker();
+  readonly #parts: Uint8Array[] = [];
+  /** The records of the puts, by sub revision. */
+  readonly #puts = new Map<number, Uint8Array>();
   readonly #slab = new Slab();
-  #putBytes = 0;
-  /** The first change that `ranges` does not cover. */
-  #rangeStart = 0;
+  readonly #tombstone: { -readonly [K in keyof StoredVersion]: StoredVersion[K] };
+  /** The checksum of the bytes before the key in a tombstone, by key length. */
+  readonly #headerCrcs: number[] = [];
+  #keyBytes = new Uint8Array(256);
 
-  constructor(main: Revision, index: KeyIndex) {
+  constructor(main: Revision, index: KeyIndex, partRows: number) {
     this.main = main;
     this.#index = index;
+    this.#partRows = partRows;
+    this.#tombstone = {
+      main,
+      sub: 0,
+      create: 0,
+      version: 0,
+      lease: 0n,
+      tombstone: true,
+      crc: 0,
+      size: 0,
+    };
   }
 
-  get size(): number {
-    return this.#keys.length;
+  addPut(key: ByteString, version: StoredVersion, record: Uint8Array): void {
+    this.#puts.set(this.size, record);
+    this.putBytes += record.length + PUT_BYTES;
+    this.ranges.push({ key, end: `${key}\0` });
+    this.#packer.add(key, version);
+    this.#added();
   }
 
-  /** Estimated memory. */
-  get bytes(): number {
-    return this.size * CHANGE_BYTES + this.#putBytes;
+  /** Returns the tombstone, which the next call reuses. The caller must add to `ranges`. */
+  addDelete(key: ByteString | PackedVersion): StoredVersion {
+    if (typeof key !== 'string') return this.#addTombstone(key.bytes, key.keyStart, key.keyEnd);
+    if (key.length > this.#keyBytes.length) this.#keyBytes = new Uint8Array(2 * key.length);
+    for (let i = 0; i < key.length; i++) this.#keyBytes[i] = key.charCodeAt(i);
+    return this.#addTombstone(this.#keyBytes, 0, key.length);
   }
 
-  addPut(change: Change): void {
-    this.#puts.set(this.size, change);
-    this.#keys.push(change.key);
-    this.#putBytes += change.record.length + PUT_BYTES;
+  /** Call this after the last change, and before reading any. */
+  finish(): void {
+    if (this.#packer.count > 0) this.#parts.push(this.#packer.take());
   }
 
-  /** Returns the tombstone's version. */
-  addDelete(key: ByteString): StoredVersion {
-    this.#keys.push(key);
-    return this.#tombstone(this.size - 1).version;
+  /** Returns null for a deletion. */
+  putRecord(sub: number): Uint8Array | null {
+    return this.#puts.get(sub) ?? null;
   }
 
-  /** Covers the keys added since the last call with one range. They must be ascending. */
-  endRange(): void {
-    const key = this.#keys[this.#rangeStart];
-    if (key !== undefined) this.ranges.push({ key, end: `${this.#keys[this.size - 1]}\0` });
-    this.#rangeStart = this.size;
+  record(version: PackedVersion): Uint8Array {
+    if (version.tombstone) return encodeTombstone(version.key, this.#slab);
+    return assertDefined(this.#puts.get(version.sub), 'a put has a record');
   }
 
-  at(sub: number): Change {
-    return this.#puts.get(sub) ?? this.#tombstone(sub);
+  /** Iterates over the versions from sub revision `from` on. The object is reused. */
+  *versions(from = 0): Generator<PackedVersion, void, void> {
+    for (let part = Math.floor(from / this.#partRows); part < this.#parts.length; part++) {
+      const reader = new IndexRowReader(this.#parts[part] as Uint8Array);
+      for (let version = reader.next(); version !== null; version = reader.next()) {
+        if (version.sub >= from) yield version;
+      }
+      assert(reader.error === null, 'the versions of a revision are valid');
+    }
   }
 
   /** Returns up to `max` version rows, starting at sub revision `from`. */
   rows(from: number, max: number): EngineRow[] {
     const rows: EngineRow[] = [];
-    for (let sub = from; sub < Math.min(from + max, this.size); sub++) {
-      const put = this.#puts.get(sub);
-      const key = versionRow(this.main, sub, put === undefined, this.#slab);
-      rows.push({ key, value: put?.record ?? this.#tombstoneRecord(sub) });
+    for (const version of this.versions(from)) {
+      const key = versionRow(this.main, version.sub, version.tombstone, this.#slab);
+      if (rows.push({ key, value: this.record(version) }) === max) break;
     }
     return rows;
   }
 
-  /** Appends operations that write the version rows and index rows, in parts of `partRows`. */
-  appendOps(ops: EngineOp[], partRows: number): void {
+  /** Appends the operations that write the version rows and the index rows. */
+  appendOps(ops: EngineOp[]): void {
     const { main } = this;
-    for (let from = 0; from < this.size; from += partRows) {
-      const to = Math.min(from + partRows, this.size);
+    this.#parts.forEach((value, part) => {
+      const from = part * this.#partRows;
+      const to = Math.min(from + this.#partRows, this.size);
       const [lo, hi] = [versionRow(main, from, false), versionRow(main, to, false)];
       ops.push({ type: 'insert', lo, hi, rows: () => this.rows(from, to - from) });
       const key = copiedIndexRow(main, to - 1);
-      const rows = (): EngineRow[] => [{ key, value: this.#pack(from, to) }];
+      const rows = (): EngineRow[] => [{ key, value }];
       ops.push({ type: 'insert', lo: key, hi: copiedIndexRow(main, to), rows });
-    }
+    });
   }
 
   *events(): Iterable<MvccEvent> {
-    for (let sub = 0; sub < this.size; sub++) {
-      const { key, version, record } = this.at(sub);
-      const { main, create, tombstone } = version;
+    for (const version of this.versions()) {
+      const { key, main, sub, create, tombstone } = version;
       const history = create === main ? undefined : this.#index.get(key);
       const before = history?.aliveAt(main - 1) ?? -1;
       const previous = history === undefined || before < 0 ? null : history.version(before);
-      const kv = tombstone ? encodeDeleted(record, main) : record;
+      const kv = tombstone ? encodeDeleted(this.record(version), main) : this.record(version);
       yield { type: tombstone ? 'delete' : 'put', key, main, sub, kv, create, previous };
     }
   }
 
-  #pack(from: number, to: number): Uint8Array {
-    const packer = new VersionPacker();
-    for (let sub = from; sub < to; sub++) {
-      const { key, version } = this.at(sub);
-      packer.add(key, version);
-    }
-    return packer.take();
+  #addTombstone(bytes: Uint8Array, start: number, end: number): StoredVersion {
+    const length = end - start;
+    const tombstone = this.#tombstone;
+    tombstone.sub = this.size;
+    tombstone.size = bytesFieldSize(length);
+    this.#headerCrcs[length] ??= crc32c(
+      encodeTombstone('\0'.repeat(length)).subarray(0, tombstone.size - length),
+    );
+    tombstone.crc = crc32c(bytes, this.#headerCrcs[length], start, end) | 0;
+    this.#packer.addTombstone(bytes, start, end, tombstone);
+    this.#added();
+    return tombstone;
   }
 
-  #tombstone(sub: number): Change {
-    const record = this.#tombstoneRecord(sub);
-    const version = storedVersion(this.main, sub, 0, 0, 0n, true, record);
-    return { key: this.#keys[sub] as ByteString, version, record };
-  }
-
-  #tombstoneRecord(sub: number): Uint8Array {
-    return encodeTombstone(this.#keys[sub] as ByteString, this.#slab);
+  #added(): void {
+    if (++this.size % this.#partRows === 0) this.#parts.push(this.#packer.take());
   }
 }

@@ -35,6 +35,11 @@ export class SliceBudget {
     this.#left = state.options.writeSliceKeys;
   }
 
+  /** Returns the keys to visit next. Set `readsValues` if their records are then fetched. */
+  keysMax(readsValues: boolean): number {
+    return readsValues ? Math.min(this.#left, 4 * this.#state.records.sliceRows) : this.#left;
+  }
+
   /** Charges work, and waits for the next iteration if the budget is used up. */
   *spend(keys: number): Steps<void> {
     this.#left -= keys;
@@ -44,20 +49,15 @@ export class SliceBudget {
     this.#left = options.writeSliceKeys;
   }
 
-  /**
-   * Walks the next part of a range like `KeyIndex.walk`. Set `readsValues` if the caller then
-   * fetches the records of the visited keys.
-   */
+  /** Walks the next `keysMax` keys of a range like `KeyIndex.walk`. */
   *walk(
     from: ByteString,
     end: ByteString | null,
     readsValues: boolean,
     visit: (history: KeyHistory) => boolean,
   ): Steps<ByteString | null> {
-    const { index, records } = this.#state;
-    const max = readsValues ? Math.min(this.#left, 4 * records.sliceRows) : this.#left;
     let visited = 0;
-    const next = index.walk(from, end, max, (history) => {
+    const next = this.#state.index.walk(from, end, this.keysMax(readsValues), (history) => {
       visited++;
       return visit(history);
     });

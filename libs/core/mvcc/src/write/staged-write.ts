@@ -18,13 +18,20 @@ import {
 } from '@conclave/base';
 import type { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp } from '@conclave/wire';
 import { ResponseField, deleteBody, putBody, responseOp, txnBody } from '../encoding/response.js';
+import type { TombstoneFor } from '../key-index/key-index.js';
 import { keyRangeOf } from '../ranges/key-range.js';
 import { planRange } from '../read/range-plan.js';
 import { RangeRead } from '../read/range-read.js';
 import type { RecordRevision } from '../records/record-store.js';
 import { RevisionChanges } from '../records/revision-changes.js';
 import type { StoreState } from '../state.js';
-import type { AttachedKeys, CheckedWriteResult, RangeResult, WriteRequest } from '../types.js';
+import type {
+  AttachedKeys,
+  CheckedWriteResult,
+  KeyRange,
+  RangeResult,
+  WriteRequest,
+} from '../types.js';
 import { checkTxnLimitsInSlices, needsUsageCount } from '../usage/size-limits.js';
 import { choosePathInSlices } from './sliced-path.js';
 import { BYTES_PER_KEY, SliceBudget, SlicedTask, type Steps, resultOf } from './slices.js';
@@ -48,7 +55,9 @@ export class StagedWrite {
     this.keyCount = state.index.live;
     this.#state = state;
     this.#leases = leases;
-    this.#changes = new RevisionChanges(state.revision + 1, state.index);
+    // A row costs the engine several times what a key costs here.
+    const partRows = Math.ceil(state.options.writeSliceKeys / 4);
+    this.#changes = new RevisionChanges(state.revision + 1, state.index, partRows);
     this.#txn = new WriteTxn(state, this.#changes);
     this.#budget = new SliceBudget(state);
     this.#task = new SlicedTask(this.#run(request));
@@ -66,17 +75,16 @@ export class StagedWrite {
     state.records.unpin();
     if (!(body instanceof Uint8Array)) return body;
     const { revision } = this.#txn;
-    const sliceKeys = state.options.writeSliceKeys;
+    changes.finish();
     state.revision = revision;
-    if (changes.size > sliceKeys) {
-      state.records.overlay.addLarge(changes, Math.ceil(sliceKeys / 4));
+    if (changes.size > state.options.writeSliceKeys) {
+      state.records.overlay.addLarge(changes);
       state.responseCache.clear();
       state.changed.begin(revision);
       return { ok: true, revision, body, events: [], leaseMoves: [], large: changes };
     }
-    for (let sub = 0; sub < changes.size; sub++) {
-      const { key, version, record } = changes.at(sub);
-      publishChange(state, key, version, record);
+    for (const version of changes.versions()) {
+      publishChange(state, version.key, version, changes.record(version));
     }
     return { ok: true, revision, body, events: [...changes.events()], leaseMoves: [] };
   }
@@ -151,30 +159,44 @@ export class StagedWrite {
       records.pin(main, sub, record as Uint8Array);
     }
     const previous = this.#txn.put(request);
-    this.#endPart();
+    for (const { key, from, to } of this.#txn.leaseMoves.splice(0))
+      this.#leases.move(key, from, to);
     return putBody(this.#txn.revision, previous);
   }
 
   *#deleteRange(request: DeleteRangeRequest, hasHeader: boolean): Steps<Uint8Array> {
-    this.#state.counts.deletes++;
-    const { prevKv } = request;
+    const { index, counts } = this.#state;
+    const changes = this.#changes;
     const range = keyRangeOf(request.key, request.rangeEnd);
-    const before = this.#changes.size;
-    /** Encoded `prev_kvs` fields, which are the last ones of the response. */
-    const previous: Uint8Array[] = [];
+    const previous = request.prevKv && range !== null ? yield* this.#previousFields(range) : [];
+    const before = changes.size;
+    const tombstoneFor: TombstoneFor = (key, lease) => {
+      if (lease !== 0n) this.#leases.move(typeof key === 'string' ? key : key.key, lease, 0n);
+      return changes.addDelete(key);
+    };
+    counts.deletes++;
     for (let from = range?.key ?? null; from !== null;) {
+      const [max, size] = [this.#budget.keysMax(false), changes.size];
+      from = index.deleteRange(from, range?.end ?? null, max, tombstoneFor);
+      yield* this.#budget.spend(from === null ? changes.size - size : max);
+    }
+    const count = changes.size - before;
+    if (range !== null && count > 0) changes.ranges.push(range);
+    return concatBytes([deleteBody(hasHeader ? this.#txn.revision : 0, count, []), ...previous]);
+  }
+
+  /** Encodes the live keys of a range as `prev_kvs`, the last fields of a DeleteRangeResponse. */
+  *#previousFields(range: KeyRange): Steps<Uint8Array[]> {
+    const fields: Uint8Array[] = [];
+    for (let from: ByteString | null = range.key; from !== null;) {
       const revisions: RecordRevision[] = [];
-      from = yield* this.#budget.walk(from, range?.end ?? null, prevKv, (history) => {
-        if (!history.alive) return true;
-        if (prevKv) revisions.push(history.version(history.length - 1));
-        this.#txn.stageDelete(history);
+      from = yield* this.#budget.walk(from, range.end, true, (history) => {
+        if (history.alive) revisions.push(history.version(history.length - 1));
         return true;
       });
-      this.#endPart();
-      if (prevKv) previous.push(deleteBody(0, 0, yield* this.#budget.fetch(revisions)));
+      fields.push(deleteBody(0, 0, yield* this.#budget.fetch(revisions)));
     }
-    const count = this.#changes.size - before;
-    return concatBytes([deleteBody(hasHeader ? this.#txn.revision : 0, count, []), ...previous]);
+    return fields;
   }
 
   *#deleteKeys(keys: readonly ByteString[]): Steps<Uint8Array> {
@@ -186,21 +208,17 @@ export class StagedWrite {
     );
     counts.deletes += sorted.length;
     counts.txns++;
+    let key: ByteString = '';
+    const tombstoneFor: TombstoneFor = (stored, lease) => {
+      this.#leases.move(key, lease, 0n);
+      return this.#changes.addDelete(stored);
+    };
     for (let from = 0; from < sorted.length; from += options.writeSliceKeys) {
-      for (const key of sorted.slice(from, from + options.writeSliceKeys)) {
-        const history = index.get(key);
-        if (history?.alive === true) this.#txn.stageDelete(history);
-      }
-      this.#endPart();
+      for (key of sorted.slice(from, from + options.writeSliceKeys))
+        index.delete(key, tombstoneFor);
+      this.#changes.ranges.push({ key: sorted[from] as ByteString, end: `${key}\0` });
       yield* this.#budget.spend(options.writeSliceKeys);
     }
     return deleteBody(0, 0, []);
-  }
-
-  /** Completes a sequence of changes to ascending keys. */
-  #endPart(): void {
-    this.#changes.endRange();
-    for (const { key, from, to } of this.#txn.leaseMoves.splice(0))
-      this.#leases.move(key, from, to);
   }
 }

@@ -5,7 +5,7 @@
  * directly into the key index and the overlay, where later ranges see it. All changes share one
  * main revision and have consecutive sub revisions starting at 0.
  *
- * A staged write (staged-write.ts) collects its changes instead of adding them to the overlay.
+ * A staged write (staged-write.ts) uses only `put`, and collects the change outside the overlay.
  */
 import {
   type ByteString,
@@ -59,7 +59,7 @@ export class WriteTxn {
 
   /** The revision visible inside the transaction. The first change increments it. */
   get revision(): Revision {
-    return this.#sub === 0 ? this.#begin : this.#main;
+    return (this.#staged?.size ?? this.#sub) === 0 ? this.#begin : this.#main;
   }
 
   /** Returns the previous record if the request sets `prev_kv` and the key existed. */
@@ -88,7 +88,7 @@ export class WriteTxn {
     );
     const settled = history === undefined ? null : this.#eventPrevious(history, before);
     const main = this.#main;
-    const sub = this.#sub++;
+    const sub = this.#staged?.size ?? this.#sub++;
     this.#store(
       key,
       storedVersion(main, sub, create, version, lease, false, record),
@@ -131,15 +131,6 @@ export class WriteTxn {
     for (const key of keys.slice().sort((a, b) => (a < b ? -1 : a > b ? 1 : 0))) {
       this.deleteRange({ key, end: key + '\0' }, true, false);
     }
-  }
-
-  /** Deletes a live key in a staged write, without creating an event. */
-  stageDelete(history: KeyHistory): void {
-    const { key } = history;
-    this.#moveLease(key, history.leaseAt(history.length - 1), 0n);
-    this.#sub++;
-    const version = validated(this.#staged).addDelete(key);
-    assert(this.#state.index.add(key, version), 'write: the deleted key is live');
   }
 
   /** Runs the operations of a validated path and returns the TxnResponse body. */
@@ -226,7 +217,7 @@ export class WriteTxn {
     const state = this.#state;
     assert(state.index.add(key, version), 'write: the version follows the previous one');
     if (this.#staged === null) return publishChange(state, key, version, record, keyBytes);
-    this.#staged.addPut({ key, version, record });
+    this.#staged.addPut(key, version, record);
     state.records.pin(version.main, version.sub, record);
   }
 
