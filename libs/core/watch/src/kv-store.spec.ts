@@ -47,6 +47,29 @@ function setup(seed: number) {
   return { tasks, store, random, dispatcher, all, write, flush, compact };
 }
 
+test('events from history do not retain the buffers that they were read from', () => {
+  const { tasks, store, write, flush } = setup(1);
+  for (const key of ['a', 'a', 'b']) {
+    const request = PutRequest.create({ key: fromByteString(key), value: new Uint8Array(100) });
+    write({ type: 'put', request });
+  }
+  const retained: number[] = [];
+  const read = (): void => {
+    store.history({ lo: 3, ranges: [{ key: 'a', end: 'b' }], limit: 9, prevKv: true }, (result) => {
+      for (const { kv, prevKv } of result.ok ? result.events : []) {
+        retained.push(kv.buffer.byteLength - kv.length);
+        retained.push((prevKv?.buffer.byteLength ?? NaN) - (prevKv?.length ?? 0));
+      }
+    });
+    tasks.run();
+  };
+  read();
+  flush();
+  tasks.run();
+  read();
+  expect(retained).toEqual([0, 0, 0, 0]);
+});
+
 test('watchers on a real store receive every event or are canceled as compacted', () => {
   const first = Number(process.env['SEED'] ?? 20_260_850);
   let complete = 0;

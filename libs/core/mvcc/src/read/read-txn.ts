@@ -2,6 +2,9 @@
 import { type Revision, type StreamedMessage, assert } from '@conclave/base';
 import type { RangeRequest, RequestOp, TxnRequest } from '@conclave/wire';
 import { compareRecords } from '../write/prefetch.js';
+import { choosePathInSlices } from '../write/sliced-path.js';
+import { SliceBudget, SlicedTask } from '../write/slices.js';
+import { hasLargeCompares } from '../write/write-size.js';
 import { type RangePlan, planRange } from './range-plan.js';
 import type { BodyPart } from './body-producer.js';
 import { RangeRows } from './range-rows.js';
@@ -34,6 +37,7 @@ export class ReadTxn extends ResponseRead {
     this.#compactRevision = state.compactRevision;
     this.floor = this.#oldest();
     state.reads.add(this);
+    if (hasLargeCompares(state, this.#request)) return this.#compareInSlices();
     const revisions = compareRecords(state, this.#request);
     const compare = this.guarded((records: readonly Uint8Array[]) => {
       const found = new Map<RecordId, Uint8Array>();
@@ -46,6 +50,15 @@ export class ReadTxn extends ResponseRead {
       this.#take(choosePath(state.index, this.#request, this.#revision, recordOf));
     });
     state.records.fetch(revisions, compare);
+  }
+
+  #compareInSlices(): void {
+    const budget = new SliceBudget(this.state, true);
+    const task = new SlicedTask(choosePathInSlices(budget, this.#request, this.#revision));
+    const advance: () => void = this.guarded(() => {
+      if (task.advance(advance)) this.#take(task.result as TxnPath);
+    });
+    advance();
   }
 
   /** Returns the oldest revision that any of the ranges may read. */

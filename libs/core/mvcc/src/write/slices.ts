@@ -28,11 +28,19 @@ export function* resultOf<T>(start: (done: (result: T) => void) => void): Steps<
 /** The work, in keys, that is left for this event-loop iteration. */
 export class SliceBudget {
   readonly #state: StoreState;
+  readonly #isBackground: boolean;
   #left: number;
 
-  constructor(state: StoreState) {
+  /** Set `isBackground` unless writes wait for the work. Its slices are then shorter. */
+  constructor(state: StoreState, isBackground = false) {
     this.#state = state;
-    this.#left = state.options.writeSliceKeys;
+    this.#isBackground = isBackground;
+    this.#left = this.#sliceKeys;
+  }
+
+  get #sliceKeys(): number {
+    const { rangeSliceRows, writeSliceKeys } = this.#state.options;
+    return this.#isBackground ? rangeSliceRows : writeSliceKeys;
   }
 
   /** Returns the keys to visit next. Set `readsValues` if their records are then fetched. */
@@ -44,9 +52,10 @@ export class SliceBudget {
   *spend(keys: number): Steps<void> {
     this.#left -= keys;
     if (this.#left > 0) return;
-    const { scheduler, options } = this.#state;
-    yield (resume) => scheduler.yieldTo(resume);
-    this.#left = options.writeSliceKeys;
+    const { scheduler, records } = this.#state;
+    if (this.#isBackground) yield (resume) => records.yieldTo(records.epoch, resume);
+    else yield (resume) => scheduler.yieldTo(resume);
+    this.#left = this.#sliceKeys;
   }
 
   /** Walks the next `keysMax` keys of a range like `KeyIndex.walk`. */

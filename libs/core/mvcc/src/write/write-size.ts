@@ -26,12 +26,22 @@ export function isLargeWrite(state: StoreState, write: WriteRequest): boolean {
   }
 }
 
+/** Like `isLargeWrite`, for the compares of a read-only transaction. */
+export function hasLargeCompares(state: StoreState, txn: TxnRequest): boolean {
+  return afterCompares(state, txn, state.options.rangeSliceRows) < 0;
+}
+
 /** Returns the budget that is left after the compares and both branches. */
 function afterTxn(state: StoreState, txn: TxnRequest, budget: number): number {
+  const left = afterCompares(state, txn, budget);
+  return afterOps(state, txn.failure, afterOps(state, txn.success, left));
+}
+
+function afterCompares(state: StoreState, txn: TxnRequest, budget: number): number {
   let left = budget;
   for (const compare of txn.compare)
     left = afterRange(state, compare, comparesValue(compare), left);
-  return afterOps(state, txn.failure, afterOps(state, txn.success, left));
+  return left;
 }
 
 function afterOps(state: StoreState, ops: TxnRequest['success'], budget: number): number {

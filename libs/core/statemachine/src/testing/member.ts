@@ -29,6 +29,7 @@ export interface MemberSettings {
   readonly compactionBatchRows?: number;
   readonly rangeSliceRows?: number;
   readonly smallIndexKeys?: number;
+  readonly writeSliceKeys?: number;
   readonly sessions?: SessionLimits;
   readonly featureSupported?: number;
 }

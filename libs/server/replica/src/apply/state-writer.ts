@@ -47,6 +47,7 @@ export class StateWriter {
   #written: Index;
   #flushed: Index;
   readonly #idle: (() => void)[] = [];
+  readonly #afterBatch: (() => void)[] = [];
 
   constructor(
     options: ReplicaOptions,
@@ -115,9 +116,16 @@ export class StateWriter {
       this.machine.batchDone();
       this.maybeWriteBatch();
       this.#events.batchDone();
+      for (const done of this.#afterBatch.splice(0)) done();
       if (this.#bytesSinceFlush >= this.#options.flushBytes) this.flush();
       this.#notifyIdle();
     });
+  }
+
+  /** Calls `done` when the batch in flight is written, or at once if there is none. */
+  afterBatch(done: () => void): void {
+    if (this.#writing) this.#afterBatch.push(done);
+    else done();
   }
 
   /** Starts a batch or a flush if its interval has passed. */

@@ -1,6 +1,9 @@
-import type { Clock, Probe, Scheduler } from '@conclave/base';
+import { type Clock, type Probe, type Scheduler, yieldToBackground } from '@conclave/base';
 import type { Machine } from '@conclave/statemachine';
 import type { StateWriter } from '../apply/state-writer.js';
+
+/** Bounds the deletions that accumulate for the next batch while one is being written. */
+const STEPS_PER_BATCH_MAX = 4;
 
 export interface PhysicalCompactionPorts {
   readonly machine: Machine;
@@ -62,7 +65,10 @@ export class PhysicalCompaction {
     }
     if (more) {
       this.#steps++;
-      machine.store.afterResponses(() => scheduler.yieldTo(() => this.#step()));
+      const next = (): void =>
+        machine.store.afterResponses(() => yieldToBackground(scheduler, () => this.#step()));
+      if (this.#steps % STEPS_PER_BATCH_MAX === 0) this.#ports.writer.afterBatch(next);
+      else next();
       return;
     }
     this.#running = false;
