@@ -20,6 +20,7 @@ import type { DeadlineWheel } from '../deadlines.js';
 import { FloodCounters } from './floods.js';
 import { FrameParser } from '../http2/frame-parser.js';
 import { ErrorCode, Flag, STREAM_ID_MAX } from '../http2/frames.js';
+import { InputPacer } from './input-pacer.js';
 import type { GrpcLimits } from '../limits.js';
 import type { OutBuffer } from '../http2/out-buffer.js';
 import { PingPolicy } from './ping-policy.js';
@@ -88,10 +89,14 @@ export class Http2ServerConnection implements StreamOwner, ServerConnectionEvent
 
   #listen(): void {
     const socket = this.#socket;
+    const pacer = new InputPacer(socket);
     socket.on('data', (chunk: Buffer) => {
+      const { lastStreamId } = this.#streams;
       this.#watchdog.onReceived();
       this.#parser.push(chunk);
       this.#streams.readEnded();
+      // Clients use odd stream IDs.
+      pacer.onRead(chunk.length, (this.#streams.lastStreamId - lastStreamId) / 2);
     });
     // Deferred, so that a large response to a fast reader does not block the event loop.
     socket.on('drain', () => setImmediate(() => this.markDirty()));
