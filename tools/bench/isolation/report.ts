@@ -5,8 +5,13 @@ import { cell } from '../kubernetes/report.js';
 import { digits, head, machineLine, putPart, row, whole } from '../report/page.cjs';
 import { type Point, type Results, etcdsOf, figureOf, textOf } from '../report/results.cjs';
 import { GATEWAY, OURS } from '../report/scenarios.cjs';
-import { type FigureText, SCENARIOS, type Scenario } from './scenarios.js';
-import { MEMORY_MIB_MAX, TRIAL_MS_MAX } from './trial.js';
+import {
+  type FigureText,
+  MEMORY_MIB_MAX,
+  SCENARIOS,
+  type Scenario,
+  TRIAL_MS_MAX,
+} from './scenarios.js';
 
 const BEGIN = '<!-- isolation: written by `npm run bench -- isolation --from FILE` -->';
 const END = '<!-- end of isolation -->';

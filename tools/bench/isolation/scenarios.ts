@@ -3,6 +3,9 @@ import { digits, whole } from '../report/page.cjs';
 import type { AGGRESSORS } from './aggressors.js';
 
 export const SYNC_DELAY_MS = 200;
+/** A scenario is stopped if a server process or its duration exceeds these limits. */
+export const MEMORY_MIB_MAX = 6 * 1_024;
+export const TRIAL_MS_MAX = 150_000;
 
 export type Cause =
   | { readonly aggressor: keyof typeof AGGRESSORS }

@@ -10,7 +10,7 @@ import { status } from '../kubernetes/requests.js';
 import type { Figures } from '../report/results.cjs';
 import { residentMib } from '../resource-usage.mjs';
 import type { AggressorOptions } from './aggressors.js';
-import type { Cause } from './scenarios.js';
+import { type Cause, MEMORY_MIB_MAX, TRIAL_MS_MAX } from './scenarios.js';
 import { SLOW_DISK_MS, recoverySeconds, slowDown, withDiskShim } from './slow-disk.js';
 import { observe, p99Of } from './steady-client.js';
 
@@ -20,8 +20,6 @@ export interface TrialOptions extends Omit<AggressorOptions, 'port'> {
   readonly log: (line: string) => void;
 }
 
-export const MEMORY_MIB_MAX = 6 * 1_024;
-export const TRIAL_MS_MAX = 150_000;
 const WATCHDOG_MS = 100;
 const WARM_UP_MS = 2_000;
 const QUIET_MS = 3_000;
@@ -143,10 +141,16 @@ export class Trial {
 
   /** Throws if a server has exited. */
   #sampleMemory(): void {
-    this.#cluster.assertRunning();
     const servers = [...this.#cluster.members, ...(this.#gateway ? [this.#gateway] : [])];
-    const sizes = servers.map(({ child }) => residentMib(child.process.pid!));
-    this.#peakMib = Math.max(this.#peakMib, ...sizes);
+    for (const { child } of servers) {
+      if (child.ended !== null)
+        throw new Error(`a server exited (${child.ended}): ${child.output}`);
+      try {
+        this.#peakMib = Math.max(this.#peakMib, residentMib(child.process.pid!));
+      } catch {
+        // The process is exiting. The next sample reports that, with its output.
+      }
+    }
   }
 }
 
