@@ -6,7 +6,9 @@
  * almost empty pipeline, and shrinks above it. A cluster with slow disks or distant members
  * therefore gets the larger window that it needs.
  */
-export const WINDOW_MIN = 16;
+const WINDOW_MIN = 16;
+/** However slow the cluster becomes, the window allows this cost per millisecond of latency. */
+const RATE_MIN = 1;
 /** Enough for full throughput, and below the apply backlog at which all writes are rejected. */
 export const WINDOW_MAX = 4_096;
 
@@ -21,6 +23,8 @@ export class LatencyWindow {
   size = WINDOW_MIN;
   /** Set if the window has delayed a write in this round. An unused window does not grow. */
   isLimiting = false;
+  /** The smallest size at the latency of the last round. */
+  #floor = WINDOW_MIN;
   #baselineMs = 0;
   #roundStartMs = 0;
   #sumMs = 0;
@@ -49,16 +53,18 @@ export class LatencyWindow {
 
   #adjust(meanMs: number): void {
     // Only a shallow pipeline may raise the baseline, or the target would follow the window.
-    const isShallow = this.size === WINDOW_MIN || this.#peakCost <= WINDOW_MIN;
+    const isShallow = Math.min(this.size, this.#peakCost) <= this.#floor;
     // The first writes after a start are much slower than later ones.
     if (this.#baselineMs === 0 || meanMs < this.#baselineMs / 4) this.#baselineMs = meanMs;
     else if (isShallow || meanMs < this.#baselineMs) {
       // The limit keeps a single stall from inflating the baseline.
       this.#baselineMs += Math.min(meanMs - this.#baselineMs, this.#baselineMs) * BASELINE_GAIN;
     }
-    if (meanMs > this.#baselineMs * TARGET_FACTOR) {
-      // Halving also reveals a baseline that is too high.
-      this.size = Math.max(WINDOW_MIN, Math.floor(this.size / 2));
-    } else if (this.isLimiting) this.size = Math.min(WINDOW_MAX, Math.ceil(this.size * GROWTH));
+    let { size } = this;
+    // Halving also reveals a baseline that is too high.
+    if (meanMs > this.#baselineMs * TARGET_FACTOR) size /= 2;
+    else if (this.isLimiting) size *= GROWTH;
+    this.#floor = Math.ceil(Math.max(WINDOW_MIN, meanMs * RATE_MIN));
+    this.size = Math.min(WINDOW_MAX, Math.max(this.#floor, Math.ceil(size)));
   }
 }

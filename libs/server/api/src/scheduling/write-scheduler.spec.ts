@@ -107,6 +107,14 @@ describe('WriteScheduler', () => {
       expect(completed(heavy)).toBeGreaterThan(0.8 * 500 * member.capacity);
     });
 
+    it('keep a minimum rate if the disk suddenly becomes slow', () => {
+      const { member, light } = withLightClient();
+      member.remotePerMs = 0.5;
+      member.latencyMs = 200;
+      member.run(4_000);
+      expect(light.worstMs).toBeLessThan(450);
+    });
+
     it('share by cost, and start their writes in order', () => {
       const { member } = withLightClient();
       const small = member.add({ address: 'a:2', concurrency: 1_000 });
