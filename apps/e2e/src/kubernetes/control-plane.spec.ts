@@ -1,10 +1,13 @@
 /**
  * Runs a Kubernetes control plane on Conclave: one API server connected to the members, one connected to
- * a gateway, the controller manager and `kubectl`.
+ * a gateway, the controller manager and `kubectl`. The cluster has the quotas that the guide recommends.
  */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { consoleSteps } from '../testing/doc-blocks.js';
 import { ApiServer } from '../testing/kubernetes/control-plane.js';
-import { until } from '../testing/process.js';
+import { runApp, until } from '../testing/process.js';
 import { SecureCluster, type SecureMember } from '../testing/tls/secure-cluster.js';
 
 jest.setTimeout(600_000);
@@ -26,10 +29,27 @@ beforeAll(async () => {
     await cluster.certify(name);
     servers.push(await ApiServer.start(cluster, name, endpoints));
   }
+  const guide = consoleSteps('docs/guides/operators/kubernetes.md', 'Recommended quotas');
+  for (const { command } of guide) await conclavectl(...command.split(' ').slice(1));
   servers[1]?.startControllers(cluster);
 });
 
 afterAll(() => cluster?.stop());
+
+async function conclavectl(...args: string[]): Promise<void> {
+  const { certFile, keyFile } = cluster.files('client');
+  const tls = ['--cacert', cluster.caFile, '--cert', certFile, '--key', keyFile];
+  const connection = ['--endpoints', cluster.gatewayUrl, '--command-timeout', '30s', ...tls];
+  const result = await runApp('cli', [...args, ...connection], { timeoutMs: 60_000 });
+  expect(result).toMatchObject({ code: 0 });
+}
+
+/** Writes an object to a file for `kubectl create -f`, and returns the path. */
+function manifest(apiVersion: string, kind: string, name: string, fields: object): string {
+  const file = join(cluster.directory, `${kind}-${name}.json`);
+  writeFileSync(file, JSON.stringify({ apiVersion, kind, metadata: { name }, ...fields }));
+  return file;
+}
 
 async function leader(): Promise<SecureMember> {
   const urls = cluster.members.map(({ clientUrl }) => clientUrl).join(',');
@@ -78,4 +98,35 @@ withKubernetes('a deleted namespace leaves no keys in the store', async () => {
   const { stdout } = await cluster.etcdctl(cluster.gatewayUrl, all);
   expect(stdout).toContain('/registry/namespaces/default');
   expect(stdout.split('\n').filter((key) => /\/demo(\/|$)/.test(key))).toEqual([]);
+});
+
+withKubernetes('with the events prefix full, node leases and a rollout continue', async () => {
+  const [straight, behind] = servers as [ApiServer, ApiServer];
+  const involvedObject = { kind: 'Pod', name: 'api', namespace: 'default' };
+  const event = (name: string): string => manifest('v1', 'Event', name, { involvedObject });
+  await straight.reported('create', '-f', event('accepted'));
+  await conclavectl('quota', 'set', '/registry/events/', '--bytes', '100');
+  for (const server of servers) {
+    const { stderr } = await server.kubectl('create', '-f', event('rejected'));
+    expect(stderr).toMatch(/quota exceeded for prefix "\/registry\/events\/": \d+ of 100 bytes/);
+  }
+
+  const lease = manifest('coordination.k8s.io/v1', 'Lease', 'node-1', { spec: {} });
+  await straight.reported('create', '-n', 'kube-node-lease', '-f', lease);
+  const renewal = JSON.stringify({ spec: { renewTime: '2030-01-01T00:00:00.000000Z' } });
+  await behind.reported('patch', '-n', 'kube-node-lease', 'lease/node-1', '-p', renewal);
+
+  const images = ['get', 'pods', '-o', 'jsonpath={.items[*].spec.containers[0].image}'];
+  const rolledOut = (image: string): Promise<void> => {
+    const isDone = async () => (await behind.reported(...images)) === `${image} ${image}`;
+    return until(`all pods run ${image}`, isDone, SETTLE_MS);
+  };
+  await behind.reported('create', 'deployment', 'api', '--image=api:1', '--replicas=2');
+  await rolledOut('api:1');
+  // Without kubelets, no pod becomes ready, so the rollout must not wait for that.
+  const strategy = { rollingUpdate: { maxUnavailable: '100%' } };
+  const template = { spec: { containers: [{ name: 'api', image: 'api:2' }] } };
+  const update = JSON.stringify({ spec: { strategy, template } });
+  await behind.reported('patch', 'deployment/api', '-p', update);
+  await rolledOut('api:2');
 });

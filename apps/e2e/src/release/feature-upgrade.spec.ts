@@ -2,7 +2,7 @@
  * Upgrades a cluster member by member under load, from the first release and from a build without
  * features. The feature number is raised after the last member. Until then a member can be
  * downgraded, unless its state was migrated to a newer format. Afterwards the older build can
- * neither start on the data nor join.
+ * neither start on the data nor join, and quotas can be set.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -18,7 +18,12 @@ import {
   hashesAt,
   missingWrites,
 } from '../testing/cluster/load.js';
-import { changeMembership, memberIds, waitForRemoval } from '../testing/cluster/membership.js';
+import {
+  changeMembership,
+  conclavectl,
+  memberIds,
+  waitForRemoval,
+} from '../testing/cluster/membership.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import { freePorts } from '../testing/ports.js';
 import { type MemberBuild, httpGet, run, startApp, tool, until } from '../testing/process.js';
@@ -94,6 +99,10 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
         expect(await versionsOf(m1)).toEqual({ ...before, etcdserver: ETCD_VERSION });
         expect((await cluster.etcdctl(['lease', 'grant', '600'])).code).toBe(0);
         expect(await featuresOf(m1)).toEqual([had, FEATURE_SUPPORTED]);
+        const setQuota = ({ clientUrl }: MemberSlot) =>
+          conclavectl(clientUrl, ['quota', 'set', 'a/', '--keys', '1', '--command-timeout', '30s']);
+        expect((await setQuota(m1)).stderr).toContain('quotas require every member');
+        if (isMigrated) expect((await setQuota(m3)).stderr).toContain('does not support quotas');
         // A voter must be removed in the older build's way, or that build would keep it as a
         // learner.
         const id = (await memberIds(cluster.endpoints)).get(m4.name) as string;
@@ -114,6 +123,7 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
         await until('the version of the cluster is that of the present build', async () => {
           return (await versionsOf(m3)).etcdcluster === etcdcluster;
         });
+        expect(await setQuota(m1)).toMatchObject({ code: 0 });
 
         await m1.process.stop('SIGTERM');
         m1.build = older;
