@@ -111,7 +111,9 @@ testWithPrograms('chromium')('the console shows the quotas and their findings', 
   await succeed('quota set jobs/ --bytes 4MiB --keys 2 --priority high');
   const page = await ConsolePage.open(gatewayUrl);
   try {
-    await page.waitForText(/Quotas by prefix[^]*full\/\s+full\s+10 B of 10 B \(100%\)/);
+    const hasLoaded = async () => (await page.text()).includes('Quotas by prefix');
+    await until('the page shows the quotas', hasLoaded, 90_000);
+    await page.waitForText(/full\/\s+full\s+10 B of 10 B \(100%\)/);
     await page.waitForText('has reached its byte limit');
     await page.saveScreenshots('quotas');
   } finally {
