@@ -84,7 +84,9 @@ async function found(
       return named((await endpoints.request(AuthService.roleList, {})).roles);
     case 'quota': {
       const { quotas } = await endpoints.request(QuotaService.list, { serializable: true });
-      const prefixes = quotas.flatMap(({ limits }) => (limits && decodeStrictUtf8(limits.prefix)) ?? []);
+      const prefixes = quotas.flatMap(
+        ({ limits }) => (limits && decodeStrictUtf8(limits.prefix)) ?? [],
+      );
       return named(prefixes.filter((prefix) => SHELL_SAFE.test(prefix)));
     }
     case 'member':

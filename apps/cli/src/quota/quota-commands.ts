@@ -10,6 +10,7 @@ import { UsageError } from '../subcommand/errors.js';
 import { type NativeContext, nativeCommand } from '../subcommand/native-command.js';
 import { readPrefix, readSetRequest } from './quota-arguments.js';
 import { limitsFields, limitsText, quotaFields, quotaLines } from './quota-output.js';
+import { sendSetRequest } from './send-set-request.js';
 
 /** `set` and `remove` print their simple output for `table`, which may be set in the environment. */
 const OPTIONS = { formats: ['simple', 'json', 'table'] };
@@ -21,7 +22,7 @@ export const quotaRemoveCommand = nativeCommand([], removeQuota, OPTIONS);
 async function setQuota(context: NativeContext): Promise<void> {
   const { flags, endpoints, isJson, out } = context;
   const request = readSetRequest(flags);
-  const response = await endpoints.request(QuotaService.set, request).catch(explainUnimplemented);
+  const response = await sendSetRequest(endpoints, request).catch(explainUnimplemented);
   const limits = response.limits ?? QuotaLimits.create();
   const text = `Quota for prefix "${escapeBytes(request.prefix)}" set: ${limitsText(limits)}`;
   out.print(isJson ? safeJson(limitsFields(limits)) : text);
