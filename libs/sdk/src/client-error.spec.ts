@@ -9,7 +9,8 @@ test.each([
   [`${QuotaError.RESERVED} for higher-priority prefixes`, 'resource-exhausted', false],
   ['etcdserver: mvcc: database space exceeded', 'resource-exhausted', false],
 ])('%s has the code %s', (message, code, isRetriedByRecipes) => {
-  const error = errorFromStatus(Status.RESOURCE_EXHAUSTED, message);
+  const status = code === 'quota-exceeded' ? Status.FAILED_PRECONDITION : Status.RESOURCE_EXHAUSTED;
+  const error = errorFromStatus(status, message);
   expect(error).toMatchObject({ code, message, outcomeUnknown: false });
   expect(isTransient(error)).toBe(isRetriedByRecipes);
 });

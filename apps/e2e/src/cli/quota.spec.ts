@@ -68,7 +68,7 @@ test('a full prefix rejects only growth, on a member and through a gateway', asy
   for (const url of [memberUrl, gatewayUrl]) {
     const { code, stderr } = await etcdctl(url, ['put', 'full/b', '1', TIMEOUT]);
     expect(code).toBe(1);
-    expect(stderr).toContain('ResourceExhausted');
+    expect(stderr).toContain('FailedPrecondition');
     expect(stderr).toContain('quota exceeded for prefix "full/": 10 of 10 bytes used');
     for (const key of ['full/a', 'other']) {
       expect(await etcdctl(url, ['put', key, '5678', TIMEOUT])).toMatchObject({ code: 0 });

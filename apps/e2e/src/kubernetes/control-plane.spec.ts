@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
-import { consoleSteps } from '../testing/doc-blocks.js';
+import { codeBlocks, consoleSteps, outputPattern } from '../testing/doc-blocks.js';
 import { ApiServer } from '../testing/kubernetes/control-plane.js';
 import { runApp, until } from '../testing/process.js';
 import { SecureCluster, type SecureMember } from '../testing/tls/secure-cluster.js';
@@ -13,6 +13,7 @@ import { SecureCluster, type SecureMember } from '../testing/tls/secure-cluster.
 jest.setTimeout(600_000);
 
 const withKubernetes = testWithPrograms('kube-apiserver', 'kube-controller-manager', 'kubectl');
+const GUIDE = 'docs/guides/operators/kubernetes.md';
 const REPLICAS = 30;
 /** Some control plane actions wait for leases to expire. */
 const SETTLE_MS = 90_000;
@@ -29,7 +30,7 @@ beforeAll(async () => {
     await cluster.certify(name);
     servers.push(await ApiServer.start(cluster, name, endpoints));
   }
-  const guide = consoleSteps('docs/guides/operators/kubernetes.md', 'Recommended quotas');
+  const guide = consoleSteps(GUIDE, 'Recommended quotas');
   for (const { command } of guide) await conclavectl(...command.split(' ').slice(1));
   servers[1]?.startControllers(cluster);
 });
@@ -106,9 +107,10 @@ withKubernetes('with the events prefix full, node leases and a rollout continue'
   const event = (name: string): string => manifest('v1', 'Event', name, { involvedObject });
   await straight.reported('create', '-f', event('accepted'));
   await conclavectl('quota', 'set', '/registry/events/', '--bytes', '100');
+  const [documented = ''] = codeBlocks(GUIDE, 'text', 'Recommended quotas');
   for (const server of servers) {
     const { stderr } = await server.kubectl('create', '-f', event('rejected'));
-    expect(stderr).toMatch(/quota exceeded for prefix "\/registry\/events\/": \d+ of 100 bytes/);
+    expect(stderr).toMatch(new RegExp(outputPattern(documented.trim())));
   }
 
   const lease = manifest('coordination.k8s.io/v1', 'Lease', 'node-1', { spec: {} });
