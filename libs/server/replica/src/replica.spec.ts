@@ -1,4 +1,4 @@
-import { encodeUtf8 } from '@conclave/base';
+import { assertDefined, encodeUtf8 } from '@conclave/base';
 import { PutRequest, RangeRequest, RangeResponse } from '@conclave/wire';
 import { MiniCluster } from './testing/mini-cluster.js';
 import type { MiniMember } from './testing/mini-cluster.js';
@@ -197,6 +197,33 @@ describe('three members', () => {
     cluster.crash(follower);
     cluster.start(follower);
     cluster.until('it follows after a restart', () => get(cluster, follower, 'b') === '1');
+  });
+
+  test('a snapshot is not sent until the engine has all applied entries', () => {
+    const options = { members: 3, seed, catchUpEntries: 5, snapshotCount: 10 };
+    const cluster = new MiniCluster({ ...options, flushIntervalMs: 200 });
+    write(cluster, 'a', '0');
+    const leader = leaderOf(cluster);
+    const follower = cluster.members.find((m) => m !== leader) as MiniMember;
+    cluster.crash(follower);
+    for (let i = 1; i <= 60; i++) {
+      write(cluster, 'a', String(i));
+      cluster.advance(40);
+    }
+    const { engine } = leader;
+    const writeBatch = engine.write.bind(engine);
+    let release = (): void => undefined;
+    jest.spyOn(engine, 'write').mockImplementationOnce((ops, done) => {
+      release = () => writeBatch(ops, done);
+    });
+    const send = jest.spyOn(assertDefined(leader.snapshots, 'the leader runs'), 'send');
+    write(cluster, 'a', 'last');
+    cluster.start(follower);
+    cluster.advance(2_000);
+    expect(send).not.toHaveBeenCalled();
+    release();
+    cluster.until('it has caught up', () => get(cluster, follower, 'a') === 'last');
+    expect(send).toHaveBeenCalledTimes(1);
   });
 
   test('a restarted member publishes itself as soon as there is a leader', () => {

@@ -48,6 +48,8 @@ export class StateWriter {
   #flushed: Index;
   readonly #idle: (() => void)[] = [];
   readonly #afterBatch: (() => void)[] = [];
+  /** The pending calls of `whenWritten`, by ascending index. */
+  readonly #writeWaiters: { readonly index: Index; readonly done: () => void }[] = [];
 
   constructor(
     options: ReplicaOptions,
@@ -117,6 +119,7 @@ export class StateWriter {
       this.maybeWriteBatch();
       this.#events.batchDone();
       for (const done of this.#afterBatch.splice(0)) done();
+      this.#notifyWritten();
       if (this.#bytesSinceFlush >= this.#options.flushBytes) this.flush();
       this.#notifyIdle();
     });
@@ -126,6 +129,12 @@ export class StateWriter {
   afterBatch(done: () => void): void {
     if (this.#writing) this.#afterBatch.push(done);
     else done();
+  }
+
+  /** Calls `done`, possibly synchronously, once the engine has all entries applied so far. */
+  whenWritten(done: () => void): void {
+    this.#writeWaiters.push({ index: this.machine.appliedIndex, done });
+    this.#notifyWritten();
   }
 
   /** Starts a batch or a flush if its interval has passed. */
@@ -186,6 +195,7 @@ export class StateWriter {
     this.#bytesSinceFlush = 0;
     this.#changedMs = null;
     this.space.attach(engine);
+    this.#notifyWritten();
   }
 
   #cut(): void {
@@ -203,6 +213,11 @@ export class StateWriter {
       this.#events.cut();
       this.#notifyIdle();
     });
+  }
+
+  #notifyWritten(): void {
+    const waiters = this.#writeWaiters;
+    while (waiters[0] !== undefined && waiters[0].index <= this.#written) waiters.shift()?.done();
   }
 
   #whenIdle(done: () => void): void {

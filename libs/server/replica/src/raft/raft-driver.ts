@@ -212,13 +212,21 @@ export class RaftDriver {
     });
   }
 
+  /**
+   * A snapshot is taken from the engine. If that lagged behind the entry that added the receiver,
+   * the receiver could not install the snapshot, and the whole transfer would be repeated.
+   */
   #sendSnapshot(slot: number): void {
-    const { raft, slots, retention } = this.#parts;
-    this.#ports.snapshots.send(slots.idOf(slot), (meta: SnapshotMeta | null) => {
-      if (this.#stopped) return;
-      if (meta && raft.sendSnapshot(slot, meta)) retention.delivered(slot, meta.index);
-      raft.reportSnapshot(slot, meta !== null);
-      this.wake();
+    const { raft, slots, retention, writer } = this.#parts;
+    const to = slots.idOf(slot);
+    writer.whenWritten(() => {
+      if (this.#stopped || !raft.isLeader) return;
+      this.#ports.snapshots.send(to, (meta: SnapshotMeta | null) => {
+        if (this.#stopped) return;
+        if (meta && raft.sendSnapshot(slot, meta)) retention.delivered(slot, meta.index);
+        raft.reportSnapshot(slot, meta !== null);
+        this.wake();
+      });
     });
   }
 
