@@ -146,6 +146,8 @@ export interface HistoryQuery {
   readonly sub?: number;
   /** The number of versions to examine. If it is set, the result may end inside revision `lo`. */
   readonly rowsMax?: number;
+  /** Reads larger pages, outside the time budget of background jobs, to keep up with writes. */
+  readonly isUrgent?: boolean;
 }
 
 export type HistoryResult =

@@ -4,9 +4,10 @@ import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import { DeleteRangeRequest, PutRequest } from '@conclave/wire';
 import { WatchDispatcher } from './index.js';
 import { FakeClient } from './testing/client.js';
+import type { WatchOptions } from './types.js';
 
 /** Creates a dispatcher on a real `KvStore`. */
-function setup(seed: number) {
+function setup(seed: number, overrides: Partial<WatchOptions> = {}) {
   const tasks = new TaskQueue();
   const engine = new MemoryEngine(tasks);
   const store = new KvStore({ cacheBytesMax: 500 }, { engine, scheduler: tasks });
@@ -20,6 +21,7 @@ function setup(seed: number) {
       watchersPerStreamMax: 1_000,
       historyRowsMax: 1 + random.below(30),
       streamQueueBytesMax: 2_000,
+      ...overrides,
     },
     { store, scheduler: tasks, probe: NO_PROBE, random: random.fork() },
   );
@@ -68,6 +70,25 @@ test('events from history do not retain the buffers that they were read from', (
   tasks.run();
   read();
   expect(retained).toEqual([0, 0, 0, 0]);
+});
+
+test('a lagging watcher catches up although many writes run between its steps', () => {
+  const options = { historyRowsMax: 1_000, streamQueueBytesMax: 1 << 20 };
+  const { tasks, dispatcher, write, flush } = setup(1, options);
+  const request = PutRequest.create({ key: fromByteString('k') });
+  const writeMany = (count: number): void => {
+    for (let i = 0; i < count; i++) write({ type: 'put', request });
+    flush();
+  };
+  writeMany(1_000);
+  new FakeClient(dispatcher).create('other', { startRevision: 2 });
+  for (let step = 0; step < 100 && dispatcher.unsyncedCount > 0; step++) {
+    writeMany(50);
+    // One task for the engine's batch, and one for the watcher.
+    tasks.runOne();
+    tasks.runOne();
+  }
+  expect(dispatcher.unsyncedCount).toBe(0);
 });
 
 test('watchers on a real store receive every event or are canceled as compacted', () => {

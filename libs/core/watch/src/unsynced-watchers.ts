@@ -23,6 +23,9 @@ import type { Watcher, WatcherState } from './watcher.js';
  * Events published during a read are buffered in `#tail` and delivered after it, so the switch to
  * live delivery has no gap. If the buffer overflows, the watchers need another read.
  *
+ * Reads are short and run in the background, so that they do not delay other clients. If they do
+ * not gain on the writes quickly, they become larger and run in the foreground.
+ *
  * A revision that exceeds one read takes several. Its events are encoded as they arrive, held in
  * `Watcher.partial`, and delivered together with the last ones.
  *
@@ -38,6 +41,12 @@ const TAIL_EVENTS_MAX = 10_000;
 /** Target size of a read. The revision limit adapts to the size of the previous result. */
 const SLICE_BYTES_TARGET = 2 * 1024 * 1024;
 const FIRST_ROWS = 128;
+/** Reads should cover this many times the revisions that are written meanwhile. */
+const CATCH_UP_RATIO = 4;
+/** A background read covers this fraction of `historyRowsMax`. */
+const BACKGROUND_SHARE = 1 / 8;
+/** Reads remain urgent until this many in a row have been fast enough. */
+const URGENT_READS = 4;
 /** Blocks are small compared to a fragment, which cannot end inside one. */
 const BLOCKS_PER_FRAGMENT = 16;
 
@@ -71,6 +80,9 @@ export class UnsyncedWatchers {
   #scheduled = false;
   #epoch = 0;
   #rows: number;
+  #urgentReadsLeft = 0;
+  /** The published revision when the current read was scheduled. */
+  #scheduledAt: Revision = 0;
 
   constructor(
     options: UnsyncedWatchersOptions,
@@ -158,10 +170,13 @@ export class UnsyncedWatchers {
   #schedule(): void {
     if (this.#scheduled || this.#group !== null || this.#buckets.size === 0) return;
     this.#scheduled = true;
-    yieldToBackground(this.#scheduler, () => {
+    this.#scheduledAt = this.#host.published;
+    const read = (): void => {
       this.#scheduled = false;
       if (this.#group === null) this.#readNextBucket();
-    });
+    };
+    if (this.#urgentReadsLeft > 0) this.#scheduler.yieldTo(read);
+    else yieldToBackground(this.#scheduler, read);
   }
 
   /** Starts a read for the next bucket that has watchers whose outbox is not full. */
@@ -207,14 +222,9 @@ export class UnsyncedWatchers {
     const revision = Math.max(this.#store.revision, this.#host.published);
     const epoch = this.#epoch;
     const ranges = new RangeSet(members.map(toKeyRange)).within({ key: '', end: null });
-    const query = {
-      lo,
-      sub,
-      ranges,
-      limit: this.#rows,
-      rowsMax: this.#options.historyRowsMax,
-      prevKv,
-    };
+    const isUrgent = this.#urgentReadsLeft > 0;
+    const rowsMax = isUrgent ? this.#options.historyRowsMax : this.#backgroundRows;
+    const query = { lo, sub, ranges, limit: this.#rows, rowsMax, prevKv, isUrgent };
     this.#store.history(query, (result) => {
       if (epoch !== this.#epoch) return;
       if (result.ok) this.#deliver(result, lo, revision, prevKv);
@@ -231,6 +241,7 @@ export class UnsyncedWatchers {
   ): void {
     assert(lo < next || nextSub > 0, 'a history read makes progress');
     this.#adapt(history);
+    if (next <= revisionAtStart) this.#checkPace(nextSub > 0 ? this.#backgroundRows : next - lo);
     const group = assertDefined(this.#group, 'a read that ends was in flight');
     for (const event of history) group.collect(EncodedEvent.fromHistory(event, prevKv), null);
     if (nextSub > 0) return this.#holdPart(next, nextSub);
@@ -296,6 +307,18 @@ export class UnsyncedWatchers {
     this.#group = null;
     this.#tail = null;
     return members;
+  }
+
+  get #backgroundRows(): number {
+    return Math.ceil(this.#options.historyRowsMax * BACKGROUND_SHARE);
+  }
+
+  /** Decides whether the next read is urgent, after one that advanced by `progress` revisions. */
+  #checkPace(progress: number): void {
+    // Buckets take turns, so each one sees the writes of a whole round.
+    const written = (this.#host.published - this.#scheduledAt) * (this.#buckets.size + 1);
+    if (written * CATCH_UP_RATIO > progress) this.#urgentReadsLeft = URGENT_READS;
+    else if (this.#urgentReadsLeft > 0) this.#urgentReadsLeft--;
   }
 
   /** Adjusts the next read's limit to the size of these events. */

@@ -135,7 +135,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       progressIntervalMs: settings.watchProgressMs,
       fragmentBytesMax: maxRequestBytes + GRPC_OVERHEAD_BYTES,
       watchersPerStreamMax: 131_072,
-      historyRowsMax: 256,
+      historyRowsMax: 2_000,
       streamQueueBytesMax: 4 * MIB,
     },
     snapshots: SNAPSHOTS,

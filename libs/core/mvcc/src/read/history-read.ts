@@ -67,6 +67,7 @@ export class HistoryRead implements ActiveRead {
       (rows) => this.#add(rows),
       () => this.#previous(0, hi),
     );
+    if (this.#query.isUrgent === true) this.#scan.makeUrgent();
     this.#scan.step();
   }
 
@@ -138,7 +139,8 @@ export class HistoryRead implements ActiveRead {
       for (let i = 0; i < withPrevious.length; i++) {
         (withPrevious[i] as MutableEvent).prevKv = new Uint8Array(found[i] as Uint8Array);
       }
-      records.yieldTo(epoch, () => this.#previous(to, next));
+      if (this.#query.isUrgent === true) this.#previous(to, next);
+      else records.yieldTo(epoch, () => this.#previous(to, next));
     });
   }
 }

@@ -15,6 +15,8 @@ import { FIRST_PAGE_ROWS, nextPageRows } from './page-size.js';
 const PAGE_BYTES = 1024 * 1024;
 /** Larger pages were measured to be no faster, and overshoot when large rows follow small ones. */
 const PAGE_ROWS_MAX = 128;
+/** Each page waits for several event-loop iterations, which are long on an overloaded member. */
+const URGENT_PAGE_FACTOR = 4;
 
 export class RevisionScan {
   readonly #state: StoreState;
@@ -27,6 +29,7 @@ export class RevisionScan {
   #sub: number;
   #rowsMax: number;
   #stopped = false;
+  #isUrgent = false;
 
   /** Scans from (lo, sub) to the start of `hi`. Calls `page` for each page and then `end` once. */
   constructor(
@@ -45,6 +48,13 @@ export class RevisionScan {
     this.#end = end;
     this.#epoch = state.records.epoch;
     this.#rowsMax = Math.min(FIRST_PAGE_ROWS, state.options.rangeSliceRows);
+  }
+
+  /** See `HistoryQuery.isUrgent`. Call it before the first `step`. */
+  makeUrgent(): void {
+    const { records, options } = this.#state;
+    this.#isUrgent = true;
+    this.#rowsMax = Math.min(records.sliceRows, PAGE_ROWS_MAX, options.rangeSliceRows);
   }
 
   /** Call from `page` to stop the scan. `end` is not called. */
@@ -76,11 +86,13 @@ export class RevisionScan {
       } else {
         this.#next = rowMain(last.key);
         this.#sub = rowSub(last.key) + 1;
-        const rowsMax = Math.min(PAGE_ROWS_MAX, this.#state.options.rangeSliceRows);
-        this.#rowsMax = nextPageRows(rows, PAGE_BYTES, rowsMax);
+        const factor = this.#isUrgent ? URGENT_PAGE_FACTOR : 1;
+        const rowsMax = Math.min(factor * PAGE_ROWS_MAX, this.#state.options.rangeSliceRows);
+        this.#rowsMax = nextPageRows(rows, factor * PAGE_BYTES, rowsMax);
       }
       this.#page(rows);
-      this.#later();
+      if (this.#isUrgent && !this.#stopped) this.step();
+      else this.#later();
     });
   }
 
