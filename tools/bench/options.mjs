@@ -19,7 +19,7 @@ Commands:
   report                    Compare with etcd and update docs/reference/benchmarks.md
   kubernetes                Measure the Kubernetes workload; see kubernetes --help
   soak                      Run three members under that workload with faults; see soak --help
-  isolation                 Measure one client while another overloads the cluster; see isolation --help
+  isolation                 Measure one client while another floods; see isolation --help
 
 Flags for report:
   --peer FILE               Also measure this etcd, in addition to the one on PATH

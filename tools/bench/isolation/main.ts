@@ -17,13 +17,14 @@ const MEMBERS_MAX = 7;
 
 const USAGE = `Usage: npm run bench -- isolation [FLAGS]
 
-Each scenario starts a cluster, and measures a client that writes 500 times per second and renews leases.
+Each scenario starts a cluster, and measures a client that writes 500 times per second and renews
+leases.
 
   --only A,B            Scenarios to run (all)
   --peer FILE           Also measure this etcd
   --members N           Cluster size (3). The slow disk scenarios need at least 3.
-  --gateway             Connect to Conclave through a gateway. Without this flag and --only, the slow
-                        disk scenarios run both directly and through a gateway.
+  --gateway             Connect to Conclave through a gateway. Without this flag and --only, the
+                        slow disk scenarios run both directly and through a gateway.
   --rounds N            Number of rounds (1)
   --seconds S           Duration of a continuous load (8)
   --scale F             Multiplies the number of keys, revisions and leases (1)

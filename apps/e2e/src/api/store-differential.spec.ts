@@ -22,7 +22,7 @@ import {
   WatchRequest,
   WatchResponse,
 } from '@conclave/wire';
-import type { MvccErrorCode, WriteRequest } from '@conclave/mvcc';
+import type { MvccErrorCode, ReadErrorCode, WriteRequest } from '@conclave/mvcc';
 import {
   RandomRequests,
   isReadTxn,
@@ -72,7 +72,7 @@ function split(response: Uint8Array): { revision: number; body: Uint8Array } {
   return { revision: header.revision, body: response.subarray(2 + length) };
 }
 
-type Ours = { ok: true; revision: number; body: Uint8Array } | { ok: false; code: MvccErrorCode };
+type Ours = { ok: true; revision: number; body: Uint8Array } | { ok: false; code: ReadErrorCode };
 
 const text = (value: unknown): string =>
   JSON.stringify(value, (_, v: unknown) =>
@@ -198,7 +198,7 @@ class Differential {
   #same(what: string, request: unknown, ours: Ours, theirs: RawResult): void {
     const mine = ours.ok
       ? `revision ${ours.revision} ${toHex(ours.body)}`
-      : `error ${TEXTS[ours.code]}`;
+      : `error ${TEXTS[ours.code as MvccErrorCode] ?? ours.code}`;
     let real = '';
     if (theirs.ok) {
       const { revision, body } = split(theirs.body);

@@ -80,6 +80,8 @@ export class StoreHarness {
       for (; !store.continueStaging(ready); wait()) betweenSlices();
     } else if (!store.prefetch(request, ready)) wait();
     const result = store.write(request, exists);
+    if (!result.ok && result.code === 'quota-exceeded')
+      throw new Error('the harness sets no quota');
     if (result.ok) for (const { key, from, to } of result.leaseMoves) this.#move(key, from, to);
     return result;
   }

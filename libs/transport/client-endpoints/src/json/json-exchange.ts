@@ -5,8 +5,9 @@
  * - `open`: the handler is running.
  * - `ended`: the response is final, and further input is ignored.
  *
- * A unary response is one JSON body, which is converted at the client's speed if it is large. A stream has one line per message, and its headers are sent
- * with the first. As in gRPC, `send` returns false above `callCreditBytes`.
+ * A unary response is one JSON body, which is converted at the client's speed if it is large. A
+ * stream has one line per message, and its headers are sent with the first. As in gRPC, `send`
+ * returns false above `callCreditBytes`.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
