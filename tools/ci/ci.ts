@@ -14,7 +14,8 @@ const pipeline = new Pipeline(ROOT, ['--skip-nx-cache']);
 pipeline.step('install Debian packages', installDebianPackages);
 pipeline.step('install conda-forge packages', installCondaPackages);
 pipeline.checkAndTest();
-for (const configuration of ['level-1', 'level-2', 'crash-points', 'determinism']) {
+const SIMULATIONS = ['level-1', 'level-2', 'crash-points', 'regressions', 'fuzz', 'determinism'];
+for (const configuration of SIMULATIONS) {
   pipeline.nx(`simulation: ${configuration}`, 'run', `conclave:simulate:${configuration}`);
 }
 pipeline.tests('end-to-end tests', 'e2e');

@@ -1,12 +1,15 @@
-/** Replays saved scenarios that once failed. */
+/** Replays saved scenarios that once failed. Level 2 is slow, and runs only with `ALL=1`, as in CI. */
 import fs from 'node:fs';
 import path from 'node:path';
 import * as cluster from './cluster/index.js';
 import * as consensus from './consensus/index.js';
 
 const DIRECTORY = path.join(__dirname, '../testdata/regressions');
+const NAMES = fs
+  .readdirSync(DIRECTORY)
+  .filter((name) => process.env['ALL'] !== undefined || !name.startsWith('l2-'));
 
-test.each(fs.readdirSync(DIRECTORY).sort())(
+test.each(NAMES.sort())(
   '%s passes',
   (name) => {
     const scenario = JSON.parse(fs.readFileSync(path.join(DIRECTORY, name), 'utf8'));
@@ -14,5 +17,5 @@ test.each(fs.readdirSync(DIRECTORY).sort())(
     const { exitCode, message } = runScenario(scenario);
     expect({ exitCode, message }).toEqual({ exitCode: 0, message: '' });
   },
-  60_000,
+  180_000,
 );

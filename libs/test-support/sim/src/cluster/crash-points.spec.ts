@@ -4,8 +4,8 @@
  * halfway or completely. The victim must restart, keep all acknowledged writes and converge with
  * the other members.
  *
- * By default, three evenly spaced operations are tested, each with one of these outcomes. `POINTS=N`
- * tests N operations with all outcomes, as CI does, and `ALL=1` tests every operation.
+ * By default, one operation is tested with one of these outcomes. `POINTS=N` tests N evenly spaced
+ * operations with all outcomes, as CI does, and `ALL=1` tests every operation.
  */
 import type { CrashFate } from '@conclave/testkit';
 import type { SimMember } from './processes/member.js';
@@ -13,7 +13,7 @@ import { ScriptedCluster } from './testing/scripted-cluster.js';
 
 const FATES: readonly CrashFate[] = ['none', 'half', 'all'];
 const POINTS = process.env['ALL'] === undefined ? process.env['POINTS'] : 'Infinity';
-const POINTS_MAX = Number(POINTS ?? FATES.length);
+const POINTS_MAX = Number(POINTS ?? 1);
 const FATES_PER_POINT = POINTS === undefined ? 1 : FATES.length;
 const SEED = Number(process.env['SEED'] ?? 7);
 const DOWN_MS = 120;

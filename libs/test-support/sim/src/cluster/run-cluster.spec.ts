@@ -3,7 +3,7 @@ import { runScenario } from './run-cluster.js';
 import { drawScenario } from './scenario.js';
 
 const FIRST = Number(process.env['SEED'] ?? 1);
-const SEEDS = Number(process.env['SEEDS'] ?? 8);
+const SEEDS = Number(process.env['SEEDS'] ?? 4);
 const SHORT_MS = 2_000;
 
 function run(seed: number, durationMsMax: number, trace?: (line: string) => void): Outcome {

@@ -215,7 +215,7 @@ test('corrupted input never throws or leaks a call', () => {
   const random = seeded();
   const bases = conversations();
   const buffers = createSharedBuffers();
-  const inputs = Number(process.env['FUZZ_INPUTS'] ?? 20_000);
+  const inputs = Number(process.env['FUZZ_INPUTS'] ?? 4_000);
   let done = 0;
   let ended = 0;
   for (; done < inputs; done++) {
