@@ -75,8 +75,8 @@ export const CLUSTER = [
       ),
       patch(
         'libs/server/replica/src/apply/state-writer.ts',
-        'this.#notifyIdle();\n    });\n  }\n\n  /** Starts a batch or',
-        'this.#notifyIdle();\n    }));\n  }\n\n  /** Starts a batch or',
+        'this.#notifyIdle();\n    });\n  }\n\n  /** Calls `done` when the batch',
+        'this.#notifyIdle();\n    }));\n  }\n\n  /** Calls `done` when the batch',
       ),
     ],
   },
