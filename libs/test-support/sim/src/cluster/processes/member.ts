@@ -285,7 +285,9 @@ export class SimMember {
     const { segmentBytes: logSegmentBytes, compactionBatchRows, cacheBytesMax } = shape;
     // Small steps of compaction go with small slices of writes, so most transactions are staged.
     const writeSliceKeys = Math.ceil(compactionBatchRows / 3);
-    const store = { compactionBatchRows, cacheBytesMax, writeSliceKeys, smallIndexKeys: 3 };
+    // Simulated responses are small, so only scenarios with a small cache stream them.
+    const sizes = { writeSliceKeys, streamedBytesMin: cacheBytesMax / 16, smallIndexKeys: 3 };
+    const store = { compactionBatchRows, cacheBytesMax, ...sizes };
     openMember(
       this.disk.home,
       bootstrap,
