@@ -16,6 +16,7 @@ import {
   putEncoder,
   rangeEndOf,
 } from './requests.js';
+import { LEAD_IN_MS } from './steady-client.js';
 
 export interface AggressorOptions {
   readonly port: number;
@@ -155,7 +156,7 @@ async function expiry({ port, scale }: AggressorOptions) {
   await sleep(spareMs);
   const lockDueMs = performance.now() + lockTtlMs;
   await putWithLease(keyOf(LOCK_PREFIX, 0), EXPIRY.lockTtlSeconds);
-  await sleep(lastDueMs - 1_000 - performance.now());
+  await sleep(lastDueMs - 1_000 - LEAD_IN_MS - performance.now());
   const secondsUntilEmpty = async (prefix: string, sinceMs: number): Promise<number | null> => {
     const isEmpty = async () => (await countKeys(channel, prefix).catch(() => null)) === 0;
     const isDone = await waitUntil(isEmpty, EXPIRY.timeoutMs, EXPIRY.pollMs);

@@ -1,4 +1,5 @@
 /** The well-behaved client. It writes in an open loop, renews leases and never retries. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Histogram } from '../histogram.cjs';
 import type { Channel } from '../kubernetes/channel.js';
 import { messageOf, waitUntil } from '../kubernetes/polling.js';
@@ -6,6 +7,8 @@ import { PUT } from '../workload.cjs';
 import { DISCARD, grantLease, putEncoder, renewLease, revokeLease } from './requests.js';
 
 export const WRITE_INTERVAL_MS = 2;
+/** The client is already writing for this long when a disturbance begins. */
+export const LEAD_IN_MS = 1_000;
 const VALUE_BYTES = 256;
 const KEYS = 1_000;
 const LEASES = 10;
@@ -28,20 +31,26 @@ export function p99Of(latencies: readonly number[]): number {
   return histogram.quantile(0.99);
 }
 
-/** Runs the client until `during` settles. */
+/**
+ * Runs the client until `during` settles. It starts `leadInMs` earlier, and the latencies of that time
+ * are not reported.
+ */
 export async function observe(
   channels: readonly Channel[],
+  leadInMs: number,
   during: () => Promise<unknown>,
 ): Promise<Observation> {
   const grants = Array.from({ length: LEASES }, () => grantLease(channels[0]!, LEASE_TTL_SECONDS));
   const client = new SteadyClient(channels, await Promise.all(grants));
   const timer = setInterval(() => client.sendDue(), 1);
   try {
+    await sleep(leadInMs);
     await during();
   } finally {
     clearInterval(timer);
   }
-  return client.finish();
+  const seen = await client.finish();
+  return { ...seen, latencies: seen.latencies.slice(leadInMs / WRITE_INTERVAL_MS) };
 }
 
 class SteadyClient {

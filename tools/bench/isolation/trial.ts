@@ -12,7 +12,7 @@ import { residentMib } from '../resource-usage.mjs';
 import type { AggressorOptions } from './aggressors.js';
 import { type Cause, MEMORY_MIB_MAX, TRIAL_MS_MAX } from './scenarios.js';
 import { SLOW_DISK_MS, recoverySeconds, slowDown, withDiskShim } from './slow-disk.js';
-import { observe, p99Of } from './steady-client.js';
+import { LEAD_IN_MS, observe, p99Of } from './steady-client.js';
 
 export interface TrialOptions extends Omit<AggressorOptions, 'port'> {
   readonly members: number;
@@ -21,7 +21,7 @@ export interface TrialOptions extends Omit<AggressorOptions, 'port'> {
 }
 
 const WATCHDOG_MS = 100;
-const WARM_UP_MS = 2_000;
+const WARM_UP_MS = 5_000;
 const QUIET_MS = 3_000;
 
 export class Trial {
@@ -74,13 +74,13 @@ export class Trial {
 
   async #measure(): Promise<Figures> {
     await this.#start();
-    await observe(this.#channels, () => sleep(WARM_UP_MS));
-    const quietP99Ms = p99Of((await observe(this.#channels, () => sleep(QUIET_MS))).latencies);
+    const quiet = await observe(this.#channels, WARM_UP_MS, () => sleep(QUIET_MS));
+    const quietP99Ms = p99Of(quiet.latencies);
     const disturb = await this.#prepare();
     const { term } = await this.#leadership();
     this.#peakMib = 0;
     let figures: Figures = {};
-    const seen = await observe(this.#channels, async () => (figures = await disturb()));
+    const seen = await observe(this.#channels, LEAD_IN_MS, async () => (figures = await disturb()));
     if (seen.errors > 0) this.#options.log(`last error: ${seen.lastError}`);
     if ('slowDisk' in this.#cause) {
       figures.recoverySeconds = recoverySeconds(seen.latencies, quietP99Ms);
