@@ -22,6 +22,7 @@ test.each([
   ['--keys 1', 'expected one PREFIX argument, got 0'],
   ['a/ 4MiB', 'expected one PREFIX argument, got 2'],
   ['', 'PREFIX must not be empty'],
+  ['x'.repeat(257), 'PREFIX must be at most 256 bytes, got 257'],
   ['a/ --bytes 4MB', '--bytes must be a size such as'],
   ['a/ --bytes=', 'got ""'],
   ['a/ --keys 0', '--keys must be a positive integer, or none to remove the limit, got "0"'],

@@ -1,6 +1,6 @@
 /** Parses the arguments of the quota subcommands. Throws a `UsageError` if they are invalid. */
 import { parseBytes } from '@conclave/process';
-import { QuotaPriority, type QuotaSetRequest } from '@conclave/wire';
+import { QUOTA_PREFIX_BYTES_MAX, QuotaPriority, type QuotaSetRequest } from '@conclave/wire';
 import { argumentBytes } from '../flags/argument-bytes.js';
 import type { Flags } from '../flags/parse-flags.js';
 import { UsageError } from '../subcommand/errors.js';
@@ -20,6 +20,11 @@ export function readPrefix({ words }: Flags): Uint8Array {
   if (prefix.length === 0) {
     throw new UsageError(
       'PREFIX must not be empty; --quota-backend-bytes limits the whole database',
+    );
+  }
+  if (prefix.length > QUOTA_PREFIX_BYTES_MAX) {
+    throw new UsageError(
+      `PREFIX must be at most ${QUOTA_PREFIX_BYTES_MAX} bytes, got ${prefix.length}`,
     );
   }
   return prefix;

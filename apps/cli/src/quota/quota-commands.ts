@@ -58,7 +58,12 @@ async function listQuotas({ flags, endpoints, format, out, err }: NativeContext)
 
 async function removeQuota({ flags, endpoints, isJson, out }: NativeContext): Promise<void> {
   const prefix = readPrefix(flags);
-  await endpoints.request(QuotaService.remove, { prefix }).catch(explainUnimplemented);
+  await endpoints.request(QuotaService.remove, { prefix }).catch((error: unknown) => {
+    if (!(error instanceof ClientError) || error.code !== 'not-found') explainUnimplemented(error);
+    throw new Error(
+      `no quota is set for prefix "${escapeBytes(prefix)}"; run "conclavectl quota list" to see the exact prefixes`,
+    );
+  });
   const text = `Quota for prefix "${escapeBytes(prefix)}" removed`;
   out.print(isJson ? safeJson(bytesFields('prefix', prefix)) : text);
 }

@@ -58,7 +58,11 @@ test('the commands of the guide print the documented output', async () => {
     const { stdout, stderr } = await ctl(command.replace('conclavectl ', ''), memberUrl);
     expect({ command, output: (stdout + stderr).trim() }).toEqual({ command, output });
   }
-  expect(await ctl('quota remove jobs/')).toMatchObject({ code: 1, stdout: '' });
+  expect(await ctl('quota remove jobs/')).toMatchObject({
+    code: 1,
+    stdout: '',
+    stderr: expect.stringContaining('no quota is set for prefix "jobs/"'),
+  });
   expect(await ctl('quota list')).toEqual({ code: 0, stdout: '', stderr: 'No quotas are set\n' });
 });
 

@@ -9,6 +9,7 @@ import {
   mergeQuotas,
   meterState,
   meterText,
+  priorityName,
 } from './prefix-quotas.js';
 import { plural } from './wording.js';
 
@@ -87,7 +88,7 @@ function checkHistory(
       code: 'prefix-history',
       what: `the history of ${nameOf(quota)} uses ${formatBytes(quota.historyBytes)} of the ${formatBytes(storageQuota)} storage quota`,
       why: 'byte limits exclude history, so this prefix can exhaust the storage quota of the whole cluster',
-      cure: `${compaction}; to prevent a recurrence, compact more often or restrict the prefix: conclavectl quota set ${argumentOf(quota)} --writes-per-second N --priority low`,
+      cure: `${compaction}; to prevent a recurrence, compact more often or restrict the prefix: conclavectl quota set ${argumentOf(quota)} --writes-per-second N${priorityName(quota.limits.priority) === 'low' ? '' : ' --priority low'}`,
     }));
 }
 

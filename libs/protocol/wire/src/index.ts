@@ -128,5 +128,5 @@ export {
   type RaftMessage,
   type SnapshotMeta,
 } from './raft/message.js';
-export { QuotaError } from './quota-errors.js';
+export { QUOTA_PREFIX_BYTES_MAX, QuotaError } from './quota-constants.js';
 export { EtcdError } from './etcd-errors.js';

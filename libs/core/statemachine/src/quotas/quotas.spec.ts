@@ -1,11 +1,16 @@
 import { encodeUtf8, fromByteString, toByteString, toHex } from '@conclave/base';
-import { QuotaPriority, QuotaSetResponse, QuotaViolation } from '@conclave/wire';
+import {
+  QUOTA_PREFIX_BYTES_MAX,
+  QuotaPriority,
+  QuotaSetResponse,
+  QuotaViolation,
+} from '@conclave/wire';
 import { CONCLAVE_ROWS, survivesRestore } from '../index.js';
 import { RowKind } from '../persistence/rows.js';
 import { LogWriter, Member, type MemberSettings } from '../testing/member.js';
 import { removeQuota, setQuota, withQuotas } from '../testing/quota-entries.js';
 import type { Applied } from '../types.js';
-import { QUOTAS_MAX, QUOTA_PREFIX_BYTES_MAX } from './quotas.js';
+import { QUOTAS_MAX } from './quotas.js';
 
 function start(settings: MemberSettings = {}): { member: Member; log: LogWriter } {
   const member = new Member(settings);

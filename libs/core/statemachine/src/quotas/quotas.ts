@@ -12,12 +12,16 @@ import {
   toByteString,
 } from '@conclave/base';
 import { type PrefixUsage, type UsageTracker, keyRangeOf } from '@conclave/mvcc';
-import { QuotaLimits, QuotaPriority, type QuotaSetRequest } from '@conclave/wire';
+import {
+  QUOTA_PREFIX_BYTES_MAX,
+  QuotaLimits,
+  QuotaPriority,
+  type QuotaSetRequest,
+} from '@conclave/wire';
 import { RowKind } from '../persistence/rows.js';
 
-/** These limits affect apply results, so changing them requires a new feature number. */
+/** This limit affects apply results, so changing it requires a new feature number. */
 export const QUOTAS_MAX = 256;
-export const QUOTA_PREFIX_BYTES_MAX = 256;
 
 /** The fractions of the backend quota at which puts of these priorities stop. */
 const LOW_SPACE_SHARE = 0.8;

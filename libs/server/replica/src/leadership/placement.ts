@@ -82,10 +82,15 @@ export class LeaderPlacement {
 
   /** Transfers leadership on an operator's request, and suspends priorities for a while. */
   moveLeader(to: bigint, timeoutMs: number, done: ReplicaDone): void {
-    const { replica, transfer } = this.#parts;
-    const endMs = replica.nowMs + (this.#options.manualLeaderHoldMs ?? MANUAL_HOLD_MS);
-    const hold = { to, term: replica.term, endMs };
-    if (transfer.transferTo(to, 'requested', timeoutMs, done)) this.#hold = hold;
+    const { replica, transfer, probe } = this.#parts;
+    const holdMs = this.#options.manualLeaderHoldMs ?? MANUAL_HOLD_MS;
+    const hold = { to, term: replica.term, endMs: replica.nowMs + holdMs };
+    if (!transfer.transferTo(to, 'requested', timeoutMs, done)) return;
+    this.#hold = hold;
+    probe.log('info', 'leader priorities are suspended after a requested transfer', {
+      to: hexId(to),
+      duration: `${holdMs / 1_000}s`,
+    });
   }
 
   /** Stops being a candidate, and transfers leadership if this member has it. */
