@@ -64,6 +64,12 @@ function settle(node: Node, isSorted: boolean): void {
   if (!isSorted) node.nodes.sort((a, b) => ((a.key ?? '') < (b.key ?? '') ? -1 : 1));
 }
 
+/** etcd uses the first value of a repeated parameter, and parses it with Go's `ParseBool`. */
+function requestsSorting(path: string): boolean {
+  const query = new URLSearchParams(path.slice(path.indexOf('?') + 1));
+  return /^(1|t|true)$/i.test(query.get('sorted') ?? '');
+}
+
 /** The same wait request on every target. */
 export class V2Wait {
   readonly request: HttpRequestSpec;
@@ -160,7 +166,7 @@ export class V2Targets {
   /** Fails unless all targets return the same response, and returns etcd's. */
   async expectSame(request: HttpRequestSpec, note: string): Promise<HttpResult> {
     const answers = await this.sendToAll(request);
-    const isSorted = /[?&]sorted=(true|1|T)\b/.test(request.path);
+    const isSorted = requestsSorting(request.path);
     const etcd = this.targets.all.findIndex((target) => target.name === 'etcd');
     const theirs = answers[etcd] as HttpResult;
     const wanted = comparable(theirs, isSorted);
