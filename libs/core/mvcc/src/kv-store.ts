@@ -38,7 +38,8 @@ import type { TreeLevel } from './browse/outline.js';
 import { Overlay } from './records/overlay.js';
 import { prefetchRecords, readRecordsAhead } from './write/prefetch.js';
 import { isPlainGet, planRange } from './read/range-plan.js';
-import { RangeRead, rangeFromMemory } from './read/range-read.js';
+import { PointRead, isPointRead } from './read/point-read.js';
+import { RangeRead } from './read/range-read.js';
 import type { ActiveRead } from './read/active-reads.js';
 import { RecordRead } from './read/record-read.js';
 import { ReadTxn } from './read/read-txn.js';
@@ -260,7 +261,10 @@ export class KvStore implements MvccStore {
       return null;
     }
     this.#state.counts.ranges++;
-    if (plan.point && this.#loaded && rangeFromMemory(this.#state, plan, done)) return null;
+    if (this.#loaded && isPointRead(plan)) {
+      const point = new PointRead(this.#state, plan, done);
+      if (point.start(this.#state.options.streamedBytesMin)) return point.isPending ? point : null;
+    }
     const read = new RangeRead(this.#state, plan, done);
     read.acceptsStream = acceptsStream;
     this.#startRead(read);

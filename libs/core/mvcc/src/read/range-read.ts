@@ -1,6 +1,6 @@
 /** Serves a Range at one revision, which is fixed at the start. */
-import { EMPTY_BYTES, type Revision, type StreamedMessage } from '@conclave/base';
-import { rangeBody, rangeEnd, rangeStart } from '../encoding/response.js';
+import type { Revision, StreamedMessage } from '@conclave/base';
+import { rangeEnd, rangeStart } from '../encoding/response.js';
 import type { StoreState } from '../state.js';
 import type { MvccErrorCode, RangeResult, ReadErrorCode } from '../types.js';
 import type { BodyPart } from './body-producer.js';
@@ -13,39 +13,6 @@ export function readRevision(state: StoreState, requested: Revision): Revision |
   if (requested > state.revision) return 'future-revision';
   const revision = requested <= 0 ? state.revision : requested;
   return revision < state.compactRevision ? 'compacted' : revision;
-}
-
-/** Serves a single key that is missing, or small and in memory. Returns false otherwise. */
-export function rangeFromMemory(
-  state: StoreState,
-  plan: RangePlan,
-  done: (result: RangeResult) => void,
-): boolean {
-  const { request } = plan;
-  if (plan.filtered || plan.glob !== null) return false;
-  if (request.keysOnly || plan.range === null) return false;
-  const revision = readRevision(state, request.revision);
-  if (typeof revision === 'string') {
-    done({ ok: false, code: revision });
-    return true;
-  }
-  const history = state.index.get(plan.range.key);
-  const at = history === undefined ? -1 : history.aliveAt(revision);
-  if (history === undefined || at < 0) {
-    done({ ok: true, revision: state.revision, body: EMPTY_BYTES, count: 0 });
-    return true;
-  }
-  const kvs: Uint8Array[] = [];
-  if (!request.countOnly) {
-    if (history.sizeAt(at) >= state.options.streamedBytesMin) return false;
-    const record = state.records.peek(history.mainAt(at), history.subAt(at));
-    if (record === null) return false;
-    kvs.push(record);
-  }
-  const body = rangeBody(state.bodies, 0, kvs, false, 1);
-  if (revision === state.revision && !request.countOnly) state.responseCache.set(request.key, body);
-  done({ ok: true, revision: state.revision, body, count: 1 });
-  return true;
 }
 
 export class RangeRead extends ResponseRead {
