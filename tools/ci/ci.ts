@@ -1,11 +1,11 @@
 /** `.ci/run`: everything in `npm test`, simulations with new seeds, and the end-to-end tests. */
-import { randomInt } from 'node:crypto';
 import { ROOT } from '../workspace/files.js';
 import { Pipeline } from './pipeline.js';
 import { installCondaPackages, installDebianPackages } from './prerequisites.js';
+import { sourceSeed } from './source-seed.js';
 
 // Random tests use this seed. To repeat one of them, pass the value as SEED.
-const seed = String(randomInt(1, 1_000_000));
+const seed = process.env['FRESH_SEED'] ?? String(sourceSeed(ROOT));
 console.log(`FRESH_SEED=${seed}`);
 Object.assign(process.env, { CI: 'true', FRESH_SEED: seed, REQUIRE_PREREQUISITES: '1' });
 

@@ -1,5 +1,5 @@
 // The simulator's command line. See docs/internals/testing.md.
-import { spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import fs from 'node:fs';
 import { createRequire } from 'node:module';
 import os from 'node:os';
@@ -22,7 +22,7 @@ Runs a range of seeds, or one scenario. Exits with code 0 only if all of them pa
 A range of seeds:
   --seeds N             Number of seeds (100)
   --from N              First seed (1)
-  --fresh               Derive the first seed from the current commit
+  --fresh               Start from a random seed, or derive it from FRESH_SEED
   --workers N           Number of seeds that run in parallel (2)
   --coverage            Report the events that occurred and the lines that never ran
 
@@ -164,11 +164,7 @@ async function runRange() {
  * hand-picked seeds.
  */
 function freshBase() {
-  const run = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' });
-  const commit = run.status === 0 ? run.stdout.trim() : '';
-  const base = /^[0-9a-f]{40}$/.test(commit)
-    ? 1_000_000 + Number.parseInt(commit.slice(0, 7), 16)
-    : 1_000_000 + Math.floor(Date.now() / 1000);
+  const base = 1_000_000 + 1_000 * Number(process.env.FRESH_SEED ?? randomInt(1_000_000));
   console.log(`fresh seeds: --from ${base} --seeds ${values.seeds}`);
   return base;
 }
