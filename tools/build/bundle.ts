@@ -11,7 +11,7 @@ import * as path from 'node:path';
 import { parseArgs } from 'node:util';
 import { ROOT, readText, writeAtomically } from '../workspace/files.js';
 import { bundleConsole } from './console-bundle.js';
-import { type BuildVariant, bundleForNode } from './node-bundle.js';
+import { type BuildVariant, S3_CLIENT_BUNDLE, bundleForNode } from './node-bundle.js';
 import { thirdPartyNotices } from './notices.js';
 
 const DIST = path.join(ROOT, 'dist');
@@ -60,6 +60,11 @@ function bundleLocalClient(variant: BuildVariant): Promise<string[]> {
   return bundleForNode(entry, path.join(DIST, 'client/index.js'), variant);
 }
 
+function bundleS3Client(variant: BuildVariant): Promise<string[]> {
+  const entry = path.join(ROOT, 'libs/ops/backup/src/store/s3-client.ts');
+  return bundleForNode(entry, path.join(DIST, S3_CLIENT_BUNDLE), variant);
+}
+
 async function main(): Promise<void> {
   const variant = readVariant();
   if (nameSuffix(variant) !== '') {
@@ -70,6 +75,7 @@ async function main(): Promise<void> {
   const inputs = await Promise.all([
     ...fs.readdirSync(path.join(ROOT, 'apps')).map((app) => bundleApp(app, variant)),
     bundleLocalClient(variant),
+    bundleS3Client(variant),
     bundleConsole(ROOT, DIST),
   ]);
   writeAtomically(

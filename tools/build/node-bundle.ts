@@ -31,6 +31,19 @@ const INLINE_ROCKSDB: Plugin = {
   },
 };
 
+/** AWS's SDK is a separate bundle, which a program reads only if it uses an `s3://` URL. */
+export const S3_CLIENT_BUNDLE = 's3-client.program.js';
+
+const EXTERNAL_S3_CLIENT: Plugin = {
+  name: 'external-s3-client',
+  setup({ onResolve }) {
+    onResolve({ filter: /^\.\/s3-client\.js$/ }, () => ({
+      path: `./${S3_CLIENT_BUNDLE}`,
+      external: true,
+    }));
+  },
+};
+
 /** Many processes never use these modules, and most `conclavectl` commands use none of them. */
 const LAZY_MODULES = /^(node:(child_process|crypto|(dns|fs|inspector)\/promises|tls)|yaml)$/;
 
@@ -84,13 +97,18 @@ export async function bundleForNode(
     // A script that is loaded from a code cache cannot use `import()`.
     supported: { 'dynamic-import': false },
     conditions: ['@conclave/source'],
+    // With the SDK's ES modules, esbuild drops the unused S3 commands.
+    ...(path.basename(outFile) === S3_CLIENT_BUNDLE && {
+      conditions: ['module'],
+      mainFields: ['module', 'main'],
+    }),
     define: {
       CONCLAVE_FAILPOINTS: String(variant.failpoints),
       CONCLAVE_FEATURE_MAX: String(variant.featureMax),
       CONCLAVE_TELEMETRY: String(variant.telemetry),
     },
     external: [...Object.keys(dependencies), 'bufferutil', 'utf-8-validate'],
-    plugins: [INLINE_ROCKSDB, LAZY_IMPORTS],
+    plugins: [INLINE_ROCKSDB, EXTERNAL_S3_CLIENT, LAZY_IMPORTS],
     logLevel: 'warning',
     // An inline source map would double the bytes that each start reads.
     sourcemap: 'external',

@@ -27,6 +27,7 @@ for (const file of fs.readdirSync(path.join(root, 'dist'))) {
   fs.chmodSync(path.join(dist, file), 0o755);
   fs.symlinkSync(`../dist/${file}`, path.join(bin, name));
 }
+fs.cpSync(path.join(root, 'dist/s3-client.program.js'), path.join(dist, 's3-client.program.js'));
 fs.cpSync(path.join(root, 'dist/console'), path.join(dist, 'console'), { recursive: true });
 for (const file of [
   'LICENSE',

@@ -1,0 +1,161 @@
+/**
+ * An object store in a directory, which several members may share through a network file system.
+ *
+ * An object is written and synced under `.tmp`, and then hard-linked to its name. Unlike a rename, a link
+ * fails if the name exists.
+ */
+import { randomUUID } from 'node:crypto';
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { makeDirectory, syncDirectory } from '../backup-writing.js';
+import {
+  type ListOptions,
+  type ObjectBody,
+  ObjectError,
+  type ObjectStore,
+  StoreError,
+  type StoredObject,
+  byName,
+} from './object-store.js';
+import type { FileLocation } from './store-url.js';
+import { withTimeout } from './with-timeout.js';
+
+const TEMPORARY = '.tmp';
+const READ_BYTES = 256 * 1024;
+const TIMEOUT_MS = 120_000;
+/** A temporary file that has not changed for this long was left by a crash. */
+const ABANDONED_MS = 3_600_000;
+
+/** Runs one file system operation with a timeout, and converts its error. */
+type Operation = <T>(run: () => Promise<T>) => Promise<T>;
+
+export class FileStore implements ObjectStore {
+  readonly url: string;
+  readonly #root: string;
+
+  constructor({ url, directory }: FileLocation) {
+    this.url = url;
+    this.#root = directory;
+  }
+
+  async create(name: string, body: ObjectBody, signal?: AbortSignal): Promise<boolean> {
+    const io = this.#operation('write', name, signal);
+    const temporary = path.join(this.#root, TEMPORARY, randomUUID());
+    await io(() => makeDirectories(path.dirname(temporary)));
+    // Only large objects leave enough behind to matter.
+    if (!(body instanceof Uint8Array)) await io(() => removeAbandoned(path.dirname(temporary)));
+    try {
+      const handle = await io(() => fs.promises.open(temporary, 'wx', 0o600));
+      try {
+        for await (const chunk of body instanceof Uint8Array ? [body] : body) {
+          await io(() => handle.writeFile(chunk));
+        }
+        await io(() => handle.sync());
+      } finally {
+        await this.#cleanUp(() => handle.close());
+      }
+      return await io(() => link(temporary, path.join(this.#root, name)));
+    } finally {
+      await this.#cleanUp(() => fs.promises.unlink(temporary));
+    }
+  }
+
+  async *read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array> {
+    const io = this.#operation('read', name, signal);
+    const handle = await io(() => ifExists(fs.promises.open(path.join(this.#root, name), 'r')));
+    if (handle === null) throw new ObjectError(name, 'missing');
+    try {
+      for (let left = (await io(() => handle.stat())).size; left > 0; ) {
+        const buffer = Buffer.allocUnsafe(Math.min(left, READ_BYTES));
+        const { bytesRead } = await io(() => handle.read(buffer, 0, buffer.length, null));
+        if (bytesRead === 0) return;
+        left -= bytesRead;
+        yield buffer.subarray(0, bytesRead);
+      }
+    } finally {
+      await this.#cleanUp(() => handle.close());
+    }
+  }
+
+  async list(prefix: string, { after = '', signal }: ListOptions = {}): Promise<StoredObject[]> {
+    const io = this.#operation('list', prefix, signal);
+    const objects: StoredObject[] = [];
+    const directories = [prefix.slice(0, prefix.lastIndexOf('/') + 1)];
+    for (const directory of directories) {
+      const at = path.join(this.#root, directory);
+      const entries = await io(() => ifExists(fs.promises.readdir(at, { withFileTypes: true })));
+      for (const entry of entries ?? []) {
+        const name = directory + entry.name;
+        if (entry.name.startsWith('.') || name === 'lost+found' || !name.startsWith(prefix)) continue;
+        if (entry.isDirectory()) directories.push(`${name}/`);
+        if (entry.isDirectory() || name <= after) continue;
+        const stat = await io(() => ifExists(fs.promises.stat(path.join(at, entry.name))));
+        if (stat !== null) objects.push({ name, bytes: stat.size, modifiedMs: stat.mtimeMs });
+      }
+    }
+    return objects.sort(byName);
+  }
+
+  async delete(name: string, signal?: AbortSignal): Promise<void> {
+    const io = this.#operation('delete', name, signal);
+    await io(() => ifExists(fs.promises.unlink(path.join(this.#root, name))));
+    // This stops at the first directory that is not empty.
+    await this.#cleanUp(async () => {
+      for (let at = path.dirname(name); at !== '.'; at = path.dirname(at)) {
+        await fs.promises.rmdir(path.join(this.#root, at));
+      }
+    });
+  }
+
+  close(): void {}
+
+  #operation(action: string, name: string, signal: AbortSignal | undefined): Operation {
+    return (run) =>
+      withTimeout(TIMEOUT_MS, signal, run).catch((error: unknown) => {
+        signal?.throwIfAborted();
+        throw new StoreError(action, `${this.url}/${name}`, (error as Error).message, error);
+      });
+  }
+
+  #cleanUp(run: () => Promise<void>): Promise<void> {
+    return withTimeout(TIMEOUT_MS, undefined, run).catch(() => undefined);
+  }
+}
+
+async function link(temporary: string, target: string): Promise<boolean> {
+  await makeDirectories(path.dirname(target));
+  let isNew = true;
+  try {
+    await fs.promises.link(temporary, target);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    isNew = false;
+  }
+  // An existing name may come from an attempt that failed before this sync.
+  await syncDirectory(path.dirname(target));
+  return isNew;
+}
+
+async function makeDirectories(directory: string): Promise<void> {
+  if ((await ifExists(fs.promises.stat(directory))) !== null) return;
+  await makeDirectories(path.dirname(directory));
+  await makeDirectory(directory);
+  await syncDirectory(path.dirname(directory));
+}
+
+async function removeAbandoned(directory: string): Promise<void> {
+  for (const name of await fs.promises.readdir(directory)) {
+    const file = path.join(directory, name);
+    const stat = await ifExists(fs.promises.stat(file));
+    if (stat !== null && Date.now() - stat.mtimeMs > ABANDONED_MS) {
+      await ifExists(fs.promises.unlink(file));
+    }
+  }
+}
+
+function ifExists<T>(operation: Promise<T>): Promise<T | null> {
+  return operation.catch((error: unknown) => {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    throw error;
+  });
+}

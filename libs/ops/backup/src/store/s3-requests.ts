@@ -1,0 +1,96 @@
+/** Sends S3 requests with timeouts and retries, and explains their errors. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { StoreError } from './object-store.js';
+import type * as Sdk from './s3-client.js';
+import type { S3Location } from './store-url.js';
+import { withTimeout } from './with-timeout.js';
+
+export const TIMEOUT_MS = 20_000;
+/** An upload gets additional time for its body, at this rate. */
+const UPLOAD_BYTES_PER_MS_MIN = 128;
+export const ATTEMPTS_MAX = 5;
+const FIRST_RETRY_MS = 200;
+
+const CHECK_CREDENTIALS = 'check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
+const ADVICE: Readonly<Record<string, string>> = {
+  AccessDenied: 'check the credentials and their permissions for the bucket',
+  CredentialsProviderError: 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or configure a role',
+  InvalidAccessKeyId: CHECK_CREDENTIALS,
+  NoSuchBucket: 'create the bucket or correct the URL',
+  SignatureDoesNotMatch: CHECK_CREDENTIALS,
+};
+
+export interface S3Request {
+  /** The verb and the object name for error messages. */
+  readonly action: string;
+  readonly name: string;
+  readonly signal?: AbortSignal | undefined;
+  readonly bodyBytes?: number;
+  readonly attempts?: number;
+}
+
+type Send<T> = (
+  client: Sdk.S3Client,
+  sdk: typeof Sdk,
+  options: { abortSignal: AbortSignal },
+) => Promise<T>;
+
+export class S3Requests {
+  readonly #url: string;
+  readonly #loaded: Promise<{ sdk: typeof Sdk; client: Sdk.S3Client }>;
+
+  /** Loading the SDK blocks the event loop briefly, so it starts here rather than in the first request. */
+  constructor(location: S3Location) {
+    this.#url = location.url;
+    this.#loaded = import('./s3-client.js').then(async (sdk) => ({
+      sdk,
+      client: await sdk.createClient(location),
+    }));
+    // Each request reports the failure.
+    this.#loaded.catch(() => undefined);
+  }
+
+  async send<T>(request: S3Request, send: Send<T>): Promise<T> {
+    const { signal, bodyBytes = 0, attempts = ATTEMPTS_MAX } = request;
+    const timeoutMs = TIMEOUT_MS + bodyBytes / UPLOAD_BYTES_PER_MS_MIN;
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await withTimeout(timeoutMs, signal, async (abortSignal) => {
+          const { sdk, client } = await this.#loaded;
+          return send(client, sdk, { abortSignal });
+        });
+      } catch (error) {
+        signal?.throwIfAborted();
+        if (attempt >= attempts || !isTransient(error)) throw this.error(request, error);
+        await sleep(FIRST_RETRY_MS * 2 ** (attempt - 1));
+      }
+    }
+  }
+
+  error({ action, name }: S3Request, cause: unknown): StoreError {
+    const { name: type, message, code } = cause as NodeJS.ErrnoException;
+    const status = statusOf(cause);
+    const text = message.split('\n')[0] || code || type;
+    const reason = status === undefined ? text : `${type} (HTTP ${status}): ${text}`;
+    const advice = ADVICE[type] === undefined ? '' : `; ${ADVICE[type]}`;
+    return new StoreError(action, `${this.#url}/${name}`, reason + advice, cause);
+  }
+
+  close(): void {
+    this.#loaded.then(({ client }) => client.destroy()).catch(() => undefined);
+  }
+}
+
+export function statusOf(error: unknown): number | undefined {
+  return (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode;
+}
+
+function isTransient(error: unknown): boolean {
+  const { name } = error as Error;
+  if (name === 'CredentialsProviderError') return false;
+  // After a skew error, the SDK corrects its clock.
+  if (name === 'RequestTimeout' || name === 'RequestTimeTooSkewed') return true;
+  const status = statusOf(error);
+  // A server can report an error in the body of a response with status 200.
+  return status === undefined || status >= 500 || [200, 408, 409, 429].includes(status);
+}

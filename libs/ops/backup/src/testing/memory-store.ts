@@ -1,0 +1,41 @@
+import {
+  type ListOptions,
+  type ObjectBody,
+  ObjectError,
+  type ObjectStore,
+  type StoredObject,
+  byName,
+} from '../store/object-store.js';
+
+/** An object store for unit tests, which may inspect and change `objects`. */
+export class MemoryStore implements ObjectStore {
+  readonly url = 'memory://test';
+  readonly objects = new Map<string, Uint8Array>();
+
+  async create(name: string, body: ObjectBody): Promise<boolean> {
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of body instanceof Uint8Array ? [body] : body) chunks.push(chunk);
+    if (this.objects.has(name)) return false;
+    this.objects.set(name, Buffer.concat(chunks));
+    return true;
+  }
+
+  async *read(name: string): AsyncIterable<Uint8Array> {
+    const bytes = this.objects.get(name);
+    if (bytes === undefined) throw new ObjectError(name, 'missing');
+    yield bytes;
+  }
+
+  async list(prefix: string, { after = '' }: ListOptions = {}): Promise<StoredObject[]> {
+    return [...this.objects]
+      .filter(([name]) => name.startsWith(prefix) && name > after)
+      .map(([name, { length }]) => ({ name, bytes: length, modifiedMs: 0 }))
+      .sort(byName);
+  }
+
+  async delete(name: string): Promise<void> {
+    this.objects.delete(name);
+  }
+
+  close(): void {}
+}
