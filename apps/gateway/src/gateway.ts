@@ -71,7 +71,7 @@ export class Gateway {
         ? null
         : new MemberFinder(client, {
             probe: telemetry,
-            found: (urls) => core.links.suggest(urls),
+            found: (urls, clusterId) => core.links.suggest(urls, clusterId),
             isLinked: () => core.links.size > 0,
           });
     this.#endpoints = new ClientEndpoints(

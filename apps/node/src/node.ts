@@ -1,6 +1,7 @@
 /** Starts and stops one member. The order of the steps is described in README.md. */
 import { type Tracer, hexId } from '@conclave/base';
 import type { ClientEndpoints } from '@conclave/client-endpoints';
+import type { MembershipPublisher } from '@conclave/discovery';
 import { Feed } from '@conclave/feed';
 import { CONCLAVE_VERSION, SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from '@conclave/process';
 import type { Replica } from '@conclave/replica';
@@ -10,6 +11,7 @@ import { type MemberParts, assembleMember } from './assemble-member.js';
 import { authPorts } from './auth/auth-ports.js';
 import { checkPortsFree, createClientEndpoints } from './client-server.js';
 import type { NodeConfig } from './config/node-config.js';
+import { startDiscoveryPublisher } from './bootstrap/discovery-publisher.js';
 import { checkInitialHash } from './bootstrap/initial-hash-check.js';
 import { type NodeContext, type NodeHooks, requestTimeoutMs } from './node-context.js';
 import { openMember } from './bootstrap/open-member.js';
@@ -30,6 +32,7 @@ export class ConclaveNode {
   readonly #clients: ClientEndpoints;
   readonly #peers: PeerServer;
   #feed: Feed | null = null;
+  #publisher: MembershipPublisher | null = null;
 
   private constructor(context: NodeContext) {
     this.#context = context;
@@ -94,6 +97,7 @@ export class ConclaveNode {
     // Scripts connect as soon as they see this line, so every listener must be bound first.
     telemetry.log('info', 'ready to serve client requests');
     this.#startFeed();
+    this.#publisher = startDiscoveryPublisher(config.bootstrap, member.replica, telemetry);
     if (opened.bootstrapped && config.allowsWelcome && process.stderr.isTTY) {
       setTimeout(() => this.#welcome(), WELCOME_MS).unref();
     }
@@ -133,6 +137,7 @@ export class ConclaveNode {
   async stop(): Promise<void> {
     const { member, network, heartbeat } = this.#parts;
     const { replica } = member;
+    this.#publisher?.close();
     const feedStopped = this.#feed?.stop();
     await new Promise<void>((resolve) => replica.handOver(LEADER_TRANSFER_MS, resolve));
     await feedStopped;

@@ -5,22 +5,34 @@
 import { Resolver, lookup } from 'node:dns/promises';
 import type { Probe } from '@conclave/base';
 import {
-  DEFAULT_V2_CLIENT,
   DiscoveryError,
   type SrvPorts,
   type TokenClient,
-  V2TokenClient,
-  V3TokenClient,
   joinCluster,
+  readToken,
   registrationOf,
   srvCluster,
+  tokenMembers,
 } from '@conclave/discovery';
-import { readDialSecrets } from '@conclave/process';
-import { Client } from '@conclave/sdk';
-import type { V3Discovery } from '../config/bootstrap-config.js';
+import { memberId } from '@conclave/storage';
 import { type InitialMember, parseInitialCluster } from '../config/initial-cluster.js';
 import type { NodeConfig } from '../config/node-config.js';
-import { memberId } from '@conclave/storage';
+import { tokenClient, usesToken } from './token-client.js';
+
+export interface DiscoveredCluster {
+  /**
+   * The initial cluster or, if `exists`, members that can be queried for the current membership. A
+   * member that was added but has never started has an empty name.
+   */
+  readonly members: readonly InitialMember[];
+  /**
+   * True if this member must not bootstrap: a leader has published to the token, or the initial
+   * cluster does not include this member. False is no proof that there is no cluster.
+   */
+  readonly exists: boolean;
+  /** The cluster ID that the leader published, or null. */
+  readonly clusterId: bigint | null;
+}
 
 const DNS: SrvPorts = {
   resolveSrv: async (name) => {
@@ -29,6 +41,8 @@ const DNS: SrvPorts = {
   },
   lookup: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
 };
+
+const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
 
 /**
  * Returns the initial members. Like etcd, it waits indefinitely while the discovery service is
@@ -39,45 +53,87 @@ export async function discoverInitialMembers(
   probe: Probe,
 ): Promise<readonly InitialMember[]> {
   const { bootstrap } = config;
+  if (bootstrap.type === 'srv') {
+    const { members, exists } = await discoverCluster(config, probe);
+    if (!exists) return members;
+    const text = `cannot find local etcd member "${config.name}" in SRV records`;
+    throw new Error(`error setting up initial cluster: ${text}`);
+  }
   // A token is only for a new cluster. A joining member can still find the cluster through DNS.
-  const usesToken = config.initialClusterState === 'new';
-  switch (bootstrap.type) {
-    case 'static':
-      return config.initialCluster;
-    case 'srv':
-      return discoverBySrv(config, bootstrap, probe);
-    case 'v2': {
-      if (!usesToken) return config.initialCluster;
-      const { url, proxy } = bootstrap;
-      return discoverByToken(
-        config,
-        new V2TokenClient({ ...DEFAULT_V2_CLIENT, url, proxy }),
-        probe,
-      );
+  if (!usesToken(bootstrap) || config.initialClusterState !== 'new') return config.initialCluster;
+  return withToken(tokenClient(bootstrap), config, probe, (client) =>
+    registerAndWait(client, config, probe),
+  );
+}
+
+/**
+ * For `--auto-join`. It waits like `discoverInitialMembers`, but a token that has already been used
+ * is not an error.
+ */
+export async function discoverCluster(
+  config: NodeConfig,
+  probe: Probe,
+): Promise<DiscoveredCluster> {
+  const { bootstrap } = config;
+  if (bootstrap.type === 'static') {
+    return { members: config.initialCluster, exists: false, clusterId: null };
+  }
+  if (bootstrap.type === 'srv') {
+    const members = await discoverBySrv(config, bootstrap, probe);
+    return { members, exists: !members.some(({ name }) => name === config.name), clusterId: null };
+  }
+  return withToken(tokenClient(bootstrap), config, probe, async (client) => {
+    let state = await readToken(client, { probe, sleep });
+    if (state.publication === null && state.members.length < state.size) {
+      try {
+        const members = await registerAndWait(client, config, probe);
+        return { members, exists: false, clusterId: null };
+      } catch (error) {
+        const code = error instanceof DiscoveryError ? error.code : null;
+        if (code !== 'full' && code !== 'duplicate-id') throw error;
+        state = await readToken(client, { probe, sleep });
+        if (state.publication === null && state.members.length < state.size) throw error;
+      }
     }
-    case 'v3':
-      if (!usesToken) return config.initialCluster;
-      return discoverByToken(config, v3Client(bootstrap), probe);
+    const { id, value } = ownRegistration(config);
+    const initial = state.members.slice(0, state.size);
+    if (state.publication === null && initial.some((m) => m.id === id && m.value === value)) {
+      const members = parseDiscoveredCluster(initial.map((m) => m.value).join(','));
+      return { members, exists: false, clusterId: null };
+    }
+    return { ...tokenMembers(state), exists: true };
+  });
+}
+
+/**
+ * Reads the membership that the leader published, in one attempt. Resolves to null if there is no
+ * token or no publication, or if the service is unavailable.
+ */
+export async function readPublishedCluster({
+  bootstrap,
+}: NodeConfig): Promise<DiscoveredCluster | null> {
+  if (!usesToken(bootstrap)) return null;
+  let client: TokenClient | null = null;
+  try {
+    client = tokenClient(bootstrap);
+    const state = await client.read();
+    return state.publication === null ? null : { ...tokenMembers(state), exists: true };
+  } catch {
+    return null;
+  } finally {
+    client?.close();
   }
 }
 
-async function discoverByToken(
-  config: NodeConfig,
+/** Closes `client` afterwards, and reports errors as etcd does. */
+async function withToken<T>(
   client: TokenClient,
+  config: NodeConfig,
   probe: Probe,
-): Promise<readonly InitialMember[]> {
-  const id = memberId(config.advertisePeerURLs, config.initialClusterToken).toString(16);
-  const value = registrationOf(config.name, config.advertisePeerURLs);
-  probe.log('info', 'bootstrapping through discovery', {
-    'discovery-token': config.initialClusterToken,
-    'local-member-id': id,
-  });
-  const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
+  use: (client: TokenClient) => Promise<T>,
+): Promise<T> {
   try {
-    const text = await joinCluster(client, { id, value }, { probe, sleep });
-    const members = parseDiscoveredCluster(text);
-    probe.log('info', 'discovered the cluster', { 'initial-cluster': text });
-    return members;
+    return await use(client);
   } catch (error) {
     if (error instanceof DiscoveryError) logAdvice(error, config, probe);
     throw new Error(`failed to join discovery cluster (${(error as Error).message})`, {
@@ -86,6 +142,27 @@ async function discoverByToken(
   } finally {
     client.close();
   }
+}
+
+async function registerAndWait(
+  client: TokenClient,
+  config: NodeConfig,
+  probe: Probe,
+): Promise<readonly InitialMember[]> {
+  const self = ownRegistration(config);
+  probe.log('info', 'bootstrapping through discovery', {
+    'discovery-token': config.initialClusterToken,
+    'local-member-id': self.id,
+  });
+  const text = await joinCluster(client, self, { probe, sleep });
+  const members = parseDiscoveredCluster(text);
+  probe.log('info', 'discovered the cluster', { 'initial-cluster': text });
+  return members;
+}
+
+function ownRegistration(config: NodeConfig): { id: string; value: string } {
+  const id = memberId(config.advertisePeerURLs, config.initialClusterToken).toString(16);
+  return { id, value: registrationOf(config.name, config.advertisePeerURLs) };
 }
 
 /** Logs advice for the error, with etcd's messages where etcd has them. */
@@ -120,22 +197,8 @@ function logAdvice(error: DiscoveryError, config: NodeConfig, probe: Probe): voi
   } else return;
   const text = 'do not reuse discovery token; generate a new one to bootstrap a cluster';
   const advice =
-    'to join a running cluster, run `conclavectl member add`, then start with --initial-cluster-state existing';
+    'to join a running cluster, use --auto-join, or run `conclavectl member add` and start with --initial-cluster-state existing';
   probe.log('warn', text, { advice });
-}
-
-function v3Client(discovery: V3Discovery): TokenClient {
-  const secrets = readDialSecrets(discovery, 'discovery-');
-  const client = new Client({
-    endpoints: discovery.endpoints,
-    dialTimeoutMs: discovery.dialTimeoutMs,
-    timeoutMs: discovery.requestTimeoutMs,
-    pingIntervalMs: discovery.keepaliveMs,
-    tls: { ...secrets, rejectUnauthorized: !discovery.skipVerify },
-    user: discovery.user,
-    roundsMax: 1,
-  });
-  return new V3TokenClient(discovery.token, client);
 }
 
 async function discoverBySrv(
@@ -157,10 +220,6 @@ async function discoverBySrv(
     throw new Error(`error setting up initial cluster: ${errors.join('; ') || 'no SRV records'}`);
   }
   const members = parseDiscoveredCluster(cluster);
-  if (!members.some((member) => member.name === config.name)) {
-    const text = `cannot find local etcd member "${config.name}" in SRV records`;
-    throw new Error(`error setting up initial cluster: ${text}`);
-  }
   probe.log('info', 'got bootstrap from DNS', { 'initial-cluster': cluster });
   return members;
 }

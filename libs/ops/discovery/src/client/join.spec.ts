@@ -1,4 +1,5 @@
 import { NO_PROBE } from '@conclave/base';
+import { type Publication, encodePublishedCluster } from '../published-cluster.js';
 import {
   DiscoveryError,
   DiscoveryUnavailable,
@@ -11,6 +12,7 @@ import {
 /** An in-memory registry with error injection. */
 class FakeToken implements TokenClient {
   size = 3;
+  publication: Publication | null = null;
   readonly members: Registration[] = [];
   /** The errors for the next calls, in order. Null lets a call succeed. */
   readonly errors: (Error | null)[] = [];
@@ -22,7 +24,8 @@ class FakeToken implements TokenClient {
   async read(): Promise<TokenState> {
     this.#fail();
     this.beforeRead(this.#reads++);
-    return { size: this.size, members: [...this.members], index: this.members.length };
+    const { size, publication } = this;
+    return { size, members: [...this.members], publication, index: this.members.length };
   }
 
   async register(id: string, value: string): Promise<'registered' | 'exists'> {
@@ -30,6 +33,10 @@ class FakeToken implements TokenClient {
     if (!exists) this.members.push({ id, value });
     this.#fail();
     return exists ? 'exists' : 'registered';
+  }
+
+  async publish(): Promise<boolean> {
+    return false;
   }
 
   async waitAfter(): Promise<void> {
@@ -121,4 +128,60 @@ test('backs off from 2 to 256 s, and resets after a success', async () => {
   const slept: number[] = [];
   await join(token, slept);
   expect(slept).toEqual([2, 4, 8, 16, 32, 64, 128, 256, 256, 256, 2]);
+});
+
+describe('once a leader has published', () => {
+  function publication(id: string, clientURLs: string[]): Publication {
+    const value = encodePublishedCluster({
+      clusterId: 'c1',
+      members: [{ id, name: 'a', peerURLs: [], clientURLs, isLearner: false, incarnation: '0' }],
+      publishedMs: 0,
+      formerClusterIds: [],
+      formerIncarnations: [],
+    });
+    return { value, createdIndex: 1, modifiedIndex: 1 };
+  }
+
+  /** Like v3 discovery, it accepts a registration that already exists. */
+  function completeToken(): FakeToken {
+    const token = new FakeToken();
+    token.members.push(SELF, B, C);
+    token.register = async () => 'registered';
+    return token;
+  }
+
+  test.each([
+    ['is still listed', publication('1', ['http://a:2'])],
+    ['has been replaced', publication('9', [])],
+    ['cannot parse the publication', { value: '{', createdIndex: 1, modifiedIndex: 1 }],
+  ])('a member without data does not bootstrap again if it %s', async (_name, published) => {
+    const token = completeToken();
+    token.publication = published;
+    await expect(join(token)).rejects.toThrow('discovery: found duplicate id');
+  });
+
+  test('an initial member that has never started can still start', async () => {
+    const token = completeToken();
+    token.publication = publication('1', []);
+    expect(await join(token)).toContain('a=http://a:1');
+  });
+
+  test('a member that was already waiting completes the bootstrap', async () => {
+    const token = new FakeToken();
+    token.beforeRead = (read) => {
+      if (read !== 2) return;
+      token.members.push(B, C);
+      token.publication = publication('1', []);
+    };
+    expect(await join(token)).toContain('a=http://a:1');
+  });
+
+  test.each([0, 2])('a recreated token starts no second cluster (read %i)', async (at) => {
+    const token = new FakeToken();
+    token.beforeRead = (read) => {
+      if (read === at) token.publication = publication('9', ['http://a:2']);
+      if (read === 3) token.members.push(B, C);
+    };
+    await expect(join(token)).rejects.toThrow(DiscoveryError);
+  });
 });

@@ -8,6 +8,7 @@
  */
 import { ConclaveError, type Probe } from '@conclave/base';
 import { parseRegistration } from '../names.js';
+import { type Publication, parsePublishedCluster } from '../published-cluster.js';
 
 export type DiscoveryCode =
   | 'full'
@@ -52,6 +53,8 @@ export interface TokenState {
   readonly size: number;
   /** In registration order. */
   readonly members: readonly Registration[];
+  /** Null until a leader publishes. It is read before `members`, so it is never more recent. */
+  readonly publication: Publication | null;
   /** The state includes all changes up to this index. */
   readonly index: number;
 }
@@ -60,6 +63,11 @@ export interface TokenState {
 export interface TokenClient {
   read(): Promise<TokenState>;
   register(id: string, value: string): Promise<'registered' | 'exists'>;
+  /**
+   * Replaces the publication, and renews the token if it expires. Resolves to false unless the
+   * publication still has `modifiedIndex`, which is 0 if there was none.
+   */
+  publish(value: string, modifiedIndex: number): Promise<boolean>;
   /** Resolves after a change later than `index`. It may also resolve without one. */
   waitAfter(index: number): Promise<void>;
   close(): void;
@@ -118,13 +126,17 @@ export async function joinCluster(
 ): Promise<string> {
   const backOff = new BackOff(ports);
   const read = (): Promise<TokenState> => backOff.until('read the token', () => client.read());
-  rejectIfFull(await read(), self);
+  const first = await read();
+  rejectIfFull(first, self);
+  if (first.publication !== null && !isAwaited(first, self)) rejectAsBootstrapped(first, self);
   await register(client, self, backOff);
   let logged = -1;
   for (;;) {
     const state = await read();
     rejectIfFull(state, self);
-    const { size, members, index } = state;
+    const { size, members, index, publication } = state;
+    // The token was recreated for a cluster that already exists.
+    if (publication !== null && members.length < size) rejectAsBootstrapped(state, self);
     const found = Math.min(size, members.length);
     if (found !== logged) {
       const fields = { 'found-peers': found, needed: size - found };
@@ -136,10 +148,26 @@ export async function joinCluster(
   }
 }
 
+/** Reads the token, and retries while the registry is unreachable. */
+export function readToken(client: TokenClient, ports: JoinPorts): Promise<TokenState> {
+  return new BackOff(ports).until('read the token', () => client.read());
+}
+
 /** As in etcd, this member must be among the first `size`, or the cluster must be incomplete. */
 function rejectIfFull({ size, members }: TokenState, self: JoiningMember): void {
   const isIn = members.slice(0, size).some((m) => m.id === self.id);
   if (!isIn && members.length >= size) throw new DiscoveryError('full');
+}
+
+/** Reports whether the published cluster lists this member as one that has never started. */
+function isAwaited({ publication }: TokenState, self: JoiningMember): boolean {
+  const listed = parsePublishedCluster(publication)?.members.find(({ id }) => id === self.id);
+  return listed?.clientURLs.length === 0;
+}
+
+function rejectAsBootstrapped({ members, publication }: TokenState, self: JoiningMember): never {
+  const known = [...members, ...(parsePublishedCluster(publication)?.members ?? [])];
+  throw new DiscoveryError(known.some(({ id }) => id === self.id) ? 'duplicate-id' : 'full');
 }
 
 /**

@@ -8,20 +8,20 @@
  */
 import type { Probe } from '@conclave/base';
 import { DiscoveryError, DiscoveryUnavailable, type TokenClient } from './join.js';
-import { parseRegistration } from '../names.js';
 import { Sleeper } from '../sleeper.js';
+import { tokenMembers } from './token-members.js';
 
 export interface MemberFinderPorts {
   readonly probe: Probe;
-  /** Called after each read with the peer URLs registered so far, in registration order. */
-  readonly found: (peerURLs: readonly string[]) => void;
+  /** Called after each read. `clusterId` is null until a leader has published its members. */
+  readonly found: (peerURLs: readonly string[], clusterId: bigint | null) => void;
   /** Reports whether any member is reachable. */
   readonly isLinked: () => boolean;
 }
 
 const RETRY_MS = [500, 1_000, 2_000, 5_000, 10_000] as const;
 /** The interval between calls to `isLinked`. */
-const CHECK_INTERVAL_MS = 10_000;
+const CHECK_INTERVAL_MS = 2_000;
 
 export class MemberFinder {
   readonly #client: TokenClient;
@@ -63,16 +63,16 @@ export class MemberFinder {
 
   /** Returns true if the cluster is complete. Otherwise waits for a change and returns false. */
   async #readMembers(): Promise<boolean> {
-    const { size, members, index } = await this.#client.read();
-    const initialMembers = members.slice(0, size);
-    const urls = initialMembers.flatMap(({ value }) => parseRegistration(value)?.peerURLs ?? []);
+    const state = await this.#client.read();
+    const { members, clusterId } = tokenMembers(state);
+    const urls = members.flatMap(({ peerURLs }) => peerURLs);
     if (this.#sleeper.isClosed) return true;
     if (urls.length > 0) {
       this.#logOnce('info', 'found members through discovery', urls.join(','));
-      this.#ports.found(urls);
+      this.#ports.found(urls, clusterId);
     }
-    if (initialMembers.length >= size) return true;
-    await this.#client.waitAfter(index);
+    if (clusterId !== null || state.members.length >= state.size) return true;
+    await this.#client.waitAfter(state.index);
     return false;
   }
 

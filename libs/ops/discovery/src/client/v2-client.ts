@@ -2,6 +2,7 @@
  * The `TokenClient` for v2 discovery (`--discovery URL`). It works with `conclave-discovery`, the
  * public service, and any etcd with the v2 keys API (`http://host/v2/keys/_etcd/registry/TOKEN`).
  */
+import type { Publication } from '../published-cluster.js';
 import {
   DiscoveryError,
   DiscoveryUnavailable,
@@ -28,6 +29,7 @@ export const DEFAULT_V2_CLIENT = Object.freeze({
 });
 
 const KEY_NOT_FOUND = 100;
+const COMPARE_FAILED = 101;
 const KEY_EXISTS = 105;
 const MEMBERS_MAX = 10_000;
 
@@ -35,6 +37,7 @@ interface Node {
   readonly key: string;
   readonly value: string;
   readonly createdIndex: number;
+  readonly modifiedIndex: number;
   readonly nodes: readonly unknown[];
 }
 
@@ -60,6 +63,7 @@ export class V2TokenClient implements TokenClient {
     const text = sized.event.node.value;
     const size = /^\d{1,9}$/.test(text) ? Number(text) : 0;
     if (size === 0) throw new DiscoveryError('bad-size');
+    const publication = await this.#readPublication();
     const listed = await this.#get('', true);
     if ('errorCode' in listed.event) throw new DiscoveryError('size-not-found');
     const nodes = listed.event.node.nodes.slice(0, MEMBERS_MAX).map(nodeOf);
@@ -67,7 +71,7 @@ export class V2TokenClient implements TokenClient {
     const members: Registration[] = nodes
       .map(({ key, value }) => ({ id: key.slice(key.lastIndexOf('/') + 1), value }))
       .filter(({ id }) => id !== '_config');
-    return { size, members, index: listed.etcdIndex };
+    return { size, members, publication, index: listed.etcdIndex };
   }
 
   async register(id: string, value: string): Promise<'registered' | 'exists'> {
@@ -78,6 +82,16 @@ export class V2TokenClient implements TokenClient {
     if (!('errorCode' in event)) return 'registered';
     if (event.errorCode === KEY_EXISTS) return 'exists';
     if (event.errorCode === KEY_NOT_FOUND) throw new DiscoveryError('size-not-found');
+    throw new DiscoveryError('refused', event.text);
+  }
+
+  async publish(value: string, modifiedIndex: number): Promise<boolean> {
+    const query = modifiedIndex === 0 ? { prevExist: 'false' } : { prevIndex: `${modifiedIndex}` };
+    const url = this.#url('/_config/cluster', query);
+    const form = new URLSearchParams({ value }).toString();
+    const event = parseResponse(await this.#send('PUT', url, form, this.#options.requestTimeoutMs));
+    if (!('errorCode' in event)) return true;
+    if ([KEY_NOT_FOUND, COMPARE_FAILED, KEY_EXISTS].includes(event.errorCode)) return false;
     throw new DiscoveryError('refused', event.text);
   }
 
@@ -103,6 +117,17 @@ export class V2TokenClient implements TokenClient {
 
   close(): void {
     this.#cancelWait?.();
+  }
+
+  /** A service that supports only etcd's keys responds with a plain 404, which also means none. */
+  async #readPublication(): Promise<Publication | null> {
+    try {
+      const { event } = await this.#get('/_config/cluster', false);
+      return 'errorCode' in event ? null : event.node;
+    } catch (error) {
+      if (error instanceof DiscoveryError) return null;
+      throw error;
+    }
   }
 
   async #get(
@@ -166,6 +191,7 @@ function nodeOf(value: unknown): Node {
     key: typeof node['key'] === 'string' ? node['key'] : '',
     value: typeof node['value'] === 'string' ? node['value'] : '',
     createdIndex: typeof node['createdIndex'] === 'number' ? node['createdIndex'] : 0,
+    modifiedIndex: typeof node['modifiedIndex'] === 'number' ? node['modifiedIndex'] : 0,
     nodes: Array.isArray(node['nodes']) ? node['nodes'] : [],
   };
 }

@@ -3,9 +3,11 @@
  * with any etcd v3 cluster, including the backend of `conclave-discovery --backend`.
  *
  *     /_etcd/registry/<token>/_config/size    a decimal number, written by the operator
+ *     /_etcd/registry/<token>/_config/cluster the membership, written by the leader
  *     /_etcd/registry/<token>/members/<id>    name=url[,name=url]
  */
 import { type Client, ClientError, type ClientErrorCode, prefix } from '@conclave/sdk';
+import { publicationOf, swapPublication } from '../registry/publication-key.js';
 import {
   DiscoveryError,
   DiscoveryUnavailable,
@@ -44,6 +46,7 @@ export class V3TokenClient implements TokenClient {
     const shown = row.text();
     const size = /^\d{1,9}$/.test(shown) ? Number(shown) : 0;
     if (size === 0) throw new DiscoveryError('bad-size');
+    const published = await withErrorMapping(() => kv.get(`${this.#root}/_config/cluster`));
     const root = `${this.#root}/members/`;
     const sort = { by: 'createRevision' } as const;
     const listed = await withErrorMapping(() =>
@@ -53,7 +56,8 @@ export class V3TokenClient implements TokenClient {
       .map((entry) => ({ id: entry.key.slice(root.length), value: entry.text() }))
       // etcd also ignores values that are not registrations.
       .filter(({ value }) => value.includes('='));
-    return { size, members, index: listed.revision };
+    const publication = published && publicationOf(published);
+    return { size, members, publication, index: listed.revision };
   }
 
   /** Attaches the registration to the token's lease, if any, so that they expire together. */
@@ -66,8 +70,15 @@ export class V3TokenClient implements TokenClient {
     return 'registered';
   }
 
+  async publish(value: string, modifiedIndex: number): Promise<boolean> {
+    const swap = await withErrorMapping(() =>
+      swapPublication(this.#client, this.#root, value, modifiedIndex),
+    );
+    return swap.ok;
+  }
+
   async waitAfter(index: number): Promise<void> {
-    const root = prefix(`${this.#root}/members/`);
+    const root = prefix(`${this.#root}/`);
     const watch = this.#client.watch(root, { revision: index + 1 });
     const timer = setTimeout(() => watch.close(), WAIT_MS);
     try {

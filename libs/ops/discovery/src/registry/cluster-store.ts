@@ -4,6 +4,7 @@
  *     <prefix>/<token>/_config/size      "3"
  *     <prefix>/<token>/_config/conclave  {"createdMs":…,"expiresMs":…}
  *     <prefix>/<token>/_config/removed   written when a member is removed
+ *     <prefix>/<token>/_config/cluster   the membership that the leader published
  *     <prefix>/<token>/members/<id>      "n1=http://10.0.0.1:2380"
  *     <prefix>_tokens/<token>            used to count tokens
  *
@@ -27,7 +28,9 @@ import {
   when,
 } from '@conclave/sdk';
 import { LeaseService } from '@conclave/wire';
+import { type Publication, parsePublishedCluster } from '../published-cluster.js';
 import { ChangeHub } from './change-hub.js';
+import { publicationOf, swapPublication } from './publication-key.js';
 import {
   type RegistryChange,
   type MemberRecord,
@@ -177,6 +180,19 @@ export class ClusterStore implements RegistryStore {
     throw new StoreError('too many concurrent changes to this token');
   }
 
+  publish(token: string, value: string, modifiedIndex: number): Promise<RegistryChange> {
+    const root = `${this.#prefix}/${token}`;
+    return withErrorMapping(() => swapPublication(this.#ports.client, root, value, modifiedIndex));
+  }
+
+  async removePublication(token: string): Promise<RegistryChange> {
+    const { ok, index } = await this.#commit(
+      [when(this.#key(token, '_config/size')).exists()],
+      [del(this.#key(token, '_config/cluster'))],
+    );
+    return ok ? { ok, index, member: null, before: null } : { ok, code: 'no-token', index };
+  }
+
   async removeToken(token: string): Promise<RegistryChange> {
     const { index, record, lease } = await this.#load(token);
     if (record === null) return { ok: false, code: 'no-token', index };
@@ -209,6 +225,7 @@ export class ClusterStore implements RegistryStore {
     let lease = 0n;
     let removedIndex = 0;
     let times: Times = { createdMs: null, expiresMs: null };
+    let publication: Publication | null = null;
     const members: MemberRecord[] = [];
     for (const row of found.entries) {
       const name = row.key.slice(root.length);
@@ -218,6 +235,7 @@ export class ClusterStore implements RegistryStore {
         lease = row.lease;
       } else if (name === '_config/conclave') times = parseTimes(row.text());
       else if (name === '_config/removed') removedIndex = row.revision;
+      else if (name === '_config/cluster') publication = publicationOf(row);
       else if (name.startsWith('members/')) {
         const { createRevision: createdIndex, revision: modifiedIndex } = row;
         const id = name.slice('members/'.length);
@@ -226,9 +244,10 @@ export class ClusterStore implements RegistryStore {
     }
     if (!Number.isInteger(size) || size < 1) return { index, record: null, lease };
     members.sort((a, b) => a.createdIndex - b.createdIndex);
+    times = renewedTimes(times, publication);
     return {
       index,
-      record: { token, size, sizeIndex, ...times, removedIndex, members },
+      record: { token, size, sizeIndex, ...times, removedIndex, members, publication },
       lease,
     };
   }
@@ -244,7 +263,7 @@ export class ClusterStore implements RegistryStore {
     return { ok: succeeded, index: revision };
   }
 
-  /** The lease is never renewed. */
+  /** Only a publication renews the lease. */
   async #grant(seconds: number): Promise<bigint> {
     const { client } = this.#ports;
     const request = { TTL: seconds, ID: 0n };
@@ -302,6 +321,14 @@ async function withErrorMapping<T>(send: () => Promise<T>): Promise<T> {
 }
 
 type Times = Pick<TokenRecord, 'createdMs' | 'expiresMs'>;
+
+/** Estimates the expiry after the last renewal, which v3 discovery makes without this service. */
+function renewedTimes(times: Times, publication: Publication | null): Times {
+  const { createdMs, expiresMs } = times;
+  const publishedMs = parsePublishedCluster(publication)?.publishedMs;
+  if (createdMs === null || expiresMs === null || publishedMs === undefined) return times;
+  return { createdMs, expiresMs: expiresMs + Math.max(0, publishedMs - createdMs) };
+}
 
 /** The times are informational, so invalid JSON is ignored. */
 function parseTimes(json: string): Times {

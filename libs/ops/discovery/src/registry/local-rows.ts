@@ -4,6 +4,9 @@
  *     meta              {"format":1,"index":17}
  *     t/<token> {"size":3,"sizeIndex":4,"createdMs":1764000000000,"ttlMs":0,"removedIndex":0}
  *     m/<token>/<id>    {"value":"n1=http://10.0.0.1:2380","createdIndex":5,"modifiedIndex":5}
+ *
+ * A token row may also have a `publication`, with the fields of a member row. Publishing extends
+ * `ttlMs`. A release that predates publications ignores the field and honors the later expiry.
  */
 import { ConclaveError, decodeUtf8, encodeUtf8 } from '@conclave/base';
 
@@ -21,6 +24,7 @@ export interface TokenRow {
   readonly createdMs: number;
   readonly ttlMs: number;
   readonly removedIndex: number;
+  readonly publication?: MemberRow | undefined;
 }
 
 export interface MemberRow {
@@ -57,6 +61,10 @@ function fields(key: string, bytes: Uint8Array): Record<string, unknown> {
   } catch (error) {
     throw corrupt(key, (error as Error).message);
   }
+  return objectOf(key, parsed);
+}
+
+function objectOf(key: string, parsed: unknown): Record<string, unknown> {
   if (typeof parsed !== 'object' || parsed === null) throw corrupt(key, 'expected a JSON object');
   return parsed as Record<string, unknown>;
 }
@@ -82,17 +90,22 @@ export function decodeMeta(bytes: Uint8Array): MetaRow {
 
 export function decodeToken(key: string, bytes: Uint8Array): TokenRow {
   const row = fields(key, bytes);
+  const { publication } = row;
   return {
     size: numberOf(key, row, 'size'),
     sizeIndex: numberOf(key, row, 'sizeIndex'),
     createdMs: numberOf(key, row, 'createdMs'),
     ttlMs: numberOf(key, row, 'ttlMs'),
     removedIndex: numberOf(key, row, 'removedIndex'),
+    publication: publication === undefined ? undefined : valueRow(key, objectOf(key, publication)),
   };
 }
 
 export function decodeMember(key: string, bytes: Uint8Array): MemberRow {
-  const row = fields(key, bytes);
+  return valueRow(key, fields(key, bytes));
+}
+
+function valueRow(key: string, row: Record<string, unknown>): MemberRow {
   const { value } = row;
   if (typeof value !== 'string') throw corrupt(key, 'value is not a string');
   return {

@@ -90,7 +90,9 @@ export class LocalStore implements RegistryStore {
     );
     if (meta) store.#index = decodeMeta(meta).index;
     await store.#scan('t/', 't0', (key, value) => {
-      store.#tokens.set(key.slice(2), { row: decodeToken(key, value), members: new Map() });
+      const row = decodeToken(key, value);
+      store.#tokens.set(key.slice(2), { row, members: new Map() });
+      store.#bytes += publicationBytes(row);
     });
     await store.#scan('m/', 'm0', (key, value) => {
       const slash = key.indexOf('/', 2);
@@ -117,11 +119,11 @@ export class LocalStore implements RegistryStore {
   read(token: string): Promise<TokenView> {
     const found = this.#find(token);
     if (found === null) return Promise.resolve({ index: this.#index, record: null });
-    const { size, sizeIndex, createdMs, ttlMs, removedIndex } = found.row;
+    const { size, sizeIndex, createdMs, ttlMs, removedIndex, publication = null } = found.row;
     const members = [...found.members.values()].sort((a, b) => a.createdIndex - b.createdIndex);
     const expiresMs = ttlMs === 0 ? null : createdMs + ttlMs;
     const record = { token, size, sizeIndex, createdMs, expiresMs, removedIndex, members };
-    return Promise.resolve({ index: this.#index, record });
+    return Promise.resolve({ index: this.#index, record: { ...record, publication } });
   }
 
   createToken(token: string, size: number): Promise<RegistryChange> {
@@ -201,6 +203,29 @@ export class LocalStore implements RegistryStore {
     });
   }
 
+  publish(token: string, value: string, modifiedIndex: number): Promise<RegistryChange> {
+    return this.#change(() => {
+      const found = this.#find(token);
+      if (found === null) return 'no-token';
+      const { row } = found;
+      if ((row.publication?.modifiedIndex ?? 0) !== modifiedIndex) return 'publication-changed';
+      const grows = value.length - publicationBytes(row);
+      if (grows > 0 && this.#bytes + grows > this.#limits.bytesMax) return 'registry-full';
+      const index = this.#index + 1;
+      const createdIndex = row.publication?.createdIndex ?? index;
+      const publication = { value, createdIndex, modifiedIndex: index };
+      return this.#planRow(token, found, { ...row, ttlMs: this.#renewedTtlMs(row), publication });
+    });
+  }
+
+  removePublication(token: string): Promise<RegistryChange> {
+    return this.#change(() => {
+      const found = this.#find(token);
+      if (found === null) return 'no-token';
+      return this.#planRow(token, found, { ...found.row, publication: undefined });
+    });
+  }
+
   removeToken(token: string): Promise<RegistryChange> {
     return this.#change(() => {
       if (this.#find(token) === null) return 'no-token';
@@ -232,6 +257,26 @@ export class LocalStore implements RegistryStore {
     await new Promise<void>((resolve) => this.#ports.engine.close(() => resolve()));
   }
 
+  /** A renewal never shortens a token's lifetime. */
+  #renewedTtlMs({ createdMs, ttlMs }: TokenRow): number {
+    const { tokenTtlMs } = this.#limits;
+    if (ttlMs === 0 || tokenTtlMs === 0) return 0;
+    return Math.max(ttlMs, Math.floor(this.#ports.clock.wallMs()) - createdMs + tokenTtlMs);
+  }
+
+  #planRow(token: string, found: Token, row: TokenRow): PlannedChange {
+    const index = this.#index + 1;
+    return {
+      ops: [{ type: 'put', key: tokenKey(token), value: encodeRow(row) }],
+      token,
+      apply: () => {
+        this.#bytes += publicationBytes(row) - publicationBytes(found.row);
+        found.row = row;
+        return { ok: true, index, member: null, before: null };
+      },
+    };
+  }
+
   #planRemoval(token: string): PlannedChange {
     const index = this.#index + 1;
     const { lo, hi } = memberRange(token);
@@ -249,9 +294,10 @@ export class LocalStore implements RegistryStore {
   }
 
   #dropToken(token: string): void {
-    for (const { id, value } of this.#tokens.get(token)?.members.values() ?? []) {
-      this.#bytes -= id.length + value.length;
-    }
+    const found = this.#tokens.get(token);
+    if (found === undefined) return;
+    for (const { id, value } of found.members.values()) this.#bytes -= id.length + value.length;
+    this.#bytes -= publicationBytes(found.row);
     this.#tokens.delete(token);
     assert(this.#bytes >= 0, 'the registry size is not negative');
   }
@@ -331,6 +377,10 @@ export class LocalStore implements RegistryStore {
       lo = Uint8Array.of(...last.key, 0);
     }
   }
+}
+
+function publicationBytes({ publication }: TokenRow): number {
+  return publication?.value.length ?? 0;
 }
 
 function readEngine<T>(

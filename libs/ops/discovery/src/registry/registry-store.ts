@@ -1,11 +1,14 @@
 /**
- * The registry holds tokens, each with a cluster size and the members that have registered.
+ * The registry holds tokens, each with a cluster size, the members that have registered, and the
+ * membership that the cluster's leader last published.
  * `LocalStore` keeps it in a local engine, and `ClusterStore` in an etcd v3 cluster that several
  * services can share.
  *
  * Both acknowledge a change only when it is durable. The index increases with each change and is
  * never reused, so `createdIndex` gives the registration order.
  */
+import type { Publication } from '../published-cluster.js';
+
 export interface MemberRecord {
   /** The ID that the member registered: hex, without padding. */
   readonly id: string;
@@ -28,6 +31,7 @@ export interface TokenRecord {
   readonly removedIndex: number;
   /** Sorted by `createdIndex`. */
   readonly members: readonly MemberRecord[];
+  readonly publication: Publication | null;
 }
 
 /** A consistent read of a token at `index`. */
@@ -46,6 +50,7 @@ export type RegistryRejection =
   | 'member-exists'
   | 'no-member'
   | 'too-many-members'
+  | 'publication-changed'
   | 'registry-full';
 
 export type RegistryChange =
@@ -82,6 +87,12 @@ export interface RegistryStore {
   read(token: string): Promise<TokenView>;
   putMember(token: string, id: string, value: string, mode: PutMode): Promise<RegistryChange>;
   removeMember(token: string, id: string): Promise<RegistryChange>;
+  /**
+   * Replaces the publication if it has `modifiedIndex`, which is 0 if there is none. The token's
+   * lifetime then starts again.
+   */
+  publish(token: string, value: string, modifiedIndex: number): Promise<RegistryChange>;
+  removePublication(token: string): Promise<RegistryChange>;
   removeToken(token: string): Promise<RegistryChange>;
   /**
    * Calls `changed` after each change to the token, and sometimes spuriously. Returns a function

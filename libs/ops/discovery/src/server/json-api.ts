@@ -12,6 +12,7 @@
 import type { ServerResponse } from 'node:http';
 import type { HttpRequest } from './http-request.js';
 import { isMemberId, isToken, parseRegistration } from '../names.js';
+import { type Publication, parsePublishedCluster } from '../published-cluster.js';
 import type { RegistryStore, RegistryRejection, TokenView } from '../registry/registry-store.js';
 import type { PendingWaits } from './pending-waits.js';
 
@@ -42,6 +43,7 @@ const REJECTIONS: Readonly<Record<RegistryRejection, ErrorResponse>> = {
     status: 409,
     text: 'the token has reached its registration limit (--max-members)',
   },
+  'publication-changed': { status: 409, text: 'the published membership has changed' },
   'registry-full': { status: 503, text: 'the registry is full (--max-registry-bytes)' },
 };
 
@@ -88,7 +90,19 @@ function clusterJson(view: TokenView, url: string): Record<string, unknown> | nu
     expiresAt: record.expiresMs === null ? null : new Date(record.expiresMs).toISOString(),
     index,
     members,
+    current: currentJson(record.publication),
   };
+}
+
+/** Returns the membership that the leader last published, or null. */
+function currentJson(publication: Publication | null): Record<string, unknown> | null {
+  const published = parsePublishedCluster(publication);
+  if (published === null) return null;
+  const members = published.members.map(({ id, name, peerURLs, clientURLs, isLearner }) => {
+    return { id, name, peerURLs, clientURLs, isLearner };
+  });
+  const publishedAt = new Date(published.publishedMs).toISOString();
+  return { clusterId: published.clusterId, publishedAt, members };
 }
 
 export class JsonApi {

@@ -8,6 +8,7 @@
  * - Removing a member produces no event on the token, because etcd would count it as another
  *   member. A waiting client gets 503 instead, which makes it list the members again.
  * - The size of a token cannot be changed.
+ * - `_config/cluster`, the published membership, accepts only conditional writes.
  */
 import {
   EMPTY_BYTES,
@@ -31,6 +32,8 @@ import {
   earliest,
   memberNode,
   memberPath,
+  publicationNode,
+  publicationPath,
   sizeNode,
   sizePath,
   tokenNode,
@@ -43,6 +46,7 @@ export type V2Target =
   | { readonly type: 'token'; readonly token: string }
   | { readonly type: 'config'; readonly token: string }
   | { readonly type: 'size'; readonly token: string }
+  | { readonly type: 'publication'; readonly token: string }
   | { readonly type: 'member'; readonly token: string; readonly id: string };
 
 export interface RegistryKeysLimits {
@@ -59,6 +63,7 @@ export interface RegistryKeysPorts {
 }
 
 const {
+  COMPARE_FAILED,
   INVALID_FIELD,
   KEY_EXISTS,
   KEY_NOT_FOUND,
@@ -79,6 +84,7 @@ export function v2Target(path: string): V2Target | null {
   if (first === undefined) return { type: 'token', token };
   if (first === '_config') {
     if (second === undefined) return { type: 'config', token };
+    if (second === 'cluster') return { type: 'publication', token };
     return second === 'size' ? { type: 'size', token } : null;
   }
   return second === undefined && isMemberId(first) ? { type: 'member', token, id: first } : null;
@@ -92,6 +98,8 @@ export function pathOf(target: V2Target): string {
       return `${tokenPath(target.token)}/_config`;
     case 'size':
       return sizePath(target.token);
+    case 'publication':
+      return publicationPath(target.token);
     case 'member':
       return memberPath(target.token, target.id);
   }
@@ -187,7 +195,7 @@ export class RegistryKeys implements CallHandler {
       else reply.end({ index: view.index, event: { action: 'get', node } });
       return;
     }
-    const unsupported = unsupportedField(request);
+    const unsupported = unsupportedField(target, request);
     if (unsupported !== null) {
       reply.fail(INVALID_FIELD, `"${unsupported}" is not part of the discovery protocol`, 0);
     } else if (method === 'DELETE') await this.#delete(target, request, reply);
@@ -225,7 +233,7 @@ export class RegistryKeys implements CallHandler {
           if (isBegun) reply.end();
           else if (found === 'gone') reply.fail(KEY_NOT_FOUND, missing(target, view), view.index);
           else
-            reply.fail(RAFT_INTERNAL, 'a member was removed; list the members again', view.index);
+            reply.fail(RAFT_INTERNAL, 'the members have changed; list them again', view.index);
           return true;
         }
         begin(view.index);
@@ -245,6 +253,10 @@ export class RegistryKeys implements CallHandler {
     const mode: PutMode = prevExist === null ? 'set' : prevExist ? 'update' : 'create';
     if (target.type === 'size') {
       await this.#putSize(target.token, value, mode, reply);
+      return;
+    }
+    if (target.type === 'publication') {
+      await this.#publish(target.token, request, reply);
       return;
     }
     if (target.type !== 'member') {
@@ -272,6 +284,27 @@ export class RegistryKeys implements CallHandler {
     else if (code === 'no-member') reply.fail(KEY_NOT_FOUND, pathOf(target), index);
     else if (code === 'member-exists') reply.fail(KEY_EXISTS, pathOf(target), index);
     else reply.fail(TOO_MANY_PEERS, `${tokenPath(token)}: ${code}`, index);
+  }
+
+  /** The limit on the request body bounds the value. */
+  async #publish(token: string, request: V2Request, reply: KeyCall): Promise<void> {
+    const { val: value, prevIndex, prevExist } = request;
+    const isNew = prevIndex === 0;
+    if (isNew !== (prevExist === false)) {
+      reply.fail(INVALID_FIELD, 'either "prevIndex" or "prevExist=false" is required', 0);
+      return;
+    }
+    const key = publicationPath(token);
+    const changed = await this.#store.publish(token, value, prevIndex);
+    const { index } = changed;
+    if (changed.ok) {
+      const node = { key, value, modifiedIndex: index, createdIndex: index };
+      const action = isNew ? 'create' : 'compareAndSwap';
+      reply.end({ index, event: { action, node }, created: isNew });
+    } else if (changed.code === 'no-token') reply.fail(KEY_NOT_FOUND, tokenPath(token), index);
+    else if (changed.code === 'publication-changed') {
+      reply.fail(isNew ? KEY_EXISTS : COMPARE_FAILED, key, index);
+    } else reply.fail(RAFT_INTERNAL, `registry limit reached: ${changed.code}`, index);
   }
 
   /** Creates an operator-chosen token: `PUT …/TOKEN/_config/size value=3`. */
@@ -304,9 +337,11 @@ export class RegistryKeys implements CallHandler {
       return;
     }
     const changed =
-      target.type === 'token'
-        ? await this.#store.removeToken(token)
-        : await this.#store.removeMember(token, target.id);
+      target.type === 'member'
+        ? await this.#store.removeMember(token, target.id)
+        : target.type === 'token'
+          ? await this.#store.removeToken(token)
+          : await this.#store.removePublication(token);
     if (!changed.ok) {
       const cause = changed.code === 'no-token' ? tokenPath(token) : pathOf(target);
       reply.fail(KEY_NOT_FOUND, cause, changed.index);
@@ -325,9 +360,10 @@ export class RegistryKeys implements CallHandler {
 }
 
 /** Returns the first field of a write that the registry does not support, or null. */
-function unsupportedField(request: V2Request): string | null {
+function unsupportedField(target: V2Target, request: V2Request): string | null {
+  const isPublishing = target.type === 'publication' && request.method === 'PUT';
   if (request.prevValue !== '') return 'prevValue';
-  if (request.prevIndex !== 0) return 'prevIndex';
+  if (request.prevIndex !== 0 && !isPublishing) return 'prevIndex';
   if (request.expiration !== 0n) return 'ttl';
   if (request.refresh === true) return 'refresh';
   return request.dir && request.method === 'PUT' ? 'dir' : null;
@@ -345,10 +381,12 @@ function nodeOf(target: V2Target, { record }: TokenView): V2Event['node'] | null
       return tokenNode(record);
     case 'size':
       return sizeNode(record);
+    case 'publication':
+      return publicationNode(record);
     case 'config': {
       const index = record.sizeIndex;
       const key = pathOf(target);
-      const nodes = [sizeNode(record)];
+      const nodes = [sizeNode(record), publicationNode(record)].filter((node) => node !== null);
       return { key, dir: true, nodes, modifiedIndex: index, createdIndex: index };
     }
     case 'member': {
@@ -372,6 +410,9 @@ function eventFrom(
       // A non-recursive wait covers only the directory itself, which never changes.
       if (!isRecursive) return null;
       if (removedIndex >= from) return 'again';
+      // A cluster has published to a recreated token, so the registrations will never complete.
+      const publishedIndex = record.publication?.createdIndex ?? 0;
+      if (members.length < record.size && publishedIndex >= from) return 'again';
       return earliest(token, members, from);
     }
     case 'member': {
@@ -381,6 +422,10 @@ function eventFrom(
       const key = memberPath(token, target.id);
       const node = { key, modifiedIndex: removedIndex, createdIndex: removedIndex };
       return { action: 'delete', node };
+    }
+    case 'publication': {
+      const node = publicationNode(record);
+      return node !== null && node.modifiedIndex >= from ? { action: 'set', node } : null;
     }
     case 'config':
     case 'size':

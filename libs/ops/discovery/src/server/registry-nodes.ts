@@ -13,7 +13,7 @@ export interface V2Node {
 }
 
 export interface V2Event {
-  readonly action: 'get' | 'set' | 'create' | 'update' | 'delete';
+  readonly action: 'get' | 'set' | 'create' | 'update' | 'compareAndSwap' | 'delete';
   readonly node: V2Node;
   readonly prevNode?: V2Node;
 }
@@ -28,6 +28,14 @@ export function memberPath(token: string, id: string): string {
 
 export function sizePath(token: string): string {
   return `${REGISTRY}/${token}/_config/size`;
+}
+
+export function publicationPath(token: string): string {
+  return `${REGISTRY}/${token}/_config/cluster`;
+}
+
+export function publicationNode({ token, publication }: TokenRecord): V2Node | null {
+  return publication && { key: publicationPath(token), ...publication };
 }
 
 export function memberNode(token: string, member: MemberRecord): V2Node {

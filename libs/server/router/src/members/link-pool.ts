@@ -99,8 +99,18 @@ export class LinkPool {
     return this.#linked.size;
   }
 
-  /** Adds URLs that may lead to members. They are dropped if the next member list omits them. */
-  suggest(urls: readonly string[]): void {
+  /**
+   * Adds URLs that may lead to members. They are dropped if the next member list omits them. If they
+   * belong to another cluster and the current one is gone, that cluster replaces it.
+   */
+  suggest(urls: readonly string[], clusterId: bigint | null = null): void {
+    const isOther = clusterId !== null && this.#clusterId !== 0n && clusterId !== this.#clusterId;
+    if (isOther && this.#isOrphaned()) {
+      this.#forgetCluster('the discovery token now belongs to a different cluster', urls.join());
+      for (const endpoint of this.#endpoints.values()) {
+        if (!endpoint.isSeed) this.#forget(endpoint);
+      }
+    }
     for (const url of urls) this.#add(url, false);
   }
 
@@ -131,13 +141,17 @@ export class LinkPool {
    * long that all streams have ended. A learned URL is no evidence, because addresses are reused.
    */
   #forgetReplacedCluster(endpoint: PeerEndpoint): void {
+    if (!endpoint.isSeed || !endpoint.wasLinked || !this.#isOrphaned()) return;
+    this.#forgetCluster('the endpoint now belongs to a different cluster', endpoint.url);
+  }
+
+  #isOrphaned(): boolean {
     const awayMs = this.#ports.clock.monotonicMs() - this.#linklessSinceMs;
-    if (!endpoint.isSeed || !endpoint.wasLinked || this.#linked.size > 0) return;
-    if (awayMs < this.#options.orphanMs) return;
-    this.#ports.probe.log('warn', 'the endpoint now belongs to a different cluster', {
-      'cluster-id': hexId(this.#clusterId),
-      url: endpoint.url,
-    });
+    return this.#linked.size === 0 && awayMs >= this.#options.orphanMs;
+  }
+
+  #forgetCluster(message: string, url: string): void {
+    this.#ports.probe.log('warn', message, { 'cluster-id': hexId(this.#clusterId), url });
     this.#clusterId = 0n;
     this.#listTerm = 0;
     this.#listIndex = 0;

@@ -20,6 +20,7 @@ export const JSON_TYPE = 'application/json';
  */
 export const KeyErrorCode = {
   KEY_NOT_FOUND: 100,
+  COMPARE_FAILED: 101,
   NOT_A_FILE: 102,
   TOO_MANY_PEERS: 103,
   KEY_EXISTS: 105,
