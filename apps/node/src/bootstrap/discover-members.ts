@@ -7,9 +7,10 @@ import type { Probe } from '@conclave/base';
 import {
   DiscoveryError,
   type SrvPorts,
+  type SrvQuery,
   type TokenClient,
   joinCluster,
-  readToken,
+  registerIfNeeded,
   registrationOf,
   srvCluster,
   tokenMembers,
@@ -19,19 +20,22 @@ import { type InitialMember, parseInitialCluster } from '../config/initial-clust
 import type { NodeConfig } from '../config/node-config.js';
 import { tokenClient, usesToken } from './token-client.js';
 
-export interface DiscoveredCluster {
+export interface JoinCandidates {
   /**
-   * The initial cluster or, if `exists`, members that can be queried for the current membership. A
-   * member that was added but has never started has an empty name.
+   * The members that the leader last published to the token, or else the initial cluster. It need
+   * not include this member. A member that was added but has never started has an empty name.
    */
   readonly members: readonly InitialMember[];
-  /**
-   * True if this member must not bootstrap: a leader has published to the token, or the initial
-   * cluster does not include this member. False is no proof that there is no cluster.
-   */
+  /** False while registrations or DNS records may be missing. */
+  readonly isComplete: boolean;
+  /** True if a leader has published to the token, which shows that a cluster was bootstrapped. */
   readonly exists: boolean;
-  /** The cluster ID that the leader published, or null. */
-  readonly clusterId: bigint | null;
+}
+
+export interface JoinCandidateSource {
+  /** Makes one attempt, and never waits for other members. Rejects if the source is unavailable. */
+  resolve(): Promise<JoinCandidates>;
+  close(): void;
 }
 
 const DNS: SrvPorts = {
@@ -42,8 +46,6 @@ const DNS: SrvPorts = {
   lookup: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
 };
 
-const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
-
 /**
  * Returns the initial members. Like etcd, it waits indefinitely while the discovery service is
  * unavailable or some members have not registered.
@@ -53,87 +55,67 @@ export async function discoverInitialMembers(
   probe: Probe,
 ): Promise<readonly InitialMember[]> {
   const { bootstrap } = config;
-  if (bootstrap.type === 'srv') {
-    const { members, exists } = await discoverCluster(config, probe);
-    if (!exists) return members;
-    const text = `cannot find local etcd member "${config.name}" in SRV records`;
-    throw new Error(`error setting up initial cluster: ${text}`);
-  }
+  if (bootstrap.type === 'srv') return discoverBySrv(config, bootstrap, probe);
   // A token is only for a new cluster. A joining member can still find the cluster through DNS.
   if (!usesToken(bootstrap) || config.initialClusterState !== 'new') return config.initialCluster;
-  return withToken(tokenClient(bootstrap), config, probe, (client) =>
-    registerAndWait(client, config, probe),
-  );
+  return discoverByToken(config, tokenClient(bootstrap), probe);
 }
 
-/**
- * For `--auto-join`. It waits like `discoverInitialMembers`, but a token that has already been used
- * is not an error.
- */
-export async function discoverCluster(
-  config: NodeConfig,
-  probe: Probe,
-): Promise<DiscoveredCluster> {
+/** Finds the members that `--auto-join` contacts. A token that was already used is not an error. */
+export function joinCandidates(config: NodeConfig, probe: Probe): JoinCandidateSource {
   const { bootstrap } = config;
   if (bootstrap.type === 'static') {
-    return { members: config.initialCluster, exists: false, clusterId: null };
+    const candidates = { members: config.initialCluster, isComplete: true, exists: false };
+    return { resolve: () => Promise.resolve(candidates), close() {} };
   }
   if (bootstrap.type === 'srv') {
-    const members = await discoverBySrv(config, bootstrap, probe);
-    return { members, exists: !members.some(({ name }) => name === config.name), clusterId: null };
+    return { resolve: () => srvCandidates(config, bootstrap), close() {} };
   }
-  return withToken(tokenClient(bootstrap), config, probe, async (client) => {
-    let state = await readToken(client, { probe, sleep });
-    if (state.publication === null && state.members.length < state.size) {
-      try {
-        const members = await registerAndWait(client, config, probe);
-        return { members, exists: false, clusterId: null };
-      } catch (error) {
-        const code = error instanceof DiscoveryError ? error.code : null;
-        if (code !== 'full' && code !== 'duplicate-id') throw error;
-        state = await readToken(client, { probe, sleep });
-        if (state.publication === null && state.members.length < state.size) throw error;
+  const client = tokenClient(bootstrap);
+  const self = ownRegistration(config);
+  let hasAdvised = false;
+  const resolve = async (): Promise<JoinCandidates> => {
+    try {
+      // A member that may only join must not take the place of an initial member.
+      const mayRegister = config.initialClusterState === 'new';
+      const state = await (mayRegister ? registerIfNeeded(client, self) : client.read());
+      const { members, clusterId } = tokenMembers(state);
+      const exists = state.publication !== null;
+      // If the publication is unreadable, the registrations may be outdated.
+      const isComplete = exists ? clusterId !== null : state.members.length >= state.size;
+      return { members, isComplete, exists };
+    } catch (error) {
+      if (error instanceof DiscoveryError && !hasAdvised) {
+        hasAdvised = true;
+        logAdvice(error, config, probe);
       }
+      throw error;
     }
-    const { id, value } = ownRegistration(config);
-    const initial = state.members.slice(0, state.size);
-    if (state.publication === null && initial.some((m) => m.id === id && m.value === value)) {
-      const members = parseDiscoveredCluster(initial.map((m) => m.value).join(','));
-      return { members, exists: false, clusterId: null };
-    }
-    return { ...tokenMembers(state), exists: true };
-  });
+  };
+  return { resolve, close: () => client.close() };
 }
 
-/**
- * Reads the membership that the leader published, in one attempt. Resolves to null if there is no
- * token or no publication, or if the service is unavailable.
- */
-export async function readPublishedCluster({
-  bootstrap,
-}: NodeConfig): Promise<DiscoveredCluster | null> {
-  if (!usesToken(bootstrap)) return null;
-  let client: TokenClient | null = null;
-  try {
-    client = tokenClient(bootstrap);
-    const state = await client.read();
-    return state.publication === null ? null : { ...tokenMembers(state), exists: true };
-  } catch {
-    return null;
-  } finally {
-    client?.close();
-  }
+function ownRegistration(config: NodeConfig): { id: string; value: string } {
+  const id = memberId(config.advertisePeerURLs, config.initialClusterToken).toString(16);
+  return { id, value: registrationOf(config.name, config.advertisePeerURLs) };
 }
 
-/** Closes `client` afterwards, and reports errors as etcd does. */
-async function withToken<T>(
-  client: TokenClient,
+async function discoverByToken(
   config: NodeConfig,
+  client: TokenClient,
   probe: Probe,
-  use: (client: TokenClient) => Promise<T>,
-): Promise<T> {
+): Promise<readonly InitialMember[]> {
+  const { id, value } = ownRegistration(config);
+  probe.log('info', 'bootstrapping through discovery', {
+    'discovery-token': config.initialClusterToken,
+    'local-member-id': id,
+  });
+  const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
   try {
-    return await use(client);
+    const text = await joinCluster(client, { id, value }, { probe, sleep });
+    const members = parseDiscoveredCluster(text);
+    probe.log('info', 'discovered the cluster', { 'initial-cluster': text });
+    return members;
   } catch (error) {
     if (error instanceof DiscoveryError) logAdvice(error, config, probe);
     throw new Error(`failed to join discovery cluster (${(error as Error).message})`, {
@@ -142,27 +124,6 @@ async function withToken<T>(
   } finally {
     client.close();
   }
-}
-
-async function registerAndWait(
-  client: TokenClient,
-  config: NodeConfig,
-  probe: Probe,
-): Promise<readonly InitialMember[]> {
-  const self = ownRegistration(config);
-  probe.log('info', 'bootstrapping through discovery', {
-    'discovery-token': config.initialClusterToken,
-    'local-member-id': self.id,
-  });
-  const text = await joinCluster(client, self, { probe, sleep });
-  const members = parseDiscoveredCluster(text);
-  probe.log('info', 'discovered the cluster', { 'initial-cluster': text });
-  return members;
-}
-
-function ownRegistration(config: NodeConfig): { id: string; value: string } {
-  const id = memberId(config.advertisePeerURLs, config.initialClusterToken).toString(16);
-  return { id, value: registrationOf(config.name, config.advertisePeerURLs) };
 }
 
 /** Logs advice for the error, with etcd's messages where etcd has them. */
@@ -201,18 +162,26 @@ function logAdvice(error: DiscoveryError, config: NodeConfig, probe: Probe): voi
   probe.log('warn', text, { advice });
 }
 
+type SrvName = Pick<SrvQuery, 'domain' | 'serviceName'>;
+
+function srvQuery(config: NodeConfig, { domain, serviceName }: SrvName): SrvQuery {
+  return { domain, serviceName, ownName: config.name, ownPeerURLs: config.advertisePeerURLs };
+}
+
+/** Includes targets that do not resolve, because omitting a member could start a second cluster. */
+async function srvCandidates(config: NodeConfig, name: SrvName): Promise<JoinCandidates> {
+  const query = { ...srvQuery(config, name), includeUnresolved: true };
+  const { cluster, errors, isComplete } = await srvCluster(query, DNS);
+  if (cluster === '') throw new Error(errors.join('; ') || 'no SRV records');
+  return { members: parseDiscoveredCluster(cluster), isComplete, exists: false };
+}
+
 async function discoverBySrv(
   config: NodeConfig,
-  { domain, serviceName }: { domain: string; serviceName: string },
+  name: SrvName,
   probe: Probe,
 ): Promise<readonly InitialMember[]> {
-  const query = {
-    domain,
-    serviceName,
-    ownName: config.name,
-    ownPeerURLs: config.advertisePeerURLs,
-  };
-  const { cluster, errors } = await srvCluster(query, DNS);
+  const { cluster, errors } = await srvCluster(srvQuery(config, name), DNS);
   if (errors.length > 0) {
     probe.log('warn', 'failed to resolve during SRV discovery', { error: errors.join('; ') });
   }
@@ -220,6 +189,10 @@ async function discoverBySrv(
     throw new Error(`error setting up initial cluster: ${errors.join('; ') || 'no SRV records'}`);
   }
   const members = parseDiscoveredCluster(cluster);
+  if (!members.some((member) => member.name === config.name)) {
+    const text = `cannot find local etcd member "${config.name}" in SRV records`;
+    throw new Error(`error setting up initial cluster: ${text}`);
+  }
   probe.log('info', 'got bootstrap from DNS', { 'initial-cluster': cluster });
   return members;
 }

@@ -1,6 +1,6 @@
 export { ClusterStore } from './registry/cluster-store.js';
 export { DEFAULT_HTTP_OPTIONS, DiscoveryHttp } from './server/discovery-http.js';
-export { DiscoveryError, type TokenClient, joinCluster, readToken } from './client/join.js';
+export { DiscoveryError, type TokenClient, joinCluster, registerIfNeeded } from './client/join.js';
 export { LocalStore } from './registry/local-store.js';
 export { MemberFinder } from './client/member-finder.js';
 export { MembershipPublisher } from './client/membership-publisher.js';

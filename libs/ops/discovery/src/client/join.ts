@@ -148,9 +148,23 @@ export async function joinCluster(
   }
 }
 
-/** Reads the token, and retries while the registry is unreachable. */
-export function readToken(client: TokenClient, ports: JoinPorts): Promise<TokenState> {
-  return new BackOff(ports).until('read the token', () => client.read());
+/**
+ * For `--auto-join`, which decides by itself whether to bootstrap. Registers if the token still
+ * needs members, and returns its state. It neither waits nor retries.
+ */
+export async function registerIfNeeded(
+  client: TokenClient,
+  self: JoiningMember,
+): Promise<TokenState> {
+  let state = await client.read();
+  if (state.publication !== null) return state;
+  if (state.members.length < state.size && !state.members.some(({ id }) => id === self.id)) {
+    await client.register(self.id, self.value);
+    state = await client.read();
+  }
+  // Rejects invalid registrations and duplicate names.
+  if (state.publication === null) initialCluster(state);
+  return state;
 }
 
 /** As in etcd, this member must be among the first `size`, or the cluster must be incomplete. */

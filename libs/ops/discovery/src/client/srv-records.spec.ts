@@ -11,7 +11,9 @@ function dns(records: Readonly<Record<string, readonly SrvRecord[]>>): SrvPorts 
   return {
     resolveSrv: async (name) => {
       const found = records[name];
-      if (found === undefined) throw new Error(`querySrv ENOTFOUND ${name}`);
+      if (found === undefined) {
+        throw Object.assign(new Error(`querySrv ENOTFOUND ${name}`), { code: 'ENOTFOUND' });
+      }
       return found;
     },
     lookup: async (host) => {
@@ -66,4 +68,20 @@ test('skips a target that does not resolve', async () => {
   const records = [...THREE, { target: 'gone.example.org', port: 2380 }];
   const { cluster } = await srvCluster(QUERY, dns({ '_etcd-server._tcp.example.org': records }));
   expect(cluster.split(',')).toHaveLength(3);
+});
+
+test('can include a target that does not resolve', async () => {
+  const records = [...THREE, { target: 'gone.example.org', port: 2380 }];
+  const query = { ...QUERY, includeUnresolved: true };
+  const found = await srvCluster(query, dns({ '_etcd-server._tcp.example.org': records }));
+  expect(found.cluster).toContain('2=http://gone.example.org:2380');
+  expect(found.isComplete).toBe(true);
+});
+
+test('reports the records as incomplete if one query times out', async () => {
+  const resolveSrv = async (name: string): Promise<readonly SrvRecord[]> => {
+    if (!name.includes('-ssl')) return THREE;
+    throw Object.assign(new Error('querySrv ETIMEOUT'), { code: 'ETIMEOUT' });
+  };
+  expect((await srvCluster(QUERY, { ...dns({}), resolveSrv })).isComplete).toBe(false);
 });

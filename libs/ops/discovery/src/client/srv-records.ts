@@ -26,6 +26,8 @@ export interface SrvQuery {
   readonly serviceName: string;
   readonly ownName: string;
   readonly ownPeerURLs: readonly string[];
+  /** Includes targets that do not resolve. etcd skips them. */
+  readonly includeUnresolved?: boolean;
 }
 
 export interface SrvCluster {
@@ -33,9 +35,12 @@ export interface SrvCluster {
   readonly cluster: string;
   /** One message for each service that could not be resolved. */
   readonly errors: readonly string[];
+  /** False if a query failed for any reason other than that the name has no records. */
+  readonly isComplete: boolean;
 }
 
 const RECORDS_MAX = 64;
+const NO_RECORDS = ['ENOTFOUND', 'ENODATA'];
 
 /** Rejects if one of this member's peer URLs cannot be resolved. */
 export async function srvCluster(query: SrvQuery, ports: SrvPorts): Promise<SrvCluster> {
@@ -47,6 +52,7 @@ export async function srvCluster(query: SrvQuery, ports: SrvPorts): Promise<SrvC
   }
   const errors: string[] = [];
   const parts: string[] = [];
+  let isComplete = true;
   const suffix = query.serviceName === '' ? '' : `-${query.serviceName}`;
   const services = [
     { service: `etcd-server-ssl${suffix}`, scheme: 'https' },
@@ -56,17 +62,18 @@ export async function srvCluster(query: SrvQuery, ports: SrvPorts): Promise<SrvC
     try {
       parts.push(...(await resolveService(service, scheme, query, own, ports)));
     } catch (error) {
-      const why = (error as Error).message;
+      const { message: why, code = '' } = error as NodeJS.ErrnoException;
+      isComplete &&= NO_RECORDS.includes(code);
       errors.push(`error querying DNS SRV records for _${service} ${why}`);
     }
   }
-  return { cluster: parts.join(','), errors };
+  return { cluster: parts.join(','), errors, isComplete };
 }
 
 async function resolveService(
   service: string,
   scheme: string,
-  { domain, ownName }: SrvQuery,
+  { domain, ownName, includeUnresolved = false }: SrvQuery,
   own: ReadonlyMap<string, URL>,
   ports: SrvPorts,
 ): Promise<string[]> {
@@ -76,12 +83,12 @@ async function resolveService(
   let lastError: Error | null = null;
   for (const { target, port } of records.slice(0, RECORDS_MAX)) {
     const host = target.replace(/\.$/, '');
-    let addresses: readonly string[];
+    let addresses: readonly string[] = [];
     try {
       addresses = await ports.lookup(host);
     } catch (error) {
       lastError = error as Error;
-      continue;
+      if (!includeUnresolved) continue;
     }
     const found = addresses.map((address) => own.get(`${address}:${port}`)).find(Boolean);
     const name = found === undefined ? String(unnamed++) : ownName;
