@@ -102,6 +102,10 @@ export class KvStore implements MvccStore {
     return this.#state.changed.since(revision);
   }
 
+  get writeChecksum(): number {
+    return this.#state.records.overlay.checksum;
+  }
+
   get overlayBytes(): number {
     return this.#state.records.overlay.bytes;
   }

@@ -105,6 +105,11 @@ export interface MvccStore {
   opsDone(): void;
   /** Estimated memory held by unfinished batches. */
   readonly overlayBytes: number;
+  /**
+   * The sum, modulo 2^32, of the CRC-32C of every record written since the store was loaded or
+   * imported. A write increases it by the same amount on every member.
+   */
+  readonly writeChecksum: number;
 
   hashKv(revision: Revision, done: (result: HashResult) => void): void;
   /** Verifies one slice of records, or the first one if `from` is null. See `scrubSlice`. */

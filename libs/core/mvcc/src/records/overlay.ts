@@ -66,6 +66,8 @@ class BatchVersions {
 }
 
 export class Overlay {
+  /** The sum of the checksums of all added versions, as a signed 32-bit integer. */
+  checksum = 0;
   readonly #packer = new VersionPacker();
   #flight: BatchVersions;
   #pending: BatchVersions;
@@ -126,6 +128,7 @@ export class Overlay {
     const row = versionRow(main, sub, tombstone, this.#keys);
     pending.rows.push({ type: 'put', key: row, value: record, crc: version.crc });
     this.#packer.add(key, version);
+    this.checksum = (this.checksum + version.crc) | 0;
     this.#pendingBytes += record.length + key.length + ROW_OVERHEAD_BYTES;
   }
 
@@ -137,6 +140,7 @@ export class Overlay {
     changes.appendOps(this.#largeOps);
     pending.starts.push(pending.rows.length);
     (pending.large ??= new Map()).set(changes.main, changes);
+    this.checksum = (this.checksum + changes.checksum) | 0;
     this.#pendingBytes += changes.putBytes + ROW_OVERHEAD_BYTES;
   }
 

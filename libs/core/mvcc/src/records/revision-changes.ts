@@ -30,6 +30,8 @@ export class RevisionChanges implements LargeRevision {
   readonly main: Revision;
   readonly ranges: KeyRange[] = [];
   size = 0;
+  /** The sum of the versions' checksums. */
+  checksum = 0;
   /**
    * The estimated memory of the puts. Deletions do not count: they are bounded by the size of the
    * index, and later writes must not wait for them to reach the engine.
@@ -68,7 +70,7 @@ export class RevisionChanges implements LargeRevision {
     this.putBytes += record.length + PUT_BYTES;
     this.ranges.push({ key, end: `${key}\0` });
     this.#packer.add(key, version);
-    this.#added();
+    this.#added(version);
   }
 
   /** Returns the tombstone, which the next call reuses. The caller must add to `ranges`. */
@@ -150,11 +152,12 @@ export class RevisionChanges implements LargeRevision {
     );
     tombstone.crc = crc32c(bytes, this.#headerCrcs[length], start, end) | 0;
     this.#packer.addTombstone(bytes, start, end, tombstone);
-    this.#added();
+    this.#added(tombstone);
     return tombstone;
   }
 
-  #added(): void {
+  #added({ crc }: StoredVersion): void {
+    this.checksum = (this.checksum + crc) | 0;
     if (++this.size % this.#partRows === 0) this.#parts.push(this.#packer.take());
   }
 }
