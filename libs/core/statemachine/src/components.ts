@@ -5,6 +5,7 @@ import { Lessor, MAX_TTL_SECONDS } from '@conclave/lease';
 import type { KvStore } from '@conclave/mvcc';
 import { V2Store } from '@conclave/v2';
 import { Alarms } from './alarms.js';
+import { ArchiveTimeline } from './archive-timeline.js';
 import { authRows, takeAuthOps } from './persistence/auth-rows.js';
 import { Importer } from './apply/importer.js';
 import { Membership } from './membership.js';
@@ -32,6 +33,7 @@ export class StateComponents {
   readonly v2 = new V2Store();
   readonly membership = new Membership();
   readonly alarms = new Alarms();
+  readonly archive = new ArchiveTimeline();
   readonly quotas: Quotas;
   readonly sessions: Sessions;
   readonly importer: Importer;
@@ -60,6 +62,7 @@ export class StateComponents {
     this.alarms.reset();
     this.sessions.reset();
     this.quotas.reset();
+    this.archive.reset();
   }
 
   /** Appends the changes since the last call to `ops`. */
@@ -72,6 +75,7 @@ export class StateComponents {
     this.importer.takeOps(ops);
     takeV2Ops(this.v2, ops);
     this.quotas.takeOps(ops);
+    this.archive.takeOps(ops);
   }
 
   /** Returns all current rows in a fixed order. */
@@ -86,6 +90,7 @@ export class StateComponents {
         this.importer.rows(),
         v2Rows(this.v2),
         this.quotas.rows(),
+        this.archive.rows(),
       );
   }
 }

@@ -33,10 +33,12 @@ export const Feature = {
   IMPORT_BUMP_MARKER: 7,
   /** Isolation between clients: quotas by prefix. */
   ISOLATION: 8,
+  /** The timeline of a continuous backup. */
+  TIMELINE: 9,
 } as const;
 
 /** The highest feature number that this build supports. */
-export const FEATURE_SUPPORTED = 8;
+export const FEATURE_SUPPORTED = 9;
 
 /** Returns the error message for a build that is too old for the cluster. */
 export function featureTooLow(needed: number, supported: number): string {

@@ -35,6 +35,7 @@ import { type KvOptions, type KvPorts, KvStore, type MvccEvent } from '@conclave
 import type { V2Store } from '@conclave/v2';
 import {
   type ConfChange,
+  ConfChangeTransition,
   type ConfState,
   type Entry,
   EntryType,
@@ -44,6 +45,7 @@ import {
   encodeConfState,
 } from '@conclave/wire';
 import { Applier } from './apply/applier.js';
+import type { ArchiveTimelineView } from './archive-timeline.js';
 import { type ComponentOptions, StateComponents } from './components.js';
 import { FEATURE_SUPPORTED, Feature, featureTooLow } from './features.js';
 import { loadState } from './persistence/load-state.js';
@@ -158,6 +160,10 @@ export class StateMachine implements Machine {
 
   get alarms(): readonly Alarm[] {
     return this.#parts.alarms.list;
+  }
+
+  get archive(): ArchiveTimelineView {
+    return this.#parts.archive.view;
   }
 
   get feature(): number {
@@ -357,6 +363,7 @@ export class StateMachine implements Machine {
       const rejection: ApplyResult = { ok: false, code, revision: this.store.revision };
       return this.#applied(header, '', rejection, effects, { change: null });
     }
+    if (change.transition === ConfChangeTransition.SOLE) this.#parts.archive.close();
     this.#confChangePending = true;
     return this.#applied(header, '', this.#done(), effects, { change });
   }

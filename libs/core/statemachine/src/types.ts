@@ -4,6 +4,7 @@ import type { LargeRevision, MvccEvent, MvccStore } from '@conclave/mvcc';
 import type { Leases } from '@conclave/lease';
 import type { V2Store } from '@conclave/v2';
 import type { ConfChange, ConfState, Entry, TxnRequest } from '@conclave/wire';
+import type { ArchiveTimelineView } from './archive-timeline.js';
 import type { QuotaErrorCode, QuotaView } from './quotas/quotas.js';
 
 /** The errors of a committed request. The `api` package maps them to etcd's codes and messages. */
@@ -120,6 +121,7 @@ export interface Machine {
   /** etcd's v2 keys, which are separate from the v3 keys. */
   readonly v2: V2Store;
   readonly quotas: QuotaView;
+  readonly archive: ArchiveTimelineView;
   readonly appliedIndex: Index;
   readonly appliedTerm: Term;
   readonly confState: ConfState;

@@ -22,6 +22,7 @@ export {
   type InternalRequestView,
   RequestField,
   decodeInternalRaftRequest,
+  requestFieldOf,
   encodeInternalRaftRequest,
 } from './internal-raft-request.js';
 export { traceOfEntry } from './entry-trace.js';

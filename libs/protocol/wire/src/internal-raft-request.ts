@@ -61,6 +61,7 @@ export const RequestField = {
   IMPORT: 20005,
   QUOTA_SET: 20006,
   QUOTA_REMOVE: 20007,
+  TIMELINE_START: 20008,
 } as const;
 
 const HEADER_FIELD = 100;
@@ -122,4 +123,15 @@ export function decodeInternalRaftRequest(bytes: Uint8Array): InternalRequestVie
     else failDecode(`internal raft request: unexpected field ${number} of wire type ${type}`);
   }
   return { header, field, body };
+}
+
+/** Returns the request's field number like `decodeInternalRaftRequest`, but skips the header. */
+export function requestFieldOf(bytes: Uint8Array): number {
+  const r = new Reader(bytes, 0, bytes.length);
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    if (tag !== HEADER_TAG && (tag & 7) === 2) return (tag - 2) / 8;
+    r.skip(tag & 7);
+  }
+  return 0;
 }

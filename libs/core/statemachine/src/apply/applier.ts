@@ -27,6 +27,7 @@ import {
   QuotaSetResponse,
   QuotaViolation,
   type RequestHeader,
+  type TimelineStart,
   type V2Request,
 } from '@conclave/wire';
 import { AuthApplier } from './auth-applier.js';
@@ -134,6 +135,8 @@ export class Applier {
         return this.#setQuota(command.request);
       case 'quota-remove':
         return this.#from(this.#parts.quotas.remove(command.request.prefix));
+      case 'timeline-start':
+        return this.#startTimeline(command.request);
       case 'unknown':
         return this.#fail('unknown-request');
       default:
@@ -357,6 +360,12 @@ export class Applier {
     const limits = this.#parts.quotas.set(request);
     if (typeof limits === 'string') return this.#fail(limits);
     return this.#ok(QuotaSetResponse.encode({ header: null, limits }));
+  }
+
+  #startTimeline(request: TimelineStart): ApplyResult {
+    if (this.#ports.feature() < Feature.TIMELINE) return this.#fail('unknown-request');
+    this.#parts.archive.start(request);
+    return this.#ok();
   }
 
   #clusterVersion(version: string): ApplyResult {

@@ -57,6 +57,7 @@ export class AuthApplier {
       case 'session-open':
       case 'session-close':
       case 'feature':
+      case 'timeline-start':
       case 'unknown':
         return null;
       default:

@@ -27,6 +27,7 @@ import {
   type RequestOp,
   SessionClose,
   SessionOpen,
+  TimelineStart,
   TxnRequest,
   V2Request,
 } from '@conclave/wire';
@@ -54,6 +55,7 @@ export type Command =
   | { readonly type: 'import'; readonly request: ImportRequest }
   | { readonly type: 'quota-set'; readonly request: QuotaSetRequest }
   | { readonly type: 'quota-remove'; readonly request: QuotaRemoveRequest }
+  | { readonly type: 'timeline-start'; readonly request: TimelineStart }
   | AuthCommand
   | { readonly type: 'v2'; readonly request: V2Request }
   | { readonly type: 'authenticate'; readonly request: InternalAuthenticateRequest }
@@ -79,6 +81,7 @@ const OPERATIONS: ReadonlyMap<number, string> = new Map([
   [RequestField.IMPORT, 'Import'],
   [RequestField.QUOTA_SET, 'QuotaSet'],
   [RequestField.QUOTA_REMOVE, 'QuotaRemove'],
+  [RequestField.TIMELINE_START, 'TimelineStart'],
   [RequestField.V2, 'V2'],
   [RequestField.AUTH_ENABLE, 'AuthEnable'],
   [RequestField.AUTH_DISABLE, 'AuthDisable'],
@@ -148,6 +151,8 @@ function decodeOwnCommand(field: number, body: Uint8Array): Command {
       return { type: 'quota-set', request: QuotaSetRequest.decode(body) };
     case RequestField.QUOTA_REMOVE:
       return { type: 'quota-remove', request: QuotaRemoveRequest.decode(body) };
+    case RequestField.TIMELINE_START:
+      return { type: 'timeline-start', request: TimelineStart.decode(body) };
     case RequestField.V2:
       return { type: 'v2', request: V2Request.decode(body) };
     case RequestField.AUTHENTICATE:

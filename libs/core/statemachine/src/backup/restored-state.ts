@@ -4,7 +4,7 @@
  * Keys and their history, leases, users, roles, quotas and v2 keys are retained. Members, removed
  * IDs, alarms and sessions belong to the old cluster and are dropped. A write that is retried in an
  * old session is therefore rejected, not applied twice. An import in progress is dropped too, and
- * the data copied so far becomes writable.
+ * the data copied so far becomes writable. The timeline of a continuous backup is closed.
  */
 import type { EngineOp, EngineRow, Index, Term } from '@conclave/base';
 import { type ConfState, encodeConfState } from '@conclave/wire';
@@ -18,6 +18,7 @@ const OLD_CLUSTER: ReadonlySet<number> = new Set([
   RowKind.ALARM,
   RowKind.SESSION,
   RowKind.IMPORT,
+  RowKind.TIMELINE_OPEN,
 ]);
 
 /** Reports whether a backup row is copied unchanged into the restored state. */

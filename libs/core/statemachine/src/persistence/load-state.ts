@@ -67,6 +67,9 @@ function restoreRow(kind: number, row: EngineRow, parts: StateComponents): strin
         return restoreV2Event(row, parts.v2);
       case RowKind.QUOTA:
         return parts.quotas.restore(row);
+      case RowKind.TIMELINE:
+      case RowKind.TIMELINE_OPEN:
+        return parts.archive.restore(row);
       default:
         return null; // The metadata rows have already been read.
     }

@@ -16,6 +16,8 @@
  *     'n' + path                   v2 key or directory: conclave.V2NodeRow
  *     'h' + index(8)               v2 event: conclave.V2EventRow
  *     'q' + prefix                 quota: conclave.QuotaLimits
+ *     'B'                          timeline of the continuous backup: conclave.TimelineStart
+ *     'T'                          present while the log continues that timeline; empty value
  *
  * Numbers are big-endian, so the rows of a kind sort by ID. The `mvcc` package has its own rows and
  * format version. The engine adds a checksum to each row.
@@ -50,6 +52,8 @@ export const RowKind = {
   V2_NODE: 0x6e,
   V2_EVENT: 0x68,
   QUOTA: 0x71,
+  TIMELINE: 0x42,
+  TIMELINE_OPEN: 0x54,
 } as const;
 
 export const MetaKey = {

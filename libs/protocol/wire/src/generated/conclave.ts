@@ -1393,6 +1393,110 @@ export const FeatureSet: Codec<FeatureSet> = {
   },
 };
 
+/** `conclave.TimelineStart` */
+export interface TimelineStart {
+  archiveId: bigint;
+  timelineId: bigint;
+  parentId: bigint;
+}
+
+const TimelineStartFields: FieldNames = new Map([
+  [1, 'ArchiveId'],
+  [2, 'TimelineId'],
+  [3, 'ParentId'],
+]);
+
+export function newTimelineStart(): TimelineStart {
+  return {
+    archiveId: 0n,
+    timelineId: 0n,
+    parentId: 0n,
+  };
+}
+
+export function sizeTimelineStart(m: TimelineStart): number {
+  let n = 0;
+  if (m.archiveId !== 0n) {
+    n += 1 + sizeBigint(m.archiveId);
+  }
+  if (m.timelineId !== 0n) {
+    n += 1 + sizeBigint(m.timelineId);
+  }
+  if (m.parentId !== 0n) {
+    n += 1 + sizeBigint(m.parentId);
+  }
+  return n;
+}
+
+export function writeTimelineStart(
+  m: TimelineStart,
+  out: Uint8Array,
+  at: number,
+): number {
+  if (m.archiveId !== 0n) {
+    out[at++] = 8;
+    at = writeBigint(m.archiveId, out, at);
+  }
+  if (m.timelineId !== 0n) {
+    out[at++] = 16;
+    at = writeBigint(m.timelineId, out, at);
+  }
+  if (m.parentId !== 0n) {
+    out[at++] = 24;
+    at = writeBigint(m.parentId, out, at);
+  }
+  return at;
+}
+
+export function mergeTimelineStart(r: Reader, m: TimelineStart): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.archiveId = r.uint64();
+        break;
+      }
+      case 16: {
+        m.timelineId = r.uint64();
+        break;
+      }
+      case 24: {
+        m.parentId = r.uint64();
+        break;
+      }
+      default:
+        r.other(tag, 'TimelineStart', TimelineStartFields);
+    }
+  }
+}
+
+export const TimelineStart: Codec<TimelineStart> = {
+  typeName: 'conclave.TimelineStart',
+  create(fields) {
+    const m = newTimelineStart();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeTimelineStart(m);
+  },
+  write(m, out, at) {
+    return writeTimelineStart(m, out, at);
+  },
+  encode(m) {
+    const size = sizeTimelineStart(m);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeTimelineStart(m, out, 0), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newTimelineStart();
+    mergeTimelineStart(r, m);
+    return m;
+  },
+};
+
 /** `conclave.LeaseExpire` */
 export interface LeaseExpire {
   leaseID: bigint[];

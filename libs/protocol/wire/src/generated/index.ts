@@ -24,6 +24,7 @@ export {
   SessionOpen,
   SessionClose,
   FeatureSet,
+  TimelineStart,
   LeaseExpire,
   V2Request,
   V2Response,

@@ -10,30 +10,35 @@ import {
   mergeLeaseExpire,
   mergeSessionClose,
   mergeSessionOpen,
+  mergeTimelineStart,
   mergeV2Request,
   newFeatureSet,
   newImportRequest,
   newLeaseExpire,
   newSessionClose,
   newSessionOpen,
+  newTimelineStart,
   newV2Request,
   sizeFeatureSet,
   sizeImportRequest,
   sizeLeaseExpire,
   sizeSessionClose,
   sizeSessionOpen,
+  sizeTimelineStart,
   sizeV2Request,
   type FeatureSet,
   type ImportRequest,
   type LeaseExpire,
   type SessionClose,
   type SessionOpen,
+  type TimelineStart,
   type V2Request,
   writeFeatureSet,
   writeImportRequest,
   writeLeaseExpire,
   writeSessionClose,
   writeSessionOpen,
+  writeTimelineStart,
   writeV2Request,
 } from './conclave.js';
 import {
@@ -516,6 +521,7 @@ export interface InternalRaftRequest {
   import: ImportRequest | null;
   quotaSet: QuotaSetRequest | null;
   quotaRemove: QuotaRemoveRequest | null;
+  timelineStart: TimelineStart | null;
 }
 
 const InternalRaftRequestFields: FieldNames = new Map([
@@ -560,6 +566,7 @@ const InternalRaftRequestFields: FieldNames = new Map([
   [20005, 'Import'],
   [20006, 'QuotaSet'],
   [20007, 'QuotaRemove'],
+  [20008, 'TimelineStart'],
 ]);
 
 export function newInternalRaftRequest(): InternalRaftRequest {
@@ -605,6 +612,7 @@ export function newInternalRaftRequest(): InternalRaftRequest {
     import: null,
     quotaSet: null,
     quotaRemove: null,
+    timelineStart: null,
   };
 }
 
@@ -816,6 +824,11 @@ export function sizeInternalRaftRequest(m: InternalRaftRequest, sizes: Sizes): n
   }
   if (m.quotaRemove !== null) {
     const size = sizeQuotaRemoveRequest(m.quotaRemove);
+    sizes.add(size);
+    n += 3 + sizeUint32(size) + size;
+  }
+  if (m.timelineStart !== null) {
+    const size = sizeTimelineStart(m.timelineStart);
     sizes.add(size);
     n += 3 + sizeUint32(size) + size;
   }
@@ -1070,6 +1083,13 @@ export function writeInternalRaftRequest(
     out[at++] = 9;
     at = writeUint32(sizes.next(), out, at);
     at = writeQuotaRemoveRequest(m.quotaRemove, out, at);
+  }
+  if (m.timelineStart !== null) {
+    out[at++] = 194;
+    out[at++] = 226;
+    out[at++] = 9;
+    at = writeUint32(sizes.next(), out, at);
+    at = writeTimelineStart(m.timelineStart, out, at);
   }
   return at;
 }
@@ -1359,6 +1379,13 @@ export function mergeInternalRaftRequest(r: Reader, m: InternalRaftRequest): voi
         const v = (m.quotaRemove ??= newQuotaRemoveRequest());
         const outer = r.enter();
         mergeQuotaRemoveRequest(r, v);
+        r.leave(outer);
+        break;
+      }
+      case 160066: {
+        const v = (m.timelineStart ??= newTimelineStart());
+        const outer = r.enter();
+        mergeTimelineStart(r, v);
         r.leave(outer);
         break;
       }
