@@ -16,7 +16,7 @@ const PROGRAMS = [
 /** Each metric is listed in the first section whose pattern matches its name. */
 const SECTIONS = [
   ['Gateway metrics', /^conclave_(router|gateway)_/],
-  ['Backup metrics', /^conclave_backup/],
+  ['Backup metrics', /^conclave_(backup|archive_)/],
   ['Change feed metrics', /^conclave_feed_/],
   ['Other Conclave metrics', /^conclave_/],
   ['Server metrics', /^etcd_(server|cluster)_/],

@@ -2,6 +2,7 @@
  * Every metric that a Conclave process can report. `Probe` takes its metric names from these lists,
  * so recording a metric that is not here, or that has another type, fails to compile.
  */
+import { ARCHIVE_METRICS } from './archive-metrics.js';
 import { DISCOVERY_METRICS } from './discovery-metrics.js';
 import { FEED_METRICS } from './feed-metrics.js';
 import type { MetricType } from './metric-spec.js';
@@ -26,6 +27,7 @@ export const METRIC_CATALOGUE = [
   ...PLACEMENT_METRICS,
   ...SCHEDULING_METRICS,
   ...FEED_METRICS,
+  ...ARCHIVE_METRICS,
 ] as const;
 
 export { DISCOVERY_METRICS, PROCESS_METRICS };

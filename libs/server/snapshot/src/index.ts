@@ -8,6 +8,8 @@ export {
   type ConclaveBucketRow,
   decodeBackupHeader,
   decodeConclaveRow,
+  parseFields,
+  validateHeader,
 } from './backup/backup-format.js';
 export type { BackupReader } from './backup/backup-reader.js';
 export {
@@ -21,6 +23,7 @@ export {
 } from './backup/backup-format-v1.js';
 export type { BackupSection } from './backup/leaf-source.js';
 export { Backups, type BackupsOptions } from './backup/backups.js';
+export { RowParser, STREAM_START } from './rows/row-stream.js';
 export { SnapshotExchange, type SnapshotExchangeOptions } from './transfer/snapshot-exchange.js';
 export {
   type IncomingEvents,

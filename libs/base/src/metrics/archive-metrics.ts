@@ -1,0 +1,45 @@
+/** Metrics of the continuous backup. Only members with `--backup-url` record them. */
+import { counter, gauge } from './metric-spec.js';
+
+export const ARCHIVE_METRICS = [
+  gauge(
+    'conclave_archive_state',
+    'State of the continuous backup on this member: 1 for the current state, 0 for the others.',
+    { state: ['standby', 'starting', 'streaming', 'failing', 'refused'] },
+  ),
+  gauge(
+    'conclave_archive_lag_seconds',
+    'Age of the oldest change that cannot be restored from the archive yet. 0 on followers.',
+  ),
+  gauge(
+    'conclave_archive_revision',
+    'Latest revision that this member knows to be restorable from the archive.',
+  ),
+  gauge('conclave_archive_timeline', 'Timeline to which the cluster uploads. Always 1.', {
+    archive_id: null,
+    timeline_id: null,
+  }),
+  gauge(
+    'conclave_archive_last_upload_timestamp_seconds',
+    'Unix time at which this member last uploaded changes.',
+  ),
+  gauge(
+    'conclave_archive_last_full_backup_timestamp_seconds',
+    'Unix time of the latest full backup in the archive.',
+  ),
+  counter('conclave_archive_requests_total', 'Total number of operations on the object store.', {
+    operation: ['create', 'read', 'list', 'delete'],
+    result: ['success', 'failure'],
+  }),
+  counter(
+    'conclave_archive_uploaded_bytes_total',
+    'Total number of bytes uploaded to the archive, after compression.',
+  ),
+  counter('conclave_archive_full_backups_total', 'Total number of full backups to the archive.', {
+    result: ['success', 'failure'],
+  }),
+  counter(
+    'conclave_archive_gaps_total',
+    'Total number of times changes were skipped because the Raft log no longer held them.',
+  ),
+];

@@ -1,0 +1,146 @@
+/**
+ * The layout of an archive, format 1.
+ *
+ *     archive                                              the format and the archive's ID
+ *     timelines/NUMBER-ID-PARENT                           one Raft history
+ *     NUMBER-ID/full/INDEX-TERM-REVISION-TIME-PARTS-BACKUP the manifest of a full backup
+ *     NUMBER-ID/parts/INDEX-BACKUP-PART                    the rows of a full backup
+ *     NUMBER-ID/changes/A/B/LAST-FIRST-TERM-REVISION-TIME-CRC   the log entries FIRST to LAST
+ *     NUMBER-ID/gaps/AFTER-RESUME                          entries that could not be uploaded
+ *
+ * Names hold everything that is needed to plan a restore, so planning downloads nothing. Indexes
+ * are padded, so that names sort by index. A and B are the leading digits of LAST, which keeps the
+ * directories of a file system small. Objects are immutable.
+ */
+import type { Index, Revision, Term } from '@conclave/base';
+
+export const ARCHIVE_MARKER = 'archive';
+export const TIMELINES_PREFIX = 'timelines/';
+
+export interface TimelineName {
+  /** Counts from 1, in order of creation. */
+  readonly number: number;
+  /** 16 random hex digits, which the cluster also holds in its state. */
+  readonly id: string;
+  /** The ID of the timeline from which the cluster was restored, or null. */
+  readonly parentId: string | null;
+}
+
+/** The state after the log entry at `index`. */
+export interface ArchivePoint {
+  readonly index: Index;
+  readonly term: Term;
+  readonly revision: Revision;
+  /** Unix time. No entry up to `index` was applied later. */
+  readonly timeMs: number;
+}
+
+export interface FullBackupName extends ArchivePoint {
+  readonly parts: number;
+  /** 16 random hex digits. */
+  readonly backupId: string;
+}
+
+/** The point is the segment's last entry. Its revision can be a lower bound: see `Mark`. */
+export interface SegmentName extends ArchivePoint {
+  readonly firstIndex: Index;
+  /** The CRC-32C of the last entry's data. */
+  readonly entryCrc: number;
+}
+
+/** The entries after `afterIndex`, up to and including `resumeIndex`, were not uploaded. */
+export interface GapName {
+  readonly afterIndex: Index;
+  readonly resumeIndex: Index;
+}
+
+export interface PartName {
+  readonly index: Index;
+  readonly backupId: string;
+  /** Counts from 0. */
+  readonly part: number;
+}
+
+/** A parsed name, with the name itself. */
+export type Named<T> = T & { readonly name: string };
+
+export type ObjectKind = 'full' | 'parts' | 'changes' | 'gaps';
+
+const NO_PARENT = '0'.repeat(16);
+
+/** Returns the common prefix of a timeline's objects, or of those of one kind. */
+export function timelinePrefix({ number, id }: TimelineName, kind?: ObjectKind): string {
+  return `${pad(number, 6)}-${id}/${kind === undefined ? '' : `${kind}/`}`;
+}
+
+export function timelineName({ number, id, parentId }: TimelineName): string {
+  return `${TIMELINES_PREFIX}${pad(number, 6)}-${id}-${parentId ?? NO_PARENT}`;
+}
+
+export function fullBackupName(timeline: TimelineName, full: FullBackupName): string {
+  const fields = [pad(full.index), full.term, full.revision, full.timeMs, full.parts];
+  return `${timelinePrefix(timeline, 'full')}${fields.join('-')}-${full.backupId}`;
+}
+
+export function partName(timeline: TimelineName, { index, backupId, part }: PartName): string {
+  return `${timelinePrefix(timeline, 'parts')}${pad(index)}-${backupId}-${pad(part, 6)}`;
+}
+
+export function segmentName(timeline: TimelineName, segment: SegmentName): string {
+  const { index, firstIndex, term, revision, timeMs, entryCrc } = segment;
+  const fields = [pad(firstIndex), term, revision, timeMs, entryCrc];
+  return `${segmentsFrom(timeline, index)}-${fields.join('-')}`;
+}
+
+/** Returns a name that directly precedes the segments that end at or after `index`. */
+export function segmentsFrom(timeline: TimelineName, index: Index): string {
+  const last = pad(index);
+  return `${timelinePrefix(timeline, 'changes')}${last.slice(0, 9)}/${last.slice(9, 12)}/${last}`;
+}
+
+export function gapName(timeline: TimelineName, { afterIndex, resumeIndex }: GapName): string {
+  return `${timelinePrefix(timeline, 'gaps')}${pad(afterIndex)}-${pad(resumeIndex)}`;
+}
+
+/** Like the other parsers, it returns null for any other name. */
+export function parseTimeline(name: string): Named<TimelineName> | null {
+  const match = /^timelines\/(\d{6})-([0-9a-f]{16})-([0-9a-f]{16})$/.exec(name);
+  if (match === null) return null;
+  const [, number, id = '', parent = ''] = match;
+  return { name, number: Number(number), id, parentId: parent === NO_PARENT ? null : parent };
+}
+
+export function parseFullBackup(name: string): Named<FullBackupName> | null {
+  const match = /\/full\/(\d{16})-(\d+)-(\d+)-(\d+)-(\d{1,6})-([0-9a-f]{16})$/.exec(name);
+  if (match === null) return null;
+  const [, index = 0, term = 0, revision = 0, timeMs = 0, parts = 0] = match.map(Number);
+  return { name, index, term, revision, timeMs, parts, backupId: match[6] as string };
+}
+
+export function parsePart(name: string): Named<PartName> | null {
+  const match = /\/parts\/(\d{16})-([0-9a-f]{16})-(\d{6})$/.exec(name);
+  if (match === null) return null;
+  return { name, index: Number(match[1]), backupId: match[2] as string, part: Number(match[3]) };
+}
+
+export function parseSegment(name: string): Named<SegmentName> | null {
+  const match = /\/changes\/\d{9}\/\d{3}\/(\d{16})-(\d{16})-(\d+)-(\d+)-(\d+)-(\d+)$/.exec(name);
+  if (match === null) return null;
+  const [, index = 0, firstIndex = 0, term = 0, revision = 0, timeMs = 0, entryCrc = 0] =
+    match.map(Number);
+  return { name, index, firstIndex, term, revision, timeMs, entryCrc };
+}
+
+export function parseGap(name: string): Named<GapName> | null {
+  const match = /\/gaps\/(\d{16})-(\d{16})$/.exec(name);
+  return match && { name, afterIndex: Number(match[1]), resumeIndex: Number(match[2]) };
+}
+
+/** Returns the names that `parse` accepts, in sorted order. */
+export function parseAll<T>(names: readonly string[], parse: (name: string) => T | null): T[] {
+  return [...names].sort().flatMap((name) => parse(name) ?? []);
+}
+
+function pad(number: number, digits = 16): string {
+  return String(number).padStart(digits, '0');
+}

@@ -1,0 +1,64 @@
+/** The JSON objects of an archive, and the parts of a full backup. */
+import { type EngineRow, encodeUtf8 } from '@conclave/base';
+import {
+  type BackupHeader,
+  RowParser,
+  STREAM_START,
+  parseFields,
+  validateHeader,
+} from '@conclave/snapshot';
+
+export const ARCHIVE_FORMAT = 1;
+
+/** The contents of `ARCHIVE_MARKER`. */
+export interface ArchiveMarker {
+  /** Shared by the cluster that created the archive and all clusters restored from it. */
+  readonly id: string;
+}
+
+/** A full backup exists once its manifest does, which is written after its parts. */
+export interface FullBackupManifest {
+  readonly head: BackupHeader;
+  /** HashKV at the header's revision and compact revision, or null if it was not computed. */
+  readonly hash: number | null;
+  /** The number of rows in all parts. */
+  readonly rows: number;
+}
+
+/** Encodes a marker or a manifest. Timelines and gaps have records too, for operators to read. */
+export function encodeRecord(fields: object): Uint8Array {
+  return encodeUtf8(JSON.stringify({ format: ARCHIVE_FORMAT, ...fields }));
+}
+
+/** Like the other decoders, it returns an error message for invalid input. */
+export function decodeMarker(bytes: Uint8Array): ArchiveMarker | string {
+  const fields = decodeRecord(bytes);
+  if (typeof fields === 'string') return fields;
+  const { id } = fields;
+  return typeof id === 'string' && /^[0-9a-f]{16}$/.test(id) ? { id } : 'invalid archive ID';
+}
+
+export function decodeManifest(bytes: Uint8Array): FullBackupManifest | string {
+  const fields = decodeRecord(bytes);
+  if (typeof fields === 'string') return fields;
+  const { hash, rows } = fields;
+  const head = validateHeader({ ...(fields['head'] as object) });
+  if (head === null || typeof rows !== 'number') return 'invalid manifest';
+  return { head, hash: typeof hash === 'number' ? hash : null, rows };
+}
+
+/** Returns views of a part's rows. Together, the parts hold every row of the engine in key order. */
+export function decodePart(bytes: Uint8Array): readonly EngineRow[] | string {
+  const parser = new RowParser(STREAM_START, bytes.length);
+  const parsed = parser.push(bytes);
+  if (!parsed.ok) return parsed.text;
+  return parser.atRowBoundary ? parsed.rows : 'the last row is incomplete';
+}
+
+function decodeRecord(bytes: Uint8Array): Record<string, unknown> | string {
+  const fields = parseFields(bytes);
+  const format = fields?.['format'];
+  if (fields === null || typeof format !== 'number') return 'invalid archive record';
+  if (format === ARCHIVE_FORMAT) return fields;
+  return `unsupported archive format ${format}; this build supports format ${ARCHIVE_FORMAT}`;
+}

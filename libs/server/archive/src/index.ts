@@ -1,0 +1,45 @@
+/** The archive of a continuous backup: its format, its catalog and its uploader. See README.md. */
+export {
+  type FullBackup,
+  type Hole,
+  type RestorableRange,
+  type RestorePlan,
+  type RestoreTarget,
+  type TimelineCatalog,
+  buildCatalog,
+  isComplete,
+  planRestore,
+} from './catalog.js';
+export {
+  ARCHIVE_MARKER,
+  type ArchivePoint,
+  type Named,
+  type SegmentName,
+  TIMELINES_PREFIX,
+  type TimelineName,
+  fullBackupName,
+  gapName,
+  parseAll,
+  parseTimeline,
+  partName,
+  segmentName,
+  timelineName,
+  timelinePrefix,
+} from './format/object-names.js';
+export {
+  ARCHIVE_FORMAT,
+  type ArchiveMarker,
+  type FullBackupManifest,
+  decodeManifest,
+  decodeMarker,
+  decodePart,
+  encodeRecord,
+} from './format/records.js';
+export { SegmentCheck } from './format/segment-check.js';
+export {
+  type Mark,
+  type Segment,
+  decodeSegment,
+  encodeEntries,
+  encodeSegmentHeader,
+} from './format/segment.js';
