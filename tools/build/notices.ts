@@ -1,10 +1,12 @@
 /** Lists the third-party packages in the bundles, with their licenses, from the bundler's inputs. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
-import { readJson } from '../workspace/files.js';
+import { readJson, readText } from '../workspace/files.js';
 import type { Manifest } from '../workspace/packages.js';
 
 const LICENSE_FILE = /^(licen[cs]e|copying|notice)/i;
+/** Generated sources that are derived from third-party work. Each has a NOTICE.txt next to it. */
+const DERIVED_SOURCES = ['libs/ops/diff-export/src/kubernetes/generated/schema.ts'];
 
 /** `inputs`: the source files of all bundles, relative to `root`. */
 export function thirdPartyNotices(root: string, inputs: readonly string[]): string {
@@ -18,6 +20,9 @@ export function thirdPartyNotices(root: string, inputs: readonly string[]): stri
   const parts = [...packagesByText]
     .map(([text, titles]) => `${[...titles].sort().join('\n')}\n\n${text}\n`)
     .sort();
+  for (const file of DERIVED_SOURCES.filter((source) => inputs.includes(source))) {
+    parts.push(readText(root, path.dirname(file), 'NOTICE.txt'));
+  }
   const line = `\n${'='.repeat(80)}\n\n`;
   return [
     "Conclave's programs include third-party packages under the following licenses.\n",

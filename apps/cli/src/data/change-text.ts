@@ -5,29 +5,45 @@ import {
   bytesFields,
   type KeyDifference,
   differenceKind,
+  type ViewOptions,
+  readableDiff,
   safeJson,
-  valueDiff,
   valueFields,
 } from '@conclave/diff-export';
+import type { NativeContext } from '../subcommand/native-command.js';
 import type { Colours } from '../terminal/colour.js';
 
+export interface DiffStyle extends ViewOptions {
+  readonly colours: Colours;
+}
+
+/** The subcommand must have the `SHOW_SECRETS` flag. */
+export function diffStyle({ colours, flags }: NativeContext): DiffStyle {
+  return { colours, showSecrets: flags.bool('show-secrets') };
+}
+
 /** If `keysOnly` is true, the values were not read. */
-export function changeText(change: KeyDifference, keysOnly: boolean, colours: Colours): string {
+export async function changeText(
+  change: KeyDifference,
+  keysOnly: boolean,
+  style: DiffStyle,
+): Promise<string> {
+  const { colours } = style;
   const { before, after } = change;
   const key = escapeBytes(keyOf(change));
   const head =
     colours.strong(`${differenceKind(change)} ${key}`) + colours.faint(revisions(change));
   if (keysOnly) return head;
-  return [head, ...valueLines(before, after, colours), ''].join('\n');
+  return [head, ...(await valueLines(before, after, style)), ''].join('\n');
 }
 
 /** Returns the diff between two values. */
-export function valueLines(
+export async function valueLines(
   before: KeyValue | null,
   after: KeyValue | null,
-  colours: Colours,
-): readonly string[] {
-  const lines = valueDiff(before?.value ?? null, after?.value ?? null);
+  { colours, showSecrets }: DiffStyle,
+): Promise<readonly string[]> {
+  const lines = await readableDiff(before?.value ?? null, after?.value ?? null, { showSecrets });
   const isSame = before !== null && after !== null && lines.length === 0;
   return (isSame ? ['(value unchanged)'] : lines).map((line) => paintedLine(line, colours));
 }

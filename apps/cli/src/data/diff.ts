@@ -11,7 +11,7 @@ import { UsageError } from '../subcommand/errors.js';
 import { DIFF } from '../flags/flag-table.js';
 import { suggestPrefix } from '../hints/prefix-hint.js';
 import { mapConcurrently } from './map-concurrently.js';
-import { changeJson, changeText } from './change-text.js';
+import { changeJson, changeText, diffStyle } from './change-text.js';
 import { keyAt, keysOf, newestRevision } from './key-pages.js';
 import { nativeCommand, readKeyRange, readRevision } from '../subcommand/native-command.js';
 
@@ -19,7 +19,7 @@ import { nativeCommand, readKeyRange, readRevision } from '../subcommand/native-
 const CONCURRENCY = 16;
 
 export const diffCommand = nativeCommand(DIFF, async (context) => {
-  const { flags, endpoints, isJson, colours, out, err } = context;
+  const { flags, endpoints, isJson, out, err } = context;
   const range = readKeyRange(flags);
   const [first, second, ...more] = flags.all('rev');
   if (first === undefined)
@@ -45,7 +45,7 @@ export const diffCommand = nativeCommand(DIFF, async (context) => {
   for await (const change of changes) {
     counts[differenceKind(change)]++;
     if (isJson) out.line(changeJson(change, keysOnly));
-    else out.line(changeText(change, keysOnly, colours));
+    else out.line(await changeText(change, keysOnly, diffStyle(context)));
     if (out.gone) return;
   }
   out.flush();

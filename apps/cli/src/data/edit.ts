@@ -133,7 +133,7 @@ class EditSession {
         this.#context.out.print(`${escapeBytes(key)} saved at revision ${result}`);
         return true;
       }
-      this.#showOther(seen, result.kv);
+      await this.#showOther(seen, result.kv);
       seen = result.kv;
       const choice = this.#prompt('not saved yet', 'e: edit again, o: overwrite');
       if (choice === 'o') continue;
@@ -170,14 +170,16 @@ class EditSession {
     };
   }
 
-  #showOther(seen: KeyValue | null, now: KeyValue | null): void {
+  async #showOther(seen: KeyValue | null, now: KeyValue | null): Promise<void> {
     const { colours } = this.#context;
     const key = escapeBytes(this.#edited.key);
     const what = now === null ? 'deleted' : `changed (revision ${now.modRevision})`;
     this.#context.err.print(
       colours.strong(`${key} was ${what} by another client while you were editing:`),
     );
-    for (const line of valueLines(seen, now, colours)) this.#context.err.print(line);
+    // The editor has already shown the whole value.
+    const lines = await valueLines(seen, now, { colours, showSecrets: true });
+    for (const line of lines) this.#context.err.print(line);
   }
 
   /** Returns the first letter of the reply, or '' for an empty line or the end of the input. */

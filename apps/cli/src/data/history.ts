@@ -2,14 +2,15 @@
 import { hexId, escapeBytes } from '@conclave/base';
 import { bytesFields, safeJson, valueFields } from '@conclave/diff-export';
 import type { KeyValue } from '@conclave/wire';
-import type { Colours } from '../terminal/colour.js';
-import { valueLines } from './change-text.js';
+import { SHOW_SECRETS } from '../flags/flag-table.js';
+import { type DiffStyle, diffStyle, valueLines } from './change-text.js';
 import { type AuthoredEvent, authorFields, authorText, withAuthors } from './key-authors.js';
 import { keyEvents } from './key-events.js';
 import { nativeCommand, readSingleKey } from '../subcommand/native-command.js';
 
-export const historyCommand = nativeCommand([], async (context) => {
-  const { endpoints, isJson, colours, out, err } = context;
+export const historyCommand = nativeCommand(SHOW_SECRETS, async (context) => {
+  const { endpoints, isJson, out, err } = context;
+  const style = diffStyle(context);
   const key = readSingleKey(context);
   let before: KeyValue | null = null;
   let isKnown = false;
@@ -19,7 +20,7 @@ export const historyCommand = nativeCommand([], async (context) => {
   for await (const change of withAuthors(endpoints, key, keyEvents(endpoints, key), warn)) {
     const { event } = change;
     isKnown ||= event.type !== 'compacted' || event.kv !== null;
-    out.print(isJson ? eventJson(change, key) : eventText(change, before, colours));
+    out.print(isJson ? eventJson(change, key) : await eventText(change, before, style));
     if (out.gone) return;
     before = event.type === 'delete' ? null : event.kv;
   }
@@ -40,11 +41,12 @@ function eventJson({ event, author }: AuthoredEvent, key: Uint8Array): string {
   });
 }
 
-function eventText(
+async function eventText(
   { event, author }: AuthoredEvent,
   before: KeyValue | null,
-  colours: Colours,
-): string {
+  style: DiffStyle,
+): Promise<string> {
+  const { colours } = style;
   const byline = author === null ? '' : colours.faint(`, ${authorText(author)}`);
   const heading = (revision: number, action: string): string =>
     `${colours.strong(`revision ${revision}`)}: ${action}${byline}`;
@@ -58,7 +60,7 @@ function eventText(
     const action = kv.version === 1 ? 'created' : `version ${kv.version}`;
     const lease = kv.lease === 0n ? '' : `, lease ${hexId(kv.lease)}`;
     lines.push(heading(kv.modRevision, action + lease));
-    return [...lines, ...valueLines(isCompacted ? null : before, kv, colours), ''].join('\n');
+    return [...lines, ...(await valueLines(isCompacted ? null : before, kv, style)), ''].join('\n');
   }
   return [...lines, ''].join('\n');
 }

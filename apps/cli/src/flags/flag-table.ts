@@ -157,6 +157,17 @@ export const GET = flagsOf([
   ['consistency', 'l|s', 'l', 'linearizable (l) or serializable (s) read'],
 ]);
 
+export const SHOW_SECRETS = flagsOf([
+  ['show-secrets', '', '', 'show the values of Kubernetes Secrets in YAML output'],
+]);
+
+/** The flags of the `get` subcommand. A `get` in a transaction has only `GET`. */
+export const GET_COMMAND = [
+  ...GET,
+  ...flagsOf([['decode', '', '', 'print Kubernetes objects as YAML; requires --write-out simple']]),
+  ...SHOW_SECRETS,
+];
+
 export const PUT = flagsOf([
   ['lease', 'ID', '0', 'lease ID, in hexadecimal, to attach the key to'],
   ['prev-kv', '', '', 'also print the previous key-value pair'],
@@ -285,11 +296,14 @@ export const CERTS = flagsOf([
 
 const PREFIX = ['prefix', '', '', 'select all keys with the prefix KEY'] as const;
 
-export const DIFF = flagsOf([
-  ['rev', 'N', '', 'revision to compare from; repeat the flag for the revision to compare to'],
-  PREFIX,
-  ['keys-only', '', '', 'print only the keys'],
-]);
+export const DIFF = [
+  ...flagsOf([
+    ['rev', 'N', '', 'revision to compare from; repeat the flag for the revision to compare to'],
+    PREFIX,
+    ['keys-only', '', '', 'print only the keys'],
+  ]),
+  ...SHOW_SECRETS,
+];
 
 export const DOCTOR = flagsOf([
   ['hash', '', '', 'compare the data hashes of members even if the database exceeds 256 MiB'],

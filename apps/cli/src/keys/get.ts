@@ -7,7 +7,7 @@
 import { EMPTY_METADATA, ExtensionMetadata, type Metadata, toByteString } from '@conclave/base';
 import { KvService, RangeRequest, RangeResponse, SortOrder, SortTarget } from '@conclave/wire';
 import { EXIT_BAD_FEATURE, ExitError, ArgumentError } from '../subcommand/errors.js';
-import { GET } from '../flags/flag-table.js';
+import { GET_COMMAND } from '../flags/flag-table.js';
 import { printHint } from '../hints/print-hint.js';
 import {
   type CommandArguments,
@@ -23,6 +23,8 @@ interface GetOptions {
   readonly request: RangeRequest;
   readonly valuesOnly: boolean;
   readonly streams: boolean;
+  readonly decodes: boolean;
+  readonly showSecrets: boolean;
 }
 
 const ORDERS: Readonly<Record<string, SortOrder>> = {
@@ -40,7 +42,7 @@ const TARGETS: Readonly<Record<string, SortTarget>> = {
 };
 
 export const getCommand = etcdctlCommand<GetOptions>({
-  flags: GET,
+  flags: GET_COMMAND,
   responseType: RangeResponse,
   read: (line) => {
     const keys = readKeys(line);
@@ -49,6 +51,8 @@ export const getCommand = etcdctlCommand<GetOptions>({
       request: readRange(line, keys),
       valuesOnly: line.flags.bool('print-value-only'),
       streams: line.flags.bool('stream'),
+      decodes: line.flags.bool('decode'),
+      showSecrets: line.flags.bool('show-secrets'),
     };
   },
   run: async (options, context) => {
@@ -60,8 +64,14 @@ export const getCommand = etcdctlCommand<GetOptions>({
     if (valuesOnly && format !== 'simple') {
       throw new ArgumentError('print-value-only is only for `--write-out=simple`');
     }
+    if (options.decodes && (format !== 'simple' || context.printer.hex)) {
+      throw new ArgumentError('--decode requires `--write-out=simple` without --hex');
+    }
     const response = await getKeys(options, context);
-    context.printer.show(RangeResponse, response, { valuesOnly });
+    if (options.decodes) {
+      const { printDecoded } = await import('./print-decoded.js');
+      await printDecoded(response, options, context);
+    } else context.printer.show(RangeResponse, response, { valuesOnly });
     if (response.kvs.length === 0 && !request.countOnly && mayBePattern(keys)) {
       printHint(context.err, 'no key has this exact name. Add --glob to use it as a pattern.');
     }

@@ -1,8 +1,9 @@
-/** Shows a line diff of two values. JSON is indented first. */
+/** Shows a line diff of two values. JSON is indented first, and Kubernetes objects become YAML. */
 import { useMemo, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import { valueDiff } from '@conclave/diff-export';
+import { kubernetesFormat, readableDiff, valueDiff } from '@conclave/diff-export';
 import { toDiffLines } from '../format/diff-lines.js';
+import { DecodedObject } from './decoded-object.js';
 
 /** The remaining lines are shown on request. */
 const LINES = 60;
@@ -14,9 +15,34 @@ interface ValueDiffProps {
 }
 
 export function ValueDiff({ before, after }: ValueDiffProps): VNode {
-  const lines = useMemo(() => toDiffLines(valueDiff(before, after)), [before, after]);
+  const formats = useMemo(
+    () => [before, after].flatMap((value) => (value && kubernetesFormat(value)) ?? []),
+    [before, after],
+  );
+  const isObject = formats.length > 0;
+  const plain = useMemo(() => (isObject ? [] : valueDiff(before, after)), [before, after]);
+  const emptyText = sameText(before, after);
+  if (!isObject) return <DiffLines diff={plain} emptyText={emptyText} />;
+  return (
+    <DecodedObject
+      values={[before, after]}
+      isSecret={formats.some(({ isSecret }) => isSecret)}
+      decode={(options) => readableDiff(before, after, options)}
+    >
+      {(diff) => <DiffLines diff={diff} emptyText={emptyText} />}
+    </DecodedObject>
+  );
+}
+
+interface DiffLinesProps {
+  readonly diff: readonly string[];
+  readonly emptyText: string;
+}
+
+function DiffLines({ diff, emptyText }: DiffLinesProps): VNode {
+  const lines = useMemo(() => toDiffLines(diff), [diff]);
   const [showsAll, setShowAll] = useState(false);
-  if (lines.length === 0) return <p class="muted">{sameText(before, after)}</p>;
+  if (lines.length === 0) return <p class="muted">{emptyText}</p>;
   const shown = showsAll ? lines : lines.slice(0, LINES);
   return (
     <div class="value-change">

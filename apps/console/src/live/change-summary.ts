@@ -1,6 +1,6 @@
 /**
  * Summarizes a change to a value in one line: the changed fields of JSON, or the changed part of
- * other text.
+ * other text. Binary Kubernetes objects and Secrets are summarized by their kind.
  */
 import {
   truncateText,
@@ -9,6 +9,7 @@ import {
   escapeText,
   decodeStrictUtf8,
 } from '@conclave/base';
+import { kubernetesFormat } from '@conclave/diff-export';
 
 export interface ChangeSummaryPart {
   /** The field path, or the preceding text. May be empty. */
@@ -30,7 +31,16 @@ const DEPTH_MAX = 8;
 const LONG_NUMBER = /[:[,]\s*-?[\d.]{16}/;
 
 export function summarizeValue(value: Uint8Array): string {
-  return truncateText(escapeBytes(sliceUtf8(value, 0, VALUE_CHARS_MAX * 4)), VALUE_CHARS_MAX);
+  return (
+    objectLabel(value) ??
+    truncateText(escapeBytes(sliceUtf8(value, 0, VALUE_CHARS_MAX * 4)), VALUE_CHARS_MAX)
+  );
+}
+
+/** Returns null unless the value is a Kubernetes object whose bytes are unreadable or secret. */
+function objectLabel(value: Uint8Array): string | null {
+  const format = kubernetesFormat(value.subarray(0, JSON_BYTES_MAX));
+  return format !== null && (format.encoding !== 'json' || format.isSecret) ? format.label : null;
 }
 
 /** `parts` is empty if the values are equal. `more` is set if further fields changed. */
@@ -39,6 +49,8 @@ export function summarizeChange(
   after: Uint8Array,
 ): { readonly parts: readonly ChangeSummaryPart[]; readonly more: boolean } {
   if (equalBytes(before, after)) return { parts: [], more: false };
+  const label = objectLabel(after) ?? objectLabel(before);
+  if (label !== null) return { parts: [{ where: label, before: null, after: null }], more: false };
   const [old, now] = [parseJson(before), parseJson(after)];
   if (old !== undefined && now !== undefined) {
     const parts: ChangeSummaryPart[] = [];

@@ -6,8 +6,10 @@
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const PUNCTUATION = new Set(Array.from('{}[],:', (character) => character.charCodeAt(0)));
+/** The size of the indentation grows with the square of the depth. */
+const DEPTH_MAX = 200;
 
-/** Returns null unless the text is a JSON object or array. */
+/** Returns null unless the text is a JSON object or array of at most `DEPTH_MAX` levels. */
 export function indentedJson(text: string): string | null {
   if (!isJson(text)) return null;
   let out = '';
@@ -15,6 +17,7 @@ export function indentedJson(text: string): string | null {
   /** The previous token opened an object or array, which may be empty. */
   let isOpen = false;
   eachToken(text, (token) => {
+    if (depth > DEPTH_MAX) return;
     if (token === '}' || token === ']') {
       depth--;
       if (!isOpen) out += lineEnd(depth);
@@ -28,7 +31,7 @@ export function indentedJson(text: string): string | null {
     if (token === ',') out += `,${lineEnd(depth)}`;
     else out += token === ':' ? ': ' : token;
   });
-  return `${out}\n`;
+  return depth > DEPTH_MAX ? null : `${out}\n`;
 }
 
 /** The two common single-line styles: `{"a":1,"b":2}` and `{"a": 1, "b": 2}`. */
@@ -63,7 +66,7 @@ export function isJson(text: string): boolean {
 }
 
 /** Calls `onToken` for each value and punctuation character. The text must be valid JSON. */
-function eachToken(text: string, onToken: (token: string) => void): void {
+export function eachToken(text: string, onToken: (token: string) => void): void {
   let from = 0;
   let at = 0;
   const takeTo = (end: number): void => {

@@ -20,6 +20,15 @@ export {
   oneLineFormOf,
   oneLineJson,
 } from './indented-json.js';
+export {
+  type KubernetesFormat,
+  type KubernetesValue,
+  isKubernetes,
+  kubernetesFormat,
+  kubernetesValue,
+} from './kubernetes/stored-value.js';
+export { type FieldContent, RawMessageReader } from './protobuf-reader.js';
+export { type ViewOptions, readableDiff, readableValue } from './readable-value.js';
 export { valueDiff } from './value-diff.js';
 export { type ImportStore, Importer } from './importer.js';
 export { PageLimit } from './page-limit.js';

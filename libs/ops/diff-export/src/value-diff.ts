@@ -60,6 +60,6 @@ function shownLine(line: string): string {
   return escapeText(line.replace(/\r$/, ''));
 }
 
-function sizeText({ length }: Uint8Array): string {
+export function sizeText({ length }: Uint8Array): string {
   return length === 1 ? '1 byte' : `${length} bytes`;
 }

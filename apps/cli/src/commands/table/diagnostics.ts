@@ -1,5 +1,5 @@
 /** The rows of the diagnostic and data subcommands, which etcdctl does not have. */
-import { DIFF, DOCTOR, EXPORT, IMPORT, TOP } from '../../flags/flag-table.js';
+import { DIFF, DOCTOR, EXPORT, IMPORT, SHOW_SECRETS, TOP } from '../../flags/flag-table.js';
 import type { Command } from '../command.js';
 
 export const DIAGNOSTIC_COMMANDS: readonly Command[] = [
@@ -50,6 +50,7 @@ authentication enabled, prefixes, clients and watches require the root role.`,
     usage: 'KEY',
     summary: 'Shows the changes to a key, with their author and time',
     group: 'insight',
+    flags: SHOW_SECRETS,
     connects: true,
     about: `Lists changes oldest first, including deletions, back to the last compaction. Each
 change shows its time, user and client address if a member still has them in its audit log. etcd

@@ -1,6 +1,6 @@
 /** Formats a protobuf message without a schema, like `protoc --decode_raw`. */
 import { decodeEditableText, toHex } from '@conclave/base';
-import { type FieldContent, RawMessageReader } from './protobuf-reader.js';
+import { type FieldContent, RawMessageReader } from '@conclave/diff-export';
 
 type RawField = readonly [number: number, value: string | readonly RawField[]];
 

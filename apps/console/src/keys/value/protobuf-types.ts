@@ -4,7 +4,7 @@
  */
 import { type FileRegistry, createFileRegistry, fromBinary, toJson } from '@bufbuild/protobuf';
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
-import type { KubernetesValue } from './kubernetes-value.js';
+import type { KubernetesValue } from '@conclave/diff-export';
 
 /** Above these limits, the user must select the type. */
 const GUESS_BYTES_MAX = 64 * 1024;

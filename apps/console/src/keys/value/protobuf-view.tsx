@@ -2,13 +2,13 @@
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { kubernetesValue } from '@conclave/diff-export';
 import { Select } from '../../components/controls.js';
 import { Facts } from '../../components/layout.js';
 import { formatBytes } from '../../format/units.js';
 import { updateParams, route } from '../../route.js';
 import { Code } from '../edit/code.js';
 import { hexDump } from './hex-dump.js';
-import { kubernetesValue } from './kubernetes-value.js';
 import { rawMessageText } from './protobuf-fields.js';
 import type { MessageTypes } from './protobuf-types.js';
 

@@ -1,6 +1,6 @@
 import { concatBytes, encodeUtf8 } from '@conclave/base';
+import { kubernetesValue } from '@conclave/diff-export';
 import { hexDump } from './hex-dump.js';
-import { kubernetesValue } from './kubernetes-value.js';
 import { rawMessageText } from './protobuf-fields.js';
 import { detectValueKind } from './value-kind.js';
 

@@ -3,11 +3,18 @@
  * entire value.
  */
 import { decodeEditableText, decodeStrictUtf8 } from '@conclave/base';
-import { isJson } from '@conclave/diff-export';
-import { isKubernetes } from './kubernetes-value.js';
+import { isJson, isKubernetes } from '@conclave/diff-export';
 import { isMessage } from './protobuf-fields.js';
 
-export const KINDS = ['json', 'yaml', 'text', 'certificate', 'protobuf', 'hex'] as const;
+export const KINDS = [
+  'json',
+  'yaml',
+  'text',
+  'certificate',
+  'kubernetes',
+  'protobuf',
+  'hex',
+] as const;
 export type ValueKind = (typeof KINDS)[number];
 
 export const KIND_NAMES: Readonly<Record<ValueKind, string>> = {
@@ -15,6 +22,7 @@ export const KIND_NAMES: Readonly<Record<ValueKind, string>> = {
   yaml: 'YAML',
   text: 'Text',
   certificate: 'Certificate',
+  kubernetes: 'Kubernetes',
   protobuf: 'Protobuf',
   hex: 'Binary',
 };
@@ -28,6 +36,7 @@ const YAML_NAME = /^(?:- )*(?:"[^"]+"|'[^']+'|[\w.$/-]+):(?: |$)/;
 /** Larger values are not tested for protobuf. */
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 
+/** Returns the encoding, so a Kubernetes object is reported as `protobuf` or `json`. */
 export function detectValueKind(value: Uint8Array): ValueKind {
   if (isKubernetes(value)) return 'protobuf';
   const text = decodeEditableText(value);

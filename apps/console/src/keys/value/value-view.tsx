@@ -2,7 +2,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { decodeUtf8, escapeBytes, decodeStrictUtf8 } from '@conclave/base';
-import { indentedJson } from '@conclave/diff-export';
+import { indentedJson, kubernetesFormat } from '@conclave/diff-export';
 import { Select } from '../../components/controls.js';
 import { bytesBlob, downloadAs } from '../../components/download.js';
 import { formatBytes } from '../../format/units.js';
@@ -11,6 +11,7 @@ import { Certificates } from './certificates.js';
 import { Code } from '../edit/code.js';
 import type { Language } from '../edit/draft.js';
 import { hexDump } from './hex-dump.js';
+import { KubernetesView } from './kubernetes-view.js';
 import { ProtobufView } from './protobuf-view.js';
 import { KINDS, KIND_NAMES, type ValueKind, detectValueKind } from './value-kind.js';
 
@@ -25,9 +26,12 @@ const SHOWN_BYTES = 2 * 1024 * 1024;
 const SHOWN_HEX_BYTES = 256 * 1024;
 
 export function ValueView({ name, value }: ValueViewProps): VNode {
-  const guess = useMemo(() => detectValueKind(value), [value]);
+  const encoding = useMemo(() => detectValueKind(value), [value]);
+  const isObject = useMemo(() => kubernetesFormat(value) !== null, [value]);
+  const guess = isObject ? 'kubernetes' : encoding;
   const selected = KINDS.find((kind) => kind === route.value.params['as']);
   const kind = selected ?? guess;
+  const extension = fileExtension(kind === 'kubernetes' ? encoding : kind);
   const kinds = KINDS.map((one) => [one, KIND_NAMES[one]] as const);
   return (
     <div class="value">
@@ -43,7 +47,7 @@ export function ValueView({ name, value }: ValueViewProps): VNode {
         <button
           type="button"
           class="small"
-          onClick={() => downloadAs(escapeBytes(name), fileExtension(kind), bytesBlob(value))}
+          onClick={() => downloadAs(escapeBytes(name), extension, bytesBlob(value))}
         >
           Download
         </button>
@@ -67,6 +71,8 @@ function ByKind({ kind, value }: { readonly kind: ValueKind; readonly value: Uin
           {(part) => <Code text={hexDump(part)} language="text" label="Hex dump" wraps={false} />}
         </Truncated>
       );
+    case 'kubernetes':
+      return <KubernetesView value={value} />;
     case 'protobuf':
       return <ProtobufView value={value} />;
     case 'certificate':
