@@ -1,8 +1,13 @@
 # One image with all four programs: conclave-node, conclave-gateway, conclave-discovery and conclavectl.
 #
 #   docker build -t conclave .            (add --build-arg NODE_TAG=... to use another Node.js image)
+#   docker buildx build --platform linux/amd64,linux/arm64 -t REGISTRY/conclave --push .
 #
-# The container runs as the user `node`, and stores data in /data and optional certificates in /certs.
+# Every stage runs on the target platform, because npm selects the native addons for it and V8's code cache is
+# specific to it. Building for another platform therefore needs emulation or a builder of that platform.
+#
+# The container runs as the user `node` by default. It also runs under any other uid, and with a read-only root file
+# system. It stores data in /data, optional certificates in /certs and optional backups in /backup.
 # Run it with an init process: `docker run --init`, or `init: true` in a Compose file.
 ARG NODE_TAG=24-bookworm-slim
 
@@ -23,16 +28,19 @@ COPY --from=manifests /src/tools/ensure-deps.mjs tools/
 RUN --mount=type=cache,target=/root/.npm node tools/ensure-deps.mjs
 COPY . .
 RUN node tools/run.cjs tools/build/bundle.ts \
-  && node tools/release/image-files.mjs /image && node tools/release/code-cache.mjs /image/dist
+  && node tools/release/image-files.mjs /image && node tools/release/code-cache.mjs /image/dist \
+  && cp deploy/start-node.sh /image && chmod -R a+rX /image
 
 FROM node:${NODE_TAG}
+# A new volume inherits the mode of its mount point, so these directories are writable by any uid, like /tmp.
 RUN --mount=type=cache,target=/var/cache/apt,sharing=locked --mount=type=cache,target=/var/lib/apt,sharing=locked \
   apt-get update && apt-get install -y --no-install-recommends libatomic1 \
-  && mkdir -m 0700 /data /certs && cd /certs && mkdir -m 0700 authority clients discovery gateway member \
-  && chown -R node:node /data /certs
-COPY --from=build /image /src/deploy/start-node.sh /opt/conclave/
+  && mkdir -m 1777 /data /backup /certs && cd /certs && mkdir -m 1777 authority clients discovery gateway member \
+  && chown -R node:node /data /backup /certs
+COPY --from=build /image /opt/conclave/
 ENV PATH=/opt/conclave/bin:$PATH NODE_ENV=production
-USER node
+# The uid of `node`. Kubernetes can enforce `runAsNonRoot` only for a numeric user.
+USER 1000:1000
 WORKDIR /data
 VOLUME /data
 EXPOSE 2379 2380 8087

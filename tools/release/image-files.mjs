@@ -42,6 +42,9 @@ const { dependencies: nativePackages } = JSON.parse(
   fs.readFileSync(path.join(root, 'package.json'), 'utf8'),
 );
 for (const name of Object.keys(nativePackages)) copyPackage(name, root, copied);
+// npm skips an optional package without an error, so a binary for this platform may be missing.
+const requireFromImage = createRequire(path.resolve(dist, 'conclave-node.js'));
+for (const name of Object.keys(nativePackages)) requireFromImage(name);
 
 /** Copies a package and its transitive dependencies into one flat node_modules folder. */
 function copyPackage(name, from, done) {

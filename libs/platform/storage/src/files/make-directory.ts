@@ -5,6 +5,11 @@ import { storageError } from '../storage-error.js';
 
 /** Accessible only by the owner. */
 export const DIRECTORY_MODE = 0o700;
+/**
+ * Marks a directory that is shared on purpose, such as the volume of the container image, which any
+ * uid must be able to use. The directories that are created in it are still private.
+ */
+const STICKY_BIT = 0o1000;
 
 /**
  * Creates a directory and its missing parents. Throws the system's error.
@@ -36,8 +41,8 @@ export function makeDataDirectory(directory: string): string[] {
   rejectBrokenLink(directory);
   try {
     makeDirectory(directory);
-    const mode = fs.statSync(directory).mode & 0o777;
-    if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
+    const mode = fs.statSync(directory).mode & (STICKY_BIT | 0o777);
+    if (process.platform !== 'win32' && (mode & 0o077) !== 0 && (mode & STICKY_BIT) === 0) {
       warnings.push(
         `directory ${directory} is accessible by other users (mode 0${mode.toString(8)}); ` +
           `to restrict access, run: chmod 0700 ${directory}`,
