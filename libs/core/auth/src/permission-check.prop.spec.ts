@@ -15,7 +15,7 @@ import {
   TxnRequest,
 } from '@conclave/wire';
 import type { KeyRequest } from './types.js';
-import { allows } from './permission-check.js';
+import { ALL_PERMISSIONS, allows, coversLease } from './permission-check.js';
 
 /** The range `[lo, hi)`. A null `hi` is unbounded. */
 type Span = readonly [lo: ByteString, hi: ByteString | null];
@@ -179,4 +179,10 @@ test('allows exactly the requests that the union of the permissions covers', () 
   }
   // Guards against a run in which nearly everything is denied.
   expect(allowed).toBeGreaterThan(rounds / 20);
+});
+
+test('the keys of a lease are not listed for the root role', () => {
+  const keysOf = jest.fn(() => ['a']);
+  expect(coversLease(ALL_PERMISSIONS.write, 2n, keysOf)).toBe(true);
+  expect(keysOf).not.toHaveBeenCalled();
 });

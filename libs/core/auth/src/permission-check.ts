@@ -52,6 +52,8 @@ export function allows(
 
 /** Reports whether `set` contains every key that is attached to the lease. */
 export function coversLease(set: RangeSet, lease: bigint, keysOf: KeysOfLease): boolean {
+  // A lease can have millions of keys, and every put with that lease is checked.
+  if (set === EVERY_KEY) return true;
   for (const key of keysOf(lease)) if (!set.has(key)) return false;
   return true;
 }
