@@ -9,6 +9,7 @@ import { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
 import { type MemberParts, assembleMember } from './assemble-member.js';
 import { authPorts } from './auth/auth-ports.js';
+import { enableAuthentication, readRootPassword } from './auth/root-user.js';
 import { checkPortsFree, createClientEndpoints } from './client-server.js';
 import type { NodeConfig } from './config/node-config.js';
 import { startDiscoveryPublisher } from './bootstrap/discovery-publisher.js';
@@ -54,6 +55,7 @@ export class ConclaveNode {
     const clientTls = config.clientTls && new Tls(config.clientTls, { probe, label: 'clients' });
     const peerTls = config.peerTls && new Tls(config.peerTls, { probe, anyServer, label: 'peers' });
     const auth = authPorts(config.auth, SYSTEM_CLOCK, probe);
+    const rootPassword = readRootPassword(config.rootPasswordFile);
     await checkPortsFree(config, clientTls);
     const { fatal, featureSupported } = hooks;
     const ports = { probe, scheduler: SYSTEM_SCHEDULER, fatal, featureSupported, peerTls };
@@ -64,11 +66,11 @@ export class ConclaveNode {
     }
     const context = { config, telemetry, tracer, hooks, clientTls, peerTls, auth, opened };
     const node = new ConclaveNode(context);
-    await node.#serve();
+    await node.#serve(rootPassword);
     return node;
   }
 
-  async #serve(): Promise<void> {
+  async #serve(rootPassword: string | null): Promise<void> {
     const { config, telemetry, opened } = this.#context;
     const { member, heartbeat } = this.#parts;
     telemetry.log(
@@ -91,6 +93,10 @@ export class ConclaveNode {
     await this.#listen(config.listenMetricsURLs, 'metrics');
     heartbeat.start();
     await published(member.replica);
+    if (rootPassword !== null) {
+      const isAuthEnabled = (): boolean => member.replica.machine.auth.enabled;
+      await enableAuthentication(rootPassword, { api: member.api, probe: telemetry, isAuthEnabled });
+    }
     const hasHttpUrls = config.listenClientHttpURLs.length > 0;
     await this.#listen(config.listenClientURLs, hasHttpUrls ? 'grpc' : 'all');
     await this.#listen(config.listenClientHttpURLs, 'http');

@@ -30,6 +30,8 @@ const LEADER_PRIORITY_MAX = 1_000;
 /** The validated configuration of a member, with defaults applied. */
 export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, TlsConfig {
   readonly auth: AuthConfig;
+  /** '' if the member does not enable authentication. */
+  readonly rootPasswordFile: string;
   /** The names of the enabled feature gates. */
   readonly featureGates: ReadonlySet<string>;
   readonly memoryLimit: MemoryLimit;
@@ -114,6 +116,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     memory: memberBudget(memoryLimit),
     dataDir,
     auth: readAuthConfig(read, problems),
+    rootPasswordFile: read.text('root-password-file'),
     ...readTlsConfig(read, dataDir, problems),
     walDir: read.text('wal-dir') || null,
     snapshotCount: read.number('snapshot-count'),

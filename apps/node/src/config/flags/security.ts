@@ -50,6 +50,13 @@ export const SECURITY = defineFlags([
   ],
   ...ORIGIN_FLAGS,
   [
+    'root-password-file',
+    'string',
+    '',
+    'Path to a file with the root password. If authentication is disabled, the member creates ' +
+      'the user root and enables authentication before it serves clients.',
+  ],
+  [
     'auth-token',
     'string',
     'simple',

@@ -1,0 +1,60 @@
+/** `--root-password-file` enables authentication before a member accepts clients. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { healthy, runApp, until } from '../testing/process.js';
+
+jest.setTimeout(180_000);
+
+const directory = mkdtempSync(join(tmpdir(), 'conclave-root-'));
+const file = join(directory, 'password');
+let cluster: TestCluster | undefined;
+
+afterAll(async () => {
+  await cluster?.stop();
+  rmSync(directory, { recursive: true, force: true });
+});
+
+/** Returns the output of a read as soon as it succeeds or is refused, which outlasts an election. */
+async function read(url: string, ...flags: string[]): Promise<string> {
+  let outcome = '';
+  const isDecided = async (): Promise<boolean> => {
+    const { code, stderr } = await runApp('cli', ['get', 'a', '--endpoints', url, ...flags]);
+    outcome = code === 0 ? 'ok' : stderr;
+    return /^ok$|user name is empty|authentication failed/.test(outcome);
+  };
+  await until('the read succeeds or is refused', isDecided, 60_000);
+  return outcome;
+}
+
+test('members that start together create root once, and a restart keeps its password', async () => {
+  writeFileSync(file, 'first secret\n');
+  const flags = ['--root-password-file', file, '--bcrypt-cost=4'];
+  cluster = await TestCluster.start({ members: 3, flags });
+  for (const { clientUrl } of cluster.members) {
+    expect(await read(clientUrl)).toContain('user name is empty');
+  }
+  const member = cluster.members[0]!;
+  expect(await read(member.clientUrl, '--user=root:first secret')).toBe('ok');
+
+  writeFileSync(file, 'second secret');
+  await member.process.stop();
+  cluster.startMember(member);
+  await healthy(member, 60_000);
+  expect(await read(member.clientUrl, '--user=root:first secret')).toBe('ok');
+  expect(await read(member.clientUrl, '--user=root:second secret')).toContain(
+    'authentication failed',
+  );
+});
+
+test.each([
+  ['missing', null, 'cannot read --root-password-file: ENOENT'],
+  ['empty', '\n', 'empty is empty'],
+])('a member does not start if the file is %s', async (name, content, message) => {
+  if (content !== null) writeFileSync(join(directory, name), content);
+  const flags = ['--root-password-file', join(directory, name), '--data-dir', join(directory, 'd')];
+  const { code, stderr } = await runApp('node', flags, { timeoutMs: 60_000 });
+  expect(stderr).toContain(message);
+  expect(code).toBe(1);
+});
