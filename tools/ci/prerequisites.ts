@@ -28,8 +28,10 @@ const DEBIAN_PACKAGES = {
 const CONDA_PACKAGES = [
   'kubernetes-server=1.34.3',
   'kubernetes-client=1.34.3',
+  'kubernetes-helm=4.2.0',
   'traefik=3.7.1',
   'coredns=1.8.4',
+  'seaweedfs=4.18',
 ];
 const CONDA_PREFIX = path.join(os.tmpdir(), 'conclave-e2e-tools');
 const INSTALL_TIMEOUT_MS = 600_000;
