@@ -15,6 +15,8 @@ test('reports each file with an old version until the version is propagated', ()
       'libs/test-support/testkit/package.json',
       'apps/cli/package.json',
       'libs/platform/process/src/version.ts',
+      'deploy/helm/Chart.yaml, version',
+      'deploy/helm/Chart.yaml, appVersion',
       'package-lock.json, ""',
       'package-lock.json, "libs/core/raft"',
     ].map((where) => `${where}: 1.2.3, but package.json has 1.3.0`),

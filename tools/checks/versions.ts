@@ -1,5 +1,5 @@
 /**
- * Keeps the root's version in every package, in the lock file and in the version that the programs report.
+ * Keeps the root's version in every package, in the lock file, in the Helm chart and in the programs.
  * Also checks that packages are tested with the same native dependencies that the root installs.
  */
 import * as fs from 'node:fs';
@@ -10,6 +10,8 @@ import { type Manifest, readPackages } from '../workspace/packages.js';
 
 const VERSION_FILE = 'libs/platform/process/src/version.ts';
 const VERSION_LITERAL = /(?<=CONCLAVE_VERSION = ')[^']*(?=')/;
+const CHART_FILE = 'deploy/helm/Chart.yaml';
+const CHART_VERSIONS = /^(version|appVersion): (.*)$/gm;
 
 export function checkVersions(root: string): string[] {
   const { version, dependencies = {} } = readJson<Manifest>(root, 'package.json');
@@ -25,6 +27,9 @@ export function checkVersions(root: string): string[] {
     }
   }
   compare(`${VERSION_FILE}:`, VERSION_LITERAL.exec(readText(root, VERSION_FILE))?.[0]);
+  for (const [, field, found] of readText(root, CHART_FILE).matchAll(CHART_VERSIONS)) {
+    compare(`${CHART_FILE}, ${field}:`, found);
+  }
   for (const [key, entry] of workspaceEntries(readJson(root, 'package-lock.json'))) {
     compare(`package-lock.json, "${key}":`, entry.version);
   }
@@ -39,6 +44,7 @@ export function propagateVersion(root: string): void {
     write(`${directory}/package.json`, formatJson({ ...manifest, version }));
   }
   write(VERSION_FILE, readText(root, VERSION_FILE).replace(VERSION_LITERAL, version));
+  write(CHART_FILE, readText(root, CHART_FILE).replace(CHART_VERSIONS, `$1: ${version}`));
   const lock = readJson<LockFile>(root, 'package-lock.json');
   lock.version = version;
   for (const [, entry] of workspaceEntries(lock)) entry.version = version;

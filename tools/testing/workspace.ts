@@ -11,6 +11,7 @@ export class TestWorkspace {
     this.write('package.json', { version: '1.2.3' });
     this.write('package-lock.json', { packages: { '': { version: '1.2.3' } } });
     this.write('docs/internals/architecture.md', '| `ws`, `@scope/*` | `lodash` | Reason |\n');
+    this.write('deploy/helm/Chart.yaml', 'apiVersion: v2\nversion: 1.2.3\nappVersion: 1.2.3\n');
     this.addPackage('libs/base');
     this.addPackage('libs/core/raft', { '@conclave/base': '*' });
     this.addPackage('libs/platform/process', { '@conclave/raft': '*', ws: '8.0.0' });

@@ -1,0 +1,23 @@
+{{- define "conclave.gatewayFlags" -}}
+{{- $scheme := include "conclave.scheme" . -}}
+name: $(POD_NAME)
+{{- /* The address of this Service never changes. The gateway learns the other members from any one. */}}
+endpoints: {{ $scheme }}://{{ include "conclave.host" (list . "-members") }}:2380
+listen-client-urls: {{ $scheme }}://0.0.0.0:2379
+listen-metrics-urls: http://0.0.0.0:2381
+{{- /* These must be the same as on the members. */}}
+{{- range $name, $value := pick .Values.members.flags "election-timeout" "max-request-bytes" }}
+{{ $name }}: {{ toJson $value }}
+{{- end }}
+{{- if .Values.monitoring.serviceMonitor.enabled }}
+metrics: extensive
+{{- end }}
+{{- include "conclave.tlsFlags" . }}
+{{- end -}}
+
+{{/* Liveness excludes the read from the cluster, because restarting a gateway would not repair it. */}}
+{{- define "conclave.gatewayProbes" -}}
+startup: { tcpSocket: { port: metrics }, periodSeconds: 1, failureThreshold: 120 }
+liveness: { httpGet: { path: "/livez?exclude=serializable_read", port: metrics }, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 3 }
+readiness: { httpGet: { path: /readyz, port: metrics }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 3 }
+{{- end -}}

@@ -1,0 +1,87 @@
+{{/* The flags of a member. They must not depend on the number of members: see membership.yaml. */}}
+{{- define "conclave.memberFlags" -}}
+{{- $scheme := include "conclave.scheme" . -}}
+name: $(POD_NAME)
+{{- /* A subdirectory, which the member creates with its own user and mode 0700. */}}
+data-dir: /data/conclave
+auto-join: true
+{{- /* The volumes outlive a scale-down, so a later scale-up starts on the data of removed members. */}}
+rejoin-after-removal: true
+listen-client-urls: {{ $scheme }}://0.0.0.0:2379
+listen-peer-urls: {{ $scheme }}://0.0.0.0:2380
+listen-metrics-urls: http://0.0.0.0:2381
+advertise-client-urls: {{ include "conclave.memberUrl" (list . "$(POD_NAME)" 2379) }}
+initial-advertise-peer-urls: {{ include "conclave.memberUrl" (list . "$(POD_NAME)" 2380) }}
+{{- if .Values.discovery.enabled }}
+discovery: {{ $scheme }}://{{ include "conclave.host" (list . "-discovery") }}:8087/$(DISCOVERY_TOKEN)
+{{- else }}
+initial-cluster: $(INITIAL_CLUSTER)
+initial-cluster-token: {{ include "conclave.name" . }}.{{ .Release.Namespace }}
+{{- end }}
+{{- if .Values.monitoring.serviceMonitor.enabled }}
+metrics: extensive
+{{- end }}
+{{- include "conclave.tlsFlags" . }}
+{{- if .Values.tls.enabled }}
+peer-client-cert-auth: true
+{{- /* Only the server certificate has this name, so a user's certificate cannot act as a peer. */}}
+peer-cert-allowed-hostname: {{ include "conclave.host" (list . "-members") }}
+{{- /* Pod addresses change, and DNS reports them late. */}}
+peer-skip-client-san-verification: true
+{{- end }}
+{{- if .Values.auth.enabled }}
+root-password-file: /etc/conclave/root/{{ .Values.auth.passwordKey }}
+{{- end }}
+{{- with .Values.backup }}
+{{- with .url }}
+backup-url: {{ quote . }}
+{{- end }}
+{{- with .restoreFrom }}
+restore-from: {{ quote . }}
+{{- end }}
+{{- if and .url .maxAge }}
+backup-max-age: {{ quote .maxAge }}
+{{- end }}
+{{- if and (or .url .restoreFrom) .encryptionSecret }}
+backup-key-file: /etc/conclave/backup/key
+{{- end }}
+{{- end }}
+{{- if .Values.feed.natsUrls }}
+feed-nats: {{ join "," .Values.feed.natsUrls | quote }}
+{{- if .Values.feed.tokenSecret }}
+feed-nats-token-file: /etc/conclave/nats-token/token
+{{- end }}
+{{- if .Values.feed.credsSecret }}
+feed-nats-creds-file: /etc/conclave/nats-creds/creds
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* The Secrets that a member mounts, by their directory in /etc/conclave. */}}
+{{- define "conclave.memberSecrets" -}}
+{{- if .Values.tls.enabled }}
+tls: {{ include "conclave.tlsSecret" . | quote }}
+{{- end }}
+{{- if .Values.auth.enabled }}
+root: {{ include "conclave.rootSecret" . | quote }}
+{{- end }}
+{{- with .Values.backup.encryptionSecret }}
+backup: {{ quote . }}
+{{- end }}
+{{- with .Values.feed.tokenSecret }}
+nats-token: {{ quote . }}
+{{- end }}
+{{- with .Values.feed.credsSecret }}
+nats-creds: {{ quote . }}
+{{- end }}
+{{- end -}}
+
+{{/*
+The client port opens when the member has joined the cluster and has enabled authentication. A restore or
+a wait for quorum can come first, so the startup probe allows an hour. Liveness does not depend on quorum.
+*/}}
+{{- define "conclave.memberProbes" -}}
+startup: { tcpSocket: { port: client }, periodSeconds: 1, failureThreshold: 3600 }
+liveness: { httpGet: { path: /livez, port: metrics }, periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6 }
+readiness: { httpGet: { path: /readyz, port: metrics }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 3 }
+{{- end -}}

@@ -1,0 +1,83 @@
+{{- $values := .Values.members -}}
+{{- $secrets := include "conclave.memberSecrets" . | fromYaml -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- include "conclave.metadata" (list . "" "member") | nindent 2 }}
+spec:
+  replicas: {{ $values.replicas }}
+  serviceName: {{ include "conclave.name" . }}-headless
+  {{- /* No member is ready until a quorum runs. Updates still replace one pod at a time. */}}
+  podManagementPolicy: Parallel
+  minReadySeconds: 5
+  {{- /* With whenScaled: Delete, `kubectl scale --replicas=0` would destroy the cluster. */}}
+  persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
+  selector:
+    matchLabels:
+      {{- include "conclave.selector" (list . "member") | nindent 6 }}
+  template:
+    {{- include "conclave.pod" (list . "member" $values) | nindent 4 }}
+      serviceAccountName: {{ include "conclave.serviceAccount" . | quote }}
+      containers:
+        - name: member
+          {{- include "conclave.container" (list . $values) | nindent 10 }}
+          command: [conclave-node]
+          {{- include "conclave.args" (list (include "conclave.memberFlags" . | fromYaml) $values.flags) | nindent 10 }}
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: { fieldPath: metadata.name }
+            {{- if .Values.discovery.enabled }}
+            {{- include "conclave.discoveryTokenEnv" . | nindent 12 }}
+            {{- if .Values.tls.enabled }}
+            - { name: NODE_EXTRA_CA_CERTS, value: /etc/conclave/tls/ca.crt }
+            {{- end }}
+            {{- else }}
+            - name: INITIAL_CLUSTER
+              valueFrom:
+                configMapKeyRef: { name: {{ include "conclave.name" . }}-membership, key: initial-cluster }
+            {{- end }}
+            {{- include "conclave.clientEnv" . | indent 12 }}
+            {{- range $values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          {{- with .Values.backup.credentialsSecret }}
+          envFrom:
+            - secretRef: { name: {{ quote . }} }
+          {{- end }}
+          ports:
+            - { name: client, containerPort: 2379 }
+            - { name: peer, containerPort: 2380 }
+            - { name: metrics, containerPort: 2381 }
+          {{- include "conclave.probes" (list (include "conclave.memberProbes" .) $values.probes) | indent 10 }}
+          {{- if not .Values.gateways.replicas }}
+          {{- include "conclave.shutdownDelay" . | nindent 10 }}
+          {{- end }}
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: tmp, mountPath: /tmp }
+            {{- range $name, $_ := $secrets }}
+            - { name: {{ $name }}, mountPath: /etc/conclave/{{ $name }}, readOnly: true }
+            {{- end }}
+            {{- range $values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+      volumes:
+        - { name: tmp, emptyDir: {} }
+        {{- range $name, $secret := $secrets }}
+        - { name: {{ $name }}, secret: { secretName: {{ quote $secret }} } }
+        {{- end }}
+        {{- range $values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
+  {{- include "conclave.volumeClaim" $values.persistence | nindent 2 }}
+{{- if .Values.serviceAccount.create }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- $metadata := include "conclave.metadata" (list . "" "member") | fromYaml }}
+  {{- $own := dict "name" (include "conclave.serviceAccount" .) "annotations" .Values.serviceAccount.annotations }}
+  {{- merge $own $metadata | toYaml | nindent 2 }}
+automountServiceAccountToken: false
+{{- end }}

@@ -1,0 +1,23 @@
+{{/*
+Everything that depends on the number of members. Pods read it when they start, so scaling changes no pod
+template. Otherwise, a scale-up would restart the running members while new ones are changing the quorum.
+*/}}
+{{- $name := include "conclave.name" . -}}
+{{- $names := list -}}
+{{- $peers := list -}}
+{{- range until (int .Values.members.replicas) -}}
+{{- $pod := printf "%s-%d" $name . -}}
+{{- $names = append $names $pod -}}
+{{- $peers = append $peers (printf "%s=%s" $pod (include "conclave.memberUrl" (list $ $pod 2380))) -}}
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "conclave.metadata" (list . "-membership" "member") | nindent 2 }}
+data:
+  size: {{ len $names | quote }}
+  initial-cluster: {{ join "," $peers | quote }}
+  {{- /* For each smaller size, the members that scale-down-job.yaml removes to reach it. */}}
+  {{- range untilStep 1 (len $names) 1 }}
+  remove-for-size-{{ . }}: {{ slice $names . | reverse | join "," | quote }}
+  {{- end }}

@@ -1,0 +1,47 @@
+{{/*
+Removes members from the cluster before the StatefulSet deletes their pods, so that quorum is never at risk.
+
+A hook runs before the new objects are applied, so it reads the membership ConfigMap of the running release.
+That has an entry for the new size only if the cluster shrinks. Otherwise, conclavectl exits without
+connecting, so a cluster that is down can still be upgraded. Unlike `lookup`, this also works for
+`helm rollback` and for tools that use `helm template`, which can run the hook before the first installation.
+*/}}
+{{- $name := include "conclave.name" . -}}
+{{- $remaining := list -}}
+{{- range until (int .Values.members.replicas) -}}
+{{- $remaining = append $remaining (include "conclave.memberUrl" (list $ (printf "%s-%d" $name .) 2379)) -}}
+{{- end }}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "conclave.metadata" (list . "-scale-down" "scale-down") | nindent 2 }}
+  annotations:
+    helm.sh/hook: pre-upgrade,pre-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+spec:
+  backoffLimit: 1
+  activeDeadlineSeconds: 280
+  ttlSecondsAfterFinished: 86400
+  template:
+    {{- include "conclave.pod" (list . "scale-down" .Values.scaleDownJob) | nindent 4 }}
+      restartPolicy: Never
+      containers:
+        - name: remove-members
+          {{- include "conclave.container" (list . .Values.scaleDownJob) | nindent 10 }}
+          command: [conclavectl, member, remove, --ignore-missing]
+          env:
+            - { name: CONCLAVECTL_ENDPOINTS, value: {{ join "," $remaining | quote }} }
+            - name: CONCLAVECTL_REMOVE_MEMBERS
+              valueFrom:
+                configMapKeyRef:
+                  name: {{ $name }}-membership
+                  key: remove-for-size-{{ .Values.members.replicas }}
+                  optional: true
+            {{- include "conclave.clientEnv" . | indent 12 }}
+      {{- if .Values.tls.enabled }}
+          volumeMounts:
+            - { name: tls, mountPath: /etc/conclave/tls, readOnly: true }
+      volumes:
+        - name: tls
+          secret: { secretName: {{ include "conclave.tlsSecret" . | quote }}, optional: true }
+      {{- end }}
