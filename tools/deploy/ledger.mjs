@@ -6,22 +6,30 @@ const require = createRequire(import.meta.url);
 const WRITERS_PER_GATEWAY = 4;
 const PAUSE_MS = 10;
 const PAGE = 1000;
+/** A fault-handling policy for `etcd3` that neither retries nor opens a circuit breaker. */
+const ONE_ATTEMPT = { execute: async (call) => call({}) };
 
 export class Ledger {
   /** Values by key, of acknowledged puts only. */
   acknowledged = new Map();
   failures = 0;
+  lastFailure = '';
   /** The longest time between two responses since `mark`, in milliseconds. */
   longestGap = 0;
   #endpoints;
+  #faultHandling;
   #clients = [];
   #running = Promise.resolve([]);
   #isStopping = false;
   #next = 0;
   #lastAnswer = 0;
 
-  /** `secrets` holds the CA, the certificate and the key in PEM format, or is null. */
-  constructor(endpoints, secrets = null) {
+  /**
+   * `secrets` holds the CA, the certificate and the key in PEM format, or is null. With `retries`, a put
+   * counts as failed only after the client's own retries.
+   */
+  constructor(endpoints, secrets = null, { retries } = { retries: true }) {
+    this.#faultHandling = retries ? {} : { global: ONE_ATTEMPT, host: () => ONE_ATTEMPT };
     this.#endpoints = endpoints;
     this.connect(secrets);
   }
@@ -34,7 +42,7 @@ export class Ledger {
       certChain: secrets.cert,
       privateKey: secrets.key,
     };
-    const rest = { dialTimeout: 2000, faultHandling: { retry: 0 } };
+    const rest = { dialTimeout: 2000, faultHandling: this.#faultHandling };
     this.close();
     this.#clients = this.#endpoints.map(
       (hosts) => new Etcd3({ hosts, ...rest, ...(credentials && { credentials }) }),
@@ -108,8 +116,9 @@ export class Ledger {
         const now = Date.now();
         this.longestGap = Math.max(this.longestGap, now - this.#lastAnswer);
         this.#lastAnswer = now;
-      } catch {
+      } catch (error) {
         this.failures++;
+        this.lastFailure = error.message;
         await new Promise((resolve) => setTimeout(resolve, 100));
       }
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));

@@ -5,6 +5,7 @@
 //   npm run deploy:test [-- --keep]       --keep leaves the containers running at the end
 //   npm run deploy:test -- --secure       uses deploy/secure.yml, which enables mutual TLS
 //   npm run deploy:test -- --observe      tests the `observe` profile instead
+//   npm run deploy:test -- --helm --help  tests the Helm chart instead
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import https from 'node:https';
@@ -28,6 +29,12 @@ const PROGRAMS = ['conclave-node', 'conclave-gateway', 'conclave-discovery', 'co
 /** Larger than the code cache of any built-in Node.js module. */
 const CODE_BYTES_MIN = 200_000;
 const results = [];
+
+if (process.argv.includes('--helm')) {
+  const helmTest = ['tools/run.cjs', 'tools/deploy/helm/main.ts'].map((to) => path.join(root, to));
+  const args = [...helmTest, ...process.argv.slice(2)];
+  process.exit(spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1);
+}
 
 const problem = engineProblem();
 if (problem !== null) {

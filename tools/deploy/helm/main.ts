@@ -1,0 +1,91 @@
+/** `npm run deploy:test -- --helm`: tests the Helm chart on a real cluster. `--help` lists the options. */
+import * as assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import * as fs from 'node:fs';
+import * as os from 'node:os';
+import * as path from 'node:path';
+import { until } from '../engine.mjs';
+import { Namespace } from './namespace.js';
+import { type Options, type Profile, parseOptions, usage } from './options.js';
+import { Release, WAIT_S } from './release.js';
+import { SCENARIOS, type Scenario } from './scenarios.js';
+
+const results: string[] = [];
+
+function report(profile: Profile, step: string, text: string): void {
+  results.push(`${profile.padEnd(7)} ${step.padEnd(20)} ${text}`);
+  console.log(`  ${text}`);
+}
+
+async function install(release: Release): Promise<string> {
+  const seconds = await release.install();
+  await release.whole();
+  await release.ledger.more(100, WAIT_S);
+  if (release.isSecure) {
+    // This command logs in with the password from the Secret.
+    assert.match(await release.conclavectl('auth', 'status'), /Authentication Status: true/);
+  }
+  await release.checkNoRestarts();
+  return `ready after ${seconds.toFixed(1)} s`;
+}
+
+async function runScenario(release: Release, name: string, scenario: Scenario): Promise<string> {
+  const reason = scenario.skips?.(release);
+  if (reason) return `skipped: ${reason}`;
+  const { ledger } = release;
+  const failuresBefore = ledger.failures;
+  ledger.mark();
+  const text = await scenario.run(release);
+  await ledger.more(100, WAIT_S);
+  const failures = ledger.failures - failuresBefore;
+  const pause = (ledger.longestGap / 1000).toFixed(1);
+  const writes = `${failures} failed writes, longest pause ${pause} s`;
+  assert.ok(failures === 0 || !scenario.failsNoWrite, `${writes}: ${ledger.lastFailure}`);
+  // A connection can still be recovering. A lost write fails every attempt.
+  await until('all acknowledged writes are readable', 30, async () => {
+    await ledger.check(name);
+    return true;
+  });
+  await release.checkNoRestarts();
+  return `${text}; ${writes}`;
+}
+
+async function runProfile(profile: Profile, options: Options): Promise<void> {
+  const name = `conclave-test-${randomBytes(4).toString('hex')}`;
+  const directory = fs.mkdtempSync(path.join(os.tmpdir(), `${name}-`));
+  const namespace = new Namespace(name, directory, options);
+  const release = new Release(namespace, profile, options);
+  await namespace.create();
+  let step = 'install';
+  try {
+    console.log(`* ${profile}: install in namespace ${name}`);
+    report(profile, step, await install(release));
+    for (step of options.scenarios) {
+      console.log(`* ${profile}: ${step}`);
+      report(profile, step, await runScenario(release, step, SCENARIOS[step] as Scenario));
+    }
+    fs.rmSync(directory, { recursive: true });
+  } catch (error) {
+    process.exitCode = 1;
+    report(profile, step, `FAILED: ${(error as Error).message} (logs: ${directory})`);
+    await namespace.saveLogs();
+  } finally {
+    // Closing the relay first ends any write that is still waiting.
+    release.relay?.close();
+    await release.disconnect();
+    if (!options.keep) await namespace.delete();
+  }
+}
+
+async function main(args: string[]): Promise<void> {
+  const scenarios = Object.keys(SCENARIOS);
+  if (args.includes('--help')) return console.log(usage(scenarios));
+  const options = parseOptions(args, scenarios);
+  for (const profile of options.profiles) await runProfile(profile, options);
+  console.log(`\n${results.join('\n')}`);
+}
+
+main(process.argv.slice(2)).catch((error: Error) => {
+  console.error(`${error.message}\nFor the options, run: npm run deploy:test -- --helm --help`);
+  process.exitCode = 2;
+});

@@ -1,0 +1,80 @@
+/**
+ * Connects this machine to the chart's client Service. `kubectl port-forward` to a Service stays with one
+ * pod, so it leads to a relay pod instead, whose connections are routed like those of any other client.
+ */
+import type { ChildProcess } from 'node:child_process';
+import { until } from '../engine.mjs';
+import type { Namespace } from './namespace.js';
+
+const POD = 'relay';
+
+/** Closes client connections without a reset, which would end the port-forward. */
+const RELAY_PROGRAM = `
+const net = require('node:net');
+process.on('SIGTERM', () => process.exit(0));
+net.createServer({ noDelay: true }, (client) => {
+  const server = net.connect({ host: process.argv[1], port: 2379, noDelay: true });
+  client.pipe(server).pipe(client);
+  client.on('error', () => {}).on('close', () => server.destroy());
+  server.on('error', () => {}).on('close', () => client.unpipe(server).resume().end());
+}).listen(2379, '127.0.0.1');`;
+
+const SERIALS_PROGRAM = `
+for (const address of process.argv.slice(1)) {
+  const [host, port] = address.split(/:(?=\\d+$)/);
+  const socket = require('node:tls').connect({ host, port, rejectUnauthorized: false }, () => {
+    console.log(socket.getPeerCertificate().serialNumber);
+    socket.destroy();
+  });
+}`;
+
+export class Relay {
+  /** On 127.0.0.1. */
+  readonly port: number;
+  readonly #namespace: Namespace;
+  readonly #forwarder: ChildProcess;
+
+  private constructor(namespace: Namespace, forwarder: ChildProcess, port: number) {
+    this.#namespace = namespace;
+    this.#forwarder = forwarder;
+    this.port = port;
+  }
+
+  /** Runs the relay with the image and the security settings of the pod `model`. */
+  static async start(namespace: Namespace, service: string, model: string): Promise<Relay> {
+    const spec = JSON.parse(await namespace.kubectl('get', 'pod', model, '-o', 'jsonpath={.spec}'));
+    const { image, imagePullPolicy, securityContext } = spec.containers[0];
+    const command = ['node', '-e', RELAY_PROGRAM, service];
+    await namespace.createObject('Pod', POD, {
+      spec: {
+        securityContext: spec.securityContext,
+        imagePullSecrets: spec.imagePullSecrets,
+        containers: [{ name: POD, image, imagePullPolicy, securityContext, command }],
+      },
+    });
+    await namespace.kubectl('wait', '--for=condition=Ready', `pod/${POD}`, '--timeout=5m');
+    const isListening = `require('node:net').connect(2379, '127.0.0.1', () => process.exit(0))`;
+    await until('the relay listens', 60, async () => {
+      await namespace.kubectl('exec', POD, '--', 'node', '-e', isListening);
+      return true;
+    });
+    const forwarder = namespace.spawnKubectl('port-forward', '--address=127.0.0.1', POD, ':2379');
+    process.once('exit', () => forwarder.kill());
+    let port = 0;
+    forwarder.stdout?.on('data', (chunk) => {
+      port ||= Number(/127\.0\.0\.1:(\d+)/.exec(String(chunk))?.[1] ?? 0);
+    });
+    await until('kubectl port-forward listens', 60, () => port !== 0);
+    return new Relay(namespace, forwarder, port);
+  }
+
+  /** Returns the serial numbers of the certificates that the addresses (IP:PORT) present. */
+  async certificateSerials(addresses: readonly string[]): Promise<string[]> {
+    const command = ['node', '-e', SERIALS_PROGRAM, ...addresses];
+    return (await this.#namespace.kubectl('exec', POD, '--', ...command)).split('\n');
+  }
+
+  close(): void {
+    this.#forwarder.kill();
+  }
+}

@@ -1,0 +1,159 @@
+/** The Helm release under test, and the clients that use it. */
+import * as assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import * as path from 'node:path';
+import { Client } from '@conclave/sdk';
+import { ClusterService, type Member } from '@conclave/wire';
+import { ROOT } from '../../workspace/files.js';
+import { until } from '../engine.mjs';
+import { type ClientSecrets, Ledger } from '../ledger.mjs';
+import type { Namespace, Pod } from './namespace.js';
+import type { Options, Profile } from './options.js';
+import { Relay } from './relay.js';
+
+export const NAME = 'conclave';
+export const MEMBERS = 'app.kubernetes.io/component=member';
+export const GATEWAYS = 'app.kubernetes.io/component=gateway';
+/** For conditions whose time is not under test. */
+export const WAIT_S = 300;
+
+const CHART = path.join(ROOT, 'deploy/helm');
+const LIMITED = { resources: { requests: { memory: '256Mi' }, limits: { memory: '256Mi' } } };
+/** A user that does not exist in the image, as on OpenShift. */
+const OTHER_UID = 1_000_650_000;
+const SECURE_VALUES = {
+  tls: { enabled: true },
+  auth: { enabled: true, existingSecret: 'root-password' },
+  discovery: { enabled: true },
+  networkPolicy: { enabled: true },
+  podSecurityContext: { runAsUser: OTHER_UID, runAsGroup: 0, fsGroup: OTHER_UID },
+};
+
+export class Release {
+  readonly namespace: Namespace;
+  readonly options: Options;
+  readonly isSecure: boolean;
+  /** Set by `install`. */
+  relay!: Relay;
+  ledger!: Ledger;
+  client!: Client;
+  /** The values that `apply` has set so far. */
+  readonly #sets = new Map<string, string | number>();
+
+  constructor(namespace: Namespace, profile: Profile, options: Options) {
+    this.namespace = namespace;
+    this.options = options;
+    this.isSecure = profile === 'secure';
+  }
+
+  /** Where this release stores its continuous backup, or ''. */
+  get backupUrl(): string {
+    if (this.options.backupUrl === undefined) return '';
+    const url = new URL(this.options.backupUrl);
+    url.pathname = path.posix.join('/', url.pathname, this.namespace.name);
+    return url.href;
+  }
+
+  /** Installs the chart and starts the writers. Returns the seconds that Helm took. */
+  async install(): Promise<number> {
+    await this.#createSecrets();
+    const startMs = Date.now();
+    await this.apply(imageValues(this.options.image));
+    const seconds = (Date.now() - startMs) / 1000;
+    this.relay = await Relay.start(this.namespace, NAME, `${NAME}-0`);
+    await this.connect();
+    return seconds;
+  }
+
+  async #createSecrets(): Promise<void> {
+    const create = (name: string, stringData: object): Promise<void> =>
+      this.namespace.createObject('Secret', name, { stringData });
+    if (this.isSecure) await create('root-password', { password: randomBytes(16).toString('hex') });
+    if (this.backupUrl === '') return;
+    const { AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION } = process.env;
+    assert.ok(AWS_ACCESS_KEY_ID && AWS_SECRET_ACCESS_KEY, '--backup-url requires AWS credentials');
+    const credentials = { AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION };
+    await create('s3', { ...credentials, AWS_EC2_METADATA_DISABLED: 'true' });
+    await create('backup-key', { key: randomBytes(32).toString('base64') });
+  }
+
+  /** Installs or upgrades the release with these additional values, and waits until it is ready. */
+  async apply(changes: Readonly<Record<string, string | number>>): Promise<void> {
+    for (const [key, value] of Object.entries(changes)) this.#sets.set(key, value);
+    const secrets = { credentialsSecret: 's3', encryptionSecret: 'backup-key' };
+    const file = this.namespace.writeJson('values', {
+      members: LIMITED,
+      ...(this.isSecure && SECURE_VALUES),
+      ...(this.backupUrl !== '' && { backup: { url: this.backupUrl, ...secrets } }),
+    });
+    const sets = [
+      ...[...this.#sets].map(([key, value]) => `--set-json=${key}=${JSON.stringify(value)}`),
+      ...this.options.sets.map((set) => `--set=${set}`),
+    ];
+    const wait = ['--wait', `--timeout=${2 * WAIT_S}s`];
+    await this.namespace.helm('upgrade', '--install', NAME, CHART, '-f', file, ...sets, ...wait);
+  }
+
+  /** Connects with the current client certificate, and starts or restarts the writers. */
+  async connect(): Promise<void> {
+    await this.disconnect();
+    const secrets = this.isSecure ? await this.#clientSecrets() : null;
+    // gRPC does not accept an IP address as a TLS server name.
+    const url = `${this.isSecure ? 'https://localhost' : 'http://127.0.0.1'}:${this.relay.port}`;
+    this.client = new Client({ endpoints: [url], ...(secrets && { tls: secrets }) });
+    // Each entry is one connection, which the Service routes to any gateway.
+    this.ledger ??= new Ledger([url, url], secrets, { retries: false });
+    this.ledger.connect(secrets);
+    this.ledger.start();
+  }
+
+  async disconnect(): Promise<void> {
+    await this.ledger?.stop();
+    this.ledger?.close();
+    this.client?.close();
+  }
+
+  async #clientSecrets(): Promise<ClientSecrets> {
+    const secret = await this.namespace.secret(`${NAME}-client-tls`);
+    const [ca, cert, key] = ['ca.crt', 'tls.crt', 'tls.key'].map((name) => secret.get(name));
+    assert.ok(ca && cert && key, 'the client Secret is incomplete');
+    return { ca, cert, key };
+  }
+
+  async members(): Promise<readonly Member[]> {
+    return (await this.client.request(ClusterService.memberList, { linearizable: true })).members;
+  }
+
+  /** Runs conclavectl in the first member's pod, which has the credentials of root. */
+  conclavectl(...args: string[]): Promise<string> {
+    return this.namespace.kubectl('exec', `${NAME}-0`, '--', 'conclavectl', ...args);
+  }
+
+  /** Waits until the cluster has `size` voting members and as many ready pods, and nothing else. */
+  async whole(size = 3): Promise<void> {
+    const expected = Array.from({ length: size }, (_, i) => `${NAME}-${i}`);
+    await until(`the cluster has ${size} members`, WAIT_S, async () => {
+      const names = (await this.members()).map((m) => (m.isLearner ? 'a learner' : m.name));
+      assert.deepEqual(names.sort(), expected);
+      const pods = await this.namespace.pods(MEMBERS);
+      return pods.length === size && pods.every(isReady);
+    });
+  }
+
+  /** Throws if a container has exited, for example because it exceeded its memory limit. */
+  async checkNoRestarts(): Promise<void> {
+    for (const { metadata, status } of await this.namespace.pods('')) {
+      const exit = status.containerStatuses?.[0]?.lastState.terminated;
+      if (exit) throw new Error(`${metadata.name} exited: ${exit.reason}, code ${exit.exitCode}`);
+    }
+  }
+}
+
+export function imageValues(image: string): Record<string, string> {
+  const colon = image.lastIndexOf(':');
+  return { 'image.repository': image.slice(0, colon), 'image.tag': image.slice(colon + 1) };
+}
+
+export function isReady({ metadata, status }: Pod): boolean {
+  return metadata.deletionTimestamp === undefined && status.containerStatuses?.[0]?.ready === true;
+}

@@ -1,0 +1,217 @@
+/**
+ * The scenarios of the Helm deployment test. Each starts and ends with three members under continuous
+ * writes, and returns its measurements. The caller checks that no acknowledged write is lost.
+ */
+import * as assert from 'node:assert/strict';
+import { X509Certificate, randomBytes } from 'node:crypto';
+import { KvService, MaintenanceService, type Member, PutRequest } from '@conclave/wire';
+import { until } from '../engine.mjs';
+import { GATEWAYS, MEMBERS, NAME, type Release, WAIT_S, imageValues, isReady } from './release.js';
+
+export interface Scenario {
+  run(release: Release): Promise<string>;
+  /** Returns the reason why the scenario does not apply, or false. */
+  skips?(release: Release): string | false;
+  /** If set, a single failed write fails the scenario. */
+  readonly failsNoWrite?: true;
+}
+
+const WIPE_S_MAX = 20;
+const LARGE_WIPE_S_MAX = 60;
+const VALUE_BYTES = 10_000;
+const VALUES_PER_MEGABYTE = 100;
+
+/** In the default order. The large data set comes last, because it slows down the others. */
+export const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  'delete-pod': { run: deletePod },
+  wipe: { run: (release) => wipe(release, WIPE_S_MAX) },
+  'restart-all': { run: restartAll },
+  scale: { run: scale },
+  upgrade: { run: upgrade, failsNoWrite: true },
+  'rotate-certificates': {
+    run: rotateCertificates,
+    skips: ({ isSecure }) => !isSecure && 'requires TLS',
+  },
+  restore: { run: restore, skips: ({ backupUrl }) => backupUrl === '' && 'requires --backup-url' },
+  'wipe-large': { run: wipeLarge },
+};
+
+async function seconds(action: () => Promise<unknown>): Promise<number> {
+  const startMs = Date.now();
+  await action();
+  return Math.round((Date.now() - startMs) / 100) / 10;
+}
+
+async function leader(release: Release): Promise<Member> {
+  const status = await release.client.request(MaintenanceService.status, {});
+  const found = (await release.members()).find(({ ID }) => ID === status.leader);
+  assert.ok(found, 'the cluster has no leader');
+  return found;
+}
+
+async function memberIds(release: Release): Promise<bigint[]> {
+  return (await release.members()).map(({ ID }) => ID).sort((a, b) => (a < b ? -1 : 1));
+}
+
+async function podUids({ namespace }: Release, selector: string): Promise<string[]> {
+  return (await namespace.pods(selector)).map(({ metadata }) => metadata.uid);
+}
+
+async function deletePod(release: Release): Promise<string> {
+  const ids = await memberIds(release);
+  const { name } = await leader(release);
+  const time = await seconds(async () => {
+    await release.namespace.kubectl('delete', 'pod', name);
+    await release.whole();
+  });
+  assert.deepEqual(await memberIds(release), ids, 'a member with data must keep its ID');
+  return `the leader's pod is ready again after ${time} s`;
+}
+
+/** Deletes the leader's pod and volume. The time includes provisioning the new volume. */
+async function wipe(release: Release, secondsMax: number): Promise<string> {
+  const old = await leader(release);
+  const votes = ({ ID, name, isLearner }: Member): boolean =>
+    name === old.name && ID !== old.ID && !isLearner;
+  const time = await seconds(async () => {
+    const objects = [`pvc/data-${old.name}`, `pod/${old.name}`];
+    await release.namespace.kubectl('delete', '--wait=false', ...objects);
+    await until(`${old.name} votes`, WAIT_S, async () => (await release.members()).some(votes));
+  });
+  await release.whole();
+  const result = `the wiped leader votes again after ${time} s (limit ${secondsMax} s)`;
+  assert.ok(time <= secondsMax || !release.options.checksTimes, result);
+  return result;
+}
+
+async function wipeLarge(release: Release): Promise<string> {
+  const { largeMegabytes } = release.options;
+  let next = 0;
+  const fill = async (): Promise<void> => {
+    for (let megabyte = next++; megabyte < largeMegabytes; megabyte = next++) {
+      const success = Array.from({ length: VALUES_PER_MEGABYTE }, (_, i) => {
+        // Random values do not compress.
+        const fields = { key: Buffer.from(`large/${megabyte}/${i}`), value: randomBytes(VALUE_BYTES) };
+        return { request: { $case: 'requestPut', requestPut: PutRequest.create(fields) } } as const;
+      });
+      await until(`megabyte ${megabyte} is written`, WAIT_S, async () => {
+        await release.client.request(KvService.txn, { success });
+        return true;
+      });
+    }
+  };
+  await Promise.all([fill(), fill()]);
+  await release.checkNoRestarts();
+  release.ledger.mark();
+  return `with ${largeMegabytes} MB, ${await wipe(release, LARGE_WIPE_S_MAX)}`;
+}
+
+async function restartAll(release: Release): Promise<string> {
+  const { namespace, ledger } = release;
+  const addresses = async (): Promise<unknown[]> =>
+    (await namespace.pods(MEMBERS)).map(({ status }) => status.podIP);
+  const [ids, before] = [await memberIds(release), await addresses()];
+  const time = await seconds(async () => {
+    await namespace.kubectl('delete', 'pods', `--selector=app.kubernetes.io/instance=${NAME}`);
+    await ledger.more(10, WAIT_S);
+  });
+  await release.whole();
+  await until('the gateways are ready', WAIT_S, async () =>
+    (await namespace.pods(GATEWAYS)).every(isReady),
+  );
+  assert.deepEqual(await memberIds(release), ids, 'members with data must keep their IDs');
+  const changed = (await addresses()).filter((address, i) => address !== before[i]).length;
+  return `writes resume after ${time} s; ${changed} of 3 members have new addresses`;
+}
+
+/** The second scale-up starts on the volumes of removed members, and is undone by a rollback. */
+async function scale(release: Release): Promise<string> {
+  const pods = await podUids(release, MEMBERS);
+  const resize = (size: number): Promise<number> =>
+    seconds(async () => {
+      await release.apply({ 'members.replicas': size });
+      await release.whole(size);
+    });
+  const up = await resize(5);
+  await release.conclavectl('move-leader', `${NAME}-4`, '--endpoints', await leaderUrl(release));
+  const down = await resize(3);
+  const again = await resize(5);
+  const rollback = await seconds(async () => {
+    await release.namespace.helm('rollback', NAME, '--wait');
+    await release.whole();
+  });
+  await release.apply({ 'members.replicas': 3 });
+  assert.deepEqual(await podUids(release, MEMBERS), pods, 'scaling must not restart members');
+  return `3 to 5 in ${up} s, to 3 in ${down} s, to 5 in ${again} s, rollback to 3 in ${rollback} s`;
+}
+
+async function leaderUrl(release: Release): Promise<string> {
+  return (await leader(release)).clientURLs.join(',');
+}
+
+async function upgrade(release: Release): Promise<string> {
+  const selector = 'app.kubernetes.io/component in (member,gateway)';
+  const old = await podUids(release, selector);
+  // The annotation replaces the pods even if the image is the same.
+  const upgraded = new Date().toISOString();
+  const time = await seconds(async () => {
+    await release.apply({
+      ...imageValues(release.options.upgradeImage),
+      'members.podAnnotations.upgraded': upgraded,
+      'gateways.podAnnotations.upgraded': upgraded,
+    });
+    await until('all pods are replaced', WAIT_S, async () =>
+      (await podUids(release, selector)).every((uid) => !old.includes(uid)),
+    );
+    await release.whole();
+  });
+  return `all members and gateways are replaced in ${time} s`;
+}
+
+async function rotateCertificates(release: Release): Promise<string> {
+  const { namespace, relay } = release;
+  const serial = async (): Promise<bigint> => {
+    const pem = (await namespace.secret(`${NAME}-tls`)).get('tls.crt') ?? '';
+    return BigInt(`0x${new X509Certificate(pem).serialNumber}`);
+  };
+  const addresses = async (selector: string, port: number): Promise<string[]> =>
+    (await namespace.pods(selector)).map(({ status }) => `${status.podIP}:${port}`);
+  const [old, pods] = [await serial(), await podUids(release, MEMBERS)];
+  const listeners = [
+    ...(await addresses(MEMBERS, 2379)),
+    ...(await addresses(MEMBERS, 2380)),
+    ...(await addresses(GATEWAYS, 2379)),
+  ];
+  const time = await seconds(async () => {
+    await release.apply({ 'tls.revision': Date.now() % 1e9 });
+    const renewed = await serial();
+    assert.notEqual(renewed, old, 'the certificate must be renewed');
+    await until('all listeners present the new certificate', WAIT_S, async () => {
+      const serials = await relay.certificateSerials(listeners);
+      return serials.filter((one) => BigInt(`0x${one}`) === renewed).length === listeners.length;
+    });
+  });
+  assert.deepEqual(await podUids(release, MEMBERS), pods, 'rotation must not restart members');
+  // New client and peer connections show that both sides accept the new certificates.
+  await release.connect();
+  await deletePod(release);
+  return `${listeners.length} listeners present the new certificate after ${time} s`;
+}
+
+/** Deletes the release and its volumes, and installs it again from the continuous backup. */
+async function restore(release: Release): Promise<string> {
+  const { namespace, client } = release;
+  await release.ledger.stop();
+  const revision = (await client.request(MaintenanceService.status, {})).header?.revision ?? 0;
+  await until(`revision ${revision} is in the backup`, WAIT_S, async () => {
+    const pod = `/api/v1/namespaces/${namespace.name}/pods/${(await leader(release)).name}`;
+    const metrics = await namespace.kubectl('get', '--raw', `${pod}:2381/proxy/metrics`);
+    return Number(/^conclave_archive_revision (\S+)/m.exec(metrics)?.[1]) >= revision;
+  });
+  await namespace.helm('uninstall', NAME, '--wait');
+  await namespace.kubectl('delete', 'pvc', '--all');
+  const time = await seconds(() => release.apply({ 'backup.restoreFrom': release.backupUrl }));
+  await release.connect();
+  await release.whole();
+  return `a new release starts from revision ${revision} in ${time} s`;
+}
