@@ -1,0 +1,54 @@
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import * as path from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { type ObjectStore, StoreError } from './object-store.js';
+import { openObjectStore } from './open-store.js';
+
+let root: string;
+let store: ObjectStore;
+
+beforeEach(() => {
+  root = path.join(fs.mkdtempSync(path.join(tmpdir(), 'store-')), 'a b', 'archive');
+  store = openObjectStore(`file://${root}`);
+});
+
+const names = async (prefix: string, after = ''): Promise<string[]> =>
+  (await store.list(prefix, { after })).map(({ name }) => name);
+
+test('lets exactly one of several writers create an object', async () => {
+  const created = await Promise.all([0, 1, 2].map((i) => store.create('a/b', Uint8Array.of(i))));
+  expect(created.filter(Boolean)).toHaveLength(1);
+  expect([...(await buffer(store.read('a/b')))]).toEqual([created.indexOf(true)]);
+  expect(fs.readdirSync(path.join(root, '.tmp'))).toEqual([]);
+});
+
+test('lists by prefix in name order, and deletes', async () => {
+  expect(await names('')).toEqual([]);
+  for (const name of ['a/b/2', 'a-b', 'a/b/1', 'c']) await store.create(name, Uint8Array.of(1));
+  expect(await names('')).toEqual(['a-b', 'a/b/1', 'a/b/2', 'c']);
+  expect(await names('a/', 'a/b/1')).toEqual(['a/b/2']);
+  expect(await names('a/b/1')).toEqual(['a/b/1']);
+  for (const name of ['a/b/1', 'a/b/2', 'a/b/2']) await store.delete(name);
+  expect(fs.readdirSync(root).sort()).toEqual(['.tmp', 'a-b', 'c']);
+  await expect(buffer(store.read('a/b/1'))).rejects.toThrow('backup object a/b/1 is missing');
+});
+
+test('leaves nothing behind if a stream fails, and removes what a crash left', async () => {
+  const abandoned = path.join(root, '.tmp', 'abandoned');
+  fs.mkdirSync(path.dirname(abandoned), { recursive: true });
+  fs.writeFileSync(abandoned, '');
+  fs.utimesSync(abandoned, 1, 1);
+  async function* failing(): AsyncIterable<Uint8Array> {
+    yield Uint8Array.of(1);
+    throw new Error('the source failed');
+  }
+  await expect(store.create('a', failing())).rejects.toThrow(/^the source failed$/);
+  expect(fs.readdirSync(root, { recursive: true })).toEqual(['.tmp']);
+});
+
+test('reports an unusable directory as a failure of the store', async () => {
+  fs.writeFileSync(path.dirname(root), '');
+  await expect(store.create('a', Uint8Array.of(1))).rejects.toThrow(StoreError);
+  await expect(store.list('')).rejects.toThrow(`cannot list file://${root}/: ENOTDIR`);
+});
