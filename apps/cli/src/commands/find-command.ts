@@ -28,7 +28,6 @@ const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ['del', DELETE_COMMANDS],
   ['delete', DELETE_COMMANDS],
   ['remove', DELETE_COMMANDS],
-  ['backup', ['snapshot save']],
   ['restore', ['snapshot restore']],
 ]);
 

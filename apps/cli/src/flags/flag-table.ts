@@ -262,6 +262,36 @@ export const RESTORE = [
   ]),
 ];
 
+/** For subcommands that read a continuous backup. */
+export const ARCHIVE_SOURCE = flagsOf([
+  ['from', 'URL', '', 'location of the backup: s3://BUCKET/PREFIX or file:///PATH'],
+  ['backup-key-file', 'FILE', '', 'key that the backup is encrypted with'],
+  ['timeline', 'N', '', 'use only this timeline of the backup'],
+]);
+
+export const RESTORE_TARGET = flagsOf([
+  ['to-revision', 'N', '', 'revision to return to'],
+  ['to-time', 'TIME', '', 'time to return to, in RFC 3339 format or as a duration ago, such as 10m'],
+]);
+
+export const BACKUP_LIST = [
+  ...ARCHIVE_SOURCE,
+  ...flagsOf([['write-out', 'FORMAT', 'simple', 'output format: simple or json', 'w']]),
+];
+
+export const BACKUP_VERIFY = [
+  ...BACKUP_LIST,
+  ...flagsOf([['latest', '', '', 'verify only the newest full backup and the changes after it']]),
+];
+
+export const BACKUP_RESTORE = [
+  ...BACKUP_LIST,
+  ...RESTORE_TARGET,
+  ...flagsOf([['snapshot', 'FILE', '', 'write an etcd snapshot instead of a data directory']]),
+  ...NEW_MEMBER,
+  ...RESTORE.filter(({ name }) => name === 'wal-dir'),
+];
+
 export const MIGRATE_FILES = [
   ...flagsOf([
     ['from-data-dir', 'DIR', '', 'data directory of a stopped etcd member'],

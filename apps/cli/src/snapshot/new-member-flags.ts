@@ -36,6 +36,14 @@ export function readNewMember(flags: Flags): NewMember | string {
   };
 }
 
+/** Also reads `--wal-dir`, as the directory of the new member's log. */
+export function readRestoredMember(flags: Flags): NewMember | string {
+  const member = readNewMember(flags);
+  const walDir = flags.text('wal-dir');
+  if (typeof member === 'string' || walDir === '') return member;
+  return { ...member, walDir: path.resolve(walDir) };
+}
+
 /** Parses `name=url,name=url`. A repeated name has several URLs. */
 function readCluster(text: string): NewMember['initialCluster'] | string {
   const members = new Map<string, string[]>();

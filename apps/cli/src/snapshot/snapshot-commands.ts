@@ -1,5 +1,4 @@
 /** `conclavectl snapshot save|status|restore`, with the flags of etcdctl and etcdutl. */
-import { resolve } from 'node:path';
 import { type RestoreOptions, restoreSnapshot } from '@conclave/migration';
 import { readSnapshotStatus } from '@conclave/migration/offline';
 import { downloadSnapshot } from '@conclave/migration/online';
@@ -9,7 +8,7 @@ import { readConnection, settingOf } from '../connection/connection-settings.js'
 import { Endpoints } from '../connection/endpoints.js';
 import { CONNECTION, RESTORE } from '../flags/flag-table.js';
 import { type Flags, readFlags } from '../flags/parse-flags.js';
-import { newMemberLines, readNewMember } from './new-member-flags.js';
+import { newMemberLines, readRestoredMember } from './new-member-flags.js';
 import { progressBar } from '../terminal/progress-bar.js';
 import { STATUS_FORMATS, etcdLines, statusLines } from './status-text.js';
 
@@ -59,10 +58,8 @@ export const snapshotRestore = withFileErrors('snapshot', async ({ args, out, er
 
 export function restoreOptions(flags: Flags): RestoreOptions {
   const file = fileArgument(flags, 'restore');
-  const member = orUsageError(readNewMember(flags));
-  const walDir = flags.text('wal-dir');
-  const walOptions = walDir === '' ? {} : { walDir: resolve(walDir) };
-  return { ...member, ...walOptions, file, skipHashCheck: flags.bool('skip-hash-check') };
+  const member = orUsageError(readRestoredMember(flags));
+  return { ...member, file, skipHashCheck: flags.bool('skip-hash-check') };
 }
 
 function fileArgument(flags: Flags, subcommand: string): string {

@@ -5,6 +5,7 @@ export {
   type NewMember,
   type NewMemberReport,
   createRestoredMember,
+  fillMember,
 } from './restore/new-member.js';
 export { type RestoreOptions, restoreSnapshot } from './restore/restore-snapshot.js';
 export { convertRestoredDirectory } from './restore/restored-directory.js';

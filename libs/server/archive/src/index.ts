@@ -20,9 +20,11 @@ export {
   fullBackupName,
   gapName,
   parseAll,
+  parseSegment,
   parseTimeline,
   partName,
   segmentName,
+  segmentsFrom,
   timelineName,
   timelinePrefix,
 } from './format/object-names.js';

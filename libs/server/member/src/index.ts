@@ -28,3 +28,4 @@ export {
 } from './startup/open-member.js';
 export { PollLoop, type PollableMember } from './poll-loop.js';
 export type { PeerNetwork, PeerNetworkEvents, RemoteCluster } from './peers/peers.js';
+export { createBackups } from './snapshots/backup-service.js';

@@ -1,5 +1,8 @@
 /** The rows of the backup, migration, log and certificate subcommands. */
 import {
+  BACKUP_LIST,
+  BACKUP_RESTORE,
+  BACKUP_VERIFY,
   CERTS,
   FILE_HASH,
   LOG_DUMP,
@@ -12,6 +15,7 @@ import {
 import { type Command, loaderFor } from '../command.js';
 
 const snapshot = loaderFor(() => import('../../snapshot/snapshot-commands.js'));
+const backup = loaderFor(() => import('../../backup/backup-commands.js'));
 const migrate: Command['load'] = async () =>
   (await import('../../migrate/migrate-command.js')).migrateCommand;
 const certs: Command['load'] = async () =>
@@ -53,6 +57,45 @@ etcd snapshot.`,
     examples: ['snapshot restore backup.db --data-dir /var/lib/conclave'],
     words: ['file', 'none'],
     load: snapshot('snapshotRestore'),
+  },
+  {
+    path: 'backup list',
+    usage: '--from URL',
+    summary: 'Lists the points that a continuous backup can restore',
+    group: 'files',
+    flags: BACKUP_LIST,
+    about: `Prints the restorable ranges of each timeline, and reports missing objects. URL is the
+--backup-url of the members. For S3, the standard AWS_* variables provide the credentials, the
+region and the endpoint. To save a single backup file instead, use snapshot save.`,
+    examples: ['backup list --from s3://backups/prod'],
+    load: backup('backupList'),
+  },
+  {
+    path: 'backup verify',
+    usage: '--from URL [--latest]',
+    summary: 'Verifies a continuous backup by restoring it',
+    group: 'files',
+    flags: BACKUP_VERIFY,
+    about: `Restores every full backup under $TMPDIR, replays the changes after it, and compares the
+results with the hashes that the cluster recorded. Prints the ranges that were restored. Exits with
+code 1 if an object is missing or damaged.`,
+    examples: ['backup verify --from s3://backups/prod --backup-key-file backup.key'],
+    load: backup('backupVerify'),
+  },
+  {
+    path: 'backup restore',
+    usage: '--from URL [--to-revision N | --to-time TIME] --data-dir DIR',
+    summary: 'Restores a point of a continuous backup',
+    group: 'files',
+    flags: BACKUP_RESTORE,
+    about: `Creates one member of a new cluster, or with --snapshot an etcd snapshot file. The default
+point is the latest. Restore every member to the same point before you start any of them. A restore
+that fails or is interrupted leaves nothing behind.`,
+    examples: [
+      'backup restore --from s3://backups/prod --to-time 10m --data-dir /var/lib/conclave',
+      'backup restore --from file:///backups --to-revision 1200 --snapshot point.db',
+    ],
+    load: backup('backupRestore'),
   },
   {
     path: 'hashkv',

@@ -143,6 +143,14 @@ export async function* openStream(
   }
 }
 
+export function openObject(
+  name: string,
+  sealed: ObjectBody,
+  key: BackupKey | null,
+): Promise<Uint8Array> {
+  return concatenate(openStream(name, sealed, key));
+}
+
 /** Downloads and opens an object that fits in memory. */
 export function readObject(
   store: ObjectStore,
@@ -150,7 +158,7 @@ export function readObject(
   key: BackupKey | null,
   signal?: AbortSignal,
 ): Promise<Uint8Array> {
-  return concatenate(openStream(name, store.read(name, signal), key));
+  return openObject(name, store.read(name, signal), key);
 }
 
 function encodeHeader(secret: Secret | null): Buffer {

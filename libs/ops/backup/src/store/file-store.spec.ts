@@ -13,8 +13,8 @@ beforeEach(() => {
   store = openObjectStore(`file://${root}`);
 });
 
-const names = async (prefix: string, after = ''): Promise<string[]> =>
-  (await store.list(prefix, { after })).map(({ name }) => name);
+const names = async (prefix: string, after = '', limit = Infinity): Promise<string[]> =>
+  (await store.list(prefix, { after, limit })).map(({ name }) => name);
 
 test('lets exactly one of several writers create an object', async () => {
   const created = await Promise.all([0, 1, 2].map((i) => store.create('a/b', Uint8Array.of(i))));
@@ -28,6 +28,7 @@ test('lists by prefix in name order, and deletes', async () => {
   for (const name of ['a/b/2', 'a-b', 'a/b/1', 'c']) await store.create(name, Uint8Array.of(1));
   expect(await names('')).toEqual(['a-b', 'a/b/1', 'a/b/2', 'c']);
   expect(await names('a/', 'a/b/1')).toEqual(['a/b/2']);
+  expect(await names('', 'a-b', 2)).toEqual(['a/b/1', 'a/b/2']);
   expect(await names('a/b/1')).toEqual(['a/b/1']);
   for (const name of ['a/b/1', 'a/b/2', 'a/b/2']) await store.delete(name);
   expect(fs.readdirSync(root).sort()).toEqual(['.tmp', 'a-b', 'c']);

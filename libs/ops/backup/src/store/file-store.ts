@@ -15,7 +15,6 @@ import {
   type ObjectStore,
   StoreError,
   type StoredObject,
-  byName,
 } from './object-store.js';
 import type { FileLocation } from './store-url.js';
 import { withTimeout } from './with-timeout.js';
@@ -77,23 +76,24 @@ export class FileStore implements ObjectStore {
     }
   }
 
-  async list(prefix: string, { after = '', signal }: ListOptions = {}): Promise<StoredObject[]> {
+  async list(prefix: string, options: ListOptions = {}): Promise<StoredObject[]> {
+    const { after = '', limit = Infinity, signal } = options;
     const io = this.#operation('list', prefix, signal);
     const objects: StoredObject[] = [];
-    const directories = [prefix.slice(0, prefix.lastIndexOf('/') + 1)];
-    for (const directory of directories) {
-      const at = path.join(this.#root, directory);
-      const entries = await io(() => ifExists(fs.promises.readdir(at, { withFileTypes: true })));
-      for (const entry of entries ?? []) {
-        const name = directory + entry.name;
-        if (entry.name.startsWith('.') || name === 'lost+found' || !name.startsWith(prefix)) continue;
-        if (entry.isDirectory()) directories.push(`${name}/`);
-        if (entry.isDirectory() || name <= after) continue;
-        const stat = await io(() => ifExists(fs.promises.stat(path.join(at, entry.name))));
-        if (stat !== null) objects.push({ name, bytes: stat.size, modifiedMs: stat.mtimeMs });
+    const visit = async (directory: string): Promise<void> => {
+      for (const name of await io(() => namesIn(this.#root, directory))) {
+        if (objects.length >= limit) return;
+        if (!name.startsWith(prefix)) continue;
+        if (name.endsWith('/')) {
+          if (name > after || after.startsWith(name)) await visit(name);
+        } else if (name > after) {
+          const stat = await io(() => ifExists(fs.promises.stat(path.join(this.#root, name))));
+          if (stat !== null) objects.push({ name, bytes: stat.size, modifiedMs: stat.mtimeMs });
+        }
       }
-    }
-    return objects.sort(byName);
+    };
+    await visit(prefix.slice(0, prefix.lastIndexOf('/') + 1));
+    return objects;
   }
 
   async delete(name: string, signal?: AbortSignal): Promise<void> {
@@ -120,6 +120,15 @@ export class FileStore implements ObjectStore {
   #cleanUp(run: () => Promise<void>): Promise<void> {
     return withTimeout(TIMEOUT_MS, undefined, run).catch(() => undefined);
   }
+}
+
+/** Returns sorted names. Those of directories end with `/`, so they sort as the objects in them do. */
+async function namesIn(root: string, directory: string): Promise<string[]> {
+  const reading = fs.promises.readdir(path.join(root, directory), { withFileTypes: true });
+  return ((await ifExists(reading)) ?? [])
+    .filter(({ name }) => !name.startsWith('.') && name !== 'lost+found')
+    .map((entry) => directory + entry.name + (entry.isDirectory() ? '/' : ''))
+    .sort();
 }
 
 async function link(temporary: string, target: string): Promise<boolean> {

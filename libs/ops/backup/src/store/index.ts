@@ -1,6 +1,6 @@
 /** Object stores for continuous backups, and the envelope of the objects in them. */
 export { type BackupKey, readBackupKey } from './backup-key.js';
-export { openStream, readObject, sealObject, sealStream } from './envelope.js';
+export { openObject, openStream, readObject, sealObject, sealStream } from './envelope.js';
 export {
   type ListOptions,
   type ObjectBody,

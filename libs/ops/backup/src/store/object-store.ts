@@ -12,6 +12,8 @@ export interface StoredObject {
 export interface ListOptions {
   /** Only names that sort after this one are returned. */
   readonly after?: string;
+  /** Only the first so many names are returned. */
+  readonly limit?: number;
   readonly signal?: AbortSignal;
 }
 

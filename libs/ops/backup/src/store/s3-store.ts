@@ -16,6 +16,7 @@ import { withTimeout } from './with-timeout.js';
 /** S3 allows 10,000 parts. Doubling their size every 2,000 parts allows objects of 484 GiB. */
 const FIRST_PART_BYTES = 8 * 1024 * 1024;
 const PARTS_PER_SIZE = 2_000;
+const PAGE_OBJECTS = 1_000;
 const PRECONDITION_FAILED = 412;
 
 interface ObjectAddress {
@@ -72,7 +73,8 @@ export class S3Store implements ObjectStore {
     }
   }
 
-  async list(prefix: string, { after = '', signal }: ListOptions = {}): Promise<StoredObject[]> {
+  async list(prefix: string, options: ListOptions = {}): Promise<StoredObject[]> {
+    const { after = '', limit = Infinity, signal } = options;
     const { bucket, prefix: root } = this.#location;
     const objects: StoredObject[] = [];
     let token: string | undefined;
@@ -82,10 +84,11 @@ export class S3Store implements ObjectStore {
         Prefix: root + prefix,
         StartAfter: after === '' ? undefined : root + after,
         ContinuationToken: token,
+        MaxKeys: Math.min(limit - objects.length, PAGE_OBJECTS),
       };
       const page = await this.#requests.send(
         { action: 'list', name: prefix, signal },
-        (client, sdk, options) => client.send(new sdk.ListObjectsV2Command(input), options),
+        (client, sdk, abort) => client.send(new sdk.ListObjectsV2Command(input), abort),
       );
       for (const { Key = '', Size = 0, LastModified } of page.Contents ?? []) {
         const name = Key.slice(root.length);
@@ -93,7 +96,7 @@ export class S3Store implements ObjectStore {
         objects.push({ name, bytes: Size, modifiedMs: LastModified?.getTime() ?? 0 });
       }
       token = page.IsTruncated === true ? page.NextContinuationToken : undefined;
-    } while (token !== undefined);
+    } while (token !== undefined && objects.length < limit);
     // Some servers list by directory instead of by name.
     return objects.sort(byName);
   }

@@ -26,11 +26,12 @@ export class MemoryStore implements ObjectStore {
     yield bytes;
   }
 
-  async list(prefix: string, { after = '' }: ListOptions = {}): Promise<StoredObject[]> {
+  async list(prefix: string, { after = '', limit }: ListOptions = {}): Promise<StoredObject[]> {
     return [...this.objects]
       .filter(([name]) => name.startsWith(prefix) && name > after)
       .map(([name, { length }]) => ({ name, bytes: length, modifiedMs: 0 }))
-      .sort(byName);
+      .sort(byName)
+      .slice(0, limit);
   }
 
   async delete(name: string): Promise<void> {

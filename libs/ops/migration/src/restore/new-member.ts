@@ -62,6 +62,8 @@ export interface NewCluster extends Pick<NewMember, 'bumpRevision'> {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly members: readonly KnownPeer[];
+  /** Random by default. */
+  readonly incarnation?: bigint;
 }
 
 /** The expected properties of a state after `fill`. */
@@ -180,7 +182,7 @@ export async function fillMember(
   { members, bumpRevision, ...ids }: NewCluster,
   bar: ProgressReporter,
 ): Promise<NewMemberReport> {
-  const identity = { ...ids, incarnation: randomBytes(8).readBigUInt64BE() | 1n };
+  const identity = { incarnation: randomBytes(8).readBigUInt64BE() | 1n, ...ids };
   const beginning = restoredLog(members.map((m) => m.id));
   const state = await new Promise<StateReport>((resolve, reject) => {
     let report: StateReport;

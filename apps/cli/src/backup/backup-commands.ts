@@ -1,0 +1,180 @@
+/** `conclavectl backup list|verify|restore`. They read an archive and never contact a cluster. */
+import { constants } from 'node:os';
+import { ObjectError } from '@conclave/backup/store';
+import { jsonText } from '@conclave/base';
+import { type NewMember, createRestoredMember } from '@conclave/migration';
+import {
+  type ArchiveReader,
+  ArchiveState,
+  RestoreError,
+  type RestoreTarget,
+  type RestoredPoint,
+  type TimelineSummary,
+  listTimelines,
+  planRestoreTo,
+  pointText,
+  verifyTimelines,
+  withArchive,
+  writeArchivedSnapshot,
+} from '@conclave/migration/archive';
+import type { CommandRunner, Outputs } from '../commands/command.js';
+import { settingOf } from '../connection/connection-settings.js';
+import {
+  BACKUP_LIST,
+  BACKUP_RESTORE,
+  BACKUP_VERIFY,
+  CONNECTION,
+  type CliFlag,
+  RESTORE,
+} from '../flags/flag-table.js';
+import { type Flags, readFlags } from '../flags/parse-flags.js';
+import { newMemberLines, readRestoredMember } from '../snapshot/new-member-flags.js';
+import { EXIT_ERROR, ExitError, UsageError, orUsageError } from '../subcommand/errors.js';
+import { describeFileError, withFileErrors } from '../subcommand/report-errors.js';
+import { progressBar } from '../terminal/progress-bar.js';
+import { readArchiveSource, readRestoreTarget } from './archive-flags.js';
+import { pointJson, timelineJson, timelineLines } from './backup-text.js';
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+interface BackupContext extends Outputs {
+  readonly archive: ArchiveReader;
+  readonly isJson: boolean;
+}
+
+type BackupAction = (context: BackupContext) => Promise<number | void>;
+
+export const backupList = backupCommand(BACKUP_LIST, () => async (context) => {
+  printTimelines(context, await listTimelines(context.archive));
+});
+
+export const backupVerify = backupCommand(BACKUP_VERIFY, (flags) => async (context) => {
+  const { archive, out, err, isJson } = context;
+  const summaries = await verifyTimelines(archive, flags.bool('latest'), ({ revision }) =>
+    progressBar(`verifying from revision ${revision}`, err),
+  );
+  if (printTimelines(context, summaries) > 0) return EXIT_ERROR;
+  if (summaries.every(({ ranges }) => ranges.length === 0)) {
+    err.line(`conclavectl: ${archive.url} has no complete full backup yet`);
+    return EXIT_ERROR;
+  }
+  if (!isJson) out.line('verified: every range above was restored');
+  return 0;
+});
+
+export const backupRestore = backupCommand(BACKUP_RESTORE, (flags) => {
+  const target = readRestoreTarget(flags);
+  const file = flags.given('snapshot');
+  if (file === undefined) {
+    const member = orUsageError(readRestoredMember(flags));
+    return (context) => restoreMember(context, target, member);
+  }
+  if (file === '') throw new UsageError('--snapshot needs a file name');
+  const conflict = RESTORE.find(({ name }) => flags.given(name) !== undefined);
+  if (conflict !== undefined) {
+    throw new UsageError(`--snapshot writes a file, and cannot be used with --${conflict.name}`);
+  }
+  return (context) => restoreSnapshot(context, target, file);
+});
+
+async function restoreMember(
+  context: BackupContext,
+  target: RestoreTarget,
+  options: NewMember,
+): Promise<void> {
+  const { archive, err } = context;
+  const plan = await planRestoreTo(archive, target);
+  const { member, point } = await ArchiveState.restore(archive, plan, (state) =>
+    createRestoredMember(options, () => Promise.resolve(state), progressBar('restoring', err)),
+  );
+  const lines = newMemberLines('restored', member, options);
+  printRestored(context, point, lines, { ...member, dataDir: options.dataDir });
+}
+
+async function restoreSnapshot(
+  context: BackupContext,
+  target: RestoreTarget,
+  file: string,
+): Promise<void> {
+  const { archive, err } = context;
+  const plan = await planRestoreTo(archive, target);
+  const point = await writeArchivedSnapshot(archive, plan, file, progressBar('restoring', err));
+  const { revision, compactRevision, keys, hash } = point;
+  const lines = [
+    `saved snapshot at ${file}`,
+    `revision ${revision}, compacted ${compactRevision}, ${keys} keys, hash ${hash}`,
+  ];
+  printRestored(context, point, lines, { revision, compactRevision, keys, hash, snapshot: file });
+}
+
+function printRestored(
+  { out, isJson }: BackupContext,
+  point: RestoredPoint,
+  lines: readonly string[],
+  fields: object,
+): void {
+  const { number: timeline } = point.timeline;
+  if (isJson) return out.line(jsonText({ timeline, point: pointJson(point), ...fields }));
+  for (const line of [`read ${pointText(point)} of timeline ${timeline}`, ...lines]) out.line(line);
+}
+
+/** Returns the number of problems. */
+function printTimelines(
+  { archive, out, err, isJson }: BackupContext,
+  summaries: readonly TimelineSummary[],
+): number {
+  const own = archive.markerProblem === null ? [] : [archive.markerProblem];
+  const problems = [...own, ...summaries.flatMap((summary) => summary.problems)];
+  const timelines = summaries.map(timelineJson);
+  if (isJson) out.print(jsonText({ url: archive.url, timelines, problems }));
+  else for (const line of timelineLines(summaries)) out.print(line);
+  for (const { message } of problems) err.print(`conclavectl: ${message}`);
+  return problems.length;
+}
+
+/** `prepare` validates the flags before the store is contacted. A signal stops the action, which cleans up. */
+function backupCommand(
+  table: readonly CliFlag[],
+  prepare: (flags: Flags) => BackupAction,
+): CommandRunner {
+  return withFileErrors('backup', async ({ args, environment, out, err }) => {
+    // Scripts pass the connection flags to every subcommand.
+    const flags = orUsageError(readFlags(args, [...table, ...CONNECTION]));
+    const [word] = flags.words;
+    if (word !== undefined) throw new UsageError(`unexpected argument ${word}; use --from URL`);
+    const format = settingOf(flags, environment, 'write-out');
+    if (!['simple', 'table', 'json'].includes(format)) {
+      throw new UsageError(`--write-out must be simple, table or json, got "${format}"`);
+    }
+    const isJson = format === 'json';
+    const source = readArchiveSource(flags);
+    const action = prepare(flags);
+    const controller = new AbortController();
+    const { signal } = controller;
+    const interrupt = (name: (typeof SIGNALS)[number]): void =>
+      controller.abort(new ExitError('interrupted', 128 + constants.signals[name]));
+    const warn = (text: string): void => err.print(`warning: ${text}`);
+    for (const name of SIGNALS) process.once(name, interrupt);
+    try {
+      return await withArchive({ ...source, signal, warn }, (archive) =>
+        action({ archive, isJson, out, err }),
+      );
+    } catch (error) {
+      if (isJson) out.line(jsonText(errorJson(error)));
+      if (!(error instanceof ExitError)) throw error;
+      err.line(`conclavectl: ${error.message}`);
+      return error.exitCode;
+    } finally {
+      for (const name of SIGNALS) process.off(name, interrupt);
+    }
+  });
+}
+
+function errorJson(error: unknown): object {
+  const message = { error: describeFileError(error) };
+  if (error instanceof ObjectError) return { ...message, object: error.object, code: error.code };
+  if (!(error instanceof RestoreError)) return message;
+  const { problem, lastPoint } = error;
+  const lastRestorable = lastPoint && pointJson(lastPoint);
+  return { ...message, object: problem.object, code: problem.code, lastRestorable };
+}

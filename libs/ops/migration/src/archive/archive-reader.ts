@@ -1,0 +1,169 @@
+/** Read-only access to the objects of an archive. */
+import {
+  ARCHIVE_MARKER,
+  TIMELINES_PREFIX,
+  type TimelineName,
+  decodeMarker,
+  parseAll,
+  parseTimeline,
+} from '@conclave/archive';
+import {
+  type BackupKey,
+  type ListOptions,
+  ObjectError,
+  type ObjectStore,
+  openObject,
+  openObjectStore,
+  readBackupKey,
+  readObject,
+} from '@conclave/backup/store';
+import { prefetch } from './prefetch.js';
+import { type ArchiveProblem, isDamage, objectErrorOf, problemOf } from './restore-error.js';
+
+export interface ArchiveSource {
+  readonly url: string;
+  readonly keyFile: string | null;
+  /** Restricts all operations to the timeline with this number. */
+  readonly timeline?: number;
+  /** Stops all operations, which then throw the signal's reason. */
+  readonly signal?: AbortSignal;
+  /** Receives a line for each problem that does not stop an operation. */
+  readonly warn?: (text: string) => void;
+}
+
+/** Returns an error message for invalid input. */
+type Decoder<T> = (bytes: Uint8Array) => T | string;
+
+export class ArchiveReader {
+  readonly source: ArchiveSource;
+  readonly #store: ObjectStore;
+  readonly #key: BackupKey | null;
+  /** The stored sizes of the objects that were listed. */
+  readonly #sizes = new Map<string, number>();
+  #timelines: readonly TimelineName[] = [];
+  #markerProblem: ArchiveProblem | null = null;
+
+  private constructor(source: ArchiveSource) {
+    this.source = source;
+    this.#key = source.keyFile === null ? null : readBackupKey(source.keyFile);
+    this.#store = openObjectStore(source.url);
+  }
+
+  /** Checks the key and the format. If there is no archive at the URL, the reader has no timelines. */
+  static async open(source: ArchiveSource): Promise<ArchiveReader> {
+    const archive = new ArchiveReader(source);
+    try {
+      await archive.#readMarker();
+      await archive.#findTimelines();
+      return archive;
+    } catch (error) {
+      archive.close();
+      throw error;
+    }
+  }
+
+  get url(): string {
+    return this.#store.url;
+  }
+
+  /** Oldest first. */
+  get timelines(): readonly TimelineName[] {
+    return this.#timelines;
+  }
+
+  /** A restore does not need the marker, but a cluster that uploads to the archive does. */
+  get markerProblem(): ArchiveProblem | null {
+    return this.#markerProblem;
+  }
+
+  async list(prefix: string, options: Omit<ListOptions, 'signal'> = {}): Promise<string[]> {
+    const { signal } = this.source;
+    const objects = await this.#store.list(prefix, { ...options, ...(signal && { signal }) });
+    for (const { name, bytes } of objects) this.#sizes.set(name, bytes);
+    return objects.map(({ name }) => name);
+  }
+
+  /** Returns the total stored size of objects that were listed. */
+  bytesOf(names: readonly string[]): number {
+    return names.reduce((sum, name) => sum + (this.#sizes.get(name) ?? 0), 0);
+  }
+
+  /** Throws `ObjectError` or `StoreError`. */
+  async read<T>(name: string, decode: Decoder<T>): Promise<T> {
+    return decoded(name, decode(await readObject(this.#store, name, this.#key, this.source.signal)));
+  }
+
+  /** Like `read`, for objects that were listed. It downloads ahead. */
+  async *readAll<T>(
+    names: readonly string[],
+    decode: Decoder<T>,
+  ): AsyncIterable<readonly [name: string, value: T]> {
+    const objects = names.map((name) => ({ name, bytes: this.bytesOf([name]) }));
+    for await (const [{ name }, sealed] of prefetch(this.#store, objects, this.source.signal)) {
+      yield [name, decoded(name, decode(await openObject(name, sealed, this.#key)))];
+    }
+  }
+
+  close(): void {
+    this.#store.close();
+  }
+
+  async #readMarker(): Promise<void> {
+    let bytes: Uint8Array;
+    try {
+      bytes = await this.read(ARCHIVE_MARKER, (all) => all);
+    } catch (error) {
+      const problem = problemOf(objectErrorOf(error));
+      if (!isDamage(problem)) throw error;
+      this.#markerProblem = problem;
+      return;
+    }
+    const marker = decodeMarker(bytes);
+    if (typeof marker === 'string') throw new Error(`cannot read ${this.url}: ${marker}`);
+  }
+
+  async #findTimelines(): Promise<void> {
+    const all = parseAll(await this.list(TIMELINES_PREFIX), parseTimeline);
+    const { timeline: number } = this.source;
+    if (number === undefined) {
+      await this.#rejectUnlistedTimeline((all.at(-1)?.number ?? 0) + 1);
+      this.#timelines = all;
+      return;
+    }
+    this.#timelines = all.filter((timeline) => timeline.number === number);
+    if (this.#timelines.length > 0 || all.length === 0) return;
+    const numbers = all.map((timeline) => timeline.number).join(', ');
+    throw new Error(`${this.url} has no timeline ${number}; its timelines are ${numbers}`);
+  }
+
+  /** Without this check, losing the newest timeline's record would silently restore older data. */
+  async #rejectUnlistedTimeline(number: number): Promise<void> {
+    const prefix = `${String(number).padStart(6, '0')}-`;
+    const [name] = await this.list(prefix, { limit: 1 });
+    if (name === undefined) return;
+    const record = `${TIMELINES_PREFIX}${name.slice(0, name.indexOf('/'))}-`;
+    const advice = `to read the timeline, create a file named ${record}${'0'.repeat(16)}`;
+    throw new ObjectError(`${record}*`, 'missing', advice);
+  }
+}
+
+/** Opens an archive for the duration of `use`. Throws if there is none at the URL. */
+export async function withArchive<T>(
+  source: ArchiveSource,
+  use: (archive: ArchiveReader) => Promise<T>,
+): Promise<T> {
+  const archive = await ArchiveReader.open(source);
+  try {
+    if (archive.timelines.length === 0) {
+      throw new Error(`there is no backup at ${archive.url}; use the --backup-url of the members`);
+    }
+    return await use(archive);
+  } finally {
+    archive.close();
+  }
+}
+
+function decoded<T>(name: string, value: T | string): T {
+  if (typeof value === 'string') throw new ObjectError(name, 'damaged', value);
+  return value;
+}

@@ -1,0 +1,138 @@
+/**
+ * A member's state machine on an engine that nothing else uses. It applies entries while the previous
+ * batch is being written.
+ */
+import { setImmediate as nextIteration } from 'node:timers/promises';
+import { type Engine, type EngineReader, NO_PROBE } from '@conclave/base';
+import { StateMachine } from '@conclave/statemachine';
+import type { Entry } from '@conclave/wire';
+
+const MIB = 1024 * 1024;
+const BATCH_BYTES = MIB;
+/** Applying waits for the engine at this many unwritten bytes. */
+const OVERLAY_BYTES_MAX = 16 * MIB;
+/** Downloads, batches and signals make progress only between slices. */
+const SLICE_ENTRIES = 512;
+const READ_AHEAD_ENTRIES = 512;
+/** Only a running cluster compares the hashes of compactions. */
+const STORE_OPTIONS = { cacheBytesMax: 64 * MIB, retainedHashes: 0 };
+
+export class OfflineMachine {
+  readonly machine: StateMachine;
+  readonly #engine: Engine;
+  readonly #signal: AbortSignal | undefined;
+  #batch: Promise<void> | null = null;
+  #failure: Error | null = null;
+  #rejectWait: ((error: Error) => void) | null = null;
+  #isStopped = false;
+
+  constructor(engine: Engine, signal: AbortSignal | undefined) {
+    this.#engine = engine;
+    this.#signal = signal;
+    // Background work, such as counting the usage of quotas, must end before the engine is closed.
+    const unlessStopped = (task: () => void): void => void (this.#isStopped || task());
+    const reader: EngineReader = {
+      get: (...args) => unlessStopped(() => engine.get(...args)),
+      scan: (...args) => unlessStopped(() => engine.scan(...args)),
+    };
+    const scheduler = { yieldTo: (task: () => void) => void setImmediate(unlessStopped, task) };
+    const failed = (text: string): void => this.#fail(text);
+    const ports = { engine: reader, scheduler, probe: NO_PROBE, failed };
+    this.machine = new StateMachine({ store: STORE_OPTIONS }, ports);
+  }
+
+  async load(): Promise<void> {
+    const failure = await this.wait<string | null>((done) => this.machine.load(done));
+    if (failure !== null) throw new Error(`cannot load the full backup: ${failure}`);
+  }
+
+  /** Applies entries in order, until `afterEach` returns false. */
+  async apply(entries: readonly Entry[], afterEach: () => boolean): Promise<void> {
+    const { machine } = this;
+    let readAhead = 0;
+    let resume = (): void => undefined;
+    const ready = (): void => resume();
+    for (let at = 0; at < entries.length; at++) {
+      const entry = entries[at] as Entry;
+      while (!machine.prefetch(entry, ready)) {
+        await this.wait<void>((done) => {
+          resume = done;
+          const end = Math.min(entries.length, at + READ_AHEAD_ENTRIES);
+          readAhead = Math.max(readAhead, at + 1);
+          while (readAhead < end && machine.readAhead(entries[readAhead++] as Entry));
+        });
+      }
+      const { confChange, compacted } = machine.apply(entry, 0);
+      // The Raft configuration does not affect any entry, and a restore replaces it.
+      if (confChange?.change) machine.confStateChanged(machine.confState);
+      if (compacted !== null) while (machine.store.compactionStep()) await this.#yield();
+      if (!afterEach()) return;
+      if (at % SLICE_ENTRIES === 0 || machine.overlayBytes > OVERLAY_BYTES_MAX) await this.#yield();
+    }
+  }
+
+  /** Returns HashKV at the current revision. */
+  async hash(): Promise<number> {
+    const { store } = this.machine;
+    return (await this.wait<number | null>((done) => store.hashAt(store.revision, done))) as number;
+  }
+
+  /** Writes all changes to the engine. */
+  async flush(): Promise<void> {
+    await this.#batch;
+    this.#startBatch();
+    await this.#batch;
+    this.#throwIfFailed();
+  }
+
+  /** Waits for a callback of the state machine, which may itself be waiting for a batch. */
+  wait<T>(begin: (done: (result: T) => void) => void): Promise<T> {
+    return new Promise<T>((resolve, reject) => {
+      this.#throwIfFailed();
+      this.#rejectWait = reject;
+      begin((result) => {
+        this.#rejectWait = null;
+        resolve(result);
+      });
+      this.#startBatch();
+    });
+  }
+
+  /** Resolves when the state machine no longer writes to the engine or starts reads. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#batch;
+  }
+
+  async #yield(): Promise<void> {
+    if (this.machine.overlayBytes >= BATCH_BYTES) this.#startBatch();
+    if (this.machine.overlayBytes > OVERLAY_BYTES_MAX) await this.#batch;
+    await nextIteration();
+    this.#throwIfFailed();
+  }
+
+  #startBatch(): void {
+    if (this.#batch !== null || this.#isStopped || this.#failure !== null) return;
+    const { ops } = this.machine.takeBatch();
+    if (ops.length === 0) return;
+    this.#batch = new Promise((resolve) => {
+      this.#engine.write(ops, (failure) => {
+        this.#batch = null;
+        if (failure !== null) this.#fail(`cannot write the state: ${failure.message}`);
+        else this.machine.batchDone();
+        if (this.#rejectWait !== null) this.#startBatch();
+        resolve();
+      });
+    });
+  }
+
+  #fail(text: string): void {
+    this.#failure ??= new Error(text);
+    this.#rejectWait?.(this.#failure);
+  }
+
+  #throwIfFailed(): void {
+    if (this.#failure !== null) throw this.#failure;
+    this.#signal?.throwIfAborted();
+  }
+}

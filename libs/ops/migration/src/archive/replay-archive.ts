@@ -1,0 +1,171 @@
+/**
+ * Rebuilds a point of an archive in an empty engine: loads a full backup, and applies the log entries after
+ * it. The full backup is checked against its HashKV, and the entries against the revisions and checksums that
+ * the cluster recorded when it applied them.
+ */
+import {
+  type FullBackupManifest,
+  type Segment,
+  SegmentCheck,
+  type TimelineName,
+  decodeManifest,
+  decodePart,
+  decodeSegment,
+} from '@conclave/archive';
+import { ObjectError } from '@conclave/backup/store';
+import type { Engine, Index, Revision } from '@conclave/base';
+import type { ProgressReporter } from '../progress-reporter.js';
+import { rejectNewerBackup } from '../restore/backup-state.js';
+import { RowWriter } from '../restore/engine-writes.js';
+import type { ArchiveReader } from './archive-reader.js';
+import { OfflineMachine } from './offline-machine.js';
+import { type ReplayPlan, planWithout } from './plan-restore.js';
+import { type ArchiveProblem, isDamage, objectErrorOf, problemOf } from './restore-error.js';
+
+export interface RestoredPoint {
+  readonly timeline: TimelineName;
+  readonly revision: Revision;
+  readonly compactRevision: Revision;
+  /** No restored change was applied after this time. */
+  readonly timeMs: number;
+  /** HashKV at `revision`. */
+  readonly hash: number;
+  readonly keys: number;
+}
+
+export interface ReplayedState {
+  readonly engine: Engine;
+  readonly offline: OfflineMachine;
+  readonly manifest: FullBackupManifest;
+  readonly point: RestoredPoint;
+}
+
+/** Calls `use` when the engine holds the whole state. Throws `ObjectError` if an object is unusable. */
+export async function withReplayedState<T>(
+  archive: ArchiveReader,
+  plan: ReplayPlan,
+  engine: Engine,
+  bar: ProgressReporter,
+  use: (state: ReplayedState) => Promise<T>,
+): Promise<T> {
+  const { full, timeline, target } = plan;
+  const segmentNames = plan.segments.map(({ name }) => name);
+  const total = archive.bytesOf(full.partNames) + archive.bytesOf(segmentNames);
+  let done = 0;
+  const finished = (name: string): void => bar.show((done += archive.bytesOf([name])), total);
+  const offline = new OfflineMachine(engine, archive.source.signal);
+  const { store } = offline.machine;
+  try {
+    const manifest = await archive.read(full.name, decodeManifest);
+    rejectNewerBackup(manifest.head, full.name);
+    const rows = await copyParts(archive, full.partNames, engine, finished);
+    if (rows !== manifest.rows) {
+      throw new ObjectError(full.name, 'damaged', `${rows} rows instead of ${manifest.rows}`);
+    }
+    await offline.load();
+    await checkFullBackup(offline, full.name, manifest);
+    let { timeMs } = full;
+    for await (const [name, segment] of archive.readAll(segmentNames, decodeSegment)) {
+      timeMs = (await applySegment(offline, name, segment, plan)) ?? timeMs;
+      finished(name);
+    }
+    if (store.isCopying || (target.type === 'revision' && store.revision !== target.revision)) {
+      throw new Error('a migration was copying data at this point; restore a later one');
+    }
+    await offline.flush();
+    const { revision, compactRevision, keyCount: keys } = store;
+    const point = { timeline, revision, compactRevision, timeMs, keys, hash: await offline.hash() };
+    return await use({ engine, offline, manifest, point });
+  } finally {
+    await offline.stop();
+  }
+}
+
+/**
+ * If an object is unusable, repeats `attempt` with a plan that avoids it, for example from an earlier full
+ * backup. Throws `RestoreError` when there is no such plan.
+ */
+export async function withFallback<T>(
+  archive: ArchiveReader,
+  first: ReplayPlan,
+  attempt: (plan: ReplayPlan) => Promise<T>,
+): Promise<T> {
+  const problems: ArchiveProblem[] = [];
+  // Each failure excludes one more of the listed objects.
+  for (let plan = first; ; ) {
+    try {
+      return await attempt(plan);
+    } catch (error) {
+      const problem = problemOf(objectErrorOf(error));
+      // Other objects are likely to need the same key or release.
+      if (!isDamage(problem)) throw error;
+      problems.push(problem);
+      plan = await planWithout(archive, plan, problems);
+      archive.source.warn?.(`${problem.message}; restoring from other objects`);
+    }
+  }
+}
+
+/** Throws `ObjectError` unless the state is the one that a manifest describes. */
+export async function checkFullBackup(
+  offline: OfflineMachine,
+  name: string,
+  { head, hash }: FullBackupManifest,
+): Promise<void> {
+  const { appliedIndex, store } = offline.machine;
+  const actual = `entry ${appliedIndex}, revision ${store.revision}`;
+  const expected = `entry ${head.index}, revision ${head.revision}`;
+  if (actual !== expected) throw new ObjectError(name, 'damaged', `${actual} instead of ${expected}`);
+  const actualHash = hash === null ? null : await offline.hash();
+  if (actualHash !== hash) {
+    throw new ObjectError(name, 'damaged', `the data has hash ${actualHash} instead of ${hash}`);
+  }
+}
+
+/** Returns the number of rows. */
+async function copyParts(
+  archive: ArchiveReader,
+  names: readonly string[],
+  engine: Engine,
+  finished: (name: string) => void,
+): Promise<number> {
+  const writer = new RowWriter(engine);
+  let count = 0;
+  try {
+    for await (const [name, rows] of archive.readAll(names, decodePart)) {
+      await writer.add(rows);
+      count += rows.length;
+      finished(name);
+    }
+  } finally {
+    await writer.end();
+  }
+  return count;
+}
+
+/** Returns the time of the last entry that it applied, or null if it applied none. */
+async function applySegment(
+  offline: OfflineMachine,
+  name: string,
+  segment: Segment,
+  { target, lastIndex }: ReplayPlan,
+): Promise<number | null> {
+  const { machine } = offline;
+  let end: Index = lastIndex;
+  if (target.type === 'time') {
+    end = Math.min(end, segment.marks.findLast((mark) => mark.timeMs <= target.timeMs)?.index ?? 0);
+  }
+  const revision = target.type === 'revision' ? target.revision : Infinity;
+  const entries = segment.entries.filter(({ index }) => index > machine.appliedIndex && index <= end);
+  if (entries.length === 0 || machine.store.revision >= revision) return null;
+  if (entries[0]?.index !== machine.appliedIndex + 1) {
+    throw new ObjectError(name, 'damaged', `it lacks log entry ${machine.appliedIndex + 1}`);
+  }
+  const check = new SegmentCheck(segment, machine);
+  await offline.apply(entries, () => {
+    const mismatch = check.applied();
+    if (mismatch !== null) throw new ObjectError(name, 'damaged', mismatch);
+    return machine.store.revision < revision;
+  });
+  return segment.marks.find(({ index }) => index >= machine.appliedIndex)?.timeMs ?? null;
+}

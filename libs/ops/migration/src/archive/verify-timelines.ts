@@ -1,0 +1,108 @@
+/**
+ * Proves that an archive restores. Each full backup is loaded, and the log after it is replayed up to the next
+ * intact full backup, whose hash the result must have. Full backups are visited newest first, so that the next
+ * intact one is already known.
+ */
+import {
+  type ArchivePoint,
+  type FullBackup,
+  type FullBackupManifest,
+  type RestorableRange,
+  type TimelineCatalog,
+  isComplete,
+  planRestore,
+} from '@conclave/archive';
+import type { ProgressReporter } from '../progress-reporter.js';
+import type { ArchiveReader } from './archive-reader.js';
+import { type TimelineSummary, summarize } from './list-timelines.js';
+import { type ReplayPlan, trimmed } from './plan-restore.js';
+import { checkFullBackup } from './replay-archive.js';
+import { type ArchiveProblem, objectErrorOf, problemOf } from './restore-error.js';
+import { withScratchState } from './scratch-state.js';
+import { readCatalog } from './timeline-objects.js';
+
+const LATEST = { type: 'latest' } as const;
+
+interface IntactBackup {
+  readonly full: FullBackup;
+  readonly manifest: FullBackupManifest;
+}
+
+/**
+ * The ranges of the result are those that were restored. With `isLatestOnly`, only the newest full backup and
+ * the changes after it are checked. `barFor` is called for each full backup.
+ */
+export async function verifyTimelines(
+  archive: ArchiveReader,
+  isLatestOnly: boolean,
+  barFor: (from: ArchivePoint) => ProgressReporter,
+): Promise<TimelineSummary[]> {
+  const summaries: TimelineSummary[] = [];
+  for (const timeline of archive.timelines.toReversed()) {
+    const all = await readCatalog(archive, timeline);
+    const newest = all.fullBackups.slice(-1);
+    const holes = all.holes.filter(({ after }) => after.index >= (newest[0]?.index ?? 0));
+    const catalog = isLatestOnly ? { ...all, fullBackups: newest, holes } : all;
+    const verification = new Verification(archive, catalog);
+    for (const full of catalog.fullBackups.filter(isComplete).toReversed()) {
+      const bar = barFor(full);
+      await verification.verify(full, bar).finally(() => bar.end());
+    }
+    const summary = await summarize(archive, catalog);
+    const problems = [...summary.problems, ...verification.problems.values()];
+    summaries.unshift({ ...summary, ranges: verification.ranges, problems });
+    if (isLatestOnly && newest.length > 0) break;
+  }
+  return summaries;
+}
+
+class Verification {
+  readonly ranges: RestorableRange[] = [];
+  readonly problems = new Map<string, ArchiveProblem>();
+  readonly #archive: ArchiveReader;
+  readonly #catalog: TimelineCatalog;
+  #next: IntactBackup | null = null;
+
+  constructor(archive: ArchiveReader, catalog: TimelineCatalog) {
+    this.#archive = archive;
+    this.#catalog = catalog;
+  }
+
+  /** After a bad segment, the replay is repeated without it, to prove the range that remains. */
+  async verify(full: FullBackup, bar: ProgressReporter): Promise<void> {
+    for (;;) {
+      const plan = this.#plan(full);
+      try {
+        return await this.#replay(plan, bar);
+      } catch (error) {
+        const problem = problemOf(objectErrorOf(error));
+        // The cluster's retention may have deleted the backup since it was listed.
+        if (problem.code === 'missing' && (await this.#archive.list(full.name)).length === 0) return;
+        this.problems.set(problem.object, problem);
+        if (!plan.segments.some(({ name }) => name === problem.object)) return;
+      }
+    }
+  }
+
+  #plan(full: FullBackup): ReplayPlan {
+    const segments = this.#catalog.segments.filter(({ name }) => !this.problems.has(name));
+    const found = planRestore({ ...this.#catalog, fullBackups: [full], segments }, LATEST);
+    const end = this.#next?.full.index ?? Infinity;
+    const { timeline } = this.#catalog;
+    const plan = trimmed(timeline, LATEST, found ?? { full, segments: [] }, (p) => p.index >= end);
+    return { ...plan, lastIndex: Math.min(plan.lastIndex, end) };
+  }
+
+  #replay(plan: ReplayPlan, bar: ProgressReporter): Promise<void> {
+    return withScratchState(this.#archive, plan, bar, async ({ offline, manifest }) => {
+      const { full, segments } = plan;
+      let last: ArchivePoint = segments.at(-1) ?? full;
+      if (this.#next?.full.index === plan.lastIndex) {
+        await checkFullBackup(offline, this.#next.full.name, this.#next.manifest);
+        last = this.ranges.shift()?.last ?? last;
+      }
+      this.ranges.unshift({ first: full, last });
+      this.#next = { full, manifest };
+    });
+  }
+}
