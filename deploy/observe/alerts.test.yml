@@ -359,3 +359,83 @@ tests:
             exp_annotations:
               summary: 'The database is nearly full and accepts only high-priority puts.'
               description: 'The remaining space of conclave-etcd is reserved for higher-priority prefixes. Compact, delete keys, or raise --quota-backend-bytes.'
+
+  - name: the object store is down for 40 minutes, and the backup resumes after a gap
+    interval: 1m
+    input_series:
+      - series: 'conclave_archive_lag_seconds{job="conclave-etcd",instance="node1:2379"}'
+        values: '0.4x9 0+60x39 0.4x70'
+      - series: 'conclave_archive_lag_seconds{job="conclave-etcd",instance="node2:2379"}'
+        values: '0x120'
+      - series: 'conclave_archive_state{job="conclave-etcd",instance="node1:2379",state="streaming"}'
+        values: '1x9 0x39 1x70'
+      - series: 'conclave_archive_state{job="conclave-etcd",instance="node1:2379",state="failing"}'
+        values: '0x9 1x39 0x70'
+      - series: 'conclave_archive_state{job="conclave-etcd",instance="node2:2379",state="standby"}'
+        values: '1x120'
+      - series: 'conclave_archive_full_backups_total{job="conclave-etcd",instance="node1:2379",result="failure"}'
+        values: '0x19 1x100'
+      - series: 'conclave_archive_full_backups_total{job="conclave-etcd",instance="node1:2379",result="success"}'
+        values: '3x49 4x70'
+      - series: 'conclave_archive_gaps_total{job="conclave-etcd",instance="node1:2379"}'
+        values: '0x49 1x70'
+    alert_rule_test:
+      - { alertname: conclaveBackupBehind, eval_time: 13m, exp_alerts: [] }
+      - { alertname: conclaveBackupFailing, eval_time: 13m, exp_alerts: [] }
+      - alertname: conclaveBackupFailing
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: conclave-etcd }
+            exp_annotations:
+              summary: 'Continuous backup is failing.'
+              description: 'conclave-etcd cannot upload to its --backup-url. The log of the leader has the error.'
+      - alertname: conclaveBackupBehind
+        eval_time: 48m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: conclave-etcd }
+            exp_annotations:
+              summary: 'Continuous backup is behind.'
+              description: 'The changes of the last 38m 0s in conclave-etcd are not in the backup. Check the object store and the log of the leader.'
+          - exp_labels: { severity: critical, job: conclave-etcd }
+            exp_annotations:
+              summary: 'Continuous backup is more than 30 minutes behind.'
+              description: 'The changes of the last 38m 0s in conclave-etcd are not in the backup. Check the object store and the log of the leader.'
+      - alertname: conclaveFullBackupFailing
+        eval_time: 48m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: conclave-etcd }
+            exp_annotations:
+              summary: 'Full backups are failing.'
+              description: 'Every full backup of conclave-etcd in the last 2 hours failed, so a restore takes longer. The log of the leader has the error.'
+      - { alertname: conclaveBackupNotRunning, eval_time: 48m, exp_alerts: [] }
+      - { alertname: conclaveBackupGap, eval_time: 48m, exp_alerts: [] }
+      - alertname: conclaveBackupGap
+        eval_time: 55m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: conclave-etcd }
+            exp_annotations:
+              summary: 'Continuous backup has a gap.'
+              description: 'Some revisions of conclave-etcd cannot be restored. Run conclavectl backup list to see the restorable ranges.'
+      - { alertname: conclaveBackupBehind, eval_time: 55m, exp_alerts: [] }
+      - { alertname: conclaveBackupFailing, eval_time: 55m, exp_alerts: [] }
+      - { alertname: conclaveFullBackupFailing, eval_time: 55m, exp_alerts: [] }
+      - { alertname: conclaveBackupGap, eval_time: 115m, exp_alerts: [] }
+
+  - name: leadership moves to a member without a backup URL
+    interval: 1m
+    input_series:
+      - series: 'conclave_archive_state{job="conclave-etcd",instance="node1:2379",state="streaming"}'
+        values: '1x14 0x15'
+      - series: 'conclave_archive_state{job="conclave-etcd",instance="node1:2379",state="standby"}'
+        values: '0x14 1x15'
+      - series: 'conclave_archive_state{job="conclave-etcd",instance="node2:2379",state="standby"}'
+        values: '1x30'
+    alert_rule_test:
+      - { alertname: conclaveBackupNotRunning, eval_time: 20m, exp_alerts: [] }
+      - alertname: conclaveBackupNotRunning
+        eval_time: 26m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: conclave-etcd }
+            exp_annotations:
+              summary: 'No member is uploading the continuous backup.'
+              description: 'Check that conclave-etcd has a leader, and that every member has --backup-url.'

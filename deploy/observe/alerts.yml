@@ -230,3 +230,52 @@ groups:
         annotations:
           summary: 'The database is nearly full and accepts only high-priority puts.'
           description: 'The remaining space of {{ $labels.job }} is reserved for higher-priority prefixes. Compact, delete keys, or raise --quota-backend-bytes.'
+      # Only the leader uploads, so these alerts aggregate over the members.
+      - alert: conclaveBackupBehind
+        expr: max without (instance, pod) (conclave_archive_lag_seconds) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Continuous backup is behind.'
+          description: 'The changes of the last {{ $value | humanizeDuration }} in {{ $labels.job }} are not in the backup. Check the object store and the log of the leader.'
+      - alert: conclaveBackupBehind
+        expr: max without (instance, pod) (conclave_archive_lag_seconds) > 1800
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Continuous backup is more than 30 minutes behind.'
+          description: 'The changes of the last {{ $value | humanizeDuration }} in {{ $labels.job }} are not in the backup. Check the object store and the log of the leader.'
+      - alert: conclaveBackupFailing
+        expr: max without (instance, pod, state) (conclave_archive_state{state=~"failing|refused"}) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Continuous backup is failing.'
+          description: '{{ $labels.job }} cannot upload to its --backup-url. The log of the leader has the error.'
+      - alert: conclaveBackupNotRunning
+        expr: |
+          max without (instance, pod, state) (conclave_archive_state{state="standby"}) == 1
+          unless
+          max without (instance, pod, state) (conclave_archive_state{state!="standby"}) == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'No member is uploading the continuous backup.'
+          description: 'Check that {{ $labels.job }} has a leader, and that every member has --backup-url.'
+      - alert: conclaveFullBackupFailing
+        expr: |
+          sum without (instance, pod, result) (increase(conclave_archive_full_backups_total{result="failure"}[2h])) > 0
+          unless
+          sum without (instance, pod, result) (increase(conclave_archive_full_backups_total{result="success"}[2h])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Full backups are failing.'
+          description: 'Every full backup of {{ $labels.job }} in the last 2 hours failed, so a restore takes longer. The log of the leader has the error.'
+      - alert: conclaveBackupGap
+        expr: sum without (instance, pod) (increase(conclave_archive_gaps_total[1h])) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Continuous backup has a gap.'
+          description: 'Some revisions of {{ $labels.job }} cannot be restored. Run conclavectl backup list to see the restorable ranges.'

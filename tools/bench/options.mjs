@@ -20,6 +20,7 @@ Commands:
   kubernetes                Measure the Kubernetes workload; see kubernetes --help
   soak                      Run three members under that workload with faults; see soak --help
   isolation                 Measure one client while another floods; see isolation --help
+  backup                    Measure continuous backup and its restore; see backup --help
 
 Flags for report:
   --peer FILE               Also measure this etcd, in addition to the one on PATH
@@ -137,7 +138,7 @@ const camel = (name) => name.replace(/-(\w)/g, (_, letter) => letter.toUpperCase
 
 /** Returns `{options}` or `{errors}`. */
 export function readOptions(args) {
-  if (['kubernetes', 'soak', 'isolation'].includes(args[0])) {
+  if (['kubernetes', 'soak', 'isolation', 'backup'].includes(args[0])) {
     return { options: { command: args[0], args: args.slice(1) } };
   }
   if (args[0] === 'report') return readReportOptions(args.slice(1), readOptions(['put']).options);

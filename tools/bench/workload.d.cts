@@ -12,3 +12,8 @@ export function rangeMessage(
   options?: { rangeEnd?: Buffer; countOnly?: boolean },
 ): Buffer;
 export function decodeMessage(bytes: Buffer): Map<number, bigint | Buffer>;
+
+export class Workload {
+  constructor(options: { command: 'put'; keySize: number; valSize: number; keys: number });
+  readonly missing: number;
+}

@@ -1,4 +1,4 @@
-/** Parses the flags of the `kubernetes`, `soak` and `isolation` commands. */
+/** Parses the flags of the `kubernetes`, `soak`, `isolation` and `backup` commands. */
 import { execFileSync } from 'node:child_process';
 import * as path from 'node:path';
 import { parseArgs } from 'node:util';

@@ -1,23 +1,37 @@
-/** The cluster that `import` writes to. Requests are retried while members are unavailable. */
+/**
+ * The cluster that `import` and `rollback` write to. Requests are retried while members are
+ * unavailable.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { compareBytes, equalBytes, escapeBytes } from '@conclave/base';
-import type { FileEntry, ImportStore } from '@conclave/diff-export';
+import type { FileEntry, RollbackStore } from '@conclave/diff-export';
 import { isTransient } from '@conclave/migration/online';
 import {
   DeleteRangeRequest,
   type KeyValue,
   KvService,
+  LeaseService,
   TxnRequest,
   type TxnResponse,
 } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
+import type { Flags } from '../flags/parse-flags.js';
 import type { KeyRange } from '../keys/key-range.js';
+import { UsageError } from '../subcommand/errors.js';
 import { keyAt, keysOf } from './key-pages.js';
 
 const TRIES = 30;
 const RETRY_MS = 500;
+const TXN_OPS_MAX = 100_000;
 
-export class RetryingImportStore implements ImportStore {
+export function readTxnOps(flags: Flags): number {
+  const text = flags.text('max-txn-ops');
+  const txnOps = /^\d{1,6}$/.test(text) ? Number(text) : 0;
+  if (txnOps >= 2 && txnOps <= TXN_OPS_MAX) return txnOps;
+  throw new UsageError(`--max-txn-ops must be an integer from 2 to ${TXN_OPS_MAX}, got ${text}`);
+}
+
+export class RetryingImportStore implements RollbackStore {
   readonly #endpoints: Endpoints;
 
   constructor(endpoints: Endpoints) {
@@ -26,6 +40,11 @@ export class RetryingImportStore implements ImportStore {
 
   getKey(key: Uint8Array): Promise<KeyValue | null> {
     return this.#withRetries(() => keyAt(this.#endpoints, key, 0));
+  }
+
+  async leaseExists(ID: bigint): Promise<boolean> {
+    const send = () => this.#endpoints.request(LeaseService.leaseTimeToLive, { ID });
+    return (await this.#withRetries(send)).TTL >= 0;
   }
 
   async commit(request: TxnRequest, entries: readonly FileEntry[]): Promise<TxnResponse> {

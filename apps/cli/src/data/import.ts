@@ -21,7 +21,7 @@ import { ALL_KEYS, type KeyRange } from '../keys/key-range.js';
 import { ProgressBar } from '../terminal/progress-bar.js';
 import type { Flags } from '../flags/parse-flags.js';
 import { entriesOf, fileFacts } from './import-file.js';
-import { RetryingImportStore, keysNotIn } from './import-store.js';
+import { RetryingImportStore, keysNotIn, readTxnOps } from './import-store.js';
 import { nativeCommand } from '../subcommand/native-command.js';
 
 interface ImportOptions {
@@ -33,7 +33,6 @@ interface ImportOptions {
   readonly txnOps: number;
 }
 
-const TXN_OPS_MAX = 100_000;
 /** The number of transactions in flight. */
 const CONCURRENCY = 4;
 
@@ -42,11 +41,7 @@ function readImport(flags: Flags): ImportOptions {
   if (path === undefined)
     throw new UsageError('import requires a FILE argument, or - for standard input');
   if (more !== undefined) throw new UsageError(`unexpected argument: ${more}`);
-  const ops = flags.text('max-txn-ops');
-  const txnOps = /^\d{1,6}$/.test(ops) ? Number(ops) : 0;
-  if (txnOps < 2 || txnOps > TXN_OPS_MAX) {
-    throw new UsageError(`--max-txn-ops must be an integer from 2 to ${TXN_OPS_MAX}, got ${ops}`);
-  }
+  const txnOps = readTxnOps(flags);
   const destination = flags.given('dest-prefix');
   const deletesOthers = flags.bool('delete-others');
   if (deletesOthers && path === '-') {

@@ -352,6 +352,23 @@ export const IMPORT = flagsOf([
   ['max-txn-ops', 'N', '128', "the cluster's limit on operations per transaction"],
 ]);
 
+export const ROLLBACK = [
+  ...RESTORE_TARGET,
+  ...flagsOf([
+    ['all-keys', '', '', 'roll back every key, instead of a PREFIX'],
+    ['keep-new', '', '', 'do not delete keys that were created after the point'],
+    ['restore-expired', '', '', 'restore keys whose lease has expired, without a lease'],
+    ['yes', '', '', 'do not ask for confirmation', 'y'],
+    ['keys-only', '', '', 'print only the keys'],
+  ]),
+  ...IMPORT.filter(({ name }) => name === 'dry-run' || name === 'max-txn-ops'),
+  ...SHOW_SECRETS,
+  ...ARCHIVE_SOURCE,
+  ...flagsOf([
+    ['allow-other-history', '', '', 'accept the backup of a different cluster or timeline'],
+  ]),
+];
+
 type Exports = typeof import('./flag-table.js');
 
 /** The union of all flags above. It gives the parsed command line its typed names. */

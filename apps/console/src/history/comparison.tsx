@@ -23,6 +23,7 @@ import {
   buildTimeline,
 } from '../components/timeline.js';
 import { ValueDiff } from '../components/value-diff.js';
+import { RollbackButton } from './rollback-button.js';
 
 const ROWS = 100;
 const ROWS_MAX = 5_000;
@@ -73,6 +74,12 @@ function ComparisonCard({ timeline }: { readonly timeline: Timeline }): VNode {
           span={span}
           isLatest={moment === 0}
           onSubmit={() => setRefreshCount(refreshCount + 1)}
+        />
+        <RollbackButton
+          key={at}
+          at={at}
+          revision={from}
+          onDone={() => setRefreshCount((count) => count + 1)}
         />
         <ComparisonResult
           key={`${at} ${from} ${to} ${refreshCount}`}

@@ -66,7 +66,9 @@ function PrefixHistoryPage({ at }: { readonly at: string }): VNode {
         <button>View history</button>
       </form>
       <TimeBar />
-      <Comparison />
+      <OwnPermissionsProvider>
+        <Comparison />
+      </OwnPermissionsProvider>
     </Page>
   );
 }

@@ -35,9 +35,11 @@ interface CardProps {
   readonly members: readonly Member[];
   /** Only administrators may access backups. */
   readonly isAdmin: boolean;
+  /** The cluster has a continuous backup, so it does not need a backup directory. */
+  readonly isContinuous: boolean;
 }
 
-export function BackupsCard({ members, isAdmin }: CardProps): VNode {
+export function BackupsCard({ members, isAdmin, isContinuous }: CardProps): VNode {
   const intervalMs = isAdmin ? POLL_INTERVAL_MS : 0;
   const ids = members.map(({ ID }) => hexId(ID)).join();
   const listings = useQuery(
@@ -58,7 +60,15 @@ export function BackupsCard({ members, isAdmin }: CardProps): VNode {
       {failure !== null && <ErrorNotice error={failure} />}
       <DownloadStatus />
       <QueryView query={listings}>
-        {(value) => <Backups of={value} members={members} start={start} />}
+        {(value) =>
+          isContinuous && backupSchedule(value) === null ? (
+            <p class="muted">
+              No member has <code>--backup-dir</code>, so there are no local backup files.
+            </p>
+          ) : (
+            <Backups of={value} members={members} start={start} />
+          )
+        }
       </QueryView>
     </Card>
   );
@@ -262,8 +272,8 @@ function NoDirectory({ members }: { readonly members: readonly Member[] }): VNod
   return (
     <>
       <Notice tone="warn" title="Scheduled backups are not configured">
-        Start the members with <code>--backup-dir DIR</code>. By default, the leader then takes a
-        backup every hour.
+        Start the members with <code>--backup-url URL</code> for a continuous backup, or with{' '}
+        <code>--backup-dir DIR</code> for a local backup every hour.
       </Notice>
       <HowToRestore file="FILE" members={members} />
     </>

@@ -1,7 +1,7 @@
 /** The Members page: membership, backups and certificates. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { diagnoseCluster, faultTolerance, describeWriteOutage } from '@conclave/diagnostics';
+import { continuousBackup, diagnoseCluster, faultTolerance, describeWriteOutage } from '@conclave/diagnostics';
 import { useQuery } from '../query.js';
 import { fetchSnapshot } from '../overview/requests.js';
 import { POLL_INTERVAL_MS, type ClusterSnapshot } from '../overview/cluster-snapshot.js';
@@ -12,6 +12,7 @@ import { route } from '../route.js';
 import { BackupsCard } from './backups-card.js';
 import { CertificatesCard } from './certificates-card.js';
 import { type MembershipChange, MembershipDialog } from './change-dialogs.js';
+import { ContinuousBackupCard } from './continuous-backup.js';
 import { JoinProgress } from './join-progress.js';
 import { MemberList } from './member-list.js';
 
@@ -48,10 +49,7 @@ export function MembersPage(): VNode {
               hasPollFailed={snapshot.failure !== null}
               onChange={canChange ? setChange : null}
             />
-            <BackupsCard
-              members={value.cluster.members.map(({ member }) => member)}
-              isAdmin={canChange}
-            />
+            <BackupCards of={value} />
             <CertificatesCard of={value} />
           </>
         )}
@@ -68,6 +66,21 @@ export function MembersPage(): VNode {
         />
       )}
     </Page>
+  );
+}
+
+function BackupCards({ of: snapshot }: { readonly of: ClusterSnapshot }): VNode {
+  const { members, nowMs } = snapshot.cluster;
+  const continuous = continuousBackup(members);
+  return (
+    <>
+      {continuous !== null && <ContinuousBackupCard of={continuous} nowMs={nowMs} />}
+      <BackupsCard
+        members={members.map(({ member }) => member)}
+        isAdmin={isAdmin(snapshot)}
+        isContinuous={continuous !== null}
+      />
+    </>
   );
 }
 

@@ -1,8 +1,9 @@
 import type { ComponentChildren, VNode } from 'preact';
-import { type ClusterFacts, latestBackup } from '@conclave/diagnostics';
+import { type ClusterFacts, continuousBackup, latestBackup } from '@conclave/diagnostics';
 import type { ReportResponse } from '@conclave/wire';
 import { Card, Facts } from '../components/layout.js';
 import { agoText, formatBytes, countText } from '../format/units.js';
+import { continuousBackupText } from '../members/continuous-backup.js';
 import { routeHref } from '../route.js';
 import type { KeyspaceUsage } from './keyspace-usage.js';
 
@@ -26,7 +27,7 @@ export function ClusterCard({
     <Card title="Cluster">
       <Facts
         of={[
-          ['Last backup', backupText(facts)],
+          backupFact(facts),
           ['Keys', <a href={routeHref('keys')}>{known(keys)}</a>],
           ['Revision', <a href={routeHref('history')}>{countText(revision)}</a>],
           ['Leases', <a href={routeHref('live', { view: 'leases' })}>{known(facts.leases)}</a>],
@@ -46,13 +47,16 @@ function keysOf(members: ClusterFacts['members']): number | null {
   return counts.length === 0 ? null : Math.max(...counts);
 }
 
-function backupText(facts: ClusterFacts): ComponentChildren {
+function backupFact(facts: ClusterFacts): readonly [string, ComponentChildren] {
+  const link = (text: string): VNode => <a href={routeHref('members')}>{text}</a>;
+  const continuous = continuousBackup(facts.members);
+  if (continuous !== null) return ['Continuous backup', link(continuousBackupText(continuous))];
   const last = latestBackup(facts);
   const words =
     last === null
       ? 'none recorded'
       : `${agoText(last.atMs, facts.nowMs)}, ${formatBytes(last.bytes)}`;
-  return <a href={routeHref('members')}>{words}</a>;
+  return ['Last backup', link(words)];
 }
 
 function accessText(isOn: boolean | null): ComponentChildren {

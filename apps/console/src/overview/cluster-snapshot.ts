@@ -14,6 +14,7 @@ import type { Member, ReportResponse } from '@conclave/wire';
 
 /** The names or name prefixes of all metrics that the overview and its checks read. */
 export const METRICS_READ = [
+  'conclave_archive_',
   'conclave_backup_last_',
   'conclave_cluster_feature_number',
   'conclave_event_loop_delay_seconds',

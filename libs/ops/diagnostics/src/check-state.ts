@@ -1,13 +1,8 @@
 /** Checks the storage quota, data consistency, backups, leases and watches. */
 import { AlarmType } from '@conclave/wire';
 import { hexId, escapeText, formatBytes } from '@conclave/base';
-import {
-  type BackupFacts,
-  type ClusterFacts,
-  type Finding,
-  type MemberFacts,
-  memberDisplayName,
-} from './facts.js';
+import { checkBackups } from './check-backups.js';
+import { type ClusterFacts, type Finding, type MemberFacts, memberDisplayName } from './facts.js';
 import { mostCurrent, parseStatusErrors } from './status-errors.js';
 import { plural } from './wording.js';
 
@@ -15,7 +10,6 @@ const QUOTA_WARNING_FRACTION = 0.8;
 const LEASES_MANY = 50_000;
 const WATCHES_MANY = 100_000;
 const EVENTS_WAITING = 10_000;
-const DAY_S = 86_400;
 const PREFIXES_REPORTED = 3;
 const COMPARE_WITH_BACKUP =
   'compare each member with a backup to find the correct data (see docs/guides/operators/troubleshooting.md)';
@@ -181,52 +175,6 @@ function differentHashes(
     },
   ];
 }
-
-/** Returns the newest backup found in a directory or reported in metrics, or null. */
-export function latestBackup({
-  members,
-  backup,
-}: Pick<ClusterFacts, 'members' | 'backup'>): BackupFacts | null {
-  const taken = members.map(({ metrics }) => ({
-    atMs: (metrics?.value('conclave_backup_last_success_seconds') ?? 0) * 1_000,
-    bytes: metrics?.value('conclave_backup_last_size_bytes') ?? 0,
-  }));
-  if (backup !== null) taken.push(backup);
-  const [last] = taken.toSorted((a, b) => b.atMs - a.atMs);
-  return last === undefined || last.atMs === 0 ? null : last;
-}
-
-function checkBackups(facts: ClusterFacts): readonly Finding[] {
-  const { members, nowMs } = facts;
-  const known = members.filter(({ metrics }) => metrics !== null);
-  const latest = (latestBackup(facts)?.atMs ?? 0) / 1_000;
-  const ageS = nowMs / 1_000 - latest;
-  if (latest > 0 && ageS > DAY_S) {
-    return [
-      {
-        level: 'warning',
-        code: 'backup-old',
-        what: `the latest backup is ${Math.round(ageS / HOUR_S)} hours old`,
-        why: 'restoring it would lose every later write',
-        cure: `search the leader's log for "scheduled backup failed", or take a backup now: conclavectl snapshot save FILE`,
-      },
-    ];
-  }
-  const taken = 'etcd_disk_backend_snapshot_duration_seconds_count';
-  const isTaken = known.some(({ metrics }) => (metrics?.value(taken) ?? 0) > 0);
-  if (known.length === 0 || latest > 0 || isTaken) return [];
-  return [
-    {
-      level: 'note',
-      code: 'no-backup',
-      what: 'no backup recorded',
-      why: 'replication does not protect against accidental deletion',
-      cure: 'schedule backups with --backup-dir, or take one now: conclavectl snapshot save FILE',
-    },
-  ];
-}
-
-const HOUR_S = 3_600;
 
 function checkCounts({ members, leases }: ClusterFacts): readonly Finding[] {
   const findings: Finding[] = [];

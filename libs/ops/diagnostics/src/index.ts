@@ -17,7 +17,8 @@ export {
   promotionRisk,
   removalRisk,
 } from './change-risk.js';
-export { type QuotaUsage, isLowOnSpace, latestBackup, highestQuotaUsage } from './check-state.js';
+export { type ContinuousBackup, continuousBackup, latestBackup } from './check-backups.js';
+export { type QuotaUsage, isLowOnSpace, highestQuotaUsage } from './check-state.js';
 export { splitAdvice } from './advice-parts.js';
 export {
   type BackupFacts,

@@ -9,10 +9,14 @@ export interface KeyDifference {
   readonly after: KeyValue | null;
 }
 
-/** Both inputs must be sorted by key. Only one entry of each is held in memory. */
+/**
+ * Both inputs must be sorted by key. Only one entry of each is held in memory. By default, a key is
+ * unchanged if its modification revision is the same.
+ */
 export async function* changesBetween(
   before: AsyncIterable<KeyValue>,
   after: AsyncIterable<KeyValue>,
+  isSame = (a: KeyValue, b: KeyValue): boolean => a.modRevision === b.modRevision,
 ): AsyncGenerator<KeyDifference, void> {
   const olds = before[Symbol.asyncIterator]();
   const news = after[Symbol.asyncIterator]();
@@ -22,7 +26,7 @@ export async function* changesBetween(
       const order = old.done ? 1 : now.done ? -1 : compareBytes(old.value.key, now.value.key);
       const from = order <= 0 ? (old.value as KeyValue) : null;
       const to = order >= 0 ? (now.value as KeyValue) : null;
-      if (from?.modRevision !== to?.modRevision) yield { before: from, after: to };
+      if (from === null || to === null || !isSame(from, to)) yield { before: from, after: to };
       if (from !== null) old = await olds.next();
       if (to !== null) now = await news.next();
     }

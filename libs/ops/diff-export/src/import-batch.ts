@@ -2,7 +2,7 @@
  * A batch of keys to import in one transaction. The transaction compares each stored value before
  * it writes, so repeating an import writes nothing and triggers no watches.
  */
-import { EMPTY_BYTES, toByteString } from '@conclave/base';
+import { EMPTY_BYTES } from '@conclave/base';
 import {
   Compare,
   CompareResult,
@@ -13,6 +13,7 @@ import {
   type TxnResponse,
 } from '@conclave/wire';
 import type { FileEntry } from './export-format.js';
+import { BATCH_BYTES, OP_BYTES, TxnBatch } from './txn-batch.js';
 
 export interface ImportRules {
   /** Skip keys that already exist. */
@@ -24,43 +25,17 @@ export interface ImportRules {
 /** `left` means that the key already had the value, or that it exists and `onlyAbsent` is set. */
 export type ImportOutcome = 'written' | 'left';
 
-/** The size limit of a transaction. The default request limit is 1.5 MiB. */
-const BATCH_BYTES = 1024 * 1024;
-const OP_BYTES = 64;
-
-export class ImportBatch {
+export class ImportBatch extends TxnBatch<FileEntry> {
   readonly #rules: ImportRules;
-  readonly #opsMax: number;
-  readonly #keys = new Set<string>();
-  readonly #entries: FileEntry[] = [];
-  #bytes = 0;
 
-  /** `txnOps` is the cluster's operation limit. The nested operation of each key uses one more. */
   constructor(rules: ImportRules, txnOps: number) {
+    super(txnOps, sizeOf);
     this.#rules = rules;
-    this.#opsMax = txnOps - 1;
-  }
-
-  get entries(): readonly FileEntry[] {
-    return this.#entries;
-  }
-
-  /** Returns false if the entry must go into the next batch. */
-  add(entry: FileEntry): boolean {
-    const name = toByteString(entry.key);
-    const bytes = sizeOf(entry);
-    const isFull = this.#entries.length >= this.#opsMax || this.#bytes + bytes > BATCH_BYTES;
-    // A transaction cannot write the same key twice.
-    if (this.#entries.length > 0 && (isFull || this.#keys.has(name))) return false;
-    this.#keys.add(name);
-    this.#entries.push(entry);
-    this.#bytes += bytes;
-    return true;
   }
 
   get request(): TxnRequest {
     return TxnRequest.create({
-      success: this.#entries.map((entry) => toOperation(entry, this.#rules)),
+      success: this.entries.map((entry) => toOperation(entry, this.#rules)),
     });
   }
 

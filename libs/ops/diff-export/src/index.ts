@@ -32,3 +32,16 @@ export { type ViewOptions, readableDiff, readableValue } from './readable-value.
 export { valueDiff } from './value-diff.js';
 export { type ImportStore, Importer } from './importer.js';
 export { PageLimit } from './page-limit.js';
+export { type StepResult, applyRollback } from './rollback/apply-rollback.js';
+export { revisionAtTime } from './rollback/revision-at-time.js';
+export {
+  type PlannedChange,
+  type RollbackRules,
+  type RollbackStep,
+  type RollbackStore,
+  SKIP_REASON_TEXTS,
+  type SkipReason,
+  planRollback,
+  stepOf,
+} from './rollback/rollback-plan.js';
+export { TXN_OPS_DEFAULT } from './txn-batch.js';

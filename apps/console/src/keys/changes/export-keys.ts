@@ -1,7 +1,7 @@
 /** Builds the file that `conclavectl export` writes: all keys with a prefix, at one revision. */
-import { concatBytes } from '@conclave/base';
-import { type Client, KvService, prefix as below } from '@conclave/sdk';
-import { PageLimit, entryLine, exportHeaderLine } from '@conclave/diff-export';
+import type { Client } from '@conclave/sdk';
+import { entryLine, exportHeaderLine } from '@conclave/diff-export';
+import { type PrefixAtRevision, keyPages } from './key-pages.js';
 
 export interface KeyExport {
   readonly file: Blob;
@@ -9,35 +9,24 @@ export interface KeyExport {
   readonly revision: number;
 }
 
-const ZERO = Uint8Array.of(0);
-
-/** A `revision` of 0 selects the latest revision. */
 export async function exportKeys(
   client: Client,
-  { prefix, revision }: { readonly prefix: Uint8Array; readonly revision: number },
+  source: PrefixAtRevision,
   onProgress: (keys: number, total: number) => void,
   signal: AbortSignal,
 ): Promise<KeyExport> {
-  const { key, end } = below(prefix);
-  const limit = new PageLimit(false);
   /** The browser can move blobs to disk. */
   const parts: Blob[] = [];
-  let [from, at, done, total] = [key, revision, 0, 0];
-  for (;;) {
-    const request = { key: from, rangeEnd: end, limit: limit.value, revision: at };
-    const { kvs, more, count, header } = await client.request(KvService.range, request, { signal });
+  let [at, done] = [0, 0];
+  for await (const { kvs, revision, total } of keyPages(client, source, signal)) {
+    at = revision;
     if (parts.length === 0) {
-      if (at === 0) at = header?.revision ?? 0;
-      total = count;
-      parts.push(new Blob([`${exportHeaderLine({ revision: at, keys: total, prefix })}\n`]));
+      const header = exportHeaderLine({ revision, keys: total, prefix: source.prefix });
+      parts.push(new Blob([`${header}\n`]));
     }
     parts.push(new Blob(kvs.map((kv) => `${entryLine(kv)}\n`)));
     done += kvs.length;
     onProgress(done, total);
-    const last = kvs.at(-1);
-    if (!more || last === undefined) break;
-    from = concatBytes([last.key, ZERO]);
-    limit.adjust(kvs);
   }
   return { file: new Blob(parts, { type: 'application/x-ndjson' }), keys: done, revision: at };
 }

@@ -5,13 +5,12 @@ import {
   type ImportStore,
   Importer,
   type ImportFileSummary,
+  TXN_OPS_DEFAULT,
   readImportFile,
   validateImportFile,
 } from '@conclave/diff-export';
 
 const CHUNK_BYTES = 1024 * 1024;
-/** The default limit on operations per transaction. */
-const TXN_OPS = 128;
 /** The number of transactions in flight. */
 const CONCURRENCY = 4;
 const EXAMPLES_MAX = 10;
@@ -40,12 +39,8 @@ export async function importKeys(
   signal: AbortSignal,
 ): Promise<ImportResult> {
   const examples: Uint8Array[] = [];
-  const limits = { txnOps: TXN_OPS, concurrency: isSorted ? CONCURRENCY : 1 };
-  const store: ImportStore = {
-    commit: (request) => client.request(KvService.txn, request),
-    getKey: async (key) => (await client.request(KvService.range, { key })).kvs[0] ?? null,
-  };
-  const importer = new Importer(store, rules, limits, (key) => {
+  const limits = { txnOps: TXN_OPS_DEFAULT, concurrency: isSorted ? CONCURRENCY : 1 };
+  const importer = new Importer(importStore(client), rules, limits, (key) => {
     if (examples.length < EXAMPLES_MAX) examples.push(key);
   });
   for await (const entry of readImportFile(file.name, readChunks(file))) {
@@ -55,6 +50,13 @@ export async function importKeys(
   }
   await importer.flush();
   return { ...importer.counts, examples };
+}
+
+export function importStore(client: Client): ImportStore {
+  return {
+    commit: (request) => client.request(KvService.txn, request),
+    getKey: async (key) => (await client.request(KvService.range, { key })).kvs[0] ?? null,
+  };
 }
 
 async function* readChunks(file: Blob): AsyncGenerator<Uint8Array, void> {

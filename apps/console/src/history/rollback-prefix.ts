@@ -1,0 +1,124 @@
+/** Previews and applies the rollback of a prefix from the cluster's own history. */
+import {
+  type PlannedChange,
+  type RollbackRules,
+  type RollbackStep,
+  type RollbackStore,
+  TXN_OPS_DEFAULT,
+  applyRollback,
+  planRollback,
+  stepOf,
+} from '@conclave/diff-export';
+import { type Client, ClientError, KvService, LeaseService } from '@conclave/sdk';
+import type { KeyValue } from '@conclave/wire';
+import { importStore } from '../keys/changes/import-keys.js';
+import { type PrefixAtRevision, keyPages } from '../keys/changes/key-pages.js';
+
+/** The plan is held in the browser's memory. */
+export const PLAN_KEYS_MAX = 100_000;
+export const PLAN_BYTES_MAX = 64 * 1024 * 1024;
+/** The number of changes, and of skipped keys, that are listed. */
+const LISTED_MAX = 100;
+
+/** The first items of a list, and its length. */
+export interface Sample<T> {
+  readonly first: T[];
+  count: number;
+}
+
+export interface RollbackPreview {
+  /** The revision that was compared with the target. */
+  readonly revision: number;
+  readonly steps: readonly RollbackStep[];
+  readonly changes: Sample<PlannedChange>;
+  readonly skipped: Sample<PlannedChange>;
+}
+
+export interface RollbackResult {
+  restored: number;
+  deleted: number;
+  readonly conflict: Sample<Uint8Array>;
+  readonly 'lease-expired': Sample<Uint8Array>;
+}
+
+export async function previewRollback(
+  client: Client,
+  target: PrefixAtRevision,
+  rules: RollbackRules,
+  signal: AbortSignal,
+): Promise<RollbackPreview | 'compacted' | 'too-large'> {
+  const { prefix } = target;
+  const latest = { key: prefix.length === 0 ? Uint8Array.of(0) : prefix, countOnly: true };
+  const revision = (await client.request(KvService.range, latest, { signal })).header?.revision ?? 0;
+  const states = {
+    current: keysOf(client, { prefix, revision }, signal),
+    target: keysOf(client, target, signal),
+  };
+  const steps: RollbackStep[] = [];
+  const [changes, skipped] = [emptySample<PlannedChange>(), emptySample<PlannedChange>()];
+  let bytes = 0;
+  try {
+    for await (const change of planRollback(rollbackStore(client), states, rules)) {
+      signal.throwIfAborted();
+      addTo(change.skipReason === null ? changes : skipped, change);
+      if (change.skipReason !== null) continue;
+      bytes += change.key.length + (change.after?.value.length ?? 0);
+      if (steps.push(stepOf(change)) > PLAN_KEYS_MAX || bytes > PLAN_BYTES_MAX) return 'too-large';
+    }
+  } catch (error) {
+    if (error instanceof ClientError && error.code === 'compacted') return 'compacted';
+    throw error;
+  }
+  return { revision, steps, changes, skipped };
+}
+
+/** Aborting `signal` stops the rollback after the current transaction. */
+export async function rollBack(
+  client: Client,
+  { steps }: RollbackPreview,
+  onProgress: (keys: number) => void,
+  signal: AbortSignal,
+): Promise<RollbackResult> {
+  const result: RollbackResult = {
+    restored: 0,
+    deleted: 0,
+    conflict: emptySample(),
+    'lease-expired': emptySample(),
+  };
+  let done = 0;
+  for await (const results of applyRollback(rollbackStore(client), steps, TXN_OPS_DEFAULT)) {
+    for (const { key, outcome } of results) {
+      if (outcome === 'restored' || outcome === 'deleted') result[outcome]++;
+      else addTo(result[outcome], key);
+    }
+    onProgress((done += results.length));
+    if (signal.aborted) break;
+  }
+  return result;
+}
+
+function rollbackStore(client: Client): RollbackStore {
+  return {
+    ...importStore(client),
+    leaseExists: async (ID) => (await client.request(LeaseService.leaseTimeToLive, { ID })).TTL >= 0,
+  };
+}
+
+/** Copies each key, so that a step does not retain the whole response that contained it. */
+async function* keysOf(
+  client: Client,
+  source: PrefixAtRevision,
+  signal: AbortSignal,
+): AsyncGenerator<KeyValue, void> {
+  for await (const { kvs } of keyPages(client, source, signal)) {
+    for (const kv of kvs) yield { ...kv, key: kv.key.slice(), value: kv.value.slice() };
+  }
+}
+
+function emptySample<T>(): Sample<T> {
+  return { first: [], count: 0 };
+}
+
+function addTo<T>(sample: Sample<T>, item: T): void {
+  if (sample.count++ < LISTED_MAX) sample.first.push(item);
+}

@@ -1,0 +1,53 @@
+/** The console rolls back a prefix, and shows the state of the continuous backup. */
+import { prefix } from '@conclave/sdk';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { ArchivedCluster } from '../testing/archived-cluster.js';
+import { ConsolePage } from '../testing/console/console-page.js';
+
+jest.setTimeout(300_000);
+const withBrowser = testWithPrograms('chromium');
+
+let system: ArchivedCluster | undefined;
+afterAll(() => system?.stop());
+
+withBrowser('rolls back a prefix, except for a key that changes after the preview', async () => {
+  system = await ArchivedCluster.start();
+  const { kv } = system.client;
+  for (const name of ['changed', 'deleted', 'raced']) await kv.put(`app/${name}`, '<good>');
+  const revision = await system.revision();
+  await kv.delete(prefix('app/'));
+  for (const name of ['changed', 'new']) await kv.put(`app/${name}`, 'bad');
+  await kv.put('app/lock', '', { lease: await system.client.lease({ ttl: 600 }) });
+
+  const page = await ConsolePage.open(system.clientUrl, `history?at=app/&from=${revision}`);
+  try {
+    await page.click(`Roll back to revision ${revision}…`);
+    await page.waitForText(/4 keys will change:\s+revert\s+app\/changed\s+restore\s+app\/deleted/);
+    await page.waitForText(/skip\s+app\/lock\s+it was created later and is attached to a lease/);
+    await page.click('revert app/changed');
+    await page.waitForText(/-bad\s+\+<good>/);
+    expect(await page.violations()).toEqual([]);
+    await page.saveScreenshots('rollback-preview');
+    await kv.put('app/raced', 'theirs');
+    await page.click('Roll back 4 keys');
+    await page.waitForText('Rolled back: 2 keys restored, 1 deleted');
+    await page.waitForText(/Skipped 1 key that changed after the preview:\s+app\/raced/);
+    await page.saveScreenshots('rollback-result');
+    const { entries } = await kv.list(prefix('app/'));
+    expect(entries.map((entry) => entry.text())).toEqual(['<good>', '<good>', '', 'theirs']);
+
+    await system.compact();
+    await page.click(`Roll back to revision ${revision}…`);
+    await page.waitForText(`conclavectl rollback app/ --to-revision ${revision} --from BACKUP_URL`);
+    await page.click('Cancel');
+
+    await page.goTo('members');
+    await page.waitForText(/Continuous backup\s+State\s+running, less than a second behind/);
+    await page.waitForText('there are no local backup files');
+    await page.saveScreenshots('continuous-backup');
+    await page.goTo('overview');
+    await page.waitForText(/Continuous backup\s+running/);
+  } finally {
+    await page.close();
+  }
+});

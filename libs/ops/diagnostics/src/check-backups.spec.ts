@@ -1,0 +1,40 @@
+import { checkBackups } from './check-backups.js';
+import type { ClusterFacts, MemberFacts } from './facts.js';
+import { MetricsText } from './metrics-text.js';
+import { DAY_MS, DOWN, NOW_MS, memberOf } from './testing/members.js';
+
+const inState = (state: string, more = ''): string =>
+  `conclave_archive_state{state="starting"} 0\nconclave_archive_state{state="${state}"} 1\n${more}`;
+const STANDBY = inState('standby');
+
+/** Each argument is the metrics of a member, or null for a member that is down. */
+function findings(...texts: (string | null)[]): string[] {
+  const members = texts.map((text, i): MemberFacts => {
+    const metrics = text === null ? null : new MetricsText(text);
+    return { ...memberOf(i + 1, text === null ? DOWN : {}), metrics };
+  });
+  const facts: Partial<ClusterFacts> = { members, backup: null, nowMs: NOW_MS };
+  return checkBackups(facts as ClusterFacts).map(({ code, what }) => `${code}: ${what}`);
+}
+
+test('a continuous backup counts as a recent backup, even if the cluster has been idle', () => {
+  const old = `conclave_backup_last_success_seconds ${(NOW_MS - 2 * DAY_MS) / 1e3}`;
+  expect(findings('', '')).toEqual(['no-backup: no backup recorded']);
+  expect(findings(inState('streaming'), STANDBY, null)).toEqual([]);
+  expect(findings(inState('streaming', old), STANDBY)).toEqual([]);
+});
+
+test.each([
+  ['streaming', 'conclave_archive_lag_seconds 61', /^backup-behind: .* 61 seconds behind/],
+  ['failing', 'conclave_archive_lag_seconds 5', /^backup-failing: .* 5 seconds behind/],
+  ['refused', '', /^backup-failing: continuous backup is stopped/],
+  ['streaming', 'conclave_archive_gaps_total 2', /^backup-gap: .* 2 gaps/],
+])('reports a leader that is %s with "%s"', (state, more, finding) => {
+  expect(findings(STANDBY, inState(state, more))).toEqual([expect.stringMatching(finding)]);
+});
+
+test('reports the members that lack --backup-url', () => {
+  expect(findings('', STANDBY, null)).toEqual([
+    'backup-partial: continuous backup is not configured on n1',
+  ]);
+});

@@ -1,0 +1,143 @@
+/** Checks the continuous backup or, if it is not configured, the age of the latest full backup. */
+import {
+  type BackupFacts,
+  type ClusterFacts,
+  type Finding,
+  type MemberFacts,
+  memberDisplayName,
+} from './facts.js';
+import { listOf, plural } from './wording.js';
+
+const HOUR_S = 3_600;
+const DAY_S = 86_400;
+/** The threshold of the conclaveBackupBehind alert. */
+const LAG_WARNING_S = 60;
+const ACTIVE_STATES = ['streaming', 'refused', 'failing', 'starting'] as const;
+const DATA_AT_RISK = 'changes that are not in the backup are lost if the cluster is lost';
+const CHECK_STORE = `check the leader's log for errors from the store at --backup-url`;
+
+export interface ContinuousBackup {
+  /** `standby` means that no member that responded is uploading. */
+  readonly state: (typeof ACTIVE_STATES)[number] | 'standby';
+  /** The age of the oldest change that cannot be restored yet. */
+  readonly lagSeconds: number;
+  /** The latest restorable revision, or 0 if it is unknown. */
+  readonly revision: number;
+  /** Unix time in milliseconds, or 0 if it is unknown. */
+  readonly fullBackupMs: number;
+  /** Since the members started. */
+  readonly gaps: number;
+}
+
+/** Returns null unless a member that reported its metrics has `--backup-url`. */
+export function continuousBackup(members: readonly MemberFacts[]): ContinuousBackup | null {
+  const states = members.flatMap((one) => archiveState(one) ?? []);
+  if (states.length === 0) return null;
+  const values = (name: string): number[] =>
+    members.map(({ metrics }) => metrics?.value(`conclave_archive_${name}`) ?? 0);
+  return {
+    state: ACTIVE_STATES.find((state) => states.includes(state)) ?? 'standby',
+    lagSeconds: Math.max(...values('lag_seconds')),
+    revision: Math.max(...values('revision')),
+    fullBackupMs: Math.max(...values('last_full_backup_timestamp_seconds')) * 1_000,
+    gaps: values('gaps_total').reduce((sum, count) => sum + count, 0),
+  };
+}
+
+function archiveState({ metrics }: MemberFacts): string | null {
+  return metrics?.label('conclave_archive_state', 'state') ?? null;
+}
+
+/** Returns the newest backup found in a directory or reported in metrics, or null. */
+export function latestBackup({
+  members,
+  backup,
+}: Pick<ClusterFacts, 'members' | 'backup'>): BackupFacts | null {
+  const taken = members.map(({ metrics }) => ({
+    atMs: (metrics?.value('conclave_backup_last_success_seconds') ?? 0) * 1_000,
+    bytes: metrics?.value('conclave_backup_last_size_bytes') ?? 0,
+  }));
+  if (backup !== null) taken.push(backup);
+  const [last] = taken.toSorted((a, b) => b.atMs - a.atMs);
+  return last === undefined || last.atMs === 0 ? null : last;
+}
+
+export function checkBackups(facts: ClusterFacts): readonly Finding[] {
+  const backup = continuousBackup(facts.members);
+  if (backup === null) return checkFullBackups(facts);
+  return [...checkUploads(backup), ...checkConfiguration(facts.members), ...checkGaps(backup)];
+}
+
+function checkUploads({ state, lagSeconds }: ContinuousBackup): readonly Finding[] {
+  const warning = { level: 'warning', why: DATA_AT_RISK } as const;
+  const lag = `${plural(Math.round(lagSeconds), 'second')} behind`;
+  if (state === 'refused') {
+    const what = 'continuous backup is stopped: this cluster cannot use the archive at its URL';
+    const cure = `the leader's log has the reason; set --backup-url to an empty location, or correct --backup-key-file`;
+    return [{ ...warning, code: 'backup-failing', what, cure }];
+  }
+  if (state === 'failing') {
+    const what = `continuous backup is failing and is ${lag}`;
+    return [{ ...warning, code: 'backup-failing', what, cure: CHECK_STORE }];
+  }
+  if (lagSeconds <= LAG_WARNING_S) return [];
+  const cure = `${CHECK_STORE}, and the bandwidth to it`;
+  return [{ ...warning, code: 'backup-behind', what: `continuous backup is ${lag}`, cure }];
+}
+
+function checkConfiguration(members: readonly MemberFacts[]): readonly Finding[] {
+  const lacking = members.filter((one) => one.metrics !== null && archiveState(one) === null);
+  if (lacking.length === 0) return [];
+  return [
+    {
+      level: 'warning',
+      code: 'backup-partial',
+      what: `continuous backup is not configured on ${listOf(lacking.map(memberDisplayName))}`,
+      why: 'nothing is uploaded while a member without --backup-url is the leader',
+      cure: 'start every member with the same --backup-url',
+    },
+  ];
+}
+
+function checkGaps({ gaps }: ContinuousBackup): readonly Finding[] {
+  if (gaps === 0) return [];
+  return [
+    {
+      level: 'note',
+      code: 'backup-gap',
+      what: `continuous backup recorded ${plural(gaps, 'gap')} since the members started`,
+      why: 'the revisions in a gap cannot be restored',
+      cure: 'list the restorable ranges: conclavectl backup list --from URL',
+    },
+  ];
+}
+
+function checkFullBackups(facts: ClusterFacts): readonly Finding[] {
+  const { members, nowMs } = facts;
+  const known = members.filter(({ metrics }) => metrics !== null);
+  const latest = (latestBackup(facts)?.atMs ?? 0) / 1_000;
+  const ageS = nowMs / 1_000 - latest;
+  if (latest > 0 && ageS > DAY_S) {
+    return [
+      {
+        level: 'warning',
+        code: 'backup-old',
+        what: `the latest backup is ${Math.round(ageS / HOUR_S)} hours old`,
+        why: 'restoring it would lose every later write',
+        cure: `search the leader's log for "scheduled backup failed", or take a backup now: conclavectl snapshot save FILE`,
+      },
+    ];
+  }
+  const taken = 'etcd_disk_backend_snapshot_duration_seconds_count';
+  const isTaken = known.some(({ metrics }) => (metrics?.value(taken) ?? 0) > 0);
+  if (known.length === 0 || latest > 0 || isTaken) return [];
+  return [
+    {
+      level: 'note',
+      code: 'no-backup',
+      what: 'no backup recorded',
+      why: 'replication does not protect against accidental deletion',
+      cure: 'enable continuous backup with --backup-url, or take a backup now: conclavectl snapshot save FILE',
+    },
+  ];
+}

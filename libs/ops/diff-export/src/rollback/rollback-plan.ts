@@ -1,0 +1,105 @@
+/**
+ * Determines the writes that return a range of keys to an earlier state.
+ *
+ * Keys are compared by value and lease. Revisions are not comparable if the earlier state comes
+ * from another cluster, and they also differ after a rollback, which would then never converge.
+ */
+import { assertDefined, equalBytes } from '@conclave/base';
+import type { KeyValue } from '@conclave/wire';
+import { type KeyDifference, changesBetween } from '../changes.js';
+import type { ImportStore } from '../importer.js';
+
+export interface RollbackStore extends ImportStore {
+  leaseExists(id: bigint): Promise<boolean>;
+}
+
+export interface RollbackRules {
+  /** Do not delete keys that were created after the target. */
+  readonly keepNew: boolean;
+  /** Restore keys whose lease has expired, without a lease. */
+  readonly restoreExpired: boolean;
+}
+
+/**
+ * - `lease-expired`: the key's lease at the target no longer exists.
+ * - `new-with-lease`: the key is newer than the target and is attached to a lease. It is typically a
+ *   lock or the registration of a running process.
+ * - `new`: the key is newer than the target, and `keepNew` is set.
+ * - `conflict`: another client changed the key after the preview.
+ */
+export type SkipReason = 'lease-expired' | 'new-with-lease' | 'new' | 'conflict';
+
+export const SKIP_REASON_TEXTS: Readonly<Record<SkipReason, string>> = {
+  'lease-expired': 'its lease has expired or was revoked',
+  'new-with-lease': 'it was created later and is attached to a lease',
+  new: 'it was created later',
+  conflict: 'it changed after the preview',
+};
+
+/** `before` is the current state of the key, and `after` is its state after the rollback. */
+export interface PlannedChange extends KeyDifference {
+  readonly key: Uint8Array;
+  /** Null if the rollback makes this change. */
+  readonly skipReason: SkipReason | null;
+}
+
+/** One conditional write. */
+export interface RollbackStep {
+  readonly key: Uint8Array;
+  /** The key's modification revision in the preview, or 0 if it did not exist. */
+  readonly modRevision: number;
+  /** Null deletes the key. */
+  readonly target: KeyContent | null;
+}
+
+type KeyContent = Pick<KeyValue, 'value' | 'lease'>;
+
+const CACHED_LEASES_MAX = 10_000;
+
+/** Both states must be sorted by key and include values. Neither is held in memory. */
+export async function* planRollback(
+  store: Pick<RollbackStore, 'leaseExists'>,
+  states: { readonly current: AsyncIterable<KeyValue>; readonly target: AsyncIterable<KeyValue> },
+  { keepNew, restoreExpired }: RollbackRules,
+): AsyncGenerator<PlannedChange, void> {
+  const leaseExists = cachedLeaseLookup(store);
+  for await (const change of changesBetween(states.current, states.target, hasSameContent)) {
+    const { before, after } = change;
+    const { key, lease } = assertDefined(after ?? before, 'a change has a key');
+    if (after === null) {
+      const skipReason = keepNew ? 'new' : lease === 0n ? null : 'new-with-lease';
+      yield { key, before, after, skipReason };
+    } else if (await leaseExists(lease)) {
+      yield { key, before, after, skipReason: null };
+    } else {
+      const detached = { ...after, lease: 0n };
+      if (hasSameContent(before, detached)) continue;
+      if (restoreExpired) yield { key, before, after: detached, skipReason: null };
+      else yield { key, before, after, skipReason: 'lease-expired' };
+    }
+  }
+}
+
+export function stepOf({ key, before, after }: PlannedChange): RollbackStep {
+  return { key, modRevision: before?.modRevision ?? 0, target: after };
+}
+
+/** Null means that the key does not exist. */
+export function hasSameContent(a: KeyContent | null, b: KeyContent | null): boolean {
+  if (a === null || b === null) return a === b;
+  return a.lease === b.lease && equalBytes(a.value, b.value);
+}
+
+/** The returned function reports true for 0, which means no lease. */
+export function cachedLeaseLookup(
+  store: Pick<RollbackStore, 'leaseExists'>,
+): (id: bigint) => Promise<boolean> {
+  const cache = new Map<bigint, boolean>();
+  return async (id) => {
+    if (id === 0n) return true;
+    const exists = cache.get(id) ?? (await store.leaseExists(id));
+    if (cache.size >= CACHED_LEASES_MAX) cache.clear();
+    cache.set(id, exists);
+    return exists;
+  };
+}
