@@ -17,7 +17,7 @@ import {
   etcdctlCommand,
   rpcCommand,
 } from '../subcommand/etcdctl-command.js';
-import { readMemberId } from './member-id.js';
+import { readMemberArgument, resolveMemberId } from './member-id.js';
 
 function noArguments({ words }: CommandArguments, command: string): void {
   if (words.length > 0) throw new ArgumentError(`${command} command accepts no arguments`);
@@ -92,14 +92,15 @@ export const downgradeCancelCommand = rpcCommand(MaintenanceService.downgrade, [
 export const moveLeaderCommand = etcdctlCommand({
   flags: [],
   responseType: MoveLeaderResponse,
-  read: ({ words }) => {
+  read: ({ words }, call) => {
     const [word, ...more] = words.map((one) => decodeUtf8(one));
     if (word === undefined || more.length > 0) {
       throw new ArgumentError('move-leader command needs 1 argument');
     }
-    return readMemberId(word, (reason) => reason);
+    return readMemberArgument(word, call, (reason) => reason);
   },
-  run: async (targetID, { endpoints, printer }) => {
+  run: async (member, { endpoints, printer }) => {
+    const targetID = await resolveMemberId(member, endpoints);
     for (const url of endpoints.urls) {
       const status = await endpoints
         .requestAt(url, MaintenanceService.status, {})

@@ -5,7 +5,8 @@
 import { decodeUtf8 } from '@conclave/base';
 import { joinEnvironment } from '@conclave/diagnostics';
 import { parseWaitMs } from '@conclave/process';
-import { ClusterService, MemberAddResponse } from '@conclave/wire';
+import { ClusterService, MemberAddResponse, MemberRemoveResponse, type MethodDescriptor } from '@conclave/wire';
+import type { CommandCall, CommandRunner } from '../commands/command.js';
 import { MEMBER } from '../flags/flag-table.js';
 import { isSerializable } from '../flags/parse-flags.js';
 import { unsupportedFormat } from '../print/printer.js';
@@ -18,7 +19,8 @@ import {
   rpcCommand,
 } from '../subcommand/etcdctl-command.js';
 import { addLearner, promoteWhenReady } from './learner.js';
-import { readMemberId } from './member-id.js';
+import { type MemberArgument, readMemberArgument, resolveMemberId } from './member-id.js';
+import { removeIfPresent } from './member-remove.js';
 import { type MemberReplaceOptions, replaceMember } from './member-replace.js';
 
 export const memberListCommand = rpcCommand(ClusterService.memberList, MEMBER, ({ flags }) => [
@@ -91,32 +93,75 @@ export const memberAddCommand = etcdctlCommand<MemberAddOptions>({
   },
 });
 
-function idOf({ words }: CommandArguments): bigint {
+function memberOf({ words }: CommandArguments, call: CommandCall): MemberArgument {
   const [word, ...more] = words.map((one) => decodeUtf8(one));
   if (word === undefined || more.length > 0) throw new ArgumentError('member ID is not provided');
-  return readMemberId(word, (reason) => `bad member ID arg (${reason}), expecting ID in Hex`);
+  return readMemberArgument(word, call);
 }
 
-export const memberRemoveCommand = rpcCommand(ClusterService.memberRemove, MEMBER, (line) => {
-  const id = idOf(line);
-  return [{ ID: id }, { id }];
+/** Defines a subcommand that sends one request about one member. */
+function memberCommand<Q, R extends object>(
+  method: MethodDescriptor<Q, R>,
+  readRequest: (line: CommandArguments) => (ID: bigint) => Partial<Q>,
+): CommandRunner {
+  return etcdctlCommand({
+    flags: MEMBER,
+    responseType: method.response,
+    read: (line, call) => ({ member: memberOf(line, call), request: readRequest(line) }),
+    run: async ({ member, request }, { endpoints, printer }) => {
+      const id = await resolveMemberId(member, endpoints);
+      printer.show(method.response, await endpoints.request(method, request(id)), { id });
+    },
+  });
+}
+
+export const memberPromoteCommand = memberCommand(ClusterService.memberPromote, () => (ID) => ({ ID }));
+
+export const memberUpdateCommand = memberCommand(ClusterService.memberUpdate, (line) => {
+  const peerURLs = [...peerURLsOf(line)];
+  return (ID) => ({ ID, peerURLs });
 });
 
-export const memberPromoteCommand = rpcCommand(ClusterService.memberPromote, MEMBER, (line) => {
-  const id = idOf(line);
-  return [{ ID: id }, { id }];
-});
+/** Lets a container without a shell take the list from its configuration. */
+function membersToRemove({ words }: CommandArguments, call: CommandCall): MemberArgument[] {
+  const listed = (call.environment['CONCLAVECTL_REMOVE_MEMBERS'] ?? '').split(',');
+  const names =
+    words.length > 0
+      ? words.map((word) => decodeUtf8(word))
+      : listed.map((name) => name.trim()).filter((name) => name !== '');
+  return names.map((name) => readMemberArgument(name, call));
+}
 
-export const memberUpdateCommand = rpcCommand(ClusterService.memberUpdate, MEMBER, (line) => {
-  const id = idOf(line);
-  return [{ ID: id, peerURLs: [...peerURLsOf(line)] }, { id }];
+export const memberRemoveCommand = etcdctlCommand({
+  flags: MEMBER,
+  responseType: MemberRemoveResponse,
+  read: (line, call) => {
+    const ignoreMissing = line.flags.bool('ignore-missing');
+    if (line.words.length > 1 && !ignoreMissing && call.program !== 'etcdctl') {
+      throw new ArgumentError('too many arguments; to remove several members, use --ignore-missing');
+    }
+    const members = ignoreMissing ? membersToRemove(line, call) : [memberOf(line, call)];
+    return { members, ignoreMissing };
+  },
+  hasNothingToDo: ({ members }) => members.length === 0,
+  run: async ({ members, ignoreMissing }, { endpoints, printer, err }) => {
+    const remove = async (member: MemberArgument): ReturnType<typeof removeIfPresent> => {
+      if (ignoreMissing) return removeIfPresent(member, endpoints, err.print);
+      const id = await resolveMemberId(member, endpoints);
+      return { id, response: await endpoints.request(ClusterService.memberRemove, { ID: id }) };
+    };
+    for (const member of members) {
+      const removed = await remove(member);
+      if (removed !== null) printer.show(MemberRemoveResponse, removed.response, { id: removed.id });
+    }
+  },
 });
 
 export const memberReplaceCommand = etcdctlCommand<MemberReplaceOptions>({
   flags: MEMBER,
   responseType: null,
-  read: (line) => ({
-    id: idOf(line),
+  read: (line, call) => ({
+    member: memberOf(line, call),
     name: line.flags.text('name'),
     peerURLs: peerURLsOf(line),
     force: line.flags.bool('force'),

@@ -18,11 +18,12 @@ import { ClusterService, EtcdError, type Member } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
 import { memberChangeText } from '../print/simple.js';
 import { addLearner, promoteWhenReady } from './learner.js';
+import { type MemberArgument, argumentText, findMember, listMembers, unknownName } from './member-id.js';
 import { fetchStatuses } from './member-status.js';
 import { type MemberOutput, startingText } from './member-text.js';
 
 export interface MemberReplaceOptions {
-  readonly id: bigint;
+  readonly member: MemberArgument;
   /** Empty keeps the name of the replaced member. */
   readonly name: string;
   readonly peerURLs: readonly string[];
@@ -36,7 +37,12 @@ const TRANSIENT_ERRORS = [EtcdError.LEADER_CHANGED, EtcdError.NO_LEADER, EtcdErr
 const TRIES_MAX = 10;
 const PAUSE_MS = 1000;
 
+/** Represents a member that was specified by name and has already been removed. */
+const REMOVED_ID = 0n;
+
 interface Progress {
+  /** Resolved once, because the new member usually takes over the name. */
+  id: bigint | null;
   /**
    * True once this run has requested the removal, so that a missing member is expected on a retry.
    */
@@ -51,7 +57,7 @@ export async function replaceMember(
   endpoints: Endpoints,
   printer: MemberOutput,
 ): Promise<void> {
-  const progress: Progress = { removalRequested: false, oldName: '' };
+  const progress: Progress = { id: null, removalRequested: false, oldName: '' };
   for (let tries = 1; ; tries++) {
     try {
       return await replaceOnce(options, endpoints, printer, progress);
@@ -70,13 +76,15 @@ async function replaceOnce(
   printer: MemberOutput,
   progress: Progress,
 ): Promise<void> {
-  const { id } = options;
   const members = await listMembers(endpoints);
+  const id = (progress.id ??= await failedMemberId(options, members, endpoints));
+  const label = id === REMOVED_ID ? argumentText(options.member) : hexId(id);
+  if (id === REMOVED_ID) progress.oldName = options.member.name ?? '';
   const dead = members.find((m) => m.ID === id);
-  let learner = findReplacement(options, members);
+  let learner = findReplacement({ ...options, id }, members);
   if (dead === undefined && learner?.isLearner === false) {
     return printer.print(
-      `Member ${hexId(id)} was already replaced by voting member ${hexId(learner.ID)}; nothing to do`,
+      `Member ${label} was already replaced by voting member ${hexId(learner.ID)}; nothing to do`,
     );
   }
   const seen = await fetchStatuses(endpoints, members);
@@ -84,14 +92,14 @@ async function replaceOnce(
   const alive = seen.filter((s) => s.status !== null && s.member.ID !== id);
   endpoints.use([...endpoints.urls, ...alive.flatMap((s) => s.member.clientURLs)]);
   const force = options.force || progress.removalRequested;
-  const rejection = replacementBlocker({ ...options, force }, seen);
+  const rejection = replacementBlocker({ ...options, id, force }, seen);
   if (rejection !== null) throw new Error(rejection);
   if (dead !== undefined) {
     progress.removalRequested = true;
     progress.oldName = dead.name;
     const response = await endpoints.request(ClusterService.memberRemove, { ID: id });
     printer.print(memberChangeText(id, 'removed from', response.header));
-  } else printer.log(`${hexId(id)} is not in the member list; skipping its removal`);
+  } else printer.log(`${label} is not in the member list; skipping its removal`);
   const { log } = printer;
   if (learner === undefined) {
     const { member, header } = await addLearner(endpoints, options.peerURLs, log);
@@ -112,7 +120,22 @@ async function replaceOnce(
   printer.print(memberChangeText(learner.ID, 'promoted in', promoted));
 }
 
-async function listMembers(endpoints: Endpoints): Promise<readonly Member[]> {
-  const request = { linearizable: true };
-  return (await endpoints.request(ClusterService.memberList, request)).members;
+/** After an interruption, a name belongs to no member, or to the replacement. */
+async function failedMemberId(
+  options: MemberReplaceOptions,
+  members: readonly Member[],
+  endpoints: Endpoints,
+): Promise<bigint> {
+  const { member, force } = options;
+  const found = findMember(member, members);
+  if (member.id !== null && (found === undefined || found.ID === member.id)) return member.id;
+  const replacement = findReplacement({ ...options, id: REMOVED_ID }, members);
+  if (found === undefined) {
+    if (replacement !== undefined || force) return REMOVED_ID;
+    const advice = 'If it was already removed, use --force to add its replacement';
+    throw unknownName(member, members, advice);
+  }
+  if (found !== replacement || !found.isLearner) return found.ID;
+  const [seen] = await fetchStatuses(endpoints, [found]);
+  return seen?.status ? REMOVED_ID : found.ID;
 }

@@ -6,12 +6,13 @@ import {
   decodeStrictUtf8,
   decodeUtf8,
   encodeUtf8,
+  escapeText,
   fromByteString,
   hexId,
   toByteString,
   prefixEnd,
 } from '@conclave/base';
-import { AuthService, ClusterService, KvService, QuotaService } from '@conclave/wire';
+import { AuthService, ClusterService, KvService, type Member, QuotaService } from '@conclave/wire';
 import type { Environment } from '../commands/command.js';
 import { readConnection } from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
@@ -25,7 +26,8 @@ const CANDIDATES_MAX = 100;
 /** Excludes whitespace and control characters, which the shell would misread. */
 const SHELL_SAFE = /^[^\s\p{C}]+$/u;
 
-type Kind = 'key' | 'member' | 'user' | 'role' | 'quota' | 'endpoint';
+/** `member-id` is for etcdctl, which does not accept names. */
+type Kind = 'key' | 'member' | 'member-id' | 'user' | 'role' | 'quota' | 'endpoint';
 
 /** The last of `words` is the one being completed. */
 export async function clusterCandidates(
@@ -90,19 +92,31 @@ async function found(
       return named(prefixes.filter((prefix) => SHELL_SAFE.test(prefix)));
     }
     case 'member':
+    case 'member-id':
     case 'endpoint': {
       const { members } = await endpoints.request(ClusterService.memberList, {
         linearizable: false,
       });
-      if (kind === 'member') {
-        return members
-          .map(({ ID, name }) => ({ text: hexId(ID), about: name }))
-          .filter(({ text }) => text.startsWith(typed));
-      }
+      if (kind !== 'endpoint') return memberCandidates(members, typed, kind === 'member');
       const before = typed.replace(/[^,]*$/, '');
       return named(members.flatMap((m) => m.clientURLs.map((url) => before + url)));
     }
   }
+}
+
+/** Offers each member once: by name if that is unique and matches, and otherwise by ID. */
+function memberCandidates(
+  members: readonly Member[],
+  typed: string,
+  acceptsNames: boolean,
+): readonly Candidate[] {
+  return members.flatMap(({ ID, name }) => {
+    const isUnique = members.every((other) => other.ID === ID || other.name !== name);
+    if (acceptsNames && isUnique && SHELL_SAFE.test(name) && name.startsWith(typed)) {
+      return [{ text: name, about: hexId(ID) }];
+    }
+    return hexId(ID).startsWith(typed) ? [{ text: hexId(ID), about: escapeText(name) }] : [];
+  });
 }
 
 /** Completes keys up to the next slash, like directories. Each candidate costs one request. */

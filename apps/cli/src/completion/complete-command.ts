@@ -12,7 +12,8 @@ const NO_SPACE = 2;
 const NO_FILES = 4;
 const DIRECTORIES = 16;
 
-export const runComplete: CommandRunner = async ({ args: line, commands, out, environment }) => {
+export const runComplete: CommandRunner = async (call) => {
+  const { args: line, commands, out, environment } = call;
   // `conclavectl etcdctl ...`
   const words = line.length > 1 && programOf(line[0]) !== null ? line.slice(1) : line;
   const completion = completionAt(words, commands);
@@ -26,7 +27,9 @@ export const runComplete: CommandRunner = async ({ args: line, commands, out, en
         return [completion.candidates, NO_FILES];
       default: {
         const { clusterCandidates } = await import('./cluster-candidates.js');
-        const found = await clusterCandidates(completion.type, words, environment);
+        const isEtcdctl = call.program === 'etcdctl' || line[0] === 'etcdctl';
+        const kind = completion.type === 'member' && isEtcdctl ? 'member-id' : completion.type;
+        const found = await clusterCandidates(kind, words, environment);
         // No space follows a key prefix, so that completion can continue.
         const isOpen = found.some(({ text }) => text.endsWith('/'));
         return [found, NO_FILES + (isOpen ? NO_SPACE : 0)];

@@ -77,6 +77,7 @@ export const MEMBER = flagsOf([
   ['learner', '', '', 'add the member as a learner and do not promote it'],
   ['wait-timeout', 'DURATION', '10m', 'how long to wait for the new member to catch up'],
   ['force', '', '', 'proceed if the old member is running or missing, or another learner exists'],
+  ['ignore-missing', '', '', 'skip members that are not in the cluster, and retry transient errors'],
   ['consistency', 'l|s', 'l', 'linearizable (l) or serializable (s) read'],
 ]);
 

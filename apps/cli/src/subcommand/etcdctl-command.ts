@@ -41,6 +41,8 @@ export interface EtcdctlCommand<T> {
   readonly responseType: Pick<Codec<unknown>, 'typeName'> | null;
   /** Validates the arguments. Throws an `ExitError`. */
   read(line: CommandArguments, call: CommandCall): T;
+  /** If it returns true, the command succeeds without reading the connection settings. */
+  hasNothingToDo?(options: T): boolean;
   /** Resolves with the exit code, or with nothing for 0. A rejection is printed as an error. */
   run(options: T, context: EtcdctlContext): Promise<number | void>;
 }
@@ -49,6 +51,7 @@ export function etcdctlCommand<T>(command: EtcdctlCommand<T>): CommandRunner {
   return withEtcdctlErrors(async (call) => {
     const flags = readEtcdctlFlags(call.args, [...CONNECTION, ...command.flags]);
     const options = command.read({ flags, words: argumentBytes(flags.words) }, call);
+    if (command.hasNothingToDo?.(options) === true) return 0;
     const context = createContext(flags, call, command.responseType);
     try {
       return await command.run(options, context);

@@ -183,14 +183,11 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
       member add n2
       member add n2 http://127.0.0.1:1
       member remove
-      member remove x
       member remove 123
       member update 123
       member update 123 --peer-urls http://127.0.0.1:1
       member promote 123
-      member promote x
       move-leader
-      move-leader x
       move-leader 123`);
     if (minor >= 6) await writes('downgrade validate\ndowngrade validate 3.x\ndowngrade cancel');
   });

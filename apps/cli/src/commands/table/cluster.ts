@@ -30,6 +30,8 @@ function row(path: string, usage: string, summary: string, { word, ...rest }: Re
 const flags = (...names: string[]): readonly CliFlag[] =>
   MEMBER.filter(({ name }) => names.includes(name));
 
+const NAME_OR_ID = 'MEMBER is a name or a hexadecimal ID.';
+
 const MEMBER_ROWS: readonly Command[] = [
   row('member list', '', 'Lists all members in the cluster', {
     load: members('memberListCommand'),
@@ -44,34 +46,44 @@ catch up, and then promotes it. A learner does not count toward quorum, so a mem
 start cannot make the cluster unavailable.`,
     examples: ['member add n4 --peer-urls http://10.0.0.4:2380'],
   }),
-  row('member replace', 'ID --peer-urls URLS', 'Replaces a failed member with a new one', {
+  row('member replace', 'MEMBER --peer-urls URLS', 'Replaces a failed member with a new one', {
     load: members('memberReplaceCommand'),
     word: 'member',
     flags: flags('peer-urls', 'name', 'force', 'wait-timeout'),
     about: `Removes the failed member, adds a learner, waits for it to catch up, and then promotes
 it. If the command is interrupted, run it again to resume.
+${NAME_OR_ID}
 
 --force is required if the old member still responds, if the cluster already has another learner, or
-if ID is not in the member list (for example, after an interruption just after the removal).`,
-    examples: ['member replace 8e9e05c52164694d --peer-urls http://10.0.0.4:2380'],
+if MEMBER is not in the member list (for example, after an interruption just after the removal).`,
+    examples: ['member replace n3 --peer-urls http://10.0.0.4:2380'],
   }),
-  row('member remove', 'ID', 'Removes a member from the cluster', {
+  row('member remove', 'MEMBER', 'Removes a member from the cluster', {
     load: members('memberRemoveCommand'),
     word: 'member',
+    flags: flags('ignore-missing'),
+    about: `${NAME_OR_ID}
+
+With --ignore-missing, the command is idempotent and accepts several members, which it removes in
+order. Without arguments, it then reads them from CONCLAVECTL_REMOVE_MEMBERS (comma-separated), and
+does nothing if that is empty.`,
+    examples: ['member remove n3', 'member remove --ignore-missing n4 n5'],
   }),
-  row('member update', 'ID --peer-urls URLS', 'Updates the peer URLs of a member', {
+  row('member update', 'MEMBER --peer-urls URLS', 'Updates the peer URLs of a member', {
     load: members('memberUpdateCommand'),
     word: 'member',
     flags: flags('peer-urls'),
+    about: NAME_OR_ID,
   }),
-  row('member promote', 'ID', 'Promotes a learner to a voting member', {
+  row('member promote', 'MEMBER', 'Promotes a learner to a voting member', {
     load: members('memberPromoteCommand'),
     word: 'member',
+    about: NAME_OR_ID,
   }),
-  row('move-leader', 'ID', 'Transfers leadership to another member', {
+  row('move-leader', 'MEMBER', 'Transfers leadership to another member', {
     load: maintenance('moveLeaderCommand'),
     word: 'member',
-    about: 'ID is the new leader. --endpoints must include the current leader.',
+    about: 'MEMBER is the name or ID of the new leader. --endpoints must include the current leader.',
   }),
 ];
 
