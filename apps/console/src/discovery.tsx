@@ -19,6 +19,14 @@ interface BootstrapCluster {
   readonly createdAt: string | null;
   readonly expiresAt: string | null;
   readonly members: readonly BootstrapMember[];
+  /** Null until the cluster's leader has published its membership. */
+  readonly current: CurrentCluster | null;
+}
+
+interface CurrentCluster {
+  readonly clusterId: string;
+  readonly publishedAt: string;
+  readonly members: readonly (Omit<BootstrapMember, 'isFounder'> & { readonly isLearner: boolean })[];
 }
 
 interface BootstrapMember {
@@ -134,6 +142,7 @@ function Cluster({ of }: { readonly of: BootstrapCluster }): VNode {
   const open = Array.from({ length: Math.max(0, size - members.length) }, (_, i) => i);
   return (
     <>
+      {of.current !== null && <CurrentMembers of={of.current} />}
       <Card>
         <p id="state" aria-live="polite">
           {isComplete
@@ -157,6 +166,25 @@ function Cluster({ of }: { readonly of: BootstrapCluster }): VNode {
   );
 }
 
+function CurrentMembers({ of }: { readonly of: CurrentCluster }): VNode {
+  return (
+    <Card title="Current members">
+      <ol id="current">
+        {of.members.map(({ id, name, peerURLs, isLearner }) => (
+          <li key={id} class="here">
+            <strong>{name || id}</strong>
+            <span>{peerURLs.join(', ')}</span>
+            {isLearner && <Tag tone="quiet">Learner</Tag>}
+          </li>
+        ))}
+      </ol>
+      <p class="muted">
+        Published by cluster {of.clusterId} on {timeText(Date.parse(of.publishedAt))}.
+      </p>
+    </Card>
+  );
+}
+
 function Member({ of }: { readonly of: BootstrapMember }): VNode {
   return (
     <li class={of.isFounder ? 'here' : 'late'}>
@@ -167,7 +195,7 @@ function Member({ of }: { readonly of: BootstrapMember }): VNode {
   );
 }
 
-/** Shows how to start a member. Once the cluster is complete, the token admits no more members. */
+/** Shows how to start a member. */
 function NextSteps({
   of: { isComplete, url, createdAt, expiresAt },
 }: {
@@ -184,7 +212,7 @@ function NextSteps({
       </div>
       {isComplete && (
         <p>
-          New members cannot join with this token. Gateways can still find the cluster with{' '}
+          Gateways, and members that run with <code>--auto-join</code>, find the cluster with{' '}
           <code>--discovery {url}</code>.
         </p>
       )}

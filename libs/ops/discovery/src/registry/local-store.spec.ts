@@ -1,4 +1,4 @@
-import { type Engine, Random } from '@conclave/base';
+import { type Engine, Random, encodeUtf8 } from '@conclave/base';
 import { MemoryEngine, VirtualClock, testSeed } from '@conclave/testkit';
 import { LocalStore } from './local-store.js';
 import { DEFAULT_STORE_LIMITS, StoreError, type StoreLimits } from './registry-store.js';
@@ -185,4 +185,48 @@ test(`acknowledged changes survive crashes at random points (SEED=${SEED})`, asy
     await again.removeToken('token-one');
     host.engine.crash();
   }
+});
+
+describe('a publication', () => {
+  test('renews the token, survives a restart, and is deleted with the token', async () => {
+    const host = new RegistryHost();
+    const limits = { tokenTtlMs: 100 };
+    const store = await host.open(limits);
+    await store.createToken('token-one', 3);
+    host.clock.run(60);
+    expect(await store.publish('token-one', 'first', 0)).toMatchObject({ ok: true, index: 3 });
+    expect(await store.publish('token-one', 'stale', 0)).toMatchObject({ code: 'publication-changed' });
+    host.clock.run(60);
+    const again = await host.open(limits);
+    expect((await again.read('token-one')).record?.publication?.value).toBe('first');
+    host.clock.run(40);
+    expect(await again.publish('token-one', 'late', 3)).toMatchObject({ code: 'no-token' });
+    await again.createToken('token-one', 3);
+    expect((await again.read('token-one')).record?.publication).toBeNull();
+  });
+
+  test('counts toward the size limit of the registry', async () => {
+    const store = await new RegistryHost().open({ bytesMax: 8 });
+    await store.createToken('token-one', 3);
+    await store.publish('token-one', '12345', 0);
+    expect(await store.publish('token-one', '123456789', 3)).toMatchObject({ code: 'registry-full' });
+    await store.removePublication('token-one');
+    expect(await store.publish('token-one', '12345678', 0)).toMatchObject({ ok: true });
+  });
+
+  test('can be added to a registry that an earlier release wrote', async () => {
+    const host = new RegistryHost();
+    const ops = Object.entries({
+      meta: '{"format":1,"index":5}',
+      't/token-one': '{"size":1,"sizeIndex":4,"createdMs":1,"ttlMs":0,"removedIndex":0}',
+      'm/token-one/a': '{"value":"n1=http://10.0.0.1:2380","createdIndex":5,"modifiedIndex":5}',
+    }).map(([key, value]) => ({ type: 'put' as const, key: encodeUtf8(key), value: encodeUtf8(value) }));
+    await new Promise((done) => host.engine.write(ops, done));
+    await (await host.open()).publish('token-one', 'value', 0);
+    expect((await (await host.open()).read('token-one')).record).toMatchObject({
+      expiresMs: null,
+      members: [{ id: 'a' }],
+      publication: { value: 'value', modifiedIndex: 6 },
+    });
+  });
 });

@@ -182,6 +182,26 @@ test('connects through a seed URL to a cluster that was restored under a new ID'
   expect(fixture.linked).toBe('a b');
 });
 
+test('follows a discovery token to another cluster only after the current one is gone', () => {
+  const fixture = new PoolFixture({ a: 1n });
+  const suggest = (url: string, clusterId: bigint): void => {
+    fixture.pool.suggest([url], clusterId);
+    fixture.clock.run(1_000);
+  };
+  suggest('a', 7n);
+  fixture.clock.run(ORPHAN_MS);
+  fixture.clusterId = 8n;
+  fixture.start('restored', 2n);
+  suggest('restored', 8n);
+  expect(fixture.linked).toBe('a');
+  fixture.stop('a');
+  suggest('restored', 8n);
+  expect(fixture.linked).toBe('');
+  fixture.clock.run(ORPHAN_MS);
+  suggest('restored', 8n);
+  expect([fixture.linked, fixture.dialled]).toEqual(['restored', 'restored']);
+});
+
 test('dials nothing after close', () => {
   const fixture = new PoolFixture({ url: 1n, alias: 1n, b: 2n }, 'url', 'alias');
   fixture.report('url', [3, 9], 'url', 'alias', 'b');

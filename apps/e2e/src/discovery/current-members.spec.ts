@@ -1,0 +1,135 @@
+/**
+ * A token leads to the current members after all initial members were replaced, and after a restore.
+ * Each case covers one combination of discovery protocol and registry store.
+ */
+import { join } from 'node:path';
+import { Client } from '@conclave/sdk';
+import { conclavectl } from '../testing/cluster/membership.js';
+import {
+  DiscoveryEnvironment,
+  type JoiningMember,
+} from '../testing/discovery/environment.js';
+import { freePorts } from '../testing/ports.js';
+import { healthy, httpGet, runApp, startApp, until } from '../testing/process.js';
+
+jest.setTimeout(300_000);
+const WAIT_MS = 60_000;
+const TOKEN = 'my-cluster';
+
+let environment: DiscoveryEnvironment;
+let serviceUrl: string;
+
+beforeEach(() => {
+  environment = new DiscoveryEnvironment();
+});
+
+afterEach(() => environment.stop());
+
+/** Starts the service with a token for one member, and returns the discovery flags. */
+async function createToken(protocol: 'v2' | 'v3', store: 'local' | 'cluster'): Promise<string[]> {
+  const backend = store === 'cluster' ? await environment.startMember('conclave', 'backend', []) : null;
+  if (backend !== null) await healthy(backend, WAIT_MS);
+  const [port = 0] = await freePorts(1);
+  serviceUrl = `http://127.0.0.1:${port}`;
+  const backendFlags = backend === null ? [] : ['--backend', backend.clientUrl];
+  await environment.startDiscovery(port, ['--initial-tokens', `${TOKEN}=1`, ...backendFlags]);
+  await until('the token exists', async () => (await httpGet(`${serviceUrl}/${TOKEN}`)).status === 200, WAIT_MS);
+  if (protocol === 'v2') return ['--discovery', `${serviceUrl}/${TOKEN}`];
+  return ['--discovery-token', TOKEN, '--discovery-endpoints', backend?.clientUrl ?? ''];
+}
+
+async function publishedNames(): Promise<string> {
+  const { status, body } = await httpGet(`${serviceUrl}/v1/clusters/${TOKEN}`);
+  if (status !== 200) return '';
+  const { current } = JSON.parse(body) as { current: { members: { name: string }[] } | null };
+  return current?.members.map(({ name }) => name).join() ?? '';
+}
+
+function waitUntilPublished(name: string): Promise<void> {
+  return until(`the token lists ${name}`, async () => (await publishedNames()) === name, WAIT_MS);
+}
+
+/** Reserves ports for a member that `restartMember` starts later. */
+async function reserve(name: string): Promise<JoiningMember> {
+  const [clientUrl, peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+  return { name, clientUrl, peerUrl } as JoiningMember;
+}
+
+async function startGateway(flags: readonly string[]): Promise<string> {
+  const [port] = await freePorts(1);
+  const clientUrl = `http://127.0.0.1:${port}`;
+  const gateway = startApp('gateway', ['--listen-client-urls', clientUrl, ...flags]);
+  environment.keep(gateway);
+  await healthy({ name: 'the gateway', clientUrl, process: gateway }, WAIT_MS);
+  return clientUrl;
+}
+
+async function withClient<T>(endpoints: string, use: (client: Client) => Promise<T>): Promise<T> {
+  const client = new Client({ endpoints, timeoutMs: WAIT_MS });
+  return use(client).finally(() => client.close());
+}
+
+const valueAt = (url: string): Promise<string | undefined> =>
+  withClient(url, async ({ kv }) => (await kv.get('key'))?.text());
+
+/** Restores a backup of `source` into a new cluster at new addresses, and stops `source`. */
+async function restore(source: JoiningMember, flags: readonly string[]): Promise<JoiningMember> {
+  const file = join(environment.directory, 'backup.db');
+  expect(await conclavectl(source.clientUrl, ['snapshot', 'save', file])).toMatchObject({ code: 0 });
+  await source.process.stop('SIGTERM');
+  const restored = await reserve('restored');
+  const result = await runApp('cli', [
+    ...['snapshot', 'restore', file, '--name', restored.name],
+    ...['--data-dir', join(environment.directory, restored.name)],
+    ...['--initial-cluster', `${restored.name}=${restored.peerUrl}`],
+    ...['--initial-advertise-peer-urls', restored.peerUrl],
+  ]);
+  expect(result).toMatchObject({ code: 0 });
+  environment.restartMember('conclave', restored, flags);
+  return restored;
+}
+
+test.each([
+  ['v2', 'local'],
+  ['v2', 'cluster'],
+  ['v3', 'cluster'],
+] as const)('%s discovery with the %s store follows a restore', async (protocol, store) => {
+  const flags = await createToken(protocol, store);
+  const first = await environment.startMember('conclave', 'first', flags);
+  await waitUntilPublished('first');
+  await withClient(first.clientUrl, ({ kv }) => kv.put('key', 'value'));
+  await restore(first, flags);
+  await waitUntilPublished('restored');
+  expect(await valueAt(await startGateway(flags))).toBe('value');
+
+  // A member that lost its data does not bootstrap again.
+  const wiped = { ...first, name: 'wiped' };
+  environment.restartMember('conclave', wiped, ['--name', 'first', ...flags]);
+  expect(await wiped.process.ended).toMatchObject({ code: 1 });
+  expect(wiped.process.output).toContain('discovery: found duplicate id');
+
+  // The old cluster still runs, but does not take the token back.
+  environment.restartMember('conclave', first, flags);
+  const isSuperseded = (): boolean => first.process.output.includes('a newer cluster uses the token');
+  await until('the old cluster is superseded', isSuperseded, WAIT_MS);
+  expect(await publishedNames()).toBe('restored');
+});
+
+test('a new gateway finds the cluster after its only initial member was replaced', async () => {
+  const flags = [...(await createToken('v2', 'local')), '--auto-join'];
+  const first = await environment.startMember('conclave', 'first', flags);
+  await waitUntilPublished('first');
+  await withClient(first.clientUrl, ({ kv }) => kv.put('key', 'value'));
+  const second = await environment.startMember('conclave', 'second', flags);
+  const isVoter = async (): Promise<boolean> =>
+    /, second, .*, false$/m.test((await conclavectl(first.clientUrl, ['member', 'list'])).stdout);
+  await until('the new member is promoted', isVoter, WAIT_MS);
+  await healthy(second, WAIT_MS);
+  const removal = ['member', 'remove', '--ignore-missing', 'first', 'unknown'];
+  expect(await conclavectl(second.clientUrl, removal, 2 * WAIT_MS)).toMatchObject({ code: 0 });
+  await first.process.stop();
+  await waitUntilPublished('second');
+  expect(await valueAt(await startGateway(flags.slice(0, -1)))).toBe('value');
+  // A further member can only find the cluster through the publication.
+  await healthy(await environment.startMember('conclave', 'third', flags), WAIT_MS);
+});

@@ -1,0 +1,90 @@
+import { NO_PROBE } from '@conclave/base';
+import type { Publication } from '../published-cluster.js';
+import { DiscoveryUnavailable, type TokenClient } from './join.js';
+import { MembershipPublisher } from './membership-publisher.js';
+
+/** A member and its token, on fake timers. */
+class Fixture {
+  leadership: { term: number; members: string[] } | null = null;
+  publication: Publication | null = null;
+  failure: Error | null = null;
+  attempts = 0;
+  writes = 0;
+  readonly warnings: string[] = [];
+  readonly publisher = new MembershipPublisher({
+    clock: { monotonicMs: () => Date.now(), wallMs: () => Date.now() },
+    probe: { ...NO_PROBE, log: (level, text) => void (level === 'warn' && this.warnings.push(text)) },
+    connect: () => this.#connect(),
+    leadership: () => this.leadership,
+    readMembership: async () => {
+      const rest = { name: '', peerURLs: [], clientURLs: [], isLearner: false, incarnation: '0' };
+      const members = this.leadership?.members.map((id) => ({ id, ...rest })) ?? [];
+      return { clusterId: 'a', members };
+    },
+    clusterIdOf: () => 'a',
+  });
+
+  #connect(): TokenClient {
+    this.attempts++;
+    if (this.failure !== null) throw this.failure;
+    return {
+      read: async () => ({ size: 1, members: [], publication: this.publication, index: 0 }),
+      publish: async (value) => {
+        this.publication = { value, createdIndex: 1, modifiedIndex: ++this.writes };
+        return true;
+      },
+      register: async () => 'exists',
+      waitAfter: async () => undefined,
+      close() {},
+    };
+  }
+}
+
+let fixture: Fixture;
+const pass = (seconds: number): Promise<void> => jest.advanceTimersByTimeAsync(seconds * 1_000);
+
+beforeEach(() => {
+  jest.useFakeTimers();
+  fixture = new Fixture();
+});
+
+afterEach(() => {
+  fixture.publisher.close();
+  jest.useRealTimers();
+});
+
+test('only the leader contacts the service, and it publishes each change promptly', async () => {
+  await pass(2);
+  expect(fixture.attempts).toBe(0);
+  fixture.leadership = { term: 2, members: ['1'] };
+  await pass(1);
+  fixture.leadership = { term: 2, members: ['1', '2'] };
+  await pass(1);
+  expect(fixture.writes).toBe(2);
+});
+
+test('repairs a recreated token within 30 s, and renews it every 10 minutes', async () => {
+  fixture.leadership = { term: 2, members: ['1'] };
+  await pass(1);
+  fixture.publication = null;
+  await pass(30);
+  expect(fixture.writes).toBe(2);
+  await pass(590);
+  expect(fixture.writes).toBe(2);
+  await pass(40);
+  expect(fixture.writes).toBe(3);
+});
+
+test.each([new DiscoveryUnavailable('refused'), new Error('cannot read the certificate')])(
+  'warns once about %s, backs off, and recovers',
+  async (failure) => {
+    fixture.failure = failure;
+    fixture.leadership = { term: 2, members: ['1'] };
+    await pass(100);
+    expect(fixture.warnings).toHaveLength(1);
+    expect(fixture.attempts).toBeLessThan(10);
+    fixture.failure = null;
+    await pass(30);
+    expect(fixture.writes).toBe(1);
+  },
+);
