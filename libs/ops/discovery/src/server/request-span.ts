@@ -12,6 +12,7 @@ const V2_ROUTES = Object.freeze({
   token: '/{token}',
   config: '/{token}/_config',
   size: '/{token}/_config/size',
+  publication: '/{token}/_config/cluster',
   member: '/{token}/{member}',
 });
 
