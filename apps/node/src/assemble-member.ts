@@ -58,6 +58,7 @@ export function assembleMember(context: NodeContext): MemberParts {
         metrics: (prefixes) => exposition(prefixes),
         vars: () => debugVars(view),
         load: (sinceMs) => probe.load.history(sinceMs),
+        gateways: () => network.gateways(),
         top: (depth, limit, done) => top.get(depth, limit, done),
       }),
       backupFiles: backups?.directory,

@@ -149,12 +149,14 @@ export class ConclaveNode {
     await feedStopped;
     await new Promise<void>((resolve) => this.#clients.shutdown(DRAIN_MS, resolve));
     heartbeat.stop();
+    const recorded = new Promise<void>((resolve) => (member.history ? member.history.stop(resolve) : resolve()));
     this.#peers.stopListening();
     const released = this.#closeMember();
     network.close('the member is stopping');
     await new Promise<void>((resolve) => replica.stop(resolve));
     // Everything is flushed by now, so an engine that still has readers can be left open.
     if (await released) await new Promise<void>((resolve) => replica.engine.close(() => resolve()));
+    await recorded;
     await this.#context.opened.home.close();
     this.#peers.close();
   }

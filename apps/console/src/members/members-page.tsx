@@ -1,4 +1,4 @@
-/** The Members page: membership, backups and certificates. */
+/** The Members page: membership, gateways, the timeline, backups and certificates. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { continuousBackup, diagnoseCluster, faultTolerance, describeWriteOutage } from '@conclave/diagnostics';
@@ -13,8 +13,10 @@ import { BackupsCard } from './backups-card.js';
 import { CertificatesCard } from './certificates-card.js';
 import { type MembershipChange, MembershipDialog } from './change-dialogs.js';
 import { ContinuousBackupCard } from './continuous-backup.js';
+import { GatewaysCard } from './gateways-card.js';
 import { JoinProgress } from './join-progress.js';
 import { MemberList } from './member-list.js';
+import { TimelineCard } from './timeline-card.js';
 
 export function MembersPage(): VNode {
   const snapshot = useQuery(fetchSnapshot, [], POLL_INTERVAL_MS);
@@ -23,6 +25,7 @@ export function MembersPage(): VNode {
   const { params } = route.value;
   const joins = params['join'] ?? '';
   const canChange = snapshot.value !== null && isAdmin(snapshot.value);
+  const members = snapshot.value?.cluster.members.map(({ member }) => member) ?? [];
   return (
     <Page
       title="Members"
@@ -49,6 +52,8 @@ export function MembersPage(): VNode {
               hasPollFailed={snapshot.failure !== null}
               onChange={canChange ? setChange : null}
             />
+            <GatewaysCard members={members} isAdmin={canChange} />
+            <TimelineCard members={members} />
             <BackupCards of={value} />
             <CertificatesCard of={value} />
           </>

@@ -18,7 +18,7 @@ const PAGES = [
   ['live?view=changes&at=app/', 'Watching', 'live-changes'],
   ['live?view=locks', 'jobs/nightly', 'live-locks'],
   ['live?view=leases', 'Attached keys', 'live-leases'],
-  ['members', 'Safe to restart?', 'members'],
+  ['members', /Safe to restart\?[^]*Connected to[^]* started /, 'members'],
   ['access?user=ann', 'app/', 'access'],
   ['slow', 'slowest', 'slow'],
 ] as const;

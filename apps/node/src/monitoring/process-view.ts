@@ -5,7 +5,7 @@ import { CONCLAVE_VERSION } from '@conclave/process';
 
 export interface ProcessViewPorts extends Pick<
   ProcessView,
-  'metrics' | 'vars' | 'load' | 'top' | 'wantsCertificate'
+  'metrics' | 'vars' | 'load' | 'gateways' | 'top' | 'wantsCertificate'
 > {
   readonly dataDirectory: string;
 }

@@ -14,7 +14,7 @@ import type { Tls } from '@conclave/sockets';
 import type { PeerNetwork, PeerNetworkEvents } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
 import { tracedHandler } from '@conclave/telemetry';
-import type { RaftMessage } from '@conclave/wire';
+import type { GatewayLink, RaftMessage } from '@conclave/wire';
 import type { TrafficCounter } from '../monitoring/traffic.js';
 
 export interface PeerNetworkPorts {
@@ -90,6 +90,10 @@ export class LinkNetwork implements PeerNetwork {
 
   openSnapshot(to: bigint, urls: readonly string[], events: OutgoingEvents): OutgoingStream {
     return this.#snapshots.open(to, urls, events);
+  }
+
+  gateways(): GatewayLink[] {
+    return this.#host.gateways();
   }
 
   changed(): void {

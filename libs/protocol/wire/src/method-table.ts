@@ -233,6 +233,8 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
     readBackup: [READ_ANY, 'admin', 'on learner'],
     leases: [READ, 'user'],
     locks: [READ, 'user'],
+    events: [READ_ANY, 'user', 'on learner'],
+    gateways: [READ_ANY, 'admin', 'on learner'],
     moveLeader: [ONCE, 'admin'],
   }),
   'conclave.Changes': serviceSpec<typeof ChangesService>({ since: [READ, 'internal'] }),

@@ -55,6 +55,7 @@ import { authors } from './diagnostics/authors.js';
 import { changes } from './diagnostics/changes.js';
 import { moments } from './diagnostics/moments.js';
 import { tree } from './diagnostics/tree.js';
+import { events, gateways } from './diagnostics/cluster-activity.js';
 import { slow } from './diagnostics/slow.js';
 import { moveLeaderFromAnywhere } from './diagnostics/move-leader.js';
 import { leases } from './diagnostics/leases.js';
@@ -171,6 +172,8 @@ export const METHOD_IMPLEMENTATIONS: ReadonlyMap<string, MethodImplementation> =
     report,
     top,
     slow,
+    events,
+    gateways,
     backups,
     takeBackup,
     checkBackup,

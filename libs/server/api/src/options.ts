@@ -8,7 +8,7 @@ import {
   type Scheduler,
 } from '@conclave/base';
 import type { ReplicaView, AuditLog } from '@conclave/replica';
-import type { BackupPiece, BackupsResponse, LoadHistory } from '@conclave/wire';
+import type { BackupPiece, BackupsResponse, ClusterEvent, GatewayLink, LoadHistory } from '@conclave/wire';
 
 export interface ApiOptions {
   /** The etcd version that Status reports. Clients enable features based on it. */
@@ -107,6 +107,7 @@ export interface ProcessView {
   vars(): string;
   /** The load samples that start at or after `sinceMs` (Unix milliseconds). */
   load(sinceMs: number): LoadHistory;
+  gateways(): GatewayLink[];
   /** The Conclave version. */
   readonly version: string;
   /** Unix time in milliseconds. */
@@ -147,6 +148,8 @@ export interface ApiPorts {
   readonly auth?: AuthPorts;
   /** Without it, Insight.Report and Insight.Top return UNIMPLEMENTED. */
   readonly process?: ProcessView;
+  /** The member's event history, oldest first. */
+  readonly events?: () => readonly ClusterEvent[];
   /**
    * Returns the ID for a new member: as in etcd, a SHA-1 of the sorted URLs and the current time.
    */

@@ -7,6 +7,7 @@
  */
 import { type Probe, hexId } from '@conclave/base';
 import type { Alarm, MemberRecord, StateMachine } from '@conclave/statemachine';
+import { membershipChanges } from './membership-changes.js';
 
 /** By AlarmType number. */
 export const ALARM_NAMES: Readonly<Record<number, 'NOSPACE' | 'CORRUPT'>> = {
@@ -47,21 +48,16 @@ export class ClusterLog {
   }
 
   #membersChanged(members: readonly MemberRecord[]): void {
-    const before = new Map(this.#members.map((member) => [member.id, member]));
+    const changes = membershipChanges(this.#members, members);
     this.#members = members;
-    for (const member of members) {
-      const known = before.get(member.id);
-      before.delete(member.id);
-      if (known === undefined) this.#info('added member', 'added-peer', member, 'peer-urls');
-      else if (known.isLearner && !member.isLearner) {
+    for (const { type, member } of changes) {
+      if (type === 'added') this.#info('added member', 'added-peer', member, 'peer-urls');
+      else if (type === 'updated') this.#info('updated member', 'updated-remote-peer', member, 'urls');
+      else if (type === 'removed') this.#info('removed member', 'removed-remote-peer', member, 'urls');
+      else {
         const id = { 'promoted-member-id': hexId(member.id) };
         this.#probe.log('info', 'promote member', { ...this.#self, ...id });
-      } else if (known.peerURLs.join() !== member.peerURLs.join()) {
-        this.#info('updated member', 'updated-remote-peer', member, 'urls');
       }
-    }
-    for (const member of before.values()) {
-      this.#info('removed member', 'removed-remote-peer', member, 'urls');
     }
   }
 

@@ -33,6 +33,7 @@ import { type WatchHub, WatchDispatcher } from '@conclave/watch';
 import { EtcdError } from '@conclave/wire';
 import { createBackups } from './snapshots/backup-service.js';
 import { ClusterLog } from './cluster-log.js';
+import { EventHistory } from './event-history.js';
 import { openWatermarkStore } from './peers/watermark-store.js';
 import { Incarnations } from './peers/incarnations.js';
 import type { KnownPeer } from './peers/known-peers.js';
@@ -92,6 +93,8 @@ export class Member {
   readonly api: Api;
   readonly watches: WatchDispatcher;
   readonly backups: Backups;
+  /** Null without a `ProcessView`. The host calls its `stop` during a clean shutdown. */
+  readonly history: EventHistory | null;
   readonly #options: MemberOptions;
   readonly #ports: MemberPorts;
   readonly #peers: Peers;
@@ -139,9 +142,11 @@ export class Member {
     this.#running = this.replica;
     hooks?.replica?.(this.replica);
     this.replica.onLeaderChange(() => this.#peers.changed());
+    this.history = this.#newHistory();
     this.api = new Api(options.api, {
       replica: this.replica,
       trail: this.#auditLog,
+      events: () => this.history?.events ?? [],
       probe,
       random: random.fork(),
       scheduler,
@@ -277,6 +282,16 @@ export class Member {
     );
   }
 
+  #newHistory(): EventHistory | null {
+    const { clock, probe, peerFiles: files, process: host } = this.#ports;
+    if (host === undefined) return null;
+    const self = { name: this.#options.name, version: host.version };
+    const history = new EventHistory(self, { clock, probe, files }, this.replica);
+    this.replica.onLeaderChange(() => history.leaderChanged());
+    history.leaderChanged();
+    return history;
+  }
+
   #newPeriodicTasks(): ((nowMs: number) => void)[] {
     const { replica } = this;
     const { probe, clock, requestHashes } = this.#ports;
@@ -303,6 +318,7 @@ export class Member {
       (now) => scrub.poll(now),
       (now) => this.#snapshots.tick(now),
       () => clusterLog.poll(),
+      () => this.history?.poll(),
       (now) => prober.poll(now),
     ];
   }

@@ -1,4 +1,5 @@
 /** Connects a gateway to members, and reconnects when a link closes. */
+import { randomBytes } from 'node:crypto';
 import type { Dial } from '@conclave/router';
 import type { Hello } from '@conclave/wire';
 import { MuxClient } from '@conclave/call-mux';
@@ -10,7 +11,9 @@ import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 export function gatewayDial(options: LinkOptions, ports: LinkPorts, name: string): Dial {
   const { payloadBytesMax } = options;
   const feature = LEGACY_UNARY_FEATURE;
-  const ids = { from: 0n, to: 0n, incarnation: 0n, session: 0n };
+  // Lets the console recognize one gateway in the reports of several members.
+  const incarnation = randomBytes(8).readBigUInt64BE() | 1n;
+  const ids = { from: 0n, to: 0n, incarnation, session: 0n };
   return (url, owner) => {
     const hello = (): Hello => {
       const clusterId = owner.clusterId();

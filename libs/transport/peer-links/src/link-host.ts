@@ -5,7 +5,7 @@
  * callers detect a partitioned or stopped member by its silence.
  */
 import { type CallHandler, type ProbeSeries, hexId, peerAt, seriesOf } from '@conclave/base';
-import type { Hello, MembersFrame } from '@conclave/wire';
+import type { GatewayLink, Hello, MembersFrame } from '@conclave/wire';
 import { type Beat, startBeat } from './beat.js';
 import { MuxServer } from '@conclave/call-mux';
 import type { LinkPorts } from './dialer.js';
@@ -24,6 +24,7 @@ export class LinkHost {
   readonly #ports: LinkHostPorts;
   /** The protocol version of each link. */
   readonly #links = new Map<MuxServer, number>();
+  readonly #gateways = new Map<MuxServer, Omit<GatewayLink, 'connectedMs'> & { sinceMs: number }>();
   readonly #toGateways: ProbeSeries;
   /** Null while there are no links. */
   #beat: Beat | null = null;
@@ -36,6 +37,14 @@ export class LinkHost {
 
   get links(): number {
     return this.#links.size;
+  }
+
+  /** Lists the connected gateways. */
+  gateways(): GatewayLink[] {
+    const nowMs = this.#ports.clock.monotonicMs();
+    return [...this.#gateways.values()].map(({ sinceMs, ...gateway }) => {
+      return { ...gateway, connectedMs: Math.floor(nowMs - sinceMs) };
+    });
   }
 
   accepted(socket: FrameSocket, hello: Hello, peer: string): FrameSocketEvents {
@@ -53,6 +62,11 @@ export class LinkHost {
     if (socket.linkVersion >= LinkVersion.STATE_FILES) link.allowLengths();
     this.#links.set(link, socket.linkVersion);
     const { clock } = this.#ports;
+    if (hello.role === 'gateway') {
+      const address = peer.replace(/^::ffff:(?=\d+\.)|:\d+$/g, '');
+      const gateway = { instance: hello.incarnation, name: hello.name, address };
+      this.#gateways.set(link, { ...gateway, sinceMs: clock.monotonicMs() });
+    }
     this.#beat ??= startBeat(clock, this.#options.reportMs, () => this.#heartbeat());
     link.pushMembers(forVersion(this.#ports.members(), socket.linkVersion));
     return link;
@@ -66,6 +80,7 @@ export class LinkHost {
 
   #onLinkClosed(link: MuxServer): void {
     this.#links.delete(link);
+    this.#gateways.delete(link);
     if (this.#links.size > 0) return;
     this.#beat?.stop();
     this.#beat = null;

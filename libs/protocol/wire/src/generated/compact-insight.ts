@@ -2,6 +2,18 @@
 import { type Compact, compact } from '../protobuf/compact.js';
 import { AlarmMember, ResponseHeader, StatusResponse } from './compact-rpc.js';
 
+/** `conclave.ClusterEventType`. Unknown values are kept, hence any number. */
+export const ClusterEventType = {
+  STARTED: 0,
+  STOPPED: 1,
+  LEADER_ELECTED: 2,
+  MEMBER_ADDED: 3,
+  MEMBER_PROMOTED: 4,
+  MEMBER_UPDATED: 5,
+  MEMBER_REMOVED: 6,
+} as const;
+export type ClusterEventType = number;
+
 export const TreeRequest: Compact = /* @__PURE__ */ compact('prefix:b1 delimiter:s2 revision:n3 offset:N4 from:b5 limit:u6 glob:b7 early:o8');
 export const TreeRow: Compact = /* @__PURE__ */ compact('name:b1 keys:N2 modRevision:n3 createRevision:n4 version:n5');
 export const TreeResponse: Compact = /* @__PURE__ */ compact('header:m1 revision:n2 rows:m*3 offset:N4 rowCount:N5 keyCount:N6 hidesSome:o7 counting:o8', () => [ResponseHeader, TreeRow]);
@@ -39,3 +51,9 @@ export const LocksRequest: Compact = /* @__PURE__ */ compact('find:b1 limit:u2')
 export const LockPlace: Compact = /* @__PURE__ */ compact('key:b1 lease:l2 createRevision:n3 value:b4 grantedTtl:n5 ttl:n6');
 export const LockQueue: Compact = /* @__PURE__ */ compact('name:b1 places:m*2 placeCount:N3 maxHolders:u4', () => [LockPlace]);
 export const LocksResponse: Compact = /* @__PURE__ */ compact('header:m1 locks:m*2 lockCount:N3 leaseCount:N4 hidesSome:o5', () => [ResponseHeader, LockQueue]);
+export const EventsRequest: Compact = /* @__PURE__ */ compact('memberID:L1');
+export const ClusterEvent: Compact = /* @__PURE__ */ compact('timeMs:n1 type:i2 memberID:L3 name:s4 term:N5 peerURLs:s*6 isLearner:o7 version:s8 unclean:o9');
+export const EventsResponse: Compact = /* @__PURE__ */ compact('header:m1 events:m*2', () => [ResponseHeader, ClusterEvent]);
+export const GatewaysRequest: Compact = /* @__PURE__ */ compact('memberID:L1');
+export const GatewayLink: Compact = /* @__PURE__ */ compact('instance:L1 name:s2 address:s3 connectedMs:N4');
+export const GatewaysResponse: Compact = /* @__PURE__ */ compact('header:m1 gateways:m*2', () => [ResponseHeader, GatewayLink]);

@@ -57,6 +57,7 @@ export {
   HealthStatusesEntry,
 } from './health.js';
 export {
+  ClusterEventType,
   TreeRequest,
   TreeRow,
   TreeResponse,
@@ -94,6 +95,12 @@ export {
   LockPlace,
   LockQueue,
   LocksResponse,
+  EventsRequest,
+  ClusterEvent,
+  EventsResponse,
+  GatewaysRequest,
+  GatewayLink,
+  GatewaysResponse,
 } from './insight.js';
 export {
   Lease,

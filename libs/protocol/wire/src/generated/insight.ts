@@ -3,7 +3,7 @@ import { EMPTY_BYTES } from '@conclave/base';
 import { allocate } from '../protobuf/allocate.js';
 import type { Codec } from '../protobuf/codec.js';
 import { type FieldNames, Reader } from '../protobuf/reader.js';
-import { Sizes, checkEnd, sizeBigint, sizeBytes, sizeNumber, sizePackedBigint, sizePackedInt32, sizePackedNumber, sizeString, sizeUint32, writeBigint, writeBytes, writeNumber, writePackedBigint, writePackedInt32, writePackedNumber, writeString, writeUint32 } from '../protobuf/writer.js';
+import { Sizes, checkEnd, sizeBigint, sizeBytes, sizeInt32, sizeNumber, sizePackedBigint, sizePackedInt32, sizePackedNumber, sizeString, sizeUint32, writeBigint, writeBytes, writeInt32, writeNumber, writePackedBigint, writePackedInt32, writePackedNumber, writeString, writeUint32 } from '../protobuf/writer.js';
 import {
   mergeAlarmMember,
   mergeResponseHeader,
@@ -21,6 +21,18 @@ import {
   writeResponseHeader,
   writeStatusResponse,
 } from './rpc.js';
+
+/** `conclave.ClusterEventType`. Unknown values are kept, hence any number. */
+export const ClusterEventType = {
+  STARTED: 0,
+  STOPPED: 1,
+  LEADER_ELECTED: 2,
+  MEMBER_ADDED: 3,
+  MEMBER_PROMOTED: 4,
+  MEMBER_UPDATED: 5,
+  MEMBER_REMOVED: 6,
+} as const;
+export type ClusterEventType = number;
 
 /** `conclave.TreeRequest` */
 export interface TreeRequest {
@@ -5045,6 +5057,678 @@ export const LocksResponse: Codec<LocksResponse> = {
     const r = new Reader(bytes, lo, hi);
     const m = newLocksResponse();
     mergeLocksResponse(r, m);
+    return m;
+  },
+};
+
+/** `conclave.EventsRequest` */
+export interface EventsRequest {
+  memberID: bigint;
+}
+
+const EventsRequestFields: FieldNames = new Map([
+  [1, 'Member_ID'],
+]);
+
+export function newEventsRequest(): EventsRequest {
+  return {
+    memberID: 0n,
+  };
+}
+
+export function sizeEventsRequest(m: EventsRequest): number {
+  let n = 0;
+  if (m.memberID !== 0n) {
+    n += 1 + sizeBigint(m.memberID);
+  }
+  return n;
+}
+
+export function writeEventsRequest(
+  m: EventsRequest,
+  out: Uint8Array,
+  at: number,
+): number {
+  if (m.memberID !== 0n) {
+    out[at++] = 8;
+    at = writeBigint(m.memberID, out, at);
+  }
+  return at;
+}
+
+export function mergeEventsRequest(r: Reader, m: EventsRequest): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.memberID = r.uint64();
+        break;
+      }
+      default:
+        r.other(tag, 'EventsRequest', EventsRequestFields);
+    }
+  }
+}
+
+export const EventsRequest: Codec<EventsRequest> = {
+  typeName: 'conclave.EventsRequest',
+  create(fields) {
+    const m = newEventsRequest();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeEventsRequest(m);
+  },
+  write(m, out, at) {
+    return writeEventsRequest(m, out, at);
+  },
+  encode(m) {
+    const size = sizeEventsRequest(m);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeEventsRequest(m, out, 0), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newEventsRequest();
+    mergeEventsRequest(r, m);
+    return m;
+  },
+};
+
+/** `conclave.ClusterEvent` */
+export interface ClusterEvent {
+  timeMs: number;
+  type: ClusterEventType;
+  memberID: bigint;
+  name: string;
+  term: number;
+  peerURLs: string[];
+  isLearner: boolean;
+  version: string;
+  unclean: boolean;
+}
+
+const ClusterEventFields: FieldNames = new Map([
+  [1, 'TimeMs'],
+  [2, 'Type'],
+  [3, 'Member_ID'],
+  [4, 'Name'],
+  [5, 'Term'],
+  [6, 'PeerURLs'],
+  [7, 'IsLearner'],
+  [8, 'Version'],
+  [9, 'Unclean'],
+]);
+
+export function newClusterEvent(): ClusterEvent {
+  return {
+    timeMs: 0,
+    type: 0,
+    memberID: 0n,
+    name: '',
+    term: 0,
+    peerURLs: [],
+    isLearner: false,
+    version: '',
+    unclean: false,
+  };
+}
+
+export function sizeClusterEvent(m: ClusterEvent): number {
+  let n = 0;
+  if (m.timeMs !== 0) {
+    n += 1 + sizeNumber(m.timeMs);
+  }
+  if (m.type !== 0) {
+    n += 1 + sizeInt32(m.type);
+  }
+  if (m.memberID !== 0n) {
+    n += 1 + sizeBigint(m.memberID);
+  }
+  if (m.name !== '') {
+    n += 1 + sizeString(m.name);
+  }
+  if (m.term !== 0) {
+    n += 1 + sizeNumber(m.term);
+  }
+  for (let i = 0, peerURLs = m.peerURLs; i < peerURLs.length; i++) {
+    n += 1 + sizeString(peerURLs[i] as string);
+  }
+  if (m.isLearner) {
+    n += 2;
+  }
+  if (m.version !== '') {
+    n += 1 + sizeString(m.version);
+  }
+  if (m.unclean) {
+    n += 2;
+  }
+  return n;
+}
+
+export function writeClusterEvent(
+  m: ClusterEvent,
+  out: Uint8Array,
+  at: number,
+): number {
+  if (m.timeMs !== 0) {
+    out[at++] = 8;
+    at = writeNumber(m.timeMs, out, at);
+  }
+  if (m.type !== 0) {
+    out[at++] = 16;
+    at = writeInt32(m.type, out, at);
+  }
+  if (m.memberID !== 0n) {
+    out[at++] = 24;
+    at = writeBigint(m.memberID, out, at);
+  }
+  if (m.name !== '') {
+    out[at++] = 34;
+    at = writeString(m.name, out, at);
+  }
+  if (m.term !== 0) {
+    out[at++] = 40;
+    at = writeNumber(m.term, out, at);
+  }
+  for (let i = 0, peerURLs = m.peerURLs; i < peerURLs.length; i++) {
+    out[at++] = 50;
+    at = writeString(peerURLs[i] as string, out, at);
+  }
+  if (m.isLearner) {
+    out[at++] = 56;
+    out[at++] = 1;
+  }
+  if (m.version !== '') {
+    out[at++] = 66;
+    at = writeString(m.version, out, at);
+  }
+  if (m.unclean) {
+    out[at++] = 72;
+    out[at++] = 1;
+  }
+  return at;
+}
+
+export function mergeClusterEvent(r: Reader, m: ClusterEvent): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.timeMs = r.int64Number();
+        break;
+      }
+      case 16: {
+        m.type = r.int32();
+        break;
+      }
+      case 24: {
+        m.memberID = r.uint64();
+        break;
+      }
+      case 34: {
+        m.name = r.string();
+        break;
+      }
+      case 40: {
+        m.term = r.uint64Number();
+        break;
+      }
+      case 50: {
+        m.peerURLs.push(r.string());
+        break;
+      }
+      case 56: {
+        m.isLearner = r.bool();
+        break;
+      }
+      case 66: {
+        m.version = r.string();
+        break;
+      }
+      case 72: {
+        m.unclean = r.bool();
+        break;
+      }
+      default:
+        r.other(tag, 'ClusterEvent', ClusterEventFields);
+    }
+  }
+}
+
+export const ClusterEvent: Codec<ClusterEvent> = {
+  typeName: 'conclave.ClusterEvent',
+  create(fields) {
+    const m = newClusterEvent();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeClusterEvent(m);
+  },
+  write(m, out, at) {
+    return writeClusterEvent(m, out, at);
+  },
+  encode(m) {
+    const size = sizeClusterEvent(m);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeClusterEvent(m, out, 0), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newClusterEvent();
+    mergeClusterEvent(r, m);
+    return m;
+  },
+};
+
+/** `conclave.EventsResponse` */
+export interface EventsResponse {
+  header: ResponseHeader | null;
+  events: ClusterEvent[];
+}
+
+const EventsResponseFields: FieldNames = new Map([
+  [1, 'Header'],
+  [2, 'Events'],
+]);
+
+export function newEventsResponse(): EventsResponse {
+  return {
+    header: null,
+    events: [],
+  };
+}
+
+export function sizeEventsResponse(m: EventsResponse, sizes: Sizes): number {
+  let n = 0;
+  if (m.header !== null) {
+    const size = sizeResponseHeader(m.header);
+    sizes.add(size);
+    n += 1 + sizeUint32(size) + size;
+  }
+  for (let i = 0, events = m.events; i < events.length; i++) {
+    const size = sizeClusterEvent(events[i] as ClusterEvent);
+    sizes.add(size);
+    n += 1 + sizeUint32(size) + size;
+  }
+  return n;
+}
+
+export function writeEventsResponse(
+  m: EventsResponse,
+  out: Uint8Array,
+  at: number,
+  sizes: Sizes,
+): number {
+  if (m.header !== null) {
+    out[at++] = 10;
+    at = writeUint32(sizes.next(), out, at);
+    at = writeResponseHeader(m.header, out, at);
+  }
+  for (let i = 0, events = m.events; i < events.length; i++) {
+    out[at++] = 18;
+    at = writeUint32(sizes.next(), out, at);
+    at = writeClusterEvent(events[i] as ClusterEvent, out, at);
+  }
+  return at;
+}
+
+export function mergeEventsResponse(r: Reader, m: EventsResponse): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const v = (m.header ??= newResponseHeader());
+        const outer = r.enter();
+        mergeResponseHeader(r, v);
+        r.leave(outer);
+        break;
+      }
+      case 18: {
+        const v = newClusterEvent();
+        const outer = r.enter();
+        mergeClusterEvent(r, v);
+        r.leave(outer);
+        m.events.push(v);
+        break;
+      }
+      default:
+        r.other(tag, 'EventsResponse', EventsResponseFields);
+    }
+  }
+}
+
+export const EventsResponse: Codec<EventsResponse> = {
+  typeName: 'conclave.EventsResponse',
+  create(fields) {
+    const m = newEventsResponse();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeEventsResponse(m, new Sizes());
+  },
+  write(m, out, at) {
+    const sizes = new Sizes();
+    sizeEventsResponse(m, sizes);
+    return writeEventsResponse(m, out, at, sizes);
+  },
+  encode(m) {
+    const sizes = new Sizes();
+    const size = sizeEventsResponse(m, sizes);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeEventsResponse(m, out, 0, sizes), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newEventsResponse();
+    mergeEventsResponse(r, m);
+    return m;
+  },
+};
+
+/** `conclave.GatewaysRequest` */
+export interface GatewaysRequest {
+  memberID: bigint;
+}
+
+const GatewaysRequestFields: FieldNames = new Map([
+  [1, 'Member_ID'],
+]);
+
+export function newGatewaysRequest(): GatewaysRequest {
+  return {
+    memberID: 0n,
+  };
+}
+
+export function sizeGatewaysRequest(m: GatewaysRequest): number {
+  let n = 0;
+  if (m.memberID !== 0n) {
+    n += 1 + sizeBigint(m.memberID);
+  }
+  return n;
+}
+
+export function writeGatewaysRequest(
+  m: GatewaysRequest,
+  out: Uint8Array,
+  at: number,
+): number {
+  if (m.memberID !== 0n) {
+    out[at++] = 8;
+    at = writeBigint(m.memberID, out, at);
+  }
+  return at;
+}
+
+export function mergeGatewaysRequest(r: Reader, m: GatewaysRequest): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.memberID = r.uint64();
+        break;
+      }
+      default:
+        r.other(tag, 'GatewaysRequest', GatewaysRequestFields);
+    }
+  }
+}
+
+export const GatewaysRequest: Codec<GatewaysRequest> = {
+  typeName: 'conclave.GatewaysRequest',
+  create(fields) {
+    const m = newGatewaysRequest();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeGatewaysRequest(m);
+  },
+  write(m, out, at) {
+    return writeGatewaysRequest(m, out, at);
+  },
+  encode(m) {
+    const size = sizeGatewaysRequest(m);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeGatewaysRequest(m, out, 0), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newGatewaysRequest();
+    mergeGatewaysRequest(r, m);
+    return m;
+  },
+};
+
+/** `conclave.GatewayLink` */
+export interface GatewayLink {
+  instance: bigint;
+  name: string;
+  address: string;
+  connectedMs: number;
+}
+
+const GatewayLinkFields: FieldNames = new Map([
+  [1, 'Instance'],
+  [2, 'Name'],
+  [3, 'Address'],
+  [4, 'ConnectedMs'],
+]);
+
+export function newGatewayLink(): GatewayLink {
+  return {
+    instance: 0n,
+    name: '',
+    address: '',
+    connectedMs: 0,
+  };
+}
+
+export function sizeGatewayLink(m: GatewayLink): number {
+  let n = 0;
+  if (m.instance !== 0n) {
+    n += 1 + sizeBigint(m.instance);
+  }
+  if (m.name !== '') {
+    n += 1 + sizeString(m.name);
+  }
+  if (m.address !== '') {
+    n += 1 + sizeString(m.address);
+  }
+  if (m.connectedMs !== 0) {
+    n += 1 + sizeNumber(m.connectedMs);
+  }
+  return n;
+}
+
+export function writeGatewayLink(
+  m: GatewayLink,
+  out: Uint8Array,
+  at: number,
+): number {
+  if (m.instance !== 0n) {
+    out[at++] = 8;
+    at = writeBigint(m.instance, out, at);
+  }
+  if (m.name !== '') {
+    out[at++] = 18;
+    at = writeString(m.name, out, at);
+  }
+  if (m.address !== '') {
+    out[at++] = 26;
+    at = writeString(m.address, out, at);
+  }
+  if (m.connectedMs !== 0) {
+    out[at++] = 32;
+    at = writeNumber(m.connectedMs, out, at);
+  }
+  return at;
+}
+
+export function mergeGatewayLink(r: Reader, m: GatewayLink): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.instance = r.uint64();
+        break;
+      }
+      case 18: {
+        m.name = r.string();
+        break;
+      }
+      case 26: {
+        m.address = r.string();
+        break;
+      }
+      case 32: {
+        m.connectedMs = r.uint64Number();
+        break;
+      }
+      default:
+        r.other(tag, 'GatewayLink', GatewayLinkFields);
+    }
+  }
+}
+
+export const GatewayLink: Codec<GatewayLink> = {
+  typeName: 'conclave.GatewayLink',
+  create(fields) {
+    const m = newGatewayLink();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeGatewayLink(m);
+  },
+  write(m, out, at) {
+    return writeGatewayLink(m, out, at);
+  },
+  encode(m) {
+    const size = sizeGatewayLink(m);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeGatewayLink(m, out, 0), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newGatewayLink();
+    mergeGatewayLink(r, m);
+    return m;
+  },
+};
+
+/** `conclave.GatewaysResponse` */
+export interface GatewaysResponse {
+  header: ResponseHeader | null;
+  gateways: GatewayLink[];
+}
+
+const GatewaysResponseFields: FieldNames = new Map([
+  [1, 'Header'],
+  [2, 'Gateways'],
+]);
+
+export function newGatewaysResponse(): GatewaysResponse {
+  return {
+    header: null,
+    gateways: [],
+  };
+}
+
+export function sizeGatewaysResponse(m: GatewaysResponse, sizes: Sizes): number {
+  let n = 0;
+  if (m.header !== null) {
+    const size = sizeResponseHeader(m.header);
+    sizes.add(size);
+    n += 1 + sizeUint32(size) + size;
+  }
+  for (let i = 0, gateways = m.gateways; i < gateways.length; i++) {
+    const size = sizeGatewayLink(gateways[i] as GatewayLink);
+    sizes.add(size);
+    n += 1 + sizeUint32(size) + size;
+  }
+  return n;
+}
+
+export function writeGatewaysResponse(
+  m: GatewaysResponse,
+  out: Uint8Array,
+  at: number,
+  sizes: Sizes,
+): number {
+  if (m.header !== null) {
+    out[at++] = 10;
+    at = writeUint32(sizes.next(), out, at);
+    at = writeResponseHeader(m.header, out, at);
+  }
+  for (let i = 0, gateways = m.gateways; i < gateways.length; i++) {
+    out[at++] = 18;
+    at = writeUint32(sizes.next(), out, at);
+    at = writeGatewayLink(gateways[i] as GatewayLink, out, at);
+  }
+  return at;
+}
+
+export function mergeGatewaysResponse(r: Reader, m: GatewaysResponse): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const v = (m.header ??= newResponseHeader());
+        const outer = r.enter();
+        mergeResponseHeader(r, v);
+        r.leave(outer);
+        break;
+      }
+      case 18: {
+        const v = newGatewayLink();
+        const outer = r.enter();
+        mergeGatewayLink(r, v);
+        r.leave(outer);
+        m.gateways.push(v);
+        break;
+      }
+      default:
+        r.other(tag, 'GatewaysResponse', GatewaysResponseFields);
+    }
+  }
+}
+
+export const GatewaysResponse: Codec<GatewaysResponse> = {
+  typeName: 'conclave.GatewaysResponse',
+  create(fields) {
+    const m = newGatewaysResponse();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeGatewaysResponse(m, new Sizes());
+  },
+  write(m, out, at) {
+    const sizes = new Sizes();
+    sizeGatewaysResponse(m, sizes);
+    return writeGatewaysResponse(m, out, at, sizes);
+  },
+  encode(m) {
+    const sizes = new Sizes();
+    const size = sizeGatewaysResponse(m, sizes);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeGatewaysResponse(m, out, 0, sizes), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newGatewaysResponse();
+    mergeGatewaysResponse(r, m);
     return m;
   },
 };

@@ -44,6 +44,10 @@ import {
   BackupsResponse,
   ChangesRequest,
   ChangesResponse,
+  EventsRequest,
+  EventsResponse,
+  GatewaysRequest,
+  GatewaysResponse,
   LeasesRequest,
   LeasesResponse,
   LocksRequest,
@@ -510,6 +514,26 @@ export const InsightService = {
     serverStreaming: false,
     httpPaths: [],
   } as MethodDescriptor<LocksRequest, LocksResponse>,
+  events: {
+    path: '/conclave.Insight/Events',
+    service: 'conclave.Insight',
+    name: 'Events',
+    request: EventsRequest,
+    response: EventsResponse,
+    clientStreaming: false,
+    serverStreaming: false,
+    httpPaths: [],
+  } as MethodDescriptor<EventsRequest, EventsResponse>,
+  gateways: {
+    path: '/conclave.Insight/Gateways',
+    service: 'conclave.Insight',
+    name: 'Gateways',
+    request: GatewaysRequest,
+    response: GatewaysResponse,
+    clientStreaming: false,
+    serverStreaming: false,
+    httpPaths: [],
+  } as MethodDescriptor<GatewaysRequest, GatewaysResponse>,
 } as const;
 
 /** Methods of `v3lockpb.Lock`. */

@@ -33,7 +33,7 @@ export interface Hello {
   readonly from: bigint;
   /** The ID of the expected member, or 0n for any member. */
   readonly to: bigint;
-  /** A random value that identifies the data directory, or 0n for a gateway. */
+  /** A random value that identifies the data directory, or a gateway's process (0n if it is older). */
   readonly incarnation: bigint;
   /** The session that deduplicates this process's retried writes, or 0n. */
   readonly session: bigint;

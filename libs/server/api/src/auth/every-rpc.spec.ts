@@ -102,6 +102,8 @@ const REQUESTS: Readonly<Record<string, object>> = {
   '/conclave.Insight/Report': {},
   '/conclave.Insight/Top': {},
   '/conclave.Insight/Slow': {},
+  '/conclave.Insight/Events': {},
+  '/conclave.Insight/Gateways': {},
   '/conclave.Insight/Backups': {},
   '/conclave.Insight/TakeBackup': {},
   '/conclave.Insight/CheckBackup': { name: 'x' },

@@ -1,0 +1,63 @@
+import { ClientError } from '@conclave/sdk';
+import { ClusterEvent, ClusterEventType, GatewayLink, Member } from '@conclave/wire';
+import { timelineRows } from './cluster-events.js';
+import { gatewayRows } from './gateways.js';
+import { requestFromMembers } from './member-requests.js';
+
+const { LEADER_ELECTED, MEMBER_ADDED, STARTED } = ClusterEventType;
+const MEMBERS = [1, 2, 3].map((i) =>
+  Member.create({ ID: BigInt(i), name: `m${i}`, clientURLs: [`http://h${i}:2379`] }),
+);
+
+test('the timeline shows each event once, at its earliest observation, newest first', () => {
+  const elected = { type: LEADER_ELECTED, memberID: 1n, term: 2 };
+  const added = { type: MEMBER_ADDED, memberID: 3n, isLearner: true, peerURLs: ['http://h3:2380'] };
+  const started = { type: STARTED, memberID: 2n, version: '1.0' };
+  const histories = [
+    [{ ...started, timeMs: 5 }, { ...started, timeMs: 80, unclean: true }, { ...added, timeMs: 90 }, { ...elected, timeMs: 12 }],
+    [{ ...elected, timeMs: 10 }, { ...added, timeMs: 20 }, { type: 99, timeMs: 30 }],
+  ].map((events) => events.map((event) => ClusterEvent.create(event)));
+  expect(timelineRows(histories, MEMBERS).map(({ timeMs, text }) => `${timeMs} ${text}`)).toEqual([
+    '80 m2 restarted after an unclean shutdown (version 1.0)',
+    '20 m3 (3) was added as a learner at http://h3:2380',
+    '10 m1 was elected leader in term 2',
+    '5 m2 started (version 1.0)',
+  ]);
+});
+
+test('gateways with the same name stay distinct, with or without an instance ID', () => {
+  const link = (instance: bigint, address = 'h'): GatewayLink =>
+    GatewayLink.create({ instance, name: 'gateway', address });
+  const rows = gatewayRows([
+    { name: 'm1', response: { gateways: [link(7n), link(8n), link(0n), link(0n)] } },
+    { name: 'm2', response: { gateways: [link(7n, 'other'), link(0n)] } },
+  ]);
+  expect(rows.map(({ addresses, members }) => `${addresses.join()} ${members.join()}`)).toEqual([
+    'h,other m1,m2',
+    'h m1',
+    'h m1,m2',
+    'h m1',
+  ]);
+});
+
+describe('requestFromMembers', () => {
+  const OLDER = new ClientError('unimplemented', 'unknown method');
+  const DOWN = new ClientError('unavailable', 'not connected');
+  const request = (...errors: (Error | null)[]): Promise<unknown> =>
+    requestFromMembers([...MEMBERS, Member.create({ ID: 4n })], async (id) => {
+      const error = errors[Number(id) - 1];
+      if (error) throw error;
+      return id;
+    });
+
+  test('names the members that are down or run an older release', async () => {
+    expect(await request(null, OLDER, DOWN)).toEqual({
+      responses: [{ name: 'm1', response: 1n }],
+      gaps: 'No response from m3. Not reported by the older release on m2.',
+    });
+  });
+
+  test('fails as unimplemented if no running member supports the request', async () => {
+    await expect(request(DOWN, OLDER, OLDER)).rejects.toBe(OLDER);
+  });
+});
