@@ -13,6 +13,8 @@ const PAGE = 'deploy/observe/grafana/dashboards/conclave.json';
 const RATE_INTERVAL = '1m';
 /** Counters that stay absent until a first event of their kind. */
 const MAY_BE_EMPTY = new Set(['Calls that failed']);
+/** Metrics that exist only if a quota or continuous backup is configured. */
+const OPTIONAL_METRICS = /conclave_(quota|archive)_/;
 
 export class Observed {
   #project;
@@ -115,7 +117,8 @@ export class Observed {
           query: expr.replaceAll('$__rate_interval', RATE_INTERVAL),
         });
         const { result } = await this.#ask(`/api/v1/query?${query}`);
-        if (result.length === 0 && !MAY_BE_EMPTY.has(title)) empty.push(`${title}: ${expr}`);
+        const mayBeEmpty = MAY_BE_EMPTY.has(title) || OPTIONAL_METRICS.test(expr);
+        if (result.length === 0 && !mayBeEmpty) empty.push(`${title}: ${expr}`);
       }
       if (empty.length > 0) throw new Error(`no data for ${empty.join('; ')}`);
       return true;

@@ -1,5 +1,4 @@
 /** `conclavectl backup list|verify|restore`. They read an archive and never contact a cluster. */
-import { constants } from 'node:os';
 import { ObjectError } from '@conclave/backup/store';
 import { jsonText } from '@conclave/base';
 import { type NewMember, createRestoredMember } from '@conclave/migration';
@@ -30,12 +29,11 @@ import {
 import { type Flags, readFlags } from '../flags/parse-flags.js';
 import { newMemberLines, readRestoredMember } from '../snapshot/new-member-flags.js';
 import { EXIT_ERROR, ExitError, UsageError, orUsageError } from '../subcommand/errors.js';
+import { interruptible } from '../subcommand/interruptible.js';
 import { describeFileError, withFileErrors } from '../subcommand/report-errors.js';
 import { progressBar } from '../terminal/progress-bar.js';
 import { readArchiveSource, readRestoreTarget } from './archive-flags.js';
 import { pointJson, timelineJson, timelineLines } from './backup-text.js';
-
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 interface BackupContext extends Outputs {
   readonly archive: ArchiveReader;
@@ -149,23 +147,18 @@ function backupCommand(
     const isJson = format === 'json';
     const source = readArchiveSource(flags);
     const action = prepare(flags);
-    const controller = new AbortController();
-    const { signal } = controller;
-    const interrupt = (name: (typeof SIGNALS)[number]): void =>
-      controller.abort(new ExitError('interrupted', 128 + constants.signals[name]));
     const warn = (text: string): void => err.print(`warning: ${text}`);
-    for (const name of SIGNALS) process.once(name, interrupt);
     try {
-      return await withArchive({ ...source, signal, warn }, (archive) =>
-        action({ archive, isJson, out, err }),
+      return await interruptible((signal) =>
+        withArchive({ ...source, signal, warn }, (archive) =>
+          action({ archive, isJson, out, err }),
+        ),
       );
     } catch (error) {
       if (isJson) out.line(jsonText(errorJson(error)));
       if (!(error instanceof ExitError)) throw error;
       err.line(`conclavectl: ${error.message}`);
       return error.exitCode;
-    } finally {
-      for (const name of SIGNALS) process.off(name, interrupt);
     }
   });
 }

@@ -1,5 +1,5 @@
 /** The rows of the diagnostic and data subcommands, which etcdctl does not have. */
-import { DIFF, DOCTOR, EXPORT, IMPORT, SHOW_SECRETS, TOP } from '../../flags/flag-table.js';
+import { DIFF, DOCTOR, EXPORT, IMPORT, ROLLBACK, SHOW_SECRETS, TOP } from '../../flags/flag-table.js';
 import type { Command } from '../command.js';
 
 export const DIAGNOSTIC_COMMANDS: readonly Command[] = [
@@ -58,6 +58,27 @@ does not record these.`,
     examples: ['history app/config'],
     words: ['key', 'none'],
     load: async () => (await import('../../data/history.js')).historyCommand,
+  },
+  {
+    path: 'rollback',
+    usage: 'PREFIX --to-revision N | --to-time TIME [--from URL]',
+    summary: 'Returns the keys with a prefix to an earlier state',
+    group: 'files',
+    flags: ROLLBACK,
+    connects: true,
+    about: `Shows the changes, asks for confirmation, and writes them as new revisions. It uses the
+cluster's history or, if that has been compacted, the continuous backup at --from.
+
+Keys that were created after the point are deleted, unless they are attached to a lease. Keys whose
+lease has expired are not restored. A key that changes after the preview is not overwritten; it is
+reported, and the exit code is 3.`,
+    examples: [
+      'rollback app/ --to-revision 120 --dry-run',
+      'rollback app/ --to-time 10m',
+      'rollback app/ --to-time 2026-03-01T09:30:00Z --from s3://backups/production',
+    ],
+    words: ['key', 'none'],
+    load: async () => (await import('../../rollback/rollback.js')).rollbackCommand,
   },
   {
     path: 'edit',
