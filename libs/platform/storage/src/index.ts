@@ -7,7 +7,14 @@ export { type FileSystem, NODE_FS, syncDirectorySync, writeAllSync } from './fil
 export { readConclaveHeader, readConclaveRows } from './backup/conclave-bucket.js';
 export { RocksEngine } from './rocksdb/rocks-engine.js';
 export { makeDataDirectory, makeDirectory } from './files/make-directory.js';
-export { MemberDirectory, RESTORING, holdsEtcd, holdsMember } from './member/member-directory.js';
+export {
+  MemberDirectory,
+  RESTORING,
+  holdsEtcd,
+  holdsMember,
+  holdsUnfinishedRestore,
+} from './member/member-directory.js';
+export { moveMemberAside } from './member/move-aside.js';
 export { type Identity, readMemberFilesSync } from './member/member-files.js';
 export { clusterId, memberId } from './member/member-ids.js';
 export { RollingFiles } from './files/rolling-files.js';

@@ -1,5 +1,14 @@
 /** etcd's RPCs, independent of the client protocol. See README.md. */
 export { Api } from './api.js';
+export {
+  type MembershipChange,
+  type MembershipContext,
+  addition,
+  promotion,
+  proposeChange,
+  removal,
+} from './cluster/membership-change.js';
+export { mayAdd, mayPromote, mayRemove } from './cluster/reconfiguration.js';
 export { type ApiErrorCode, ERROR_TABLE, failureOf } from './error-table.js';
 export {
   API_DEFAULTS,

@@ -10,6 +10,31 @@ export {
   restoredLog,
   detectSwappedDirectory,
 } from './startup/initial-log.js';
+export type { AutoJoin, AutoJoinHostPorts } from './join/auto-join.js';
+export {
+  type JoinStore,
+  type UnusableData,
+  damageOf,
+  markUnusable,
+  readUnusable,
+} from './join/join-record.js';
+export {
+  type ConfiguredMembers,
+  type JoinOutcome,
+  Joiner,
+  type JoinerOptions,
+  type JoinerPorts,
+} from './join/joiner.js';
+export { encodeJson as encodeJoinMessage } from './join/json-schema.js';
+export {
+  type JoinHandler,
+  type JoinReply,
+  type JoinRequest,
+  type JoinResponse,
+  type JoinTransport,
+  decodeJoinRequest,
+  decodeJoinResponse,
+} from './join/messages.js';
 export { type KnownMember, validateHelloResponse, validateHello } from './peers/handshake.js';
 export type { KnownPeer } from './peers/known-peers.js';
 export { Member, type MemberPorts, type MemberTestHooks, NOT_READY } from './member.js';

@@ -34,6 +34,7 @@ import { EtcdError } from '@conclave/wire';
 import { createBackups } from './snapshots/backup-service.js';
 import { ClusterLog } from './cluster-log.js';
 import { EventHistory } from './event-history.js';
+import { AutoJoin, type AutoJoinHostPorts } from './join/auto-join.js';
 import { openWatermarkStore } from './peers/watermark-store.js';
 import { Incarnations } from './peers/incarnations.js';
 import type { KnownPeer } from './peers/known-peers.js';
@@ -71,8 +72,13 @@ export interface MemberPorts extends PeerHostPorts {
   readonly backupFiles?: BackupFiles | undefined;
   /** Requests the state hash from all other members. Calls `done` once, within a bounded time. */
   requestHashes(revision: Revision, done: (hashes: readonly MemberHash[]) => void): void;
-  /** Called on an unrecoverable failure. The process must exit. */
-  fatal(message: string): void;
+  /** Absent without `--auto-join`. */
+  readonly autoJoin?: AutoJoinHostPorts | undefined;
+  /**
+   * Called on an unrecoverable failure. The member must stop. `cause` is set if its data must not be
+   * used again.
+   */
+  fatal(message: string, cause?: 'corrupt' | 'rolled-back'): void;
   /** Called when the member is removed from the cluster. Exit permanently after `delayMs`. */
   removed(delayMs: number): void;
 }
@@ -95,6 +101,8 @@ export class Member {
   readonly backups: Backups;
   /** Null without a `ProcessView`. The host calls its `stop` during a clean shutdown. */
   readonly history: EventHistory | null;
+  /** Null without `--auto-join`. */
+  readonly autoJoin: AutoJoin | null;
   readonly #options: MemberOptions;
   readonly #ports: MemberPorts;
   readonly #peers: Peers;
@@ -127,7 +135,8 @@ export class Member {
       fatal: (message) => ports.fatal(message),
     });
     this.#snapshots = this.#newSnapshots(this.#newThrottle(throttle.members));
-    this.#peers = this.#newPeers();
+    const incarnations = new Incarnations(ports.peerFiles, (message) => ports.fatal(message));
+    this.#peers = this.#newPeers(incarnations);
     this.watches = new WatchDispatcher(options.watch, {
       store: opened.machine.store,
       scheduler,
@@ -160,6 +169,7 @@ export class Member {
     this.#handler = this.api;
     // Listeners are also notified when the member has published itself, before it reports ready.
     this.replica.onLeaderChange(() => this.#pollApi());
+    this.autoJoin = this.#newAutoJoin(incarnations);
     this.#periodicTasks = this.#newPeriodicTasks();
   }
 
@@ -231,16 +241,29 @@ export class Member {
     );
   }
 
-  #newPeers(): Peers {
+  #newAutoJoin(incarnations: Incarnations): AutoJoin | null {
+    const { autoJoin, probe } = this.#ports;
+    if (autoJoin === undefined) return null;
+    return new AutoJoin({
+      ...autoJoin,
+      probe,
+      replica: this.replica,
+      options: this.#options.api,
+      peerURLs: this.#options.peerURLs,
+      incarnationOf: (id) => incarnations.of(id),
+      corrupt: (message) => this.#ports.fatal(message, 'corrupt'),
+    });
+  }
+
+  #newPeers(incarnations: Incarnations): Peers {
     const { clusterId, memberId, incarnation, machine } = this.opened;
     const { name, peerURLs } = this.#options;
     const ports = this.#ports;
-    const fatal = (message: string): void => ports.fatal(message);
     const feature = machine.featureSupported;
     return new Peers(
       {
         ...ports,
-        incarnations: new Incarnations(ports.peerFiles, fatal),
+        incarnations,
         identity: { clusterId, memberId, incarnation, feature, name, peerURLs },
         replica: () => this.#running,
         handler: {
@@ -257,7 +280,7 @@ export class Member {
     const { clusterId, memberId, incarnation, machine, log, engine, home, bootstrapped } =
       this.opened;
     const ports = this.#ports;
-    const fatal = (message: string): void => ports.fatal(message);
+    const fatal: MemberPorts['fatal'] = (message, cause) => ports.fatal(message, cause);
     const { name, replica } = this.#options;
     const identity = { clusterId, memberId, incarnation, name };
     return new Replica(
@@ -320,6 +343,7 @@ export class Member {
       () => clusterLog.poll(),
       () => this.history?.poll(),
       (now) => prober.poll(now),
+      (now) => this.autoJoin?.poll(now),
     ];
   }
 }

@@ -122,7 +122,7 @@ export interface ReplicaPorts {
   /** If absent, no audit log is recorded. */
   readonly auditLog?: AuditLog;
   /** Called on a disk failure or a broken invariant. The process must exit. */
-  readonly fatal: (message: string) => void;
+  readonly fatal: (message: string, cause?: 'rolled-back') => void;
   /** Called when this member is removed from the cluster. */
   readonly removed: () => void;
 }

@@ -102,7 +102,7 @@ export class Replica implements ReplicaView {
     this.clock = ports.clock;
     this.disk = new DiskMeter(ports.log);
     this.#leadership = new Leadership(options.memberId, ports.probe);
-    this.#raft = newRaft(options, ports, this.slots, (message) => this.#fatal(message));
+    this.#raft = newRaft(options, ports, this.slots, (text) => this.#fatal(text, 'rolled-back'));
     this.#pollScheduler = new PollScheduler(options.tickMs, this.#raft, this.timeline, this.nowMs);
     const shared = {
       raft: this.#raft,
@@ -418,11 +418,22 @@ export class Replica implements ReplicaView {
     this.#writer.drain(() => this.#ports.log.close(() => done()));
   }
 
-  #fatal(message: string): void {
+  /** Closes the log without flushing the state. Unlike `stop`, it also works after a rollback. */
+  abandon(done: () => void): void {
+    this.#failed = true;
+    this.#stopped = true;
+    this.#driver.stop();
+    this.#proposer.failAll('stopped');
+    this.#reads.failAll('stopped');
+    this.#apply.pause();
+    this.#writer.pause(() => this.#ports.log.close(() => done()));
+  }
+
+  #fatal(message: string, cause?: 'rolled-back'): void {
     if (this.#failed) return;
     this.#failed = true;
     this.#stopped = true;
     this.#driver.stop();
-    this.#ports.fatal(message);
+    this.#ports.fatal(message, cause);
   }
 }

@@ -31,4 +31,5 @@ export {
 export { Tls, TlsError, type TlsErrorCode, type TlsSettings } from './tls/tls.js';
 export { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from './token-bucket.js';
 export { memberUrlError } from './member-url.js';
+export { matchesHost } from './x509/certificate-rules.js';
 export { peerCertificate } from './tls/verify-peer.js';

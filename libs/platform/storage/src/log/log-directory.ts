@@ -109,6 +109,17 @@ export function clearLogDirectory(directory: string): void {
   syncDirectorySync(NODE_FS, path.dirname(directory));
 }
 
+/** Moves the log files, if there are any, to a new directory on the same file system. */
+export function moveLog(directory: string, target: string): void {
+  if (!holdsLog(directory)) return;
+  makeDirectory(target);
+  for (const name of fs.readdirSync(directory)) {
+    if (LOG_FILE.test(name)) fs.renameSync(path.join(directory, name), path.join(target, name));
+  }
+  syncDirectorySync(NODE_FS, target);
+  syncDirectorySync(NODE_FS, directory);
+}
+
 function holdsLog(directory: string): boolean {
   try {
     return fs.readdirSync(directory).some((name) => LOG_FILE.test(name));

@@ -3,6 +3,7 @@
  *
  *     member/lock/       see directory-lock.ts
  *     member/birth       exists during bootstrap, while the other files are not yet valid
+ *     member/join        the record of --auto-join, which may exist before any other file
  *     member/identity    written once, as the last step of bootstrap
  *     member/current     the current state-<n> and the first log segment
  *     member/log/        log segments and the mark file
@@ -74,6 +75,10 @@ export function holdsEtcd(directory: string): boolean {
   return !holdsMember(directory) && findEtcdData(path.join(directory, 'member')) !== null;
 }
 
+export function holdsUnfinishedRestore(directory: string): boolean {
+  return fs.existsSync(path.join(directory, RESTORING));
+}
+
 /** The subdirectory in which a restore builds the member before moving it into place. */
 export const RESTORING = 'restoring';
 const NUMBERED = /^(state|incoming|checkpoint)-([1-9]\d{0,14})$/;
@@ -98,6 +103,11 @@ export class MemberDirectory implements DataDirectory {
   #disk: FileLogDisk | null = null;
   /** Non-fatal problems to report to the operator. */
   readonly warnings: string[] = [];
+  /** The record of automatic joining. Bootstrap preserves it. */
+  readonly joinFile = {
+    read: (): Uint8Array | null => this.#files.readSync('join'),
+    write: (bytes: Uint8Array): void => this.#files.replaceSync('join', bytes),
+  };
 
   private constructor(
     directory: string,
@@ -188,7 +198,7 @@ export class MemberDirectory implements DataDirectory {
     assert(this.#identity === null, 'a member is bootstrapped once');
     this.#files.replaceSync('birth', new Uint8Array(0));
     for (const name of fs.readdirSync(this.#member)) {
-      if (name === 'birth' || name === 'lock') continue;
+      if (name === 'birth' || name === 'lock' || name === 'join') continue;
       fs.rmSync(path.join(this.#member, name), { recursive: true });
     }
     this.#disk = null;
@@ -280,7 +290,7 @@ export class MemberDirectory implements DataDirectory {
     const identity = this.#files.readSync('identity');
     const names = this.#files.listSync();
     const isBootstrapping = names.includes('birth') && identity === null;
-    if (isBootstrapping || names.every((name) => name === 'lock')) {
+    if (isBootstrapping || names.every((name) => name === 'lock' || name === 'join')) {
       if (this.#walDirFlag === null) return;
       checkNewLogDirectory(this.#member, this.#walDirFlag);
       this.warnings.push(...makeDataDirectory(this.#walDirFlag));

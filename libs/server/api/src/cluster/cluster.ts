@@ -6,15 +6,10 @@
  */
 import { parsePeerUrls } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
-import { Feature } from '@conclave/statemachine';
-import type { ConfChange } from '@conclave/wire';
 import {
-  ConfChangeTransition,
-  ConfChangeType,
   type Member,
   MemberAddRequest,
   MemberAddResponse,
-  MemberChange,
   MemberListRequest,
   MemberListResponse,
   MemberPromoteRequest,
@@ -24,12 +19,18 @@ import {
   MemberUpdate,
   MemberUpdateRequest,
   MemberUpdateResponse,
-  type MembershipMember,
   RequestField,
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { failureOf } from '../error-table.js';
 import { forwardUnary } from '../forwarding/to-leader.js';
+import {
+  type MembershipChange,
+  addition,
+  promotion,
+  proposeChange,
+  removal,
+} from './membership-change.js';
 import { mayAdd, mayPromote, mayRemove } from './reconfiguration.js';
 import type { UnaryCall } from '../call/unary-call.js';
 
@@ -54,13 +55,7 @@ export function memberAdd(api: ApiContext, call: UnaryCall, body: Uint8Array): v
   const error = mayAdd(api, isLearner);
   if (error !== null) return call.fail(error);
   const ID = api.ports.newMemberId(urls);
-  const type = isLearner ? ConfChangeType.ADD_LEARNER : ConfChangeType.ADD_VOTER;
-  const joining: MembershipMember = {
-    ID,
-    raftAttributes: { peerUrls: [...urls], isLearner },
-    memberAttributes: null,
-  };
-  change(api, call, type, ID, [joining], () => {
+  change(api, call, addition(ID, urls, isLearner), () => {
     const member: Member = { ID, name: '', peerURLs: [...urls], clientURLs: [], isLearner };
     const response = MemberAddResponse.create({ member, members: membersOf(api) });
     api.replyWithoutRevision(call, MemberAddResponse.encode(response));
@@ -76,12 +71,8 @@ export function memberRemove(api: ApiContext, call: UnaryCall, body: Uint8Array)
       const response = MemberRemoveResponse.create({ members: membersOf(api) });
       api.replyWithoutRevision(call, MemberRemoveResponse.encode(response));
     };
-    const voter = api.replica.machine.members.some((m) => m.id === ID && !m.isLearner);
-    // Members of older releases would treat the demotion as permanent.
-    const joint = api.replica.machine.feature >= Feature.JOINT_REMOVAL;
-    if (!voter || !joint) return change(api, call, ConfChangeType.REMOVE, ID, [], respond);
-    const demoted = (): void => whenRemoved(api, call, ID, respond);
-    change(api, call, ConfChangeType.ADD_LEARNER, ID, [], demoted, true);
+    const step = removal(api.replica.machine, ID);
+    change(api, call, step, step.leaving ? () => whenRemoved(api, call, ID, respond) : respond);
   };
   const successor = requiredSuccessor(api, ID);
   if (successor === null) return remove();
@@ -152,7 +143,7 @@ export function memberPromote(api: ApiContext, call: UnaryCall, body: Uint8Array
     api.ports.probe.count('etcd_server_learner_promote_failures', 1, labels);
     return call.fail(error);
   }
-  change(api, call, ConfChangeType.ADD_VOTER, ID, [], () => {
+  change(api, call, promotion(ID), () => {
     api.ports.probe.count('etcd_server_learner_promote_successes');
     respond();
   });
@@ -175,33 +166,11 @@ export function memberUpdate(api: ApiContext, call: UnaryCall, body: Uint8Array)
   );
 }
 
-function change(
-  api: ApiContext,
-  call: UnaryCall,
-  type: ConfChangeType,
-  id: bigint,
-  members: MembershipMember[],
-  done: () => void,
-  leaving = false,
-): void {
+function change(api: ApiContext, call: UnaryCall, step: MembershipChange, done: () => void): void {
   // No member has ID 0, so there is nothing to propose.
-  if (id === 0n) return call.fail('member-not-found');
-  const requestID = api.replica.nextRequestId();
-  const context = MemberChange.encode({
-    requestID,
-    members,
-    learnersMax: api.options.maxLearners,
-    leaving,
-  });
-  const confChange: ConfChange = {
-    transition: leaving ? ConfChangeTransition.JOINT_AUTO_LEAVE : ConfChangeTransition.AUTO,
-    changes: [{ type, id }],
-    context,
-  };
+  if (step.id === 0n) return call.fail('member-not-found');
   call.hold(() =>
-    api.replica.proposeConfChange(confChange, requestID, changeTimeoutMs(call), (result) => {
-      api.settle(call, result, done);
-    }),
+    proposeChange(api, step, changeTimeoutMs(call), (result) => api.settle(call, result, done)),
   );
 }
 

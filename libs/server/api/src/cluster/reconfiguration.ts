@@ -3,8 +3,8 @@
  * that would endanger the quorum. A member has *started* once it has published its name.
  */
 import type { MemberRecord } from '@conclave/statemachine';
-import type { ApiContext } from '../context.js';
 import type { ApiErrorCode } from '../error-table.js';
+import type { MembershipContext } from './membership-change.js';
 
 /** A member counts as healthy once it has been connected for this long. */
 const HEALTHY_MS = 5_000;
@@ -13,7 +13,7 @@ const READY_FRACTION = 0.9;
 
 type CheckResult = ApiErrorCode | null;
 
-export function mayAdd(api: ApiContext, isLearner: boolean): CheckResult {
+export function mayAdd(api: MembershipContext, isLearner: boolean): CheckResult {
   if (!api.options.strictReconfigCheck) return null;
   const voters = votersOf(api);
   if (!isLearner) {
@@ -25,7 +25,7 @@ export function mayAdd(api: ApiContext, isLearner: boolean): CheckResult {
   return countHealthy(api, voters) < quorum(voters.length + 1) ? 'unhealthy-cluster' : null;
 }
 
-export function mayRemove(api: ApiContext, id: bigint): CheckResult {
+export function mayRemove(api: MembershipContext, id: bigint): CheckResult {
   const leaving = api.replica.machine.members.find((member) => member.id === id);
   if (!api.options.strictReconfigCheck || leaving?.isLearner === true) return null;
   const voters = votersOf(api);
@@ -38,7 +38,7 @@ export function mayRemove(api: ApiContext, id: bigint): CheckResult {
 }
 
 /** Works only on the leader, which tracks the learner's progress. */
-export function mayPromote(api: ApiContext, id: bigint): CheckResult {
+export function mayPromote(api: MembershipContext, id: bigint): CheckResult {
   const { replica } = api;
   const match = replica.matchIndex(id);
   if (match === null) return replica.isLeader ? 'member-not-found' : 'not-leader';
@@ -50,7 +50,7 @@ export function mayPromote(api: ApiContext, id: bigint): CheckResult {
   return started < quorum(voters.length + 1) ? 'not-enough-started' : null;
 }
 
-function votersOf(api: ApiContext): readonly MemberRecord[] {
+function votersOf(api: MembershipContext): readonly MemberRecord[] {
   return api.replica.machine.members.filter((member) => !member.isLearner);
 }
 
@@ -58,7 +58,7 @@ function isStarted(member: MemberRecord): boolean {
   return member.name !== '';
 }
 
-function countHealthy(api: ApiContext, voters: readonly MemberRecord[]): number {
+function countHealthy(api: MembershipContext, voters: readonly MemberRecord[]): number {
   const { replica } = api;
   return voters.filter(
     ({ id }) => id === replica.memberId || replica.connectedForMs(id) >= HEALTHY_MS,

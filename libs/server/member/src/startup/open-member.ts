@@ -81,8 +81,15 @@ export function openMember(
   done: OpenMemberDone,
 ): void {
   const loaded = (failure: Error | null, log: DurableLog | null, engine: Engine | null): void => {
-    if (log === null || engine === null) done(failure, null);
-    else loadState(home, { log, engine, bootstrapped: bootstrap !== null }, options, ports, done);
+    if (log === null) return done(failure, null);
+    // The process may go on to replace the data, so nothing stays open after a failure.
+    const fail = (error: Error | null): void => log.close(() => done(error, null));
+    if (engine === null) return fail(failure);
+    const parts = { log, engine, bootstrapped: bootstrap !== null };
+    loadState(home, parts, options, ports, (error, member) => {
+      if (member === null) engine.close(() => fail(error));
+      else done(null, member);
+    });
   };
   if (bootstrap === null) reopen(home, options, ports, loaded);
   else
@@ -247,7 +254,10 @@ function openEngine(
 ): void {
   const opened = (failure: DiskFailure | null, engine: Engine | null): void => {
     if (engine !== null) done(null, engine);
-    else done(new Error(`cannot open the state: ${failure?.message}`), null);
+    else {
+      const text = `cannot open the state: ${failure?.message}`;
+      done(new ConclaveError(failure?.code ?? 'disk', text), null);
+    }
   };
   home.openState(stateNumber, opened, (what) => {
     probe?.log('warn', 'repaired the RocksDB manifest', { what });

@@ -13,13 +13,13 @@ export function raftEvents(
   memberId: bigint,
   slots: SlotTable,
   probe: Probe,
-  fatal: (message: string) => void,
+  rolledBack: (message: string) => void,
 ): RaftProbe {
   const self = hexId(memberId);
   return {
     event: (event) => {
       if (event.kind !== 'went-back') return report(event, self, slots, probe);
-      fatal(rollbackMessage(slots.idOf(event.from), event.held, event.last));
+      rolledBack(rollbackMessage(slots.idOf(event.from), event.held, event.last));
     },
   };
 }

@@ -17,14 +17,14 @@ export function newRaft(
   options: ReplicaOptions,
   ports: ReplicaPorts,
   slots: SlotTable,
-  fatal: (message: string) => void,
+  rolledBack: (message: string) => void,
 ): RawNode {
   const initial: RaftInitialState = {
     ...initialRaftState(ports.log, ports.machine, slots),
     restarted: options.restarted === true,
     watermarks: loadWatermarks(ports.watermarks, slots),
   };
-  const events = raftEvents(options.memberId, slots, ports.probe, fatal);
+  const events = raftEvents(options.memberId, slots, ports.probe, rolledBack);
   return new RawNode(raftConfig(options, slots), initial, events);
 }
 

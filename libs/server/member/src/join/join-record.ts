@@ -1,0 +1,89 @@
+/**
+ * The file `member/join`: a header line with the format version and a CRC-32C, and a line of JSON.
+ * It is written before the member has any other data, and is lost or moved together with that data.
+ *
+ * An unreadable record counts as absent. That is safe, because a new incarnation is part of no
+ * bootstrap decision.
+ */
+import { crc32c, decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { decodeJson, encodeJson, flag, id, nullable, object, oneOf, text } from './json-schema.js';
+import { type BootstrapDecision, DECISION_SCHEMA } from './messages.js';
+
+const HEADER = 'conclave-join 1';
+const DAMAGE_CODES: readonly unknown[] = ['corrupt', 'missing', 'shorter-than-mark'];
+const MESSAGE_LENGTH_MAX = 1_000;
+
+export interface JoinStore {
+  read(): Uint8Array | null;
+  /** Replaces the record atomically and durably, or throws. */
+  write(bytes: Uint8Array): void;
+}
+
+/** Why a member cannot run on its data. */
+export interface UnusableData {
+  readonly cause: 'corrupt' | 'rolled-back' | 'removed';
+  readonly message: string;
+}
+
+export interface JoinRecord {
+  /** The incarnation that the data directory will have. It is reset to 0 before the member runs. */
+  readonly incarnation: bigint;
+  readonly decision: BootstrapDecision | null;
+  /** Whether this member requests its own promotion while it is a learner. */
+  readonly promotes: boolean;
+  readonly unusable: UnusableData | null;
+}
+
+const SCHEMA = object<JoinRecord>({
+  incarnation: id,
+  decision: nullable(DECISION_SCHEMA),
+  promotes: flag,
+  unusable: nullable(
+    object<UnusableData>({ cause: oneOf('corrupt', 'rolled-back', 'removed'), message: text }),
+  ),
+});
+
+export function newJoinRecord(incarnation: bigint): JoinRecord {
+  return { incarnation, decision: null, promotes: false, unusable: null };
+}
+
+export function readJoinRecord(store: JoinStore): JoinRecord | null {
+  const bytes = store.read();
+  if (bytes === null) return null;
+  const [header, json = ''] = decodeUtf8(bytes).split('\n');
+  return header === headerOf(json) ? decodeJson(SCHEMA, json) : null;
+}
+
+export function writeJoinRecord(store: JoinStore, record: JoinRecord): void {
+  const json = encodeJson(record);
+  store.write(encodeUtf8(`${headerOf(json)}\n${json}\n`));
+}
+
+export function readUnusable(store: JoinStore): UnusableData | null {
+  return readJoinRecord(store)?.unusable ?? null;
+}
+
+/** Records damage that the next start might not detect again. Null clears the mark. */
+export function markUnusable(store: JoinStore, given: UnusableData | null): void {
+  const unusable = given && { ...given, message: given.message.slice(0, MESSAGE_LENGTH_MAX) };
+  writeJoinRecord(store, { ...(readJoinRecord(store) ?? newJoinRecord(0n)), unusable });
+}
+
+/**
+ * Classifies a failure to open or read the data. Returns null unless the data itself is damaged: an
+ * I/O error, a lock or a newer format is no reason to abandon it.
+ */
+export function damageOf(error: {
+  readonly message: string;
+  readonly code?: unknown;
+}): UnusableData | null {
+  const { code, message } = error;
+  if (code === 'rolled-back') return { cause: 'rolled-back', message };
+  // The state machine reports a failed read as text that includes the engine's error code.
+  const isCorrupt = DAMAGE_CODES.includes(code) || /\bECORRUPT\b/.test(message);
+  return isCorrupt ? { cause: 'corrupt', message } : null;
+}
+
+function headerOf(json: string): string {
+  return `${HEADER} ${crc32c(encodeUtf8(json)).toString(16)}`;
+}
