@@ -13,6 +13,6 @@ export {
   StoreError,
   type StoreLimits,
 } from './registry/registry-store.js';
-export { type SrvPorts, srvCluster } from './client/srv-records.js';
+export { type SrvPorts, type SrvQuery, srvCluster } from './client/srv-records.js';
 export { DEFAULT_V2_CLIENT, V2TokenClient } from './client/v2-client.js';
 export { V3TokenClient } from './client/v3-client.js';
