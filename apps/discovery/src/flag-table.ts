@@ -44,7 +44,7 @@ export const DISCOVERY_FLAGS = defineFlags([
     'token-ttl',
     'duration',
     STORE.tokenTtlMs,
-    'Time after which a token expires. 0 disables expiry.',
+    'Time after which a token expires unless a running cluster renews it. 0 disables expiry.',
   ],
   [
     'initial-tokens',

@@ -10,7 +10,7 @@ export interface KnownMember {
 }
 
 /**
- * Returns why an incoming connection must be rejected, or null. A gateway has no incarnation, and
+ * Returns why an incoming connection must be rejected, or null. A gateway is not identified, and
  * may send cluster ID 0. A member must have a known ID and a matching incarnation. It must also
  * support `clusterFeature`, or it would apply entries differently.
  */
