@@ -21,7 +21,7 @@ export function thirdPartyNotices(root: string, inputs: readonly string[]): stri
     .map(([text, titles]) => `${[...titles].sort().join('\n')}\n\n${text}\n`)
     .sort();
   for (const file of DERIVED_SOURCES.filter((source) => inputs.includes(source))) {
-    parts.push(readText(root, path.dirname(file), 'NOTICE.txt'));
+    parts.push(readText(root, path.join(path.dirname(file), 'NOTICE.txt')));
   }
   const line = `\n${'='.repeat(80)}\n\n`;
   return [
