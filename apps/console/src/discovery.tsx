@@ -26,7 +26,9 @@ interface BootstrapCluster {
 interface CurrentCluster {
   readonly clusterId: string;
   readonly publishedAt: string;
-  readonly members: readonly (Omit<BootstrapMember, 'isFounder'> & { readonly isLearner: boolean })[];
+  readonly members: readonly (Omit<BootstrapMember, 'isFounder'> & {
+    readonly isLearner: boolean;
+  })[];
 }
 
 interface BootstrapMember {

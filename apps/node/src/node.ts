@@ -95,7 +95,11 @@ export class ConclaveNode {
     await published(member.replica);
     if (rootPassword !== null) {
       const isAuthEnabled = (): boolean => member.replica.machine.auth.enabled;
-      await enableAuthentication(rootPassword, { api: member.api, probe: telemetry, isAuthEnabled });
+      await enableAuthentication(rootPassword, {
+        api: member.api,
+        probe: telemetry,
+        isAuthEnabled,
+      });
     }
     const hasHttpUrls = config.listenClientHttpURLs.length > 0;
     await this.#listen(config.listenClientURLs, hasHttpUrls ? 'grpc' : 'all');
@@ -149,7 +153,9 @@ export class ConclaveNode {
     await feedStopped;
     await new Promise<void>((resolve) => this.#clients.shutdown(DRAIN_MS, resolve));
     heartbeat.stop();
-    const recorded = new Promise<void>((resolve) => (member.history ? member.history.stop(resolve) : resolve()));
+    const recorded = new Promise<void>((resolve) =>
+      member.history ? member.history.stop(resolve) : resolve(),
+    );
     this.#peers.stopListening();
     const released = this.#closeMember();
     network.close('the member is stopping');

@@ -5,7 +5,12 @@
 import { decodeUtf8 } from '@conclave/base';
 import { joinEnvironment } from '@conclave/diagnostics';
 import { parseWaitMs } from '@conclave/process';
-import { ClusterService, MemberAddResponse, MemberRemoveResponse, type MethodDescriptor } from '@conclave/wire';
+import {
+  ClusterService,
+  MemberAddResponse,
+  MemberRemoveResponse,
+  type MethodDescriptor,
+} from '@conclave/wire';
 import type { CommandCall, CommandRunner } from '../commands/command.js';
 import { MEMBER } from '../flags/flag-table.js';
 import { isSerializable } from '../flags/parse-flags.js';
@@ -115,7 +120,9 @@ function memberCommand<Q, R extends object>(
   });
 }
 
-export const memberPromoteCommand = memberCommand(ClusterService.memberPromote, () => (ID) => ({ ID }));
+export const memberPromoteCommand = memberCommand(ClusterService.memberPromote, () => (ID) => ({
+  ID,
+}));
 
 export const memberUpdateCommand = memberCommand(ClusterService.memberUpdate, (line) => {
   const peerURLs = [...peerURLsOf(line)];
@@ -138,7 +145,9 @@ export const memberRemoveCommand = etcdctlCommand({
   read: (line, call) => {
     const ignoreMissing = line.flags.bool('ignore-missing');
     if (line.words.length > 1 && !ignoreMissing && call.program !== 'etcdctl') {
-      throw new ArgumentError('too many arguments; to remove several members, use --ignore-missing');
+      throw new ArgumentError(
+        'too many arguments; to remove several members, use --ignore-missing',
+      );
     }
     const members = ignoreMissing ? membersToRemove(line, call) : [memberOf(line, call)];
     return { members, ignoreMissing };
@@ -152,7 +161,8 @@ export const memberRemoveCommand = etcdctlCommand({
     };
     for (const member of members) {
       const removed = await remove(member);
-      if (removed !== null) printer.show(MemberRemoveResponse, removed.response, { id: removed.id });
+      if (removed !== null)
+        printer.show(MemberRemoveResponse, removed.response, { id: removed.id });
     }
   },
 });

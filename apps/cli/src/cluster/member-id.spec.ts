@@ -40,7 +40,9 @@ test('lists the candidates for an ambiguous name', async () => {
 
 test('lists the members for an unknown name, without terminal escapes', async () => {
   const failed = resolve('n9');
-  await expect(failed).rejects.toThrow('no member is named n9. Current members:\n  a1 n1 http://h1');
+  await expect(failed).rejects.toThrow(
+    'no member is named n9. Current members:\n  a1 n1 http://h1',
+  );
   await expect(failed).rejects.toThrow('x\\x1b[2J');
 });
 

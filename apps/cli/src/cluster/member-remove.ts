@@ -1,9 +1,5 @@
 /** `member remove --ignore-missing`: an idempotent removal for unattended use. */
-import {
-  ClusterService,
-  EtcdError,
-  type MemberRemoveResponse,
-} from '@conclave/wire';
+import { ClusterService, EtcdError, type MemberRemoveResponse } from '@conclave/wire';
 import { type Endpoints, isUnavailable } from '../connection/endpoints.js';
 import { failureText } from '../subcommand/errors.js';
 import { type MemberArgument, argumentText, findMember, listMembers } from './member-id.js';

@@ -18,7 +18,13 @@ import { ClusterService, EtcdError, type Member } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
 import { memberChangeText } from '../print/simple.js';
 import { addLearner, promoteWhenReady } from './learner.js';
-import { type MemberArgument, argumentText, findMember, listMembers, unknownName } from './member-id.js';
+import {
+  type MemberArgument,
+  argumentText,
+  findMember,
+  listMembers,
+  unknownName,
+} from './member-id.js';
 import { fetchStatuses } from './member-status.js';
 import { type MemberOutput, startingText } from './member-text.js';
 

@@ -77,7 +77,12 @@ export const MEMBER = flagsOf([
   ['learner', '', '', 'add the member as a learner and do not promote it'],
   ['wait-timeout', 'DURATION', '10m', 'how long to wait for the new member to catch up'],
   ['force', '', '', 'proceed if the old member is running or missing, or another learner exists'],
-  ['ignore-missing', '', '', 'skip members that are not in the cluster, and retry transient errors'],
+  [
+    'ignore-missing',
+    '',
+    '',
+    'skip members that are not in the cluster, and retry transient errors',
+  ],
   ['consistency', 'l|s', 'l', 'linearizable (l) or serializable (s) read'],
 ]);
 
@@ -272,7 +277,12 @@ export const ARCHIVE_SOURCE = flagsOf([
 
 export const RESTORE_TARGET = flagsOf([
   ['to-revision', 'N', '', 'revision to return to'],
-  ['to-time', 'TIME', '', 'time to return to, in RFC 3339 format or as a duration ago, such as 10m'],
+  [
+    'to-time',
+    'TIME',
+    '',
+    'time to return to, in RFC 3339 format or as a duration ago, such as 10m',
+  ],
 ]);
 
 export const BACKUP_LIST = [

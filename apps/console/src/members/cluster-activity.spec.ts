@@ -14,8 +14,17 @@ test('the timeline shows each event once, at its earliest observation, newest fi
   const added = { type: MEMBER_ADDED, memberID: 3n, isLearner: true, peerURLs: ['http://h3:2380'] };
   const started = { type: STARTED, memberID: 2n, version: '1.0' };
   const histories = [
-    [{ ...started, timeMs: 5 }, { ...started, timeMs: 80, unclean: true }, { ...added, timeMs: 90 }, { ...elected, timeMs: 12 }],
-    [{ ...elected, timeMs: 10 }, { ...added, timeMs: 20 }, { type: 99, timeMs: 30 }],
+    [
+      { ...started, timeMs: 5 },
+      { ...started, timeMs: 80, unclean: true },
+      { ...added, timeMs: 90 },
+      { ...elected, timeMs: 12 },
+    ],
+    [
+      { ...elected, timeMs: 10 },
+      { ...added, timeMs: 20 },
+      { type: 99, timeMs: 30 },
+    ],
   ].map((events) => events.map((event) => ClusterEvent.create(event)));
   expect(timelineRows(histories, MEMBERS).map(({ timeMs, text }) => `${timeMs} ${text}`)).toEqual([
     '80 m2 restarted after an unclean shutdown (version 1.0)',

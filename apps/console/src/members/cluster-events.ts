@@ -13,7 +13,15 @@ export interface TimelineRow {
   readonly isWarning: boolean;
 }
 
-const { STARTED, STOPPED, LEADER_ELECTED, MEMBER_ADDED, MEMBER_PROMOTED, MEMBER_UPDATED, MEMBER_REMOVED } = ClusterEventType;
+const {
+  STARTED,
+  STOPPED,
+  LEADER_ELECTED,
+  MEMBER_ADDED,
+  MEMBER_PROMOTED,
+  MEMBER_UPDATED,
+  MEMBER_REMOVED,
+} = ClusterEventType;
 
 /** Returns the newest event first. Types from later releases are omitted. */
 export function timelineRows(
@@ -41,7 +49,10 @@ function keyOf({ type, memberID, timeMs, term, peerURLs }: ClusterEvent): string
   return `${type} ${memberID} ${term} ${type === MEMBER_UPDATED ? peerURLs.join() : ''}`;
 }
 
-function describe(event: ClusterEvent, name: string): readonly [TimelineRow['kind'], string] | null {
+function describe(
+  event: ClusterEvent,
+  name: string,
+): readonly [TimelineRow['kind'], string] | null {
   const id = hexId(event.memberID);
   const short = name || id;
   // A replacement has the name of its predecessor, so membership changes also show the ID.
@@ -57,7 +68,10 @@ function describe(event: ClusterEvent, name: string): readonly [TimelineRow['kin
     case LEADER_ELECTED:
       return ['Election', `${short} was elected leader in term ${event.term}`];
     case MEMBER_ADDED:
-      return ['Membership', `${full} was added as a ${event.isLearner ? 'learner' : 'voting member'} at ${urls}`];
+      return [
+        'Membership',
+        `${full} was added as a ${event.isLearner ? 'learner' : 'voting member'} at ${urls}`,
+      ];
     case MEMBER_PROMOTED:
       return ['Membership', `${full} was promoted to a voting member`];
     case MEMBER_UPDATED:

@@ -19,7 +19,11 @@ interface GatewaysProps {
 export function GatewaysCard({ members, isAdmin }: GatewaysProps): VNode {
   return (
     <Card title="Gateways">
-      {isAdmin ? <Gateways members={members} /> : <p class="muted">Listing gateways requires the root role.</p>}
+      {isAdmin ? (
+        <Gateways members={members} />
+      ) : (
+        <p class="muted">Listing gateways requires the root role.</p>
+      )}
     </Card>
   );
 }
@@ -28,7 +32,11 @@ function Gateways({ members }: Pick<GatewaysProps, 'members'>): VNode {
   const query = useQuery(
     (client, signal) =>
       requestFromMembers(members, (memberID) =>
-        client.request(InsightService.gateways, { memberID }, { signal, timeoutMs: REQUEST_TIMEOUT_MS }),
+        client.request(
+          InsightService.gateways,
+          { memberID },
+          { signal, timeoutMs: REQUEST_TIMEOUT_MS },
+        ),
       ),
     [],
     POLL_MS,
@@ -55,7 +63,13 @@ function GatewayList({ of }: { readonly of: MemberResponses<GatewaysResponse> })
   );
 }
 
-function Gateway({ row, members }: { readonly row: GatewayRow; readonly members: readonly string[] }): VNode {
+function Gateway({
+  row,
+  members,
+}: {
+  readonly row: GatewayRow;
+  readonly members: readonly string[];
+}): VNode {
   const missing = members.filter((name) => !row.members.includes(name));
   return (
     <li>

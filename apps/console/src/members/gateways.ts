@@ -13,7 +13,10 @@ export interface GatewayRow {
 }
 
 export function gatewayRows(
-  reports: readonly { readonly name: string; readonly response: { readonly gateways: readonly GatewayLink[] } }[],
+  reports: readonly {
+    readonly name: string;
+    readonly response: { readonly gateways: readonly GatewayLink[] };
+  }[],
 ): GatewayRow[] {
   const rows = new Map<string, GatewayRow>();
   for (const { name: member, response } of reports) {
@@ -34,5 +37,7 @@ export function gatewayRows(
     }
   }
   const label = ({ name, addresses, key }: GatewayRow): string => `${name} ${addresses[0]} ${key}`;
-  return [...rows.values()].sort((a, b) => label(a).localeCompare(label(b), 'en', { numeric: true }));
+  return [...rows.values()].sort((a, b) =>
+    label(a).localeCompare(label(b), 'en', { numeric: true }),
+  );
 }

@@ -28,10 +28,12 @@ export async function requestFromMembers<T>(
   }
   const older = failures.filter(({ error }) => error.code === 'unimplemented');
   const silent = failures.filter(({ error }) => error.code !== 'unimplemented');
-  const cause = silent.find(({ error }) => error.code === 'permission-denied') ?? older[0] ?? silent[0];
+  const cause =
+    silent.find(({ error }) => error.code === 'permission-denied') ?? older[0] ?? silent[0];
   if (responses.length === 0 && cause !== undefined) throw cause.error;
   const list = (label: string, of: typeof failures): string =>
     of.length === 0 ? '' : `${label} ${of.map(({ name }) => name).join(', ')}. `;
-  const gaps = list('No response from', silent) + list('Not reported by the older release on', older);
+  const gaps =
+    list('No response from', silent) + list('Not reported by the older release on', older);
   return { responses, gaps: gaps.trimEnd() };
 }

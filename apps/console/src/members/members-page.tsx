@@ -1,7 +1,12 @@
 /** The Members page: membership, gateways, the timeline, backups and certificates. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { continuousBackup, diagnoseCluster, faultTolerance, describeWriteOutage } from '@conclave/diagnostics';
+import {
+  continuousBackup,
+  diagnoseCluster,
+  faultTolerance,
+  describeWriteOutage,
+} from '@conclave/diagnostics';
 import { useQuery } from '../query.js';
 import { fetchSnapshot } from '../overview/requests.js';
 import { POLL_INTERVAL_MS, type ClusterSnapshot } from '../overview/cluster-snapshot.js';

@@ -31,16 +31,24 @@ withBrowser('shows gateways, and events from before the page was opened', async 
   cluster = await TestCluster.start({ members: 3, gateways: 2 });
   const [m1, m2, m3] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   // The second start is unclean only if the first one had been saved.
-  await until('the start is saved', () => existsSync(join(m3.dataDir, 'member/peers/events')), WAIT_MS);
+  await until(
+    'the start is saved',
+    () => existsSync(join(m3.dataDir, 'member/peers/events')),
+    WAIT_MS,
+  );
   await m3.process.stop('SIGKILL');
   cluster.startMember(m3);
   await cluster.ready();
   const { peerUrl } = await cluster.reserve('m4');
   const add = ['member', 'add', 'm4', '--learner', '--peer-urls', peerUrl];
-  await until('a learner is added', async () => {
-    const { code, stderr } = await conclavectl(address(m1), add);
-    return code === 0 || stderr.includes('Peer URLs already exists');
-  }, WAIT_MS);
+  await until(
+    'a learner is added',
+    async () => {
+      const { code, stderr } = await conclavectl(address(m1), add);
+      return code === 0 || stderr.includes('Peer URLs already exists');
+    },
+    WAIT_MS,
+  );
 
   page = await ConsolePage.open(m1.clientUrl, 'members?events=all');
   await waitFor(/m\d was elected leader in term \d+/);

@@ -5,10 +5,7 @@
 import { join } from 'node:path';
 import { Client } from '@conclave/sdk';
 import { conclavectl } from '../testing/cluster/membership.js';
-import {
-  DiscoveryEnvironment,
-  type JoiningMember,
-} from '../testing/discovery/environment.js';
+import { DiscoveryEnvironment, type JoiningMember } from '../testing/discovery/environment.js';
 import { freePorts } from '../testing/ports.js';
 import { healthy, httpGet, runApp, startApp, until } from '../testing/process.js';
 
@@ -27,13 +24,18 @@ afterEach(() => environment.stop());
 
 /** Starts the service with a token for one member, and returns the discovery flags. */
 async function createToken(protocol: 'v2' | 'v3', store: 'local' | 'cluster'): Promise<string[]> {
-  const backend = store === 'cluster' ? await environment.startMember('conclave', 'backend', []) : null;
+  const backend =
+    store === 'cluster' ? await environment.startMember('conclave', 'backend', []) : null;
   if (backend !== null) await healthy(backend, WAIT_MS);
   const [port = 0] = await freePorts(1);
   serviceUrl = `http://127.0.0.1:${port}`;
   const backendFlags = backend === null ? [] : ['--backend', backend.clientUrl];
   await environment.startDiscovery(port, ['--initial-tokens', `${TOKEN}=1`, ...backendFlags]);
-  await until('the token exists', async () => (await httpGet(`${serviceUrl}/${TOKEN}`)).status === 200, WAIT_MS);
+  await until(
+    'the token exists',
+    async () => (await httpGet(`${serviceUrl}/${TOKEN}`)).status === 200,
+    WAIT_MS,
+  );
   if (protocol === 'v2') return ['--discovery', `${serviceUrl}/${TOKEN}`];
   return ['--discovery-token', TOKEN, '--discovery-endpoints', backend?.clientUrl ?? ''];
 }
@@ -75,7 +77,9 @@ const valueAt = (url: string): Promise<string | undefined> =>
 /** Restores a backup of `source` into a new cluster at new addresses, and stops `source`. */
 async function restore(source: JoiningMember, flags: readonly string[]): Promise<JoiningMember> {
   const file = join(environment.directory, 'backup.db');
-  expect(await conclavectl(source.clientUrl, ['snapshot', 'save', file])).toMatchObject({ code: 0 });
+  expect(await conclavectl(source.clientUrl, ['snapshot', 'save', file])).toMatchObject({
+    code: 0,
+  });
   await source.process.stop('SIGTERM');
   const restored = await reserve('restored');
   const result = await runApp('cli', [
@@ -110,7 +114,8 @@ test.each([
 
   // The old cluster still runs, but does not take the token back.
   environment.restartMember('conclave', first, flags);
-  const isSuperseded = (): boolean => first.process.output.includes('a newer cluster uses the token');
+  const isSuperseded = (): boolean =>
+    first.process.output.includes('a newer cluster uses the token');
   await until('the old cluster is superseded', isSuperseded, WAIT_MS);
   expect(await publishedNames()).toBe('restored');
 });

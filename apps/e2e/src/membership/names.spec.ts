@@ -20,15 +20,21 @@ const ctl = (line: string): ReturnType<typeof conclavectl> =>
 
 test('commands and completion accept a name', async () => {
   const id = (await memberIds(address(member))).get('m1');
-  expect((await ctl(`member update m1 --peer-urls ${member.peerUrl}`)).stdout).toContain(`${id} updated`);
+  expect((await ctl(`member update m1 --peer-urls ${member.peerUrl}`)).stdout).toContain(
+    `${id} updated`,
+  );
   expect((await ctl('move-leader m1')).stdout).toContain(`to ${id}`);
   expect((await ctl('member promote m1')).stderr).toContain('can only promote a learner member');
   const env = { ETCDCTL_ENDPOINTS: address(member) };
   // Completion gives up after 400 ms, so it may need several attempts on a busy machine.
-  await until('the name is completed', async () => {
-    const { stdout } = await runApp('cli', ['__complete', 'member', 'remove', 'm'], { env });
-    return stdout === `m1\t${id}\n:4\n`;
-  }, 60_000);
+  await until(
+    'the name is completed',
+    async () => {
+      const { stdout } = await runApp('cli', ['__complete', 'member', 'remove', 'm'], { env });
+      return stdout === `m1\t${id}\n:4\n`;
+    },
+    60_000,
+  );
 });
 
 test('an unknown name fails with the list of members', async () => {

@@ -1,4 +1,9 @@
-import { DEFAULT_V2_CLIENT, type TokenClient, V2TokenClient, V3TokenClient } from '@conclave/discovery';
+import {
+  DEFAULT_V2_CLIENT,
+  type TokenClient,
+  V2TokenClient,
+  V3TokenClient,
+} from '@conclave/discovery';
 import { readDialSecrets } from '@conclave/process';
 import { Client } from '@conclave/sdk';
 import type { Bootstrap, V3Discovery } from '../config/bootstrap-config.js';

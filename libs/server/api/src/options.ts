@@ -8,7 +8,13 @@ import {
   type Scheduler,
 } from '@conclave/base';
 import type { ReplicaView, AuditLog } from '@conclave/replica';
-import type { BackupPiece, BackupsResponse, ClusterEvent, GatewayLink, LoadHistory } from '@conclave/wire';
+import type {
+  BackupPiece,
+  BackupsResponse,
+  ClusterEvent,
+  GatewayLink,
+  LoadHistory,
+} from '@conclave/wire';
 
 export interface ApiOptions {
   /** The etcd version that Status reports. Clients enable features based on it. */

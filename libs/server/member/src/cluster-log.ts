@@ -52,8 +52,10 @@ export class ClusterLog {
     this.#members = members;
     for (const { type, member } of changes) {
       if (type === 'added') this.#info('added member', 'added-peer', member, 'peer-urls');
-      else if (type === 'updated') this.#info('updated member', 'updated-remote-peer', member, 'urls');
-      else if (type === 'removed') this.#info('removed member', 'removed-remote-peer', member, 'urls');
+      else if (type === 'updated')
+        this.#info('updated member', 'updated-remote-peer', member, 'urls');
+      else if (type === 'removed')
+        this.#info('removed member', 'removed-remote-peer', member, 'urls');
       else {
         const id = { 'promoted-member-id': hexId(member.id) };
         this.#probe.log('info', 'promote member', { ...this.#self, ...id });

@@ -83,7 +83,12 @@ test('survives restarts, and distinguishes a crash from a clean stop', () => {
   host.tasks.run();
   expect(stopped).toHaveBeenCalledTimes(1);
   host.start().tasks.run();
-  expect(host.start().lines).toEqual(['STARTED m1', 'STOPPED m1', 'STARTED m1', 'STARTED m1 unclean']);
+  expect(host.start().lines).toEqual([
+    'STARTED m1',
+    'STOPPED m1',
+    'STARTED m1',
+    'STARTED m1 unclean',
+  ]);
 });
 
 test('drops the oldest elections, but not the other events', () => {

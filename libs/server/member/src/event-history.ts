@@ -79,7 +79,8 @@ export class EventHistory {
     if (leaderId !== 0n && term > this.#leaderTerm) {
       this.#leaderTerm = term;
       if (leaderId === memberId || this.#members !== null) {
-        const leader = leaderId === memberId ? this.#self : machine.members.find(({ id }) => id === leaderId);
+        const leader =
+          leaderId === memberId ? this.#self : machine.members.find(({ id }) => id === leaderId);
         const name = leader?.name ?? '';
         this.#record({ type: ClusterEventType.LEADER_ELECTED, memberID: leaderId, name, term });
       }
@@ -102,14 +103,21 @@ export class EventHistory {
 
   /** Records a clean stop, and calls `done` once it is saved. Nothing is recorded afterwards. */
   stop(done: () => void): void {
-    this.#record({ type: ClusterEventType.STOPPED, memberID: this.#replica.memberId, ...this.#self });
+    this.#record({
+      type: ClusterEventType.STOPPED,
+      memberID: this.#replica.memberId,
+      ...this.#self,
+    });
     this.#stopped = done;
     if (!this.#isWriting) done();
   }
 
   #record(fields: Partial<ClusterEvent>): void {
     if (this.#stopped !== null) return;
-    const event = ClusterEvent.create({ ...fields, timeMs: Math.floor(this.#ports.clock.wallMs()) });
+    const event = ClusterEvent.create({
+      ...fields,
+      timeMs: Math.floor(this.#ports.clock.wallMs()),
+    });
     const isSameType = ({ type }: ClusterEvent): boolean => type === event.type;
     if (this.#events.filter(isSameType).length >= EVENTS_PER_TYPE_MAX) {
       this.#events.splice(this.#events.findIndex(isSameType), 1);
@@ -141,7 +149,10 @@ export class EventHistory {
       if (bytes[0] !== FORMAT) throw new Error(`unknown format ${bytes[0]}`);
       return EventsResponse.decode(bytes.subarray(1)).events;
     } catch (error) {
-      this.#warnOnce('failed to read the event history; starting a new one', (error as Error).message);
+      this.#warnOnce(
+        'failed to read the event history; starting a new one',
+        (error as Error).message,
+      );
       return [];
     }
   }

@@ -83,7 +83,8 @@ does nothing if that is empty.`,
   row('move-leader', 'MEMBER', 'Transfers leadership to another member', {
     load: maintenance('moveLeaderCommand'),
     word: 'member',
-    about: 'MEMBER is the name or ID of the new leader. --endpoints must include the current leader.',
+    about:
+      'MEMBER is the name or ID of the new leader. --endpoints must include the current leader.',
   }),
 ];
 

@@ -13,7 +13,10 @@ class Fixture {
   readonly warnings: string[] = [];
   readonly publisher = new MembershipPublisher({
     clock: { monotonicMs: () => Date.now(), wallMs: () => Date.now() },
-    probe: { ...NO_PROBE, log: (level, text) => void (level === 'warn' && this.warnings.push(text)) },
+    probe: {
+      ...NO_PROBE,
+      log: (level, text) => void (level === 'warn' && this.warnings.push(text)),
+    },
     connect: () => this.#connect(),
     leadership: () => this.leadership,
     readMembership: async () => {

@@ -56,12 +56,15 @@ test('a leader without a quorum does not write', async () => {
   expect((await client.read()).publication).toBeNull();
 });
 
-test.each([false, true])('a delayed write does not replace a newer one (%s)', async (hasEarlier) => {
-  if (hasEarlier) await publish(cluster('a', '1'));
-  const meanwhile = (): Promise<unknown> => publish(cluster('a', '1', '2', '3'));
-  expect(await publish(cluster('a', '1', '2'), { meanwhile })).toBe('retry');
-  expect(await published()).toBe('a: n1,n2,n3');
-});
+test.each([false, true])(
+  'a delayed write does not replace a newer one (%s)',
+  async (hasEarlier) => {
+    if (hasEarlier) await publish(cluster('a', '1'));
+    const meanwhile = (): Promise<unknown> => publish(cluster('a', '1', '2', '3'));
+    expect(await publish(cluster('a', '1', '2'), { meanwhile })).toBe('retry');
+    expect(await published()).toBe('a: n1,n2,n3');
+  },
+);
 
 test('a restored cluster takes over, and the old clusters cannot take the token back', async () => {
   for (const [id, member] of ['a1', 'b2', 'c3']) await publish(cluster(`${id}`, `${member}`));
@@ -106,7 +109,8 @@ test('reads a publication of version 1', async () => {
 
 test("the publication is hidden from etcd's listing, and shown by the JSON API", async () => {
   await client.register('1', 'n1=http://h1:2380');
-  const listing = async (): Promise<string> => (await service.request('GET', `${T}?recursive=true`)).body;
+  const listing = async (): Promise<string> =>
+    (await service.request('GET', `${T}?recursive=true`)).body;
   const before = await listing();
   await publish(cluster('a', '2'));
   expect(await listing()).toBe(before);

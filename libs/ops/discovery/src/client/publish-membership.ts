@@ -80,7 +80,9 @@ function formerIds(
   if (previous === null) return { formerClusterIds: [], formerIncarnations: [] };
   const replaced = previous.clusterId === current.clusterId ? [] : [previous.clusterId];
   const present = new Set(['0', ...current.members.map(({ incarnation }) => incarnation)]);
-  const left = previous.members.map(({ incarnation }) => incarnation).filter((i) => !present.has(i));
+  const left = previous.members
+    .map(({ incarnation }) => incarnation)
+    .filter((i) => !present.has(i));
   return {
     formerClusterIds: [...previous.formerClusterIds, ...replaced].slice(-FORMER_CLUSTERS_MAX),
     formerIncarnations: [...previous.formerIncarnations, ...left].slice(-FORMER_INCARNATIONS_MAX),

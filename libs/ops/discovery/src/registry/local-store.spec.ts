@@ -195,7 +195,9 @@ describe('a publication', () => {
     await store.createToken('token-one', 3);
     host.clock.run(60);
     expect(await store.publish('token-one', 'first', 0)).toMatchObject({ ok: true, index: 3 });
-    expect(await store.publish('token-one', 'stale', 0)).toMatchObject({ code: 'publication-changed' });
+    expect(await store.publish('token-one', 'stale', 0)).toMatchObject({
+      code: 'publication-changed',
+    });
     host.clock.run(60);
     const again = await host.open(limits);
     expect((await again.read('token-one')).record?.publication?.value).toBe('first');
@@ -209,7 +211,9 @@ describe('a publication', () => {
     const store = await new RegistryHost().open({ bytesMax: 8 });
     await store.createToken('token-one', 3);
     await store.publish('token-one', '12345', 0);
-    expect(await store.publish('token-one', '123456789', 3)).toMatchObject({ code: 'registry-full' });
+    expect(await store.publish('token-one', '123456789', 3)).toMatchObject({
+      code: 'registry-full',
+    });
     await store.removePublication('token-one');
     expect(await store.publish('token-one', '12345678', 0)).toMatchObject({ ok: true });
   });
@@ -220,7 +224,11 @@ describe('a publication', () => {
       meta: '{"format":1,"index":5}',
       't/token-one': '{"size":1,"sizeIndex":4,"createdMs":1,"ttlMs":0,"removedIndex":0}',
       'm/token-one/a': '{"value":"n1=http://10.0.0.1:2380","createdIndex":5,"modifiedIndex":5}',
-    }).map(([key, value]) => ({ type: 'put' as const, key: encodeUtf8(key), value: encodeUtf8(value) }));
+    }).map(([key, value]) => ({
+      type: 'put' as const,
+      key: encodeUtf8(key),
+      value: encodeUtf8(value),
+    }));
     await new Promise((done) => host.engine.write(ops, done));
     await (await host.open()).publish('token-one', 'value', 0);
     expect((await (await host.open()).read('token-one')).record).toMatchObject({

@@ -232,8 +232,7 @@ export class RegistryKeys implements CallHandler {
           // After the headers are sent, an empty body makes the client retry and receive the error.
           if (isBegun) reply.end();
           else if (found === 'gone') reply.fail(KEY_NOT_FOUND, missing(target, view), view.index);
-          else
-            reply.fail(RAFT_INTERNAL, 'the members have changed; list them again', view.index);
+          else reply.fail(RAFT_INTERNAL, 'the members have changed; list them again', view.index);
           return true;
         }
         begin(view.index);
