@@ -12,6 +12,7 @@ import { currentRevision } from '../kubernetes/requests.js';
 import { Load, type LoadLength, type LoadResult } from '../load.cjs';
 import { get } from '../member-http.mjs';
 import { Workload } from '../workload.cjs';
+import { VALUE_BYTES } from './load-settings.js';
 
 export interface ClusterSetup {
   readonly program: Program;
@@ -22,7 +23,6 @@ export interface ClusterSetup {
   readonly keyFile: string;
 }
 
-export const VALUE_BYTES = 256;
 const PUTS = { command: 'put', keySize: 8, valSize: VALUE_BYTES, keys: 100_000 } as const;
 const CLIENTS = { clients: 1_000, conns: 100, timeoutMs: 10_000, token: '' };
 /** Uploads lag behind writes, so without a warm-up the start of a round would have none. */

@@ -129,7 +129,9 @@ class Benchmark {
 
   #record(scenario: string, x: number, system: string, round: number, figures: Figures): void {
     const elapsed = ((performance.now() - this.#startMs) / 1_000).toFixed(0).padStart(4);
-    console.log(`${elapsed} s  ${system}, round ${round + 1}, ${scenario}: ${figuresText(figures)}`);
+    console.log(
+      `${elapsed} s  ${system}, round ${round + 1}, ${scenario}: ${figuresText(figures)}`,
+    );
     this.#file.record(scenario, { x, store: this.#options.store }, system, round, figures);
   }
 }

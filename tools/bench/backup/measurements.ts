@@ -4,10 +4,9 @@ import { putEncoder } from '../isolation/requests.js';
 import { integer } from '../kubernetes/requests.js';
 import type { Figures } from '../report/results.cjs';
 import { PUT, decodeMessage } from '../workload.cjs';
-import { type BackupCluster, VALUE_BYTES } from './backup-cluster.js';
+import type { BackupCluster } from './backup-cluster.js';
+import { STEADY_RATE, VALUE_BYTES } from './load-settings.js';
 
-/** Puts per second of the open loop. */
-export const STEADY_RATE = 2_000;
 const REQUESTS = 'conclave_archive_requests_total';
 const LOSS_CLIENTS = 100;
 const LOSS_KEYS = 100_000;

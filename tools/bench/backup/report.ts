@@ -4,7 +4,7 @@ import * as path from 'node:path';
 import { cell } from '../kubernetes/report.js';
 import { digits, head, machineLine, putPart, row, whole } from '../report/page.cjs';
 import { type Point, type Results, figureOf, ratioOf, textOf } from '../report/results.cjs';
-import { STEADY_RATE } from './measurements.js';
+import { STEADY_RATE } from './load-settings.js';
 
 const BEGIN = '<!-- backup: written by `npm run bench -- backup --from FILE` -->';
 const END = '<!-- end of backup -->';

@@ -34,11 +34,19 @@ export async function withEarlierState<T>(
     interruptible(async (signal) => {
       const warn = (text: string): void => err.print(`Warning: ${text}`);
       const options = { bar: progressBar('reading the backup', err) };
-      const result = await withArchivedRange({ ...source, signal, warn }, target, range, options, (found) => {
-        const { revision, timeline, kvs } = found;
-        err.print(`Comparing with revision ${revision} from the backup, timeline ${timeline.number}`);
-        return use({ source: 'backup', revision, kvs: untilAborted(kvs, signal) });
-      });
+      const result = await withArchivedRange(
+        { ...source, signal, warn },
+        target,
+        range,
+        options,
+        (found) => {
+          const { revision, timeline, kvs } = found;
+          err.print(
+            `Comparing with revision ${revision} from the backup, timeline ${timeline.number}`,
+          );
+          return use({ source: 'backup', revision, kvs: untilAborted(kvs, signal) });
+        },
+      );
       signal.throwIfAborted();
       return result;
     });
@@ -71,7 +79,11 @@ async function revisionOf(endpoints: Endpoints, point: RollbackPoint): Promise<n
 }
 
 /** Throws if the revision is in the future. */
-async function isRetained(endpoints: Endpoints, key: Uint8Array, revision: number): Promise<boolean> {
+async function isRetained(
+  endpoints: Endpoints,
+  key: Uint8Array,
+  revision: number,
+): Promise<boolean> {
   try {
     await keyAt(endpoints, key, revision);
     return true;

@@ -3,8 +3,7 @@ import { readFlags } from '../flags/parse-flags.js';
 import { orUsageError } from '../subcommand/errors.js';
 import { readRollbackOptions } from './rollback-options.js';
 
-const read = (...args: string[]) =>
-  readRollbackOptions(orUsageError(readFlags(args, ROLLBACK)));
+const read = (...args: string[]) => readRollbackOptions(orUsageError(readFlags(args, ROLLBACK)));
 
 test('reads a revision or a time', () => {
   expect(read('a/', '--to-revision', '7').point).toEqual({ type: 'revision', revision: 7 });

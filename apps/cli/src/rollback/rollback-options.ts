@@ -50,6 +50,7 @@ export function readRollbackOptions(flags: Flags): RollbackOptions {
 
 function readPoint(flags: Flags): RollbackPoint {
   const target = readRestoreTarget(flags);
-  if (target.type === 'latest') throw new UsageError('rollback requires --to-revision or --to-time');
+  if (target.type === 'latest')
+    throw new UsageError('rollback requires --to-revision or --to-time');
   return target;
 }

@@ -97,7 +97,10 @@ class Rollback {
     const { endpoints, out } = this.#context;
     const { range, rules } = this.#options;
     const revision = await newestRevision(endpoints);
-    const states = { current: keysOf(endpoints, range, { revision, keysOnly: false }), target: kvs };
+    const states = {
+      current: keysOf(endpoints, range, { revision, keysOnly: false }),
+      target: kvs,
+    };
     const counts = { restored: 0, deleted: 0, skipped: 0, conflicts: 0 };
     try {
       for await (const change of planRollback(this.#store, states, rules)) {

@@ -58,7 +58,8 @@ export function RollbackDialog({ at, revision, onClose, onDone }: RollbackDialog
   const stop = useRef(new AbortController());
   useEffect(() => () => stop.current.abort(), []);
   const query = useQuery(
-    (client, signal) => previewRollback(client, { prefix: paramToKey(at), revision }, rules, signal),
+    (client, signal) =>
+      previewRollback(client, { prefix: paramToKey(at), revision }, rules, signal),
     [at, revision, rules.keepNew, rules.restoreExpired],
   );
   const preview = typeof query.value === 'string' ? null : query.value;
@@ -158,7 +159,11 @@ function Preview({ of: { changes, skipped } }: { readonly of: RollbackPreview })
   );
 }
 
-function ChangeList({ of: { first, count } }: { readonly of: Sample<PlannedChange> }): VNode | null {
+function ChangeList({
+  of: { first, count },
+}: {
+  readonly of: Sample<PlannedChange>;
+}): VNode | null {
   if (count === 0) return null;
   return (
     <>

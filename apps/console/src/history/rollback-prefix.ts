@@ -49,7 +49,8 @@ export async function previewRollback(
 ): Promise<RollbackPreview | 'compacted' | 'too-large'> {
   const { prefix } = target;
   const latest = { key: prefix.length === 0 ? Uint8Array.of(0) : prefix, countOnly: true };
-  const revision = (await client.request(KvService.range, latest, { signal })).header?.revision ?? 0;
+  const revision =
+    (await client.request(KvService.range, latest, { signal })).header?.revision ?? 0;
   const states = {
     current: keysOf(client, { prefix, revision }, signal),
     target: keysOf(client, target, signal),
@@ -100,7 +101,8 @@ export async function rollBack(
 function rollbackStore(client: Client): RollbackStore {
   return {
     ...importStore(client),
-    leaseExists: async (ID) => (await client.request(LeaseService.leaseTimeToLive, { ID })).TTL >= 0,
+    leaseExists: async (ID) =>
+      (await client.request(LeaseService.leaseTimeToLive, { ID })).TTL >= 0,
   };
 }
 

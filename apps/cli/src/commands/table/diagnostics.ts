@@ -1,5 +1,13 @@
 /** The rows of the diagnostic and data subcommands, which etcdctl does not have. */
-import { DIFF, DOCTOR, EXPORT, IMPORT, ROLLBACK, SHOW_SECRETS, TOP } from '../../flags/flag-table.js';
+import {
+  DIFF,
+  DOCTOR,
+  EXPORT,
+  IMPORT,
+  ROLLBACK,
+  SHOW_SECRETS,
+  TOP,
+} from '../../flags/flag-table.js';
 import type { Command } from '../command.js';
 
 export const DIAGNOSTIC_COMMANDS: readonly Command[] = [
