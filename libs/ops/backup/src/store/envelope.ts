@@ -90,7 +90,7 @@ export async function* sealStream(
   const reader = new ByteReader(data);
   try {
     yield header;
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const compressed = await compress(await reader.read(blockBytes));
       isLast = await reader.isAtEnd();
       const length = Buffer.allocUnsafe(LENGTH_BYTES);
@@ -125,7 +125,7 @@ export async function* openStream(
   try {
     const header = await read(HEADER_BYTES);
     const cipher = new FrameCipher(name, header, checkHeader(name, header, key));
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const length = await read(LENGTH_BYTES);
       const bytes = length.readUInt32BE() % LAST_FRAME;
       isLast = length.readUInt32BE() >= LAST_FRAME;

@@ -53,3 +53,20 @@ test('reports an unusable directory as a failure of the store', async () => {
   await expect(store.create('a', Uint8Array.of(1))).rejects.toThrow(StoreError);
   await expect(store.list('')).rejects.toThrow(`cannot list file://${root}/: ENOTDIR`);
 });
+
+test('starts no operation while an abandoned one is still blocked', async () => {
+  let fail = (_error: Error): void => undefined;
+  const open = jest.spyOn(fs.promises, 'open');
+  open.mockImplementationOnce(() => new Promise((_, reject) => (fail = reject)));
+  for (const name of ['a', 'b', 'c']) {
+    const controller = new AbortController();
+    const reading = buffer(store.read(name, controller.signal));
+    await new Promise(setImmediate);
+    controller.abort(new Error('stopped'));
+    await expect(reading).rejects.toThrow('stopped');
+  }
+  fail(new Error('the mount has recovered'));
+  expect(await names('')).toEqual([]);
+  expect(open).toHaveBeenCalledTimes(1);
+  open.mockRestore();
+});

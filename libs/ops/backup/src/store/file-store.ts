@@ -3,6 +3,9 @@
  *
  * An object is written and synced under `.tmp`, and then hard-linked to its name. Unlike a rename, a link
  * fails if the name exists.
+ *
+ * Operations run one at a time, and the next starts only when the previous one has really ended. An
+ * unresponsive mount therefore blocks one thread of the pool, which the Raft log also needs.
  */
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -26,11 +29,13 @@ const TIMEOUT_MS = 120_000;
 const ABANDONED_MS = 3_600_000;
 
 /** Runs one file system operation with a timeout, and converts its error. */
-type Operation = <T>(run: () => Promise<T>) => Promise<T>;
+type Operation = <T>(run: (expired: AbortSignal) => Promise<T>) => Promise<T>;
 
 export class FileStore implements ObjectStore {
   readonly url: string;
   readonly #root: string;
+  #queue: Promise<unknown> = Promise.resolve();
+  #isSwept = false;
 
   constructor({ url, directory }: FileLocation) {
     this.url = url;
@@ -41,10 +46,10 @@ export class FileStore implements ObjectStore {
     const io = this.#operation('write', name, signal);
     const temporary = path.join(this.#root, TEMPORARY, randomUUID());
     await io(() => makeDirectories(path.dirname(temporary)));
-    // Only large objects leave enough behind to matter.
-    if (!(body instanceof Uint8Array)) await io(() => removeAbandoned(path.dirname(temporary)));
+    if (!this.#isSwept) await io(() => removeAbandoned(path.dirname(temporary)));
+    this.#isSwept = true;
     try {
-      const handle = await io(() => fs.promises.open(temporary, 'wx', 0o600));
+      const handle = await io((expired) => open(temporary, 'wx', expired));
       try {
         for await (const chunk of body instanceof Uint8Array ? [body] : body) {
           await io(() => handle.writeFile(chunk));
@@ -61,10 +66,10 @@ export class FileStore implements ObjectStore {
 
   async *read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array> {
     const io = this.#operation('read', name, signal);
-    const handle = await io(() => ifExists(fs.promises.open(path.join(this.#root, name), 'r')));
+    const handle = await io((expired) => ifExists(open(path.join(this.#root, name), 'r', expired)));
     if (handle === null) throw new ObjectError(name, 'missing');
     try {
-      for (let left = (await io(() => handle.stat())).size; left > 0; ) {
+      for (let left = (await io(() => handle.stat())).size; left > 0;) {
         const buffer = Buffer.allocUnsafe(Math.min(left, READ_BYTES));
         const { bytesRead } = await io(() => handle.read(buffer, 0, buffer.length, null));
         if (bytesRead === 0) return;
@@ -111,15 +116,38 @@ export class FileStore implements ObjectStore {
 
   #operation(action: string, name: string, signal: AbortSignal | undefined): Operation {
     return (run) =>
-      withTimeout(TIMEOUT_MS, signal, run).catch((error: unknown) => {
+      withTimeout(TIMEOUT_MS, signal, (expired) =>
+        this.#enqueue(() => {
+          expired.throwIfAborted();
+          return run(expired);
+        }),
+      ).catch((error: unknown) => {
         signal?.throwIfAborted();
         throw new StoreError(action, `${this.url}/${name}`, (error as Error).message, error);
       });
   }
 
+  /** Unlike other operations, it still runs if it times out in the queue. */
   #cleanUp(run: () => Promise<void>): Promise<void> {
-    return withTimeout(TIMEOUT_MS, undefined, run).catch(() => undefined);
+    return withTimeout(TIMEOUT_MS, undefined, () => this.#enqueue(run)).catch(() => undefined);
   }
+
+  #enqueue<T>(run: () => Promise<T>): Promise<T> {
+    const result = this.#queue.then(run);
+    this.#queue = result.catch(() => undefined);
+    return result;
+  }
+}
+
+/** Closes the file again if the caller has stopped waiting. */
+async function open(
+  file: string,
+  flags: string,
+  expired: AbortSignal,
+): Promise<fs.promises.FileHandle> {
+  const handle = await fs.promises.open(file, flags, 0o600);
+  if (expired.aborted) await handle.close();
+  return handle;
 }
 
 /** Returns sorted names. Those of directories end with `/`, so they sort as the objects in them do. */

@@ -1,4 +1,4 @@
-/** An object store in an S3 bucket. The server must support conditional writes (`If-None-Match: *`). */
+/** An object store in an S3 bucket. `create` relies on conditional writes (`If-None-Match: *`). */
 import type { Readable } from 'node:stream';
 import { ByteReader } from './byte-reader.js';
 import {
@@ -53,7 +53,7 @@ export class S3Store implements ObjectStore {
   async *read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array> {
     const request = { action: 'read', name, signal };
     let offset = 0;
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       const body = await this.#get(request, offset);
       const chunks = body[Symbol.asyncIterator]() as AsyncIterator<Uint8Array>;
       try {
@@ -147,7 +147,7 @@ export class S3Store implements ObjectStore {
     let isCreated = false;
     try {
       const parts: { PartNumber: number; ETag: string | undefined }[] = [];
-      for (let body = first; body.length > 0; ) {
+      for (let body = first; body.length > 0;) {
         const input = { ...upload, PartNumber: parts.length + 1, Body: body };
         const { ETag } = await this.#requests.send(
           { ...request, bodyBytes: body.length },

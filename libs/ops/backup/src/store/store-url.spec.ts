@@ -28,5 +28,7 @@ test.each([
 });
 
 test('does not repeat credentials in its error', () => {
-  expect(() => parseStoreUrl('s3://id:sec/ret@b/p')).toThrow(/^a backup URL must not contain [^@]*$/);
+  expect(() => parseStoreUrl('s3://id:sec/ret@b/p')).toThrow(
+    /^a backup URL must not contain [^@]*$/,
+  );
 });
