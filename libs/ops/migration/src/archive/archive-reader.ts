@@ -90,7 +90,10 @@ export class ArchiveReader {
 
   /** Throws `ObjectError` or `StoreError`. */
   async read<T>(name: string, decode: Decoder<T>): Promise<T> {
-    return decoded(name, decode(await readObject(this.#store, name, this.#key, this.source.signal)));
+    return decoded(
+      name,
+      decode(await readObject(this.#store, name, this.#key, this.source.signal)),
+    );
   }
 
   /** Like `read`, for objects that were listed. It downloads ahead. */

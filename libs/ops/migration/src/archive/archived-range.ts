@@ -58,7 +58,7 @@ export function withArchivedRange<T>(
 }
 
 async function* readKeys(offline: OfflineMachine, range: KeyRange): AsyncGenerator<KeyValue> {
-  for (let { key } = range; ; ) {
+  for (let { key } = range; ;) {
     const request = RangeRequest.create({ key, rangeEnd: range.rangeEnd, limit: PAGE_KEYS });
     const result = await offline.wait<RangeResult>((done) => {
       offline.machine.store.range(request, done);

@@ -112,7 +112,7 @@ async function listSegments(
   target: RestoreTarget,
 ): Promise<string[]> {
   const names: string[] = [];
-  for (let after = segmentsFrom(timeline, index + 1), pagesAfterTarget = 0; ; ) {
+  for (let after = segmentsFrom(timeline, index + 1), pagesAfterTarget = 0; ;) {
     const options = { after, limit: PAGE_OBJECTS };
     const page = await archive.list(timelinePrefix(timeline, 'changes'), options);
     names.push(...page);

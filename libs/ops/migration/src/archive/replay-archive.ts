@@ -92,7 +92,7 @@ export async function withFallback<T>(
 ): Promise<T> {
   const problems: ArchiveProblem[] = [];
   // Each failure excludes one more of the listed objects.
-  for (let plan = first; ; ) {
+  for (let plan = first; ;) {
     try {
       return await attempt(plan);
     } catch (error) {
@@ -115,7 +115,8 @@ export async function checkFullBackup(
   const { appliedIndex, store } = offline.machine;
   const actual = `entry ${appliedIndex}, revision ${store.revision}`;
   const expected = `entry ${head.index}, revision ${head.revision}`;
-  if (actual !== expected) throw new ObjectError(name, 'damaged', `${actual} instead of ${expected}`);
+  if (actual !== expected)
+    throw new ObjectError(name, 'damaged', `${actual} instead of ${expected}`);
   const actualHash = hash === null ? null : await offline.hash();
   if (actualHash !== hash) {
     throw new ObjectError(name, 'damaged', `the data has hash ${actualHash} instead of ${hash}`);
@@ -156,7 +157,9 @@ async function applySegment(
     end = Math.min(end, segment.marks.findLast((mark) => mark.timeMs <= target.timeMs)?.index ?? 0);
   }
   const revision = target.type === 'revision' ? target.revision : Infinity;
-  const entries = segment.entries.filter(({ index }) => index > machine.appliedIndex && index <= end);
+  const entries = segment.entries.filter(
+    ({ index }) => index > machine.appliedIndex && index <= end,
+  );
   if (entries.length === 0 || machine.store.revision >= revision) return null;
   if (entries[0]?.index !== machine.appliedIndex + 1) {
     throw new ObjectError(name, 'damaged', `it lacks log entry ${machine.appliedIndex + 1}`);

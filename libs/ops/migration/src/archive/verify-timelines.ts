@@ -11,6 +11,7 @@ import {
   type TimelineCatalog,
   isComplete,
   planRestore,
+  timelineName,
 } from '@conclave/archive';
 import type { ProgressReporter } from '../progress-reporter.js';
 import type { ArchiveReader } from './archive-reader.js';
@@ -44,6 +45,7 @@ export async function verifyTimelines(
     const holes = all.holes.filter(({ after }) => after.index >= (newest[0]?.index ?? 0));
     const catalog = isLatestOnly ? { ...all, fullBackups: newest, holes } : all;
     const verification = new Verification(archive, catalog);
+    await verification.verifyRecords();
     for (const full of catalog.fullBackups.filter(isComplete).toReversed()) {
       const bar = barFor(full);
       await verification.verify(full, bar).finally(() => bar.end());
@@ -68,6 +70,16 @@ class Verification {
     this.#catalog = catalog;
   }
 
+  /** A restore uses only the names of these objects. */
+  async verifyRecords(): Promise<void> {
+    const { timeline, gaps } = this.#catalog;
+    for (const name of [timelineName(timeline), ...gaps.map((gap) => gap.name)]) {
+      await this.#archive
+        .read(name, (bytes) => bytes)
+        .catch((error: unknown) => this.problems.set(name, problemOf(objectErrorOf(error))));
+    }
+  }
+
   /** After a bad segment, the replay is repeated without it, to prove the range that remains. */
   async verify(full: FullBackup, bar: ProgressReporter): Promise<void> {
     for (;;) {
@@ -77,7 +89,8 @@ class Verification {
       } catch (error) {
         const problem = problemOf(objectErrorOf(error));
         // The cluster's retention may have deleted the backup since it was listed.
-        if (problem.code === 'missing' && (await this.#archive.list(full.name)).length === 0) return;
+        if (problem.code === 'missing' && (await this.#archive.list(full.name)).length === 0)
+          return;
         this.problems.set(problem.object, problem);
         if (!plan.segments.some(({ name }) => name === problem.object)) return;
       }
