@@ -43,7 +43,13 @@ export class S3Server {
     const args = [
       ...['server', `-dir=${this.#directory}`, '-ip=127.0.0.1', '-ip.bind=127.0.0.1'],
       ...['-master.telemetry=false', '-master.peers=none', '-master.volumeSizeLimitMB=64'],
-      ...['-volume.max=200', '-volume.minFreeSpace=0', '-s3', '-s3.port.iceberg=0', '-s3.iam=false'],
+      ...[
+        '-volume.max=200',
+        '-volume.minFreeSpace=0',
+        '-s3',
+        '-s3.port.iceberg=0',
+        '-s3.iam=false',
+      ],
       ...SERVICES.flatMap((service, i) => [
         `-${service}.port=${ports[2 * i]}`,
         `-${service}.port.grpc=${ports[2 * i + 1]}`,
