@@ -5,7 +5,7 @@ import { BackupDirectory, BackupSchedule, verifyBackupInWorker } from '@conclave
 import { Random, hexId } from '@conclave/base';
 import { type NodeView, debugVars } from '@conclave/client-endpoints';
 import { Member, type MemberPorts, type PollLoop, memberOptions } from '@conclave/member';
-import { SharedBeats } from '@conclave/peer-links';
+import { PeerAddresses, SharedBeats, persistAddresses } from '@conclave/peer-links';
 import { ETCD_VERSION, SYSTEM_CLOCK as clock, SYSTEM_SCHEDULER } from '@conclave/process';
 import type { Sha256 } from '@conclave/snapshot';
 import { FileBlobStore, RollingFiles, memberId } from '@conclave/storage';
@@ -41,15 +41,18 @@ export function assembleMember(context: NodeContext): MemberParts {
   const beats = new SharedBeats();
   const traffic = new TrafficCounter(clock, DEPTH_DEFAULT, config.debugTop);
   const backups = createBackups(context, () => member);
+  const host = hostPorts(context);
+  const addresses = new PeerAddresses(clock);
+  persistAddresses(addresses, host.peerFiles, probe);
   // `Member` creates the network in its constructor.
   let network!: LinkNetwork;
   const member: Member = new Member(
     opened,
     memberOptions(config, version),
     {
-      ...hostPorts(context),
+      ...host,
       network: (side) => {
-        const ports = { clock, random: newRandom(), probe, tracer, tls, traffic };
+        const ports = { clock, random: newRandom(), probe, tracer, tls, addresses, traffic };
         return (network = new LinkNetwork({ ...ports, startBeat: beats.start }, side));
       },
       process: processView({

@@ -6,6 +6,7 @@ import {
   LinkHost,
   LinkServer,
   MemberLinks,
+  type PeerAddresses,
   PeerLinks,
   type SharedBeats,
   SnapshotLinks,
@@ -24,6 +25,7 @@ export interface PeerNetworkPorts {
   readonly tracer: Tracer | null;
   /** For `https` peer URLs. */
   readonly tls: Tls | null;
+  readonly addresses: PeerAddresses;
   readonly startBeat: SharedBeats['start'];
   /** Counts the requests from gateways. */
   readonly traffic: TrafficCounter;

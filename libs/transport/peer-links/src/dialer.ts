@@ -1,6 +1,7 @@
 /**
  * Maintains a link to one target: tries its URLs in rotation, performs the handshake, passes the
- * socket to the owner, and reconnects with backoff.
+ * socket to the owner, and reconnects with backoff. If a URL's host does not lead to the target, the
+ * same attempt continues with the addresses from which the target has connected.
  *
  * There is at most one connection or attempt at a time, and none after `close`.
  */
@@ -8,8 +9,14 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { type ClientOptions, WebSocket } from 'ws';
 import type { Clock, Probe, Random } from '@conclave/base';
-import { type Hello, type HelloResponse, type RefusalCode, encodeLinkFrames } from '@conclave/wire';
-import { dial, type Tls } from '@conclave/sockets';
+import {
+  type Hello,
+  type HelloResponse,
+  type Refusal,
+  type RefusalCode,
+  encodeLinkFrames,
+} from '@conclave/wire';
+import { DialRace, type DialRacePorts, type Tls } from '@conclave/sockets';
 import { Backoff } from '@conclave/call-mux';
 import {
   FrameSocket,
@@ -23,16 +30,26 @@ import { dialTarget } from './link-url.js';
 import {
   LINK_VERSION_HEADER,
   LINK_VERSION_MAX,
+  LinkVersion,
   legacyVersion,
   negotiatedVersion,
 } from './link-version.js';
 import { LogOnce } from './log-once.js';
 import type { LinkOptions } from './options.js';
+import type { PeerAddresses } from './peer-addresses.js';
 
 /** The number of characters of an HTTP error body that are reported. */
 const BODY_CHARS_MAX = 300;
 
-export interface LinkPorts {
+/** The refusals of a listener that has not confirmed that it is the target. */
+const WRONG_LISTENER: readonly RefusalCode[] = [
+  'other-cluster',
+  'other-member',
+  'bad-hello',
+  'unknown-format',
+];
+
+export interface LinkPorts extends DialRacePorts {
   readonly clock: Clock;
   /** Used only for jitter. */
   readonly random: Pick<Random, 'fraction'>;
@@ -41,6 +58,8 @@ export interface LinkPorts {
   readonly tls?: Tls | null;
   /** Schedules keepalives. If absent, each connection has its own timer. */
   readonly startBeat?: Liveness['startBeat'];
+  /** If absent, only URLs are dialed. */
+  readonly addresses?: PeerAddresses;
 }
 
 export interface DialerTarget {
@@ -62,6 +81,23 @@ export interface DialerEvents {
   failed(text: string): void;
 }
 
+/** A connection attempt to one URL. */
+interface Attempt {
+  readonly url: string;
+  readonly authority: string;
+  readonly race: DialRace;
+}
+
+/** The handshake was refused by the listener or, if `refusal` is null, rejected by the owner. */
+class HandshakeError extends Error {
+  readonly refusal: Refusal | null;
+
+  constructor(refusal: Refusal | null) {
+    super('the handshake failed');
+    this.refusal = refusal;
+  }
+}
+
 export class Dialer {
   readonly #options: LinkOptions;
   readonly #ports: LinkPorts;
@@ -69,10 +105,15 @@ export class Dialer {
   readonly #events: DialerEvents;
   readonly #backoff: Backoff;
   readonly #logOnce: LogOnce;
+  readonly #unsubscribe: (() => void) | undefined;
   #urls: readonly string[];
   #urlIndex = 0;
   #timer: NodeJS.Timeout | null = null;
+  #attempt: Attempt | null = null;
+  #attemptStartMs = 0;
   #connecting: WebSocket | null = null;
+  /** The remote address of `#connecting` or `#socket`. */
+  #address: string | undefined;
   #socket: FrameSocket | null = null;
   #closed = false;
   /** The time of the first of the current series of failures, or null. */
@@ -92,6 +133,7 @@ export class Dialer {
     this.#events = events;
     this.#backoff = new Backoff(options.backoffMs, options.backoffMaxMs, ports.random);
     this.#logOnce = new LogOnce(ports.probe);
+    this.#unsubscribe = ports.addresses?.subscribe((host, old) => this.#addressLearned(host, old));
     this.#wait(0);
   }
 
@@ -116,6 +158,8 @@ export class Dialer {
     this.#closed = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
+    this.#unsubscribe?.();
+    this.#endAttempt();
     this.#connecting?.terminate();
     this.#connecting = null;
     const socket = this.#socket;
@@ -132,27 +176,48 @@ export class Dialer {
     this.#timer.unref();
   }
 
+  #addressLearned(authority: string, vacated: string | null): void {
+    const matches = (url: string): boolean => {
+      const target = dialTarget(url, this.#target.path);
+      return target.ok && target.to.authority === authority;
+    };
+    if (!this.#urls.some(matches)) return;
+    // A machine that has disappeared sends no reset, and keepalives would take seconds to fail.
+    if (vacated === this.#address) this.#socket?.destroy('the peer has moved to another address');
+    const attempt = this.#attempt;
+    if (attempt?.authority !== authority) this.dialNow();
+    else attempt.race.dial(this.#ports.addresses?.of(authority) ?? []);
+  }
+
   #dial(): void {
+    this.#attemptStartMs = this.#ports.clock.monotonicMs();
     if (this.#urls.length === 0) return this.#failed('no peer URL is known');
     const url = this.#urls[this.#urlIndex++ % this.#urls.length] as string;
     const target = dialTarget(url, this.#target.path);
     if (!target.ok) return this.#failed(target.text);
-    let socket: Socket;
-    try {
-      socket = dial(target.to, this.#ports.tls ?? null);
-    } catch (error) {
-      return this.#failed(`${url}: ${(error as Error).message}`);
-    }
+    const { authority } = target.to;
+    const options = { ...this.#options, lookupMs: this.#options.handshakeMs };
+    const race = new DialRace(target.to, options, this.#ports, {
+      connected: (socket) => this.#upgrade(attempt, socket, target.url),
+      failed: (error) => this.#attemptFailed(url, error),
+    });
+    const attempt: Attempt = { url, authority, race };
+    this.#attempt = attempt;
+    race.dial(this.#ports.addresses?.of(authority) ?? []);
+  }
+
+  #upgrade(attempt: Attempt, socket: Socket, requestUrl: string): void {
+    this.#address = socket.remoteAddress;
     // `ws` clears this timeout once the WebSocket is open.
     socket.setTimeout(this.#options.handshakeMs);
     const headers = { [LINK_VERSION_HEADER]: String(LINK_VERSION_MAX) };
     const options = { ...this.#clientOptions(), headers, createConnection: () => socket };
-    const ws = new WebSocket(target.url, options);
+    const ws = new WebSocket(requestUrl, options);
     this.#connecting = ws;
     const fail = (error: Error): void => {
       if (this.#connecting !== ws) return;
       this.#connecting = null;
-      this.#failed(`${url}: ${error.message}${adviceFor(error)}`);
+      attempt.race.next(error);
     };
     ws.on('error', fail);
     ws.once('unexpected-response', (request, response) => {
@@ -166,7 +231,7 @@ export class Dialer {
     ws.once('open', () => {
       if (this.#connecting !== ws) return ws.terminate();
       ws.off('error', fail);
-      this.#handshake(ws, url, version);
+      this.#handshake(ws, attempt, version);
     });
   }
 
@@ -176,7 +241,7 @@ export class Dialer {
   }
 
   /** Sends `hello` on an open WebSocket and waits for the response. */
-  #handshake(ws: WebSocket, url: string, version: number | null): void {
+  #handshake(ws: WebSocket, attempt: Attempt, version: number | null): void {
     const { pingMs, livenessMs, closeMs, handshakeMs } = this.#options;
     const { clock, startBeat } = this.#ports;
     const timeout = setTimeout(() => socket.destroy('handshake timed out'), handshakeMs);
@@ -187,14 +252,14 @@ export class Dialer {
       {
         message: (bytes) => {
           clearTimeout(timeout);
-          this.#onHelloResponse(socket, bytes, url, version);
+          this.#onHelloResponse(socket, bytes, attempt, version);
         },
         drained() {},
         closed: (reason) => {
           clearTimeout(timeout);
           if (this.#connecting !== ws) return;
           this.#connecting = null;
-          this.#failed(`${url}: ${reason}`);
+          attempt.race.next(new Error(reason));
         },
       },
     );
@@ -204,28 +269,26 @@ export class Dialer {
   #onHelloResponse(
     socket: FrameSocket,
     bytes: Uint8Array,
-    url: string,
+    { url, race }: Attempt,
     version: number | null,
   ): void {
     const response = readHelloResponse(bytes);
     this.#connecting = null;
     if (response.type === 'refusal') {
       socket.close('refused');
-      this.#logOnce.log(`refused ${response.code}`, 'warn', 'connection rejected by member', {
-        to: this.#target.label,
-        url,
-        path: this.#target.path,
-        code: response.code,
-        error: response.text,
-      });
-      this.#events.refused(response.code, response.text);
-      return this.#wait(this.#backoff.next());
+      const error = new HandshakeError(response);
+      if (WRONG_LISTENER.includes(response.code)) return race.next(error);
+      return this.#attemptFailed(url, error);
     }
     socket.linkVersion = version ?? legacyVersion(response.feature);
     const owner = this.#events.up(socket, response);
     if (typeof owner === 'string') {
       socket.close(owner);
-      return this.#wait(this.#backoff.next());
+      return race.next(new HandshakeError(null));
+    }
+    this.#endAttempt();
+    if (socket.linkVersion >= LinkVersion.STATE_FILES) {
+      socket.onText = (text) => this.#ports.addresses?.learn(text);
     }
     this.#logOnce.reset();
     this.#failingSinceMs = null;
@@ -246,6 +309,30 @@ export class Dialer {
     });
   }
 
+  #endAttempt(): void {
+    this.#attempt?.race.cancel();
+    this.#attempt = null;
+  }
+
+  #attemptFailed(url: string, error: Error): void {
+    this.#endAttempt();
+    if (!(error instanceof HandshakeError)) {
+      return this.#failed(`${url}: ${error.message}${adviceFor(error)}`);
+    }
+    if (error.refusal !== null) {
+      const { code, text } = error.refusal;
+      this.#logOnce.log(`refused ${code}`, 'warn', 'connection rejected by member', {
+        to: this.#target.label,
+        url,
+        path: this.#target.path,
+        code,
+        error: text,
+      });
+      this.#events.refused(code, text);
+    }
+    this.#wait(this.#backoff.next());
+  }
+
   #failed(text: string): void {
     const nowMs = this.#ports.clock.monotonicMs();
     this.#failingSinceMs ??= nowMs;
@@ -258,7 +345,8 @@ export class Dialer {
       });
     }
     this.#events.failed(text);
-    this.#wait(this.#backoff.next());
+    // The backoff counts from the start of the attempt, so a timeout is not followed by a delay.
+    this.#wait(Math.max(0, this.#attemptStartMs + this.#backoff.next() - nowMs));
   }
 }
 

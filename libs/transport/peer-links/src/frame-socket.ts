@@ -65,6 +65,8 @@ export class FrameSocket implements MessageSocket {
   #rttMs = -1;
   #closed = false;
   onRoundTrip: ((ms: number) => void) | null = null;
+  /** Receives text messages, which are a protocol violation while this is null. */
+  onText: ((text: string) => void) | null = null;
   /** Counts the bytes sent. */
   sentBytes: ProbeSeries | null = null;
   /** The negotiated protocol version. It is set when the handshake of a link completes. */
@@ -120,6 +122,10 @@ export class FrameSocket implements MessageSocket {
     this.#ws.send(bytes, { binary: true, compress: false });
   }
 
+  sendText(text: string): void {
+    if (!this.#closed) this.#ws.send(text, { binary: false, compress: false });
+  }
+
   sendAndNotify(bytes: Uint8Array): void {
     if (this.#closed) return;
     this.sentBytes?.add(bytes.length);
@@ -150,9 +156,9 @@ export class FrameSocket implements MessageSocket {
   #message(data: Buffer, isBinary: boolean): void {
     if (this.#closed) return;
     this.#onReceived();
-    if (!isBinary)
-      return this.destroy('unexpected text message; frames must be binary', 'violation');
-    this.#events.message(new Uint8Array(data.buffer, data.byteOffset, data.length));
+    if (isBinary) this.#events.message(new Uint8Array(data.buffer, data.byteOffset, data.length));
+    else if (this.onText !== null) this.onText(data.toString('utf8'));
+    else this.destroy('unexpected text message; frames must be binary', 'violation');
   }
 
   #ping(now: number): void {

@@ -6,6 +6,7 @@ import { MuxClient } from '@conclave/call-mux';
 import { Dialer, type LinkPorts } from './dialer.js';
 import { LEGACY_UNARY_FEATURE, LinkVersion } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
+import { PeerAddresses } from './peer-addresses.js';
 
 /** `name` identifies the gateway in the members' logs. */
 export function gatewayDial(options: LinkOptions, ports: LinkPorts, name: string): Dial {
@@ -14,13 +15,15 @@ export function gatewayDial(options: LinkOptions, ports: LinkPorts, name: string
   // Lets the console recognize one gateway in the reports of several members.
   const incarnation = randomBytes(8).readBigUInt64BE() | 1n;
   const ids = { from: 0n, to: 0n, incarnation, session: 0n };
+  // Any linked member reports the addresses of the others.
+  const shared = { ...ports, addresses: new PeerAddresses(ports.clock) };
   return (url, owner) => {
     const hello = (): Hello => {
       const clusterId = owner.clusterId();
       return { type: 'hello', role: 'gateway', clusterId, ...ids, feature, name, peerURLs: [] };
     };
     const target = { label: url, path: '/link', payloadBytesMax, hello };
-    const dialer = new Dialer(options, ports, target, [url], {
+    const dialer = new Dialer(options, shared, target, [url], {
       up(socket, response) {
         const link = owner.connected(response);
         if (typeof link === 'string') return link;

@@ -2,6 +2,9 @@
  * Accepts WebSocket upgrades on `/raft`, `/raft/snapshot` and `/link`, performs the handshake, and
  * passes each connection to the handler of its path. The owner of the port supplies the upgrades.
  *
+ * It records the address of each admitted member, and reports these addresses to the other members
+ * and to gateways.
+ *
  * Unauthenticated peers can hold at most `connectionsMax` sockets, for `handshakeMs` each.
  */
 import type { IncomingMessage } from 'node:http';
@@ -22,13 +25,21 @@ import {
   SOCKET_LIMITS,
 } from './frame-socket.js';
 import { readHello, refusal } from './handshake.js';
-import { LINK_VERSION_HEADER, legacyVersion, negotiatedVersion } from './link-version.js';
+import {
+  LINK_VERSION_HEADER,
+  LinkVersion,
+  legacyVersion,
+  negotiatedVersion,
+} from './link-version.js';
 import { LogOnce } from './log-once.js';
 import type { LinkOptions } from './options.js';
 
 export type LinkPath = '/raft' | '/raft/snapshot' | '/link';
 
-export interface LinkServerPorts extends Pick<LinkPorts, 'clock' | 'probe' | 'startBeat'> {
+export interface LinkServerPorts extends Pick<
+  LinkPorts,
+  'clock' | 'probe' | 'startBeat' | 'addresses'
+> {
   identity(): LinkIdentity;
   /**
    * Validates a `hello`, and calls `done` with null to accept it. May be asynchronous, because a
@@ -51,6 +62,8 @@ export class LinkServer {
   readonly #plain: WebSocketServer;
   readonly #logOnce: LogOnce;
   readonly #sockets = new Set<FrameSocket>();
+  /** The admitted connections that receive the members' addresses. */
+  readonly #subscribers = new Set<FrameSocket>();
   /** Includes connections whose upgrade is in progress. */
   #connections = 0;
   #closed = false;
@@ -140,16 +153,36 @@ export class LinkServer {
       }
       if (reason !== null) return this.#refuse(socket, reason, path, peer);
       socket.send(encodeLinkFrames([this.#helloResponse()]));
+      const release = this.#shareAddresses(socket, hello, path, peer);
       const owner = this.#ports.accepted(socket, hello, path, peer);
       socket.setEvents({
         message: (frame) => owner.message(frame),
         drained: () => owner.drained(),
         closed: (reason, end) => {
+          release();
           this.#closedBy(socket, reason, end, path, peer);
           owner.closed(reason, end);
         },
       });
     });
+  }
+
+  /** Records and reports addresses for an admitted connection. Returns its cleanup function. */
+  #shareAddresses(socket: FrameSocket, hello: Hello, path: LinkPath, peer: string): () => void {
+    const { addresses } = this.#ports;
+    if (addresses === undefined || path === '/raft/snapshot') return () => undefined;
+    const release = path === '/raft' ? addresses.connectedFrom(hello.peerURLs, hostOf(peer)) : null;
+    if (socket.linkVersion >= LinkVersion.STATE_FILES) this.#subscribers.add(socket);
+    const text = addresses.encodeConnected();
+    if (text !== null) {
+      for (const to of release === null ? [socket] : this.#subscribers) {
+        if (this.#subscribers.has(to)) to.sendText(text);
+      }
+    }
+    return () => {
+      this.#subscribers.delete(socket);
+      release?.();
+    };
   }
 
   /** Logs a violation once per reason, path and host, so that a peer cannot flood the log. */
@@ -162,7 +195,7 @@ export class LinkServer {
   ): void {
     this.#sockets.delete(socket);
     if (end !== 'violation') return;
-    const host = peer.slice(0, peer.lastIndexOf(':'));
+    const host = hostOf(peer);
     const text = 'closed connection after a protocol violation';
     const fields = { 'remote-peer': peer, path, error: reason };
     this.#logOnce.log(`violation ${reason} ${path} ${host}`, 'warn', text, fields);
@@ -174,7 +207,7 @@ export class LinkServer {
   }
 
   #refuse(socket: FrameSocket, reason: RefusalReason, path: LinkPath, peer: string): void {
-    const host = peer.slice(0, peer.lastIndexOf(':'));
+    const host = hostOf(peer);
     this.#logOnce.log(
       `${reason.code} ${path} ${host}`,
       'warn',
@@ -199,6 +232,10 @@ export class LinkServer {
     this.#raft.close();
     this.#plain.close();
   }
+}
+
+function hostOf(peer: string): string {
+  return peer.slice(0, peer.lastIndexOf(':'));
 }
 
 function addVersionHeader(headers: string[], request: IncomingMessage): void {

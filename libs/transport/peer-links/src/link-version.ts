@@ -17,6 +17,7 @@ export const LinkVersion = {
    * states are stored needs a new version, and must send rows on links with an older one.
    * A `members` frame may include the disk latency.
    * A streamed response is preceded by a `length` frame.
+   * The listener of `/raft` and `/link` may send its peers' addresses in text messages.
    */
   STATE_FILES: 3,
 } as const;

@@ -4,6 +4,10 @@ import type { CallsOptions, CallsPorts } from '@conclave/call-mux';
 export interface LinkOptions extends CallsOptions {
   /** The timeout for each step of the handshake. */
   readonly handshakeMs: number;
+  /** The timeout for a TCP connection. The next attempt resolves the host again. */
+  readonly connectMs: number;
+  /** How long a peer URL may take to connect before the peer's last known address is dialed too. */
+  readonly fallbackMs: number;
   /** The initial and maximum reconnect delay. */
   readonly backoffMs: number;
   readonly backoffMaxMs: number;
@@ -30,6 +34,9 @@ export interface LinkOptions extends CallsOptions {
 
 export const DEFAULT_LINK_OPTIONS: LinkOptions = Object.freeze({
   handshakeMs: 5_000,
+  // etcd's peer dial timeout with the default election timeout.
+  connectMs: 2_000,
+  fallbackMs: 250,
   backoffMs: 100,
   backoffMaxMs: 2_000,
   failingMs: 3_000,

@@ -2,7 +2,7 @@
  * Parses and dials `http://host:port`, `https://host:port`, `unix://path` and `unixs://path`. As
  * for listeners, `localhost` means 127.0.0.1.
  */
-import { connect, isIP, type Socket } from 'node:net';
+import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 
 import { dialTls } from './dial-socket.js';
 import type { Tls } from './tls/tls.js';
@@ -47,11 +47,12 @@ export function parseDialUrl(url: string): ParsedDialUrl {
  * Returns a socket that buffers writes until it is connected. Without `tls`, the server is verified
  * against Node's CAs. Throws a `TlsError` while a TLS file is unusable.
  */
-export function dial({ at, tlsHost }: DialUrl, tls: Tls | null): Socket {
-  if (tlsHost === null) return connect({ ...at, noDelay: true });
+export function dial({ at, tlsHost }: DialUrl, tls: Tls | null, lookup?: LookupFunction): Socket {
+  const to = { ...at, ...(lookup && { lookup }) };
+  if (tlsHost === null) return connect({ ...to, noDelay: true });
   const servername = isIP(tlsHost) === 0 ? tlsHost : '';
   const trust = tls === null ? { servername, host: tlsHost } : tls.dialOptions(tlsHost);
-  const socket = dialTls({ ...trust, ...at, ALPNProtocols: ['http/1.1'] });
+  const socket = dialTls({ ...trust, ...to, ALPNProtocols: ['http/1.1'] });
   socket.setNoDelay(true);
   return socket;
 }

@@ -166,6 +166,28 @@ test('uses one of two URLs for the same member, and falls back to the other', ()
   expect(fixture.linked).toBe('alias');
 });
 
+test("keeps dialing a member's URL while it leads to another member", () => {
+  const fixture = new PoolFixture({ a: 1n, b: 2n }, 'a');
+  fixture.report('a', [3, 9], 'a', 'b');
+  fixture.stop('b');
+  fixture.start('b', 1n);
+  fixture.clock.run(1_000);
+  fixture.start('b', 2n);
+  fixture.clock.run(1_000);
+  expect(fixture.linked).toBe('a b');
+});
+
+test('connects to members that have exchanged their URLs while it had no link', () => {
+  const fixture = new PoolFixture({ a: 1n, b: 2n }, 'a');
+  fixture.report('a', [3, 9], 'a', 'b');
+  for (const url of ['a', 'b']) fixture.stop(url);
+  fixture.start('a', 2n);
+  fixture.start('b', 1n);
+  fixture.clock.run(61_000);
+  fixture.report(fixture.linked.slice(0, 1), [3, 11], 'a', 'b');
+  expect(fixture.linked).toBe('a b');
+});
+
 test('connects through a seed URL to a cluster that was restored under a new ID', () => {
   const fixture = new PoolFixture({ a: 1n }, 'a');
   fixture.report('a', [3, 9], 'a');

@@ -64,6 +64,8 @@ interface PeerEndpoint {
 }
 
 const ENDPOINTS_MAX = 256;
+/** Without any link for this long, the member list may be older than the DNS records. */
+const LIST_TRUSTED_MS = 60_000;
 
 export class LinkPool {
   readonly #options: Pick<RouterOptions, 'orphanMs'>;
@@ -73,6 +75,8 @@ export class LinkPool {
   readonly #linked = new Set<bigint>();
   /** The links whose member has reported a nonzero applied index. */
   readonly #linksWithIndex = new Set<number>();
+  /** The newest member list. */
+  #list: MembersFrame['members'] = [];
   /** The applied term and index of the newest member list. */
   #listTerm = 0;
   #listIndex = 0;
@@ -153,6 +157,7 @@ export class LinkPool {
   #forgetCluster(message: string, url: string): void {
     this.#ports.probe.log('warn', message, { 'cluster-id': hexId(this.#clusterId), url });
     this.#clusterId = 0n;
+    this.#list = [];
     this.#listTerm = 0;
     this.#listIndex = 0;
     for (const each of this.#endpoints.values()) each.wasLinked = false;
@@ -170,6 +175,7 @@ export class LinkPool {
       probe.log('warn', 'rejected a member of a different cluster', { error });
       return error;
     }
+    if (this.#isMisdirected(url, memberId)) return `${url} leads to member ${hexId(memberId)}`;
     if (this.#linked.has(memberId)) {
       endpoint.dial?.close('parked');
       endpoint.dial = null;
@@ -203,6 +209,17 @@ export class LinkPool {
     };
   }
 
+  /**
+   * Reports whether one member's URL has led to another member, as when a stale DNS record has an
+   * address that was reused. If that URL were linked or parked, it would not be dialed again.
+   */
+  #isMisdirected(url: string, memberId: bigint): boolean {
+    const awayMs = this.#ports.clock.monotonicMs() - this.#linklessSinceMs;
+    if (this.#linked.size === 0 && awayMs > LIST_TRUSTED_MS) return false;
+    const owner = this.#list.find(({ linkUrls }) => linkUrls.includes(url))?.id ?? memberId;
+    return owner !== memberId && this.#list.some(({ id }) => id === memberId);
+  }
+
   #unpark(memberId: bigint): void {
     for (const endpoint of this.#endpoints.values()) {
       if (endpoint.dial === null && endpoint.memberId === memberId) this.#dial(endpoint);
@@ -226,6 +243,7 @@ export class LinkPool {
   }
 
   #applyList({ members }: MembersFrame): void {
+    this.#list = members;
     const listed = new Set(members.flatMap((member) => member.linkUrls));
     for (const [url, endpoint] of this.#endpoints) {
       if (endpoint.isSeed || listed.has(url)) continue;
