@@ -15,6 +15,7 @@ const USAGE = `Usage: npm run sim -- [FLAGS]
 Runs a range of seeds, or one scenario. Exits with code 0 only if all of them pass.
 
   --level 1|2           1 simulates Raft and the log, and 2 simulates whole clusters (1)
+  --auto-join           Draw level 2 scenarios in which the members have --auto-join
   --mutant ID           Apply a mutant from tools/sim/mutants
   --real-log SHARE      Share of the level 1 scenarios that use the real log, from 0 to 1
   --duration-ms N       Longest virtual duration of a scenario
@@ -53,6 +54,7 @@ const { values } = parseArgs({
     coverage: { type: 'boolean', default: false },
     'real-log': { type: 'string' },
     'duration-ms': { type: 'string' },
+    'auto-join': { type: 'boolean', default: false },
     mutant: { type: 'string' },
   },
 });
@@ -71,6 +73,7 @@ if (values.mutant !== undefined && mutant === undefined)
 const drawOptions = {
   // Use the same options as `sim:mutants`, so that its seeds can be reproduced.
   ...(mutant === undefined ? {} : { durationMsMax: 10_000, ...mutant.draw }),
+  ...(values['auto-join'] ? { autoJoin: true } : {}),
   ...(values['real-log'] === undefined ? {} : { realLogShare: Number(values['real-log']) }),
   ...(values['duration-ms'] === undefined ? {} : { durationMsMax: Number(values['duration-ms']) }),
 };
@@ -80,7 +83,7 @@ const CORE = ['libs/core/raft/src', 'libs/server/log/src'];
 
 const isLevel2Script =
   values.script !== undefined && path.basename(values.script).startsWith('l2-');
-const level = isLevel2Script ? '2' : values.level;
+const level = isLevel2Script || drawOptions.autoJoin ? '2' : values.level;
 if (!Object.hasOwn(ENTRIES, level)) throw new Error('--level must be 1 or 2');
 const { outfile, remove } = await bundleSimulator(ENTRIES[level], mutant?.patches ?? []);
 try {
@@ -217,9 +220,10 @@ function spans(lines) {
 }
 
 function reportCoverage(coverage) {
-  const { SOMETIMES } = createRequire(import.meta.url)(outfile);
+  const simulator = createRequire(import.meta.url)(outfile);
+  const goals = drawOptions.autoJoin ? simulator.SOMETIMES_WITH_AUTO_JOIN : simulator.SOMETIMES;
   const seen = [...coverage.keys()];
-  const never = SOMETIMES.filter((name) => !seen.some((event) => event.startsWith(name)));
+  const never = goals.filter((name) => !seen.some((event) => event.startsWith(name)));
   if (values.coverage) {
     for (const [name, times] of [...coverage].sort())
       console.log(`${String(times).padStart(12)} ${name}`);

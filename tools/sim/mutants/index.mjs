@@ -1,5 +1,6 @@
 // Deliberate bugs. The simulator must detect each within its `limit` of seeds, and `draw` selects
 // scenarios that are likely to expose it.
+import { AUTO_JOIN } from './auto-join.mjs';
 import { CALL_MUX } from './call-mux.mjs';
 import { CLUSTER } from './cluster.mjs';
 import { CONSENSUS } from './consensus.mjs';
@@ -22,5 +23,6 @@ export const MUTANTS = [
     READ_CACHE,
     PLACEMENT,
     QUOTA_MUTANTS,
+    AUTO_JOIN,
   ),
 ];

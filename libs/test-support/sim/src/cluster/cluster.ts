@@ -6,6 +6,7 @@ import { CallerMetadata, Random } from '@conclave/base';
 import type { KnownPeer } from '@conclave/member';
 import { PutRequest } from '@conclave/wire';
 import { ExitCode, Violation } from '../failure.js';
+import { JoinSupervisor } from './auto-join/join-supervisor.js';
 import { Builds } from './network/builds.js';
 import { type LinkContext, linkOptions } from './network/call-link.js';
 import { type ClientContext, SimClient } from './workload/client.js';
@@ -13,7 +14,7 @@ import type { Connection, ConnectionPorts } from './network/connection.js';
 import { hasQuorum, memberIds } from './conf-history.js';
 import { Coverage } from '../coverage.js';
 import { type Endpoint, SimGateway } from './processes/gateway.js';
-import type { Host, HostPorts } from './processes/host.js';
+import { Host, type HostPorts } from './processes/host.js';
 import { AcknowledgedLogChecker } from './checkers/acknowledged.js';
 import { checkBounds } from './checkers/bounds.js';
 import type { Operation, WatchRecord } from './checkers/history.js';
@@ -61,6 +62,8 @@ export class Cluster {
   readonly connections = new Set<Connection>();
   readonly coverage = new Coverage();
   readonly oracle: Oracle;
+  /** Null unless members have `--auto-join`. */
+  readonly joins: JoinSupervisor | null;
   readonly members: SimMember[] = [];
   readonly gateways: SimGateway[] = [];
   readonly clients: SimClient[] = [];
@@ -113,6 +116,7 @@ export class Cluster {
       hasUnaryFrames: (host) => builds.hasUnaryFrames(host),
     };
     this.oracle = new Oracle(timeline, this.trace, () => this.stamp());
+    this.joins = scenario.autoJoin === undefined ? null : new JoinSupervisor(this, CLUSTER_ID);
     this.#hostPorts = {
       timeline,
       trace: this.trace,
@@ -170,6 +174,7 @@ export class Cluster {
 
   /** Whether the member has permanently lost its machine or its data. */
   isPermanentlyLost(id: bigint): boolean {
+    if (this.joins !== null) return this.joins.isLost(id);
     const member = this.member(id);
     return member !== undefined && (member.isLost || member.isWiped || member.isRolledBack);
   }
@@ -178,6 +183,7 @@ export class Cluster {
   canSpare(id: bigint): boolean {
     const { newest } = this.oracle.configurations;
     if (newest === null || this.operator?.isSettled === false) return false;
+    if (this.joins?.isRememberedWithout([this.member(id)]) === false) return false;
     const ids = memberIds(newest);
     return (
       !ids.some((one) => this.isPermanentlyLost(one)) && hasQuorum(newest, (one) => one !== id)
@@ -201,6 +207,16 @@ export class Cluster {
       this.onLaunch?.();
     }
     member.start();
+  }
+
+  /** Starts a member with a new name and `--auto-join`, whose initial cluster lists all machines. */
+  addMachine(): void {
+    const count = this.members.length + 1;
+    this.#newMember(BigInt(count), firstMembers(count)).start();
+  }
+
+  newHost(name: string): Host {
+    return new Host(name, 0, this.#hostPorts);
   }
 
   /** Writes the scenario's bulk data, which gives a disconnected member a large backlog. */
@@ -228,10 +244,7 @@ export class Cluster {
 
   #build(): void {
     const { scenario } = this;
-    const initialMembers: KnownPeer[] = [];
-    for (let i = 1n; i <= BigInt(scenario.members); i++) {
-      initialMembers.push({ id: i, name: `m${i}`, peerURLs: [peerURL(i)] });
-    }
+    const initialMembers = firstMembers(scenario.members);
     this.#lastKnown = initialMembers;
     for (const { id } of initialMembers) this.#newMember(id, initialMembers).start();
     for (let i = 1; i <= scenario.gateways; i++) {
@@ -291,6 +304,7 @@ export class Cluster {
         isBulky: (this.scenario.bulkBytes ?? 0) > 0,
         acknowledged: (one, index) => this.#recordAcknowledgement(one, index),
         observer: this.oracle,
+        joins: this.joins,
         at: (url) => this.at(url),
         knownMembers: () => this.knownMembers(),
         wasRemoved: (one) => this.oracle.configurations.removed.has(one),
@@ -345,11 +359,12 @@ export class Cluster {
     }
     this.#ledTerms.set(replica.term, member.id);
     this.elections++;
+    this.joins?.elected(member, replica.term);
   }
 
   #recordAcknowledgement(member: PeerMember, index: number): void {
     const term = member.log?.term(index) ?? null;
-    if (term !== null) this.#acknowledged.record(member.host.name, index, term);
+    if (term !== null) this.#acknowledged.record(`m${member.id}`, index, term);
   }
 
   #drift(): number {
@@ -402,10 +417,10 @@ export class Cluster {
   }
 
   /** Checks that the member still has every entry that it acknowledged. */
-  #checkAcknowledged({ isServing, isWiped, log, host: { name } }: SimMember): void {
+  #checkAcknowledged({ isServing, isWiped, log, id }: SimMember): void {
     if (!isServing || isWiped || log === null) return;
     const { lastIndex } = log;
-    const finding = this.#acknowledged.check({ name, lastIndex }, (index) =>
+    const finding = this.#acknowledged.check({ name: `m${id}`, lastIndex }, (index) =>
       this.oracle.termAt(index),
     );
     if (finding !== null) this.fail(ExitCode.SAFETY, finding.rule, finding.text);
@@ -421,4 +436,9 @@ export class Cluster {
     }
     this.timeline.after(SWEEP_MS, () => this.#sweep());
   }
+}
+
+function firstMembers(count: number): KnownPeer[] {
+  const ids = Array.from({ length: count }, (_, i) => BigInt(i + 1));
+  return ids.map((id) => ({ id, name: `m${id}`, peerURLs: [peerURL(id)] }));
 }

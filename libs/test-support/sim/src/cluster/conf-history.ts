@@ -15,6 +15,7 @@ export class ConfHistory {
   #last: { readonly index: number; readonly conf: Slots } | null = null;
   /** The configuration with the highest index, or null before the first one. */
   newest: ConfState | null = null;
+  onRemoved: ((id: bigint) => void) | null = null;
   readonly #members = new Set<bigint>();
   readonly #removed = new Set<bigint>();
 
@@ -65,7 +66,11 @@ export class ConfHistory {
         failSafety('I26', `index ${index} adds removed member ${id} again`);
       this.#members.add(id);
     }
-    for (const id of this.#members) if (!present.has(id)) this.#removed.add(id);
+    for (const id of this.#members) {
+      if (present.has(id) || this.#removed.has(id)) continue;
+      this.#removed.add(id);
+      this.onRemoved?.(id);
+    }
   }
 }
 

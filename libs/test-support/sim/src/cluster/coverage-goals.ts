@@ -2,7 +2,7 @@
  * Prefixes of the coverage counters that a large enough set of seeds must hit. They reveal a
  * generator or fault that has stopped working.
  */
-import { FAULTS } from './scenario.js';
+import { FAULTS, JOIN_FAULTS } from './scenario.js';
 
 export const SOMETIMES: readonly string[] = [
   ...FAULTS.map((fault) => `fault ${fault}`),
@@ -105,4 +105,18 @@ export const SOMETIMES: readonly string[] = [
   'half received state resumed',
   'half received files resumed',
   'snapshot gone on with',
+];
+
+export const SOMETIMES_WITH_AUTO_JOIN: readonly string[] = [
+  ...JOIN_FAULTS.filter((fault) => fault !== 'join-crash').map((fault) => `fault ${fault}`),
+  ...['corrupt', 'rolled-back', 'removed'].map((cause) => `data abandoned as ${cause}`),
+  'ambush at "bootstrapping',
+  'ambush at "joining',
+  'member wiped',
+  'bootstrapped automatically',
+  'joined automatically',
+  'data moved aside',
+  'snapshot installed',
+  'cluster repaired',
+  'quorum of disks lost',
 ];

@@ -4,7 +4,7 @@ import { MessageType } from '@conclave/wire';
 import type { Host } from './processes/host.js';
 import type { SimMember } from './processes/member.js';
 import type { Cluster } from './cluster.js';
-import type { FaultKind } from './scenario.js';
+import { type FaultKind, isJoinFault } from './scenario.js';
 
 /** Log messages that mark interesting moments for a crash. */
 const CRASH_POINTS: readonly string[] = [
@@ -51,6 +51,7 @@ export class FaultDriver {
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     for (const { atMs, kind, salt } of cluster.scenario.faults) {
+      if (isJoinFault(kind)) continue;
       cluster.timeline.after(atMs, () => {
         if (this.#isStopped || cluster.isFaultExclusive) return;
         this.#random = new Random(salt);

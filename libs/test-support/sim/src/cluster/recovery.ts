@@ -25,6 +25,10 @@ import { HEALTHY_NETWORK } from './scenario.js';
 
 /** The time limit for each step, in true time. */
 const SETTLE_MS = 60_000;
+/** The time limit for several members to rejoin, one after another. */
+const REPAIR_MS = 120_000;
+/** How long a cluster without a quorum of disks is observed for safety violations. */
+const STUCK_MS = 30_000;
 const POLL_MS = 100;
 
 export class Recovery {
@@ -42,6 +46,7 @@ export class Recovery {
     // C5 allows 10 election timeouts. The extra time is for log replay.
     const leaderMs = 10 * electionMs + 10_000;
     return (
+      this.#repairsItself() &&
       this.#until('all members follow one leader', leaderMs, () => {
         this.#finishBlockingMoves();
         return this.#hasLeader();
@@ -64,6 +69,22 @@ export class Recovery {
       this.#until('all members have the same applied index', SETTLE_MS, () => this.#allEqual()) &&
       this.#staysStable()
     );
+  }
+
+  /**
+   * With `--auto-join`, every machine must become a voter again (C10). If a quorum of disks was
+   * lost, this returns false without a failure.
+   */
+  #repairsItself(): boolean {
+    const { joins, timeline, coverage } = this.#cluster;
+    if (joins === null) return true;
+    const stuckMs = timeline.nowMs + STUCK_MS;
+    const isOver = (): boolean =>
+      joins.isWhole() || (timeline.nowMs >= stuckMs && !joins.hasQuorumWithout([]));
+    if (!this.#until('every machine is a voter', REPAIR_MS, isOver, 'C10')) return false;
+    joins.isRepaired = joins.isWhole();
+    coverage.count(joins.isRepaired ? 'cluster repaired' : 'quorum of disks lost');
+    return joins.isRepaired;
   }
 
   #heal(): void {
@@ -104,13 +125,13 @@ export class Recovery {
     return 2 * wiped.length > initial.length && !initial.some(canReject) ? wiped : [];
   }
 
-  #until(what: string, ms: number, check: () => boolean): boolean {
+  #until(what: string, ms: number, check: () => boolean, rule = 'C5'): boolean {
     const cluster = this.#cluster;
     const endMs = cluster.timeline.nowMs + ms;
     while (!check()) {
       if (cluster.timeline.nowMs >= endMs) {
         const text = `timed out after ${ms} ms waiting until ${what}; ${this.#state()}`;
-        cluster.fail(ExitCode.LIVENESS, 'C5', text);
+        cluster.fail(ExitCode.LIVENESS, rule, text);
         return false;
       }
       const nextMs = cluster.timeline.nowMs + POLL_MS;

@@ -4,6 +4,7 @@
  */
 import { ExitCode } from '../failure.js';
 import type { Outcome, RunOptions } from '../outcome.js';
+import { JoinFaultDriver } from './auto-join/join-faults.js';
 import { Cluster } from './cluster.js';
 import { FaultDriver } from './fault-driver.js';
 import { checkHistory } from './check-history.js';
@@ -18,6 +19,7 @@ export function runScenario(scenario: Scenario, options: RunOptions = {}): Outco
   if (until !== undefined) cluster.untilEvent = until;
   const faults =
     scenario.newcomers === true ? new SingleFaultDriver(cluster) : new FaultDriver(cluster);
+  if (cluster.joins !== null) new JoinFaultDriver(cluster, cluster.joins);
   let isHealthy = false;
   if (cluster.runUntil(scenario.durationMs)) {
     faults.stop();

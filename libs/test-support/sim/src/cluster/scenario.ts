@@ -37,10 +37,27 @@ export const FAULTS = [
 ] as const;
 export type FaultKind = (typeof FAULTS)[number];
 
+/** The faults that only auto-join scenarios have. */
+export const JOIN_FAULTS = [
+  'erase',
+  'erase-majority',
+  'corrupt',
+  'rewind',
+  'old-copy',
+  'impostor',
+  'grow',
+  'join-crash',
+] as const;
+export type JoinFaultKind = (typeof JOIN_FAULTS)[number];
+
+export function isJoinFault(kind: FaultKind | JoinFaultKind): kind is JoinFaultKind {
+  return (JOIN_FAULTS as readonly string[]).includes(kind);
+}
+
 /** A scheduled fault. `salt` seeds the choice of target and duration. */
 export interface Fault {
   readonly atMs: number;
-  readonly kind: FaultKind;
+  readonly kind: FaultKind | JoinFaultKind;
   readonly salt: number;
 }
 
@@ -65,6 +82,13 @@ export interface Scenario {
   readonly prefixQuotas?: boolean;
   /** Whether `SingleFaultDriver` runs instead of `faults`. */
   readonly newcomers?: boolean;
+  /** Present if every member has `--auto-join`. */
+  readonly autoJoin?: {
+    /** Whether faults may destroy a quorum of disks, after which only safety is checked. */
+    readonly losesQuorum: boolean;
+    /** The probability that a join request reaches the wrong member. */
+    readonly misdirectChance: number;
+  };
   /** Bytes written in bulk while a member is isolated. */
   readonly bulkBytes?: number;
   /** The mean interval between operator actions. */
@@ -103,7 +127,7 @@ export interface DrawOptions {
   /** Overrides drawn values, to make a particular situation more likely. */
   readonly override?: Partial<Omit<Scenario, 'member' | 'faults'>>;
   readonly member?: Partial<DrawnMemberSettings>;
-  readonly kinds?: readonly FaultKind[];
+  readonly kinds?: readonly Fault['kind'][];
 }
 
 /** Makes even a short outage require a snapshot of many chunks. */
@@ -134,7 +158,7 @@ export function drawScenario(seed: number, options: DrawOptions = {}): Scenario 
   const gateways = random.below(3);
   const isSmall = random.chance(0.5);
   const drawnKinds = FAULTS.filter(() => random.chance(0.4));
-  const kinds = options.kinds ?? drawnKinds;
+  const kinds: readonly Fault['kind'][] = options.kinds ?? drawnKinds;
   const drawn = 8_000 + random.below(22_000);
   const durationMs = Math.min(drawn, options.durationMsMax ?? drawn);
   const faultEveryMs = 300 + random.below(3_000);
@@ -250,9 +274,9 @@ function withoutScheduledFaults(scenario: Scenario): Scenario {
   };
 }
 
-function drawFaults(
+export function drawFaults(
   random: Random,
-  kinds: readonly FaultKind[],
+  kinds: readonly Fault['kind'][],
   durationMs: number,
   everyMs: number,
 ): Fault[] {

@@ -14,7 +14,10 @@ export interface DiskLatency {
   readonly meanMs: number;
 }
 
-export type DiskImage = MemoryHome;
+export interface DiskImage {
+  readonly home: MemoryHome;
+  readonly joinRecord: Uint8Array | null;
+}
 
 const FAILURE: DiskFailure = { code: 'EIO', message: 'simulated I/O error' };
 const FULL: DiskFailure = { code: 'ENOSPC', message: 'simulated I/O error: no space left' };
@@ -29,6 +32,8 @@ export class MemberDisk {
   #fullEndMs = 0;
   #nowMs: () => number;
   home: MemoryHome;
+  /** The file `member/join`, which exists before the member's other data. */
+  joinRecord: Uint8Array | null = null;
   /** Added to every log operation. Crashes and `heal` do not change it. */
   slowLogMs = 0;
   /** Called after each completed operation. */
@@ -48,16 +53,18 @@ export class MemberDisk {
 
   wipe(): void {
     this.home.wipe();
+    this.joinRecord = null;
   }
 
   /** Returns a copy of the durable contents. */
   image(): DiskImage {
-    return this.home.copy();
+    return { home: this.home.copy(), joinRecord: this.joinRecord };
   }
 
   /** Replaces the contents with an earlier image. */
   restore(image: DiskImage): void {
-    this.home = image;
+    this.home = image.home;
+    this.joinRecord = image.joinRecord;
   }
 
   /** Delays new operations until `forMs` from now. */

@@ -6,12 +6,14 @@ import { type CallHandler, NO_PROBE, type Probe, Random, crc32c } from '@conclav
 import {
   type BootstrapFlags,
   JOINING_LOG,
+  type JoinHandler,
   type KnownPeer,
   Member,
   type MemberPorts,
   NOT_READY,
   type OpenedMember,
   PollLoop,
+  damageOf,
   newClusterLog,
   resolveInitialMembers,
   openMember,
@@ -21,6 +23,8 @@ import type { DurableLog } from '@conclave/log';
 import type { Replica } from '@conclave/replica';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import type { CrashFate } from '@conclave/testkit';
+import type { JoinContext } from '../auto-join/join-context.js';
+import { JoinStartup } from '../auto-join/join-startup.js';
 import { Host, type HostPorts } from './host.js';
 import type { ResourceUsage } from '../checkers/bounds.js';
 import { type DiskImage, MemberDisk } from './member-disk.js';
@@ -40,6 +44,8 @@ export interface MemberContext extends PeerContext {
   /** Whether the workload includes large values. */
   readonly isBulky: boolean;
   readonly observer: ApplyObserver;
+  /** Null unless members have `--auto-join`. */
+  readonly joins: JoinContext | null;
   /**
    * Returns the member list that a joining member would fetch, or null if no member is available.
    */
@@ -66,7 +72,10 @@ const CHECKPOINTS_MAX = 2;
 const SWEEP_MS = 100;
 
 export class SimMember {
-  readonly id: bigint;
+  /** With `--auto-join`, this changes when the member is replaced. */
+  id: bigint;
+  /** Null without `--auto-join`. */
+  readonly joining: JoinStartup | null;
   readonly host: Host;
   readonly disk: MemberDisk;
   /** Dispatches calls to the current process. */
@@ -114,6 +123,7 @@ export class SimMember {
       open: (call) => (this.#running?.api ?? NOT_READY).open(call),
       unary: (head) => this.#running?.api.unary?.(head) ?? null,
     };
+    this.joining = context.joins && this.#newJoinStartup(context.joins);
   }
 
   get replica(): Replica | null {
@@ -132,6 +142,11 @@ export class SimMember {
   /** Its side of the peer network, or null until it listens. */
   get network(): SimPeerNetwork | null {
     return this.#isListening ? this.#network : null;
+  }
+
+  get joinHandler(): JoinHandler | null {
+    const autoJoin = this.#isListening ? this.#running?.autoJoin : null;
+    return autoJoin?.handle.bind(autoJoin) ?? this.joining?.handler ?? null;
   }
 
   /** True once it may serve clients. */
@@ -179,7 +194,8 @@ export class SimMember {
     this.host.start();
     const { generation } = this.host;
     this.host.deliver(generation, () => {
-      if (this.disk.home.identity === null) this.#bootstrap();
+      if (this.joining !== null) this.joining.start();
+      else if (this.disk.home.identity === null) this.#bootstrap();
       else this.#open(null, []);
     });
   }
@@ -197,6 +213,7 @@ export class SimMember {
     this.#network = null;
     this.#isListening = false;
     this.#wasServing = false;
+    if (this.joining !== null) this.joining.handler = null;
     this.disk.crash(power, fate);
   }
 
@@ -204,7 +221,8 @@ export class SimMember {
   wipe(): void {
     this.crash(true);
     this.disk.wipe();
-    this.isWiped = true;
+    this.joining?.damaged(null);
+    this.isWiped = this.joining === null;
     this.#context.trace.note(this.host.name, 'is wiped');
   }
 
@@ -212,7 +230,8 @@ export class SimMember {
   rollBack(image: DiskImage): void {
     this.crash(true);
     this.disk.restore(image);
-    this.isRolledBack = true;
+    this.joining?.damaged(image.home.identity?.memberId ?? null);
+    this.isRolledBack = this.joining === null;
     this.#context.trace.note(this.host.name, 'has an earlier copy of its disk');
   }
 
@@ -252,11 +271,28 @@ export class SimMember {
 
   /** Called when the member learns that it was removed. */
   #onRemoved(exitDelayMs: number): void {
+    if (this.joining !== null) return this.joining.abandon({ cause: 'removed', message: '' });
     if (this.isRemoved) return;
     this.isRemoved = true;
     this.#context.trace.note(this.host.name, 'is removed');
     this.#context.coverage.count('member removed');
     this.host.after(exitDelayMs, () => this.crash(false));
+  }
+
+  #newJoinStartup(joins: JoinContext): JoinStartup {
+    const { host, disk } = this;
+    const { coverage, links } = this.#context;
+    this.flags = { ...this.flags, initialCluster: this.#initialMembers ?? [] };
+    return new JoinStartup(joins, {
+      ...{ host, disk, coverage, flags: this.flags, probe: this.#probe() },
+      open: (plan) => this.#open(plan, plan?.known ?? []),
+      // The member's code is still on the stack, so kill the process in a separate event.
+      restart: () =>
+        host.after(0, () => {
+          this.crash(false);
+          links.timeline.after(100, () => this.start());
+        }),
+    });
   }
 
   #bootstrap(): void {
@@ -299,6 +335,8 @@ export class SimMember {
         newMachine: (options, ports) => new ObservedMachine(this, observer, options, ports),
       },
       (failure, opened) => {
+        const damage = failure && damageOf(failure);
+        if (damage !== null && this.joining !== null) return this.joining.abandon(damage);
         if (opened === null)
           return this.#context.startFailed(this, failure?.message ?? 'no reason');
         const swapped = detectSwappedDirectory(opened, this.flags, opened.machine.members, idOf);
@@ -310,6 +348,8 @@ export class SimMember {
 
   #run(opened: OpenedMember, known: readonly KnownPeer[]): void {
     const { host } = this;
+    this.id = opened.memberId;
+    this.#context.joins?.checker.running(this.id);
     const options = toMemberOptions(
       this.#context.shape,
       this.id,
@@ -351,7 +391,11 @@ export class SimMember {
       newBackupId: () => this.#random.uint64().toString(16),
       newMemberId: (urls) => idOf(urls),
       requestHashes: (_revision, done) => done([]),
-      fatal: (message) => this.#context.fatal(this, message),
+      autoJoin: this.joining?.ports,
+      fatal: (message, cause) => {
+        if (this.joining === null || cause === undefined) this.#context.fatal(this, message);
+        else this.joining.abandon({ cause, message });
+      },
       removed: (exitDelayMs) => this.#onRemoved(exitDelayMs),
     };
   }
