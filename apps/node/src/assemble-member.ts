@@ -13,6 +13,7 @@ import { Gauges } from './monitoring/gauges.js';
 import { heartbeat } from './heartbeat.js';
 import type { NodeContext } from './node-context.js';
 import { nodeView } from './monitoring/node-view.js';
+import { joinTransport } from './peers/join-http.js';
 import { fetchHashes } from './peers/peer-hash.js';
 import { fetchCluster } from './peers/peer-http.js';
 import { LinkNetwork } from './peers/peer-network.js';
@@ -97,6 +98,7 @@ export function assembleMember(context: NodeContext): MemberParts {
 /** The ports that do not refer back to the member. */
 function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process' | 'backupFiles'> {
   const { telemetry: probe, opened, hooks, peerTls: tls } = context;
+  const token = context.config.autoJoin?.token;
   return {
     clock,
     scheduler: SYSTEM_SCHEDULER,
@@ -124,6 +126,10 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process
     newBackupId: () => randomBytes(8).toString('hex'),
     newMemberId: (urls) => memberId(urls, String(Math.floor(clock.wallMs() / 1_000))),
     auth: context.auth,
+    autoJoin:
+      token === undefined
+        ? undefined
+        : { token, transport: joinTransport(tls), store: opened.home.joinFile },
     fatal: hooks.fatal,
     removed: hooks.removed,
   };

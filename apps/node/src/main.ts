@@ -14,7 +14,9 @@ import { NODE_CATALOGUE } from '@conclave/telemetry';
 import { loadConfig, usage } from './config/load-config.js';
 import type { NodeConfig } from './config/node-config.js';
 import { openFailpoints } from './failpoints/open-failpoints.js';
+import type { NodeHooks } from './node-context.js';
 import { ConclaveNode } from './node.js';
+import { RejoinLoop } from './rejoin-loop.js';
 import { makeSelfSigned } from './bootstrap/self-signed.js';
 
 /** Set by the bundler. If it is false, the failpoint code is left out of the bundle. */
@@ -53,12 +55,20 @@ async function start(
     telemetry.log('warn', 'ignoring GOFAIL_HTTP because this build does not include failpoints');
   }
   await makeSelfSigned(config.selfSigned, telemetry);
-  const node = await ConclaveNode.start(config, telemetry, tracer, {
+  const hooks: NodeHooks = {
     fatal: (message) => lifecycle.fatal(message),
     removed: (ms) => removed(lifecycle, ms),
     failpoints,
     featureSupported: CONCLAVE_FEATURE_MAX ?? FEATURE_SUPPORTED,
-  });
+  };
+  if (config.autoJoin !== null) {
+    const loop = new RejoinLoop(config, telemetry, tracer, hooks);
+    lifecycle.onShutdown(() => loop.stop());
+    return loop.start();
+  }
+  const node = await ConclaveNode.open(config, telemetry, tracer, hooks);
+  await node.listenForPeers();
+  await node.serveClients();
   lifecycle.onShutdown(() => node.stop());
 }
 

@@ -8,8 +8,8 @@ import type { OpenedNode } from './bootstrap/open-member.js';
 
 /** What a member needs from its process and its build. */
 export interface NodeHooks {
-  /** Exits at once, without flushing. */
-  readonly fatal: (message: string) => void;
+  /** Exits at once, without flushing. `cause` is set if the data must not be used again. */
+  readonly fatal: (message: string, cause?: 'corrupt' | 'rolled-back') => void;
   /** The member was removed from the cluster. Exits after `delayMs`. */
   readonly removed: (delayMs: number) => void;
   /** Null unless this is a build with failpoints. */

@@ -3,6 +3,7 @@ import { type Tracer, hexId } from '@conclave/base';
 import type { ClientEndpoints } from '@conclave/client-endpoints';
 import type { MembershipPublisher } from '@conclave/discovery';
 import { Feed } from '@conclave/feed';
+import type { UnusableData } from '@conclave/member';
 import { CONCLAVE_VERSION, SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from '@conclave/process';
 import type { Replica } from '@conclave/replica';
 import { Tls } from '@conclave/sockets';
@@ -15,8 +16,9 @@ import type { NodeConfig } from './config/node-config.js';
 import { startDiscoveryPublisher } from './bootstrap/discovery-publisher.js';
 import { checkInitialHash } from './bootstrap/initial-hash-check.js';
 import { type NodeContext, type NodeHooks, requestTimeoutMs } from './node-context.js';
-import { openMember } from './bootstrap/open-member.js';
-import { PeerServer } from './peers/peer-server.js';
+import { type OpenedNode, closeUnusedMember, openMember } from './bootstrap/open-member.js';
+import { memberPeerServer } from './peers/member-peer-server.js';
+import type { PeerServer } from './peers/peer-server.js';
 import { welcomeText } from './welcome.js';
 
 const LEADER_TRANSFER_MS = 500;
@@ -32,22 +34,25 @@ export class ConclaveNode {
   readonly #parts: MemberParts;
   readonly #clients: ClientEndpoints;
   readonly #peers: PeerServer;
+  readonly #rootPassword: string | null;
   #feed: Feed | null = null;
   #publisher: MembershipPublisher | null = null;
 
-  private constructor(context: NodeContext) {
+  private constructor(context: NodeContext, rootPassword: string | null) {
+    this.#rootPassword = rootPassword;
     this.#context = context;
     this.#parts = assembleMember(context);
     this.#clients = createClientEndpoints(context, this.#parts);
-    this.#peers = new PeerServer(context, this.#parts.network, this.#parts.view);
+    this.#peers = memberPeerServer(context, this.#parts);
   }
 
-  /** Resolves when the member serves clients. */
-  static async start(
+  /** Opens the data, or replaces it if it is `unusable`. Call `listenForPeers` next. */
+  static async open(
     config: NodeConfig,
     telemetry: Telemetry,
     tracer: Tracer | null,
     hooks: NodeHooks,
+    unusable: UnusableData | null = null,
   ): Promise<ConclaveNode> {
     // Read certificates and keys first, so that a bad file does not leave a half-created member.
     const probe = telemetry;
@@ -59,18 +64,30 @@ export class ConclaveNode {
     await checkPortsFree(config, clientTls);
     const { fatal, featureSupported } = hooks;
     const ports = { probe, scheduler: SYSTEM_SCHEDULER, fatal, featureSupported, peerTls };
-    const opened = await openMember(config, ports);
+    const opened = await openMember(config, { ...ports, clientTls }, unusable);
     hooks.failpoints?.member(opened);
     if (config.initialCorruptCheck && !opened.bootstrapped) {
-      await checkInitialHash(opened, requestTimeoutMs(config), probe, peerTls);
+      await checkInitialHash(opened, requestTimeoutMs(config), probe, peerTls).catch(
+        async (error: unknown) => {
+          await closeUnusedMember(opened);
+          throw error;
+        },
+      );
     }
     const context = { config, telemetry, tracer, hooks, clientTls, peerTls, auth, opened };
-    const node = new ConclaveNode(context);
-    await node.#serve(rootPassword);
-    return node;
+    return new ConclaveNode(context, rootPassword);
   }
 
-  async #serve(rootPassword: string | null): Promise<void> {
+  get opened(): OpenedNode {
+    return this.#context.opened;
+  }
+
+  get isPublished(): boolean {
+    return this.#parts.member.replica.published;
+  }
+
+  /** Starts to take part in the cluster. */
+  async listenForPeers(): Promise<void> {
     const { config, telemetry, opened } = this.#context;
     const { member, heartbeat } = this.#parts;
     telemetry.log(
@@ -92,6 +109,13 @@ export class ConclaveNode {
     }
     await this.#listen(config.listenMetricsURLs, 'metrics');
     heartbeat.start();
+  }
+
+  /** Resolves when the member has caught up and serves clients. */
+  async serveClients(): Promise<void> {
+    const { config, telemetry, opened } = this.#context;
+    const { member } = this.#parts;
+    const rootPassword = this.#rootPassword;
     await published(member.replica);
     if (rootPassword !== null) {
       const isAuthEnabled = (): boolean => member.replica.machine.auth.enabled;
@@ -143,8 +167,11 @@ export class ConclaveNode {
     });
   }
 
-  /** Transfers leadership, drains calls and closes the storage. Takes less than 5 seconds. */
-  async stop(): Promise<void> {
+  /**
+   * Transfers leadership, drains calls and closes the storage. Takes less than 5 seconds. With
+   * `abandonsData`, the state is not flushed.
+   */
+  async stop({ abandonsData = false } = {}): Promise<void> {
     const { member, network, heartbeat } = this.#parts;
     const { replica } = member;
     this.#publisher?.close();
@@ -159,7 +186,7 @@ export class ConclaveNode {
     this.#peers.stopListening();
     const released = this.#closeMember();
     network.close('the member is stopping');
-    await new Promise<void>((resolve) => replica.stop(resolve));
+    await new Promise<void>((done) => (abandonsData ? replica.abandon(done) : replica.stop(done)));
     // Everything is flushed by now, so an engine that still has readers can be left open.
     if (await released) await new Promise<void>((resolve) => replica.engine.close(() => resolve()));
     await recorded;

@@ -1,4 +1,4 @@
-import { type Probe, hexId } from '@conclave/base';
+import { ConclaveError, type Probe, hexId } from '@conclave/base';
 import type { OpenedMember } from '@conclave/member';
 import type { Tls } from '@conclave/sockets';
 import type { HashResult, ScrubSlice, VersionPosition } from '@conclave/mvcc';
@@ -49,7 +49,8 @@ export async function checkInitialHash(
   }
   const mismatched = findDivergentMembers(hashByMember, machine.members.length);
   if (mismatched.includes(memberId) || mismatched.includes(0n)) {
-    throw new Error(
+    throw new ConclaveError(
+      mismatched.includes(memberId) ? 'corrupt' : 'inconsistent',
       `checkInitialHashKV failed: ${hexId(memberId)} found data inconsistency with peers; if the others agree ` +
         'with each other, remove this member and add it again with an empty data directory',
     );
@@ -71,7 +72,8 @@ async function verifyValues({
     const slice: ScrubSlice | null = await new Promise((done) => machine.store.scrub(from, done));
     const damaged = slice?.damaged[0];
     if (damaged !== undefined) {
-      throw new Error(
+      throw new ConclaveError(
+        'corrupt',
         `checkInitialHashKV failed: ${hexId(memberId)} found data inconsistency: the value of revision ` +
           `${damaged.main} is missing or altered; remove this member and add it again with an empty data directory`,
       );

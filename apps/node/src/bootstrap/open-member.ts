@@ -4,14 +4,17 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { Tls } from '@conclave/sockets';
-import { ConclaveError, type Probe, type Scheduler } from '@conclave/base';
+import { ConclaveError, type Scheduler } from '@conclave/base';
 import {
   type InitialLog,
   type MemberIdentity,
   JOINING_LOG,
   type KnownPeer,
   type OpenedMember,
+  type UnusableData,
+  markUnusable,
   newClusterLog,
+  readUnusable,
   resolveInitialMembers,
   openMember as openData,
   detectSwappedDirectory,
@@ -22,6 +25,7 @@ import { discoverInitialMembers } from './discover-members.js';
 import type { InitialMember } from '../config/initial-cluster.js';
 import type { NodeConfig } from '../config/node-config.js';
 import { convertOrRejectEtcdData } from './etcd-data.js';
+import { type JoinClusterPorts, type JoinedDirectory, joinCluster } from './join-cluster.js';
 import { fetchCluster } from '../peers/peer-http.js';
 import { findByPeerUrls } from './peer-url-match.js';
 
@@ -37,14 +41,8 @@ export interface OpenedNode extends OpenedMember {
   readonly seeds: readonly string[];
 }
 
-export interface OpenPorts {
-  readonly probe: Probe;
+export interface OpenPorts extends JoinClusterPorts {
   readonly scheduler: Scheduler;
-  readonly fatal: (message: string) => void;
-  /** The highest feature number that this build supports. */
-  readonly featureSupported: number;
-  /** For `https` peer URLs. If it is not set, Node's default CAs are used. */
-  readonly peerTls?: Tls | null;
 }
 
 interface BootstrapPlan {
@@ -53,14 +51,83 @@ interface BootstrapPlan {
   readonly known: readonly KnownPeer[];
 }
 
-/** Opens or creates the data directory. Errors have a one-line message for the operator. */
-export async function openMember(given: NodeConfig, ports: OpenPorts): Promise<OpenedNode> {
+/**
+ * Opens or creates the data directory. Errors have a one-line message for the operator. `unusable`
+ * is the reason why an earlier attempt with `--auto-join` failed.
+ */
+export async function openMember(
+  given: NodeConfig,
+  ports: OpenPorts,
+  unusable: UnusableData | null = null,
+): Promise<OpenedNode> {
+  const { autoJoin } = given;
+  const open = (): Promise<MemberDirectory> => openDirectory(given, ports);
+  if (autoJoin !== null && unusable !== null) {
+    const start = { type: 'unusable', data: unusable, open } as const;
+    return openJoined(await joinCluster(given, autoJoin, start, ports), given, ports);
+  }
   await convertOrRejectEtcdData(given, ports.probe);
   if (!holdsMember(given.dataDir)) await checkAdvertised(given);
-  const home = await MemberDirectory.open(given.dataDir, given.walDir, {
-    memoryBytes: given.memory.engineBytes,
+  const home = await open();
+  const marked = readUnusable(home.joinFile);
+  if (autoJoin === null || given.forceNewCluster) {
+    // The operator has chosen to use the data.
+    if (marked !== null) markUnusable(home.joinFile, null);
+  } else if (home.identity === null) {
+    const start = { type: 'empty', home } as const;
+    return openJoined(await joinCluster(given, autoJoin, start, ports), given, ports);
+  } else if (marked !== null) {
+    await home.close();
+    throw new ConclaveError(marked.cause, marked.message);
+  }
+  return openAsConfigured(home, given, ports).catch(async (error: unknown) => {
+    await home.close();
+    throw error;
   });
-  for (const warning of home.warnings) ports.probe.log('warn', warning);
+}
+
+/** Closes a member that was opened but never assembled. */
+export async function closeUnusedMember({ log, engine, home }: OpenedNode): Promise<void> {
+  await new Promise((done) => log.close(done));
+  await new Promise((done) => engine.close(done));
+  await home.close();
+}
+
+async function openDirectory(config: NodeConfig, { probe }: OpenPorts): Promise<MemberDirectory> {
+  const home = await MemberDirectory.open(config.dataDir, config.walDir, {
+    memoryBytes: config.memory.engineBytes,
+  });
+  for (const warning of home.warnings) probe.log('warn', warning);
+  return home;
+}
+
+async function openJoined(
+  { home, plan, configured, close }: JoinedDirectory,
+  config: NodeConfig,
+  ports: OpenPorts,
+): Promise<OpenedNode> {
+  if (plan.restorePoint !== null) {
+    throw new Error('the other members start from a backup; set the same --restore-from');
+  }
+  const member = await openMemberData(home, plan, config, ports).catch((error: Error) => {
+    // This is not damaged data that could be replaced, so the error code is dropped.
+    throw new Error(error.message, { cause: error });
+  });
+  close();
+  const seeds = seedsOf(configured, config.name);
+  return { ...member, home, known: plan.known, initialMembers: configured, seeds };
+}
+
+function seedsOf(members: readonly InitialMember[], ownName: string): string[] {
+  return members.filter(({ name }) => name !== ownName).flatMap(({ peerURLs }) => peerURLs);
+}
+
+/** Opens existing data, or follows the bootstrap flags as etcd does. */
+async function openAsConfigured(
+  home: MemberDirectory,
+  given: NodeConfig,
+  ports: OpenPorts,
+): Promise<OpenedNode> {
   const { identity } = home;
   if (identity === null && given.forceNewCluster) {
     throw new ConclaveError(
@@ -76,8 +143,7 @@ export async function openMember(given: NodeConfig, ports: OpenPorts): Promise<O
   const plan = identity === null ? await planBootstrap(config, ports) : null;
   const member = await openMemberData(home, plan, config, ports);
   if (plan === null) rejectSwappedDirectory(home, config, member.machine.members);
-  const others = initialMembers.filter((m) => m.name !== config.name);
-  const seeds = others.flatMap((m) => m.peerURLs);
+  const seeds = seedsOf(initialMembers, config.name);
   return { ...member, home, known: plan?.known ?? [], initialMembers, seeds };
 }
 
@@ -145,7 +211,7 @@ function memberIdFunction({
 
 async function planBootstrap(
   config: NodeConfig,
-  { featureSupported, peerTls: tls = null }: OpenPorts,
+  { featureSupported, peerTls: tls }: OpenPorts,
 ): Promise<BootstrapPlan> {
   const incarnation = randomBytes(8).readBigUInt64BE() | 1n;
   if (config.initialClusterState === 'existing') {

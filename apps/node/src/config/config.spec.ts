@@ -48,6 +48,22 @@ test('the systemd sample is valid once its lines are uncommented', () => {
   expect(config([], { ETCD_NAME: 'some-host', ...variables }).name).toBe('n1');
 });
 
+describe('--auto-join', () => {
+  test('lets a new member list only the existing ones', () => {
+    const args = ['--name=new', '--initial-cluster=old=http://old:2380'];
+    expect(loadError(args)[1]).toContain("couldn't find local name");
+    expect(config([...args, '--auto-join']).autoJoin).toMatchObject({ token: 'etcd-cluster' });
+  });
+
+  test.each([
+    [['--rejoin-after-removal'], 'requires --auto-join'],
+    [
+      ['--auto-join', '--peer-auto-tls', '--listen-peer-urls=https://127.0.0.1:2380'],
+      'requires --peer-trusted-ca-file',
+    ],
+  ])('rejects %j', (args, text) => expect(loadError(args)[1]).toContain(text));
+});
+
 describe('JSON logs', () => {
   test('rejects a negative scrub interval', () => {
     const [, message] = loadError(['--scrub-interval=-1h']);

@@ -18,6 +18,7 @@ import {
 import { holdsMember } from '@conclave/storage';
 import { type AuthConfig, readAuthConfig } from './auth-config.js';
 import { autoCompactionPolicy } from './auto-compaction-policy.js';
+import { type AutoJoinConfig, readAutoJoin } from './auto-join-config.js';
 import { featureGates } from './feature-gates.js';
 import { checkSupport } from './flag-support.js';
 import { DEFAULT_FLAGS, FLAG_TABLE, type NodeFlags } from './flag-table.js';
@@ -60,6 +61,8 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly initialClusterToken: string;
   /** How a new member finds the others. With `static`, `initialCluster` lists them. */
   readonly bootstrap: Bootstrap;
+  /** Null without `--auto-join`. */
+  readonly autoJoin: AutoJoinConfig | null;
   /** Remove all other members from the cluster at this start. */
   readonly forceNewCluster: boolean;
   /**
@@ -138,6 +141,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     initialClusterState: read.text('initial-cluster-state') as 'new' | 'existing',
     initialClusterToken: discoveryToken(bootstrap) ?? read.text('initial-cluster-token'),
     bootstrap,
+    autoJoin: readAutoJoin(read, errors),
     forceNewCluster: read.bool('force-new-cluster'),
     strictReconfigCheck: read.bool('strict-reconfig-check'),
     maxLearners: read.number('max-learners'),
@@ -172,8 +176,9 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     versionOverride: read.text('version-override'),
     feed: feedOptions(read, errors),
   });
-  checkLocalName(name, initialCluster, bootstrapErrors);
-  if (!holdsMember(config.dataDir)) errors.push(...bootstrapErrors);
+  // With --auto-join, a new member may list only the existing ones.
+  if (config.autoJoin === null) checkLocalName(name, initialCluster, bootstrapErrors);
+  if (config.autoJoin !== null || !holdsMember(config.dataDir)) errors.push(...bootstrapErrors);
   checkConfig(read, config, errors);
   return config;
 }

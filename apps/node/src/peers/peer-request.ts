@@ -16,6 +16,8 @@ export interface PeerHttpResponse {
 
 /** etcd's peer routes take a JSON body even with GET. */
 export interface PeerHttpRequest {
+  /** The default is GET. */
+  readonly method?: 'GET' | 'POST';
   /** Appended to the path of the URL. */
   readonly path?: string;
   readonly headers?: Readonly<Record<string, string>>;
@@ -25,7 +27,7 @@ export interface PeerHttpRequest {
   readonly tls?: Tls | null;
 }
 
-/** Sends a GET request to a peer port. The timeout covers the entire response. */
+/** Sends a request to a peer port. The timeout covers the entire response. */
 export function requestPeer(url: string, init: PeerHttpRequest): Promise<PeerHttpResponse> {
   return new Promise((settle, fail) => {
     let outgoing: ClientRequest | null = null;
@@ -51,12 +53,12 @@ export function requestPeer(url: string, init: PeerHttpRequest): Promise<PeerHtt
       });
     };
     try {
-      const { headers = {}, body = '', path = '', tls = null } = init;
+      const { method = 'GET', headers = {}, body = '', path = '', tls = null } = init;
       const to = parseDialUrl(url);
       if (!to.ok) throw new Error(to.text);
       const length = body === '' ? {} : { 'Content-Length': Buffer.byteLength(body) };
       const socket = dial(to, tls);
-      const options = { headers: { ...headers, ...length }, createConnection: () => socket };
+      const options = { method, headers: { ...headers, ...length }, createConnection: () => socket };
       const basePath = 'path' in to.at ? '' : new URL(url).pathname.replace(/\/$/, '');
       outgoing = request(`http://${to.authority}${basePath}${path}`, options, onResponse);
       outgoing.on('error', reject);

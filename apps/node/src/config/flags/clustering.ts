@@ -31,6 +31,20 @@ export const CLUSTERING = defineFlags([
       'token for each cluster.',
   ],
   [
+    'auto-join',
+    'bool',
+    false,
+    'With an empty or damaged data directory, bootstrap a cluster, replace the dead member of ' +
+      'this name, or join as a new member, whichever applies. Set it on every member.',
+  ],
+  [
+    'rejoin-after-removal',
+    'bool',
+    false,
+    'With --auto-join, a removed member keeps running idle instead of exiting. At its next start, ' +
+      'it moves its data aside and joins as a new member.',
+  ],
+  [
     'advertise-client-urls',
     'urls',
     DEFAULTS.advertiseClientURLs.join(),

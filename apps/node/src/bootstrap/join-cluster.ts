@@ -1,0 +1,152 @@
+/** Connects a `Joiner` to the network, the discovery methods and the data directory. */
+import { randomBytes } from 'node:crypto';
+import { ConclaveError } from '@conclave/base';
+import {
+  type JoinOutcome,
+  Joiner,
+  type JoinerPorts,
+  type UnusableData,
+} from '@conclave/member';
+import { SYSTEM_CLOCK, logListening } from '@conclave/process';
+import type { Http1Handler, Tls } from '@conclave/sockets';
+import { type MemberDirectory, clusterId, memberId, moveMemberAside } from '@conclave/storage';
+import type { Telemetry } from '@conclave/telemetry';
+import type { AutoJoinConfig } from '../config/auto-join-config.js';
+import type { InitialMember } from '../config/initial-cluster.js';
+import type { NodeConfig } from '../config/node-config.js';
+import { joinHttp, joinTransport } from '../peers/join-http.js';
+import { PeerServer } from '../peers/peer-server.js';
+import { joinCandidates } from './discover-members.js';
+import { serveWaitingProbes } from './waiting-probes.js';
+
+export interface JoinClusterPorts {
+  readonly probe: Telemetry;
+  readonly featureSupported: number;
+  readonly clientTls: Tls | null;
+  readonly peerTls: Tls | null;
+  readonly fatal: (message: string) => void;
+  /** Returns the backup that a new cluster starts from. Absent without `--restore-from`. */
+  readonly chooseRestorePoint?: (() => Promise<string | null>) | undefined;
+}
+
+export interface JoinedDirectory {
+  /** Open and empty. */
+  readonly home: MemberDirectory;
+  readonly plan: Extract<JoinOutcome, { readonly type: 'start' }>;
+  /** The members from the flags or from discovery. */
+  readonly configured: readonly InitialMember[];
+  /** Releases the ports. Until then, peers and probes receive responses. */
+  close(): void;
+}
+
+/** The state of the data directory at start-up. */
+export type JoinStart =
+  | { readonly type: 'empty'; readonly home: MemberDirectory }
+  | { readonly type: 'unusable'; readonly data: UnusableData; open(): Promise<MemberDirectory> };
+
+/** Waits indefinitely until this member can start. Throws `removed` if it must stay out. */
+export async function joinCluster(
+  config: NodeConfig,
+  autoJoin: AutoJoinConfig,
+  start: JoinStart,
+  ports: JoinClusterPorts,
+): Promise<JoinedDirectory> {
+  const { probe: telemetry, peerTls } = ports;
+  const candidates = joinCandidates(config, telemetry);
+  let configured: readonly InitialMember[] = [];
+  let home = start.type === 'empty' ? start.home : null;
+  const joiner = new Joiner(
+    {
+      ...autoJoin,
+      name: config.name,
+      peerURLs: config.advertisePeerURLs,
+      feature: ports.featureSupported,
+      mayBootstrap: config.initialClusterState === 'new',
+      restores: ports.chooseRestorePoint !== undefined,
+      unusable: start.type === 'empty' ? null : start.data,
+    },
+    {
+      ...hostPorts(config, ports),
+      store: {
+        read: () => (home as MemberDirectory).joinFile.read(),
+        write: (bytes) => (home as MemberDirectory).joinFile.write(bytes),
+      },
+      resolve: (done) => {
+        const resolved = candidates.resolve().then((result) => {
+          configured = result.members;
+          return result;
+        });
+        settle(resolved, done);
+      },
+      moveAside: (done) => {
+        settle(moveAside(config, start, telemetry), (result) => {
+          if (result instanceof Error) return ports.fatal(`cannot rejoin: ${result.message}`);
+          home = result;
+          done();
+        });
+      },
+    },
+  );
+  const handler = joinHttp(config, (request, respond) => joiner.handle(request, respond), WAITING);
+  const peers = new PeerServer({ config, telemetry, peerTls }, { handler }, () => configured);
+  for (const url of config.listenPeerURLs) {
+    await peers.listen(url);
+    logListening(telemetry, 'peer', url);
+  }
+  const closeProbes = await serveWaitingProbes(config, telemetry, ports.clientTls);
+  const plan = await new Promise<JoinOutcome>((resolve) => joiner.start(resolve));
+  candidates.close();
+  if (plan.type === 'failed') throw new Error(plan.message);
+  if (plan.type === 'removed') throw new ConclaveError('removed', 'this member was removed');
+  const close = (): void => {
+    closeProbes();
+    peers.stopListening();
+    peers.close();
+  };
+  return { home: home as MemberDirectory, plan, configured, close };
+}
+
+const WAITING: Http1Handler = (request, response) => {
+  request.resume();
+  response.writeHead(503, { 'Content-Type': 'text/plain; charset=utf-8' });
+  response.end('this member is waiting to join a cluster\n');
+};
+
+function hostPorts(
+  { initialClusterToken }: NodeConfig,
+  { probe, peerTls, chooseRestorePoint }: JoinClusterPorts,
+): Omit<JoinerPorts, 'store' | 'resolve' | 'moveAside'> {
+  return {
+    clock: SYSTEM_CLOCK,
+    probe,
+    later: (task, ms) => void setTimeout(task, ms),
+    transport: joinTransport(peerTls),
+    newIncarnation: () => randomBytes(8).readBigUInt64BE() | 1n,
+    deriveMemberId: (urls) => memberId(urls, initialClusterToken),
+    deriveClusterId: clusterId,
+    chooseRestorePoint: (done) => settle(chooseRestorePoint?.() ?? Promise.resolve(null), done),
+  };
+}
+
+async function moveAside(
+  { dataDir }: NodeConfig,
+  start: JoinStart,
+  telemetry: Telemetry,
+): Promise<MemberDirectory> {
+  if (start.type === 'empty') return start.home;
+  const time = new Date().toISOString().replace(/[-:.]/g, '');
+  const path = await moveMemberAside(dataDir, `${start.data.cause}-${time}`);
+  telemetry.log('warn', 'moved the unusable data aside', {
+    path,
+    advice: 'the member never deletes this directory; delete it when you no longer need it',
+  });
+  return start.open();
+}
+
+/** Calls `done` outside the promise, so that an exception in it stops the process. */
+function settle<T>(work: Promise<T>, done: (result: T | Error) => void): void {
+  work.then(
+    (value) => process.nextTick(done, value),
+    (error: unknown) => process.nextTick(done, new Error((error as Error).message)),
+  );
+}
