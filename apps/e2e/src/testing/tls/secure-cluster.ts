@@ -33,14 +33,16 @@ export class SecureCluster {
   #authority: CertificatePair = { certificate: '', key: '' };
 
   readonly #flags: readonly string[];
+  readonly #memberFlags: readonly string[];
 
-  private constructor(flags: readonly string[]) {
+  private constructor(flags: readonly string[], memberFlags: readonly string[]) {
+    this.#memberFlags = memberFlags;
     this.#flags = flags;
   }
 
   /** `flags` are passed to every member and the gateway, in addition to the certificate flags. */
-  static async start(flags: readonly string[] = []): Promise<SecureCluster> {
-    const cluster = new SecureCluster(flags);
+  static async start(flags: readonly string[] = [], memberFlags: readonly string[] = []): Promise<SecureCluster> {
+    const cluster = new SecureCluster(flags, memberFlags);
     cluster.#authority = await createCa(subject('authority'), 2);
     writeFileSync(cluster.caFile, cluster.#authority.certificate);
     const ports = await freePorts(2 * MEMBERS + 1);
@@ -93,7 +95,7 @@ export class SecureCluster {
 
   startMember(member: SecureMember): void {
     const initial = this.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
-    const flags = [...memberAddressFlags(member), '--initial-cluster', initial];
+    const flags = [...memberAddressFlags(member), '--initial-cluster', initial, ...this.#memberFlags];
     member.process = startApp('node', [...flags, ...this.flagsOf(member.name)]);
     this.started.push(member.process);
   }

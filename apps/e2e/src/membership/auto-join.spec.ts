@@ -1,0 +1,154 @@
+/** Members with `--auto-join` and `--initial-cluster`. */
+import { cpSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { AUTO_JOIN, PROMOTED, logged, wipe } from '../testing/cluster/auto-join.js';
+import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
+import { Writer } from '../testing/cluster/load.js';
+import { address, memberIds, verifyWrites, waitForRemoval } from '../testing/cluster/membership.js';
+import { freePorts } from '../testing/ports.js';
+import { httpGet, until } from '../testing/process.js';
+
+jest.setTimeout(240_000);
+
+type Three = [MemberSlot, MemberSlot, MemberSlot];
+
+let cluster: TestCluster;
+afterEach(async () => cluster?.stop());
+
+function movedAside({ dataDir }: MemberSlot): string[] {
+  return readdirSync(dataDir).filter((name) => name.startsWith('member.'));
+}
+
+/** Retries, because a change fails during an election and just after peers have connected. */
+async function succeeds(at: MemberSlot, args: readonly string[]): Promise<void> {
+  const isDone = async (): Promise<boolean> => {
+    const { code, stderr } = await etcdctl(address(at), args);
+    return code === 0 || stderr.includes('member not found');
+  };
+  await until(args.join(' '), isDone, 60_000);
+}
+
+test('wiped, corrupt and rolled-back members replace themselves, and a removed one stays out', async () => {
+  cluster = await TestCluster.start({ members: 3, flags: AUTO_JOIN });
+  const [first, , victim] = cluster.members as Three;
+  const writer = new Writer('w', first.clientUrl).start();
+  await until('writes', () => writer.acknowledged.size > 20, 60_000);
+  const copy = join(cluster.directory, 'copy');
+  await victim.process.stop('SIGKILL');
+  cpSync(victim.dataDir, copy, { recursive: true });
+
+  await wipe(victim);
+  cluster.startMember(victim);
+  await logged(victim, PROMOTED);
+
+  // The copy belongs to the member that was just replaced.
+  await wipe(victim);
+  cpSync(copy, victim.dataDir, { recursive: true });
+  cluster.startMember(victim);
+  await logged(victim, PROMOTED);
+  expect(movedAside(victim)).toEqual([expect.stringMatching(/^member\.removed-/)]);
+
+  await victim.process.stop('SIGKILL');
+  writeFileSync(join(victim.dataDir, 'member', 'current'), 'damaged');
+  cluster.startMember(victim);
+  await logged(victim, PROMOTED);
+  const corrupt = movedAside(victim).find((name) => name.startsWith('member.corrupt-')) ?? '';
+  expect(readFileSync(join(victim.dataDir, corrupt, 'current'), 'utf8')).toBe('damaged');
+  await cluster.ready();
+  await verifyWrites(cluster, [writer]);
+
+  const ids = await memberIds(address(victim));
+  expect([...ids.keys()].sort()).toEqual(['m1', 'm2', 'm3']);
+  await victim.process.stop('SIGKILL');
+  await succeeds(first, ['member', 'remove', ids.get('m3') ?? '']);
+  cluster.startMember(victim);
+  await victim.process.ended;
+  await waitForRemoval(victim);
+  expect(movedAside(victim)).toHaveLength(2);
+});
+
+test('a member that detects a rollback rejoins without a restart', async () => {
+  cluster = await TestCluster.start({ members: 3, flags: AUTO_JOIN });
+  const [first, , victim] = cluster.members as Three;
+  const copy = join(cluster.directory, 'copy');
+  await victim.process.stop('SIGTERM');
+  cpSync(victim.dataDir, copy, { recursive: true });
+  cluster.startMember(victim);
+  await cluster.ready();
+  const writer = new Writer('w', victim.clientUrl).start();
+  await until('writes', () => writer.acknowledged.size > 50, 60_000);
+  await writer.stop();
+  // A graceful stop transfers leadership, so that another member has recorded the log position.
+  await victim.process.stop('SIGTERM');
+  await wipe(victim);
+  cpSync(copy, victim.dataDir, { recursive: true });
+  await succeeds(first, ['put', 'k', 'v']);
+  cluster.startMember(victim);
+  await logged(victim, PROMOTED);
+  expect(movedAside(victim)).toEqual([expect.stringMatching(/^member\.rolled-back-/)]);
+  await cluster.ready();
+  await verifyWrites(cluster, [writer]);
+});
+
+test('two wiped members wait for the third, and the cluster regrows from it', async () => {
+  cluster = await TestCluster.start({ members: 3, flags: AUTO_JOIN });
+  const [first, second, survivor] = cluster.members as Three;
+  await succeeds(survivor, ['put', 'k', 'v']);
+  await survivor.process.stop('SIGTERM');
+  const probes = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+  first.flags = ['--listen-metrics-urls', probes];
+  for (const member of [first, second]) await wipe(member);
+  for (const member of [first, second]) cluster.startMember(member);
+  for (const member of [first, second]) {
+    await logged(member, `${survivor.peerUrl}: it is unreachable`);
+  }
+  await until('liveness', async () => (await httpGet(`${probes}/livez`)).status === 200, 60_000);
+  await until('no readiness', async () => (await httpGet(`${probes}/readyz`)).status === 503);
+
+  cluster.startMember(survivor);
+  await logged(first, 'membership cannot change without a quorum');
+  expect(await first.process.stop('SIGTERM')).toEqual({ code: null, signal: 'SIGTERM' });
+  for (const { dataDir } of [first, second]) {
+    expect(existsSync(join(dataDir, 'member', 'identity'))).toBe(false);
+  }
+
+  await survivor.process.stop('SIGKILL');
+  cluster.startMember(survivor, ['--force-new-cluster']);
+  cluster.startMember(first);
+  for (const member of [first, second]) await logged(member, PROMOTED);
+  await cluster.ready();
+  const read = await etcdctl(address(first), ['get', 'k', '--consistency=s']);
+  expect(read.stdout).toBe('k\nv\n');
+});
+
+test('with --rejoin-after-removal, a removed member idles until it is restarted', async () => {
+  const flags = [...AUTO_JOIN, '--rejoin-after-removal'];
+  cluster = await TestCluster.start({ members: 1, flags });
+  const [first] = cluster.members as [MemberSlot];
+  const second = await cluster.newMember('m2');
+  cluster.startMember(second);
+  await logged(second, PROMOTED);
+
+  const twin = { ...(await cluster.reserve('twin')), name: 'm2' };
+  cluster.forget(second);
+  cluster.startMember(twin);
+  await logged(twin, 'has the same name and is running');
+  await twin.process.stop('SIGKILL');
+
+  const id = (await memberIds(address(first))).get('m2') ?? '';
+  await succeeds(first, ['member', 'remove', id]);
+  await logged(second, 'it joins as a new member when it is restarted');
+  expect(await second.process.stop('SIGTERM')).toEqual({ code: null, signal: 'SIGTERM' });
+  cluster.startMember(second);
+  await logged(second, PROMOTED);
+  expect(movedAside(second)).toHaveLength(1);
+});
+
+test.each(['node', 'node-8a0dfd4'] as const)('a %s without the flag admits no member', async (build) => {
+  cluster = await TestCluster.start({ members: 1, build });
+  const applicant = await cluster.newMember('m2');
+  applicant.build = 'node';
+  cluster.startMember(applicant, AUTO_JOIN);
+  await logged(applicant, 'it runs without --auto-join, or an earlier release');
+  expect((await memberIds(address(cluster.members[0] as MemberSlot))).size).toBe(1);
+});

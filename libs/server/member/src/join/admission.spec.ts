@@ -1,0 +1,163 @@
+import { addition, proposeChange, removal } from '@conclave/api';
+import { assertDefined } from '@conclave/base';
+import { memberProposal } from '@conclave/replica';
+import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
+import { JoinCluster } from '../testing/join-cluster.js';
+
+const CORRUPT = { unusable: { cause: 'corrupt', message: '' } } as const;
+const REMOVED = { unusable: { cause: 'removed', message: '' } } as const;
+const THREE = ['m1', 'm2', 'm3'];
+
+let cluster: JoinCluster;
+beforeEach(() => void (cluster = JoinCluster.running(3)));
+
+const replica = () => assertDefined(cluster.leader.member, 'the leader runs').replica;
+const follower = (): number => (cluster.leader.number % 3) + 1;
+
+function change(step: Parameters<typeof proposeChange>[1]): void {
+  const options = { maxLearners: 1, strictReconfigCheck: true };
+  proposeChange({ options, replica: replica() }, step, 5_000, () => undefined);
+  cluster.advance(1_500);
+}
+
+test.each(['leader', 'follower'])('a wiped %s votes again under a new ID within 10 s', (role) => {
+  const number = role === 'leader' ? cluster.leader.number : follower();
+  cluster.wipe(number);
+  const host = cluster.start(number);
+  cluster.until(() => host.votes, 10_000);
+  expect(cluster.names).toEqual(THREE);
+  expect(replica().machine.isRemoved(BigInt(number))).toBe(true);
+});
+
+test('two wiped members of five are both replaced', () => {
+  cluster = JoinCluster.running(5);
+  for (const number of [1, 2]) cluster.wipe(number);
+  for (const number of [1, 2]) cluster.start(number);
+  cluster.untilVoting(1, 2);
+  expect(cluster.names).toEqual([...THREE, 'm4', 'm5']);
+});
+
+test('a member of the same name is replaced only after it has stopped', () => {
+  const number = follower();
+  const twin = cluster.start(4, { name: `m${number}` });
+  cluster.advance(8_000);
+  expect(twin.reason).toContain('has the same name and is running');
+  cluster.crash(number);
+  cluster.advance(4_000);
+  expect(replica().machine.isRemoved(BigInt(number))).toBe(false);
+  cluster.untilVoting(4);
+  expect(cluster.names).toEqual(THREE);
+});
+
+test('a member that is partitioned only from the leader is not replaced', () => {
+  const number = follower();
+  cluster.network.cut.add(`${cluster.leader.id}>${number}`).add(`${number}>${cluster.leader.id}`);
+  const twin = cluster.start(4, { name: `m${number}` });
+  cluster.advance(8_000);
+  expect(twin.reason).toContain('has the same name and is running');
+});
+
+test('the leader itself refuses to replace a connected member', () => {
+  const { clusterId } = replica();
+  const base = { type: 'add', token: '', clusterId, memberId: 99n, feature: 99 } as const;
+  const respond = jest.fn();
+  const request = { ...base, name: `m${follower()}`, peerURLs: ['http://host:9'] };
+  cluster.leader.member?.autoJoin?.handle(request, respond);
+  cluster.advance(200);
+  expect(respond).toHaveBeenCalledWith({ type: 'wait', reason: expect.stringMatching(/running/) });
+});
+
+test.each(['crash', 'wipe'] as const)('a %s after a lost admission leaves no learner', (fault) => {
+  cluster.route = (_from, _to, { type }) => (type === 'add' ? 9_000 : 1);
+  cluster.start(4);
+  cluster.until(() => cluster.names.includes('m4*'));
+  cluster[fault](4);
+  cluster.route = () => 1;
+  cluster.start(4);
+  cluster.untilVoting(4);
+  expect(cluster.names).toEqual([...THREE, 'm4']);
+});
+
+test('a learner that restarts is still promoted', () => {
+  cluster.route = (_from, _to, { type }) => (type === 'promote' ? null : 1);
+  const host = cluster.start(4);
+  cluster.until(() => host.member?.replica.published === true);
+  cluster.crash(4);
+  cluster.route = () => 1;
+  cluster.start(4);
+  cluster.untilVoting(4);
+});
+
+test("an operator's learner keeps its ID and role, and counts toward the learner limit", () => {
+  change(addition(44n, ['http://host:4'], true));
+  cluster.start(4);
+  const number = follower();
+  cluster.wipe(number);
+  const host = cluster.start(number);
+  cluster.advance(8_000);
+  expect(cluster.host(4).id).toBe(44n);
+  expect(cluster.names).toEqual([...THREE, 'm4*']);
+  expect(host.reason).toContain('--max-learners is 1; learner 2c');
+});
+
+test('nothing changes while a member runs without the flag', () => {
+  const number = follower();
+  cluster.crash(number);
+  cluster.start(number, { hasFlag: false });
+  const host = cluster.start(4);
+  cluster.advance(8_000);
+  expect(host.reason).toContain(`every member must have --auto-join; http://host:${number}`);
+  expect(cluster.names).toEqual(THREE);
+});
+
+test('a build that is too old for the cluster fails without a change', () => {
+  const host = cluster.start(4, { feature: 0 });
+  cluster.until(() => host.outcome !== null);
+  expect(host.outcome).toEqual({ type: 'failed', message: expect.stringMatching(/feature/) });
+  expect(cluster.names).toEqual(THREE);
+});
+
+test('corrupt data is moved aside only once there is a quorum', () => {
+  cluster.crash(2);
+  cluster.crash(3);
+  const host = cluster.start(3, CORRUPT);
+  cluster.advance(8_000);
+  expect(host.movedAside).toBe(0);
+  cluster.start(2);
+  cluster.untilVoting(3);
+  expect(host.movedAside).toBe(1);
+});
+
+test('a CORRUPT alarm stops the member, and is disarmed when it has been replaced', () => {
+  const host = cluster.host(follower());
+  const alarm = { action: AlarmAction.ACTIVATE, memberID: BigInt(host.number) };
+  const body = AlarmRequest.encode({ ...alarm, alarm: AlarmType.CORRUPT });
+  replica().propose(memberProposal(RequestField.ALARM, body), 5_000, () => undefined);
+  cluster.until(() => host.fatal !== null);
+  expect(host.fatal).toMatch(/^corrupt: a CORRUPT alarm/);
+  cluster.crash(host.number);
+  cluster.start(host.number, CORRUPT);
+  cluster.untilVoting(host.number);
+  expect(replica().machine.alarms).toEqual([]);
+});
+
+test('a removed member stays out, unless it is configured to rejoin', () => {
+  const number = follower();
+  cluster.crash(number);
+  change(removal(replica().machine, BigInt(number)));
+  const host = cluster.start(number, REMOVED);
+  cluster.until(() => host.outcome !== null);
+  expect([host.outcome, host.movedAside]).toEqual([{ type: 'removed' }, 0]);
+  cluster.start(number, { ...REMOVED, rejoinsAfterRemoval: true });
+  cluster.untilVoting(number);
+});
+
+test('a copy from before a replacement replaces the successor', () => {
+  cluster.wipe(3);
+  cluster.start(3);
+  cluster.untilVoting(3);
+  cluster.crash(3);
+  const host = cluster.start(3, REMOVED);
+  cluster.untilVoting(3);
+  expect([cluster.names, host.movedAside]).toEqual([THREE, 1]);
+});

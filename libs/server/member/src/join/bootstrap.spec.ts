@@ -1,0 +1,144 @@
+import { JoinCluster } from '../testing/join-cluster.js';
+
+function startAll(cluster: JoinCluster, ...numbers: number[]): void {
+  for (const number of numbers) cluster.start(number);
+}
+
+function expectNoBootstrap(cluster: JoinCluster, ...numbers: number[]): void {
+  cluster.advance(8_000);
+  expect(numbers.map((number) => cluster.host(number).outcome)).toEqual(numbers.map(() => null));
+}
+
+/** Starts three members, of which the last cannot learn of the decision. */
+function withLateMember(): JoinCluster {
+  const cluster = new JoinCluster(3);
+  cluster.route = (from) => (from.number === 3 ? null : 1);
+  startAll(cluster, 1, 2, 3);
+  cluster.untilVoting(1, 2);
+  cluster.route = () => 1;
+  return cluster;
+}
+
+test.each([1, 2, 3])('%i empty members bootstrap with their configured IDs', (size) => {
+  const cluster = JoinCluster.running(size);
+  expect(cluster.names).toHaveLength(size);
+  expect(cluster.host(size).id).toBe(BigInt(size));
+});
+
+test('a majority of empty members waits for the last one, and names it', () => {
+  const cluster = new JoinCluster(3);
+  startAll(cluster, 1, 2);
+  expectNoBootstrap(cluster, 1, 2);
+  expect(cluster.host(1).reason).toMatch(/every initial member.*host:3: it is unreachable/);
+  cluster.start(3);
+  cluster.untilVoting(1, 2, 3);
+});
+
+test('two wiped members neither bootstrap nor change a cluster that has no quorum', () => {
+  const cluster = JoinCluster.running(3);
+  cluster.wipe(1);
+  cluster.wipe(2);
+  cluster.crash(3);
+  startAll(cluster, 1, 2);
+  expectNoBootstrap(cluster, 1, 2);
+  cluster.start(3);
+  expectNoBootstrap(cluster, 1, 2);
+  expect(cluster.host(1).reason).toContain('has no reachable leader');
+});
+
+test('an initial member that crashed before it bootstrapped keeps its ID', () => {
+  const cluster = withLateMember();
+  cluster.crash(3);
+  cluster.start(3);
+  cluster.untilVoting(3);
+  expect(cluster.host(3).id).toBe(3n);
+});
+
+test('an initial member that was wiped before it published its name is replaced', () => {
+  const cluster = withLateMember();
+  cluster.wipe(3);
+  cluster.start(3);
+  cluster.untilVoting(3);
+  expect(cluster.host(3).id).not.toBe(3n);
+  expect(cluster.names).toEqual(['m1', 'm2', 'm3']);
+});
+
+test.each(['before', 'after'])('a join record from %s the first run is not reused', (when) => {
+  const cluster = withLateMember();
+  const early = cluster.host(3).record;
+  cluster.untilVoting(3);
+  cluster.advance(200);
+  const record = when === 'before' ? early : cluster.host(3).record;
+  cluster.wipe(3);
+  cluster.host(3).record = record;
+  cluster.start(3);
+  cluster.untilVoting(3);
+  expect(cluster.host(3).id).not.toBe(3n);
+});
+
+test('a member that is wiped between the two rounds is not in the decision', () => {
+  const cluster = new JoinCluster(2);
+  cluster.route = (_from, _to, request) => {
+    if (request.type !== 'status' || !request.confirms) return 1;
+    cluster.route = () => 1;
+    cluster.wipe(2);
+    cluster.start(2);
+    return 1;
+  };
+  startAll(cluster, 1, 2);
+  cluster.untilVoting(1, 2);
+});
+
+test('a wiped first member finds the cluster that has outgrown its configuration', () => {
+  const cluster = JoinCluster.running(1);
+  cluster.start(2, { initial: [1, 2, 3] });
+  cluster.start(3, { initial: [1, 2, 3] });
+  cluster.untilVoting(2, 3);
+  cluster.wipe(1);
+  cluster.start(1);
+  cluster.untilVoting(1);
+  expect(cluster.host(1).id).not.toBe(1n);
+  expect(cluster.names).toEqual(['m1', 'm2', 'm3']);
+});
+
+test('all members start from the restore point of the coordinator', () => {
+  const cluster = new JoinCluster(3);
+  const hosts = [1, 2, 3].map((number) => cluster.start(number, { restorePoint: `p${number}` }));
+  cluster.untilVoting(1, 2, 3);
+  for (const { outcome } of hosts) expect(outcome).toMatchObject({ restorePoint: 'p1' });
+});
+
+test('a delayed decision is not adopted after its coordinator was wiped and decided again', () => {
+  const cluster = new JoinCluster(2);
+  cluster.route = (from) => (from.number === 2 ? null : 1);
+  cluster.start(1, { restorePoint: 'old' });
+  cluster.start(2, { restorePoint: 'unused' });
+  cluster.until(() => cluster.host(1).member !== null);
+  let isInFlight = false;
+  cluster.route = (from) => {
+    isInFlight ||= from.number === 2;
+    return from.number === 2 ? 2_500 : 1;
+  };
+  cluster.until(() => isInFlight);
+  cluster.wipe(1);
+  cluster.start(1, { restorePoint: 'new' });
+  // Lets the new coordinator's initial wait pass while the reply is still in flight.
+  const now = cluster.clock.monotonicMs.bind(cluster.clock);
+  cluster.clock.monotonicMs = () => now() + 5_000;
+  cluster.untilVoting(1, 2);
+  expect(cluster.host(2).outcome).toMatchObject({ restorePoint: 'new' });
+});
+
+test.each([
+  [{ initial: [1, 2, 3] }, 'different --initial-cluster'],
+  [{ token: 'b' }, 'different --initial-cluster-token'],
+  [{ restorePoint: 'p' }, '--restore-from'],
+  [{ mayBootstrap: false }, '--initial-cluster-state existing'],
+  [{ unusable: { cause: 'corrupt', message: '' } }, 'unusable (corrupt)'],
+] as const)('a member with %j prevents a bootstrap', (options, reason) => {
+  const cluster = new JoinCluster(2);
+  cluster.start(1);
+  cluster.start(2, options);
+  expectNoBootstrap(cluster, 1, 2);
+  expect(cluster.host(1).reason).toContain(reason);
+});
