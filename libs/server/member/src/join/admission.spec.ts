@@ -104,6 +104,7 @@ test('nothing changes while a member runs without the flag', () => {
   const number = follower();
   cluster.crash(number);
   cluster.start(number, { hasFlag: false });
+  cluster.untilVoting(number);
   const host = cluster.start(4);
   cluster.advance(8_000);
   expect(host.reason).toContain(`every member must have --auto-join; http://host:${number}`);
