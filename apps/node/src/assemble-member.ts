@@ -66,6 +66,7 @@ export function assembleMember(context: NodeContext): MemberParts {
         top: (depth, limit, done) => top.get(depth, limit, done),
       }),
       backupFiles: backups?.directory,
+      archiveStore: context.archiveStore ?? undefined,
     },
     context.hooks.failpoints,
   );
@@ -79,6 +80,7 @@ export function assembleMember(context: NodeContext): MemberParts {
   });
   const exposition = (prefixes: readonly string[] = []): string => {
     gauges.collect();
+    member.uploader?.report();
     return probe.exposition(prefixes);
   };
   const periodic = {

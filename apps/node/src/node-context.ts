@@ -1,4 +1,5 @@
 import type { AuthPorts } from '@conclave/api';
+import type { SealedStore } from '@conclave/backup';
 import type { Tracer } from '@conclave/base';
 import type { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
@@ -27,6 +28,8 @@ export interface NodeContext {
   readonly clientTls: Tls | null;
   readonly peerTls: Tls | null;
   readonly auth: AuthPorts;
+  /** Null without `--backup-url`. */
+  readonly archiveStore: SealedStore | null;
   readonly opened: OpenedNode;
 }
 

@@ -1,5 +1,7 @@
 /** Starts and stops one member. The order of the steps is described in README.md. */
-import { type Tracer, hexId } from '@conclave/base';
+import { SealedStore } from '@conclave/backup';
+import { openObjectStore, readBackupKey } from '@conclave/backup/store';
+import { type Probe, type Tracer, hexId } from '@conclave/base';
 import type { ClientEndpoints } from '@conclave/client-endpoints';
 import type { MembershipPublisher } from '@conclave/discovery';
 import { Feed } from '@conclave/feed';
@@ -25,6 +27,8 @@ const LEADER_TRANSFER_MS = 500;
 const DRAIN_MS = 1_000;
 /** How long shutdown waits for a snapshot read that is in progress. */
 const CLOSE_MS = 1_000;
+/** How long shutdown waits for the last changes to reach the continuous backup. */
+const UPLOAD_MS = 1_500;
 /** Delays the welcome text until a new member has logged its start-up lines. */
 const WELCOME_MS = 1_000;
 
@@ -61,6 +65,7 @@ export class ConclaveNode {
     const peerTls = config.peerTls && new Tls(config.peerTls, { probe, anyServer, label: 'peers' });
     const auth = authPorts(config.auth, SYSTEM_CLOCK, probe);
     const rootPassword = readRootPassword(config.rootPasswordFile);
+    const archiveStore = openArchiveStore(config, probe);
     await checkPortsFree(config, clientTls);
     const { fatal, featureSupported } = hooks;
     const ports = { probe, scheduler: SYSTEM_SCHEDULER, fatal, featureSupported, peerTls };
@@ -75,7 +80,7 @@ export class ConclaveNode {
       );
     }
     const context = { config, telemetry, tracer, hooks, clientTls, peerTls, auth, opened };
-    return new ConclaveNode(context, rootPassword);
+    return new ConclaveNode({ ...context, archiveStore }, rootPassword);
   }
 
   get opened(): OpenedNode {
@@ -176,15 +181,18 @@ export class ConclaveNode {
     const { replica } = member;
     this.#publisher?.close();
     const feedStopped = this.#feed?.stop();
+    member.uploader?.beginShutdown();
     await new Promise<void>((resolve) => replica.handOver(LEADER_TRANSFER_MS, resolve));
     await feedStopped;
     await new Promise<void>((resolve) => this.#clients.shutdown(DRAIN_MS, resolve));
+    await this.#flushArchive();
     heartbeat.stop();
     const recorded = new Promise<void>((resolve) =>
       member.history ? member.history.stop(resolve) : resolve(),
     );
     this.#peers.stopListening();
     const released = this.#closeMember();
+    this.#context.archiveStore?.close();
     network.close('the member is stopping');
     await new Promise<void>((done) => (abandonsData ? replica.abandon(done) : replica.stop(done)));
     // Everything is flushed by now, so an engine that still has readers can be left open.
@@ -192,6 +200,21 @@ export class ConclaveNode {
     await recorded;
     await this.#context.opened.home.close();
     this.#peers.close();
+  }
+
+  #flushArchive(): Promise<void> {
+    const { uploader } = this.#parts.member;
+    return new Promise((resolve) => {
+      if (uploader === undefined) return resolve();
+      const timer = setTimeout(() => {
+        this.#context.telemetry.log('warn', 'shutting down before all changes were backed up');
+        resolve();
+      }, UPLOAD_MS);
+      uploader.flush(() => {
+        clearTimeout(timer);
+        resolve();
+      });
+    });
   }
 
   /** Resolves to true if all readers have released the engine, so that it can be closed. */
@@ -207,6 +230,13 @@ export class ConclaveNode {
       });
     });
   }
+}
+
+/** Reads the key file, but does not contact the store. Returns null without `--backup-url`. */
+function openArchiveStore(config: NodeConfig, probe: Probe): SealedStore | null {
+  if (config.backupUrl === '') return null;
+  const key = config.backupKeyFile === '' ? null : readBackupKey(config.backupKeyFile);
+  return new SealedStore(openObjectStore(config.backupUrl), key, probe);
 }
 
 /** Resolves when the member's name and client URLs have been applied. */

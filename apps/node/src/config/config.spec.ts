@@ -40,6 +40,13 @@ describe('values with units', () => {
   });
 });
 
+test.each([
+  ['--backup-url=/backups', 'expected s3://BUCKET/PREFIX or file:///ABSOLUTE/PATH'],
+  ['--backup-max-age=-1h', '--backup-max-age must not be negative'],
+])('%s is rejected', (flag, message) => {
+  expect(loadError([flag])[1]).toContain(message);
+});
+
 test('the systemd sample is valid once its lines are uncommented', () => {
   const sample = readFileSync(join(__dirname, '../../../../deploy/systemd/conclave-node.default'));
   const lines = [...sample.toString().matchAll(/^#(ETCD_\w+)=(.*)$/gm)];

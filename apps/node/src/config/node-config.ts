@@ -1,4 +1,5 @@
 import { type FeedOptions, feedOptions } from '@conclave/feed';
+import { parseStoreUrl } from '@conclave/backup/store';
 import { canReusePort } from '@conclave/sockets';
 import { type MemberSettings, SETTINGS_DEFAULT } from '@conclave/member';
 import { NO_TRACING_FLAGS, type TracingFlags } from '@conclave/otlp';
@@ -43,8 +44,10 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly logSegmentBytes: number;
   /** Empty if scheduled backups are disabled. */
   readonly backupDir: string;
-  readonly backupIntervalMs: number;
   readonly backupRetention: number;
+  /** Empty if continuous backup is disabled. */
+  readonly backupUrl: string;
+  readonly backupKeyFile: string;
   readonly listenPeerURLs: readonly string[];
   readonly listenClientURLs: readonly string[];
   /** These serve only HTTP/1. If there are any, `listenClientURLs` serve only gRPC. */
@@ -128,6 +131,9 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     backupDir: read.text('backup-dir'),
     backupIntervalMs: read.durationMs('backup-interval'),
     backupRetention: read.number('backup-retention'),
+    backupUrl: read.text('backup-url'),
+    backupKeyFile: read.text('backup-key-file'),
+    backupMaxAgeMs: read.durationMs('backup-max-age'),
     heartbeatMs: read.number('heartbeat-interval'),
     electionMs: read.number('election-timeout'),
     listenPeerURLs: read.urls('listen-peer-urls'),
@@ -247,8 +253,20 @@ function checkConfig(read: NodeFlags, config: NodeConfig, errors: string[]): voi
   if (config.scrubIntervalMs < 0)
     errors.push('--scrub-interval must not be negative; use 0 to disable the scrub');
   if (config.logSegmentBytes < 65_536) errors.push('--log-segment-bytes must be at least 65536');
+  checkBackupConfig(config, errors);
+}
+
+function checkBackupConfig(config: NodeConfig, errors: string[]): void {
   if (config.backupIntervalMs < 1_000) errors.push('--backup-interval must be at least 1s');
   if (config.backupRetention < 1) errors.push('--backup-retention must be at least 1');
+  if (config.backupMaxAgeMs < 0) {
+    errors.push('--backup-max-age must not be negative; use 0 to retain everything');
+  }
+  try {
+    if (config.backupUrl !== '') parseStoreUrl(config.backupUrl);
+  } catch (error) {
+    errors.push(`--backup-url: ${(error as Error).message}`);
+  }
 }
 
 /** As in etcd, 0 selects the default and a shorter interval is raised to the minimum. */

@@ -1,3 +1,4 @@
+import { formatId } from '@conclave/archive';
 import { hexId } from '@conclave/base';
 import type { NodeView } from '@conclave/client-endpoints';
 import { ALARM_NAMES } from '@conclave/member';
@@ -61,11 +62,19 @@ export class Gauges {
     probe.gauge('conclave_cluster_feature_number', feature);
     probe.gauge('conclave_supported_feature_number', featureSupported);
     this.#collectAlarms(alarms);
+    this.#collectTimeline();
     collectQuotas(probe, this.#replica.machine.quotas, this.#quotaBytes);
     const { cluster } = this.#view.versions();
     if (cluster === null || cluster === this.#clusterVersion) return;
     this.#clusterVersion = cluster;
     probe.info('etcd_cluster_version', { cluster_version: cluster.replace(/\.\d+$/, '') });
+  }
+
+  #collectTimeline(): void {
+    const { archiveId, timelineId, isOpen } = this.#replica.machine.archive;
+    if (!isOpen) return this.#probe.clear('conclave_archive_timeline');
+    const labels = { archive_id: formatId(archiveId), timeline_id: formatId(timelineId) };
+    this.#probe.info('conclave_archive_timeline', labels);
   }
 
   /** As in etcd, the series of a disarmed alarm remains, with the value 0. */

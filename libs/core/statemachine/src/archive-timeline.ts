@@ -5,7 +5,7 @@
  * are random. They survive a restore, but `isOpen` does not, so a restored cluster belongs to the
  * same archive and has to start a new timeline.
  */
-import { EMPTY_BYTES, type EngineOp, type EngineRow } from '@conclave/base';
+import { EMPTY_BYTES, type EngineOp, type EngineRow, type Index } from '@conclave/base';
 import { TimelineStart } from '@conclave/wire';
 import { RowKind } from './persistence/rows.js';
 
@@ -15,13 +15,15 @@ export interface ArchiveTimelineView {
   readonly timelineId: bigint;
   /** The timeline that this one replaced. */
   readonly parentId: bigint;
+  /** The entry that started the timeline. */
+  readonly index: Index;
   /** False if the cluster's log does not continue the timeline's. */
   readonly isOpen: boolean;
 }
 
 const IDS_KEY = Uint8Array.of(RowKind.TIMELINE);
 const OPEN_KEY = Uint8Array.of(RowKind.TIMELINE_OPEN);
-const NONE: ArchiveTimelineView = { archiveId: 0n, timelineId: 0n, parentId: 0n, isOpen: false };
+const NONE: ArchiveTimelineView = { ...TimelineStart.create({}), isOpen: false };
 
 export class ArchiveTimeline {
   #view = NONE;
@@ -32,9 +34,9 @@ export class ArchiveTimeline {
   }
 
   /** Ignores the request unless it replaces the current timeline, so that one of two leaders wins. */
-  start({ archiveId, timelineId, parentId }: TimelineStart): void {
+  start({ archiveId, timelineId, parentId }: TimelineStart, index: Index): void {
     if (parentId !== this.#view.timelineId || timelineId === 0n) return;
-    this.#view = { archiveId, timelineId, parentId, isOpen: true };
+    this.#view = { archiveId, timelineId, parentId, index, isOpen: true };
     this.#dirty = true;
   }
 

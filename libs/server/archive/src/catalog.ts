@@ -108,7 +108,8 @@ export function planRestore(catalog: TimelineCatalog, target: RestoreTarget): Re
   if (full === undefined) return null;
   const segments = segmentsAfter(catalog.segments, full.index);
   const last = segments.at(-1) ?? full;
-  const isAtEnd = target.type === 'time' && !catalog.holes.some((h) => h.after.index === last.index);
+  const isAtEnd =
+    target.type === 'time' && !catalog.holes.some((h) => h.after.index === last.index);
   return target.type === 'latest' || isAtEnd || offset(last, target) >= 0
     ? { full, segments }
     : null;

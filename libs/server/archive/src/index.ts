@@ -17,9 +17,11 @@ export {
   type SegmentName,
   TIMELINES_PREFIX,
   type TimelineName,
+  formatId,
   fullBackupName,
   gapName,
   parseAll,
+  parseGap,
   parseSegment,
   parseTimeline,
   partName,
@@ -45,3 +47,10 @@ export {
   encodeEntries,
   encodeSegmentHeader,
 } from './format/segment.js';
+export { ArchiveUploader, type UploaderState } from './upload/archive-uploader.js';
+export {
+  ARCHIVE_DEFAULTS,
+  type ArchiveOptions,
+  type ArchiveStore,
+  type StoreDone,
+} from './upload/ports.js';

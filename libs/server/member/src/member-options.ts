@@ -1,6 +1,7 @@
 /** A member's settings, and the options for each package that are derived from them. */
 import { ETCD_DEFAULTS } from '@conclave/base';
 import { API_DEFAULTS, type ApiOptions, QUOTA_BYTES_DEFAULT } from '@conclave/api';
+import { ARCHIVE_DEFAULTS, type ArchiveOptions } from '@conclave/archive';
 import type {
   AutoCompactionPolicy,
   CorruptionCheckOptions,
@@ -39,6 +40,9 @@ export interface MemberSettings {
   readonly corruptCheckMs: number;
   readonly compactHashCheckMs: number;
   readonly scrubIntervalMs: number;
+  readonly backupIntervalMs: number;
+  /** 0 retains everything. */
+  readonly backupMaxAgeMs: number;
   /** The replica's shares of `--memory-limit`. */
   readonly memory: {
     readonly raftCacheBytes: number;
@@ -70,6 +74,7 @@ export interface MemberOptions {
   readonly autoCompaction: AutoCompactionPolicy | null;
   readonly scrubIntervalMs: number;
   readonly corruption: CorruptionCheckOptions;
+  readonly archive: ArchiveOptions;
 }
 
 const THROTTLE = { bytesPerSecondMin: 8 * MIB };
@@ -150,6 +155,11 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       stateEveryMs: settings.corruptCheckMs,
       compactionsEveryMs: settings.compactHashCheckMs,
     },
+    archive: {
+      ...ARCHIVE_DEFAULTS,
+      fullBackupIntervalMs: settings.backupIntervalMs,
+      maxAgeMs: settings.backupMaxAgeMs,
+    },
   };
 }
 
@@ -176,6 +186,8 @@ export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   corruptCheckMs: 0,
   compactHashCheckMs: 0,
   scrubIntervalMs: 24 * 60 * 60_000,
+  backupIntervalMs: 60 * 60_000,
+  backupMaxAgeMs: 7 * 24 * 60 * 60_000,
   memory: {
     raftCacheBytes: 16 * MIB,
     pendingProposalBytes: 256 * MIB,

@@ -3,6 +3,7 @@
  * member, and exits the process when `fatal` or `removed` is called.
  */
 import { Api, type AuthPorts, type BackupFiles, type ProcessView } from '@conclave/api';
+import { type ArchiveStore, ArchiveUploader } from '@conclave/archive';
 import {
   type BlobStore,
   type CallHandler,
@@ -70,6 +71,8 @@ export interface MemberPorts extends PeerHostPorts {
   /** If absent, no process statistics are reported. */
   readonly process?: ProcessView;
   readonly backupFiles?: BackupFiles | undefined;
+  /** If absent, continuous backup is disabled. */
+  readonly archiveStore?: ArchiveStore | undefined;
   /** Requests the state hash from all other members. Calls `done` once, within a bounded time. */
   requestHashes(revision: Revision, done: (hashes: readonly MemberHash[]) => void): void;
   /** Absent without `--auto-join`. */
@@ -103,6 +106,7 @@ export class Member {
   readonly history: EventHistory | null;
   /** Null without `--auto-join`. */
   readonly autoJoin: AutoJoin | null;
+  readonly uploader: ArchiveUploader | undefined;
   readonly #options: MemberOptions;
   readonly #ports: MemberPorts;
   readonly #peers: Peers;
@@ -135,6 +139,7 @@ export class Member {
       fatal: (message) => ports.fatal(message),
     });
     this.#snapshots = this.#newSnapshots(this.#newThrottle(throttle.members));
+    this.uploader = ports.archiveStore && this.#newUploader(ports.archiveStore);
     const incarnations = new Incarnations(ports.peerFiles, (message) => ports.fatal(message));
     this.#peers = this.#newPeers(incarnations);
     this.watches = new WatchDispatcher(options.watch, {
@@ -191,6 +196,7 @@ export class Member {
 
   /** Aborts snapshot transfers and backups, and calls `done` once they have released the engine. */
   close(done: () => void): void {
+    this.uploader?.close();
     this.#peers.close();
     this.#snapshots.close(() => this.#auditLog.close(done));
   }
@@ -239,6 +245,21 @@ export class Member {
         probe,
       },
     );
+  }
+
+  #newUploader(store: ArchiveStore): ArchiveUploader {
+    const { machine, log } = this.opened;
+    const { clock, probe } = this.#ports;
+    return new ArchiveUploader(this.#options.archive, {
+      store,
+      machine,
+      log,
+      backups: this.backups,
+      replica: () => this.replica,
+      clock,
+      probe,
+      newId: () => this.#ports.newBackupId(),
+    });
   }
 
   #newAutoJoin(incarnations: Incarnations): AutoJoin | null {
@@ -295,6 +316,7 @@ export class Member {
         machine,
         watches: this.watches,
         auditLog: this.#auditLog,
+        archiver: this.uploader,
         directory: home,
         transport: this.#peers,
         snapshots: this.#snapshots,
@@ -340,6 +362,7 @@ export class Member {
       (now) => check.poll(now),
       (now) => scrub.poll(now),
       (now) => this.#snapshots.tick(now),
+      (now) => this.uploader?.poll(now),
       () => clusterLog.poll(),
       () => this.history?.poll(),
       (now) => prober.poll(now),

@@ -9,7 +9,7 @@ import type {
   Tracer,
 } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
-import type { MemberRecord, StateMachine } from '@conclave/statemachine';
+import type { Applied, MemberRecord, StateMachine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
 import type { RaftMessage, SnapshotMeta } from '@conclave/wire';
 import type { WatermarkStore } from './raft/watermarks.js';
@@ -104,6 +104,14 @@ export interface ReceivedState {
   readonly engine: Engine;
 }
 
+/** Copies committed entries from the log to a continuous backup. `archive` implements it. */
+export interface LogArchiver {
+  /** Called after each entry, in order. */
+  applied(applied: Applied): void;
+  /** The log should retain the entries after this index. Null if it need not retain any. */
+  readonly retainedIndex: Index | null;
+}
+
 export interface ReplicaPorts {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -121,6 +129,8 @@ export interface ReplicaPorts {
   readonly watermarks?: WatermarkStore;
   /** If absent, no audit log is recorded. */
   readonly auditLog?: AuditLog;
+  /** Absent if continuous backup is disabled. */
+  readonly archiver?: LogArchiver | undefined;
   /** Called on a disk failure or a broken invariant. The process must exit. */
   readonly fatal: (message: string, cause?: 'rolled-back') => void;
   /** Called when this member is removed from the cluster. */

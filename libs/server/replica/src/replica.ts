@@ -166,6 +166,7 @@ export class Replica implements ReplicaView {
       compaction,
       primacy: this.#role.primacy,
       auditLog: ports.auditLog,
+      archiver: ports.archiver,
     });
     this.#apply = new ApplyLoop(options, { ...ports, traces }, effects);
     this.#driver = new RaftDriver(

@@ -21,6 +21,7 @@ export {
   decodeV1Trailer,
   decodeV1Header,
 } from './backup/backup-format-v1.js';
+export type { BackupRowReader } from './backup/backup-row-reader.js';
 export type { BackupSection } from './backup/leaf-source.js';
 export { Backups, type BackupsOptions } from './backup/backups.js';
 export { RowParser, STREAM_START } from './rows/row-stream.js';

@@ -27,8 +27,32 @@ export const MEMBER = defineFlags([
     '',
     'Directory for scheduled backups. If empty, scheduled backups are disabled.',
   ],
-  ['backup-interval', 'duration', '1h', 'Interval between scheduled backups.'],
+  [
+    'backup-interval',
+    'duration',
+    '1h',
+    'Interval between full backups to --backup-dir and --backup-url.',
+  ],
   ['backup-retention', 'uint', '24', 'Number of backups to retain in --backup-dir.'],
+  [
+    'backup-url',
+    'string',
+    '',
+    'Location of the continuous backup: s3://BUCKET/PREFIX or file:///PATH. Set it on every ' +
+      'member. If empty, continuous backup is disabled.',
+  ],
+  [
+    'backup-key-file',
+    'string',
+    '',
+    'File with the key that encrypts the continuous backup. If empty, it is not encrypted.',
+  ],
+  [
+    'backup-max-age',
+    'duration',
+    '168h',
+    'How far back the continuous backup can be restored. 0 retains everything.',
+  ],
   ['log-segment-bytes', 'uint', '67108864', 'Size of a WAL segment file in bytes.'],
   [
     'heartbeat-interval',

@@ -136,7 +136,7 @@ export class Applier {
       case 'quota-remove':
         return this.#from(this.#parts.quotas.remove(command.request.prefix));
       case 'timeline-start':
-        return this.#startTimeline(command.request);
+        return this.#startTimeline(command.request, entry);
       case 'unknown':
         return this.#fail('unknown-request');
       default:
@@ -362,9 +362,9 @@ export class Applier {
     return this.#ok(QuotaSetResponse.encode({ header: null, limits }));
   }
 
-  #startTimeline(request: TimelineStart): ApplyResult {
+  #startTimeline(request: TimelineStart, entry: Entry): ApplyResult {
     if (this.#ports.feature() < Feature.TIMELINE) return this.#fail('unknown-request');
-    this.#parts.archive.start(request);
+    this.#parts.archive.start(request, entry.index);
     return this.#ok();
   }
 

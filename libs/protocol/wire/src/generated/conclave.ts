@@ -1398,12 +1398,14 @@ export interface TimelineStart {
   archiveId: bigint;
   timelineId: bigint;
   parentId: bigint;
+  index: number;
 }
 
 const TimelineStartFields: FieldNames = new Map([
   [1, 'ArchiveId'],
   [2, 'TimelineId'],
   [3, 'ParentId'],
+  [4, 'Index'],
 ]);
 
 export function newTimelineStart(): TimelineStart {
@@ -1411,6 +1413,7 @@ export function newTimelineStart(): TimelineStart {
     archiveId: 0n,
     timelineId: 0n,
     parentId: 0n,
+    index: 0,
   };
 }
 
@@ -1424,6 +1427,9 @@ export function sizeTimelineStart(m: TimelineStart): number {
   }
   if (m.parentId !== 0n) {
     n += 1 + sizeBigint(m.parentId);
+  }
+  if (m.index !== 0) {
+    n += 1 + sizeNumber(m.index);
   }
   return n;
 }
@@ -1445,6 +1451,10 @@ export function writeTimelineStart(
     out[at++] = 24;
     at = writeBigint(m.parentId, out, at);
   }
+  if (m.index !== 0) {
+    out[at++] = 32;
+    at = writeNumber(m.index, out, at);
+  }
   return at;
 }
 
@@ -1462,6 +1472,10 @@ export function mergeTimelineStart(r: Reader, m: TimelineStart): void {
       }
       case 24: {
         m.parentId = r.uint64();
+        break;
+      }
+      case 32: {
+        m.index = r.uint64Number();
         break;
       }
       default:

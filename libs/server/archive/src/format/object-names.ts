@@ -68,6 +68,11 @@ export type ObjectKind = 'full' | 'parts' | 'changes' | 'gaps';
 
 const NO_PARENT = '0'.repeat(16);
 
+/** Formats an archive, timeline or backup ID. */
+export function formatId(id: bigint): string {
+  return id.toString(16).padStart(16, '0');
+}
+
 /** Returns the common prefix of a timeline's objects, or of those of one kind. */
 export function timelinePrefix({ number, id }: TimelineName, kind?: ObjectKind): string {
   return `${pad(number, 6)}-${id}/${kind === undefined ? '' : `${kind}/`}`;

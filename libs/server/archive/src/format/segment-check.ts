@@ -33,7 +33,9 @@ export class SegmentCheck {
     const base = this.#base;
     this.#base = store.writeChecksum;
     this.#next++;
-    if (mark.checksum === null ? store.revision < mark.revision : store.revision !== mark.revision) {
+    if (
+      mark.checksum === null ? store.revision < mark.revision : store.revision !== mark.revision
+    ) {
       return `entry ${appliedIndex} leads to revision ${store.revision}, but the cluster was at ${mark.revision}`;
     }
     if (mark.checksum === null || base === null) return null;

@@ -12,6 +12,7 @@ import { Proposer } from '../proposals/proposer.js';
 import { ReadQueue } from '../reads/read-queue.js';
 import { campaignIfAlone } from '../raft/recovery.js';
 import type { AuditLog } from '../audit/audit-log.js';
+import type { LogArchiver } from '../options.js';
 import type { ReplicaView } from '../types.js';
 
 export interface ApplyEffectsParts {
@@ -24,6 +25,7 @@ export interface ApplyEffectsParts {
   readonly compaction: PhysicalCompaction;
   readonly primacy: LeasePrimacy;
   readonly auditLog: AuditLog | undefined;
+  readonly archiver: LogArchiver | undefined;
   /** Schedules a drain of Raft's output. */
   wake(): void;
 }
@@ -49,6 +51,8 @@ export class ApplyEffects implements ApplyEvents {
       watches.compacted(applied.compacted);
       compaction.start();
     }
+    // Before the response, so that a write's recorded time precedes its acknowledgement.
+    this.#parts.archiver?.applied(applied);
     const origin = proposer.applied(entry, applied, replica.term);
     auditLog?.applied(applied, origin);
   }

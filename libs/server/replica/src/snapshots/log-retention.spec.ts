@@ -16,6 +16,7 @@ function setup() {
     entryBytes: 4_096,
     stateBytes: 0,
     snapshot: null as number | null,
+    archiver: { retainedIndex: null as number | null },
     isUrgent: false,
     warnings: 0,
   };
@@ -37,6 +38,7 @@ function setup() {
       },
       setUrgent: (isUrgent) => (state.isUrgent = isUrgent),
     },
+    archiver: state.archiver,
     progress: () => state.peers,
     slot: SELF,
     isConnected: (slot) => state.connected.has(slot),
@@ -170,4 +172,15 @@ test('a member joins a 5 GB cluster under 11,000 writes/s with one snapshot', ()
     expect(state.cut).toBeLessThanOrEqual(Math.max(match, 900));
   }
   expect([state.cut, state.warnings]).toEqual([state.lastIndex - 5_000, 0]);
+});
+
+test('retains entries for the continuous backup within the budget, unless it has a gap', () => {
+  const { state, retention } = setup();
+  state.archiver.retainedIndex = 300;
+  expect(retention.limit(500)).toBe(300);
+  state.entryBytes = GIB / 256;
+  expect(retention.limit(500)).toBe(388);
+  expect(state).toMatchObject({ isUrgent: false, warnings: 0 });
+  state.cut = 388;
+  expect(retention.limit(500)).toBe(500);
 });

@@ -1,7 +1,7 @@
 import type { Clock, Index, Probe } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import type { PeerProgress, RawNode } from '@conclave/raft';
-import type { ReplicaOptions, ReplicaPorts, SnapshotTransfer } from '../options.js';
+import type { LogArchiver, ReplicaOptions, ReplicaPorts, SnapshotTransfer } from '../options.js';
 import type { SlotTable } from '../raft/slot-table.js';
 
 /**
@@ -22,6 +22,7 @@ export interface LogRetentionPorts {
   readonly probe: Probe;
   readonly log: Pick<DurableLog, 'cut' | 'lastIndex' | 'cutIndexFor'>;
   readonly snapshots: Pick<SnapshotTransfer, 'retainedIndex' | 'setUrgent'>;
+  readonly archiver?: Pick<LogArchiver, 'retainedIndex'> | undefined;
   /** The progress of all members. Empty unless this member is the leader. */
   progress(): readonly PeerProgress[];
   /** This member's slot. */
@@ -41,8 +42,8 @@ interface CatchUp {
 /**
  * Limits how far the log is cut, so that followers do not need a snapshot, or one snapshot after
  * another. Entries are retained for reachable followers, and for a member that needs a snapshot
- * from the start of the transfer until it has caught up. Only the budget limits how long that may
- * take.
+ * from the start of the transfer until it has caught up. They are also retained until they are in
+ * the continuous backup. Only the budget limits how long that may take.
  */
 export class LogRetention {
   readonly #ports: LogRetentionPorts;
@@ -88,7 +89,13 @@ export class LogRetention {
       });
     }
     this.#isOverBudget = needed < forced;
-    return Math.max(needed, forced);
+    return Math.max(Math.min(needed, this.#archivedIndex()), forced);
+  }
+
+  /** A backup that is behind the cut has a gap anyway, so nothing is retained for it. */
+  #archivedIndex(): Index {
+    const index = this.#ports.archiver?.retainedIndex ?? -1;
+    return index < this.#ports.log.cut.index ? Number.POSITIVE_INFINITY : index;
   }
 
   #cutIndexFor(bytes: number): Index {
@@ -123,7 +130,7 @@ export class LogRetention {
 /** Creates the retention policy of a replica. */
 export function createLogRetention(
   { memberId }: ReplicaOptions,
-  { clock, probe, log, snapshots, transport }: ReplicaPorts,
+  { clock, probe, log, snapshots, transport, archiver }: ReplicaPorts,
   raft: RawNode,
   slots: SlotTable,
   stateBytes: () => number,
@@ -133,6 +140,7 @@ export function createLogRetention(
     probe,
     log,
     snapshots,
+    archiver,
     stateBytes,
     progress: () => raft.status().progress,
     slot: slots.slotOf(memberId),

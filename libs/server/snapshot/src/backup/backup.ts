@@ -104,6 +104,10 @@ export class Backup {
     return this.#point.head;
   }
 
+  get hash(): number | null {
+    return this.#point.hash;
+  }
+
   get snapshot(): EngineSnapshot {
     return this.#point.snapshot;
   }

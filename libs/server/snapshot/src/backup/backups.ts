@@ -7,6 +7,7 @@
  */
 import { assert, assertLe } from '@conclave/base';
 import { BackupReader } from './backup-reader.js';
+import { BackupRowReader } from './backup-row-reader.js';
 import { Backup, type BackupPoint, type Sha256 } from './backup.js';
 import { NO_THROTTLE, type Throttle } from '../types.js';
 
@@ -51,10 +52,12 @@ export type OpenDone = (error: BackupOpenError | null, reader: BackupReader | nu
 
 /** Maximum readers per backup, which allows for broken connections that are not yet detected. */
 const READERS_MAX = 8;
+/** Encoding this many bytes of rows blocks the event loop for about a millisecond. */
+const ROW_CHUNK_BYTES = 128 * 1024;
 
 interface RetainedBackup {
   readonly backup: Backup;
-  readonly readers: Set<BackupReader>;
+  readonly readers: Set<BackupReader | BackupRowReader>;
   idleTicks: number;
 }
 
@@ -107,9 +110,26 @@ export class Backups {
     return () => this.#cancel(opening);
   }
 
+  /** Like `open`, but reads the raw rows of a new backup instead of an etcd snapshot. */
+  openRows(
+    done: (error: BackupOpenError | null, reader: BackupRowReader | null) => void,
+  ): () => void {
+    return this.open(null, (error, file) => {
+      if (file === null) return done(error, null);
+      const throttle = this.#ports.throttle ?? NO_THROTTLE;
+      const reader = new BackupRowReader(file.backup, ROW_CHUNK_BYTES, throttle);
+      this.#retained.get(file.backup.id)?.readers.add(reader);
+      this.close(file, false);
+      done(null, reader);
+    });
+  }
+
   /** Closes a reader. If `useful`, the backup is retained so that the client can resume. */
   close(reader: Pick<BackupReader, 'read'>, useful: boolean): void {
-    assert(reader instanceof BackupReader, 'the reader was opened here');
+    assert(
+      reader instanceof BackupReader || reader instanceof BackupRowReader,
+      'the reader was opened here',
+    );
     if (reader.over) return;
     reader.close();
     const retained = this.#retained.get(reader.backup.id);

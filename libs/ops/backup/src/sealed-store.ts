@@ -1,0 +1,96 @@
+/** Adapts an `ObjectStore` and the object envelope to the uploader's port. */
+import type { ArchiveStore, StoreDone } from '@conclave/archive';
+import type { Probe } from '@conclave/base';
+import {
+  type BackupKey,
+  ObjectError,
+  type ObjectStore,
+  readObject,
+  sealStream,
+} from './store/index.js';
+
+const OPERATIONS = ['create', 'read', 'list', 'delete'] as const;
+const CONCURRENT_DELETES = 4;
+
+export class SealedStore implements ArchiveStore {
+  readonly #store: ObjectStore;
+  readonly #key: BackupKey | null;
+  readonly #probe: Probe;
+
+  constructor(store: ObjectStore, key: BackupKey | null, probe: Probe) {
+    this.#store = store;
+    this.#key = key;
+    this.#probe = probe;
+    for (const operation of OPERATIONS) {
+      for (const result of ['success', 'failure']) {
+        probe.count('conclave_archive_requests_total', 0, { operation, result });
+      }
+    }
+  }
+
+  create(name: string, chunks: readonly Uint8Array[], done: StoreDone<void>): void {
+    respond(this.#create(name, chunks), done);
+  }
+
+  read(name: string, done: StoreDone<Uint8Array | null>): void {
+    const read = readObject(this.#store, name, this.#key).catch((error: unknown) => {
+      if (error instanceof ObjectError && error.code === 'missing') return null;
+      throw error;
+    });
+    respond(this.#counted('read', read), done);
+  }
+
+  list(prefix: string, after: string, limit: number, done: StoreDone<readonly string[]>): void {
+    const listing = this.#counted('list', this.#store.list(prefix, { after, limit }));
+    respond(
+      listing.then((objects) => objects.map(({ name }) => name)),
+      done,
+    );
+  }
+
+  delete(names: readonly string[], done: StoreDone<void>): void {
+    respond(this.#delete(names), done);
+  }
+
+  close(): void {
+    this.#store.close();
+  }
+
+  /** Seals the whole object first, so that it is sent in one request. */
+  async #create(name: string, chunks: readonly Uint8Array[]): Promise<void> {
+    const frames: Uint8Array[] = [];
+    for await (const frame of sealStream(name, streamOf(chunks), this.#key)) frames.push(frame);
+    const body = Buffer.concat(frames);
+    await this.#counted('create', this.#store.create(name, body));
+    this.#probe.count('conclave_archive_uploaded_bytes_total', body.length);
+  }
+
+  async #delete(names: readonly string[]): Promise<void> {
+    for (let at = 0; at < names.length; at += CONCURRENT_DELETES) {
+      const batch = names.slice(at, at + CONCURRENT_DELETES);
+      await Promise.all(batch.map((name) => this.#counted('delete', this.#store.delete(name))));
+    }
+  }
+
+  async #counted<T>(operation: (typeof OPERATIONS)[number], request: Promise<T>): Promise<T> {
+    let result = 'failure';
+    try {
+      const value = await request;
+      result = 'success';
+      return value;
+    } finally {
+      this.#probe.count('conclave_archive_requests_total', 1, { operation, result });
+    }
+  }
+}
+
+async function* streamOf(chunks: readonly Uint8Array[]): AsyncIterable<Uint8Array> {
+  yield* chunks;
+}
+
+function respond<T>(result: Promise<T>, done: StoreDone<T>): void {
+  result.then(
+    (value) => done(null, value),
+    (error: unknown) => done(error instanceof Error ? error.message : String(error)),
+  );
+}

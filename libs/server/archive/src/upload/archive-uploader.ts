@@ -1,0 +1,247 @@
+/**
+ * The continuous backup of one member (ADR 21).
+ *
+ * The leader streams committed entries to the archive. They are the same on every member, and an
+ * object's name determines its entries, so a deposed leader needs no fencing: its late uploads only
+ * overlap with its successor's. Followers track the leader's progress, and retain the entries that
+ * they would have to upload after an election.
+ *
+ * No request waits for the uploader, and its failures never stop the member.
+ */
+import type { Index, Term } from '@conclave/base';
+import type { Applied } from '@conclave/statemachine';
+import { formatId } from '../format/object-names.js';
+import { ArchiveMaintenance } from './archive-maintenance.js';
+import { Backoff } from './backoff.js';
+import { MarkRecorder } from './mark-recorder.js';
+import { ForeignArchive, followTimeline, openTimeline } from './open-timeline.js';
+import type { ArchiveOptions, UploadContext, UploaderPorts } from './ports.js';
+import { type Steps, type TaskFailure, TaskSlot } from './task.js';
+import type { TimelineCursor } from './timeline-cursor.js';
+import { uploadSegment } from './upload-segment.js';
+
+const STATES = ['standby', 'starting', 'streaming', 'failing', 'refused'] as const;
+export type UploaderState = (typeof STATES)[number];
+
+/** Entries that changed nothing are uploaded once there are this many, so that the log can be cut. */
+const UNCHANGED_ENTRIES_MAX = 10_000;
+const REPORT_MS = 1_000;
+
+export class ArchiveUploader {
+  readonly #context: UploadContext;
+  readonly #recorder: MarkRecorder;
+  readonly #maintenance: ArchiveMaintenance;
+  /** Opens the timeline, uploads a segment, or follows the leader's progress. */
+  readonly #task = new TaskSlot();
+  readonly #backoff: Backoff;
+  #cursor: TimelineCursor | null = null;
+  /** The term in which this member uploads, or 0 on a follower. */
+  #term: Term = 0;
+  /** Whether the cursor was checked against the store in this term, and since the last failure. */
+  #isOpen = false;
+  #isRefused = false;
+  #nextTaskMs = 0;
+  /** A full backup is waiting for the stream to reach this index. */
+  #flushIndex: Index = 0;
+  /** The applied index at a follower's last two checks, the older one first. */
+  #followedIndexes: [Index, Index] = [0, 0];
+  /** The Unix time of the oldest change that awaits a full backup, while there is none to build on. */
+  #unprotectedMs: number | null = null;
+  #reportMs = 0;
+  #phase: 'running' | 'stopping' | 'closed' = 'running';
+  #flushed: (() => void) | null = null;
+
+  constructor(options: ArchiveOptions, ports: UploaderPorts) {
+    this.#context = { ...ports, options };
+    this.#recorder = new MarkRecorder(ports.machine, ports.clock);
+    this.#backoff = new Backoff(
+      { delayMsMin: 100, delayMsMax: 5_000, level: 'error', message: 'continuous backup failed' },
+      ports.probe,
+    );
+    this.#maintenance = new ArchiveMaintenance(this.#context, {
+      flush: (index) => void (this.#flushIndex = index),
+      timelineLost: () => this.#restart(this.#term),
+    });
+  }
+
+  get state(): UploaderState {
+    if (this.#term === 0) return 'standby';
+    if (this.#isRefused) return 'refused';
+    if (this.#backoff.isFailing) return 'failing';
+    return this.#isOpen && this.#cursor?.isRestorable === true ? 'streaming' : 'starting';
+  }
+
+  /** The log should retain the entries after this index. Null if it need not retain any. */
+  get retainedIndex(): Index | null {
+    const { machine, log } = this.#context;
+    if (!machine.archive.isOpen || this.#isRefused) return null;
+    const index = this.#currentCursor()?.tail.index ?? machine.archive.index;
+    // Unless the cursor is current, the archive may already have reached the start of the log.
+    return this.#isOpen ? index : Math.max(index, log.cut.index);
+  }
+
+  /** The age of the oldest change that cannot be restored yet. 0 on a follower. */
+  get lagMs(): number {
+    if (this.#term === 0) return 0;
+    const sinceMs = this.#unprotectedMs ?? this.#recorder.firstChangeMs(this.#tailIndex);
+    return sinceMs === null ? 0 : Math.max(0, this.#context.clock.wallMs() - sinceMs);
+  }
+
+  /** Call this after each applied entry. */
+  applied(applied: Applied): void {
+    this.#recorder.applied(applied);
+  }
+
+  poll(nowMs: number): void {
+    if (this.#phase === 'closed') return;
+    const replica = this.#context.replica();
+    // A member that hands over its leadership in order to stop still uploads what it has applied.
+    const term = replica.isLeader ? replica.term : this.#phase === 'stopping' ? this.#term : 0;
+    const isReplaced = this.#isOpen && this.#currentCursor() === null;
+    if (term !== this.#term || isReplaced) this.#restart(term);
+    if (!this.#task.isBusy && nowMs >= this.#backoff.notBeforeMs) this.#startTask(nowMs);
+    if (this.#cursor !== null && this.state !== 'failing' && this.#isOpen) {
+      if (this.#phase === 'running') {
+        this.#maintenance.poll(nowMs, this.#cursor, this.#recorder.lastChangeIndex);
+      }
+      if (this.#cursor.isRestorable) this.#unprotectedMs = null;
+    }
+    if (nowMs < this.#reportMs) return;
+    this.#reportMs = nowMs + REPORT_MS;
+    this.report();
+  }
+
+  /** Updates the gauges. */
+  report(): void {
+    const { probe } = this.#context;
+    for (const state of STATES) {
+      probe.gauge('conclave_archive_state', state === this.state ? 1 : 0, { state });
+    }
+    probe.gauge('conclave_archive_lag_seconds', this.lagMs / 1_000);
+    const cursor = this.#currentCursor();
+    if (cursor === null || cursor.full === null) return;
+    const { timeMs, revision } = cursor.full;
+    probe.gauge('conclave_archive_last_full_backup_timestamp_seconds', timeMs / 1_000);
+    if (!cursor.isRestorable) return;
+    probe.gauge('conclave_archive_revision', Math.max(revision, cursor.tail.revision ?? 0));
+  }
+
+  /** Call this before the member hands over its leadership for a shutdown. */
+  beginShutdown(): void {
+    this.#phase = 'stopping';
+    this.#maintenance.reset();
+  }
+
+  /** Uploads the remaining changes without delay. Calls `done` afterwards, or on the next failure. */
+  flush(done: () => void): void {
+    this.#flushed = done;
+    this.#backoff.notBeforeMs = 0;
+    this.poll(this.#context.clock.monotonicMs());
+    this.#checkFlushed(false);
+  }
+
+  /** Cancels all work. Call this before the log is closed. */
+  close(): void {
+    this.#phase = 'closed';
+    this.#restart(0);
+  }
+
+  get #tailIndex(): Index {
+    return this.#currentCursor()?.tail.index ?? -1;
+  }
+
+  /** Returns the cursor, unless it belongs to a previous timeline. */
+  #currentCursor(): TimelineCursor | null {
+    const { timelineId, isOpen } = this.#context.machine.archive;
+    return isOpen && this.#cursor?.timeline.id === formatId(timelineId) ? this.#cursor : null;
+  }
+
+  /** Whether the entries after `index` are worth a request. */
+  #hasChangesAfter(index: Index): boolean {
+    const { appliedIndex } = this.#context.machine;
+    return this.#recorder.lastChangeIndex > index || appliedIndex - index >= UNCHANGED_ENTRIES_MAX;
+  }
+
+  #restart(term: Term): void {
+    this.#task.cancel();
+    this.#maintenance.reset();
+    this.#backoff.reset();
+    this.#term = term;
+    this.#isOpen = false;
+    this.#nextTaskMs = 0;
+    this.#flushIndex = 0;
+    this.#unprotectedMs = null;
+  }
+
+  #startTask(nowMs: number): void {
+    const { machine, options } = this.#context;
+    if (this.#term !== 0 && !this.#isOpen) return this.#start(this.#open());
+    if (nowMs < this.#nextTaskMs && this.#flushed === null) return;
+    const tailIndex = this.#tailIndex;
+    if (this.#term !== 0) {
+      if (!this.#hasChangesAfter(tailIndex) && this.#flushIndex <= tailIndex) return;
+      this.#nextTaskMs = nowMs + options.uploadIntervalMs;
+      return this.#start(this.#upload(this.#cursor as TimelineCursor));
+    }
+    // The leader may not have uploaded the latest changes at the first check, so there are two.
+    const [older, newer] = this.#followedIndexes;
+    if (this.#phase !== 'running' || !machine.archive.isOpen) return;
+    if (!this.#hasChangesAfter(Math.max(tailIndex, older))) return;
+    this.#followedIndexes = [newer, machine.appliedIndex];
+    this.#nextTaskMs = nowMs + options.followIntervalMs;
+    this.#start(this.#follow());
+  }
+
+  #start(steps: Steps): void {
+    const pendingMs = this.#recorder.firstChangeMs(this.#tailIndex);
+    this.#task.start(steps, (failure) => {
+      this.#isRefused = failure instanceof ForeignArchive;
+      if (failure !== null) this.#failed(failure);
+      // Segments alone restore nothing, so the lag outlives their marks.
+      if (this.#isOpen && this.#cursor?.isRestorable === false) {
+        this.#unprotectedMs ??= pendingMs ?? this.#context.clock.wallMs();
+      }
+      this.#recorder.discard(this.#tailIndex);
+      this.#checkFlushed(failure !== null);
+    });
+  }
+
+  *#open(): Steps {
+    const cursor = yield* openTimeline(this.#context, this.#currentCursor());
+    if (cursor !== this.#cursor) this.#maintenance.reset();
+    this.#cursor = cursor;
+    this.#isOpen = true;
+    this.#nextTaskMs = 0;
+    // A store that can be read may still reject writes, so an upload has to confirm the recovery.
+    const { index } = cursor.tail;
+    if (!this.#hasChangesAfter(index) && this.#flushIndex <= index) this.#recovered();
+  }
+
+  *#upload(cursor: TimelineCursor): Steps {
+    if (yield* uploadSegment(this.#context, cursor, this.#recorder)) this.#nextTaskMs = 0;
+    this.#recovered();
+  }
+
+  *#follow(): Steps {
+    this.#cursor = yield* followTimeline(this.#context, this.#currentCursor());
+    this.#recovered();
+  }
+
+  #failed({ message }: TaskFailure): void {
+    this.#isOpen = false;
+    this.#backoff.failed(this.#context.clock.monotonicMs(), message);
+  }
+
+  #recovered(): void {
+    if (this.#backoff.isFailing) this.#context.probe.log('info', 'continuous backup recovered');
+    this.#backoff.reset();
+  }
+
+  #checkFlushed(hasFailed: boolean): void {
+    const done = this.#flushed;
+    const isPending = this.#term !== 0 && this.#recorder.lastChangeIndex > this.#tailIndex;
+    if (done === null || (isPending && !hasFailed)) return;
+    this.#flushed = null;
+    done();
+  }
+}

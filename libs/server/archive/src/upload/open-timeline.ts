@@ -1,0 +1,168 @@
+/** Finds the cluster's timeline in the archive, and on the leader creates it if necessary. */
+import { assertDefined, crc32c } from '@conclave/base';
+import { memberProposal } from '@conclave/replica';
+import { Feature } from '@conclave/statemachine';
+import { RequestField, TimelineStart } from '@conclave/wire';
+import {
+  ARCHIVE_MARKER,
+  type Named,
+  TIMELINES_PREFIX,
+  type TimelineName,
+  formatId,
+  parseAll,
+  parseTimeline,
+  timelineName,
+} from '../format/object-names.js';
+import { decodeMarker } from '../format/records.js';
+import type { UploadContext } from './ports.js';
+import { committedInLog, createRecord, listAll, readEntries, readObject, sleep } from './steps.js';
+import { type Steps, TaskFailure, wait } from './task.js';
+import { type Tail, TimelineCursor } from './timeline-cursor.js';
+
+const RAFT_TIMEOUT_MS = 5_000;
+/** A new cluster raises its feature number within a second of its last member's start. */
+const FEATURE_WAIT_MS = 10_000;
+const FEATURE_POLL_MS = 50;
+
+/** The URL holds the archive of an unrelated cluster. */
+export class ForeignArchive extends TaskFailure {
+  constructor(id: string) {
+    super(
+      `the archive (ID ${id}) belongs to a different cluster; set --backup-url to an unused ` +
+        'location, or restore this cluster from that archive',
+    );
+  }
+}
+
+/** Returns the leader's cursor, whose tail is an entry of this member's log. */
+export function* openTimeline(
+  context: UploadContext,
+  known: TimelineCursor | null,
+): Steps<TimelineCursor> {
+  const { machine, probe } = context;
+  yield* awaitFeature(context);
+  const archiveId = yield* readArchiveId(context);
+  yield* catchUp(context);
+  if (archiveId !== null) requireOwn(context, archiveId);
+  if (!machine.archive.isOpen) yield* startTimeline(context);
+  if (archiveId === null) {
+    yield* createRecord(context, ARCHIVE_MARKER, { id: formatId(machine.archive.archiveId) });
+    // Another cluster may have created it first.
+    requireOwn(context, (yield* readArchiveId(context)) ?? 'unknown');
+  }
+  const cursor = yield* findOrCreate(context, known);
+  yield* cursor.refresh(context);
+  yield* catchUp(context);
+  if (yield* isInLog(context, cursor.tail)) return cursor;
+  probe.log('warn', 'the archive holds changes that this cluster lacks; starting a new timeline', {
+    timeline: cursor.timeline.number,
+    'archived-index': cursor.tail.index,
+    advice: 'this is expected if the data directories were replaced with older copies',
+  });
+  yield* startTimeline(context);
+  return yield* findOrCreate(context, null);
+}
+
+/** Returns a follower's cursor, or null if the leader has not created the timeline yet. */
+export function* followTimeline(
+  context: UploadContext,
+  known: TimelineCursor | null,
+): Steps<TimelineCursor | null> {
+  let cursor = known;
+  if (cursor === null) {
+    const archiveId = yield* readArchiveId(context);
+    if (archiveId !== null) requireOwn(context, archiveId);
+    const timelines = yield* listTimelines(context);
+    const { timelineId, index } = context.machine.archive;
+    const timeline = timelines.find(({ id }) => id === formatId(timelineId));
+    if (timeline === undefined) return null;
+    cursor = new TimelineCursor(timeline, index);
+  }
+  yield* cursor.refresh(context);
+  return cursor;
+}
+
+export function* listTimelines(context: UploadContext): Steps<Named<TimelineName>[]> {
+  return parseAll(yield* listAll(context, TIMELINES_PREFIX), parseTimeline);
+}
+
+function* awaitFeature(context: UploadContext): Steps {
+  for (let ms = 0; context.machine.feature < Feature.TIMELINE; ms += FEATURE_POLL_MS) {
+    if (ms >= FEATURE_WAIT_MS) {
+      throw new TaskFailure(
+        `continuous backup requires every member to support feature number ${Feature.TIMELINE}; ` +
+          'start all members, and finish upgrading the cluster',
+      );
+    }
+    yield* sleep(context, FEATURE_POLL_MS);
+  }
+}
+
+function* readArchiveId(context: UploadContext): Steps<string | null> {
+  const bytes = yield* readObject(context, ARCHIVE_MARKER);
+  if (bytes === null) return null;
+  const marker = decodeMarker(bytes);
+  if (typeof marker === 'string') throw new TaskFailure(marker);
+  return marker.id;
+}
+
+function requireOwn({ machine }: UploadContext, archiveId: string): void {
+  if (archiveId !== formatId(machine.archive.archiveId)) throw new ForeignArchive(archiveId);
+}
+
+/** Waits until this member has applied everything that any member can have uploaded so far. */
+function catchUp(context: UploadContext): Steps {
+  return wait((done) =>
+    context
+      .replica()
+      .linearizableRead(RAFT_TIMEOUT_MS, (code) => done(code && `cannot reach a quorum: ${code}`)),
+  );
+}
+
+function* startTimeline(context: UploadContext): Steps {
+  const { machine } = context;
+  const newId = (): bigint => BigInt(`0x${context.newId()}`) | 1n;
+  const { archiveId, timelineId: parentId } = machine.archive;
+  const ids = { archiveId: archiveId || newId(), timelineId: newId(), parentId };
+  const body = TimelineStart.encode(TimelineStart.create(ids));
+  yield* wait((done) =>
+    context
+      .replica()
+      .propose(memberProposal(RequestField.TIMELINE_START, body), RAFT_TIMEOUT_MS, (result) =>
+        done(result.ok ? null : `cannot start a timeline: ${result.code}`),
+      ),
+  );
+  if (machine.archive.timelineId === parentId) throw new TaskFailure('cannot start a timeline');
+}
+
+function* findOrCreate(
+  context: UploadContext,
+  known: TimelineCursor | null,
+): Steps<TimelineCursor> {
+  const { timelineId, parentId, index } = context.machine.archive;
+  const id = formatId(timelineId);
+  const timelines = yield* listTimelines(context);
+  const found = timelines.find((one) => one.id === id);
+  if (found !== undefined) {
+    return known?.timeline.name === found.name ? known : new TimelineCursor(found, index);
+  }
+  const number = (timelines.at(-1)?.number ?? 0) + 1;
+  const name = timelineName({ number, id, parentId: parentId === 0n ? null : formatId(parentId) });
+  const clusterId = formatId(context.replica().clusterId);
+  yield* createRecord(context, name, { clusterId, createdMs: Math.floor(context.clock.wallMs()) });
+  context.probe.log('info', 'started a backup timeline', { timeline: number, 'timeline-id': id });
+  return new TimelineCursor(assertDefined(parseTimeline(name), 'a valid timeline name'), index);
+}
+
+/**
+ * Returns false if the archive's last entry is not this cluster's. A cluster whose disks went back in
+ * time can reuse terms, so the entry's data is compared too. An entry that was cut cannot be checked.
+ */
+function* isInLog(context: UploadContext, { index, term, entryCrc }: Tail): Steps<boolean> {
+  if (index > context.machine.appliedIndex) return false;
+  if (index > committedInLog(context)) return true;
+  if (term !== undefined && term !== (context.log.term(index) ?? term)) return false;
+  if (entryCrc === undefined) return true;
+  const [entry] = yield* readEntries(context, index, index);
+  return entry === undefined || crc32c(entry.data) === entryCrc;
+}

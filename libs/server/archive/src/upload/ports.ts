@@ -1,0 +1,65 @@
+/** The settings and dependencies of the uploader. */
+import type { Clock, Probe } from '@conclave/base';
+import type { DurableLog } from '@conclave/log';
+import type { ReplicaView } from '@conclave/replica';
+import type { Backups } from '@conclave/snapshot';
+import type { Machine } from '@conclave/statemachine';
+
+export interface ArchiveOptions {
+  readonly fullBackupIntervalMs: number;
+  /** How far back the archive must reach. 0 retains everything. */
+  readonly maxAgeMs: number;
+  /** The minimum time between the starts of two segment uploads, unless there is a backlog. */
+  readonly uploadIntervalMs: number;
+  /** How often a follower checks the leader's progress while there are changes. */
+  readonly followIntervalMs: number;
+  /** The size at which a segment, or a part of a full backup, ends. */
+  readonly objectBytes: number;
+  /** The number of names to request in one listing. */
+  readonly pageSize: number;
+}
+
+export const ARCHIVE_DEFAULTS = {
+  // Leaves half of the one-second loss window for the upload itself.
+  uploadIntervalMs: 500,
+  followIntervalMs: 30_000,
+  objectBytes: 8 * 1024 * 1024,
+  pageSize: 1_000,
+} as const satisfies Partial<ArchiveOptions>;
+
+/** `error` is a message for the operator, or null on success. */
+export type StoreDone<T> = (error: string | null, result?: T) => void;
+
+/**
+ * An object store that compresses, checksums and encrypts its objects. Every call completes
+ * asynchronously and within a bounded time. A call that fails may still take effect, even later.
+ */
+export interface ArchiveStore {
+  /** Stores the concatenated chunks. If the object exists, it succeeds and changes nothing. */
+  create(name: string, chunks: readonly Uint8Array[], done: StoreDone<void>): void;
+  /** The result is null if the object does not exist. */
+  read(name: string, done: StoreDone<Uint8Array | null>): void;
+  /** Returns the first `limit` names that start with `prefix` and sort after `after`. */
+  list(prefix: string, after: string, limit: number, done: StoreDone<readonly string[]>): void;
+  delete(names: readonly string[], done: StoreDone<void>): void;
+}
+
+export interface UploaderPorts {
+  readonly store: ArchiveStore;
+  readonly machine: Machine;
+  readonly log: Pick<DurableLog, 'cut' | 'lastIndex' | 'term' | 'read'>;
+  readonly backups: Pick<Backups, 'openRows' | 'close'>;
+  /** Not called before the first poll. */
+  replica(): Pick<
+    ReplicaView,
+    'clusterId' | 'isLeader' | 'term' | 'propose' | 'linearizableRead' | 'after'
+  >;
+  readonly clock: Clock;
+  readonly probe: Probe;
+  /** Returns a unique 64-bit ID in hex. */
+  newId(): string;
+}
+
+export interface UploadContext extends UploaderPorts {
+  readonly options: ArchiveOptions;
+}
