@@ -64,10 +64,15 @@ async function verify({ api }: ModuleDirectories): Promise<void> {
   const directory = path.join(api, 'testdata/HEAD');
   let matches = 0;
   for (const file of fs.readdirSync(directory).filter((name) => name.endsWith('.pb'))) {
-    const expected = readJson<{ metadata?: { name?: string } }>(directory, file.replace(/pb$/, 'json'));
+    const expected = readJson<{ metadata?: { name?: string } }>(
+      directory,
+      file.replace(/pb$/, 'json'),
+    );
     // Options, lists and statuses are never stored.
     if (expected.metadata?.name === undefined) continue;
-    const text = await readableValue(fs.readFileSync(path.join(directory, file)), { showSecrets: true });
+    const text = await readableValue(fs.readFileSync(path.join(directory, file)), {
+      showSecrets: true,
+    });
     if (isDeepStrictEqual(parse(text ?? ''), expected)) matches++;
     else {
       console.error(`${path.join(directory, file)} differs from its JSON form`);

@@ -109,7 +109,9 @@ function readPackage(directory: string): ApiPackage {
   const go = readGoPackage(directory);
   const proto = readText(directory, 'generated.proto');
   const apiVersion = [go.group, path.basename(directory)].filter(Boolean).join('/');
-  const messages = [...proto.matchAll(MESSAGE)].map(([, name = '', body = '']) => [name, body] as const);
+  const messages = [...proto.matchAll(MESSAGE)].map(
+    ([, name = '', body = '']) => [name, body] as const,
+  );
   return {
     ...go,
     name: go.group === 'meta.k8s.io' ? 'meta' : apiVersion,

@@ -1,5 +1,5 @@
 /** `get --decode`: prints Kubernetes objects as YAML, and other values unchanged. */
-import { encodeUtf8 } from '@conclave/base';
+import { concatBytes, encodeUtf8 } from '@conclave/base';
 import { type ViewOptions, readableValue } from '@conclave/diff-export';
 import { RangeResponse } from '@conclave/wire';
 import type { EtcdctlContext } from '../subcommand/etcdctl-command.js';
@@ -10,10 +10,11 @@ export async function printDecoded(
   { printer, out }: EtcdctlContext,
 ): Promise<void> {
   // Without keys between them, the objects form one YAML stream.
-  const separator = valuesOnly && response.kvs.length > 1 ? '---\n' : '';
+  const separator = encodeUtf8(valuesOnly && response.kvs.length > 1 ? '---\n' : '');
   for (const kv of response.kvs) {
     const text = await readableValue(kv.value, { showSecrets });
-    const value = text === null ? kv.value : encodeUtf8(separator + text.replace(/\n$/, ''));
+    const content = text === null ? kv.value : encodeUtf8(text.replace(/\n$/, ''));
+    const value = concatBytes([separator, content]);
     printer.show(RangeResponse, { ...response, kvs: [{ ...kv, value }] }, { valuesOnly });
     if (out.gone) return;
   }

@@ -50,3 +50,12 @@ test('preserves all digits of a number above 2^53', () => {
   const [before, after] = ['{"id":9007199254740993}', '{"id":9007199254740995}'];
   expect(summary(before, after)).toContain('9007199254740993 -> 9007199254740995');
 });
+
+test('summarizes a Kubernetes Secret by its kind only', () => {
+  const secret = (password: string): Uint8Array =>
+    encodeUtf8(`{"kind":"Secret","apiVersion":"v1","data":{"password":"${password}"}}`);
+  expect(summarizeValue(secret('YQ=='))).toBe('Secret (v1)');
+  expect(summarizeChange(secret('YQ=='), secret('Yg==')).parts).toEqual([
+    { where: 'Secret (v1)', before: null, after: null },
+  ]);
+});

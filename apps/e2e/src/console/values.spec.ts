@@ -302,13 +302,36 @@ withBrowser('certificates and protobuf messages are decoded', async () => {
   await page.waitForText('db.example');
   await page.waitForText(/\d+ days? left/);
   await page.saveScreenshots('value-certificate');
-  await page.goTo('keys?at=kind/&key=kind/pod');
+  await page.goTo('keys?at=kind/&key=kind/pod&as=protobuf');
   await page.waitForText('Pod (v1)');
   await valueIs(page, '1: "web"\n2: 150');
   await giveFile(page, 'types.binpb', DESCRIPTORS);
   await valueIs(page, '"name": "web"');
   expect(await page.violations()).toEqual([]);
   await page.saveScreenshots('value-protobuf');
+  await page.close();
+});
+
+withBrowser('shows a Kubernetes Secret as YAML, and its values only on request', async () => {
+  const type = field(1, field(1, 'v1'), field(2, 'Secret'));
+  for (const password of ['hunter1', 'hunter2']) {
+    const data = field(2, field(1, 'password'), field(2, password));
+    const object = field(2, field(1, field(1, 'db')), data);
+    await client.kv.put('kind/secret', Buffer.concat([Buffer.from('k8s\0'), type, object]));
+  }
+  const page = await open('keys?at=kind/&key=kind/secret');
+  await valueIs(page, 'password: (hidden)\nkind: Secret\nmetadata:\n  name: db');
+  expect(await page.violations()).toEqual([]);
+  await page.saveScreenshots('value-kubernetes');
+  await page.click('Show secret values');
+  await valueIs(page, `password: ${btoa('hunter2')}`);
+
+  const revision = (await client.kv.get('kind/secret'))?.modRevision;
+  await page.goTo(`history?key=kind/secret&rev=${revision}`);
+  await page.waitForText('password: (hidden, changed)');
+  await page.saveScreenshots('diff-kubernetes');
+  await page.click('Show secret values');
+  await page.waitForText(`password: ${btoa('hunter1')}`);
   await page.close();
 });
 

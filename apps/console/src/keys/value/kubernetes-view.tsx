@@ -15,7 +15,9 @@ export function KubernetesView({ value }: { readonly value: Uint8Array }): VNode
     >
       {(text) =>
         text === null ? (
-          <p class="muted">The value cannot be shown as a Kubernetes object. Select another view.</p>
+          <p class="muted">
+            The value cannot be shown as a Kubernetes object. Select another view.
+          </p>
         ) : (
           <Code text={text.replace(/\n$/, '')} language="yaml" label="Kubernetes object" />
         )

@@ -75,7 +75,11 @@ function decode(bytes: Uint8Array, { encoding }: KubernetesFormat): TreeObject {
   throw new UndecodableError('malformed or truncated');
 }
 
-function visibleObject(object: TreeObject, isHidden: boolean, previous: TreeObject | null): TreeObject {
+function visibleObject(
+  object: TreeObject,
+  isHidden: boolean,
+  previous: TreeObject | null,
+): TreeObject {
   return isHidden ? withHiddenValues(object, previous) : object;
 }
 

@@ -133,7 +133,8 @@ class ProtobufDecoder {
   #unknown(content: FieldContent, depth: number): Tree {
     if (typeof content === 'bigint') return this.#value('int', content, depth);
     if (typeof content === 'string') return content;
-    const nested = (): Tree => (depth > UNKNOWN_DEPTH_MAX ? null : this.message(content, NO_FIELDS, depth));
+    const nested = (): Tree =>
+      depth > UNKNOWN_DEPTH_MAX ? null : this.message(content, NO_FIELDS, depth);
     return decodeEditableText(content) ?? unlessMalformed(nested) ?? encodeBase64(content);
   }
 }

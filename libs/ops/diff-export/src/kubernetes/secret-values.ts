@@ -21,13 +21,20 @@ export function withHiddenValues(secret: TreeObject, previous: TreeObject | null
   const result = hideEntries(secret, previous, (name) => !PUBLIC_FIELDS.has(name));
   for (const name of ['data', 'stringData']) {
     const values = secret.get(name);
-    if (values instanceof Map) result.set(name, hideEntries(values, fieldOf(previous, name), () => true));
+    if (values instanceof Map)
+      result.set(
+        name,
+        hideEntries(values, fieldOf(previous, name), () => true),
+      );
   }
   const metadata = secret.get('metadata');
   const annotations = fieldOf(metadata, 'annotations');
   if (metadata instanceof Map && annotations instanceof Map) {
     const old = fieldOf(fieldOf(previous, 'metadata'), 'annotations');
-    result.set('metadata', new Map(metadata).set('annotations', hideEntries(annotations, old, isCopy)));
+    result.set(
+      'metadata',
+      new Map(metadata).set('annotations', hideEntries(annotations, old, isCopy)),
+    );
   }
   return result;
 }

@@ -3,7 +3,13 @@
  * formats: `k8s\0` followed by a protobuf `runtime.Unknown` message that contains the object and its
  * kind; JSON, for custom resources; and `k8s:enc:` followed by ciphertext.
  */
-import { EMPTY_BYTES, decodeStrictUtf8, decodeUtf8, escapeText, truncateText } from '@conclave/base';
+import {
+  EMPTY_BYTES,
+  decodeStrictUtf8,
+  decodeUtf8,
+  escapeText,
+  truncateText,
+} from '@conclave/base';
 import { isJsonObject } from '../entry-json.js';
 import { RawMessageReader } from '../protobuf-reader.js';
 

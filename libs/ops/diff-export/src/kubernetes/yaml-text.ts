@@ -13,8 +13,7 @@ const KEY_CHARS_MAX = 1_000;
 const YAML_SYNTAX = /^$|^[\s,[\]{}#&*!|>'"%@`]|^[-?:](?: |$)|^(?:---|\.\.\.)|: | #|\t|[\s:]$/;
 /** Kubernetes parses YAML 1.1, which has more keywords and number formats than YAML 1.2. */
 const KEYWORD = /^(?:~|null|y|yes|n|no|true|false|on|off|<<|=|[-+]?\.(?:inf|nan))$/i;
-const NUMBER =
-  /^[-+]?(?:0[xob][\da-f_]+|(?:\d[\d_:]*(?:\.[\d_]*)?|\.\d[\d_]*)(?:e[-+]?\d+)?)$/i;
+const NUMBER = /^[-+]?(?:0[xob][\da-f_]+|(?:\d[\d_:]*(?:\.[\d_]*)?|\.\d[\d_]*)(?:e[-+]?\d+)?)$/i;
 const TIMESTAMP = /^\d{4}-\d\d?-\d\d?(?:$|[t ])/i;
 const LONE_SURROGATE = /\p{Cs}/u;
 

@@ -393,6 +393,14 @@ test('warns about a directory that other users can access', async () => {
   await directory.close();
 });
 
+test('does not warn about a sticky directory, such as the volume of the image', async () => {
+  const dataDirectory = await bootstrapped();
+  fs.chmodSync(dataDirectory, 0o1777);
+  const directory = await open(dataDirectory);
+  expect(directory.warnings).toEqual([]);
+  await directory.close();
+});
+
 const unprivileged = process.getuid?.() !== 0;
 (unprivileged ? test : test.skip)('rejects a read-only directory (skipped as root)', async () => {
   const dataDirectory = await bootstrapped();
