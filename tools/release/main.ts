@@ -6,6 +6,7 @@ import * as path from 'node:path';
 import { checkVersions } from '../checks/versions.js';
 import { ROOT, readJson } from '../workspace/files.js';
 import type { Manifest } from '../workspace/packages.js';
+import { chartArchive } from './chart-archive.js';
 
 const folder = path.join(ROOT, 'dist', 'release');
 const { version } = readJson<Manifest>(ROOT, 'package.json');
@@ -23,6 +24,13 @@ fs.mkdirSync(folder, { recursive: true });
 pack(ROOT);
 run('node', ['tools/run.cjs', 'tools/build/client-package.ts']);
 pack(path.join(ROOT, 'dist/packages/client'));
+const npmPackages = fs.readdirSync(folder).sort();
+// The name that Helm would choose is that of the server's npm package.
+const chart = `conclave-chart-${version}.tgz`;
+fs.writeFileSync(
+  path.join(folder, chart),
+  chartArchive(path.join(ROOT, 'deploy/helm'), 'conclave'),
+);
 const files = fs.readdirSync(folder).sort();
 const sums = files.map((file) => `${sha256(path.join(folder, file))}  ${file}\n`).join('');
 fs.writeFileSync(path.join(folder, 'SHA256SUMS'), sums);
@@ -48,10 +56,9 @@ function nextSteps(): string {
   const steps = [
     ...(isTagged ? [] : [`git tag ${tag}`]),
     `git push origin HEAD ${tag}`,
-    ...files.map((file) => `npm publish --access public dist/release/${file}`),
-    `docker build --tag conclave:${version} --tag conclave:latest .`,
-    `docker tag conclave:${version} REGISTRY/conclave:${version}`,
-    `docker push REGISTRY/conclave:${version}`,
+    ...npmPackages.map((file) => `npm publish --access public dist/release/${file}`),
+    `docker buildx build --platform linux/amd64,linux/arm64 --tag REGISTRY/conclave:${version} --push .`,
+    `helm push dist/release/${chart} oci://REGISTRY/charts`,
   ];
   return `Nothing is published yet. Next:\n\n${steps.map((step) => `  ${step}\n`).join('')}`;
 }
