@@ -19,6 +19,9 @@ export class BackupRowReader {
   readonly #chunkBytes: number;
   readonly #throttle: Throttle;
   readonly #scan: RowScan;
+  /** The rows of the next chunk, and their encoded size. */
+  readonly #pending: EngineRow[] = [];
+  #bytes = 0;
   #waiting: ReadDone | null = null;
 
   constructor(backup: Backup, chunkBytes: number, throttle: Throttle) {
@@ -54,20 +57,19 @@ export class BackupRowReader {
     waiting?.(ABORTED, null);
   }
 
+  /** Returns a chunk only when it is full or the last, so the scan waits only while a read does. */
   #pump(): void {
-    const rows: EngineRow[] = [];
-    let bytes = 0;
-    while (bytes < this.#chunkBytes) {
+    while (this.#bytes < this.#chunkBytes) {
       const row = this.#scan.peek();
-      if (typeof row === 'string') {
-        if (rows.length > 0) break;
-        if (row === 'end') this.#finish(null, null);
-        return;
-      }
+      if (row === 'wait') return;
+      if (row === 'end') break;
       this.#scan.skip();
-      rows.push(row);
-      bytes += sizeOfRow(row);
+      this.#pending.push(row);
+      this.#bytes += sizeOfRow(row);
     }
+    const [rows, bytes] = [this.#pending.splice(0), this.#bytes];
+    this.#bytes = 0;
+    if (rows.length === 0) return this.#finish(null, null);
     const chunk = new Uint8Array(bytes);
     let at = 0;
     for (const row of rows) at = writeRow(row, chunk, at);
