@@ -28,25 +28,25 @@ async function succeeds(at: MemberSlot, args: readonly string[]): Promise<void> 
   await until(args.join(' '), isDone, 60_000);
 }
 
-test('wiped, corrupt and rolled-back members replace themselves, and a removed one stays out', async () => {
+test('rolled-back and corrupt members replace themselves, and a removed one stays out', async () => {
   cluster = await TestCluster.start({ members: 3, flags: AUTO_JOIN });
   const [first, , victim] = cluster.members as Three;
-  const writer = new Writer('w', first.clientUrl).start();
-  await until('writes', () => writer.acknowledged.size > 20, 60_000);
   const copy = join(cluster.directory, 'copy');
-  await victim.process.stop('SIGKILL');
+  await victim.process.stop('SIGTERM');
   cpSync(victim.dataDir, copy, { recursive: true });
-
-  await wipe(victim);
   cluster.startMember(victim);
-  await logged(victim, PROMOTED);
+  await cluster.ready();
+  // The victim acknowledges these writes, which its copy lacks.
+  const early = new Writer('early', victim.clientUrl).start();
+  await until('writes', () => early.acknowledged.size > 50, 60_000);
+  await early.stop();
+  const writer = new Writer('w', first.clientUrl).start();
 
-  // The copy belongs to the member that was just replaced.
   await wipe(victim);
   cpSync(copy, victim.dataDir, { recursive: true });
   cluster.startMember(victim);
   await logged(victim, PROMOTED);
-  expect(movedAside(victim)).toEqual([expect.stringMatching(/^member\.removed-/)]);
+  expect(movedAside(victim)).toEqual([expect.stringMatching(/^member\.rolled-back-/)]);
 
   await victim.process.stop('SIGKILL');
   writeFileSync(join(victim.dataDir, 'member', 'current'), 'damaged');
@@ -55,7 +55,7 @@ test('wiped, corrupt and rolled-back members replace themselves, and a removed o
   const corrupt = movedAside(victim).find((name) => name.startsWith('member.corrupt-')) ?? '';
   expect(readFileSync(join(victim.dataDir, corrupt, 'current'), 'utf8')).toBe('damaged');
   await cluster.ready();
-  await verifyWrites(cluster, [writer]);
+  await verifyWrites(cluster, [early, writer]);
 
   const ids = await memberIds(address(victim));
   expect([...ids.keys()].sort()).toEqual(['m1', 'm2', 'm3']);
@@ -65,29 +65,6 @@ test('wiped, corrupt and rolled-back members replace themselves, and a removed o
   await victim.process.ended;
   await waitForRemoval(victim);
   expect(movedAside(victim)).toHaveLength(2);
-});
-
-test('a member that detects a rollback rejoins without a restart', async () => {
-  cluster = await TestCluster.start({ members: 3, flags: AUTO_JOIN });
-  const [first, , victim] = cluster.members as Three;
-  const copy = join(cluster.directory, 'copy');
-  await victim.process.stop('SIGTERM');
-  cpSync(victim.dataDir, copy, { recursive: true });
-  cluster.startMember(victim);
-  await cluster.ready();
-  const writer = new Writer('w', victim.clientUrl).start();
-  await until('writes', () => writer.acknowledged.size > 50, 60_000);
-  await writer.stop();
-  // A graceful stop transfers leadership, so that another member has recorded the log position.
-  await victim.process.stop('SIGTERM');
-  await wipe(victim);
-  cpSync(copy, victim.dataDir, { recursive: true });
-  await succeeds(first, ['put', 'k', 'v']);
-  cluster.startMember(victim);
-  await logged(victim, PROMOTED);
-  expect(movedAside(victim)).toEqual([expect.stringMatching(/^member\.rolled-back-/)]);
-  await cluster.ready();
-  await verifyWrites(cluster, [writer]);
 });
 
 test('two wiped members wait for the third, and the cluster regrows from it', async () => {

@@ -66,7 +66,7 @@ export function resolveInitialMembers(
   { initialCluster }: Pick<BootstrapFlags, 'initialCluster'>,
   deriveId: DeriveMemberId,
 ): readonly KnownPeer[] {
-  return initialCluster.map((m) => ({ id: deriveId(m.peerURLs), ...m }));
+  return initialCluster.map(({ name, peerURLs }) => ({ id: deriveId(peerURLs), name, peerURLs }));
 }
 
 /**
