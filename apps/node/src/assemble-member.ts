@@ -5,7 +5,7 @@ import { BackupDirectory, BackupSchedule, verifyBackupInWorker } from '@conclave
 import { Random, hexId } from '@conclave/base';
 import { type NodeView, debugVars } from '@conclave/client-endpoints';
 import { Member, type MemberPorts, type PollLoop, memberOptions } from '@conclave/member';
-import { PeerAddresses, SharedBeats, persistAddresses } from '@conclave/peer-links';
+import { SharedBeats, persistAddresses } from '@conclave/peer-links';
 import { ETCD_VERSION, SYSTEM_CLOCK as clock, SYSTEM_SCHEDULER } from '@conclave/process';
 import type { Sha256 } from '@conclave/snapshot';
 import { FileBlobStore, RollingFiles, memberId } from '@conclave/storage';
@@ -37,13 +37,12 @@ export interface MemberParts {
 }
 
 export function assembleMember(context: NodeContext): MemberParts {
-  const { config, telemetry: probe, tracer, opened, peerTls: tls } = context;
+  const { config, telemetry: probe, tracer, opened, addresses, peerTls: tls } = context;
   const version = config.versionOverride || ETCD_VERSION;
   const beats = new SharedBeats();
   const traffic = new TrafficCounter(clock, DEPTH_DEFAULT, config.debugTop);
   const backups = createBackups(context, () => member);
   const host = hostPorts(context);
-  const addresses = new PeerAddresses(clock);
   persistAddresses(addresses, host.peerFiles, probe);
   // `Member` creates the network in its constructor.
   let network!: LinkNetwork;
@@ -99,7 +98,7 @@ export function assembleMember(context: NodeContext): MemberParts {
 
 /** The ports that do not refer back to the member. */
 function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process' | 'backupFiles'> {
-  const { telemetry: probe, opened, hooks, peerTls: tls } = context;
+  const { telemetry: probe, opened, hooks, addresses, peerTls: tls } = context;
   const token = context.config.autoJoin?.token;
   return {
     clock,
@@ -114,7 +113,7 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process
     configuredMembers: opened.initialMembers,
     seeds: opened.seeds,
     fetchMembers: (urls, done) => {
-      fetchCluster(urls, tls).then(
+      fetchCluster(urls, tls, addresses).then(
         (cluster) => done(null, cluster),
         (error: unknown) => done((error as Error).message, null),
       );
@@ -131,7 +130,7 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process
     autoJoin:
       token === undefined
         ? undefined
-        : { token, transport: joinTransport(tls), store: opened.home.joinFile },
+        : { token, transport: joinTransport(tls, addresses), store: opened.home.joinFile },
     fatal: hooks.fatal,
     removed: hooks.removed,
   };

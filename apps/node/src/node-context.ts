@@ -1,6 +1,7 @@
 import type { AuthPorts } from '@conclave/api';
 import type { SealedStore } from '@conclave/backup';
 import type { Tracer } from '@conclave/base';
+import type { PeerAddresses } from '@conclave/peer-links';
 import type { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
 import type { NodeConfig } from './config/node-config.js';
@@ -27,6 +28,7 @@ export interface NodeContext {
   readonly hooks: NodeHooks;
   readonly clientTls: Tls | null;
   readonly peerTls: Tls | null;
+  readonly addresses: PeerAddresses;
   readonly auth: AuthPorts;
   /** Null without `--backup-url`. */
   readonly archiveStore: SealedStore | null;

@@ -6,6 +6,7 @@ import type { ClientEndpoints } from '@conclave/client-endpoints';
 import type { MembershipPublisher } from '@conclave/discovery';
 import { Feed } from '@conclave/feed';
 import type { UnusableData } from '@conclave/member';
+import { PeerAddresses } from '@conclave/peer-links';
 import { CONCLAVE_VERSION, SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from '@conclave/process';
 import type { Replica } from '@conclave/replica';
 import { Tls } from '@conclave/sockets';
@@ -69,7 +70,8 @@ export class ConclaveNode {
     await checkPortsFree(config, clientTls);
     const { fatal, featureSupported } = hooks;
     const ports = { probe, scheduler: SYSTEM_SCHEDULER, fatal, featureSupported, peerTls };
-    const opened = await openMember(config, { ...ports, clientTls }, unusable);
+    const addresses = new PeerAddresses(SYSTEM_CLOCK);
+    const opened = await openMember(config, { ...ports, clientTls, addresses }, unusable);
     hooks.failpoints?.member(opened);
     if (config.initialCorruptCheck && !opened.bootstrapped) {
       await checkInitialHash(opened, requestTimeoutMs(config), probe, peerTls).catch(
@@ -80,7 +82,7 @@ export class ConclaveNode {
       );
     }
     const context = { config, telemetry, tracer, hooks, clientTls, peerTls, auth, opened };
-    return new ConclaveNode({ ...context, archiveStore }, rootPassword);
+    return new ConclaveNode({ ...context, addresses, archiveStore }, rootPassword);
   }
 
   get opened(): OpenedNode {

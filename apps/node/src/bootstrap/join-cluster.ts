@@ -1,12 +1,8 @@
 /** Connects a `Joiner` to the network, the discovery methods and the data directory. */
 import { randomBytes } from 'node:crypto';
 import { ConclaveError } from '@conclave/base';
-import {
-  type JoinOutcome,
-  Joiner,
-  type JoinerPorts,
-  type UnusableData,
-} from '@conclave/member';
+import { type JoinOutcome, Joiner, type JoinerPorts, type UnusableData } from '@conclave/member';
+import type { PeerAddresses } from '@conclave/peer-links';
 import { SYSTEM_CLOCK, logListening } from '@conclave/process';
 import type { Http1Handler, Tls } from '@conclave/sockets';
 import { type MemberDirectory, clusterId, memberId, moveMemberAside } from '@conclave/storage';
@@ -24,6 +20,7 @@ export interface JoinClusterPorts {
   readonly featureSupported: number;
   readonly clientTls: Tls | null;
   readonly peerTls: Tls | null;
+  readonly addresses: PeerAddresses;
   readonly fatal: (message: string) => void;
   /** Returns the backup that a new cluster starts from. Absent without `--restore-from`. */
   readonly chooseRestorePoint?: (() => Promise<string | null>) | undefined;
@@ -87,7 +84,7 @@ export async function joinCluster(
       },
     },
   );
-  const handler = joinHttp(config, (request, respond) => joiner.handle(request, respond), WAITING);
+  const handler = joinHttp(config, ports.addresses, joiner.handle.bind(joiner), WAITING);
   const peers = new PeerServer({ config, telemetry, peerTls }, { handler }, () => configured);
   for (const url of config.listenPeerURLs) {
     await peers.listen(url);
@@ -114,13 +111,13 @@ const WAITING: Http1Handler = (request, response) => {
 
 function hostPorts(
   { initialClusterToken }: NodeConfig,
-  { probe, peerTls, chooseRestorePoint }: JoinClusterPorts,
+  { probe, peerTls, addresses, chooseRestorePoint }: JoinClusterPorts,
 ): Omit<JoinerPorts, 'store' | 'resolve' | 'moveAside'> {
   return {
     clock: SYSTEM_CLOCK,
     probe,
     later: (task, ms) => void setTimeout(task, ms),
-    transport: joinTransport(peerTls),
+    transport: joinTransport(peerTls, addresses),
     newIncarnation: () => randomBytes(8).readBigUInt64BE() | 1n,
     deriveMemberId: (urls) => memberId(urls, initialClusterToken),
     deriveClusterId: clusterId,

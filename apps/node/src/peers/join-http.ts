@@ -11,6 +11,7 @@ import {
   decodeJoinResponse,
   encodeJoinMessage,
 } from '@conclave/member';
+import type { PeerAddresses } from '@conclave/peer-links';
 import {
   type Http1Handler,
   type Tls,
@@ -25,12 +26,19 @@ import { requestPeer } from './peer-request.js';
 
 const PATH = '/join';
 const JSON_TYPE = 'application/json';
+/** Lets members that cannot resolve each other's names meet through a third one. */
+const ADDRESSES_HEADER = 'x-conclave-addresses';
 const REQUEST_BYTES_MAX = 64 * 1024;
 
 type JoinPolicy = Pick<NodeConfig, 'listenPeerURLs' | 'peerSkipClientSan'>;
 
 /** Serves `/join` with `handle`, and passes all other requests to `next`. */
-export function joinHttp(policy: JoinPolicy, handle: JoinHandler, next: Http1Handler): Http1Handler {
+export function joinHttp(
+  policy: JoinPolicy,
+  addresses: PeerAddresses,
+  handle: JoinHandler,
+  next: Http1Handler,
+): Http1Handler {
   return (request, response) => {
     if (request.url !== PATH) return next(request, response);
     const send = (status: number, message: JoinResponse): void => {
@@ -50,8 +58,13 @@ export function joinHttp(policy: JoinPolicy, handle: JoinHandler, next: Http1Han
       const message = isJson && body.length <= REQUEST_BYTES_MAX ? decodeJoinRequest(body) : null;
       if (message === null) return send(400, { type: 'wait', reason: 'the request is invalid' });
       const denial = authorize(policy, request, message);
-      if (denial !== null) send(403, { type: 'wait', reason: denial });
-      else handle(message, (result) => send(200, result));
+      if (denial !== null) return send(403, { type: 'wait', reason: denial });
+      addresses.requestedFrom(message.peerURLs, request.socket.remoteAddress ?? '');
+      response.setHeader(
+        ADDRESSES_HEADER,
+        Buffer.from(addresses.encodeRequesters()).toString('base64'),
+      );
+      handle(message, (result) => send(200, result));
     });
   };
 }
@@ -74,11 +87,13 @@ function authorize(
   return isCovered ? null : `the peer certificate is not valid for ${peerURLs.join()}`;
 }
 
-export function joinTransport(tls: Tls | null): JoinTransport {
+export function joinTransport(tls: Tls | null, addresses: PeerAddresses): JoinTransport {
   return {
     send: (urls, request, timeoutMs, done) => {
       // The callback runs outside the promise, so that an exception in it is not swallowed.
-      void sendToAny(urls, request, timeoutMs, tls).then((reply) => process.nextTick(done, reply));
+      void sendToAny(urls, request, timeoutMs, { tls, addresses }).then((reply) =>
+        process.nextTick(done, reply),
+      );
     },
   };
 }
@@ -87,14 +102,17 @@ async function sendToAny(
   urls: readonly string[],
   request: JoinRequest,
   timeoutMs: number,
-  tls: Tls | null,
+  ports: { readonly tls: Tls | null; readonly addresses: PeerAddresses },
 ): Promise<JoinReply> {
   const message = { headers: { 'Content-Type': JSON_TYPE }, body: encodeJoinMessage(request) };
   const errors: string[] = [];
   for (const url of urls) {
     try {
-      const init = { ...message, method: 'POST', path: PATH, timeoutMs, tls } as const;
-      const { status, body } = await requestPeer(url, init);
+      const init = { ...message, ...ports, method: 'POST', path: PATH, timeoutMs } as const;
+      const { status, headers, body } = await requestPeer(url, init);
+      ports.addresses.learn(
+        Buffer.from(String(headers[ADDRESSES_HEADER] ?? ''), 'base64').toString(),
+      );
       if (status === 404) return { type: 'unsupported' };
       const response = decodeJoinResponse(body);
       if (response !== null) return response;

@@ -10,7 +10,7 @@ export function memberPeerServer(
   context: NodeContext,
   { member: { autoJoin }, network, view }: MemberParts,
 ): PeerServer {
-  const { config, opened } = context;
+  const { config, opened, addresses } = context;
   const routes = peerHttp(
     () => opened.clusterId,
     () => opened.machine,
@@ -19,7 +19,9 @@ export function memberPeerServer(
   return new PeerServer(
     context,
     {
-      handler: autoJoin ? joinHttp(config, autoJoin.handle.bind(autoJoin), routes) : routes,
+      handler: autoJoin
+        ? joinHttp(config, addresses, autoJoin.handle.bind(autoJoin), routes)
+        : routes,
       upgrade: (request, socket, head) => network.handleUpgrade(request, socket, head),
     },
     // Until the first entry is applied, only the flags and other members list the peers.

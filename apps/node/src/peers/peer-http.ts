@@ -1,5 +1,6 @@
 import type { Http1Handler, Tls } from '@conclave/sockets';
 import type { KnownPeer, RemoteCluster } from '@conclave/member';
+import type { PeerAddresses } from '@conclave/peer-links';
 import type { Machine, MemberRecord } from '@conclave/statemachine';
 import { PEER_HASH_PATH, peerHashHttp } from './peer-hash.js';
 import { requestPeer } from './peer-request.js';
@@ -72,11 +73,12 @@ export interface JoinedCluster extends RemoteCluster {
 export async function fetchCluster(
   urls: readonly string[],
   tls: Tls | null = null,
+  addresses?: PeerAddresses,
 ): Promise<JoinedCluster> {
   const errors: string[] = [];
   for (const url of urls) {
     try {
-      return await fetchFrom(url, tls);
+      return await fetchFrom(url, tls, addresses);
     } catch (error) {
       errors.push(`${url}: ${(error as Error).message}`);
     }
@@ -84,11 +86,16 @@ export async function fetchCluster(
   throw new Error(`cannot fetch cluster info from peer urls: ${errors.join('; ')}`);
 }
 
-async function fetchFrom(url: string, tls: Tls | null): Promise<JoinedCluster> {
+async function fetchFrom(
+  url: string,
+  tls: Tls | null,
+  addresses?: PeerAddresses,
+): Promise<JoinedCluster> {
   const { status, headers, body } = await requestPeer(url, {
     path: '/members',
     timeoutMs: FETCH_MS,
     tls,
+    addresses,
   });
   const id = String(headers[CLUSTER_ID_HEADER] ?? '');
   if (status !== 200 || !/^[\da-f]{1,16}$/.test(id))

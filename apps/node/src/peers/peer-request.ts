@@ -4,7 +4,9 @@ import {
   type IncomingMessage,
   request,
 } from 'node:http';
-import { dial, parseDialUrl, type Tls } from '@conclave/sockets';
+import type { Socket } from 'node:net';
+import { DEFAULT_LINK_OPTIONS, type PeerAddresses } from '@conclave/peer-links';
+import { DialRace, type DialRacePorts, type DialUrl, parseDialUrl } from '@conclave/sockets';
 
 const BODY_BYTES_MAX = 1024 * 1024;
 
@@ -15,7 +17,7 @@ export interface PeerHttpResponse {
 }
 
 /** etcd's peer routes take a JSON body even with GET. */
-export interface PeerHttpRequest {
+export interface PeerHttpRequest extends DialRacePorts {
   /** The default is GET. */
   readonly method?: 'GET' | 'POST';
   /** Appended to the path of the URL. */
@@ -23,28 +25,30 @@ export interface PeerHttpRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   readonly timeoutMs: number;
-  /** For `https` URLs. */
-  readonly tls?: Tls | null;
+  /** Dialed if the URL's host fails. The caller must tolerate a response from another member. */
+  readonly addresses?: PeerAddresses | undefined;
 }
 
 /** Sends a request to a peer port. The timeout covers the entire response. */
 export function requestPeer(url: string, init: PeerHttpRequest): Promise<PeerHttpResponse> {
+  const to = parseDialUrl(url);
+  if (!to.ok) return Promise.reject(new Error(to.text));
   return new Promise((settle, fail) => {
+    const { timeoutMs, addresses } = init;
     let outgoing: ClientRequest | null = null;
-    const timer = setTimeout(
-      () => outgoing?.destroy(new Error('request timed out')),
-      init.timeoutMs,
-    );
     const reject = (error: Error): void => {
       clearTimeout(timer);
+      race.cancel();
+      outgoing?.destroy();
       fail(error);
     };
+    const timer = setTimeout(() => reject(new Error('request timed out')), timeoutMs);
     const onResponse = (response: IncomingMessage): void => {
       let body = '';
       response.setEncoding('utf8');
       response.on('data', (text: string) => {
         body += text;
-        if (body.length > BODY_BYTES_MAX) outgoing?.destroy(new Error('the response is too large'));
+        if (body.length > BODY_BYTES_MAX) reject(new Error('the response is too large'));
       });
       response.on('error', reject);
       response.on('end', () => {
@@ -52,20 +56,22 @@ export function requestPeer(url: string, init: PeerHttpRequest): Promise<PeerHtt
         settle({ status: response.statusCode ?? 0, headers: response.headers, body });
       });
     };
-    try {
-      const { method = 'GET', headers = {}, body = '', path = '', tls = null } = init;
-      const to = parseDialUrl(url);
-      if (!to.ok) throw new Error(to.text);
-      const length = body === '' ? {} : { 'Content-Length': Buffer.byteLength(body) };
-      const socket = dial(to, tls);
-      const options = { method, headers: { ...headers, ...length }, createConnection: () => socket };
-      const basePath = 'path' in to.at ? '' : new URL(url).pathname.replace(/\/$/, '');
-      outgoing = request(`http://${to.authority}${basePath}${path}`, options, onResponse);
-      outgoing.on('error', reject);
-      outgoing.end(body);
-    } catch (error) {
-      // The URL is invalid, so no request was started.
-      reject(error as Error);
-    }
+    const options = { ...DEFAULT_LINK_OPTIONS, lookupMs: timeoutMs, connectMs: timeoutMs };
+    const race = new DialRace(to, options, init, {
+      connected: (socket) => {
+        race.cancel();
+        outgoing = send(socket, url, to, init).on('response', onResponse).on('error', reject);
+      },
+      failed: reject,
+    });
+    race.dial(addresses?.of(to.authority) ?? []);
   });
+}
+
+function send(socket: Socket, url: string, to: DialUrl, init: PeerHttpRequest): ClientRequest {
+  const { method = 'GET', headers = {}, body = '', path = '' } = init;
+  const length = body === '' ? {} : { 'Content-Length': Buffer.byteLength(body) };
+  const options = { method, headers: { ...headers, ...length }, createConnection: () => socket };
+  const basePath = 'path' in to.at ? '' : new URL(url).pathname.replace(/\/$/, '');
+  return request(`http://${to.authority}${basePath}${path}`, options).end(body);
 }

@@ -15,6 +15,8 @@ const HEADER = 'conclave-addresses 1';
 const HOSTS_MAX = 256;
 /** Members may report different addresses for one peer while it moves. */
 const ADDRESSES_MAX = 3;
+/** Few enough to fit in an HTTP header. */
+const REQUESTERS_MAX = 16;
 /** How long an address is used without a connection from it. Longer than common DNS TTLs. */
 const RETENTION_MS = 600_000;
 
@@ -35,6 +37,8 @@ export class PeerAddresses {
   readonly #connected = new Map<string, { readonly address: string }>();
   /** Newest address first. The least recently updated host is first in the map. */
   readonly #recent = new Map<string, readonly Sighting[]>();
+  /** The hosts and addresses of the latest requests, newest first. */
+  #requesters: readonly (readonly [string, string])[] = [];
   readonly #listeners = new Set<AddressListener>();
 
   constructor(clock: Clock) {
@@ -60,7 +64,7 @@ export class PeerAddresses {
    * when the connection closes.
    */
   connectedFrom(urls: readonly string[], remoteAddress: string): () => void {
-    const connection = { address: remoteAddress.replace(/^::ffff:(?=\d+\.)/, '') };
+    const connection = { address: unmapped(remoteAddress) };
     const { address } = connection;
     const authorities = isIP(address) === 0 ? [] : urls.flatMap((url) => namedAuthority(url) ?? []);
     for (const authority of authorities) {
@@ -76,6 +80,21 @@ export class PeerAddresses {
         this.#remember(authority, address);
       }
     };
+  }
+
+  /** Records the address of a single request from a member that advertises `urls`. */
+  requestedFrom(urls: readonly string[], remoteAddress: string): void {
+    const address = unmapped(remoteAddress);
+    for (const authority of urls.flatMap((url) => namedAuthority(url) ?? [])) {
+      this.#add(authority, address);
+      const others = this.#requesters.filter(([host]) => host !== authority);
+      this.#requesters = [[authority, address] as const, ...others].slice(0, REQUESTERS_MAX);
+    }
+  }
+
+  /** Encodes the addresses from `requestedFrom`, except those that have expired. */
+  encodeRequesters(): string {
+    return encode(this.#requesters.filter(([host, address]) => this.of(host).includes(address)));
   }
 
   /**
@@ -101,11 +120,15 @@ export class PeerAddresses {
     if (header !== HEADER) return;
     for (const line of lines) {
       const [authority = '', address = ''] = line.split(' ', 2);
-      if (isIP(address) === 0 || namedAuthority(`http://${authority}`) !== authority) continue;
-      const isNew = !this.of(authority).includes(address);
-      this.#remember(authority, address);
-      if (isNew) this.#notify(authority, null);
+      this.#add(namedAuthority(`http://${authority}`) === authority ? authority : null, address);
     }
+  }
+
+  #add(authority: string | null, address: string): void {
+    if (authority === null || isIP(address) === 0) return;
+    const isNew = !this.of(authority).includes(address);
+    this.#remember(authority, address);
+    if (isNew) this.#notify(authority, null);
   }
 
   #remember(authority: string, address: string): void {
@@ -119,6 +142,11 @@ export class PeerAddresses {
   #notify(authority: string, vacated: string | null): void {
     for (const listener of [...this.#listeners]) listener(authority, vacated);
   }
+}
+
+/** A dual-stack listener reports an IPv4 address in its IPv6 form. */
+function unmapped(address: string): string {
+  return address.replace(/^::ffff:(?=\d+\.)/, '');
 }
 
 function encode(rows: readonly (readonly string[])[]): string {
