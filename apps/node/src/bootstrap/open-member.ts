@@ -28,6 +28,7 @@ import { convertOrRejectEtcdData } from './etcd-data.js';
 import { type JoinClusterPorts, type JoinedDirectory, joinCluster } from './join-cluster.js';
 import { fetchCluster } from '../peers/peer-http.js';
 import { findByPeerUrls } from './peer-url-match.js';
+import { chooseRestorePoint, restoreMember } from './restore-from.js';
 
 export interface OpenedNode extends OpenedMember {
   readonly home: MemberDirectory;
@@ -60,11 +61,13 @@ export async function openMember(
   ports: OpenPorts,
   unusable: UnusableData | null = null,
 ): Promise<OpenedNode> {
-  const { autoJoin } = given;
+  const { autoJoin, restore } = given;
+  const choose = restore === null ? undefined : () => chooseRestorePoint(restore, ports.probe);
+  const joinPorts = { ...ports, chooseRestorePoint: choose };
   const open = (): Promise<MemberDirectory> => openDirectory(given, ports);
   if (autoJoin !== null && unusable !== null) {
     const start = { type: 'unusable', data: unusable, open } as const;
-    return openJoined(await joinCluster(given, autoJoin, start, ports), given, ports);
+    return openJoined(await joinCluster(given, autoJoin, start, joinPorts), given, ports);
   }
   await convertOrRejectEtcdData(given, ports.probe);
   if (!holdsMember(given.dataDir)) await checkAdvertised(given);
@@ -75,7 +78,7 @@ export async function openMember(
     if (marked !== null) markUnusable(home.joinFile, null);
   } else if (home.identity === null) {
     const start = { type: 'empty', home } as const;
-    return openJoined(await joinCluster(given, autoJoin, start, ports), given, ports);
+    return openJoined(await joinCluster(given, autoJoin, start, joinPorts), given, ports);
   } else if (marked !== null) {
     await home.close();
     throw new ConclaveError(marked.cause, marked.message);
@@ -106,13 +109,12 @@ async function openJoined(
   config: NodeConfig,
   ports: OpenPorts,
 ): Promise<OpenedNode> {
-  if (plan.restorePoint !== null) {
-    throw new Error('the other members start from a backup; set the same --restore-from');
-  }
-  const member = await openMemberData(home, plan, config, ports).catch((error: Error) => {
-    // This is not damaged data that could be replaced, so the error code is dropped.
-    throw new Error(error.message, { cause: error });
-  });
+  const member = await openNewMember(home, plan, plan.restorePoint, config, ports).catch(
+    (error: Error) => {
+      // This is not damaged data that could be replaced, so the error code is dropped.
+      throw new Error(error.message, { cause: error });
+    },
+  );
   close();
   const seeds = seedsOf(configured, config.name);
   return { ...member, home, known: plan.known, initialMembers: configured, seeds };
@@ -141,10 +143,38 @@ async function openAsConfigured(
   const config = { ...given, initialCluster: initialMembers };
   if (given.forceNewCluster) rejectSwappedDirectory(home, config, []);
   const plan = identity === null ? await planBootstrap(config, ports) : null;
-  const member = await openMemberData(home, plan, config, ports);
+  const member =
+    plan === null
+      ? await openMemberData(home, null, config, ports)
+      : await openNewMember(home, plan, await ownRestorePoint(config, ports), config, ports);
   if (plan === null) rejectSwappedDirectory(home, config, member.machine.members);
   const seeds = seedsOf(initialMembers, config.name);
   return { ...member, home, known: plan?.known ?? [], initialMembers, seeds };
+}
+
+/** Without `--auto-join`, members cannot agree on a point or detect a cluster that already runs. */
+async function ownRestorePoint(config: NodeConfig, { probe }: OpenPorts): Promise<string | null> {
+  if (config.restore === null || config.initialClusterState === 'existing') return null;
+  if (config.initialCluster.length === 1) return chooseRestorePoint(config.restore, probe);
+  throw new Error(
+    '--restore-from requires --auto-join if the cluster has several members; alternatively, ' +
+      'create each data directory with `conclavectl backup restore`',
+  );
+}
+
+async function openNewMember(
+  home: MemberDirectory,
+  plan: BootstrapPlan,
+  restorePoint: string | null,
+  config: NodeConfig,
+  ports: OpenPorts,
+): Promise<OpenedMember> {
+  if (restorePoint === null) return openMemberData(home, plan, config, ports);
+  if (config.restore === null) {
+    throw new Error('the other members start from a backup; set the same --restore-from');
+  }
+  await restoreMember(config.restore, restorePoint, home, plan, ports.probe);
+  return openMemberData(home, null, config, ports);
 }
 
 function openMemberData(

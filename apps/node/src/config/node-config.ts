@@ -25,6 +25,7 @@ import { checkSupport } from './flag-support.js';
 import { DEFAULT_FLAGS, FLAG_TABLE, type NodeFlags } from './flag-table.js';
 import { type Bootstrap, readBootstrap } from './bootstrap-config.js';
 import { type InitialMember, checkLocalName, parseInitialCluster } from './initial-cluster.js';
+import { type RestoreConfig, readRestoreConfig } from './restore-config.js';
 import { type TlsConfig, readTlsConfig } from './tls-config.js';
 
 const LEADER_PRIORITY_MAX = 1_000;
@@ -48,6 +49,8 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   /** Empty if continuous backup is disabled. */
   readonly backupUrl: string;
   readonly backupKeyFile: string;
+  /** Null without `--restore-from`. */
+  readonly restore: RestoreConfig | null;
   readonly listenPeerURLs: readonly string[];
   readonly listenClientURLs: readonly string[];
   /** These serve only HTTP/1. If there are any, `listenClientURLs` serve only gRPC. */
@@ -134,6 +137,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     backupUrl: read.text('backup-url'),
     backupKeyFile: read.text('backup-key-file'),
     backupMaxAgeMs: read.durationMs('backup-max-age'),
+    restore: readRestoreConfig(read, errors),
     heartbeatMs: read.number('heartbeat-interval'),
     electionMs: read.number('election-timeout'),
     listenPeerURLs: read.urls('listen-peer-urls'),

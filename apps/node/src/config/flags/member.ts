@@ -53,6 +53,20 @@ export const MEMBER = defineFlags([
     '168h',
     'How far back the continuous backup can be restored. 0 retains everything.',
   ],
+  [
+    'restore-from',
+    'string',
+    '',
+    'Location of a continuous backup whose latest point a new cluster starts from. Ignored once ' +
+      'the member has data or the cluster exists. Several members also need --auto-join.',
+  ],
+  [
+    'restore-bump-revision',
+    'uint',
+    '0',
+    'With --restore-from, increase the revision by this number and mark all earlier revisions ' +
+      'as compacted. Kubernetes needs this.',
+  ],
   ['log-segment-bytes', 'uint', '67108864', 'Size of a WAL segment file in bytes.'],
   [
     'heartbeat-interval',

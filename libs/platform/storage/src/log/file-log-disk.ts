@@ -189,6 +189,10 @@ export class FileLogDisk implements LogDisk {
     });
   }
 
+  get isClosed(): boolean {
+    return this.#closed;
+  }
+
   /** Waits for operations in flight. */
   close(done: DiskDone): void {
     assert(this.#closing === null, 'disk is closed once');

@@ -172,8 +172,9 @@ export class MemberDirectory implements DataDirectory {
     return this.#isHalfReceivedAsFiles;
   }
 
+  /** A restore closes the log that it creates, and the member then opens it again. */
   get logDisk(): LogDisk {
-    this.#disk ??= new FileLogDisk(this.#logDirectory);
+    if (this.#disk === null || this.#disk.isClosed) this.#disk = new FileLogDisk(this.#logDirectory);
     return this.#disk;
   }
 
