@@ -1,0 +1,213 @@
+/**
+ * Restores an encrypted archive of format 1 that a real cluster wrote. Never regenerate it.
+ *
+ * Timeline 1 has revisions 1 to 9, with full backups at 1 and 5, a compaction after 6, and a deletion of `a/` at 8.
+ * Timeline 2 was restored from revision 7 and has its own revision 8.
+ */
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import * as path from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import {
+  type RestoreTarget,
+  decodeSegment,
+  encodeEntries,
+  encodeSegmentHeader,
+  parseSegment,
+} from '@conclave/archive';
+import { openObject, readBackupKey, sealObject } from '@conclave/backup/store';
+import { assertDefined, decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { MemoryEngine } from '@conclave/testkit';
+import { NO_PROGRESS } from '../progress-reporter.js';
+import { type ArchiveSource, withArchive } from './archive-reader.js';
+import { ArchiveState } from './archive-state.js';
+import { withArchivedRange } from './archived-range.js';
+import { listTimelines } from './list-timelines.js';
+import { planPinnedRestore, planRestoreTo } from './plan-restore.js';
+import type { RestoredPoint } from './replay-archive.js';
+import { verifyTimelines } from './verify-timelines.js';
+
+interface SavedArchive {
+  readonly key: string;
+  /** The HashKV that the cluster reported, and a time before the next write. */
+  readonly points: { timeline: number; revision: number; hash: number; timeMs: number }[];
+  readonly objects: Record<string, string>;
+}
+
+const FILE = path.join(__dirname, '../../testdata/archive-format-1.json.gz');
+const SAVED = JSON.parse(String(gunzipSync(fs.readFileSync(FILE)))) as SavedArchive;
+const LATEST = { type: 'latest' } as const;
+const NAMES = Object.keys(SAVED.objects);
+const [FIRST_PART = '', SECOND_PART = ''] = NAMES.filter((name) => name.includes('/parts/'));
+
+let root: string;
+let source: ArchiveSource;
+let warnings: string[];
+
+beforeEach(() => {
+  const directory = fs.mkdtempSync(path.join(tmpdir(), 'archive-'));
+  root = path.join(directory, 'archive');
+  for (const [name, base64] of Object.entries(SAVED.objects))
+    write(name, Buffer.from(base64, 'base64'));
+  const keyFile = path.join(directory, 'key');
+  fs.writeFileSync(keyFile, SAVED.key);
+  warnings = [];
+  source = { url: `file://${root}`, keyFile, warn: (text) => warnings.push(text) };
+});
+
+function write(name: string, bytes: Uint8Array): void {
+  fs.mkdirSync(path.dirname(path.join(root, name)), { recursive: true });
+  fs.writeFileSync(path.join(root, name), bytes);
+}
+
+const remove = (name: string): void => fs.rmSync(path.join(root, name));
+const truncate = (name: string): void => fs.truncateSync(path.join(root, name), 50);
+const at = (revision: number): RestoreTarget => ({ type: 'revision', revision });
+
+function alter(name: string): void {
+  const bytes = fs.readFileSync(path.join(root, name));
+  bytes.writeUInt8(bytes.readUInt8(45) ^ 1, 45);
+  write(name, bytes);
+}
+
+/** Returns the segment of timeline 1 that holds a revision. */
+function segmentOf(revision: number) {
+  const segments = NAMES.flatMap((name) => parseSegment(name) ?? []);
+  return assertDefined(
+    segments.find((one) => one.revision === revision),
+    'a segment',
+  );
+}
+
+function restore(
+  target: RestoreTarget,
+  options: Partial<ArchiveSource> = { timeline: 1 },
+): Promise<RestoredPoint> {
+  return withArchive({ ...source, ...options }, async (archive) => {
+    const { point } = await ArchiveState.restore(
+      archive,
+      await planRestoreTo(archive, target),
+      (state) =>
+        state.fill(new MemoryEngine({ yieldTo: (task) => void setImmediate(task) }), NO_PROGRESS),
+    );
+    return point;
+  });
+}
+
+async function verify(): Promise<unknown> {
+  const [summary] = await withArchive({ ...source, timeline: 1 }, (archive) =>
+    verifyTimelines(archive, false, () => NO_PROGRESS),
+  );
+  return {
+    ranges: summary?.ranges.map(({ first, last }) => [first.revision, last.revision]),
+    problems: summary?.problems.map(({ object }) => object),
+  };
+}
+
+test('restores every revision and time with the hash that the cluster had', async () => {
+  for (const { timeline, revision, hash, timeMs } of SAVED.points) {
+    const expected = { timeline: { number: timeline }, revision, hash };
+    expect(await restore(at(revision), { timeline })).toMatchObject(expected);
+    expect(await restore({ type: 'time', timeMs }, {})).toMatchObject(expected);
+  }
+  expect(await verify()).toEqual({ ranges: [[1, 9]], problems: [] });
+  expect(warnings).toEqual([]);
+});
+
+test('prefers the newest timeline that starts at or before the target', async () => {
+  expect(await restore(LATEST, {})).toMatchObject({ timeline: { number: 2 }, revision: 8 });
+  expect(await restore(at(6), {})).toMatchObject({ timeline: { number: 1 } });
+  await expect(restore(at(9), {})).rejects.toThrow('revision 9 is after the end of timeline 2');
+  await expect(restore({ type: 'time', timeMs: 0 }, {})).rejects.toThrow('before the oldest');
+  await expect(restore(LATEST, { timeline: 3 })).rejects.toThrow('its timelines are 1, 2');
+});
+
+test('does not fall back to an older timeline if the record of the newest is missing', async () => {
+  remove(NAMES.findLast((name) => name.startsWith('timelines/')) as string);
+  await expect(restore(LATEST, {})).rejects.toThrow(/timelines\/000002-.* is missing/);
+});
+
+test('a pinned point ignores later changes and later full backups', async () => {
+  await withArchive(source, async (archive) => {
+    const { index } = segmentOf(3);
+    const timelineId = archive.timelines[0]?.id ?? '';
+    const plan = await planPinnedRestore(archive, { timelineId, index });
+    expect(plan).toMatchObject({ lastIndex: index, full: { revision: 1 } });
+    await expect(planPinnedRestore(archive, { timelineId, index: 999 })).rejects.toThrow(
+      'entry 999',
+    );
+  });
+});
+
+test.each([
+  ['missing', remove],
+  ['truncated', truncate],
+  ['damaged', alter],
+])('names a %s segment and the last restorable point', async (code, damage) => {
+  const { name: object } = segmentOf(8);
+  damage(object);
+  for (const target of [LATEST, at(8), { type: 'time', timeMs: 2 ** 42 } as const]) {
+    const error = { problem: { object, code }, lastPoint: { revision: 7 } };
+    await expect(restore(target)).rejects.toMatchObject(error);
+  }
+  expect(await restore(at(7))).toMatchObject({ revision: 7 });
+  expect(await verify()).toEqual({ ranges: [[1, 7]], problems: [object] });
+});
+
+test('detects a segment whose replay differs from what the cluster wrote', async () => {
+  const { name, firstIndex } = segmentOf(9);
+  const key = readBackupKey(source.keyFile as string);
+  const segment = decodeSegment(
+    await openObject(name, fs.readFileSync(path.join(root, name)), key),
+  );
+  if (typeof segment === 'string') throw new Error(segment);
+  const entries = Buffer.from(encodeEntries(segment.entries));
+  entries.write('ten', entries.indexOf('six'));
+  const header = encodeSegmentHeader(segment.previous, firstIndex, segment.marks);
+  write(name, await sealObject(name, Buffer.concat([header, entries]), key));
+  await expect(restore(LATEST)).rejects.toThrow(/but the cluster recorded.*--to-revision 8/);
+});
+
+test.each([remove, alter])('uses an earlier full backup after %p of a part', async (damage) => {
+  damage(SECOND_PART);
+  expect((await restore(LATEST)).hash).toBe(SAVED.points.at(-2)?.hash);
+  expect(warnings).toEqual([expect.stringContaining(SECOND_PART)]);
+  expect(await verify()).toEqual({ ranges: [[1, 9]], problems: [SECOND_PART] });
+  damage(FIRST_PART);
+  await expect(restore(LATEST)).rejects.toThrow('No earlier point of timeline 1 can be restored');
+});
+
+test('distinguishes a recorded gap from a missing object', async () => {
+  const { name, firstIndex, index } = segmentOf(3);
+  remove(name);
+  const gap = [firstIndex - 1, index].map((n) => String(n).padStart(16, '0')).join('-');
+  write(`${name.slice(0, name.indexOf('/'))}/gaps/${gap}`, Uint8Array.of(0));
+  await expect(restore(at(4))).rejects.toThrow(/in a gap of timeline 1.* revision 2 /);
+  expect(await withArchive(source, listTimelines)).toMatchObject([
+    { gaps: [{ revision: 2 }], problems: [], ranges: [{}, { first: { revision: 5 } }] },
+    { parent: 1 },
+  ]);
+});
+
+test('reports a wrong key, and restores without the marker', async () => {
+  await expect(restore(LATEST, { keyFile: null })).rejects.toThrow('archive is encrypted');
+  remove('archive');
+  expect(await restore(LATEST)).toMatchObject({ revision: 9 });
+  expect(warnings).toEqual(['backup object archive is missing']);
+  fs.writeFileSync(source.keyFile as string, 'x'.repeat(32));
+  await expect(restore(LATEST)).rejects.toThrow('encrypted with a different key');
+});
+
+test('reads a prefix as it was before its deletion', async () => {
+  const range = { key: encodeUtf8('a/'), rangeEnd: encodeUtf8('a0') };
+  const keys: unknown[] = [];
+  await withArchivedRange(source, at(6), range, {}, async ({ kvs }) => {
+    for await (const { key, lease } of kvs) keys.push([decodeUtf8(key), lease !== 0n]);
+  });
+  expect(keys).toEqual([
+    ['a/1', false],
+    ['a/2', false],
+    ['a/leased', true],
+  ]);
+  expect(fs.readdirSync(tmpdir()).filter((name) => name.includes('restore'))).toEqual([]);
+});
