@@ -53,7 +53,7 @@ export const AUTO_JOIN = [
     what: 'a disk that was rolled back to before the bootstrap adopts the decision again',
     limit: 20,
     draw: draw(['rewind']),
-    patches: [patch(`${JOIN}/joiner.ts`, 'wasPublished(replies, this.#incarnation)', 'false')],
+    patches: [patch(`${JOIN}/joiner.ts`, 'hasRun(replies, this.#incarnation)', 'false')],
   },
   {
     id: '174',
