@@ -8,7 +8,7 @@ import { type ClusterEvent, ClusterEventType, type Member } from '@conclave/wire
 export interface TimelineRow {
   readonly key: string;
   readonly timeMs: number;
-  readonly kind: 'Election' | 'Restart' | 'Membership';
+  readonly kind: 'Election' | 'Start' | 'Stop' | 'Membership';
   readonly text: string;
   readonly isWarning: boolean;
 }
@@ -61,10 +61,10 @@ function describe(
   switch (event.type) {
     case STARTED: {
       const verb = event.unclean ? 'restarted after an unclean shutdown' : 'started';
-      return ['Restart', `${short} ${verb} (version ${escapeText(event.version)})`];
+      return ['Start', `${short} ${verb} (version ${escapeText(event.version)})`];
     }
     case STOPPED:
-      return ['Restart', `${short} stopped`];
+      return ['Stop', `${short} stopped`];
     case LEADER_ELECTED:
       return ['Election', `${short} was elected leader in term ${event.term}`];
     case MEMBER_ADDED:

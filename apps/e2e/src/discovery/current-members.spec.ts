@@ -7,7 +7,16 @@ import { Client } from '@conclave/sdk';
 import { conclavectl } from '../testing/cluster/membership.js';
 import { DiscoveryEnvironment, type JoiningMember } from '../testing/discovery/environment.js';
 import { freePorts } from '../testing/ports.js';
-import { healthy, httpGet, runApp, startApp, until } from '../testing/process.js';
+import {
+  type GatewayBuild,
+  healthy,
+  httpGet,
+  run,
+  runApp,
+  startApp,
+  tool,
+  until,
+} from '../testing/process.js';
 
 jest.setTimeout(300_000);
 const WAIT_MS = 60_000;
@@ -57,10 +66,13 @@ async function reserve(name: string): Promise<JoiningMember> {
   return { name, clientUrl, peerUrl } as JoiningMember;
 }
 
-async function startGateway(flags: readonly string[]): Promise<string> {
+async function startGateway(
+  flags: readonly string[],
+  build: GatewayBuild = 'gateway',
+): Promise<string> {
   const [port] = await freePorts(1);
   const clientUrl = `http://127.0.0.1:${port}`;
-  const gateway = startApp('gateway', ['--listen-client-urls', clientUrl, ...flags]);
+  const gateway = startApp(build, ['--listen-client-urls', clientUrl, ...flags]);
   environment.keep(gateway);
   await healthy({ name: 'the gateway', clientUrl, process: gateway }, WAIT_MS);
   return clientUrl;
@@ -137,4 +149,22 @@ test('a new gateway finds the cluster after its only initial member was replaced
   expect(await valueAt(await startGateway(flags.slice(0, -1)))).toBe('value');
   // A further member can only find the cluster through the publication.
   await healthy(await environment.startMember('conclave', 'third', flags), WAIT_MS);
+});
+
+test('etcd and a released gateway read a token that has a publication as before', async () => {
+  const build = [...tool('build/previous-release.ts'), '8a0dfd4'];
+  expect(await run(process.execPath, build, { timeoutMs: 120_000 })).toMatchObject({ code: 0 });
+  const flags = await createToken('v2', 'local');
+  const first = await environment.startMember('conclave', 'first', flags);
+  await waitUntilPublished('first');
+  await withClient(first.clientUrl, ({ kv }) => kv.put('key', 'value'));
+  expect(await valueAt(await startGateway(flags, 'gateway-8a0dfd4'))).toBe('value');
+  // The proxy fallback would keep etcd running.
+  const late = await environment.startMember('etcd', 'late', [
+    ...flags,
+    '--discovery-fallback',
+    'exit',
+  ]);
+  await late.process.ended;
+  expect(late.process.output).toContain('discovery: cluster is full');
 });
