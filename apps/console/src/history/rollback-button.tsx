@@ -18,7 +18,9 @@ export function RollbackButton({ at, revision, onDone }: RollbackButtonProps): V
   /** The dialog stays bound to the revision that it was opened for. */
   const [target, setTarget] = useState<number | null>(null);
   const [report, setReport] = useState<RollbackReport | null>(null);
-  const attributes = useWriteButton(prefixSelection(paramToKey(at)));
+  const permission = useWriteButton(prefixSelection(paramToKey(at)));
+  // The page opens without a prefix, where a rollback would affect every key.
+  const attributes = at === '' ? { disabled: true, title: 'Enter a key prefix first' } : permission;
   return (
     <>
       <div class="actions">

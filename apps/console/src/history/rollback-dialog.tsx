@@ -125,7 +125,7 @@ function RuleChoices({ rules, onChange }: RuleChoicesProps): VNode {
 
 function CommandAdvice(props: RollbackTarget & { reason: 'compacted' | 'too-large' }): VNode {
   const { reason, at, revision } = props;
-  const keys = at === '' ? '--all-keys' : shellWord(decodeUtf8(paramToKey(at)));
+  const keys = shellWord(decodeUtf8(paramToKey(at)));
   const command = `conclavectl rollback ${keys} --to-revision ${revision}`;
   return reason === 'compacted' ? (
     <div class="stack">
