@@ -59,7 +59,7 @@ export class RejoinLoop {
       this.#telemetry.log('warn', 'this member cannot use its data', {
         cause: unusable.cause,
         error: unusable.message,
-        advice: 'with --auto-join, the data is moved aside once the cluster has added a replacement',
+        advice: 'the data stays in place unless the cluster admits a replacement for this member',
       });
       unusable = await this.#runMember(unusable, ready);
     }

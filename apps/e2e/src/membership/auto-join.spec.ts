@@ -121,11 +121,14 @@ test('with --rejoin-after-removal, a removed member idles until it is restarted'
   expect(movedAside(second)).toHaveLength(1);
 });
 
-test.each(['node', 'node-8a0dfd4'] as const)('a %s without the flag admits no member', async (build) => {
-  cluster = await TestCluster.start({ members: 1, build });
-  const applicant = await cluster.newMember('m2');
-  applicant.build = 'node';
-  cluster.startMember(applicant, AUTO_JOIN);
-  await logged(applicant, 'it runs without --auto-join, or an earlier release');
-  expect((await memberIds(address(cluster.members[0] as MemberSlot))).size).toBe(1);
-});
+test.each(['node', 'node-8a0dfd4'] as const)(
+  'a %s without the flag admits no member',
+  async (build) => {
+    cluster = await TestCluster.start({ members: 1, build });
+    const applicant = await cluster.newMember('m2');
+    applicant.build = 'node';
+    cluster.startMember(applicant, AUTO_JOIN);
+    await logged(applicant, 'it runs without --auto-join, or an earlier release');
+    expect((await memberIds(address(cluster.members[0] as MemberSlot))).size).toBe(1);
+  },
+);

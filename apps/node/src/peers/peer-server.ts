@@ -1,5 +1,12 @@
 import type { Probe } from '@conclave/base';
-import { AddressRule, Http1Server, type Http1ServerOptions, PortListener, type Tls, parseDialUrl } from '@conclave/sockets';
+import {
+  AddressRule,
+  Http1Server,
+  type Http1ServerOptions,
+  PortListener,
+  type Tls,
+  parseDialUrl,
+} from '@conclave/sockets';
 import { PROCESS_FILES } from '@conclave/telemetry';
 import type { NodeConfig } from '../config/node-config.js';
 

@@ -41,7 +41,10 @@ export class SecureCluster {
   }
 
   /** `flags` are passed to every member and the gateway, in addition to the certificate flags. */
-  static async start(flags: readonly string[] = [], memberFlags: readonly string[] = []): Promise<SecureCluster> {
+  static async start(
+    flags: readonly string[] = [],
+    memberFlags: readonly string[] = [],
+  ): Promise<SecureCluster> {
     const cluster = new SecureCluster(flags, memberFlags);
     cluster.#authority = await createCa(subject('authority'), 2);
     writeFileSync(cluster.caFile, cluster.#authority.certificate);
@@ -95,7 +98,12 @@ export class SecureCluster {
 
   startMember(member: SecureMember): void {
     const initial = this.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
-    const flags = [...memberAddressFlags(member), '--initial-cluster', initial, ...this.#memberFlags];
+    const flags = [
+      ...memberAddressFlags(member),
+      '--initial-cluster',
+      initial,
+      ...this.#memberFlags,
+    ];
     member.process = startApp('node', [...flags, ...this.flagsOf(member.name)]);
     this.started.push(member.process);
   }

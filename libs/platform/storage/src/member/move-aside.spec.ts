@@ -14,7 +14,7 @@ test('moves the data and a separate log, and leaves a directory for a new member
   home.joinFile.write(Uint8Array.of(1));
   home.beginBootstrapSync();
   fs.writeFileSync(join(wal, 'mark'), 'old');
-  await expect(moveMemberAside(data, 'x')).rejects.toThrow();
+  await expect(moveMemberAside(data, 'x')).rejects.toThrow(/lock|in use/);
   await home.close();
 
   expect(await moveMemberAside(data, 'x')).toBe(join(data, 'member.x'));

@@ -87,7 +87,6 @@ export function findDecision(
 /** True if the directory has had data before, and was rolled back to a copy without it. */
 export function hasRun(replies: readonly ContactReply[], incarnation: bigint): boolean {
   return replies.some(
-    ({ reply }) =>
-      reply.type === 'member' && reply.incarnations.includes(incarnation),
+    ({ reply }) => reply.type === 'member' && reply.incarnations.includes(incarnation),
   );
 }

@@ -297,7 +297,12 @@ export class Joiner {
     const { name, peerURLs, unusable, rejoinsAfterRemoval = false } = this.#options;
     // With a successor at these URLs, the directory is a copy from before a replacement.
     const hasSuccessor = leader.members.some((member) => sharesUrl(member.peerURLs, peerURLs));
-    if (unusable?.cause === 'removed' && !hasSuccessor && !rejoinsAfterRemoval && !this.#hasRequestedAdmission) {
+    if (
+      unusable?.cause === 'removed' &&
+      !hasSuccessor &&
+      !rejoinsAfterRemoval &&
+      !this.#hasRequestedAdmission
+    ) {
       return this.#finish({ type: 'removed' });
     }
     const obstacle = checkMembers(leader, replies, { name, peerURLs });

@@ -1,16 +1,6 @@
 /** The messages of automatic joining (ADR 20). Every request is idempotent. */
 import type { KnownPeer } from '../peers/known-peers.js';
-import {
-  count,
-  decodeJson,
-  flag,
-  id,
-  list,
-  nullable,
-  object,
-  text,
-  union,
-} from './json-schema.js';
+import { count, decodeJson, flag, id, list, nullable, object, text, union } from './json-schema.js';
 
 interface RequestBase {
   /** The cluster token, which guards against a reused address. Empty if the sender has none. */

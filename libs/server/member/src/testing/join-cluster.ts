@@ -215,7 +215,9 @@ export class JoinCluster {
         ...{ clock: this.clock, scheduler, probe, fatal, random: this.#random.fork() },
         ...{ peerFiles: home.peerFiles, known: plan?.known ?? known },
       });
-      const autoJoin = hasFlag ? { token: 'a', transport: this.#transport(host), store } : undefined;
+      const autoJoin = hasFlag
+        ? { token: 'a', transport: this.#transport(host), store }
+        : undefined;
       host.member = new Member(opened, memberOptions(settings, '3.7.1'), { ...ports, autoJoin });
       host.member.resume(() => undefined);
       host.joiner = null;
