@@ -1,12 +1,13 @@
 /** Members with `--auto-join` and `--initial-cluster`. */
 import { cpSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { AUTO_JOIN, PROMOTED, logged, wipe } from '../testing/cluster/auto-join.js';
 import { type MemberSlot, TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { Writer } from '../testing/cluster/load.js';
 import { address, memberIds, verifyWrites, waitForRemoval } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
-import { httpGet, until } from '../testing/process.js';
+import { type MemberBuild, httpGet, run, tool, until } from '../testing/process.js';
 
 jest.setTimeout(240_000);
 
@@ -121,14 +122,20 @@ test('with --rejoin-after-removal, a removed member idles until it is restarted'
   expect(movedAside(second)).toHaveLength(1);
 });
 
-test.each(['node', 'node-8a0dfd4'] as const)(
-  'a %s without the flag admits no member',
-  async (build) => {
-    cluster = await TestCluster.start({ members: 1, build });
-    const applicant = await cluster.newMember('m2');
-    applicant.build = 'node';
-    cluster.startMember(applicant, AUTO_JOIN);
-    await logged(applicant, 'it runs without --auto-join, or an earlier release');
-    expect((await memberIds(address(cluster.members[0] as MemberSlot))).size).toBe(1);
-  },
-);
+async function expectNoAdmission(build: MemberBuild): Promise<void> {
+  cluster = await TestCluster.start({ members: 1, build });
+  const applicant = await cluster.newMember('m2');
+  applicant.build = 'node';
+  cluster.startMember(applicant, AUTO_JOIN);
+  await logged(applicant, 'it runs without --auto-join, or an earlier release');
+  expect((await memberIds(address(cluster.members[0] as MemberSlot))).size).toBe(1);
+}
+
+test('a member without the flag admits no member', () => expectNoAdmission('node'));
+
+testWithCommits('8a0dfd4')('a member of an earlier release admits no member', async () => {
+  const script = tool('build/previous-release.ts');
+  const built = await run(process.execPath, [...script, '8a0dfd4'], { timeoutMs: 150_000 });
+  if (built.code !== 0) throw new Error(`cannot build 8a0dfd4: ${built.stderr}`);
+  await expectNoAdmission('node-8a0dfd4');
+});
