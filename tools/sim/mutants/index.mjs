@@ -1,5 +1,6 @@
 // Deliberate bugs. The simulator must detect each within its `limit` of seeds, and `draw` selects
 // scenarios that are likely to expose it.
+import { ARCHIVE } from './archive.mjs';
 import { AUTO_JOIN } from './auto-join.mjs';
 import { CALL_MUX } from './call-mux.mjs';
 import { CLUSTER } from './cluster.mjs';
@@ -23,6 +24,7 @@ export const MUTANTS = [
     READ_CACHE,
     PLACEMENT,
     QUOTA_MUTANTS,
+    ARCHIVE,
     AUTO_JOIN,
   ),
 ];

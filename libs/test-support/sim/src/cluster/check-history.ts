@@ -52,6 +52,7 @@ function runCheckers(cluster: Cluster, atHead: boolean): void {
   report(checkWatches(history, watchRecords, atHead));
   report(checkLeases(leaseRecords, leaseEnds, scenario.driftPpm / 1_000_000));
   report(checkLocks(new ModelStore(commits), cluster.lockRecords));
+  report(cluster.archive?.check() ?? []);
   const appends = operations.filter((op) => op.method === Method.V2_DO);
   if (atHead) report(checkQueue(appends, finalQueue(cluster), cluster.queueObservations));
 }

@@ -6,6 +6,7 @@ import { CallerMetadata, Random } from '@conclave/base';
 import type { KnownPeer } from '@conclave/member';
 import { PutRequest } from '@conclave/wire';
 import { ExitCode, Violation } from '../failure.js';
+import { SimArchive } from './archive/archive.js';
 import { JoinSupervisor } from './auto-join/join-supervisor.js';
 import { Builds } from './network/builds.js';
 import { type LinkContext, linkOptions } from './network/call-link.js';
@@ -62,6 +63,8 @@ export class Cluster {
   readonly connections = new Set<Connection>();
   readonly coverage = new Coverage();
   readonly oracle: Oracle;
+  /** Null unless the scenario has a continuous backup. */
+  readonly archive: SimArchive | null;
   /** Null unless members have `--auto-join`. */
   readonly joins: JoinSupervisor | null;
   readonly members: SimMember[] = [];
@@ -116,6 +119,8 @@ export class Cluster {
       hasUnaryFrames: (host) => builds.hasUnaryFrames(host),
     };
     this.oracle = new Oracle(timeline, this.trace, () => this.stamp());
+    const { archive } = scenario.member;
+    this.archive = archive ? new SimArchive(archive, this, this.random.fork()) : null;
     this.joins = scenario.autoJoin === undefined ? null : new JoinSupervisor(this, CLUSTER_ID);
     this.#hostPorts = {
       timeline,
@@ -304,6 +309,7 @@ export class Cluster {
         isBulky: (this.scenario.bulkBytes ?? 0) > 0,
         acknowledged: (one, index) => this.#recordAcknowledgement(one, index),
         observer: this.oracle,
+        archive: this.archive,
         joins: this.joins,
         at: (url) => this.at(url),
         knownMembers: () => this.knownMembers(),

@@ -105,6 +105,8 @@ export const SOMETIMES: readonly string[] = [
   'half received state resumed',
   'half received files resumed',
   'snapshot gone on with',
+  'archive segments overlap',
+  'archive object deleted',
 ];
 
 export const SOMETIMES_WITH_AUTO_JOIN: readonly string[] = [

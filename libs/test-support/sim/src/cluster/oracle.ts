@@ -84,6 +84,11 @@ export class Oracle implements ApplyObserver {
     return this.#entries[index]?.term ?? null;
   }
 
+  /** Whether the cluster applied the same entry with the same result. */
+  hasResult(entry: Entry, applied: Applied): boolean {
+    return this.#entries[entry.index]?.digest === digestOf(entry, applied);
+  }
+
   get revision(): number {
     return this.commits.length + 1;
   }

@@ -3,6 +3,7 @@
  * one leader, serve from every member, replace lost members, stop removed ones, accept a write at
  * every endpoint, converge and stay stable.
  */
+import { Feature } from '@conclave/statemachine';
 import {
   MemberAddRequest,
   MemberListRequest,
@@ -67,7 +68,8 @@ export class Recovery {
         return cluster.oracle.leaseCount === 0;
       }) &&
       this.#until('all members have the same applied index', SETTLE_MS, () => this.#allEqual()) &&
-      this.#staysStable()
+      this.#staysStable() &&
+      this.#until('the archive has every revision', 2 * SETTLE_MS, () => this.#isArchived())
     );
   }
 
@@ -92,6 +94,7 @@ export class Recovery {
     trace.note('sim', 'heals');
     network.shape = HEALTHY_NETWORK;
     network.heal();
+    this.#cluster.archive?.store.heal();
     const keptDown = this.#undetectableWipes();
     for (const member of members) {
       member.disk.heal();
@@ -321,6 +324,15 @@ export class Recovery {
     const configured = this.#configured();
     const { appliedIndex } = this.#cluster.oracle;
     return configured.every((m) => m.replica?.appliedIndex === appliedIndex);
+  }
+
+  /** A cluster that lost a member before it raised its feature number cannot start a backup. */
+  #isArchived(): boolean {
+    const { archive } = this.#cluster;
+    const isSupported = this.#configured().some(
+      (m) => (m.machine?.feature ?? 0) >= Feature.TIMELINE,
+    );
+    return archive === null || !isSupported || archive.isCurrent;
   }
 
   #term(): number {

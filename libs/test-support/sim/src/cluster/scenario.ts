@@ -4,6 +4,7 @@
  * run.
  */
 import { Random } from '@conclave/base';
+import { drawArchiveSettings } from './archive/archive-settings.js';
 import { type DrawnMemberSettings, drawPlacement } from './processes/member-settings.js';
 import type { NetworkSettings } from './network/network.js';
 import type { WorkloadSettings } from './workload/worker.js';
@@ -219,7 +220,16 @@ export function drawScenario(seed: number, options: DrawOptions = {}): Scenario 
   };
   if (scenario.newcomers === true) return withoutScheduledFaults(scenario);
   // A caller that chooses the faults or the settings also chooses the placement.
-  return (options.kinds ?? options.member) === undefined ? withPlacement(scenario) : scenario;
+  return (options.kinds ?? options.member) === undefined
+    ? withArchive(withPlacement(scenario))
+    : scenario;
+}
+
+/** Adds a continuous backup to some scenarios. */
+function withArchive(scenario: Scenario): Scenario {
+  const random = new Random(scenario.seed ^ 0x5eed_0028);
+  if (!random.chance(0.25)) return scenario;
+  return { ...scenario, member: { ...scenario.member, archive: drawArchiveSettings(random) } };
 }
 
 /** Adds leader priorities and slow disks to some scenarios. */

@@ -6,6 +6,7 @@ import {
   SETTINGS_DEFAULT,
   memberOptions,
 } from '@conclave/member';
+import type { DrawnArchiveSettings } from '../archive/archive-settings.js';
 import type { DiskLatency } from './member-disk.js';
 
 /** Settings drawn from the seed. Except for `placement`, they are the same on every member. */
@@ -32,6 +33,8 @@ export interface DrawnMemberSettings {
   readonly disk: DiskLatency;
   /** By member, repeating for higher IDs. Absent: no priorities and no slow disks. */
   readonly placement?: readonly MemberPlacement[];
+  /** Absent: no continuous backup. */
+  readonly archive?: DrawnArchiveSettings;
 }
 
 export interface MemberPlacement {
@@ -92,6 +95,7 @@ export function toMemberOptions(
       overlayBytesMax,
       manualLeaderHoldMs: 5_000,
     },
+    archive: shape.archive ?? defaults.archive,
     watch: { ...defaults.watch, fragmentBytesMax, historyRowsMax, streamQueueBytesMax },
     snapshots: {
       sender: {

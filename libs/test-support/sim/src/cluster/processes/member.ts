@@ -2,6 +2,7 @@
  * A member process: the production `Member` on simulated ports. `MemberDisk` holds its persistent
  * state; `start` recreates everything else.
  */
+import type { ArchiveUploader } from '@conclave/archive';
 import { type CallHandler, NO_PROBE, type Probe, Random, crc32c } from '@conclave/base';
 import {
   type BootstrapFlags,
@@ -23,6 +24,7 @@ import type { DurableLog } from '@conclave/log';
 import type { Replica } from '@conclave/replica';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import type { CrashFate } from '@conclave/testkit';
+import type { SimArchive } from '../archive/archive.js';
 import type { JoinContext } from '../auto-join/join-context.js';
 import { JoinStartup } from '../auto-join/join-startup.js';
 import { Host, type HostPorts } from './host.js';
@@ -44,6 +46,7 @@ export interface MemberContext extends PeerContext {
   /** Whether the workload includes large values. */
   readonly isBulky: boolean;
   readonly observer: ApplyObserver;
+  readonly archive: SimArchive | null;
   /** Null unless members have `--auto-join`. */
   readonly joins: JoinContext | null;
   /**
@@ -128,6 +131,10 @@ export class SimMember {
 
   get replica(): Replica | null {
     return this.#running?.replica ?? null;
+  }
+
+  get uploader(): ArchiveUploader | null {
+    return this.#running?.uploader ?? null;
   }
 
   get log(): DurableLog | null {
@@ -387,6 +394,7 @@ export class SimMember {
         return this.#network;
       },
       fetchMembers: (urls, done) => this.#network?.fetchMembers(urls, done),
+      archiveStore: this.#context.archive?.store.connect(host),
       sha256: checksum,
       newBackupId: () => this.#random.uint64().toString(16),
       newMemberId: (urls) => idOf(urls),
@@ -408,8 +416,10 @@ export class SimMember {
     return {
       ...NO_PROBE,
       log: (level, message, fields) => {
-        if (message === 'applying snapshot') this.#isInstalling = true;
-        else if (message === 'applied snapshot') {
+        if (message === 'applying snapshot') {
+          this.#isInstalling = true;
+          this.#context.archive?.installsSnapshot(this.host);
+        } else if (message === 'applied snapshot') {
           this.#isInstalling = false;
           coverage.count('snapshot installed');
           if (this.#isJoining) coverage.count('joiner caught up by snapshot');

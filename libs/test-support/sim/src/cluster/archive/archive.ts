@@ -1,0 +1,115 @@
+/**
+ * The archive of a simulated cluster, and its checks. Every uploaded entry must be committed, and
+ * replaying it must give the cluster's result (I40). Entries may be missing only in a recorded gap,
+ * and a member may record one only after a snapshot has replaced its log (I41).
+ */
+import {
+  type TimelineCatalog,
+  buildCatalog,
+  decodeSegment,
+  parseAll,
+  parseGap,
+  parseSegment,
+  parseTimeline,
+} from '@conclave/archive';
+import type { Random } from '@conclave/base';
+import type { Coverage } from '../../coverage.js';
+import { failSafety } from '../../failure.js';
+import type { Finding } from '../checkers/history.js';
+import type { Oracle } from '../oracle.js';
+import type { Host } from '../processes/host.js';
+import type { Timeline } from '../timeline.js';
+import type { Trace } from '../trace.js';
+import type { DrawnArchiveSettings } from './archive-settings.js';
+import { SimObjectStore } from './object-store.js';
+import { replayFrom } from './replay.js';
+
+export interface ArchiveContext {
+  readonly timeline: Timeline;
+  readonly trace: Trace;
+  readonly coverage: Coverage;
+  readonly oracle: Oracle;
+}
+
+export class SimArchive {
+  readonly store: SimObjectStore;
+  readonly #context: ArchiveContext;
+  /** By host: an upper bound on the index of the last snapshot that it installed. */
+  readonly #installed = new Map<Host, number>();
+  /** Every object that was ever uploaded, including those that have expired. */
+  readonly #uploaded = new Map<string, Uint8Array>();
+  #lastIndex = 0;
+
+  constructor(settings: DrawnArchiveSettings, context: ArchiveContext, random: Random) {
+    this.#context = context;
+    this.store = new SimObjectStore(settings, context.timeline, random, {
+      created: (host, name, bytes) => this.#created(host, name, bytes),
+      deleted: () => context.coverage.count('archive object deleted'),
+    });
+  }
+
+  /** Null until the cluster has created its timeline. */
+  get catalog(): TimelineCatalog | null {
+    return catalogOf(this.store.objects);
+  }
+
+  /** Whether the cluster's newest revision can be restored. */
+  get isCurrent(): boolean {
+    return this.catalog?.ranges.at(-1)?.last.revision === this.#context.oracle.revision;
+  }
+
+  installsSnapshot(host: Host): void {
+    this.#installed.set(host, this.#context.oracle.appliedIndex);
+  }
+
+  /** Checks and restores everything that was uploaded. */
+  check(): Finding[] {
+    const catalog = catalogOf(this.#uploaded);
+    if (catalog === null) return [];
+    const findings: Finding[] = [];
+    for (const { after, lastIndex, isRecorded } of catalog.holes) {
+      if (isRecorded) continue;
+      const text = `the archive lacks entries ${after.index + 1} to ${lastIndex}`;
+      findings.push({ rule: 'I41', text });
+    }
+    for (const full of catalog.fullBackups) {
+      const text = replayFrom(full, this.#uploaded, catalog, this.#context.oracle);
+      if (text !== null) findings.push({ rule: 'I40', text });
+    }
+    return findings;
+  }
+
+  #created(host: Host, name: string, bytes: Uint8Array): void {
+    const { trace, coverage } = this.#context;
+    this.#uploaded.set(name, bytes);
+    trace.note(host.name, `uploads ${name}`);
+    if ((parseTimeline(name)?.number ?? 1) > 1) {
+      failSafety('I40', `${host.name} started a second timeline for the same log`);
+    }
+    const gap = parseGap(name);
+    if (gap !== null) coverage.count('archive gap recorded');
+    if (gap !== null && (this.#installed.get(host) ?? 0) <= gap.afterIndex) {
+      failSafety('I41', `${host.name} cut the entries after ${gap.afterIndex} before their upload`);
+    }
+    const segment = parseSegment(name);
+    if (segment === null) return;
+    if (segment.firstIndex <= this.#lastIndex) coverage.count('archive segments overlap');
+    this.#lastIndex = Math.max(this.#lastIndex, segment.index);
+    this.#checkCommitted(name, bytes);
+  }
+
+  #checkCommitted(name: string, bytes: Uint8Array): void {
+    const segment = decodeSegment(bytes);
+    if (typeof segment === 'string') failSafety('I40', `${name}: ${segment}`);
+    for (const { index, term } of segment.entries) {
+      if (this.#context.oracle.termAt(index) === term) continue;
+      failSafety('I40', `${name} holds entry ${index} of term ${term}, which is not committed`);
+    }
+  }
+}
+
+function catalogOf(objects: ReadonlyMap<string, Uint8Array>): TimelineCatalog | null {
+  const names = [...objects.keys()];
+  const [timeline] = parseAll(names, parseTimeline);
+  return timeline === undefined ? null : buildCatalog(timeline, names);
+}

@@ -1,0 +1,83 @@
+/** Restores a full backup in memory, replays the entries after it, and compares every result with the cluster's. */
+import {
+  type FullBackup,
+  SegmentCheck,
+  type TimelineCatalog,
+  decodeManifest,
+  decodePart,
+  decodeSegment,
+} from '@conclave/archive';
+import { NO_PROBE, assert, assertDefined } from '@conclave/base';
+import { StateMachine } from '@conclave/statemachine';
+import { MemoryEngine, TaskQueue } from '@conclave/testkit';
+import type { Entry } from '@conclave/wire';
+import type { Oracle } from '../oracle.js';
+
+type Objects = ReadonlyMap<string, Uint8Array>;
+
+/** Replays from `full` until the next full backup or a hole. Returns the first difference, or null. */
+export function replayFrom(
+  full: FullBackup,
+  objects: Objects,
+  catalog: TimelineCatalog,
+  oracle: Oracle,
+): string | null {
+  const scheduler = new TaskQueue();
+  const machine = loadFullBackup(objects, full, scheduler);
+  if (typeof machine === 'string') return machine;
+  const next = catalog.fullBackups.find(({ index }) => index > full.index);
+  for (const { name, firstIndex, index } of catalog.segments) {
+    if (firstIndex > machine.appliedIndex + 1 || firstIndex > (next?.index ?? index)) break;
+    if (index <= machine.appliedIndex) continue;
+    const segment = decoded(objects, name, decodeSegment);
+    const check = new SegmentCheck(segment, machine);
+    for (const entry of segment.entries.filter((one) => one.index > machine.appliedIndex)) {
+      const error = replayEntry(machine, entry, oracle, scheduler) ?? check.applied();
+      if (error !== null) return `${name}: ${error}`;
+    }
+  }
+  return null;
+}
+
+function loadFullBackup(
+  objects: Objects,
+  full: FullBackup,
+  scheduler: TaskQueue,
+): StateMachine | string {
+  const { hash, rows: count } = decoded(objects, full.name, decodeManifest);
+  const rows = full.partNames.flatMap((name) => decoded(objects, name, decodePart));
+  if (rows.length !== count) return `${full.name} has ${rows.length} of ${count} rows`;
+  const engine = MemoryEngine.of(scheduler, rows);
+  const machine = new StateMachine({ store: {} }, { engine, scheduler, probe: NO_PROBE });
+  let result: StateMachine | string = `${full.name} does not match its name and hash`;
+  machine.load((failure) => {
+    if (failure !== null) return void (result = `${full.name}: ${failure}`);
+    machine.store.hashKv(0, (kv) => {
+      const isAtName =
+        machine.appliedIndex === full.index && kv.ok && kv.revision === full.revision;
+      if (isAtName && (hash === null || kv.hash === hash)) result = machine;
+    });
+  });
+  scheduler.run();
+  return result;
+}
+
+function replayEntry(
+  machine: StateMachine,
+  entry: Entry,
+  oracle: Oracle,
+  scheduler: TaskQueue,
+): string | null {
+  while (!machine.prefetch(entry, () => undefined)) {
+    assert(scheduler.run() > 0, 'a prefetch makes progress');
+  }
+  const applied = machine.apply(entry, 0);
+  if (applied.confChange?.change) machine.confStateChanged(machine.confState);
+  return oracle.hasResult(entry, applied) ? null : `entry ${entry.index} has a different result`;
+}
+
+function decoded<T>(objects: Objects, name: string, decode: (bytes: Uint8Array) => T | string): T {
+  const result = decode(assertDefined(objects.get(name), 'a listed object exists'));
+  if (typeof result === 'string') throw new Error(`${name}: ${result}`);
+  return result;
+}
