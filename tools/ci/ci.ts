@@ -14,7 +14,15 @@ const pipeline = new Pipeline(ROOT, ['--skip-nx-cache']);
 pipeline.step('install Debian packages', installDebianPackages);
 pipeline.step('install conda-forge packages', installCondaPackages);
 pipeline.checkAndTest();
-const SIMULATIONS = ['level-1', 'level-2', 'crash-points', 'regressions', 'fuzz', 'determinism'];
+const SIMULATIONS = [
+  'level-1',
+  'level-2',
+  'auto-join',
+  'crash-points',
+  'regressions',
+  'fuzz',
+  'determinism',
+];
 for (const configuration of SIMULATIONS) {
   pipeline.nx(`simulation: ${configuration}`, 'run', `conclave:simulate:${configuration}`);
 }
