@@ -72,4 +72,25 @@ export const AUTO_JOIN = [
     draw: draw(['erase']),
     patches: [patch(`${JOIN}/auto-join.ts`, '    this.#requestPromotion();\n', '')],
   },
+  {
+    id: '176',
+    what: 'a wiped member votes under its old identity, and only lost writes are checked',
+    limit: 20,
+    draw: draw(['wipe']),
+    patches: [
+      patch(
+        `${JOIN}/joiner.ts`,
+        'if (hasRun(replies, this.#incarnation)) this.#renewIncarnation();',
+        `const initial = replies.flatMap(({ reply }) => reply.decision?.members ?? []);
+        const old = initial.find((m) => sharesUrl(m.peerURLs, this.#options.peerURLs));
+        const isLeaderless = typeof findLeader(replies) === 'string';
+        if (old && isLeaderless) this.#record = newJoinRecord(old.incarnation);`,
+      ),
+      patch(
+        'libs/test-support/sim/src/cluster/auto-join/join-checker.ts',
+        ' || this.#ran.has(memberId)',
+        '',
+      ),
+    ],
+  },
 ];
