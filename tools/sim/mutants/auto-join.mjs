@@ -23,7 +23,8 @@ export const AUTO_JOIN = [
         `${JOIN}/bootstrap-rule.ts`,
         'if (obstacles.length === 0) return members;',
         `if (members.length > obstacles.length) {
-          return initialMembers.map((m) => members.find(({ id }) => id === m.id) ?? { ...m, incarnation: 1n });
+          const all = initialMembers.map((m) => ({ ...m, incarnation: 1n }));
+          return all.map((m) => members.find(({ id }) => id === m.id) ?? m);
         }`,
       ),
     ],

@@ -3,7 +3,8 @@ import type { Scenario } from '../scenario.js';
 import { HEALTHY_NETWORK } from '../scenario.js';
 import { drawJoinScenario } from './join-scenario.js';
 
-const SEED = Number(process.env['SEED'] ?? 1);
+/** These are directed tests. `npm run sim -- --auto-join` covers random scenarios. */
+const SEED = 1;
 
 /** Runs three members with one fault after the bootstrap, and returns the coverage counters. */
 function run(kind: Scenario['faults'][number]['kind'], losesQuorum: boolean): unknown {
@@ -20,11 +21,11 @@ function run(kind: Scenario['faults'][number]['kind'], losesQuorum: boolean): un
   return Object.fromEntries(coverage.counts);
 }
 
-test(`a member with a corrupt log rejoins (seed ${SEED})`, () => {
+test('a member with a corrupt log rejoins', () => {
   expect(run('corrupt', false)).toMatchObject({ 'data moved aside': 1, 'cluster repaired': 1 });
 }, 180_000);
 
-test(`two wiped members of three wait instead of bootstrapping (seed ${SEED})`, () => {
+test('two wiped members of three wait instead of bootstrapping', () => {
   const counts = { 'bootstrapped automatically': 3, 'quorum of disks lost': 1 };
   expect(run('erase-majority', true)).toMatchObject(counts);
 }, 180_000);
