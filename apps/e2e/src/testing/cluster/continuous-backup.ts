@@ -1,0 +1,22 @@
+/** Waits for a cluster's continuous backup, using the members' metrics. */
+import { httpGet, until } from '../process.js';
+import type { TestCluster } from './cluster.js';
+
+const UPLOAD_MS = 90_000;
+
+/** Resolves when `revision` can be restored. */
+export function archived(cluster: TestCluster, revision: number): Promise<void> {
+  const isArchived = async (): Promise<boolean> => {
+    for (const { clientUrl } of cluster.members) {
+      const { body } = await httpGet(`${clientUrl}/metrics`);
+      if (Number(/^conclave_archive_revision (\S+)$/m.exec(body)?.[1]) >= revision) return true;
+    }
+    return false;
+  };
+  return until(`revision ${revision} is in the backup`, isArchived, UPLOAD_MS).catch(
+    (error: Error) => {
+      const logs = cluster.members.map((m) => `${m.name}: ${m.process.output.slice(-2_000)}`);
+      throw new Error([error.message, ...logs].join('\n'));
+    },
+  );
+}
