@@ -162,6 +162,13 @@ export class ArchiveUploader {
     return this.#recorder.lastChangeIndex > index || appliedIndex - index >= UNCHANGED_ENTRIES_MAX;
   }
 
+  #needsUpload({ tail }: TimelineCursor): boolean {
+    const { revision } = this.#context.machine.store;
+    // The last segment's name may understate its revision, which would hide changes from a restore.
+    const isUnderstated = (tail.revision ?? revision) < revision;
+    return isUnderstated || this.#flushIndex > tail.index || this.#hasChangesAfter(tail.index);
+  }
+
   #restart(term: Term): void {
     this.#task.cancel();
     this.#maintenance.reset();
@@ -177,16 +184,15 @@ export class ArchiveUploader {
     const { machine, options } = this.#context;
     if (this.#term !== 0 && !this.#isOpen) return this.#start(this.#open());
     if (nowMs < this.#nextTaskMs && this.#flushed === null) return;
-    const tailIndex = this.#tailIndex;
     if (this.#term !== 0) {
-      if (!this.#hasChangesAfter(tailIndex) && this.#flushIndex <= tailIndex) return;
+      if (!this.#needsUpload(this.#cursor as TimelineCursor)) return;
       this.#nextTaskMs = nowMs + options.uploadIntervalMs;
       return this.#start(this.#upload(this.#cursor as TimelineCursor));
     }
     // The leader may not have uploaded the latest changes at the first check, so there are two.
     const [older, newer] = this.#followedIndexes;
     if (this.#phase !== 'running' || !machine.archive.isOpen) return;
-    if (!this.#hasChangesAfter(Math.max(tailIndex, older))) return;
+    if (!this.#hasChangesAfter(Math.max(this.#tailIndex, older))) return;
     this.#followedIndexes = [newer, machine.appliedIndex];
     this.#nextTaskMs = nowMs + options.followIntervalMs;
     this.#start(this.#follow());
@@ -213,8 +219,7 @@ export class ArchiveUploader {
     this.#isOpen = true;
     this.#nextTaskMs = 0;
     // A store that can be read may still reject writes, so an upload has to confirm the recovery.
-    const { index } = cursor.tail;
-    if (!this.#hasChangesAfter(index) && this.#flushIndex <= index) this.#recovered();
+    if (!this.#needsUpload(cursor)) this.#recovered();
   }
 
   *#upload(cursor: TimelineCursor): Steps {

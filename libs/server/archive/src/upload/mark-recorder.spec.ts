@@ -35,7 +35,9 @@ test('entries without their own mark get a lower revision and a later time', () 
   const { recorder, apply } = start();
   apply(2_000);
   apply(2_000);
-  expect(recorder.marks(3, 8)).toEqual([{ index: 8, revision: 0, timeMs: 1_000, checksum: null }]);
+  expect(recorder.marks(3, 8, 9)).toEqual([
+    { index: 8, revision: 9, timeMs: 1_000, checksum: null },
+  ]);
   expect(recorder.marks(9, 11)).toEqual([
     { index: 10, revision: 100, timeMs: 1_000, checksum: null },
     { index: 11, revision: 100, timeMs: 2_000, checksum: null },

@@ -102,8 +102,8 @@ export class MarkRecorder {
     return index >= first ? index : last;
   }
 
-  /** Returns the marks of a segment. */
-  marks(first: Index, last: Index): Mark[] {
+  /** Returns the marks of a segment. `reached` is a revision that was reached before `first`. */
+  marks(first: Index, last: Index, reached: Revision = 0): Mark[] {
     const [from, to] = [this.#firstAfter(first - 1), this.#firstAfter(last)];
     const marks: { -readonly [K in keyof Mark]: Mark[K] }[] = [];
     let timeMs = 0;
@@ -116,7 +116,7 @@ export class MarkRecorder {
     }
     if (marks.at(-1)?.index !== last) {
       const after = this.#samples[to] ?? this.#last;
-      const revision = Math.min(this.#samples[to - 1]?.revision ?? 0, after.revision);
+      const revision = Math.min(this.#samples[to - 1]?.revision ?? reached, after.revision);
       marks.push({ index: last, revision, timeMs: Math.max(timeMs, after.timeMs), checksum: null });
     }
     // An import that starts over lowers the revision, so earlier marks become lower bounds.

@@ -37,7 +37,7 @@ export function* uploadSegment(
   }
   if (last === undefined) return false;
   const { index, term, data } = last;
-  const marks = recorder.marks(firstIndex, index);
+  const marks = recorder.marks(firstIndex, index, cursor.tail.revision);
   const { revision, timeMs } = assertDefined(marks.at(-1), 'a segment has a mark');
   const segment = { firstIndex, index, term, revision, timeMs, entryCrc: crc32c(data) };
   const name = segmentName(cursor.timeline, segment);
