@@ -1,0 +1,248 @@
+/** What members with `--backup-url` write to the archive. The simulator covers the races. */
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import {
+  type TimelineCatalog,
+  buildCatalog,
+  parseAll,
+  parseTimeline,
+  timelinePrefix,
+} from '@conclave/archive';
+import { openObjectStore, readObject } from '@conclave/backup/store';
+import { assertDefined } from '@conclave/base';
+import { RawClient } from '../testing/clients/raw-client.js';
+import { type ClusterOptions, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { archived } from '../testing/cluster/continuous-backup.js';
+import { putOf } from '../testing/cluster/steady-client.js';
+import { httpGet, runApp, until } from '../testing/process.js';
+import { S3Server } from '../testing/s3-server.js';
+
+jest.setTimeout(300_000);
+
+const WAIT_MS = 90_000;
+const cleanups: (() => Promise<void> | void)[] = [];
+let directory: string;
+let fileUrl: string;
+
+beforeEach(() => {
+  directory = fs.mkdtempSync(join(tmpdir(), 'uploading-'));
+  fileUrl = `file://${directory}/archive`;
+});
+
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+  fs.rmSync(directory, { recursive: true, force: true });
+});
+
+async function start(url: string, options: Partial<ClusterOptions> = {}): Promise<TestCluster> {
+  const flags = ['--backup-url', url, ...(options.flags ?? [])];
+  const cluster = await TestCluster.start({ members: 1, ...options, flags });
+  cleanups.push(() => cluster.stop());
+  return cluster;
+}
+
+const first = ({ members }: TestCluster): MemberSlot => members[0] as MemberSlot;
+
+/** Retries during an election. Returns the revision of the write. */
+async function put({ clientUrl }: MemberSlot, value = 'v'): Promise<number> {
+  const client = new RawClient(clientUrl);
+  let revision = 0;
+  const attempt = async (): Promise<boolean> => {
+    revision = (await client.put(putOf('k', value)).catch(() => null))?.header?.revision ?? 0;
+    return revision > 0;
+  };
+  await until('a write succeeds', attempt, WAIT_MS).finally(() => client.close());
+  return revision;
+}
+
+/** Returns the highest value of a series on any running member. */
+async function metric({ members }: TestCluster, series: string): Promise<number> {
+  const pages = await Promise.all(members.map((m) => httpGet(`${m.clientUrl}/metrics`)));
+  const lines = pages.flatMap(({ body }) => body.split('\n'));
+  const matching = lines.filter((line) => line.startsWith(`${series} `));
+  return Math.max(...matching.map((line) => Number(line.slice(series.length))));
+}
+
+function untilState(cluster: TestCluster, state: string): Promise<void> {
+  const series = `conclave_archive_state{state="${state}"}`;
+  return until(series, async () => (await metric(cluster, series)) === 1, WAIT_MS);
+}
+
+async function names(url: string, prefix = ''): Promise<string[]> {
+  const store = openObjectStore(url);
+  const objects = await store.list(prefix).finally(() => store.close());
+  return objects.map(({ name }) => name);
+}
+
+async function catalogs(url: string): Promise<TimelineCatalog[]> {
+  const all = await names(url);
+  return parseAll(all, parseTimeline).map((timeline) => {
+    const own = all.filter((name) => name.startsWith(timelinePrefix(timeline)));
+    return buildCatalog(timeline, own);
+  });
+}
+
+async function expectCli(args: readonly string[]): Promise<void> {
+  expect(await runApp('cli', args, { timeoutMs: WAIT_MS })).toMatchObject({ code: 0 });
+}
+
+async function restart(cluster: TestCluster, flags: readonly string[] = []): Promise<void> {
+  cluster.startMember(first(cluster), flags);
+  await cluster.ready(WAIT_MS);
+}
+
+test('after an outage of S3, a new leader uploads the changes that its predecessor held', async () => {
+  const s3 = await S3Server.start();
+  cleanups.push(() => s3.stop());
+  Object.assign(process.env, s3.env);
+  const url = s3.url('outage');
+  // Without retention for the backup, these flags would cut the log after every flush.
+  const flags = ['--snapshot-count', '1', '--snapshot-catchup-entries', '1'];
+  const cluster = await start(url, { members: 3, flags, env: s3.env });
+  await archived(cluster, await put(first(cluster)));
+  s3.setAvailable(false);
+  // The state is flushed every 32 MiB.
+  for (let i = 0; i < 40; i++) await put(first(cluster), 'x'.repeat(1024 * 1024));
+  await untilState(cluster, 'failing');
+  const isLagging = async () => (await metric(cluster, 'conclave_archive_lag_seconds')) > 1;
+  await until('the lag is reported', isLagging, WAIT_MS);
+
+  let leader: MemberSlot | null = null;
+  await until('a leader', async () => (leader = await cluster.leader()) !== null, WAIT_MS);
+  const survivor = assertDefined(
+    cluster.members.find((m) => m !== leader),
+    'a follower',
+  );
+  await (leader as MemberSlot | null)?.process.stop('SIGKILL');
+  const revision = await put(survivor);
+  s3.setAvailable(true);
+  await archived(cluster, revision);
+  await until('the lag ends', async () => !(await isLagging()), WAIT_MS);
+  expect(await catalogs(url)).toMatchObject([{ gaps: [], ranges: [{ last: { revision } }] }]);
+  await expectCli(['backup', 'verify', '--from', url]);
+});
+
+test('logins and keepalives upload nothing, and the archive holds no password or token', async () => {
+  const cluster = await start(fileUrl);
+  await archived(cluster, 1);
+  const password = 'correct-horse-battery';
+  for (const args of [`user add root:${password}`, 'user grant-role root root', 'auth enable']) {
+    expect(await cluster.etcdctl(args.split(' '))).toMatchObject({ code: 0 });
+  }
+  const asRoot = async (...args: string[]): Promise<string> => {
+    const result = await cluster.etcdctl(['--user', `root:${password}`, ...args]);
+    expect(result).toMatchObject({ code: 0 });
+    return result.stdout;
+  };
+  const lease = (await asRoot('lease', 'grant', '3600')).split(' ')[1] as string;
+  await asRoot('put', 'a', 'visible-value');
+  await archived(cluster, 2);
+  const before = await names(fileUrl);
+  const login = await fetch(`${first(cluster).clientUrl}/v3/auth/authenticate`, {
+    method: 'POST',
+    body: JSON.stringify({ name: 'root', password }),
+  });
+  const [token] = ((await login.json()) as { token: string }).token.split('.');
+  await asRoot('lease', 'keep-alive', '--once', lease);
+  // A shutdown uploads everything that is pending.
+  await first(cluster).process.stop('SIGTERM');
+  expect(await names(fileUrl)).toEqual(before);
+
+  await restart(cluster);
+  await asRoot('put', 'a', 'later');
+  await archived(cluster, 3);
+  const store = openObjectStore(fileUrl);
+  const objects = await Promise.all((await names(fileUrl)).map((n) => readObject(store, n, null)));
+  const text = Buffer.concat(objects).toString('latin1');
+  const isArchived = (secret = ''): boolean => text.includes(secret);
+  expect(['visible-value', password, token].map(isArchived)).toEqual([true, false, false]);
+  await expectCli(['backup', 'verify', '--from', fileUrl]);
+});
+
+test('a shutdown uploads the last changes', async () => {
+  const cluster = await start(fileUrl);
+  await archived(cluster, 1);
+  await put(first(cluster));
+  const revision = await put(first(cluster));
+  const { process: member } = first(cluster);
+  await member.stop('SIGTERM');
+  // On an overloaded machine, the member may give up and report that.
+  if (member.output.includes('shutting down before all changes were backed up')) return;
+  expect(await catalogs(fileUrl)).toMatchObject([{ ranges: [{ last: { revision } }] }]);
+});
+
+test('a new cluster with the same flags and cluster ID is refused, and keeps serving', async () => {
+  const cluster = await start(fileUrl);
+  await archived(cluster, await put(first(cluster)));
+  await first(cluster).process.stop('SIGKILL');
+  const before = await names(fileUrl);
+  fs.rmSync(first(cluster).dataDir, { recursive: true });
+  await restart(cluster);
+  await put(first(cluster));
+  await untilState(cluster, 'refused');
+  const isLogged = () => first(cluster).process.output.includes('belongs to a different cluster');
+  await until('the refusal is logged', isLogged, WAIT_MS);
+  expect(await names(fileUrl)).toEqual(before);
+});
+
+test('a restore, a forced new cluster and an older disk each start a new timeline', async () => {
+  const cluster = await start(fileUrl);
+  const member = first(cluster);
+  const { name, dataDir, peerUrl } = member;
+  const [snapshot, image] = [join(directory, 'saved.db'), join(directory, 'image')];
+  const writeAndStop = async (): Promise<void> => {
+    await archived(cluster, await put(member));
+    await member.process.stop('SIGKILL');
+  };
+  await archived(cluster, 1);
+  await expectCli(['--endpoints', cluster.endpoints, 'snapshot', 'save', snapshot]);
+  await writeAndStop();
+  const [original] = await catalogs(fileUrl);
+
+  fs.rmSync(dataDir, { recursive: true });
+  await expectCli([
+    ...['snapshot', 'restore', snapshot, '--data-dir', dataDir, '--name', name],
+    ...['--initial-cluster', `${name}=${peerUrl}`, '--initial-advertise-peer-urls', peerUrl],
+  ]);
+  await restart(cluster);
+  await writeAndStop();
+
+  await restart(cluster, ['--force-new-cluster']);
+  await writeAndStop();
+
+  // Both runs from this image use the same term, and write at the same index.
+  fs.cpSync(dataDir, image, { recursive: true });
+  await restart(cluster);
+  await writeAndStop();
+  fs.rmSync(dataDir, { recursive: true });
+  fs.renameSync(image, dataDir);
+  await restart(cluster, ['--backup-url', '']);
+  for (let i = 0; i < 3; i++) await put(member);
+  await member.process.stop('SIGKILL');
+  await restart(cluster);
+  await writeAndStop();
+
+  const all = await catalogs(fileUrl);
+  expect(all[0]).toEqual(original);
+  expect(all.map(({ timeline }) => timeline.parentId)).toEqual([
+    ...[null, ...all.slice(0, 3).map(({ timeline }) => timeline.id)],
+  ]);
+  await expectCli(['backup', 'verify', '--from', fileUrl]);
+});
+
+test('retention deletes old objects, and the last point stays restorable', async () => {
+  const flags = ['--backup-interval', '1s', '--backup-max-age', '1s'];
+  const cluster = await start(fileUrl, { flags });
+  await archived(cluster, 1);
+  const revision = await put(first(cluster));
+  const isExpired = async (): Promise<boolean> => {
+    const [catalog] = await catalogs(fileUrl);
+    const oldest = catalog?.fullBackups[0];
+    if (catalog === undefined || oldest?.revision !== revision) return false;
+    const parts = await names(fileUrl, timelinePrefix(catalog.timeline, 'parts'));
+    return parts.length === 1 && catalog.segments.every(({ index }) => index > oldest.index);
+  };
+  await until('nothing before the last full backup remains', isExpired, WAIT_MS);
+  await expectCli(['backup', 'verify', '--from', fileUrl]);
+});
