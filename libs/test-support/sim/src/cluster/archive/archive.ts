@@ -21,7 +21,7 @@ import type { Host } from '../processes/host.js';
 import type { Timeline } from '../timeline.js';
 import type { Trace } from '../trace.js';
 import type { DrawnArchiveSettings } from './archive-settings.js';
-import { SimObjectStore } from './object-store.js';
+import { type MemberArchive, SimObjectStore } from './object-store.js';
 import { replayFrom } from './replay.js';
 
 export interface ArchiveContext {
@@ -31,7 +31,7 @@ export interface ArchiveContext {
   readonly oracle: Oracle;
 }
 
-export class SimArchive {
+export class SimArchive implements MemberArchive {
   readonly store: SimObjectStore;
   readonly #context: ArchiveContext;
   /** By host: an upper bound on the index of the last snapshot that it installed. */

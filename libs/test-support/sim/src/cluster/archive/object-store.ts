@@ -16,6 +16,12 @@ export interface ObjectStoreEvents {
   deleted(): void;
 }
 
+/** The part of the archive that a member process uses. */
+export interface MemberArchive {
+  readonly store: SimObjectStore;
+  installsSnapshot(host: Host): void;
+}
+
 export class SimObjectStore {
   readonly objects = new Map<string, Uint8Array>();
   requests = 0;

@@ -1,4 +1,4 @@
-/** Restores a full backup in memory, replays the entries after it, and compares every result with the cluster's. */
+/** Restores from an archive in memory, and compares every result with the cluster's. */
 import {
   type FullBackup,
   SegmentCheck,

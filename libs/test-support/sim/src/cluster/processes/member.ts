@@ -24,7 +24,7 @@ import type { DurableLog } from '@conclave/log';
 import type { Replica } from '@conclave/replica';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import type { CrashFate } from '@conclave/testkit';
-import type { SimArchive } from '../archive/archive.js';
+import type { MemberArchive } from '../archive/object-store.js';
 import type { JoinContext } from '../auto-join/join-context.js';
 import { JoinStartup } from '../auto-join/join-startup.js';
 import { Host, type HostPorts } from './host.js';
@@ -46,7 +46,7 @@ export interface MemberContext extends PeerContext {
   /** Whether the workload includes large values. */
   readonly isBulky: boolean;
   readonly observer: ApplyObserver;
-  readonly archive: SimArchive | null;
+  readonly archive: MemberArchive | null;
   /** Null unless members have `--auto-join`. */
   readonly joins: JoinContext | null;
   /**
