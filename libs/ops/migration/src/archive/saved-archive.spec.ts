@@ -24,7 +24,7 @@ import { ArchiveState } from './archive-state.js';
 import { withArchivedRange } from './archived-range.js';
 import { listTimelines } from './list-timelines.js';
 import { planPinnedRestore, planRestoreTo } from './plan-restore.js';
-import type { RestoredPoint } from './replay-archive.js';
+import { type RestoredPoint, withReplayedState } from './replay-archive.js';
 import { verifyTimelines } from './verify-timelines.js';
 
 interface SavedArchive {
@@ -112,6 +112,18 @@ test('restores every revision and time with the hash that the cluster had', asyn
   }
   expect(await verify()).toEqual({ ranges: [[1, 9]], problems: [] });
   expect(warnings).toEqual([]);
+});
+
+test('restores leases, users, roles and quotas', async () => {
+  await withArchive({ ...source, timeline: 1 }, async (archive) => {
+    const engine = new MemoryEngine({ yieldTo: (task) => void setImmediate(task) });
+    const plan = await planRestoreTo(archive, LATEST);
+    await withReplayedState(archive, plan, engine, NO_PROGRESS, async ({ offline }) => {
+      const { auth, leases, quotas } = offline.machine;
+      expect([auth.userNames, auth.roleNames]).toEqual([['ann'], ['reader']]);
+      expect([leases.size, quotas.usage.list.length]).toEqual([1, 1]);
+    });
+  });
 });
 
 test('prefers the newest timeline that starts at or before the target', async () => {
