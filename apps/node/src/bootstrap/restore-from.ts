@@ -54,7 +54,7 @@ export async function chooseRestorePoint(
   }
 }
 
-/** Creates the member in an empty directory. After a failure or a crash, the directory still has no member. */
+/** Creates the member in an empty directory. A failure or a crash leaves no member there. */
 export function restoreMember(
   config: RestoreConfig,
   encodedPoint: string,

@@ -4,10 +4,11 @@
  *     header   "CLVO" | version u8 | encrypted u8 | key ID (8) | salt (16) | CRC-32C u32
  *     frame    last-frame bit and length u32 | Brotli data, optionally encrypted | tag (16)
  *
- * Integers are big-endian. With a key, frames use AES-256-GCM, with a key that HKDF derives from the salt and
- * the frame number as the nonce. Without one, the tag is a truncated SHA-256. Either tag covers the header, the
- * object's name and the frame's number and length, so a renamed, reordered or shortened object is detected.
- * The header's own checksum distinguishes a wrong key from a damaged key ID.
+ * Integers are big-endian. With a key, frames use AES-256-GCM, with a key that HKDF derives from
+ * the salt and the frame number as the nonce. Without one, the tag is a truncated SHA-256. Either
+ * tag covers the header, the object's name and the frame's number and length, so a renamed,
+ * reordered or shortened object is detected. The header's own checksum distinguishes a wrong key
+ * from a damaged key ID.
  */
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from 'node:crypto';
 import { crc32c } from '@conclave/base';

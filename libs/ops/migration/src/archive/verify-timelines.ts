@@ -1,7 +1,7 @@
 /**
- * Proves that an archive restores. Each full backup is loaded, and the log after it is replayed up to the next
- * intact full backup, whose hash the result must have. Full backups are visited newest first, so that the next
- * intact one is already known.
+ * Proves that an archive restores. Each full backup is loaded, and the log after it is replayed up
+ * to the next intact full backup, whose hash the result must have. Full backups are visited newest
+ * first, so that the next intact one is already known.
  */
 import {
   type ArchivePoint,

@@ -174,7 +174,8 @@ export class MemberDirectory implements DataDirectory {
 
   /** A restore closes the log that it creates, and the member then opens it again. */
   get logDisk(): LogDisk {
-    if (this.#disk === null || this.#disk.isClosed) this.#disk = new FileLogDisk(this.#logDirectory);
+    if (this.#disk === null || this.#disk.isClosed)
+      this.#disk = new FileLogDisk(this.#logDirectory);
     return this.#disk;
   }
 
