@@ -93,7 +93,8 @@ function selection<T extends string>(
   return (
     list?.split(',').map((name) => {
       const found = known.find((one) => one === name);
-      if (found === undefined) throw new Error(`${flag}: ${name} is not one of ${known.join(', ')}`);
+      if (found === undefined)
+        throw new Error(`${flag}: ${name} is not one of ${known.join(', ')}`);
       return found;
     }) ?? known
   );

@@ -91,7 +91,10 @@ async function wipeLarge(release: Release): Promise<string> {
     for (let megabyte = next++; megabyte < largeMegabytes; megabyte = next++) {
       const success = Array.from({ length: VALUES_PER_MEGABYTE }, (_, i) => {
         // Random values do not compress.
-        const fields = { key: Buffer.from(`large/${megabyte}/${i}`), value: randomBytes(VALUE_BYTES) };
+        const fields = {
+          key: Buffer.from(`large/${megabyte}/${i}`),
+          value: randomBytes(VALUE_BYTES),
+        };
         return { request: { $case: 'requestPut', requestPut: PutRequest.create(fields) } } as const;
       });
       await until(`megabyte ${megabyte} is written`, WAIT_S, async () => {

@@ -1,0 +1,281 @@
+/**
+ * Lints and renders the Helm chart, and validates its objects with a real API server. No pod runs here;
+ * `npm run deploy:test -- --helm` covers that.
+ */
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { parse, parseAllDocuments } from 'yaml';
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { ApiServer } from '../testing/kubernetes/control-plane.js';
+import { REPO_ROOT } from '../testing/paths.js';
+import { type CommandResult, type TestProcess, run, runApp } from '../testing/process.js';
+
+jest.setTimeout(600_000);
+
+// oxlint-disable-next-line typescript/no-explicit-any -- the tests read arbitrary Kubernetes objects
+type Manifest = any;
+
+const withHelm = testWithPrograms('helm');
+const CHART = join(REPO_ROOT, 'deploy/helm');
+const directory = mkdtempSync(join(tmpdir(), 'conclave-helm-'));
+
+/** Every optional feature that needs no custom resource. */
+const FULL = {
+  members: { replicas: 5, flags: { 'quota-backend-bytes': 8 * 2 ** 30, 'election-timeout': 2000 } },
+  tls: { enabled: true, extraDnsNames: ['etcd.example.org'], extraIpAddresses: ['192.0.2.1'] },
+  auth: { enabled: true },
+  backup: {
+    url: 's3://bucket/new?region=eu-west-1&path-style=true',
+    restoreFrom: 's3://bucket/old',
+    maxAge: '72h',
+    credentialsSecret: 's3',
+    encryptionSecret: 'backup-key',
+  },
+  feed: { natsUrls: ['nats://a:4222', 'nats://b:4222'], tokenSecret: 'nats' },
+  discovery: { enabled: true },
+  monitoring: { dashboard: { enabled: true } },
+  networkPolicy: { enabled: true, clientsFrom: [{ podSelector: { matchLabels: { a: 'b' } } }] },
+};
+const OPERATORS = {
+  tls: { enabled: true, certManager: { issuerRef: { name: 'ca', kind: 'ClusterIssuer' } } },
+  monitoring: {
+    serviceMonitor: { enabled: true, labels: { release: 'prometheus' } },
+    prometheusRule: { enabled: true },
+    dashboard: { enabled: true },
+  },
+};
+const MINIMAL = {
+  members: { replicas: 1 },
+  gateways: { replicas: 0 },
+  serviceAccount: { create: false },
+  podSecurityContext: { runAsUser: null, runAsGroup: null, fsGroup: null },
+  tls: { enabled: true, existingSecret: 'mine', clientCertAuth: false },
+  auth: { enabled: true, existingSecret: 'etcd', passwordKey: 'etcd-root-password' },
+};
+
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+/** Runs Helm without a cluster, unless `args` name one. */
+function helm(values: object, ...args: string[]): Promise<CommandResult> {
+  const file = join(directory, 'values.json');
+  writeFileSync(file, JSON.stringify(values));
+  const env = { KUBECONFIG: join(directory, 'none'), HOME: directory };
+  return run('helm', [...args, '--values', file], { env, timeoutMs: 120_000 });
+}
+
+const template = (values: object): Promise<CommandResult> =>
+  helm(values, 'template', 'kv', CHART, '--namespace', 'data');
+
+/** Returns the objects by kind and name, such as `Service/kv-conclave`. */
+async function render(values: object): Promise<Record<string, Manifest>> {
+  const result = await template(values);
+  expect(result).toMatchObject({ code: 0 });
+  const documents = parseAllDocuments(result.stdout);
+  expect(documents.flatMap(({ errors }) => errors)).toEqual([]);
+  const objects = documents.map((document) => document.toJS()).filter(Boolean);
+  return Object.fromEntries(objects.map((one) => [`${one.kind}/${one.metadata.name}`, one]));
+}
+
+const containerOf = (workload: Manifest): Manifest => workload.spec.template.spec.containers[0];
+
+withHelm('helm lint accepts the default values and every feature', async () => {
+  for (const values of [{}, FULL, OPERATORS, MINIMAL]) {
+    expect(await helm(values, 'lint', '--strict', CHART)).toMatchObject({ code: 0 });
+  }
+});
+
+withHelm(
+  'scaling changes no pod template, and a scale-down removes the extra members',
+  async () => {
+    const [three, five] = [await render({}), await render({ members: { replicas: 5 } })];
+    for (const name of ['StatefulSet/kv-conclave', 'Deployment/kv-conclave-gateway']) {
+      expect(five[name].spec.template).toEqual(three[name].spec.template);
+    }
+    const removals = (from: Manifest, to: Manifest): string | undefined => {
+      const { env } = containerOf(to['Job/kv-conclave-scale-down']);
+      const { valueFrom } = env.find(({ name }: Manifest) => name === 'CONCLAVECTL_REMOVE_MEMBERS');
+      return from[`ConfigMap/${valueFrom.configMapKeyRef.name}`].data[
+        valueFrom.configMapKeyRef.key
+      ];
+    };
+    expect(removals(five, three)).toBe('kv-conclave-4,kv-conclave-3');
+    expect(removals(three, five)).toBeUndefined();
+    expect(removals(three, three)).toBeUndefined();
+  },
+);
+
+withHelm('the programs accept every flag that the chart passes', async () => {
+  const programs = [
+    ['StatefulSet/kv-conclave', 'node'],
+    ['Deployment/kv-conclave-gateway', 'gateway'],
+    ['StatefulSet/kv-conclave-discovery', 'discovery'],
+  ] as const;
+  const variants = [await render({}), await render(FULL), await render(OPERATORS)];
+  for (const [name, program] of programs) {
+    const help = (await runApp(program, ['--help'], { timeoutMs: 60_000 })).stdout.split(/[\s,']+/);
+    const args: string[] = variants.flatMap((one) =>
+      one[name] ? containerOf(one[name]).args : [],
+    );
+    expect(args.length).toBeGreaterThan(3);
+    expect(args.filter((arg) => !help.includes(arg.split('=')[0] as string))).toEqual([]);
+  }
+  const job = containerOf(variants[0]?.['Job/kv-conclave-scale-down']);
+  expect(await runApp('cli', job.command.slice(1), { timeoutMs: 60_000 })).toMatchObject({
+    code: 0,
+  });
+});
+
+withHelm('values become flags, and each file that a flag names is mounted', async () => {
+  const objects = await render(FULL);
+  const { args, envFrom, volumeMounts } = containerOf(objects['StatefulSet/kv-conclave']);
+  expect(args).toEqual(
+    expect.arrayContaining([
+      '--auto-join=true',
+      '--quota-backend-bytes=8589934592',
+      `--backup-url=${FULL.backup.url}`,
+      '--restore-from=s3://bucket/old',
+      '--feed-nats=nats://a:4222,nats://b:4222',
+    ]),
+  );
+  expect(envFrom).toEqual([{ secretRef: { name: 's3' } }]);
+  const mounts = volumeMounts.map(({ mountPath }: Manifest) => mountPath);
+  const directories = args.flatMap((arg: string) => /-file=(.*)\//.exec(arg)?.[1] ?? []);
+  expect(new Set(directories).size).toBe(4);
+  expect(mounts).toEqual(expect.arrayContaining(directories));
+  expect(containerOf(objects['Deployment/kv-conclave-gateway']).args).toContain(
+    '--election-timeout=2000',
+  );
+});
+
+withHelm('the server certificate covers all names, and the client one is not a peer', async () => {
+  const objects = await render(FULL);
+  const certificate = (name: string): X509Certificate =>
+    new X509Certificate(Buffer.from(objects[`Secret/${name}`].data['tls.crt'], 'base64'));
+  const [server, client] = [certificate('kv-conclave-tls'), certificate('kv-conclave-client-tls')];
+  const { args } = containerOf(objects['StatefulSet/kv-conclave']);
+  const peerName = /--peer-cert-allowed-hostname=(\S+)/.exec(args.join(' '))?.[1] ?? '';
+  const member = 'kv-conclave-8.kv-conclave-headless.data.svc.cluster.local';
+  for (const host of [
+    peerName,
+    member,
+    'kv-conclave',
+    'kv-conclave.data.svc',
+    'etcd.example.org',
+  ]) {
+    expect([host, server.checkHost(host)]).toEqual([host, expect.any(String)]);
+  }
+  expect(server.checkIP('192.0.2.1')).toBe('192.0.2.1');
+  expect(client.subject).toBe('CN=root');
+  expect(client.checkHost(peerName)).toBeUndefined();
+  expect(server.verify(certificate('kv-conclave-ca').publicKey)).toBe(true);
+});
+
+withHelm('existing Secrets and cert-manager replace the generated Secrets', async () => {
+  const [minimal, managed] = [await render(MINIMAL), await render(OPERATORS)];
+  const names = [...Object.keys(minimal), ...Object.keys(managed)];
+  expect(names.filter((name) => name.startsWith('Secret/'))).toEqual([]);
+  const { spec } = minimal['StatefulSet/kv-conclave'].spec.template;
+  expect(spec.volumes).toContainEqual({ name: 'tls', secret: { secretName: 'mine' } });
+  expect(spec.securityContext).not.toHaveProperty('runAsUser');
+  expect(minimal['Service/kv-conclave'].spec.selector['app.kubernetes.io/component']).toBe(
+    'member',
+  );
+  expect(managed['Certificate/kv-conclave-tls'].spec).toMatchObject({
+    secretName: 'kv-conclave-tls',
+    issuerRef: OPERATORS.tls.certManager.issuerRef,
+    dnsNames: expect.arrayContaining(['*.kv-conclave-headless.data.svc.cluster.local']),
+    usages: expect.arrayContaining(['server auth', 'client auth']),
+  });
+});
+
+withHelm('the alerts and the dashboard are those of deploy/observe, for this release', async () => {
+  const objects = await render(OPERATORS);
+  const source = (file: string): string =>
+    readFileSync(join(REPO_ROOT, 'deploy/observe', file), 'utf8');
+  const scope = JSON.stringify('namespace="data",service=~"kv-conclave-(headless|gateway)",');
+  const withoutScope = (value: unknown): unknown => {
+    expect(JSON.stringify(value)).not.toContain('{job=');
+    return JSON.parse(JSON.stringify(value).replaceAll(scope.slice(1, -1), ''));
+  };
+  expect(withoutScope(objects['PrometheusRule/kv-conclave'].spec)).toEqual(
+    parse(source('alerts.yml')),
+  );
+  const dashboard = objects['ConfigMap/kv-conclave-dashboard'].data['data-kv-conclave.json'];
+  expect(withoutScope(JSON.parse(dashboard).panels)).toEqual(
+    JSON.parse(source('grafana/dashboards/conclave.json')).panels,
+  );
+  const jobs = parse(source('prometheus.yml')).scrape_configs.map((one: Manifest) => one.job_name);
+  for (const component of ['member', 'gateway']) {
+    const { metadata, spec } = objects[`ServiceMonitor/kv-conclave-${component}`];
+    expect(metadata.labels.release).toBe('prometheus');
+    expect(jobs).toContain(spec.endpoints[0].relabelings[0].replacement);
+  }
+});
+
+withHelm.each([
+  [{ replicaCount: 3 }, 'replicaCount'],
+  [{ members: { replicas: 0 } }, 'replicas'],
+  [{ members: { flags: { '--name': 'a' } } }, '--name'],
+  [{ backup: { url: 'bucket/prefix' } }, 'url'],
+  [{ fullnameOverride: 'x'.repeat(43) }, 'is not a valid name prefix'],
+  [{ tls: { existingSecret: 'a' } }, 'set tls.enabled=true'],
+  [{ tls: { ...OPERATORS.tls, existingSecret: 'a' } }, 'choose one'],
+  [{ auth: { existingSecret: 'a' } }, 'set auth.enabled=true'],
+])('rejects %j', async (values, message) => {
+  expect(await template(values)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(message),
+  });
+});
+
+testWithPrograms(
+  'helm',
+  'kube-apiserver',
+  'kubectl',
+)('an API server accepts the objects as restricted, and an upgrade keeps the Secrets', async () => {
+  const cluster = await TestCluster.start({ members: 1 });
+  const started: TestProcess[] = [];
+  try {
+    const store = `--etcd-servers=${cluster.members[0]?.clientUrl}`;
+    const server = await ApiServer.startWith({ directory, started }, 'api', [store]);
+    await server.reported('create', 'namespace', 'data');
+    await server.reported('label', 'namespace/data', 'pod-security.kubernetes.io/warn=restricted');
+    for (const values of [{}, FULL, MINIMAL]) {
+      const file = join(directory, 'objects.yaml');
+      writeFileSync(file, (await template(values)).stdout);
+      const strict = ['--dry-run=server', '--validate=strict', '--warnings-as-errors'];
+      await server.reported('create', '-f', file, ...strict);
+    }
+    await checkUpgrades(server);
+  } finally {
+    await Promise.all(started.map((process) => process.stop()));
+    await cluster.stop();
+  }
+});
+
+async function checkUpgrades(server: ApiServer): Promise<void> {
+  const target = ['--kubeconfig', join(directory, 'api/kubeconfig'), '--namespace', 'data'];
+  const upgrade = (values: object): Promise<CommandResult> =>
+    helm(values, 'upgrade', '--install', 'kv', CHART, '--no-hooks', ...target);
+  const secretsAfter = async (values: object): Promise<Record<string, unknown>> => {
+    expect(await upgrade(values)).toMatchObject({ code: 0 });
+    const ours = ['-n', 'data', '-l', 'app.kubernetes.io/name=conclave'];
+    const { items } = JSON.parse(await server.reported('get', 'secrets', ...ours, '-o', 'json'));
+    return Object.fromEntries(
+      items.map((one: Manifest) => [one.metadata.name, JSON.stringify(one.data)]),
+    );
+  };
+  const first = await secretsAfter(FULL);
+  expect(Object.keys(first)).toHaveLength(5);
+  expect(await secretsAfter({ ...FULL, members: { replicas: 3 } })).toEqual(first);
+  const renewed = await secretsAfter({ ...FULL, tls: { ...FULL.tls, revision: 2 } });
+  expect(Object.keys(first).filter((name) => renewed[name] !== first[name])).toEqual([
+    'kv-conclave-client-tls',
+    'kv-conclave-tls',
+  ]);
+  const withoutTls = await upgrade({ tls: { enabled: false } });
+  expect(withoutTls.stderr).toContain('cannot change after installation');
+}
