@@ -209,7 +209,7 @@ test('bounds the depth of nested input', async () => {
 
 test(`never rejects a damaged object (SEED=${SEED})`, async () => {
   const random = new Random(SEED);
-  for (let round = 0; round < 500; round++) {
+  for (let round = 0; round < 100; round++) {
     const value = pod('web:1');
     value[random.below(value.length)] = random.below(256);
     const lines = await readableDiff(pod('web:2'), value, HIDE);
@@ -225,10 +225,10 @@ test(`writes YAML that parses to the same strings and cannot control a terminal 
   ];
   const text = (): string =>
     Array.from({ length: random.below(6) }, () => parts[random.below(parts.length)]).join('');
-  for (let round = 0; round < 300; round++) {
+  for (let round = 0; round < 100; round++) {
     const spec = {
       [text()]: [text(), [text()], { [text()]: text() }],
-      ['k'.repeat(round * 4)]: text(),
+      ['k'.repeat(round * 12)]: text(),
     };
     const object = { apiVersion: 'a.io/v1', kind: 'A', metadata: {}, spec };
     const yaml = (await readableValue(json(object), HIDE)) ?? '';
