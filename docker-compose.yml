@@ -13,9 +13,14 @@
 #                     Ports published on 127.0.0.1.
 #   OTEL_SDK_DISABLED, OTEL_TRACES_SAMPLER_ARG, OTEL_METRIC_EXPORT_INTERVAL
 #                     OpenTelemetry settings. Set OTEL_SDK_DISABLED=false to export traces and metrics.
+#   CONCLAVE_BACKUP_URL       Enables continuous backup to s3://BUCKET/PREFIX or file:///backup.
+#   CONCLAVE_RESTORE_FROM     Starts a new cluster from the backup at this URL. Ignored if the cluster exists.
+#   CONCLAVE_BACKUP_KEY_FILE  Absolute path of the file with the backup's encryption key.
+#   CONCLAVE_BACKUP_VOLUME    Host directory to mount at /backup, instead of a volume that `down -v` deletes.
+#   AWS_*                     Credentials, region and endpoint for S3.
 #
-# To replace member n, set NODEn_DISCOVERY to the empty string, NODEn_INITIAL_CLUSTER to the current membership,
-# and NODEn_INITIAL_CLUSTER_STATE=existing. See docs/getting-started/docker-compose.md for the full procedure.
+# A member that has lost its volume rejoins the cluster by itself. The NODEn_* variables below are needed only to add
+# a member by hand, with `conclavectl member replace`. See docs/getting-started/docker-compose.md.
 
 x-conclave: &conclave
   image: ${CONCLAVE_IMAGE:-conclave:local}
@@ -31,7 +36,8 @@ x-conclave: &conclave
 x-health: &health
   test: ['CMD', 'node', '/opt/conclave/healthcheck.js']
   interval: 3s
-  timeout: 3s
+  # Includes the start of Node.js, which is slow on a busy machine.
+  timeout: 10s
   retries: 5
   start_period: 30s
 
@@ -51,13 +57,26 @@ x-member: &member
   CONCLAVE_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   CONCLAVE_LISTEN_PEER_URLS: http://0.0.0.0:2380
   CONCLAVE_LISTEN_METRICS_URLS: http://0.0.0.0:2381
+  CONCLAVE_AUTO_JOIN: 'true'
+  CONCLAVE_BACKUP_URL: ${CONCLAVE_BACKUP_URL:-}
+  CONCLAVE_BACKUP_KEY_FILE: ${CONCLAVE_BACKUP_KEY_FILE:-}
+  CONCLAVE_RESTORE_FROM: ${CONCLAVE_RESTORE_FROM:-}
+  # A variable without a value is passed on only if it is set.
+  CONCLAVE_BACKUP_MAX_AGE:
+  CONCLAVE_RESTORE_BUMP_REVISION:
+  AWS_ACCESS_KEY_ID:
+  AWS_SECRET_ACCESS_KEY:
+  AWS_SESSION_TOKEN:
+  AWS_REGION:
+  AWS_ENDPOINT_URL:
+  AWS_EC2_METADATA_DISABLED:
 
 x-gateway: &gateway
   <<: *served
   CONCLAVE_GATEWAY_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   CONCLAVE_GATEWAY_LISTEN_METRICS_URLS: http://0.0.0.0:2381
   CONCLAVE_GATEWAY_DISCOVERY: http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}
-  # Fallback for after a restore into empty volumes, when no member is registered under the token.
+  # Used while the discovery service is down or does not know the members.
   CONCLAVE_GATEWAY_ENDPOINTS: http://node1:2380,http://node2:2380,http://node3:2380
 
 x-node: &node
@@ -102,7 +121,11 @@ services:
       CONCLAVE_DISCOVERY: ${NODE1_DISCOVERY-http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}}
       CONCLAVE_INITIAL_CLUSTER: ${NODE1_INITIAL_CLUSTER:-}
       CONCLAVE_INITIAL_CLUSTER_STATE: ${NODE1_INITIAL_CLUSTER_STATE:-new}
-    volumes: ['node1-data:/data']
+    volumes:
+      - node1-data:/data
+      - &backup ${CONCLAVE_BACKUP_VOLUME:-backup-data}:/backup
+      # The key has the same path in the container as on the host.
+      - &backup-key ${CONCLAVE_BACKUP_KEY_FILE:-/dev/null}:${CONCLAVE_BACKUP_KEY_FILE:-/run/no-backup-key}:ro
 
   node2:
     <<: *node
@@ -115,7 +138,7 @@ services:
       CONCLAVE_DISCOVERY: ${NODE2_DISCOVERY-http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}}
       CONCLAVE_INITIAL_CLUSTER: ${NODE2_INITIAL_CLUSTER:-}
       CONCLAVE_INITIAL_CLUSTER_STATE: ${NODE2_INITIAL_CLUSTER_STATE:-new}
-    volumes: ['node2-data:/data']
+    volumes: ['node2-data:/data', *backup, *backup-key]
 
   node3:
     <<: *node
@@ -128,7 +151,7 @@ services:
       CONCLAVE_DISCOVERY: ${NODE3_DISCOVERY-http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}}
       CONCLAVE_INITIAL_CLUSTER: ${NODE3_INITIAL_CLUSTER:-}
       CONCLAVE_INITIAL_CLUSTER_STATE: ${NODE3_INITIAL_CLUSTER_STATE:-new}
-    volumes: ['node3-data:/data']
+    volumes: ['node3-data:/data', *backup, *backup-key]
 
   gateway1:
     <<: *conclave
@@ -215,6 +238,7 @@ volumes:
   node1-data:
   node2-data:
   node3-data:
+  backup-data:
   nats-data:
   prometheus-data:
   grafana-data:

@@ -80,6 +80,12 @@ export class Project {
     }
   }
 
+  /** Kills a service and deletes its container and its volume `SERVICE-data`, as if the disk failed. */
+  async removeWithVolume(service) {
+    await this.docker('rm', '-f', await this.container(service));
+    await this.docker('volume', 'rm', `${this.name}_${service}-data`);
+  }
+
   /** Kills the program itself, so that the restart policy acts as after a crash. */
   async crash(service) {
     const init = Number(await this.inspect(service, '{{.State.Pid}}'));

@@ -1,39 +1,77 @@
 // Tests the life cycle of a deployment with the containers of docker-compose.yml, under constant writes:
-// bootstrap through discovery, member replacement, two-way and one-way partitions, a paused leader, a
-// rolling restart with another image, and restoring from a backup. No step may lose an acknowledged write.
+// bootstrap through discovery, a lost volume, two-way and one-way partitions, a paused leader, a rolling
+// restart with another image, and restoring from backups. No step may lose an acknowledged write.
 //
 //   npm run deploy:test [-- --keep]       --keep leaves the containers running at the end
 //   npm run deploy:test -- --secure       uses deploy/secure.yml, which enables mutual TLS
 //   npm run deploy:test -- --observe      tests the `observe` profile instead
 //   npm run deploy:test -- --helm --help  tests the Helm chart instead
+//   npm run deploy:test -- --only A,B     runs only these scenarios; see SCENARIOS
+//   npm run deploy:test -- --image NAME   tests an existing image instead of building one
 import { spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import https from 'node:https';
 import http from 'node:http';
 import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 
 import { freePorts } from '../testing/ports.mjs';
 import { engineProblem, Project, run, until } from './engine.mjs';
+import { checkAnyUid, checkCodeCaches } from './image.mjs';
 import { Ledger } from './ledger.mjs';
-import { leaderOf, memberTable, NODES } from './members.mjs';
+import { leaderOf, memberTable, metricOf, NODES, wipeMember } from './members.mjs';
 import { Observed } from './observe.mjs';
+import { threeMachines } from './three-machines.mjs';
 
 const root = path.dirname(path.dirname(path.dirname(fileURLToPath(import.meta.url))));
-const keep = process.argv.includes('--keep');
-const isSecure = process.argv.includes('--secure');
-const scheme = isSecure ? 'https' : 'http';
-const ctl = path.join(root, 'dist', 'conclavectl.js');
-const PROGRAMS = ['conclave-node', 'conclave-gateway', 'conclave-discovery', 'conclavectl'];
-/** Larger than the code cache of any built-in Node.js module. */
-const CODE_BYTES_MIN = 200_000;
-const results = [];
-
 if (process.argv.includes('--helm')) {
   const helmTest = ['tools/run.cjs', 'tools/deploy/helm/main.ts'].map((to) => path.join(root, to));
   const args = [...helmTest, ...process.argv.slice(2)];
   process.exit(spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1);
+}
+
+const { values: options } = parseArgs({
+  options: {
+    keep: { type: 'boolean' },
+    secure: { type: 'boolean' },
+    observe: { type: 'boolean' },
+    only: { type: 'string' },
+    image: { type: 'string' },
+  },
+});
+const { keep, secure: isSecure } = options;
+const scheme = isSecure ? 'https' : 'http';
+const ctl = path.join(root, 'dist', 'conclavectl.js');
+const results = [];
+
+/** These need only the image. */
+const IMAGE_SCENARIOS = {
+  'code-cache': ['code caches are used', () => checkCodeCaches(project, `${name}:one`)],
+  'any-uid': ['any uid, read-only root', () => checkAnyUid(project, `${name}:one`)],
+  'three-machines': ['three machines', () => threeMachines(project, ctl, folder)],
+};
+/** These run in order on one cluster, and each leaves it healthy. */
+const CLUSTER_SCENARIOS = {
+  wipe: ['wipe a member', () => during(() => wipeMember(project, 'node3'))],
+  replace: ['replace a member by hand', replaceMember],
+  partition: ['partition one member', partition],
+  'one-way': ['one-way partition', oneWay],
+  pause: ['pause the leader', pauseLeader],
+  crash: ['crash of each member', crashEach],
+  upgrade: ['rolling restart, new image', rollingRestart],
+  restart: ['down and up', downAndUp],
+  snapshot: ['snapshot, destroy, restore', restoreSnapshot],
+  backup: ['backup, destroy, restore', restoreBackup],
+};
+const SCENARIOS = Object.keys({ ...IMAGE_SCENARIOS, ...CLUSTER_SCENARIOS });
+const selected = options.only?.split(',') ?? SCENARIOS;
+const unknown = selected.find((id) => !SCENARIOS.includes(id));
+if (unknown !== undefined) {
+  console.error(`unknown scenario "${unknown}"; --only accepts ${SCENARIOS.join(', ')}`);
+  process.exit(2);
 }
 
 const problem = engineProblem();
@@ -64,6 +102,11 @@ const clientEnv = {
 const project = new Project(name, root, {
   COMPOSE_FILE: `docker-compose.yml${isSecure ? ':deploy/secure.yml' : ''}`,
   CONCLAVE_IMAGE: `${name}:one`,
+  // The caller's own backup must not be used.
+  ...{ CONCLAVE_BACKUP_URL: '', CONCLAVE_RESTORE_FROM: '' },
+  ...{ CONCLAVE_BACKUP_KEY_FILE: '', CONCLAVE_BACKUP_VOLUME: '' },
+  ...{ AWS_ACCESS_KEY_ID: 'unused', AWS_SECRET_ACCESS_KEY: 'unused' },
+  AWS_EC2_METADATA_DISABLED: 'true',
   GATEWAY1_PORT: String(ports[0]),
   GATEWAY2_PORT: String(ports[1]),
   DISCOVERY_PORT: String(ports[2]),
@@ -78,7 +121,7 @@ const initialCluster = NODES.map((node) => `${node}=${scheme}://${node}:2380`).j
 let ledger = null;
 
 try {
-  await (process.argv.includes('--observe') ? observed() : scenario());
+  await (options.observe ? observed() : scenario());
 } catch (error) {
   results.push(['FAILED', error.message]);
   console.error(`FAILED: ${error.message}`);
@@ -114,9 +157,25 @@ function secretsOf(user) {
   return { ca: read('ca.crt'), cert: read(`${user}.crt`), key: read(`${user}.key`) };
 }
 
+function build() {
+  const { image } = options;
+  const command =
+    image === undefined
+      ? project.compose('build', '--quiet')
+      : project.docker('tag', image, `${name}:one`);
+  return command.then(() => undefined);
+}
+
+async function runSelected(scenarios) {
+  for (const [id, [title, body]] of Object.entries(scenarios)) {
+    if (selected.includes(id)) await step(title, body);
+  }
+}
+
 async function scenario() {
-  await step('build', () => project.compose('build', '--quiet').then(() => undefined));
-  await step('code caches are used', compiled);
+  await step('build', build);
+  await runSelected(IMAGE_SCENARIOS);
+  if (!selected.some((id) => id in CLUSTER_SCENARIOS)) return;
   await step('up, healthy', () => project.compose('up', '-d', '--wait').then(() => undefined));
   if (isSecure) await step('certificates', certificates);
   await step('bootstrap by discovery', bootstrap);
@@ -126,14 +185,7 @@ async function scenario() {
     await ledger.more(500, 60);
     return stockEtcdctl();
   });
-  await step('replace a dead member', replaceMember);
-  await step('partition one member', partition);
-  await step('one-way partition', oneWay);
-  await step('pause the leader', pauseLeader);
-  await step('crash of each member', crashEach);
-  await step('rolling restart, new image', rollingRestart);
-  await step('down and up', downAndUp);
-  await step('backup, destroy, restore', disaster);
+  await runSelected(CLUSTER_SCENARIOS);
 }
 
 /** Runs the cluster with telemetry, and checks the services of the `observe` profile. */
@@ -146,7 +198,7 @@ async function observed() {
   };
   const observers = { prometheus: ports[4], grafana: ports[5] };
   const profile = new Observed(project, root, observers, PASSWORD);
-  await step('build', () => project.compose('build', '--quiet').then(() => undefined));
+  await step('build', build);
   await step('up, healthy', () => project.compose('up', '-d', '--wait').then(() => undefined));
   await step('profile observe', () => profile.up());
   ledger = new Ledger(gateways);
@@ -157,21 +209,6 @@ async function observed() {
   await step('Grafana', () => profile.grafana());
   await ledger.stop();
   await step('nothing is missing', () => ledger.check('at the end'));
-}
-
-/** Checks that V8 uses the code caches when run as the image's user, which cannot write them. */
-async function compiled() {
-  for (const program of PROGRAMS) {
-    const words = ['node', '--profile-deserialization', `/opt/conclave/dist/${program}.js`];
-    const output = await project.docker(
-      ...['run', '--rm', '--read-only', `${name}:one`, ...words, '--version'],
-    );
-    const sizes = [...output.matchAll(/Deserializing from (\d+) bytes/g)].map(([, size]) =>
-      Number(size),
-    );
-    if (!(Math.max(...sizes) > CODE_BYTES_MIN))
-      throw new Error(`${program} is compiled at each start`);
-  }
 }
 
 /** Copies the client certificates from the first container, and checks that they are required. */
@@ -225,12 +262,11 @@ async function during(body) {
   return `${text === undefined ? '' : `${text}, `}longest time without a response ${gap} ms`;
 }
 
+/** Uses the NODEn_* variables, which predate --auto-join. */
 async function replaceMember() {
   return during(async () => {
     const dead = (await memberTable(project, 'node1')).find((row) => row.name === 'node2');
-    await project.docker('kill', await project.container('node2'));
-    await project.compose('rm', '-f', '-s', '-v', 'node2');
-    await project.docker('volume', 'rm', `${name}_node2-data`);
+    await project.removeWithVolume('node2');
     await ledger.more(100, 60);
     const replacing = project.compose(
       ...['exec', '-T', 'node1', 'conclavectl', 'member', 'replace', dead.id],
@@ -273,7 +309,7 @@ async function partition() {
 
 async function oneWay() {
   const probe = spawnSync('iptables', ['-n', '-L', 'DOCKER-USER']);
-  if (probe.status !== 0) return 'left out: iptables is not to be had here';
+  if (probe.status !== 0) return 'skipped: iptables is not available';
   return during(async () => {
     const leader = await leaderOf(project);
     const others = NODES.filter((node) => node !== leader);
@@ -289,7 +325,7 @@ async function oneWay() {
     } finally {
       for (const rule of rules) await run('iptables', ['-D', 'DOCKER-USER', ...rule]);
     }
-    return `${leader}, the leader, heard nobody`;
+    return `${leader}, the leader, received nothing`;
   });
 }
 
@@ -322,9 +358,9 @@ async function crashEach() {
 async function rollingRestart() {
   return during(async () => {
     const failures = ledger.failures;
-    await run('docker', ['build', '-q', '-t', `${name}:two`, '--label', 'rebuilt=1', root], {
-      env: project.env,
-    });
+    const context = fs.mkdtempSync(path.join(folder, 'image-'));
+    fs.writeFileSync(path.join(context, 'Dockerfile'), `FROM ${name}:one\nLABEL rebuilt=1\n`);
+    await project.docker('build', '-q', '-t', `${name}:two`, context);
     project.env = { ...project.env, CONCLAVE_IMAGE: `${name}:two` };
     for (const node of NODES) await project.compose('up', '-d', '--no-deps', '--wait', node);
     return `${ledger.failures - failures} failed writes`;
@@ -340,7 +376,7 @@ async function downAndUp() {
   await ledger.more(100, 60);
 }
 
-async function disaster() {
+async function restoreSnapshot() {
   await ledger.stop();
   const file = path.join(folder, 'backup.snapshot');
   const save = [ctl, `--endpoints=${gateways[1]}`, 'snapshot', 'save', file];
@@ -360,6 +396,37 @@ async function disaster() {
       `--initial-advertise-peer-urls=${scheme}://${node}:2380`,
     );
   }
+  return `${(fs.statSync(file).size / 1024).toFixed(0)} KiB, ${await startRestored()}`;
+}
+
+/** Enables encrypted continuous backup on the running cluster, and starts a new cluster from it. */
+async function restoreBackup() {
+  const [directory, keyFile] = [path.join(folder, 'archive'), path.join(folder, 'backup.key')];
+  fs.mkdirSync(directory);
+  fs.writeFileSync(keyFile, randomBytes(32).toString('base64'));
+  fs.chmodSync(directory, 0o777);
+  fs.chmodSync(keyFile, 0o644);
+  project.env = {
+    ...project.env,
+    CONCLAVE_BACKUP_URL: 'file:///backup',
+    CONCLAVE_BACKUP_VOLUME: directory,
+    CONCLAVE_BACKUP_KEY_FILE: keyFile,
+  };
+  for (const node of NODES) await project.compose('up', '-d', '--no-deps', '--wait', node);
+  await ledger.more(500, 60);
+  await ledger.stop();
+  await until('the backup has the latest revision', 60, async () => {
+    const leader = await leaderOf(project);
+    const revision = await metricOf(project, leader, 'etcd_debugging_mvcc_current_revision');
+    return (await metricOf(project, leader, 'conclave_archive_revision')) >= revision;
+  });
+  await project.destroy();
+  project.env = { ...project.env, CONCLAVE_RESTORE_FROM: 'file:///backup' };
+  return startRestored();
+}
+
+/** Also checks that an empty member joins the restored cluster, instead of starting another one. */
+async function startRestored() {
   await project.compose('up', '-d', '--wait');
   if (isSecure) {
     // The CA was destroyed too.
@@ -369,5 +436,5 @@ async function disaster() {
   await ledger.check('after the restore');
   ledger.start();
   await ledger.more(100, 60);
-  return `${(fs.statSync(file).size / 1024).toFixed(0)} KiB`;
+  return during(() => wipeMember(project, 'node1'));
 }
