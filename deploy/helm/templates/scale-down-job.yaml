@@ -31,6 +31,8 @@ spec:
           command: [conclavectl, member, remove, --ignore-missing]
           env:
             - { name: CONCLAVECTL_ENDPOINTS, value: {{ join "," $remaining | quote }} }
+            - { name: CONCLAVECTL_DIAL_TIMEOUT, value: 10s }
+            - { name: CONCLAVECTL_COMMAND_TIMEOUT, value: 20s }
             - name: CONCLAVECTL_REMOVE_MEMBERS
               valueFrom:
                 configMapKeyRef:

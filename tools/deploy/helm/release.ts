@@ -126,7 +126,8 @@ export class Release {
 
   /** Runs conclavectl in the first member's pod, which has the credentials of root. */
   conclavectl(...args: string[]): Promise<string> {
-    return this.namespace.kubectl('exec', `${NAME}-0`, '--', 'conclavectl', ...args);
+    const timeouts = ['--dial-timeout=30s', '--command-timeout=60s'];
+    return this.namespace.kubectl('exec', `${NAME}-0`, '--', 'conclavectl', ...args, ...timeouts);
   }
 
   /** Waits until the cluster has `size` voting members and as many ready pods, and nothing else. */
