@@ -21,18 +21,20 @@ export interface Options {
 }
 
 export function usage(scenarios: readonly string[]): string {
-  return `Usage: npm run deploy:test -- --helm (--context NAME | --kubeconfig FILE) --image NAME:TAG [OPTIONS]
+  return `Usage: npm run deploy:test -- --helm --context NAME --image NAME:TAG [OPTIONS]
 
 Installs deploy/helm in a new namespace of that cluster, and tests it under continuous writes.
 
+  --context NAME            the cluster to use; this or --kubeconfig is required
+  --kubeconfig FILE         without --context, selects the current context of the file
   --image NAME:TAG          the Conclave image, which the cluster must be able to run
   --upgrade-image NAME:TAG  the image after the rolling upgrade; defaults to --image
-  --profiles LIST           plain, secure (TLS, authentication, discovery, another uid); defaults to both
+  --profiles LIST           plain, secure (TLS, authentication, discovery); defaults to both
   --scenarios LIST          defaults to all: ${scenarios.join(', ')}
   --set KEY=VALUE           a chart value, such as image.pullPolicy=Never; can be repeated
   --large-megabytes N       the data size of wipe-large; defaults to 1000
-  --backup-url URL          an s3:// URL that pods can reach; enables continuous backup and the restore
-                            scenario, with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY as credentials
+  --backup-url URL          an s3:// URL that pods can reach; enables the restore scenario, with
+                            AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY as credentials
   --ignore-time-limits      reports the time of a wipe without failing if it is too long
   --keep                    leaves the namespace in place`;
 }
