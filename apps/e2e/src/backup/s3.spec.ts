@@ -34,7 +34,16 @@ afterAll(() => s3.stop());
 describe('the S3 store', () => {
   let store: ObjectStore;
 
-  beforeAll(() => void (store = openObjectStore(s3.url('store'))));
+  beforeAll(async () => {
+    store = openObjectStore(s3.url('store'));
+    // The first write to a new server can take almost as long as the store's timeout.
+    const write = (): Promise<boolean> =>
+      store.create('first', Uint8Array.of(1)).then(
+        () => true,
+        () => false,
+      );
+    await until('the first write ends', write, 2 * WAIT_MS);
+  });
   afterAll(() => store.close());
   afterEach(() => s3.limitResponses(Infinity));
 
