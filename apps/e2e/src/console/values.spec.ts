@@ -326,7 +326,7 @@ withBrowser('shows a Kubernetes Secret as YAML, and its values only on request',
   await page.click('Show secret values');
   await valueIs(page, `password: ${btoa('hunter2')}`);
 
-  const revision = (await client.kv.get('kind/secret'))?.modRevision;
+  const revision = (await client.kv.get('kind/secret'))?.revision;
   await page.goTo(`history?key=kind/secret&rev=${revision}`);
   await page.waitForText('password: (hidden, changed)');
   await page.saveScreenshots('diff-kubernetes');

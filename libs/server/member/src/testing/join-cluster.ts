@@ -205,7 +205,7 @@ export class JoinCluster {
     };
     const options = { logSegmentBytes: 64 * 1024, store: {}, featureSupported: FEATURE_SUPPORTED };
     openMember(home, plan, options, { probe, scheduler, fatal }, (failure, opened) => {
-      if (opened === null) throw failure;
+      if (opened === null) throw failure ?? new Error('the member did not open');
       const { name = `m${host.number}`, hasFlag = true } = given;
       const settings = { ...SETTINGS_DEFAULT, name, advertisePeerURLs: [host.url] };
       const known = [...this.#hosts.values()].flatMap(({ id, url }) =>
