@@ -27,7 +27,7 @@ export class DirectoryLock {
     let database: RocksDatabase;
     try {
       makeDirectory(directory);
-      database = await openRocks(directory, { maxBackgroundJobs: 1, writeBufferSize: 65_536 });
+      database = await openOrRecreate(member, directory);
     } catch (error) {
       throw lockError(error, member, path.join(directory, 'LOCK'));
     }
@@ -41,6 +41,23 @@ export class DirectoryLock {
   async release(): Promise<void> {
     await this.#database.close();
   }
+}
+
+/**
+ * The database has no data, so it is recreated if it is corrupt. The LOCK file must stay: if it
+ * were replaced, two processes could each lock a different file.
+ */
+async function openOrRecreate(member: string, directory: string): Promise<RocksDatabase> {
+  const options = { maxBackgroundJobs: 1, writeBufferSize: 65_536 };
+  try {
+    return await openRocks(directory, options);
+  } catch (error) {
+    if (lockError(error, member, path.join(directory, 'LOCK')).code !== 'disk') throw error;
+  }
+  for (const name of fs.readdirSync(directory)) {
+    if (name !== 'LOCK') fs.rmSync(path.join(directory, name), { force: true });
+  }
+  return openRocks(directory, options);
 }
 
 function lockError(error: unknown, member: string, file: string): ConclaveError<StorageCode> {

@@ -147,6 +147,24 @@ test("a locked directory is rejected with the holder's PID", async () => {
   await (await open(dataDirectory)).close();
 });
 
+test.each(['CURRENT', 'MANIFEST'])(
+  'a lock database with a corrupt %s is recreated',
+  async (prefix) => {
+    const dataDirectory = await bootstrapped();
+    const lock = path.join(dataDirectory, 'member', 'lock');
+    for (const name of fs.readdirSync(lock)) {
+      if (name.startsWith(prefix)) fs.writeFileSync(path.join(lock, name), 'garbage');
+    }
+    const link = path.join(dataDirectory, 'original-lock');
+    fs.linkSync(path.join(lock, 'LOCK'), link);
+    const directory = await open(dataDirectory);
+    expect(directory.identity).toEqual(IDENTITY);
+    expect(fs.statSync(path.join(lock, 'LOCK')).ino).toBe(fs.statSync(link).ino);
+    await expect(open(dataDirectory)).rejects.toMatchObject({ code: 'locked' });
+    await directory.close();
+  },
+);
+
 test('a different member is rejected with both identities', async () => {
   const directory = await open(await bootstrapped());
   expect(() => directory.expect(1n, 2n)).toThrow(
