@@ -119,7 +119,7 @@ export class Admission {
     const { nowMs, electionMs } = replica;
     const deadMs = DEAD_ELECTIONS * electionMs;
     if (nowMs - (this.#aliveMs.get(member.id) ?? nowMs) >= deadMs) return null;
-    return `member ${hexId(member.id)} is replaced once it has been disconnected for ${deadMs} ms`;
+    return `member ${hexId(member.id)} will be replaced once it has been disconnected for ${deadMs} ms`;
   }
 
   /** Checked before the removal too, so that a member is not removed without a replacement. */

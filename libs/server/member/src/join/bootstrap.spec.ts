@@ -34,6 +34,13 @@ test('a majority of empty members waits for the last one, and names it', () => {
   cluster.untilVoting(1, 2, 3);
 });
 
+test('a member with a misspelled name reports the initial members', () => {
+  const cluster = new JoinCluster(3);
+  cluster.start(1, { name: 'n1' });
+  expectNoBootstrap(cluster, 1);
+  expect(cluster.host(1).reason).toContain('"n1" is not one of the initial members (m1, m2, m3)');
+});
+
 test('two wiped members neither bootstrap nor change a cluster that has no quorum', () => {
   const cluster = JoinCluster.running(3);
   cluster.wipe(1);

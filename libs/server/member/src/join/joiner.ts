@@ -178,9 +178,13 @@ export class Joiner {
     if (unlisted !== undefined) {
       return `"${name}" found a cluster that includes ${unlisted.join()}, which is not an initial member`;
     }
-    const self = this.#initialMembers?.find((member) => member.name === name);
-    if (this.#initialMembers === null || self === undefined) {
-      return `"${name}" has no configuration for a new cluster that includes it`;
+    if (this.#initialMembers === null) {
+      return `"${name}" has not discovered all initial members yet`;
+    }
+    const self = this.#initialMembers.find((member) => member.name === name);
+    if (self === undefined) {
+      const names = this.#initialMembers.map((member) => member.name).join(', ');
+      return `"${name}" is not one of the initial members (${names})`;
     }
     const clusterId = this.#ports.deriveClusterId(this.#initialMembers.map(({ id }) => id));
     const incarnation = this.#incarnation;
