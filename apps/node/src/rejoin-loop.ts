@@ -56,13 +56,20 @@ export class RejoinLoop {
   async #run(ready: () => void): Promise<void> {
     let unusable = await this.#runMember(null, ready);
     while (unusable !== null) {
-      this.#telemetry.log('warn', 'this member cannot use its data', {
-        cause: unusable.cause,
-        error: unusable.message,
-        advice: 'the data stays in place unless the cluster admits a replacement for this member',
-      });
+      this.#report(unusable);
       unusable = await this.#runMember(unusable, ready);
     }
+  }
+
+  #report({ cause, message }: UnusableData): void {
+    if (cause === 'removed') {
+      return this.#telemetry.log('warn', 'this member was removed; checking whether it may rejoin');
+    }
+    this.#telemetry.log('warn', 'this member cannot use its data', {
+      cause,
+      error: message,
+      advice: 'the data stays in place unless the cluster admits a replacement for this member',
+    });
   }
 
   /** Resolves when the member has been closed: to the reason, or to null if none is to follow. */
