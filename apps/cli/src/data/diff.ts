@@ -26,7 +26,7 @@ export const diffCommand = nativeCommand(DIFF, async (context) => {
     throw new UsageError('diff requires --rev, the revision to compare from');
   if (more.length > 0) throw new UsageError('--rev can be given at most twice');
   const from = readRevision(first);
-  const to = readRevision(second) || (await newestRevision(endpoints));
+  const to = readRevision(second) || (await newestRevision(endpoints, range));
   const keysOnly = flags.bool('keys-only');
   const counts = { added: 0, changed: 0, deleted: 0 };
   const keys = (revision: number): AsyncIterable<KeyValue> =>

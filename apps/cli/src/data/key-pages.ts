@@ -91,8 +91,9 @@ export async function* keysOf(
   for await (const { kvs } of keyPages(endpoints, range, options)) yield* kvs;
 }
 
-export async function newestRevision(endpoints: Endpoints): Promise<number> {
-  const { header } = await endpoints.request(KvService.range, { key: ZERO, countOnly: true });
+/** Reads the first key of `range`, because the user may lack permission for keys outside it. */
+export async function newestRevision(endpoints: Endpoints, { key }: KeyRange): Promise<number> {
+  const { header } = await endpoints.request(KvService.range, { key, countOnly: true });
   return header?.revision ?? 0;
 }
 

@@ -96,7 +96,7 @@ class Rollback {
   async #preview({ source, revision: targetRevision, kvs }: EarlierState): Promise<Preview> {
     const { endpoints, out } = this.#context;
     const { range, rules } = this.#options;
-    const revision = await newestRevision(endpoints);
+    const revision = await newestRevision(endpoints, range);
     const states = {
       current: keysOf(endpoints, range, { revision, keysOnly: false }),
       target: kvs,

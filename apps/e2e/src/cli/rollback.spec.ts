@@ -126,6 +126,33 @@ test('uses the backup after a compaction, and only on request that of another cl
   }
 });
 
+test('diff and rollback need permission only for the prefix', async () => {
+  const { kv } = system.client;
+  await kv.put('team/a', '1');
+  const revision = await system.revision();
+  await kv.delete(prefix('team/'));
+  const run = (words: string) => system.conclavectl(words.split(' '));
+  for (const words of [
+    'user add root:secret',
+    'user grant-role root root',
+    'role add team',
+    'role grant-permission team readwrite --prefix team/',
+    'user add ann:secret',
+    'user grant-role ann team',
+    'auth enable',
+  ]) {
+    expect(await run(words)).toMatchObject({ code: 0 });
+  }
+  try {
+    const diff = await run(`diff team/ --prefix --rev ${revision} --user ann:secret`);
+    expect(diff).toMatchObject({ code: 0, stdout: expect.stringContaining('deleted team/a') });
+    const restored = await rollback(`team/ --to-revision ${revision} --yes --user ann:secret`);
+    expect(restored).toMatchObject({ code: 0, stdout: expect.stringContaining('1 key restored') });
+  } finally {
+    await run('auth disable --user root:secret');
+  }
+});
+
 test('doctor counts the continuous backup', async () => {
   await system.uploaded();
   const { stdout } = await system.conclavectl(['doctor', '-w', 'json']);
