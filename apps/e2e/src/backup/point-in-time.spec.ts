@@ -140,7 +140,7 @@ describe(`conclavectl backup (SEED=${SEED})`, () => {
     const result = await backup(['restore', '--data-dir', dataDir, '-w', 'json'], archive);
     expect(result).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining(`${object} is truncated`),
+      stderr: expect.stringContaining(`${object}" is truncated`),
     });
     const { lastRestorable, ...error } = JSON.parse(result.stdout);
     expect(error).toMatchObject({ object, code: 'truncated' });

@@ -58,7 +58,7 @@ describe('the S3 store', () => {
     expect(await names('a')).toEqual(['a-b', 'a/1', 'a/2', 'a/3']);
     expect(await names('a/', { after: 'a/1', limit: 1 })).toEqual(['a/2']);
     for (const name of ['a/1', 'a/1']) await store.delete(name);
-    await expect(buffer(store.read('a/1'))).rejects.toThrow('backup object a/1 is missing');
+    await expect(buffer(store.read('a/1'))).rejects.toThrow('backup object "a/1" is missing');
   });
 
   test('uploads a stream in parts, and resumes a download whose connection breaks', async () => {
@@ -80,7 +80,7 @@ describe('the S3 store', () => {
 
   test.each([
     ['s3://absent/x', {}, 'NoSuchBucket'],
-    ['s3://backups/x', { AWS_SECRET_ACCESS_KEY: 'wrong' }, 'check AWS_ACCESS_KEY_ID'],
+    ['s3://backups/x', { AWS_SECRET_ACCESS_KEY: 'wrong' }, 'method; check AWS_ACCESS_KEY_ID'],
     ['s3://backups/x', {}, 'there is no backup at s3://backups/x'],
   ])('explains why %s cannot be listed with %j', async (url, env, message) => {
     const result = await runApp('cli', ['backup', 'list', '--from', url], { env });

@@ -66,7 +66,7 @@ describe.each([
 
   test('detects a renamed object and a missing frame', async () => {
     const sealed = Buffer.from(await sealObject('x', Buffer.alloc(MIB + 1), key));
-    await expect(open(sealed, key, 'y')).rejects.toThrow('backup object y is damaged');
+    await expect(open(sealed, key, 'y')).rejects.toThrow('backup object "y" is damaged');
     const second = HEADER_BYTES + 4 + sealed.readUInt32BE(HEADER_BYTES) + 16;
     expect(await codeOf(sealed.subarray(0, second), key)).toBe('truncated');
     const skipped = Buffer.concat([sealed.subarray(0, HEADER_BYTES), sealed.subarray(second)]);

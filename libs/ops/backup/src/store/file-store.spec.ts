@@ -32,7 +32,7 @@ test('lists by prefix in name order, and deletes', async () => {
   expect(await names('a/b/1')).toEqual(['a/b/1']);
   for (const name of ['a/b/1', 'a/b/2', 'a/b/2']) await store.delete(name);
   expect(fs.readdirSync(root).sort()).toEqual(['.tmp', 'a-b', 'c']);
-  await expect(buffer(store.read('a/b/1'))).rejects.toThrow('backup object a/b/1 is missing');
+  await expect(buffer(store.read('a/b/1'))).rejects.toThrow('backup object "a/b/1" is missing');
 });
 
 test('leaves nothing behind if a stream fails, and removes what a crash left', async () => {

@@ -64,7 +64,7 @@ export class ObjectError extends Error {
 
   constructor(object: string, code: ObjectErrorCode, detail?: string) {
     const suffix = detail === undefined ? '' : ` (${detail})`;
-    super(escapeText(`backup object ${object} ${PROBLEMS[code]}${suffix}`));
+    super(escapeText(`backup object "${object}" ${PROBLEMS[code]}${suffix}`));
     this.object = object;
     this.code = code;
   }

@@ -70,7 +70,7 @@ export class S3Requests {
   error({ action, name }: S3Request, cause: unknown): StoreError {
     const { name: type, message, code } = cause as NodeJS.ErrnoException;
     const status = statusOf(cause);
-    const text = message.split('\n')[0] || code || type;
+    const text = message.split('\n')[0]?.replace(/\.$/, '') || code || type;
     const reason = status === undefined ? text : `${type} (HTTP ${status}): ${text}`;
     const advice = ADVICE[type] === undefined ? '' : `; ${ADVICE[type]}`;
     return new StoreError(action, `${this.#url}/${name}`, reason + advice, cause);

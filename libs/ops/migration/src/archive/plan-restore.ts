@@ -67,10 +67,12 @@ export async function planRestoreTo(
       archive.source.warn?.(`skipping timeline ${timeline.number}, which has no full backup`);
     }
   }
+  const { timeline } = archive.source;
+  const scope = timeline === undefined ? '' : ` of timeline ${timeline}`;
   throw new Error(
     oldest === undefined
       ? `${archive.url} has no complete full backup yet`
-      : `${targetText(target)} is before the oldest restorable point, ${pointText(oldest)}`,
+      : `${targetText(target)} is before the oldest restorable point${scope}, ${pointText(oldest)}`,
   );
 }
 

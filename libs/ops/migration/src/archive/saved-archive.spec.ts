@@ -131,12 +131,13 @@ test('prefers the newest timeline that starts at or before the target', async ()
   expect(await restore(at(6), {})).toMatchObject({ timeline: { number: 1 } });
   await expect(restore(at(9), {})).rejects.toThrow('revision 9 is after the end of timeline 2');
   await expect(restore({ type: 'time', timeMs: 0 }, {})).rejects.toThrow('before the oldest');
+  await expect(restore(at(6), { timeline: 2 })).rejects.toThrow('restorable point of timeline 2');
   await expect(restore(LATEST, { timeline: 3 })).rejects.toThrow('its timelines are 1, 2');
 });
 
 test('does not fall back to an older timeline if the record of the newest is missing', async () => {
   remove(NAMES.findLast((name) => name.startsWith('timelines/')) as string);
-  await expect(restore(LATEST, {})).rejects.toThrow(/timelines\/000002-.* is missing/);
+  await expect(restore(LATEST, {})).rejects.toThrow(/timelines\/000002-.*" is missing/);
 });
 
 test('a pinned point ignores later changes and later full backups', async () => {
@@ -202,10 +203,10 @@ test('distinguishes a recorded gap from a missing object', async () => {
 });
 
 test('reports a wrong key, and restores without the marker', async () => {
-  await expect(restore(LATEST, { keyFile: null })).rejects.toThrow('archive is encrypted');
+  await expect(restore(LATEST, { keyFile: null })).rejects.toThrow('"archive" is encrypted');
   remove('archive');
   expect(await restore(LATEST)).toMatchObject({ revision: 9 });
-  expect(warnings).toEqual(['backup object archive is missing']);
+  expect(warnings).toEqual(['backup object "archive" is missing']);
   fs.writeFileSync(source.keyFile as string, 'x'.repeat(32));
   await expect(restore(LATEST)).rejects.toThrow('encrypted with a different key');
 });
