@@ -27,6 +27,10 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+            {{- /* For recovery from a loss of quorum. Unlike a flag, an annotation applies to one pod. */}}
+            - name: CONCLAVE_FORCE_NEW_CLUSTER
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.annotations['conclave/force-new-cluster']" }
             {{- if .Values.discovery.enabled }}
             {{- include "conclave.discoveryTokenEnv" . | nindent 12 }}
             {{- if .Values.tls.enabled }}
