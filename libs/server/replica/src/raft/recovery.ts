@@ -32,6 +32,9 @@ export function newRaft(
  * These limits do not affect the stored data or the apply results, so members may differ in them.
  */
 function raftConfig(options: ReplicaOptions, slots: SlotTable): RaftConfig {
+  // A follower that catches up holds about 14 times this size in entries, and copies of some. With a
+  // small memory limit, it therefore shrinks with the cache. Members normally have the same limit.
+  const batchBytes = Math.min(4 * MIB, Math.max(MIB, Math.floor(options.raftCacheBytesMax / 2)));
   return {
     slot: slots.slotOf(options.memberId),
     electionTicks: options.electionTicks,
@@ -41,9 +44,9 @@ function raftConfig(options: ReplicaOptions, slots: SlotTable): RaftConfig {
     messageBytesMax: MIB,
     // Enough for a follower with a slow disk to receive entries while its acknowledgements lag.
     inflightMessagesMax: 2_048,
-    inflightBytesMax: 16 * MIB,
+    inflightBytesMax: 4 * batchBytes,
     uncommittedBytesMax: 64 * MIB,
-    committedBytesMax: 4 * MIB,
+    committedBytesMax: batchBytes,
     cacheBytesMax: options.raftCacheBytesMax,
     diskStallTicks: 0,
     disableProposalForwarding: false,
