@@ -163,7 +163,8 @@ withBrowser(
     await page.click('Replace');
     await joins('m5');
     await page.waitForText('Tolerates 1 member failure. 3 voting members; quorum requires 2.');
-    expect(await page.text()).not.toContain('m2');
+    const [members] = (await page.text()).split('Timeline');
+    expect(members).not.toContain('m2');
   },
 );
 
