@@ -56,3 +56,11 @@ test('accepts only IDs in compatibility mode', async () => {
     'bad member ID arg (strconv.ParseUint: parsing "n1": invalid syntax), expecting ID in Hex',
   );
 });
+
+test('if the lookup fails, an argument that is not an ID keeps its released exit code', async () => {
+  const endpoints = { request: () => Promise.reject(new Error('refused')) } as unknown as Endpoints;
+  const lookUp = (word: string): Promise<bigint> =>
+    resolveMemberId(readMemberArgument(word, { program: 'conclavectl' }), endpoints);
+  await expect(lookUp('n1')).rejects.toMatchObject({ exitCode: 128 });
+  await expect(lookUp('a1')).rejects.not.toHaveProperty('exitCode');
+});

@@ -6,7 +6,7 @@ import { escapeText, hexId } from '@conclave/base';
 import { ClusterService, type Member } from '@conclave/wire';
 import type { CommandCall } from '../commands/command.js';
 import type { Endpoints } from '../connection/endpoints.js';
-import { ArgumentError } from '../subcommand/errors.js';
+import { ArgumentError, failureText } from '../subcommand/errors.js';
 
 export interface MemberArgument {
   /** Null if the argument is not a valid ID. */
@@ -57,7 +57,13 @@ export async function resolveMemberId(
   endpoints: Endpoints,
 ): Promise<bigint> {
   if (argument.name === null && argument.id !== null) return argument.id;
-  const members = await listMembers(endpoints);
+  const members = await listMembers(endpoints).catch((error: unknown) => {
+    if (argument.id !== null) throw error;
+    // Earlier releases exit with this code for every argument that is not an ID.
+    throw new ArgumentError(
+      `cannot look up the member named ${argumentText(argument)}: ${failureText(error)}`,
+    );
+  });
   const id = findMember(argument, members)?.ID ?? argument.id;
   if (id === null) throw unknownName(argument, members);
   return id;
