@@ -128,6 +128,25 @@ withBrowser('key names are always rendered as text', () =>
   }),
 );
 
+withBrowser('a scroll immediately after the list appears is not undone', () =>
+  withPage('overview', async (page) => {
+    await page.waitForText('Overview');
+    await page.browser.evaluate(`new Promise((done) => {
+      const channel = new MessageChannel();
+      channel.port1.onmessage = () => {
+        const tree = document.querySelector('[role=tree]');
+        if (tree === null) return channel.port2.postMessage(null);
+        tree.scrollTop = 32 * 1_000;
+        done();
+      };
+      location.hash = '#/keys?at=many/';
+      channel.port2.postMessage(null);
+    })`);
+    await page.waitForText(/^100,000 keys/m);
+    await showsFirst(page, 'k001000');
+  }),
+);
+
 withBrowser('live changes do not move the visible rows', async () => {
   const page = await ConsolePage.open(url(), 'keys?at=many/');
   await page.waitForText('100,000 keys');

@@ -13,40 +13,31 @@ export interface LongList {
 
 export function useLongScroll(list: RefObject<HTMLElement | null>, heightPx: number): LongList {
   const scroll = useRef(new LongScroll()).current;
+  /** The element's position when `scroll` was last synchronized with it. */
+  const knownTop = useRef(0);
   const [, setRenderCount] = useState(0);
   const rerender = (): void => setRenderCount((times) => times + 1);
   const viewPx = list.current?.clientHeight ?? 0;
   scroll.resize(heightPx, viewPx);
-  useHeights(list, scroll, rerender);
-  return {
-    scroll,
-    viewPx,
-    goTo: (top) => {
-      if (list.current !== null) list.current.scrollTop = scroll.goTo(top);
-      rerender();
-    },
-    scrolled: () => {
-      scroll.scrolled(list.current?.scrollTop ?? 0);
-      rerender();
-    },
+  const goTo = (top: number): void => {
+    if (list.current !== null) list.current.scrollTop = scroll.goTo(top);
+    knownTop.current = list.current?.scrollTop ?? 0;
+    rerender();
   };
-}
+  const scrolled = (): void => {
+    knownTop.current = list.current?.scrollTop ?? 0;
+    scroll.scrolled(knownTop.current);
+    rerender();
+  };
 
-/** Realigns the element when the list is resized and when scrolling stops. */
-function useHeights(
-  list: RefObject<HTMLElement | null>,
-  scroll: LongScroll,
-  rerender: () => void,
-): void {
-  const { elementHeight } = scroll;
+  // Realign the element when the list is resized and when scrolling stops.
   const element = list.current;
   useLayoutEffect(() => {
     if (element === null) return undefined;
     const settle = (): void => {
-      const top = scroll.settle();
-      if (element.scrollTop === top) return;
-      element.scrollTop = top;
-      rerender();
+      // The browser delivers scroll events once per frame, so one may still be pending.
+      if (element.scrollTop !== knownTop.current) scrolled();
+      if (element.scrollTop !== scroll.settle()) goTo(scroll.top);
     };
     settle();
     const observer = new ResizeObserver(rerender);
@@ -56,5 +47,6 @@ function useHeights(
       observer.disconnect();
       element.removeEventListener('scrollend', settle);
     };
-  }, [elementHeight, element]);
+  }, [scroll.elementHeight, element]);
+  return { scroll, viewPx, goTo, scrolled };
 }
