@@ -1,4 +1,4 @@
-/** `alarm`, `compaction`, `downgrade` and `move-leader`. */
+/** `alarm`, `compaction` and `downgrade`. */
 import { decodeUtf8 } from '@conclave/base';
 import {
   AlarmAction,
@@ -6,7 +6,6 @@ import {
   DowngradeAction,
   KvService,
   MaintenanceService,
-  MoveLeaderResponse,
 } from '@conclave/wire';
 import { EXIT_ERROR, ExitError, ArgumentError } from '../subcommand/errors.js';
 import type { CommandRunner } from '../commands/command.js';
@@ -17,7 +16,6 @@ import {
   etcdctlCommand,
   rpcCommand,
 } from '../subcommand/etcdctl-command.js';
-import { readMemberArgument, resolveMemberId } from './member-id.js';
 
 function noArguments({ words }: CommandArguments, command: string): void {
   if (words.length > 0) throw new ArgumentError(`${command} command accepts no arguments`);
@@ -87,29 +85,3 @@ export const downgradeCancelCommand = rpcCommand(MaintenanceService.downgrade, [
   { action: DowngradeAction.CANCEL },
   { action: 'cancel' },
 ]);
-
-/** Only the leader can transfer leadership, so it must be among the endpoints. */
-export const moveLeaderCommand = etcdctlCommand({
-  flags: [],
-  responseType: MoveLeaderResponse,
-  read: ({ words }, call) => {
-    const [word, ...more] = words.map((one) => decodeUtf8(one));
-    if (word === undefined || more.length > 0) {
-      throw new ArgumentError('move-leader command needs 1 argument');
-    }
-    return readMemberArgument(word, call, (reason) => reason);
-  },
-  run: async (member, { endpoints, printer }) => {
-    const targetID = await resolveMemberId(member, endpoints);
-    for (const url of endpoints.urls) {
-      const status = await endpoints
-        .requestAt(url, MaintenanceService.status, {})
-        .catch(() => null);
-      const leader = status?.header?.memberId;
-      if (leader === undefined || status?.leader !== leader) continue;
-      const response = await endpoints.requestAt(url, MaintenanceService.moveLeader, { targetID });
-      return printer.show(MoveLeaderResponse, response, { leader, id: targetID });
-    }
-    throw new ArgumentError(`no leader endpoint given at [${endpoints.urls.join(' ')}]`);
-  },
-});

@@ -12,17 +12,20 @@ const EXIT_BAD_ARGS = 128;
 /** An error with its own exit code. Any other error exits with `EXIT_ERROR`. */
 export class ExitError extends Error {
   readonly exitCode: number;
+  /** Advice that `withEtcdctlErrors` prints after the message. */
+  readonly hint: string | null;
 
-  constructor(message: string, exitCode: number) {
+  constructor(message: string, exitCode: number, hint: string | null = null) {
     super(message);
     this.exitCode = exitCode;
+    this.hint = hint;
   }
 }
 
 /** Invalid arguments to a subcommand that etcdctl also has. */
 export class ArgumentError extends ExitError {
-  constructor(message: string) {
-    super(message, EXIT_BAD_ARGS);
+  constructor(message: string, hint: string | null = null) {
+    super(message, EXIT_BAD_ARGS, hint);
   }
 }
 

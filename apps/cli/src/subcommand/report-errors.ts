@@ -1,4 +1,5 @@
 /** The two formats in which a subcommand reports a failure. */
+import { printHint } from '../hints/print-hint.js';
 import { coloursFor } from '../terminal/colour.js';
 import { EXIT_ERROR, EXIT_USAGE, ExitError, UsageError, failureText } from './errors.js';
 import type { CommandCall, CommandRunner } from '../commands/command.js';
@@ -14,6 +15,7 @@ export function withEtcdctlErrors(action: Action, failureCode?: number): Command
     } catch (error) {
       const { bad } = coloursFor(process.stderr.isTTY, process.env);
       call.err.print(`${bad('Error:')} ${failureText(error)}`);
+      if (error instanceof ExitError && error.hint !== null) printHint(call.err, error.hint);
       return failureCode ?? (error instanceof ExitError ? error.exitCode : EXIT_ERROR);
     }
   };

@@ -21,6 +21,7 @@ interface Rest {
 const members = loaderFor(() => import('../../cluster/member-commands.js'));
 const endpoints = loaderFor(() => import('../../cluster/endpoint-commands.js'));
 const maintenance = loaderFor(() => import('../../cluster/maintenance-commands.js'));
+const leadership = loaderFor(() => import('../../cluster/move-leader.js'));
 
 function row(path: string, usage: string, summary: string, { word, ...rest }: Rest): Command {
   const words: readonly ArgumentKind[] = word === undefined ? ['none'] : [word, 'none'];
@@ -81,7 +82,7 @@ does nothing if that is empty.`,
     about: NAME_OR_ID,
   }),
   row('move-leader', 'MEMBER', 'Transfers leadership to another member', {
-    load: maintenance('moveLeaderCommand'),
+    load: leadership('moveLeaderCommand'),
     word: 'member',
     about:
       'MEMBER is the name or ID of the new leader. --endpoints must include the current leader.',
