@@ -43,7 +43,7 @@ interface BackupContext extends Outputs {
 type BackupAction = (context: BackupContext) => Promise<number | void>;
 
 export const backupList = backupCommand(BACKUP_LIST, () => async (context) => {
-  printTimelines(context, await listTimelines(context.archive));
+  return printTimelines(context, await listTimelines(context.archive)) > 0 ? EXIT_ERROR : 0;
 });
 
 export const backupVerify = backupCommand(BACKUP_VERIFY, (flags) => async (context) => {

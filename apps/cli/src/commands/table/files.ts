@@ -64,9 +64,9 @@ etcd snapshot.`,
     summary: 'Lists the points that a continuous backup can restore',
     group: 'files',
     flags: BACKUP_LIST,
-    about: `Prints the restorable ranges of each timeline, and reports missing objects. URL is the
---backup-url of the members. For S3, the standard AWS_* variables provide the credentials, the
-region and the endpoint. To save a single backup file instead, use snapshot save.`,
+    about: `Prints the restorable ranges of each timeline. Exits with code 1 if an object is missing.
+URL is the --backup-url of the members. For S3, the standard AWS_* variables provide the
+credentials, the region and the endpoint. To save a single backup file instead, use snapshot save.`,
     examples: ['backup list --from s3://backups/prod'],
     load: backup('backupList'),
   },
