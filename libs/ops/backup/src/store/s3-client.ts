@@ -22,7 +22,7 @@ const REGION_DEFAULT = 'us-east-1';
 interface ClientOptions {
   readonly endpoint: string | null;
   readonly region: string | null;
-  readonly pathStyle: boolean | null;
+  readonly pathStyle: boolean;
 }
 
 /** The SDK reads credentials, and the options that are null, from AWS's standard variables and files. */
@@ -30,13 +30,12 @@ export async function createClient(options: ClientOptions): Promise<S3Client> {
   const { env } = process;
   // The warning is about future releases of the SDK, which an operator cannot act on.
   env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
-  const endpoint = options.endpoint ?? (env.AWS_ENDPOINT_URL_S3 || env.AWS_ENDPOINT_URL || null);
   const region = options.region ?? (env.AWS_REGION || env.AWS_DEFAULT_REGION || null);
   return new S3Client({
     region: region ?? (await profileRegion()),
     followRegionRedirects: true,
     ...(options.endpoint !== null && { endpoint: options.endpoint }),
-    forcePathStyle: options.pathStyle ?? endpoint !== null,
+    forcePathStyle: options.pathStyle,
     maxAttempts: 1,
     // Objects have their own checksums, and many S3-compatible servers reject the SDK's.
     requestChecksumCalculation: 'WHEN_REQUIRED',

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreError } from './object-store.js';
 import type * as Sdk from './s3-client.js';
+import { type S3Endpoint, connectionAdvice, findEndpoint } from './s3-endpoint.js';
 import type { S3Location } from './store-url.js';
 import { withTimeout } from './with-timeout.js';
 
@@ -37,14 +38,17 @@ type Send<T> = (
 
 export class S3Requests {
   readonly #url: string;
+  readonly #endpoint: S3Endpoint | null;
   readonly #loaded: Promise<{ sdk: typeof Sdk; client: Sdk.S3Client }>;
 
   /** Loading the SDK blocks the event loop briefly, so it starts here rather than in the first request. */
   constructor(location: S3Location) {
     this.#url = location.url;
+    this.#endpoint = findEndpoint(location);
+    const pathStyle = location.pathStyle ?? this.#endpoint !== null;
     this.#loaded = import('./s3-client.js').then(async (sdk) => ({
       sdk,
-      client: await sdk.createClient(location),
+      client: await sdk.createClient({ ...location, pathStyle }),
     }));
     // Each request reports the failure.
     this.#loaded.catch(() => undefined);
@@ -72,8 +76,9 @@ export class S3Requests {
     const status = statusOf(cause);
     const text = message.split('\n')[0]?.replace(/\.$/, '') || code || type;
     const reason = status === undefined ? text : `${type} (HTTP ${status}): ${text}`;
-    const advice = ADVICE[type] === undefined ? '' : `; ${ADVICE[type]}`;
-    return new StoreError(action, `${this.#url}/${name}`, reason + advice, cause);
+    const advice = code === 'ECONNREFUSED' ? connectionAdvice(this.#endpoint) : ADVICE[type];
+    const explained = advice === undefined ? reason : `${reason}; ${advice}`;
+    return new StoreError(action, `${this.#url}/${name}`, explained, cause);
   }
 
   close(): void {
