@@ -37,10 +37,7 @@ import { OutlineBuild, type OutlineEvents } from './browse/outline-build.js';
 import type { TreeLevel } from './browse/outline.js';
 import { Overlay } from './records/overlay.js';
 import { prefetchRecords, readRecordsAhead } from './write/prefetch.js';
-import { isPlainGet, planRange } from './read/range-plan.js';
-import { PointRead, isPointRead } from './read/point-read.js';
-import { RangeRead } from './read/range-read.js';
-import type { ActiveRead } from './read/active-reads.js';
+import { startRange, startRead } from './read/start-read.js';
 import { RecordRead } from './read/record-read.js';
 import { ReadTxn } from './read/read-txn.js';
 import { type ReplayResult, replay } from './migration/replay.js';
@@ -241,7 +238,7 @@ export class KvStore implements MvccStore {
 
   outline(level: TreeLevel, revision: Revision, events: OutlineEvents): () => void {
     const build = new OutlineBuild(this.#state, level, revision, events);
-    this.#startRead(build);
+    startRead(this.#state, this.#loaded, build);
     return () => build.cancel();
   }
 
@@ -251,28 +248,7 @@ export class KvStore implements MvccStore {
     glob?: KeyGlob | null,
     acceptsStream = false,
   ): PendingRead | null {
-    if (this.#loaded && glob == null && isPlainGet(request)) {
-      const body = this.#state.responseCache.get(request.key);
-      if (body !== null) {
-        this.#state.counts.ranges++;
-        done({ ok: true, revision: this.#state.revision, body, count: 1 });
-        return null;
-      }
-    }
-    const plan = planRange(request, glob);
-    if (plan === null) {
-      done({ ok: false, code: 'invalid-sort-option' });
-      return null;
-    }
-    this.#state.counts.ranges++;
-    if (this.#loaded && isPointRead(plan)) {
-      const point = new PointRead(this.#state, plan, done);
-      if (point.start(this.#state.options.streamedBytesMin)) return point.isPending ? point : null;
-    }
-    const read = new RangeRead(this.#state, plan, done);
-    read.acceptsStream = acceptsStream;
-    this.#startRead(read);
-    return read;
+    return startRange(this.#state, this.#loaded, request, done, glob, acceptsStream);
   }
 
   readTxn(
@@ -282,7 +258,7 @@ export class KvStore implements MvccStore {
   ): PendingRead {
     const read = new ReadTxn(this.#state, request, done);
     read.acceptsStream = acceptsStream;
-    this.#startRead(read);
+    startRead(this.#state, this.#loaded, read);
     return read;
   }
 
@@ -423,17 +399,11 @@ export class KvStore implements MvccStore {
   }
 
   history(query: HistoryQuery, done: (result: HistoryResult) => void): void {
-    this.#startRead(new HistoryRead(this.#state, query, done));
+    startRead(this.#state, this.#loaded, new HistoryRead(this.#state, query, done));
   }
 
   record(version: Version, key: ByteString, done: (kv: Uint8Array | null) => void): void {
-    this.#startRead(new RecordRead(this.#state, version, key, done));
-  }
-
-  /** Starts a read now, or after `load` if the store is not loaded. */
-  #startRead(read: ActiveRead): void {
-    if (this.#loaded) read.restart();
-    else this.#state.reads.add(read);
+    startRead(this.#state, this.#loaded, new RecordRead(this.#state, version, key, done));
   }
 
   #noteCompaction(revision: Revision): void {
