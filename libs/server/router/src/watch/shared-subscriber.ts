@@ -25,7 +25,7 @@ const FILTER_NO_DELETE = 1;
 export interface SharedSubscriberOwner extends WatchBatchSink {
   /** The client has flow-control credit and is not in the middle of a fragmented response. */
   readonly acceptsShared: boolean;
-  sendShared(response: Uint8Array): void;
+  forward(response: Uint8Array): void;
   /** Cancels a watcher with the member's cancel response for the shared watch. */
   endShared(id: number, response: Uint8Array): void;
   /** Some watchers have left their shared watch and need their own again. */
@@ -217,7 +217,7 @@ export class SharedSubscriber implements SharedWatchClient {
     const fragmentBytesMax = watcher.wantsFragments ? this.#stream.fragmentBytesMax : Infinity;
     const omitted = watcher.omitted;
     for (const response of events.responses(watcher.id, omitted, next, fragmentBytesMax)) {
-      this.#owner.sendShared(response);
+      this.#owner.forward(response);
     }
   }
 
@@ -231,7 +231,7 @@ export class SharedSubscriber implements SharedWatchClient {
     for (const watcher of subscription.watchers) {
       if (!watcher.wantsProgress || summary.revision + 1 < watcher.next) continue;
       watcher.delivered(summary.revision);
-      this.#owner.sendShared(progressResponse(bytes, summary, watcher.id));
+      this.#owner.forward(progressResponse(bytes, summary, watcher.id));
     }
   }
 

@@ -10,7 +10,7 @@
  *   receives a cancellation.
  * - Fragments must be consecutive, so a partly delivered response is completed before any other
  *   watcher is resumed.
- * - A progress response covers all watchers, so it is only requested once all have been resumed.
+ * - `WatchProgress` handles progress requests and responses.
  *
  * Invariant: every live watcher is in `#watchers`.
  */
@@ -35,7 +35,6 @@ import {
   cancelReason,
   cancelRequest,
   cancelResponse,
-  progressRequest,
   readWatchCreate,
   readWatchRequest,
   readWatchResponse,
@@ -94,7 +93,12 @@ export class WatchCall
     this.#member = new MemberStream(context, METHOD, metadata, this);
     this.#creates = new CreateQueue(this.#member);
     this.wantsLeader = requiresLeader;
-    this.#progress = new WatchProgress(context, this);
+    this.#progress = new WatchProgress(context, this, {
+      watchers: this.#watchers,
+      creates: this.#creates,
+      member: this.#member,
+      shared: this.#shared,
+    });
     context.streams.add(this);
   }
 
@@ -226,10 +230,6 @@ export class WatchCall
     for (const watcher of unconfirmed) this.#creates.pushResumed(watcher);
   }
 
-  get isSettled(): boolean {
-    return this.#member.isOpen && !this.#creates.isResuming && !this.#creates.hasUnsent;
-  }
-
   // ---- Responses from the member
 
   responded(bytes: Uint8Array): void {
@@ -240,10 +240,10 @@ export class WatchCall
     if (summary.created) this.#created(bytes, summary);
     else if (summary.canceled) this.#canceled(bytes, summary);
     else if (summary.events > 0) this.#events(bytes, summary);
-    else this.#progressResponse(bytes, summary);
+    else this.#progress.memberResponded(bytes, summary);
   }
 
-  #forward(bytes: Uint8Array): void {
+  forward(bytes: Uint8Array): void {
     if (!this.#client.send(bytes)) this.#pauseMember();
   }
 
@@ -270,9 +270,8 @@ export class WatchCall
     } else {
       const now = watcher.created(summary.revision);
       this.#assignId(watcher);
-      if (first)
-        this.#forward(now === summary.revision ? bytes : withRevision(bytes, summary, now));
-      this.#share(watcher);
+      if (first) this.forward(now === summary.revision ? bytes : withRevision(bytes, summary, now));
+      this.share(watcher);
     }
     if (wasResuming) this.writable();
   }
@@ -298,13 +297,13 @@ export class WatchCall
     }
     if (first && watcher.hasAutoId) this.#watchers.returnId(watcher.id);
     this.#forget(watcher);
-    this.#forward(first ? bytes : toCancellation(bytes, watcher.id));
+    this.forward(first ? bytes : toCancellation(bytes, watcher.id));
   }
 
   #canceled(bytes: Uint8Array, summary: WatchResponseSummary): void {
     const watcher = this.#watchers.get(summary.watchId);
     // The client has already received the cancellation, or the watcher has moved to a shared watch.
-    if (watcher === undefined || !this.#hasOwnWatch(watcher)) return;
+    if (watcher === undefined || !watcher.hasOwnWatch) return;
     if (watcher.cancelled) this.#forget(watcher);
     else if (summary.compactRevision > 0 && summary.compactRevision <= watcher.next) {
       // A lagging member started the watch earlier than the client needs. No required revision was
@@ -317,17 +316,17 @@ export class WatchCall
       watcher.isPartial = false;
       if (this.#partial === watcher) this.#partialCompleted();
     }
-    this.#forward(bytes);
+    this.forward(bytes);
   }
 
   #events(bytes: Uint8Array, summary: WatchResponseSummary): void {
     const watcher = this.#watchers.get(summary.watchId);
-    if (watcher === undefined || watcher.isCompacted || !this.#hasOwnWatch(watcher)) return;
+    if (watcher === undefined || watcher.isCompacted || !watcher.hasOwnWatch) return;
     const message = watcher.deliver(bytes, summary);
-    if (message !== null) this.#forward(message);
+    if (message !== null) this.forward(message);
     if (watcher.isPartial) this.#partial = watcher;
     else if (this.#partial === watcher) this.#partialCompleted();
-    this.#share(watcher);
+    this.share(watcher);
   }
 
   #partialCompleted(): void {
@@ -338,16 +337,8 @@ export class WatchCall
 
   // ---- Shared watches
 
-  /**
-   * Reports whether responses with the watcher's ID belong to it, and not to an earlier watch with
-   * that ID.
-   */
-  #hasOwnWatch(watcher: Watcher): boolean {
-    return watcher.acknowledged && watcher.subscription === null;
-  }
-
   /** Moves a watcher to a shared watch if other watchers have the same range or `force` is set. */
-  #share(watcher: Watcher, force = false): void {
+  share(watcher: Watcher, force = false): void {
     if (
       this.#shared === null ||
       !watcher.isBetweenResponses ||
@@ -365,10 +356,6 @@ export class WatchCall
     return !this.#isFull && this.#partial === null && !this.#done;
   }
 
-  sendShared(response: Uint8Array): void {
-    this.#forward(response);
-  }
-
   sendMany(framed: Uint8Array, count: number): void {
     if (!sendFramed(this.#client, framed, count)) this.#pauseMember();
   }
@@ -377,7 +364,7 @@ export class WatchCall
     const watcher = this.#watchers.get(id);
     if (watcher === undefined) return;
     this.#forget(watcher);
-    this.#forward(toCancellation(response, watcher.id));
+    this.forward(toCancellation(response, watcher.id));
   }
 
   restoreOwnWatches(): void {
@@ -387,49 +374,7 @@ export class WatchCall
   }
 
   sharedProgress(bytes: Uint8Array, summary: WatchResponseSummary): void {
-    // The shared stream may use a member that lags behind what this client has seen.
-    if (summary.revision < this.#revision || this.#hasOwn) return;
-    if (this.#progress.accept(summary.revision)) this.#forward(bytes);
-  }
-
-  /** True if some watchers are not shared. */
-  get #hasOwn(): boolean {
-    return this.#watchers.size > (this.#shared?.size ?? 0);
-  }
-
-  // ---- Progress
-
-  requestProgress(): boolean {
-    if (this.#shared === null || this.#hasOwn) this.#member.send(progressRequest());
-    else this.#shared.requestProgress();
-    return this.#shared !== null && this.#watchers.size > 0;
-  }
-
-  requestIdle(): void {
-    if (this.#hasOwn) this.#member.send(progressRequest());
-  }
-
-  #progressResponse(bytes: Uint8Array, summary: WatchResponseSummary): void {
-    const watcher = this.#watchers.get(summary.watchId);
-    if (watcher !== undefined && !watcher.isCompacted) {
-      if (!this.#hasOwnWatch(watcher)) return;
-      // Drop a notification from a lagging member.
-      if (summary.revision + 1 < watcher.next) return;
-      watcher.delivered(summary.revision);
-      this.#forward(bytes);
-      return;
-    }
-    if (summary.watchId !== -1 || this.#creates.isResuming) return;
-    // One response must cover all watchers, so the unshared ones move to the shared stream.
-    const areOthersShared = this.#progress.isOwed && (this.#shared?.size ?? 0) > 0;
-    for (const w of this.#watchers.values()) {
-      if (w.isCompacted || !this.#hasOwnWatch(w)) continue;
-      w.delivered(summary.revision);
-      this.#share(w, areOthersShared);
-    }
-    if (areOthersShared) {
-      if (!this.#hasOwn) this.#shared?.requestProgress();
-    } else if (this.#progress.accept(summary.revision)) this.#forward(bytes);
+    this.#progress.sharedResponded(bytes, summary, this.#revision);
   }
 
   // ---- Closing

@@ -1,34 +1,41 @@
 /**
- * Tracks a client's progress requests: how many responses it is owed, and the highest revision that
- * it has received in one.
+ * Handles progress for one client stream: sends the client's requests to the source of its events,
+ * and forwards only the responses that are valid for its watchers.
  *
  * A response covers all watchers of the stream. It is therefore requested only when all watchers
  * exist on a member, and is requested again until a usable response arrives.
  */
 import type { RouterContext } from '../context.js';
 import type { Timer } from '../timer-wheel.js';
+import type { CreateQueue } from './create-queue.js';
+import type { MemberStream } from './member-stream.js';
+import type { SharedSubscriber } from './shared-subscriber.js';
+import { type WatchResponseSummary, progressRequest } from './watch-messages.js';
+import type { WatcherTable } from './watcher-table.js';
+import type { Watcher } from './watcher.js';
 
 /** The limit on outstanding progress requests. Further requests get no response of their own. */
 const OWED_MAX = 1024;
 
 export interface WatchProgressOwner {
-  /** True if the create request of every watcher has been sent to the current member. */
-  readonly isSettled: boolean;
-  /**
-   * Requests progress from the source of the watchers' events. Returns true if a response may not
-   * arrive.
-   */
-  requestProgress(): boolean;
-  /**
-   * Requests progress without a client request, so that an idle watcher resumes at a recent
-   * revision.
-   */
-  requestIdle(): void;
+  /** Sends a response to the client. */
+  forward(bytes: Uint8Array): void;
+  /** Moves a watcher to a shared watch if other watchers have the same range or `force` is set. */
+  share(watcher: Watcher, force: boolean): void;
+}
+
+/** The watchers of a client stream, and the sources of their events. */
+interface WatchSources {
+  readonly watchers: WatcherTable;
+  readonly creates: CreateQueue;
+  readonly member: MemberStream;
+  readonly shared: SharedSubscriber | null;
 }
 
 export class WatchProgress {
   readonly #context: RouterContext;
   readonly #owner: WatchProgressOwner;
+  readonly #sources: WatchSources;
   #owed = 0;
   /** A request is waiting until every watcher has been created. */
   #isDeferred = false;
@@ -36,21 +43,18 @@ export class WatchProgress {
   readonly #retry: Timer = { bucket: -1, fire: () => this.#request(true) };
   readonly #idle: Timer = { bucket: -1, fire: () => this.#requestIdle() };
 
-  constructor(context: RouterContext, owner: WatchProgressOwner) {
+  constructor(context: RouterContext, owner: WatchProgressOwner, sources: WatchSources) {
     this.#context = context;
     this.#owner = owner;
+    this.#sources = sources;
     this.#scheduleIdle();
   }
 
   /** Handles a progress request from the client. */
   requested(): void {
     if (this.#owed < OWED_MAX) this.#owed++;
-    this.#isDeferred = !this.#owner.isSettled;
+    this.#isDeferred = !this.#isSettled;
     if (!this.#isDeferred) this.#request(false);
-  }
-
-  get isOwed(): boolean {
-    return this.#owed > 0;
   }
 
   /** The stream was lost, so outstanding requests must be sent to the next member. */
@@ -60,24 +64,65 @@ export class WatchProgress {
 
   /** Called after watchers were created. */
   checkSettled(): void {
-    if (this.#isDeferred && this.#owner.isSettled) this.#request(true);
+    if (this.#isDeferred && this.#isSettled) this.#request(true);
   }
 
-  /**
-   * Records a response. Returns false if the client must not receive it, because it is stale or was
-   * not requested.
-   */
-  accept(revision: number): boolean {
-    if (this.#owed === 0 || revision < this.#reportedRevision) return false;
-    this.#owed--;
-    this.#reportedRevision = revision;
-    if (this.#owed === 0) this.#context.timers.clear(this.#retry);
-    return true;
+  /** Handles a response without events from the stream's own member. */
+  memberResponded(bytes: Uint8Array, summary: WatchResponseSummary): void {
+    const { watchers, creates, shared } = this.#sources;
+    const watcher = watchers.get(summary.watchId);
+    if (watcher !== undefined && !watcher.isCompacted) {
+      if (!watcher.hasOwnWatch) return;
+      // Drop a notification from a lagging member.
+      if (summary.revision + 1 < watcher.next) return;
+      watcher.delivered(summary.revision);
+      this.#owner.forward(bytes);
+      return;
+    }
+    if (summary.watchId !== -1 || creates.isResuming) return;
+    // One response must cover all watchers, so the unshared ones move to the shared stream.
+    const areOthersShared = this.#owed > 0 && (shared?.size ?? 0) > 0;
+    for (const w of watchers.values()) {
+      if (w.isCompacted || !w.hasOwnWatch) continue;
+      w.delivered(summary.revision);
+      this.#owner.share(w, areOthersShared);
+    }
+    if (!areOthersShared) this.#respond(bytes, summary.revision);
+    else if (!this.#hasUnshared) shared?.requestProgress();
+  }
+
+  /** Handles a response from the shared stream, whose member may lag behind `seenRevision`. */
+  sharedResponded(
+    bytes: Uint8Array,
+    { revision }: WatchResponseSummary,
+    seenRevision: number,
+  ): void {
+    if (revision >= seenRevision && !this.#hasUnshared) this.#respond(bytes, revision);
   }
 
   close(): void {
     this.#context.timers.clear(this.#retry);
     this.#context.timers.clear(this.#idle);
+  }
+
+  /** True if the create request of every watcher has been sent to the current member. */
+  get #isSettled(): boolean {
+    const { member, creates } = this.#sources;
+    return member.isOpen && !creates.isResuming && !creates.hasUnsent;
+  }
+
+  get #hasUnshared(): boolean {
+    const { watchers, shared } = this.#sources;
+    return watchers.size > (shared?.size ?? 0);
+  }
+
+  /** Forwards a response that covers all watchers, unless it is stale or was not requested. */
+  #respond(bytes: Uint8Array, revision: number): void {
+    if (this.#owed === 0 || revision < this.#reportedRevision) return;
+    this.#owed--;
+    this.#reportedRevision = revision;
+    if (this.#owed === 0) this.#context.timers.clear(this.#retry);
+    this.#owner.forward(bytes);
   }
 
   /**
@@ -87,14 +132,23 @@ export class WatchProgress {
   #request(isRepeated: boolean): void {
     this.#isDeferred = false;
     if (this.#owed === 0) return;
-    const mayFail = this.#owner.isSettled && this.#owner.requestProgress();
+    const mayFail = this.#isSettled && this.#sendRequest();
     if (!isRepeated && !mayFail) return;
     const at = this.#context.now() + this.#context.options.progressRetryMs;
     this.#context.timers.set(this.#retry, at);
   }
 
+  /** Returns true if a response may not arrive. */
+  #sendRequest(): boolean {
+    const { watchers, member, shared } = this.#sources;
+    if (shared === null || this.#hasUnshared) member.send(progressRequest());
+    else shared.requestProgress();
+    return shared !== null && watchers.size > 0;
+  }
+
+  /** Requests progress without a client request, so that an idle watcher resumes at a recent revision. */
   #requestIdle(): void {
-    if (this.#owner.isSettled) this.#owner.requestIdle();
+    if (this.#isSettled && this.#hasUnshared) this.#sources.member.send(progressRequest());
     this.#scheduleIdle();
   }
 

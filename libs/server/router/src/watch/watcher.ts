@@ -64,6 +64,14 @@ export class Watcher implements SharedWatcher {
     this.floor = floor;
   }
 
+  /**
+   * True if the member's responses with this ID belong to this watcher, and not to an earlier watch
+   * with that ID.
+   */
+  get hasOwnWatch(): boolean {
+    return this.acknowledged && this.subscription === null;
+  }
+
   /** Records the creation at `revision`. Returns the revision to report to the client. */
   created(revision: number): number {
     this.acknowledged = true;
