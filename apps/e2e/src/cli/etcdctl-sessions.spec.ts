@@ -51,7 +51,10 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
   /** Waits until both programs have printed `last`, and compares their output. */
   async function alike(both: readonly TestProcess[], last: string): Promise<string> {
     await until(`both print ${last}`, () => both.every(({ output }) => output.includes(last)));
-    const [theirs, own] = both.map(({ output }) => normalizeVersion(masked(output)));
+    const outputs = (): string[] => both.map(({ output }) => normalizeVersion(masked(output)));
+    // An event is printed in several writes. After a timeout, the assertion shows the difference.
+    await until('the outputs are equal', () => new Set(outputs()).size === 1).catch(() => null);
+    const [theirs, own] = outputs();
     expect(own).toBe(theirs);
     return own ?? '';
   }
@@ -220,6 +223,7 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
     const listening = started('elect e -l');
     const first = started('elect e one');
     await until('both lead', () => first.every(({ output }) => /^e\/\w+\none\n$/.test(output)));
+    await alike(listening, 'one\n');
     const second = started('elect e two');
     await until('both campaign', async () => {
       const stands = await pair.both(['get', 'e/', '--prefix', '--keys-only']);

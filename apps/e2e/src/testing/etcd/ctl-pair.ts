@@ -26,6 +26,9 @@ async function startStore(kind: StoreKind): Promise<Store> {
   return { endpoint: cluster.endpoints, stop: () => cluster.stop() };
 }
 
+/** The key of a lock or an election. Its lease ID has no leading zeros, so the length varies. */
+const LOCK_KEY = /^(\w+)\/[\da-f]{6,16}$/gm;
+
 /** Masks the values that differ between clusters: IDs, terms, addresses and remaining TTLs. */
 export function masked(text: string): string {
   return text
@@ -33,6 +36,7 @@ export function masked(text: string): string {
     .replace(/"(cluster_id|member_id|ID|id|lease|raft_term)":-?\d+/g, '"$1":N')
     .replace(/"(ClusterID|MemberID|RaftTerm|ID|(?:Prev)?Lease)" : [\da-f]+$/gm, '"$1" : N')
     .replace(/\b[\da-f]{15,16}\b/g, 'ID')
+    .replace(LOCK_KEY, '$1/ID')
     .replace(/remaining\(\d+s\)/g, 'remaining(N)')
     .replace(/"(ttl|TTL)"( ?: ?)\d+/g, '"$1"$2N');
 }
