@@ -20,7 +20,7 @@ import { CONNECTION } from '../flags/flag-table.js';
 import { readFlags } from '../flags/parse-flags.js';
 import type { Candidate } from './complete.js';
 
-/** After this long, typing is faster than waiting. */
+/** After this long, typing is faster than waiting. A `--command-timeout` on the line overrides it. */
 const TIMEOUT_MS = 400;
 const CANDIDATES_MAX = 100;
 /** Excludes whitespace and control characters, which the shell would misread. */
@@ -37,10 +37,10 @@ export async function clusterCandidates(
 ): Promise<readonly Candidate[]> {
   const connection = connectionOf(words.slice(0, -1), environment);
   if (connection === null) return [];
-  const timeouts = { commandTimeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
-  const endpoints = new Endpoints({ ...connection, ...timeouts });
+  const endpoints = new Endpoints(connection);
+  const typed = (words.at(-1) ?? '').replace(/^--[^=]+=/, '');
   try {
-    return await found(kind, (words.at(-1) ?? '').replace(/^--[^=]+=/, ''), endpoints);
+    return await found(kind, typed, endpoints, connection.commandTimeoutMs);
   } catch {
     // An error message would disturb the line that the user is typing.
     return [];
@@ -67,19 +67,22 @@ function connectionOf(
   if (typeof flags === 'string') return null;
   const connection = readConnection(flags, environment);
   if (typeof connection === 'string' || connection.login?.password === null) return null;
-  return connection;
+  const timeoutMs =
+    flags.given('command-timeout') === undefined ? TIMEOUT_MS : connection.commandTimeoutMs;
+  return { ...connection, commandTimeoutMs: timeoutMs, dialTimeoutMs: timeoutMs };
 }
 
 async function found(
   kind: Kind,
   typed: string,
   endpoints: Endpoints,
+  timeoutMs: number,
 ): Promise<readonly Candidate[]> {
   const named = (names: readonly string[]): readonly Candidate[] =>
     names.map((text) => ({ text, about: '' })).filter(({ text }) => text.startsWith(typed));
   switch (kind) {
     case 'key':
-      return keysFrom(typed, endpoints);
+      return keysFrom(typed, endpoints, timeoutMs);
     case 'user':
       return named((await endpoints.request(AuthService.userList, {})).users);
     case 'role':
@@ -120,10 +123,14 @@ function memberCandidates(
 }
 
 /** Completes keys up to the next slash, like directories. Each candidate costs one request. */
-async function keysFrom(typed: string, endpoints: Endpoints): Promise<readonly Candidate[]> {
+async function keysFrom(
+  typed: string,
+  endpoints: Endpoints,
+  timeoutMs: number,
+): Promise<readonly Candidate[]> {
   const start = toByteString(encodeUtf8(typed));
   const rangeEnd = fromByteString(prefixEnd(start) ?? '\0');
-  const until = performance.now() + TIMEOUT_MS;
+  const until = performance.now() + timeoutMs;
   const candidates: Candidate[] = [];
   let from = start === '' ? '\0' : start;
   while (candidates.length < CANDIDATES_MAX && performance.now() < until) {

@@ -36,14 +36,17 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
+/** Without the flag, completion gives up on the cluster after 400 ms. */
+const GET = 'conclavectl get --command-timeout 30s';
+
 /** The text typed before Tab, and the expected completed line. */
 const LINES = [
   ['conclavectl mem', 'conclavectl member '],
   ['conclavectl member li', 'conclavectl member list '],
   ['conclavectl member list --cons', 'conclavectl member list --consistency '],
   ['conclavectl get --write-out=j', 'conclavectl get --write-out=json '],
-  ['conclavectl get appl', 'conclavectl get apple '],
-  ['conclavectl get app/a', 'conclavectl get app/a/'],
+  [`${GET} appl`, `${GET} apple `],
+  [`${GET} app/a`, `${GET} app/a/`],
 ] as const;
 
 /**
