@@ -26,8 +26,7 @@ withBrowser.each([
 ])('%s serves the console, which works under its Content Security Policy', async (_name, url) => {
   const page = await ConsolePage.open(url());
   await page.waitForText('Overview');
-  await page.browser.press('g');
-  await page.browser.press('m');
+  await page.browser.press('g', 'm');
   await page.waitForText('Safe to restart?');
   expect(await page.browser.evaluate('location.hash')).toBe('#/members');
   await page.click('Locks');

@@ -112,13 +112,21 @@ export class Browser {
     await this.#send('Input.insertText', { text });
   }
 
-  /** Presses one key by its name, such as `Enter`, `ArrowDown` or `g`. */
-  async press(key: string): Promise<void> {
+  /**
+   * Presses keys by name, such as `Enter`, `ArrowDown` or `g`. The events have the same timestamp, so
+   * a delay between them cannot exceed the time limit of a shortcut.
+   */
+  async press(...keys: readonly string[]): Promise<void> {
+    const timestamp = Date.now() / 1_000;
+    for (const key of keys) await this.#press(key, timestamp);
+  }
+
+  async #press(key: string, timestamp: number): Promise<void> {
     const code = KEY_CODES[key] ?? key.toUpperCase().charCodeAt(0);
     const text = key === 'Enter' ? '\r' : key.length === 1 ? key : undefined;
     const event = { key, windowsVirtualKeyCode: code, ...(text === undefined ? {} : { text }) };
-    await this.#send('Input.dispatchKeyEvent', { type: 'keyDown', ...event });
-    await this.#send('Input.dispatchKeyEvent', { type: 'keyUp', ...event });
+    await this.#send('Input.dispatchKeyEvent', { type: 'keyDown', timestamp, ...event });
+    await this.#send('Input.dispatchKeyEvent', { type: 'keyUp', timestamp, ...event });
   }
 
   /** Sends a DevTools protocol command to the page. */

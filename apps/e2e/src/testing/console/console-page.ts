@@ -24,6 +24,9 @@ const FIND_BY_NAME = String.raw`(name) => {
   return seen.find((one) => words(one).some(isNamed));
 }`;
 
+/** After a slow response, a page can wait ten times as long before it polls again. */
+const WAIT_MS = 60_000;
+
 export interface Violation {
   readonly id: string;
   readonly impact: string;
@@ -50,15 +53,21 @@ export class ConsolePage {
     return page;
   }
 
+  /** Resolves after the `hashchange` event, before which the page still shows the previous route. */
   async goTo(at: string): Promise<void> {
-    await this.browser.evaluate(`location.hash = ${JSON.stringify(`#/${at}`)}`);
+    await this.browser.evaluate(`new Promise((done) => {
+      const before = location.href;
+      location.hash = ${JSON.stringify(`#/${at}`)};
+      if (location.href === before) done();
+      else addEventListener('hashchange', () => done(), { once: true });
+    })`);
   }
 
   async logIn(name: string, password: string): Promise<void> {
     await this.fill('Username', name);
     await this.fill('Password', password);
     await this.click('Log in');
-    await until(`${name} is logged in`, () =>
+    await this.#until(`${name} is logged in`, () =>
       this.browser.evaluate(`!!document.querySelector('nav')`),
     );
   }
@@ -73,33 +82,42 @@ export class ConsolePage {
     const isThere = (text: string): boolean => {
       return typeof what === 'string' ? text.includes(what) : what.test(text);
     };
-    await until(`the page shows ${String(what)}`, async () => isThere(await this.text())).catch(
-      async (error: Error) => {
-        const pageErrors = this.browser.errors.join('\n');
-        throw new Error(`${error.message}, but:\n${await this.text()}\n${pageErrors}`);
-      },
-    );
+    await this.#until(`the page shows ${String(what)}`, async () => isThere(await this.text()));
+  }
+
+  async #until(what: string, check: () => Promise<boolean>): Promise<void> {
+    await until(what, check, WAIT_MS).catch(async (error: Error) => {
+      const pageErrors = this.browser.errors.join('\n');
+      throw new Error(`${error.message}, but:\n${await this.text()}\n${pageErrors}`);
+    });
+  }
+
+  /**
+   * Waits until the named control is enabled, and runs `script` on it as `one`. Both happen in one
+   * task, so that the page cannot replace or disable the control in between.
+   */
+  #withControl(name: string, script: string): Promise<void> {
+    const attempt = `((one) => {
+      if (one === undefined || one.disabled) return false;
+      ${script}
+      return true;
+    })((${FIND_BY_NAME})(${JSON.stringify(name)}))`;
+    return this.#until(`there is ${name}`, () => this.browser.evaluate(attempt));
   }
 
   /** Waits until the named control is enabled, and clicks it. */
   async click(name: string): Promise<void> {
-    const found = `(${FIND_BY_NAME})(${JSON.stringify(name)})`;
-    await until(`there is ${name}`, () => {
-      return this.browser.evaluate(`(${found}?.disabled ?? !${found}) === false`);
-    });
-    await this.browser.evaluate(`${found}.click()`);
+    await this.#withControl(name, 'one.click();');
   }
 
   /** Replaces the content of the named field. */
   async fill(name: string, text: string): Promise<void> {
-    const found = `(${FIND_BY_NAME})(${JSON.stringify(name)})`;
-    await until(`there is ${name}`, () => this.browser.evaluate(`!!${found}`));
-    await this.browser.evaluate(`{
-      const one = ${found};
-      const field = one.matches('label') ? one.control : one;
+    await this.#withControl(
+      name,
+      `const field = one.matches('label') ? one.control : one;
       field.focus();
-      field.select?.();
-    }`);
+      field.select?.();`,
+    );
     if (text === '') await this.browser.press('Delete');
     else await this.browser.type(text);
   }
