@@ -5,8 +5,9 @@ import { Client, prefix } from '@conclave/sdk';
 import { InsightService, type SlowCall } from '@conclave/wire';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { leaderOf } from '../testing/cluster/membership.js';
 import { ConsolePage } from '../testing/console/console-page.js';
-import { until } from '../testing/process.js';
+import { httpGet, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(300_000);
@@ -24,7 +25,7 @@ let leaderId: bigint;
 
 beforeAll(async () => {
   cluster = await TestCluster.start({ members: 3, gateways: 1, flags: FLAGS });
-  leader = (await cluster.leader()) as MemberSlot;
+  leader = await leaderOf(cluster);
   const followers = cluster.members.filter((member) => member !== leader);
   follower = followers[0] as MemberSlot;
   const client = new RawClient(leader.clientUrl);
@@ -37,13 +38,22 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
+function pendingOnLeader(proposals: number): Promise<void> {
+  return until(`the leader has ${proposals} pending proposals`, async () => {
+    const { body } = await httpGet(`${leader.clientUrl}/metrics`);
+    return body.includes(`\netcd_server_proposals_pending ${proposals}\n`);
+  });
+}
+
 /** Writes through the gateway while the followers are paused. */
 async function lateQuorum(followers: readonly MemberSlot[]): Promise<void> {
   const client = new RawClient(cluster.gateways[0]?.clientUrl ?? '');
   await client.put({ key: encodeUtf8('app/quick'), value: encodeUtf8('1') });
+  await pendingOnLeader(0);
   for (const { process } of followers) process.kill('SIGSTOP');
   const written = client.put({ key: encodeUtf8('app/slow'), value: encodeUtf8('1') });
-  // This delay determines the latency of the write.
+  // The leader measures the latency, so the delay starts when it has received the write.
+  await pendingOnLeader(1);
   await pause(HELD_MS);
   for (const { process } of followers) process.kill('SIGCONT');
   await written;
