@@ -36,7 +36,9 @@ interface Short {
 /** Returns the compared parts of a response. Only Debian's etcd maps FAILED_PRECONDITION to 412. */
 function short({ status, headers, body }: HttpResult): Short {
   const type = headers['content-type'] ?? '';
-  return { status: status === 412 ? 400 : status, type, body: comparable(body) };
+  // The remaining TTL of a 100-second lease depends on when the request arrives.
+  const text = comparable(body).replace(/"TTL":"\d\d"(?=,"grantedTTL":"100")/, '"TTL":"99"');
+  return { status: status === 412 ? 400 : status, type, body: text };
 }
 
 /**
@@ -105,7 +107,7 @@ const GOOD: readonly Row[] = [
   ['kv/deleterange', '{"key":"YQ=="}'],
   ['kv/compaction', '{"revision":"3"}'],
   ['lease/grant', '{"TTL":"100","ID":1234}'],
-  ['lease/grant', '{"TTL":1,"ID":"1235"}'],
+  ['lease/grant', '{"TTL":100,"ID":"1235"}'],
   ['kv/put', '{"key":"bA==","lease":"1234"}'],
   ['lease/timetolive', '{"ID":1234,"keys":true}'],
   ['kv/lease/timetolive', '{"ID":"1234"}'],
@@ -114,6 +116,8 @@ const GOOD: readonly Row[] = [
   ['lease/leases', ''],
   ['kv/lease/leases', '{}'],
   ['kv/lease/revoke', '{"ID":1234}'],
+  // This lease expires within seconds, so no later row may depend on it.
+  ['lease/grant', '{"TTL":1,"ID":"1236"}'],
   ['lease/grant', '{"TTL":100,"ID":51}'],
   ['lock/lock', '{"name":"bG9jaw==","lease":51}'],
   ['lock/unlock', '{"key":"bG9jay8zMw=="}'],
@@ -410,10 +414,13 @@ test.each([
   ['no body at all', [`POST ${P} HTTP/1.1\r\nHost: a\r\n\r\n`], false],
   ['an invalid length', [`POST ${P} HTTP/1.1\r\nHost: a\r\nContent-Length: x\r\n\r\n{}`], true],
 ])('%s is handled as by etcd', async (_, parts, isClosed) => {
-  const wanted = await sendRawBytes(targets.etcd.client.endpoint, parts);
+  const requests = parts.join('').split('POST ').length - 1;
+  // Each response has a status line and a body.
+  const isComplete = (text: string): boolean => !isClosed && shown(text).length >= 2 * requests;
+  const wanted = await sendRawBytes(targets.etcd.client.endpoint, parts, { isComplete });
   expect(wanted.isClosed).toBe(isClosed);
   for (const target of targets.ours) {
-    const got = await sendRawBytes(target.client.endpoint, parts);
+    const got = await sendRawBytes(target.client.endpoint, parts, { isComplete });
     expect(shown(got.text)).toEqual(shown(wanted.text));
     expect(got.isClosed).toBe(isClosed);
   }
@@ -422,7 +429,7 @@ test.each([
 test('an incomplete body is awaited, and released when its connection closes', async () => {
   const half = `POST ${P} HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n{"key":"YQ=`;
   for (const target of targets.ours) {
-    expect(await sendRawBytes(target.client.endpoint, [half])).toEqual({
+    expect(await sendRawBytes(target.client.endpoint, [half], { isComplete: () => true })).toEqual({
       text: '',
       isClosed: false,
     });

@@ -78,15 +78,15 @@ test.each<[string, string, string, number]>([
 });
 
 test('a deadline ends a stream as in etcd: with a final line, or with an error status if it is the first', async () => {
-  const headers = { 'Grpc-Timeout': '300m' };
   const asked = [
-    ['watch', A],
-    ['watch', '{}'],
-    ['election/observe', '{"name":"bm9ib2R5"}'],
+    // This watch must be created before its deadline, even if the server stalls.
+    ['watch', A, '3S'],
+    ['watch', '{}', '300m'],
+    ['election/observe', '{"name":"bm9ib2R5"}', '300m'],
   ] as const;
-  for (const [path, body] of asked) {
+  for (const [path, body, timeout] of asked) {
     const of = async (target: Target): Promise<unknown> => {
-      const made = stream(target, path, body, headers);
+      const made = stream(target, path, body, { 'Grpc-Timeout': timeout });
       await until('the stream is over', () => made.isOver);
       // Two contexts expire together in etcd, and it sometimes reports the one without a status
       // code.

@@ -3,6 +3,7 @@ import { type Agent, type ClientRequest, type IncomingMessage, request } from 'n
 import { type Socket, connect } from 'node:net';
 
 const WAIT_MS = 20_000;
+const SILENCE_MS = 500;
 
 export interface HttpRequestSpec {
   readonly path: string;
@@ -98,11 +99,14 @@ export class JsonStream {
   }
 }
 
-/** Writes raw bytes, and collects the reply until the socket closes or is idle for `silenceMs`. */
+/**
+ * Writes raw bytes, and collects the reply until the socket closes. If `isComplete` accepts the
+ * reply, a short idle period also ends the wait.
+ */
 export function sendRawBytes(
   endpoint: string,
   parts: readonly (string | Buffer)[],
-  options: { silenceMs?: number; halfClose?: boolean } = {},
+  options: { isComplete?: (text: string) => boolean; halfClose?: boolean } = {},
 ): Promise<{ text: string; isClosed: boolean }> {
   return new Promise((resolve) => {
     const [host, port] = endpoint.split(':');
@@ -115,10 +119,13 @@ export function sendRawBytes(
       resolve({ text, isClosed });
     };
     let timer = setTimeout(end, WAIT_MS);
+    const restartTimer = (): void => {
+      clearTimeout(timer);
+      timer = setTimeout(end, options.isComplete?.(text) === true ? SILENCE_MS : WAIT_MS);
+    };
     socket.on('data', (part: Buffer) => {
       text += part.toString('latin1');
-      clearTimeout(timer);
-      timer = setTimeout(end, options.silenceMs ?? 500);
+      restartTimer();
     });
     const closed = (): void => {
       isClosed = true;
@@ -132,8 +139,7 @@ export function sendRawBytes(
       if (part !== undefined) socket.write(part, () => setImmediate(next));
       else {
         if (options.halfClose === true) socket.end();
-        clearTimeout(timer);
-        timer = setTimeout(end, options.silenceMs ?? 500);
+        restartTimer();
       }
     };
     socket.on('connect', next);
