@@ -10,6 +10,7 @@ import {
   type WatchResponse,
 } from '@conclave/wire';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
+import { leaderOf } from '../testing/cluster/membership.js';
 import { normalizeVersion } from '../testing/etcd/ctl-pair.js';
 import { type CommandResult, TestProcess, runApp, startApp, until } from '../testing/process.js';
 import { RawClient, type RawWatch } from '../testing/clients/raw-client.js';
@@ -47,10 +48,14 @@ function conclavectl(args: readonly string[]): Promise<CommandResult> {
   return runApp('cli', ['--endpoints', gateway(), ...args]);
 }
 
+/** The gateway may route two requests to different members, and an election may separate them. */
+function maskMember(output: string): string {
+  return output.replace(/"(member_id|raft_term)":\d+/g, '"$1":N');
+}
+
 /** Kills the leader while `during` runs, and then restarts it. */
 async function withoutLeader(during: () => Promise<void>): Promise<void> {
-  const leader = await cluster.leader();
-  if (leader === null) throw new Error('a leader');
+  const leader = await leaderOf(cluster);
   await leader.process.stop('SIGKILL');
   await during();
   cluster.startMember(leader);
@@ -114,16 +119,21 @@ test('get and watch print what etcdctl prints', async () => {
     'get',
     'watch',
   ];
-  const asked = lines.map(async (line) => {
+  for (const line of lines) {
     const args = line.split(' ');
     const both = await Promise.all([conclavectl(args), etcdctl(gateway(), args)]);
     // Error texts follow newer etcd releases, so only their exit codes are compared.
-    return both.map(({ code, stdout }) => ({ line, code, stdout: code === 0 ? stdout : '' }));
-  });
-  const shown = await Promise.all(asked);
-  expect(shown.map(([own]) => own)).toEqual(shown.map(([, theirs]) => theirs));
+    const [own, theirs] = both.map(({ code, stdout }) => ({
+      line,
+      code,
+      stdout: code === 0 ? maskMember(stdout) : '',
+    }));
+    expect(own).toEqual(theirs);
+  }
   const revision = (await clientOf(gateway()).put({ key: Buffer.from('same/a') })).header?.revision;
   await clientOf(gateway()).deleteRange({ key: Buffer.from('same/a') });
+  // A member that has not applied the deletion would send the two events in separate responses.
+  await cluster.ready();
   const args = ['--endpoints', gateway(), 'watch', 'same/', '--prefix', '--prev-kv'];
   for (const form of ['simple', 'json']) {
     const words = [...args, '--rev', `${revision}`, '-w', form];
@@ -131,14 +141,11 @@ test('get and watch print what etcdctl prints', async () => {
     const own = startApp('cli', words);
     await until('two events each', () =>
       [etcd, own].every(({ output }) =>
-        form === 'json' ? output.endsWith('}\n') : output.includes('DELETE\n'),
+        output.endsWith(form === 'json' ? '}\n' : 'DELETE\nsame/a\n\nsame/a\n\n'),
       ),
     );
     await Promise.all([etcd.stop(), own.stop()]);
-    // The gateway may route the two watches to different members.
-    const reported = [own, etcd].map(({ output }) =>
-      normalizeVersion(output).replace(/"member_id":\d+/, '"member_id":N'),
-    );
+    const reported = [own, etcd].map(({ output }) => maskMember(normalizeVersion(output)));
     expect(reported[0]).toBe(reported[1]);
   }
 });
