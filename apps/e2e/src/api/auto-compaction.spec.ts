@@ -23,9 +23,11 @@ test('every member compacts history older than the retention period, and keeps t
     }
     await expect(client.range({ key, revision: revision - 1 })).rejects.toThrow('compacted');
     expect((await client.range({ key })).kvs.length).toBe(1);
-    const logs = cluster.members.map((m) => m.process.output);
-    const completed = logs.filter((log) => log.includes('completed auto periodic compaction'));
-    expect(completed.length).toBe(1);
+    const completed = (): number =>
+      cluster.members.filter((m) => m.process.output.includes('completed auto periodic compaction'))
+        .length;
+    await until('the compaction is logged', () => completed() > 0);
+    expect(completed()).toBe(1);
   } finally {
     client.close();
     await cluster.stop();

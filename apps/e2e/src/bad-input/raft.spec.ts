@@ -157,20 +157,19 @@ describe('a Raft frame', () => {
   ];
   test.each(rows)('%s closes the link, and the reason is logged', async (_what, bytes, why) => {
     const from = heard();
+    // Logging is asynchronous, so a line from the previous test can still arrive.
     const said = (): boolean =>
-      subject.victim.process.output.slice(from).includes('after an invalid frame');
+      subject.victim.process.output
+        .slice(from)
+        .split('\n')
+        .some((line) => line.includes('after an invalid frame') && line.includes(why));
     // The real third member reconnects, and may replace this link before the frame is read.
     for (let attempt = 0; attempt < 10 && !said(); attempt++) {
       const peer = await subject.handshake('/raft');
       peer.send(bytes());
       await peer.closed;
     }
-    await until('a line in the log', said);
-    const line = subject.victim.process.output
-      .slice(from)
-      .split('\n')
-      .find((l) => l.includes('invalid frame'));
-    expect(line).toContain(why);
+    await until(`the log reports "${why}"`, said);
   });
 
   test('above 64 MiB closes the connection before it is read', async () => {
