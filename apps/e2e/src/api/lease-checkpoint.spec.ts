@@ -70,6 +70,7 @@ async function exists(key: string): Promise<boolean> {
 test('a lease expires on time across four leader changes, and a renewed one survives', async () => {
   const startMs = performance.now();
   await client(0).leaseGrant(71n, TTL_S);
+  const grantedMs = performance.now();
   await client(0).leaseGrant(72n, 10);
   await client(0).put({ key: encodeUtf8('short'), lease: 71n });
   await client(0).put({ key: encodeUtf8('kept'), lease: 72n });
@@ -78,15 +79,18 @@ test('a lease expires on time across four leader changes, and a renewed one surv
   for (let change = 1; change <= CHANGES; change++) {
     await pause(startMs + change * CHANGE_EVERY_MS - performance.now());
     await changeLeader();
-    const passedMs = performance.now() - startMs;
+    const ageMsMin = performance.now() - grantedMs;
     const left = await remaining(71n);
-    expect(left * 1_000).toBeGreaterThanOrEqual(TTL_S * 1_000 - passedMs - 1_000);
-    expect(left * 1_000).toBeLessThanOrEqual(TTL_S * 1_000 - passedMs + change * SLACK_MS);
+    const ageMsMax = performance.now() - startMs;
+    expect(left * 1_000).toBeGreaterThanOrEqual(TTL_S * 1_000 - ageMsMax - 1_000);
+    expect(left * 1_000).toBeLessThanOrEqual(TTL_S * 1_000 - ageMsMin + change * SLACK_MS);
+    const renewalMs = performance.now();
     // The lease has a checkpoint by now. The renewal must clear it and restore the full TTL.
     expect((await cluster.etcdctl(['lease', 'keep-alive', '--once', '48'])).stdout).toMatch(
       /TTL\(10\)/,
     );
-    expect(await remaining(72n)).toBeGreaterThanOrEqual(9);
+    const renewed = await remaining(72n);
+    expect(renewed).toBeGreaterThanOrEqual(10 - Math.ceil((performance.now() - renewalMs) / 1_000));
   }
   await until('the lease ends', async () => !(await exists('short')), 60_000);
   const livedMs = performance.now() - startMs;

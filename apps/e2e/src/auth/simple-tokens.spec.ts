@@ -7,7 +7,8 @@ import { type RawCallError, RawClient } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(180_000);
 
-const TTL_SECONDS = 4;
+/** No request renews a token during an election, which can take 4 s after a split vote. */
+const TTL_SECONDS = 8;
 const key = encodeUtf8('a');
 
 test('tokens in use survive the loss of every member in turn, and an unused one expires', async () => {

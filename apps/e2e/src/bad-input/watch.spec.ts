@@ -442,6 +442,8 @@ test(`with ${WATCHES} watches on one stream, an event reaches the right watch`, 
 test('a client that does not read uses bounded memory, and loses nothing when it resumes', async () => {
   const writes = 200;
   for (const target of targets.ours) {
+    // The new connection may be established after the first writes.
+    const { header } = await target.client.range({ key: key('lazy') });
     const lazy = new RawClient(target.client.endpoint);
     const stream = lazy.streamBytes(WatchService.watch.path);
     stream.on('error', () => undefined);
@@ -451,7 +453,7 @@ test('a client that does not read uses bounded memory, and loses nothing when it
       createRequest: {
         key: key('lazy'),
         rangeEnd: new Uint8Array(0),
-        startRevision: 0,
+        startRevision: (header?.revision ?? 0) + 1,
         progressNotify: false,
         filters: [],
         prevKv: true,
@@ -476,7 +478,7 @@ test('a client that does not read uses bounded memory, and loses nothing when it
       }
     });
     stream.resume();
-    await until('the last event', () => events >= writes - 1, 20_000);
+    await until('the last event', () => events >= writes, 20_000);
     expect({ target: target.name, gap }).toEqual({ target: target.name, gap: false });
     lazy.close();
   }

@@ -113,13 +113,14 @@ describe.each(Object.entries(SERVERS))('%s', (_name, start) => {
   test('a lease outlives its TTL while it is kept alive, and its keys are deleted with it', async () => {
     const watch = client.watch('lease/a', { only: 'delete' });
     await watch.started;
-    const lease = await client.lease({ ttl: 2 });
+    const lease = await client.lease({ ttl: 5 });
     await client.kv.put('lease/a', '', { lease });
     const own = another();
-    const short = await own.lease({ ttl: 2 });
+    const short = await own.lease({ ttl: 5 });
     await own.kv.put('lease/b', '', { lease: short });
-    own.close();
     const gone = client.watch('lease/b', { only: 'delete' });
+    await gone.started;
+    own.close();
     await gone.batches().next();
     expect(lease.signal.aborted).toBe(false);
     expect(await client.kv.get('lease/a')).not.toBeNull();

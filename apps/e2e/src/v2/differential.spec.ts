@@ -90,12 +90,13 @@ test('keys with a TTL expire in order, and waits receive the expirations', async
   await inside.waitForHeaders();
   // This TTL overflows in nanoseconds, so the key never expires.
   await put('/t/for-ever', 'value=1&ttl=10000000000');
-  await put('/t/dir', 'dir=true&ttl=2');
+  // Nothing may expire before the last write, even if a server stalls.
+  await put('/t/dir', 'dir=true&ttl=5');
   await put('/t/dir/x', 'value=1');
-  await put('/t/file', 'value=1&ttl=2');
-  await put('/t/refreshed', 'value=1&ttl=1');
-  await put('/t/refreshed', 'refresh=true&ttl=3&prevExist=true');
-  await put('/t/freed', 'value=1&ttl=1');
+  await put('/t/file', 'value=1&ttl=5');
+  await put('/t/refreshed', 'value=1&ttl=4');
+  await put('/t/refreshed', 'refresh=true&ttl=6&prevExist=true');
+  await put('/t/freed', 'value=1&ttl=4');
   await put('/t/freed', 'value=2&prevExist=true');
   // Write this key last, because it expires immediately and each expiration takes an index.
   await put('/t/gone', 'value=1&ttl=0');

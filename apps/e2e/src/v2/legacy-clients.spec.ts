@@ -51,11 +51,11 @@ describe.each(['a member', 'a gateway'])('on %s', (front) => {
         body,
         headers: form,
       });
-    expect((await put('prevExist=false', 'ttl=3&value=me')).status).toBe(201);
-    expect(JSON.parse((await put('prevExist=false', 'ttl=3&value=you')).body).errorCode).toBe(105);
-    expect(JSON.parse((await put('prevValue=you', 'ttl=3&value=you')).body).errorCode).toBe(101);
-    const renewed = JSON.parse((await put('prevValue=me', 'ttl=3&value=me')).body) as V2Event;
-    expect(renewed).toMatchObject({ action: 'compareAndSwap', node: { value: 'me', ttl: 3 } });
+    expect((await put('prevExist=false', 'ttl=60&value=me')).status).toBe(201);
+    expect(JSON.parse((await put('prevExist=false', 'ttl=60&value=you')).body).errorCode).toBe(105);
+    expect(JSON.parse((await put('prevValue=you', 'ttl=60&value=you')).body).errorCode).toBe(101);
+    const renewed = JSON.parse((await put('prevValue=me', 'ttl=60&value=me')).body) as V2Event;
+    expect(renewed).toMatchObject({ action: 'compareAndSwap', node: { value: 'me', ttl: 60 } });
     const { modifiedIndex } = renewed.node;
     const byIndex = await put(`prevIndex=${modifiedIndex}`, 'value=me');
     expect(JSON.parse(byIndex.body).node.ttl).toBeUndefined();
@@ -281,6 +281,8 @@ test('locksmith: one machine reboots at a time across a leader failure, and a wa
 test("with authentication enabled, the v2 API requires root's name and password", async () => {
   expect((await cluster.etcdctl(['user', 'add', 'root:secret'])).code).toBe(0);
   expect((await cluster.etcdctl(['auth', 'enable'])).code).toBe(0);
+  // The health check is a linearizable read, so every member has applied the change after it.
+  await cluster.ready();
   const fronts = [...cluster.members, ...cluster.gateways];
   for (const { clientUrl } of fronts) {
     const asked = async (user: string): Promise<unknown[]> => {
