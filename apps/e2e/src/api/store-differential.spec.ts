@@ -236,10 +236,12 @@ class Differential {
     const { store } = this.ours;
     const lo = store.compactRevision - 1;
     const revision = lo + this.random.below(store.revision + 3 - lo);
-    this.#physical = this.random.chance(0.8);
-    const request = CompactionRequest.create({ revision, physical: this.#physical });
+    const physical = this.random.chance(0.8);
+    const request = CompactionRequest.create({ revision, physical });
     const bytes = CompactionRequest.encode(request);
     const theirs = await this.etcd.tryCallBytes('/etcdserverpb.KV/Compact', bytes);
+    // A rejected request does not wait for an earlier compaction.
+    if (theirs.ok) this.#physical = physical;
     const result = store.compact(revision);
     const body = new Uint8Array(0);
     const ours: Ours = result.ok ? { ok: true, revision: store.revision, body } : result;

@@ -13,6 +13,7 @@ import { type AuthCall, RandomAuthCalls, USERS } from '../testing/etcd/random-au
 import { ReferenceEtcd, STOCK_LIMITS, etcdVersion } from '../testing/etcd/reference-etcd.js';
 
 const CALLS = Number(process.env['CALLS'] ?? 4_000);
+const OUTCOMES = ['allowed', 'off', 'etcdserver: permission denied'];
 const AUTHENTICATE = '/etcdserverpb.Auth/Authenticate';
 const WRONG = 'AbCdEfGhIjKlMnOp.1';
 
@@ -103,7 +104,9 @@ describe(`against etcd ${etcdVersion()}`, () => {
     const calls = new RandomAuthCalls(random.fork());
     const pair = new Pair(etcd);
     const outcomes = new Map<string, number>();
-    for (let i = 0; i < CALLS; i++) {
+    const rare = (): string[] => OUTCOMES.filter((text) => (outcomes.get(text) ?? 0) <= CALLS / 50);
+    // Some seeds need more calls to cover each important outcome.
+    for (let i = 0; i < CALLS || (i < 5 * CALLS && rare().length > 0); i++) {
       if (pair.isOn && random.chance(0.05)) await pair.login(random.pick(USERS));
       const call = calls.next(pair.isOn);
       const { ours, theirs } = await pair.ask(call);
@@ -112,9 +115,6 @@ describe(`against etcd ${etcdVersion()}`, () => {
       const text = (ours as { text?: string }).text ?? (pair.isOn ? 'allowed' : 'off');
       outcomes.set(text, (outcomes.get(text) ?? 0) + 1);
     }
-    // Check that the run covered each important outcome.
-    for (const text of ['allowed', 'off', 'etcdserver: permission denied']) {
-      expect([text, (outcomes.get(text) ?? 0) > CALLS / 50]).toEqual([text, true]);
-    }
+    expect(rare()).toEqual([]);
   }, 600_000);
 });
