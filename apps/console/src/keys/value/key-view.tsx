@@ -112,7 +112,11 @@ function useKeyWatch(key: Uint8Array, isLatest: boolean, refresh: () => void): v
     // Keep reconnecting for as long as the cluster is unavailable.
     const options = { signal: end.signal, timeoutMs: Infinity };
     const follow = async (): Promise<void> => {
-      for await (const _ of client.watch(key, options)) refresh();
+      const watch = client.watch(key, options);
+      // The key may have changed between the first read and the start of the watch.
+      await watch.started;
+      refresh();
+      for await (const _ of watch) refresh();
     };
     // The query for the value reports errors, such as a denied permission.
     follow().catch(() => undefined);
