@@ -1,5 +1,5 @@
 /** The console's key tree: 100,000 keys, unusual names, old revisions and live changes. */
-import { Client } from '@conclave/sdk';
+import { Client, put } from '@conclave/sdk';
 import { hasProgram, testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from '../testing/console/console-page.js';
 import { TestCluster } from '../testing/cluster/cluster.js';
@@ -57,10 +57,6 @@ const names = (page: ConsolePage): Promise<string[]> =>
       .sort((a, b) => a[1] - b[1]).map(([name]) => name);
   })()`);
 
-const press = async (page: ConsolePage, ...keys: readonly string[]): Promise<void> => {
-  for (const key of keys) await page.browser.press(key);
-};
-
 const focusList = (page: ConsolePage): Promise<void> =>
   page.browser.evaluate(`document.querySelector('[role=tree]').focus()`);
 
@@ -80,16 +76,16 @@ withBrowser(
     expect(await names(page)).toEqual(['app/', 'many/', 'odd/', 'plain']);
     expect(await page.violations()).toEqual([]);
     await focusList(page);
-    await press(page, 'ArrowRight');
+    await page.browser.press('ArrowRight');
     await page.waitForText('10 keys');
-    await press(page, 'ArrowDown', 'ArrowRight');
+    await page.browser.press('ArrowDown', 'ArrowRight');
     await page.waitForText('config-54');
     await page.saveScreenshots('keys-tree');
-    await press(page, 'ArrowLeft', 'ArrowLeft', 'ArrowLeft', 'ArrowDown', 'Enter');
+    await page.browser.press('ArrowLeft', 'ArrowLeft', 'ArrowLeft', 'ArrowDown', 'Enter');
     await showsFirst(page, 'k000000');
     expect(await page.browser.evaluate('location.hash')).toBe('#/keys?at=many/');
     await page.waitForText('100,000 keys');
-    await press(page, 'End');
+    await page.browser.press('End');
     await page.waitForText('k099999');
     await page.saveScreenshots('keys-end');
     await page.browser.evaluate(
@@ -98,7 +94,7 @@ withBrowser(
     await showsFirst(page, 'k050000');
     const rows = await page.browser.evaluate(`document.querySelectorAll('[role=treeitem]').length`);
     expect(rows).toBeLessThan(80);
-    await press(page, 'Backspace');
+    await page.browser.press('Backspace');
     await showsFirst(page, 'app/');
     await page.close();
   },
@@ -107,7 +103,7 @@ withBrowser(
 withBrowser('search matches prefixes, and patterns at any depth', () =>
   withPage('keys', async (page) => {
     await page.waitForText('100,067 keys');
-    await press(page, '/');
+    await page.browser.press('/');
     await page.browser.type('many/k0999');
     await showsFirst(page, 'many/k099900');
     await page.waitForText('100 keys');
@@ -154,8 +150,9 @@ withBrowser('live changes do not move the visible rows', async () => {
     `void (document.querySelector('[role=tree]').scrollTop = 32 * 20_000)`,
   );
   await showsFirst(page, 'k020000');
-  const { revision } = await client.kv.put('many/a-new-one', 'x');
-  await client.kv.put('many/k020003', 'again');
+  const { revision } = await client.kv.txn({
+    do: [put('many/a-new-one', 'x'), put('many/k020003', 'again')],
+  });
   await page.waitForText('100,001 keys');
   await showsFirst(page, 'k020000');
   await until('the change is marked', () =>

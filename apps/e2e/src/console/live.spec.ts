@@ -65,6 +65,7 @@ withBrowser('a change expands to its diff, and pausing loses nothing', async () 
   await client.kv.put('web/new', 'a new key');
   await client.kv.delete('web/new');
   await page.waitForText(/replicas\s+2 → 3/);
+  await until('all changes are listed', async () => (await keysOn(page)).length === 4);
   await page.saveScreenshots('live-changes');
   await page.browser.evaluate(`document.querySelector('.feed li:last-child summary').click()`);
   await page.waitForText('-  "replicas": 2');
@@ -147,7 +148,8 @@ withBrowser('thousands of changes per second neither freeze the page nor grow it
 
 withBrowser('a lock shows its holder and waiters, and passes on when the holder dies', async () => {
   const endpoint = memberUrl().replace('http://', '');
-  const args = ['--endpoints', endpoint, 'lock', 'jobs/nightly', '--ttl', '5'];
+  // The page polls every 2 seconds, and shows a lease as overdue only in the second half of its TTL.
+  const args = ['--endpoints', endpoint, 'lock', 'jobs/nightly', '--ttl', '16'];
   const holder = new TestProcess('etcdctl', args, { ETCDCTL_API: '3' });
   processes.push(holder);
   await until('etcdctl has it', () => holder.output.includes('jobs/nightly/'));

@@ -8,8 +8,6 @@ import { TestProcess, bundle, runApp, until } from '../testing/process.js';
 
 jest.setTimeout(300_000);
 const withBrowser = testWithPrograms('chromium');
-/** Links count as healthy only after five seconds, and the test machine may be slow. */
-const CHANGE_MS = 60_000;
 
 let cluster: TestCluster;
 let page: ConsolePage;
@@ -34,15 +32,6 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-/** Waits for a text with the longer timeout of a membership change. */
-async function waitForChange(text: string): Promise<void> {
-  await until(text, async () => (await page.text()).includes(text), CHANGE_MS).catch(
-    async (error: Error) => {
-      throw new Error(`${error.message}, but:\n${await page.text()}`);
-    },
-  );
-}
-
 /** Runs a command verbatim in a shell, with the Conclave programs on PATH. */
 function typed(command: string, folder = cluster.directory): TestProcess {
   const bin = join(cluster.directory, 'bin');
@@ -64,12 +53,12 @@ exec '${process.execPath}' '${bundle(app)}' "$@"
 
 /** Starts a new member with the command that the page shows, and waits until it is a voter. */
 async function joins(name: string): Promise<TestProcess> {
-  await waitForChange('Start the member on its host');
+  await page.waitForText('Start the member on its host');
   await page.saveScreenshots(`members-joining-${name}`);
   expect(await page.violations()).toEqual([]);
   const shown = `document.querySelector('.steps .command pre').textContent`;
   const process = typed(await page.browser.evaluate<string>(shown));
-  await waitForChange(`${name} is now a voting member`);
+  await page.waitForText(`${name} is now a voting member`);
   await page.click('Close');
   return process;
 }
@@ -85,18 +74,18 @@ withBrowser('a member is added, started as shown, votes, leads, and is removed',
   expect(await page.violations()).toEqual([]);
   await page.click('Add');
   const process = await joins('m4');
-  await waitForChange('Tolerates 1 member failure. 4 voting members; quorum requires 3.');
+  await page.waitForText('Tolerates 1 member failure. 4 voting members; quorum requires 3.');
   await page.saveScreenshots('members');
   expect(await page.violations()).toEqual([]);
   await page.click('Make leader m4');
   await page.click('Transfer leadership');
-  await waitForChange('m4 is now the leader');
+  await page.waitForText('m4 is now the leader');
   await page.click('Remove m4');
   await page.waitForText('Removing m4 leaves 3 voting members (quorum: 2).');
   await page.waitForText('m4 is the leader, so writes will pause');
   await page.saveScreenshots('members-remove');
   await page.click('Remove');
-  await waitForChange('m4 was removed');
+  await page.waitForText('m4 was removed');
   expect((await process.ended).code).toBe(0);
 });
 
@@ -122,7 +111,10 @@ withBrowser('a backup is taken, checked and downloaded, and conclavectl accepts 
     page.browser.evaluate(
       `document.querySelectorAll('[aria-label^="Download the backup from"]').length`,
     );
-  const scheduled = await countBackups();
+  // The list is loaded again once the page no longer shows the removed member.
+  await page.waitForText('3 voting members; quorum requires 2.');
+  let scheduled = 0;
+  await until('the scheduled backup is listed', async () => (scheduled = await countBackups()) > 0);
   await page.click('Back up now');
   await until('the new backup is listed', async () => (await countBackups()) > scheduled);
   await page.click('Verify the backup from …');
