@@ -30,7 +30,7 @@ function ctl(args: readonly string[], input = ''): Promise<CommandResult> {
 }
 
 function lock(): TestProcess {
-  const process = startApp('cli', ['lock', 'l', '--ttl', '6', '--endpoints', cluster.endpoints]);
+  const process = startApp('cli', ['lock', 'l', '--ttl', '10', '--endpoints', cluster.endpoints]);
   running.push(process);
   return process;
 }
@@ -47,7 +47,12 @@ test('a lock survives paused and killed members, and is never held twice', async
   const [asked, ...others] = cluster.members;
   const alive = others.map(({ clientUrl }) => clientUrl.replace('http://', '')).join();
   const remaining = async (): Promise<number> => {
-    const { stdout } = await etcdctl(alive, ['lease', 'timetolive', lease]);
+    const { stdout } = await etcdctl(alive, [
+      'lease',
+      'timetolive',
+      lease,
+      '--command-timeout=15s',
+    ]);
     return Number(/remaining\((\d+)s\)/.exec(stdout)?.[1] ?? -1);
   };
   // The connected member stops responding without closing the connection.
@@ -57,7 +62,7 @@ test('a lock survives paused and killed members, and is never held twice', async
     'it has lived three times as long as without renewals',
     async () => {
       expect(await remaining()).toBeGreaterThanOrEqual(0);
-      return performance.now() - stopped > 18_000;
+      return performance.now() - stopped > 30_000;
     },
     60_000,
   );

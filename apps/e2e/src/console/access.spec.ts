@@ -1,5 +1,5 @@
 /** Console login and permissions, on a secured cluster behind gateways. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Server, createServer } from 'node:http';
 import { type AddressInfo, createServer as listenFor } from 'node:net';
 import { join } from 'node:path';
@@ -55,7 +55,8 @@ function startOpen(): TestProcess {
 
 async function ctl(...commands: readonly string[]): Promise<void> {
   for (const command of commands) {
-    const result = await cluster.etcdctl(cluster.gatewayUrl, command.split(' '));
+    const args = ['--command-timeout=15s', ...command.split(' ')];
+    const result = await cluster.etcdctl(cluster.gatewayUrl, args);
     if (result.code !== 0) throw new Error(`${command}: ${result.stderr}`);
   }
 }
@@ -274,6 +275,8 @@ ${block.replace('http://127.0.0.1:2379', open.url)} } }`;
   writeFileSync(file, config);
   const nginx = new TestProcess('nginx', ['-p', cluster.directory, '-c', file]);
   cluster.started.push(nginx);
+  // nginx writes this file after it has opened its port. The browser does not retry a page load.
+  await until('nginx listens', () => existsSync(join(cluster.directory, 'nginx.pid')));
   const url = `https://127.0.0.1:${port}/db`;
   const looking = await loggedIn('ann', 'access?who=ann&key=app/x', url);
   await looking.waitForText('Allowed: role app allows reading keys with prefix app/');

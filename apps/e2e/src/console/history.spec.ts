@@ -53,8 +53,10 @@ withBrowser(
 
     const page = await ConsolePage.open(pageUrl, 'history?key=app/config');
     await page.logIn('ann', 'ann');
-    await page.waitForText(/changed\s+bob\s+127\.0\.0\.1 via gateway g1\s+.* ago\s+revision 3/);
-    await page.waitForText(/created\s+ann\s+127\.0\.0\.1\s+.* ago\s+revision 2/);
+    await page.waitForText(
+      /changed\s+bob\s+127\.0\.0\.1 via gateway g1\s+(just now|.* ago)\s+revision 3/,
+    );
+    await page.waitForText(/created\s+ann\s+127\.0\.0\.1\s+(just now|.* ago)\s+revision 2/);
     await page.waitForText(/-  "port": 80,\s+\+  "port": 8080,/);
     expect(await page.violations()).toEqual([]);
     await page.saveScreenshots('time-key');

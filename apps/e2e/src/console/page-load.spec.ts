@@ -34,7 +34,8 @@ withBrowser.each(LINKS)('%s: loads at most 300 kB before it is usable', async (n
   const slow = { offline: false, uploadThroughput: 750 * KBIT, ...link };
   await browser.command('Network.emulateNetworkConditions', slow);
   await browser.goTo(`${cluster.members[0]?.clientUrl}/console/#/members`);
-  const isThere = `document.body.innerText.includes('Safe to restart?')`;
+  const isThere = `document.body.innerText.includes('Safe to restart?') &&
+    performance.getEntriesByName('first-contentful-paint').length > 0`;
   await until('the cluster has responded', () => browser.evaluate(isThere));
   const [paintMs, bytes] = await browser.evaluate<[number, number]>(`[
     performance.getEntriesByName('first-contentful-paint')[0].startTime,

@@ -134,6 +134,8 @@ test('queue: every job completes, including those of a crashed worker', async ()
   const bob = start('queue', ['work', 'bob']);
   await prints(bob, 'bob started: ');
   await bob.stop('SIGKILL');
+  // If the signal was late, bob has finished all other jobs.
+  await succeeds(start('queue', ['add', 'six']));
   // A job stays in the queue until it is finished, so alice also runs the one that bob started.
   const alice = start('queue', ['work', 'alice']);
   await until(
