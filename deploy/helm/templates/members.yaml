@@ -27,8 +27,6 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
-            {{- /* glibc otherwise retains freed buffers of large values, which can exceed a small memory limit. */}}
-            - { name: MALLOC_MMAP_THRESHOLD_, value: "131072" }
             {{- /* For recovery from a loss of quorum. Unlike a flag, an annotation applies to one pod. */}}
             - name: CONCLAVE_FORCE_NEW_CLUSTER
               valueFrom:
