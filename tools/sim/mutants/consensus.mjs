@@ -209,7 +209,7 @@ export const CONSENSUS = [
     patches: [
       patch(
         'libs/core/raft/src/log/raft-log.ts',
-        'return this.#entries.slice(lo + offset, end + offset);',
+        'return this.#entries.slice(lo + offset, end + offset) as Entry[];',
         'const scratch = ((this as any).scratch ??= []);\n    scratch.length = 0;\n' +
           '    for (let i = lo + offset; i < end + offset; i++) scratch.push(this.#entries[i]);\n' +
           '    return scratch;',

@@ -12,7 +12,12 @@ export const PROPOSAL_ENTRIES_MAX = 10_000;
 export const APPLYING_FACTOR = 2;
 
 /** Limit on unapplied entries in memory beyond the cache, as a multiple of `committedBytesMax`. */
-export const UNAPPLIED_FACTOR = 8;
+const UNAPPLIED_FACTOR = 8;
+
+/** Above this size of the entries in memory, committed entries are evicted before they are applied. */
+export function memoryBytesMax({ cacheBytesMax, committedBytesMax }: RaftConfig): number {
+  return cacheBytesMax + UNAPPLIED_FACTOR * committedBytesMax;
+}
 
 /** The configuration is not external input, so an invalid one is a programming error. */
 export function assertConfig(config: RaftConfig): void {

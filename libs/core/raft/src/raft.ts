@@ -4,7 +4,7 @@
  */
 import { type Index, Random, type Term } from '@conclave/base';
 import type { Entry, RaftMessage } from '@conclave/wire';
-import { assertConfig } from './config.js';
+import { assertConfig, memoryBytesMax } from './config.js';
 import type { IgnoreReason, RaftEvent, RaftProbe } from './event.js';
 import { RaftLog } from './log/raft-log.js';
 import { ForwardedReads, ReadOnly } from './reads/read-only.js';
@@ -125,7 +125,7 @@ export class Raft {
     const { hardState, cut, applied, entries } = initial;
     // The commit index is persisted only along with other writes, so `applied` may be ahead of it.
     const commit = Math.max(hardState.commit, applied, cut.index);
-    this.log = new RaftLog(cut.index, cut.term, applied, commit, entries);
+    this.log = new RaftLog(cut.index, cut.term, applied, commit, entries, memoryBytesMax(config));
     this.unstable = new Unstable(hardState, this.log.lastIndex);
     this.tracker = new Tracker(config.inflightMessagesMax, config.inflightBytesMax);
     this.tracker.change(initial.confState, this.log.lastIndex + 1);

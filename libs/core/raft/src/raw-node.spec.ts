@@ -271,7 +271,7 @@ describe('a restarted member', () => {
   /** Entries up to 3 are applied, and entry 4 is uncommitted. `from` is the first one in memory. */
   function restarted(from: number): RawNode {
     const initial = testInitial([1, 2], [1, 1, 1, 1]);
-    const entries = initial.entries.slice(from - 1);
+    const entries = [...initial.entries].slice(from - 1);
     const hardState = { term: 1, vote: 0, commit: 3 };
     return new RawNode(testConfig(1), { ...initial, hardState, applied: 3, entries });
   }

@@ -189,7 +189,8 @@ export interface RaftInitialState {
   /** The configuration as of `applied`. */
   readonly confState: SlotConfState;
   readonly applied: Index;
-  readonly entries: readonly Entry[];
+  /** Iterated once, so that a long tail need not be in memory as a whole. */
+  readonly entries: Iterable<Entry>;
   /** Whether the member has run before, in which case it performs the rollback check. */
   readonly restarted?: boolean;
   /** The peers' watermarks, as persisted by earlier runs. */

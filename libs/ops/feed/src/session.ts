@@ -13,7 +13,7 @@
  * `#first` is the number of the oldest. Message n is stored at sequence `#base + n + 1`. Nothing is
  * sent after `end`.
  */
-import { assertLe, assertLt } from '@conclave/base';
+import { Fifo, assertLe, assertLt } from '@conclave/base';
 import { RevisionAssembler, type AssemblerOptions, type ResumePoint } from './assembler.js';
 import {
   type FeedChange,
@@ -90,8 +90,7 @@ export class PublishSession {
   readonly #options: SessionOptions;
   readonly #ports: SessionPorts;
   readonly #assembler: RevisionAssembler;
-  readonly #queue: FeedItem[] = [];
-  #queueHead = 0;
+  readonly #queue = new Fifo<FeedItem>();
   #queueBytes = 0;
   readonly #window = new Map<number, Outstanding>();
   #windowBytes = 0;
@@ -140,7 +139,7 @@ export class PublishSession {
   }
 
   get #waiting(): number {
-    return this.#queue.length - this.#queueHead;
+    return this.#queue.length;
   }
 
   // Watch input
@@ -181,13 +180,9 @@ export class PublishSession {
     const { windowMessages, windowBytes } = this.#options;
     while (!this.#ended && this.#waiting > 0) {
       if (this.#window.size >= windowMessages || this.#windowBytes >= windowBytes) break;
-      const item = this.#queue[this.#queueHead++] as FeedItem;
+      const item = this.#queue.shift() as FeedItem;
       this.#queueBytes -= itemBytes(item);
       this.#publish(item);
-    }
-    if (this.#queueHead > 1_024 && this.#queueHead * 2 > this.#queue.length) {
-      this.#queue.splice(0, this.#queueHead);
-      this.#queueHead = 0;
     }
     if (!this.#paused || this.#ended) return;
     const { queueItemsMax, queueBytesMax } = this.#options;
@@ -251,7 +246,7 @@ export class PublishSession {
     if (this.#ended) return;
     this.#ended = true;
     this.#window.clear();
-    this.#queue.length = 0;
+    this.#queue.clear();
     this.#ports.ended(why, text);
   }
 }

@@ -4,7 +4,7 @@
  */
 import { assertEq, assertLe, type Index } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
-import { APPLYING_FACTOR, UNAPPLIED_FACTOR } from '../config.js';
+import { APPLYING_FACTOR, memoryBytesMax } from '../config.js';
 import { NO_ENTRIES } from '../message.js';
 import { entryBytes } from './raft-log.js';
 import type { Raft } from '../raft.js';
@@ -84,9 +84,13 @@ export function recordApplied(r: Raft, index: Index): void {
 }
 
 export function evict(r: Raft): void {
-  const { cacheBytesMax, committedBytesMax } = r.config;
-  const unapplied = cacheBytesMax + UNAPPLIED_FACTOR * committedBytesMax;
-  r.log.evict(r.unstable.durableIndex, cacheBytesMax, unapplied, replicatedToAll(r));
+  const { config, unstable } = r;
+  r.log.evict(
+    unstable.durableIndex,
+    config.cacheBytesMax,
+    memoryBytesMax(config),
+    replicatedToAll(r),
+  );
 }
 
 /** The highest applied index that every follower has. Returns 0 unless this node is the leader. */

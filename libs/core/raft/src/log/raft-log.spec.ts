@@ -1,4 +1,5 @@
 /** Tests the log's memory accounting and eviction. */
+import { collectGarbage } from '@conclave/testkit/garbage';
 import { RaftLog, entryBytes } from './raft-log.js';
 import { testEntry } from '../testing/fixtures.js';
 
@@ -15,6 +16,22 @@ function apply(of: RaftLog, index: number): void {
   of.applying = index;
   of.appliedTo(index);
 }
+
+test('evicts committed entries while it loads a long tail, and retains their terms', () => {
+  const tail = Array.from({ length: 9 }, (_, i) => testEntry(i < 4 ? 1 : 2, i + 1));
+  const committed = new RaftLog(0, 0, 1, 9, tail, 3 * SIZE);
+  expect([committed.memoryFirst, committed.memoryBytes]).toEqual([7, 3 * SIZE]);
+  expect([committed.term(4), committed.term(5), committed.lastIndex]).toEqual([1, 2, 9]);
+  expect(new RaftLog(0, 0, 1, 5, tail, 3 * SIZE).memoryFirst).toBe(6);
+});
+
+test('releases an evicted entry', async () => {
+  const l = log(2, 3);
+  const evicted = new WeakRef(l.entry(1));
+  l.evict(3, 0, 1e9);
+  await collectGarbage();
+  expect([evicted.deref(), l.memoryFirst]).toEqual([undefined, 3]);
+});
 
 describe('the cache', () => {
   test.each([0, 1, 2, 4])('retains exactly %i previously applied entries when they fit', (n) => {

@@ -33,7 +33,8 @@ export class RaftLog {
   applying: Index;
   applied: Index;
   readonly #runs = new TermRuns();
-  #entries: Entry[] = [];
+  /** Evicted positions are cleared, so that their data can be freed. */
+  #entries: (Entry | null)[] = [];
   /** The position in `#entries` of the entry at `memoryFirst`. */
   #head = 0;
   /** Index of the first entry in memory; `lastIndex + 1` if there is none. */
@@ -44,28 +45,40 @@ export class RaftLog {
   /** The indexes of the configuration changes after `applied`, in ascending order. */
   #confIndexes: Index[] = [];
 
+  /** Committed entries of `tail` are evicted while it is loaded, to stay within `bytesMax`. */
   constructor(
     cutIndex: Index,
     cutTerm: Term,
     applied: Index,
     commit: Index,
-    tail: readonly Entry[],
+    tail: Iterable<Entry>,
+    bytesMax = Number.POSITIVE_INFINITY,
   ) {
     this.cutIndex = cutIndex;
     this.cutTerm = cutTerm;
-    const first = tail.length > 0 ? (tail[0] as Entry).index : cutIndex + 1;
-    assertLt(cutIndex, first, 'RaftLog: entries follow the cut');
-    assertLe(first, applied + 1, 'RaftLog: every entry to apply is given');
-    this.memoryFirst = first;
-    this.lastIndex = first - 1;
+    this.memoryFirst = cutIndex + 1;
+    this.lastIndex = cutIndex;
     this.applied = applied;
     this.applying = applied;
     this.commit = commit;
-    for (const entry of tail) this.#push(entry);
+    this.#load(tail, bytesMax);
     assertLe(cutIndex, applied, 'RaftLog: cut <= applied');
     assertLe(applied, commit, 'RaftLog: applied <= commit');
     assertLe(commit, this.lastIndex, 'RaftLog: commit <= last');
-    for (const entry of tail) if (entry.index <= applied) this.#cacheBytes += entryBytes(entry);
+  }
+
+  #load(tail: Iterable<Entry>, bytesMax: number): void {
+    for (const entry of tail) {
+      if (this.lastIndex === this.cutIndex) {
+        assertLt(this.cutIndex, entry.index, 'RaftLog: entries follow the cut');
+        assertLe(entry.index, this.applied + 1, 'RaftLog: every entry to apply is given');
+        this.memoryFirst = entry.index;
+        this.lastIndex = entry.index - 1;
+      }
+      this.#push(entry);
+      if (entry.index <= this.applied) this.#cacheBytes += entryBytes(entry);
+      while (this.#bytes > bytesMax && this.memoryFirst <= this.commit) this.#dropFirst();
+    }
   }
 
   get firstIndex(): Index {
@@ -192,7 +205,7 @@ export class RaftLog {
       end++;
     }
     const offset = this.#head - this.memoryFirst;
-    return this.#entries.slice(lo + offset, end + offset);
+    return this.#entries.slice(lo + offset, end + offset) as Entry[];
   }
 
   commitTo(index: Index): void {
@@ -232,7 +245,7 @@ export class RaftLog {
     const bytes = entryBytes(this.#entries[this.#head] as Entry);
     this.#bytes -= bytes;
     if (this.memoryFirst <= this.applied) this.#cacheBytes -= bytes;
-    this.#head++;
+    this.#entries[this.#head++] = null;
     this.memoryFirst++;
     if (this.#head >= 64 && this.#head * 2 >= this.#entries.length) {
       this.#entries.splice(0, this.#head);

@@ -1,5 +1,6 @@
 import { NO_PROBE } from '@conclave/base';
 import { TaskQueue } from '@conclave/testkit';
+import { collectGarbage } from '@conclave/testkit/garbage';
 import { EntryType } from '@conclave/wire';
 import type { Entry } from '@conclave/wire';
 import { ApplyLoop } from './apply-loop.js';
@@ -112,4 +113,15 @@ test('reads ahead for each later entry once while an entry waits for the engine'
   expect(state.applied).toBe(1);
   const indexes = machine.readAhead.mock.calls.map(([entry]) => entry.index);
   expect(indexes).toEqual(Array.from({ length: 129 }, (_, i) => i + 2));
+});
+
+test('releases applied entries while later ones are still queued', async () => {
+  const { state, loop } = setUp(10);
+  const [first] = ((queued) => {
+    loop.push(queued);
+    return queued.map((entry) => new WeakRef(entry));
+  })(entries(3));
+  await collectGarbage();
+  expect([state.applied, loop.backlog]).toEqual([1, 2]);
+  expect(first?.deref()).toBeUndefined();
 });

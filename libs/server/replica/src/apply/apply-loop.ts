@@ -1,4 +1,4 @@
-import { assert, assertEq } from '@conclave/base';
+import { Fifo, assert, assertEq } from '@conclave/base';
 import type { Index } from '@conclave/base';
 import type { Applied } from '@conclave/statemachine';
 import type { Entry } from '@conclave/wire';
@@ -37,8 +37,7 @@ export class ApplyLoop {
   readonly #options: ReplicaOptions;
   readonly #ports: ApplyPorts;
   readonly #events: ApplyEvents;
-  #queue: Entry[] = [];
-  #head = 0;
+  readonly #queue = new Fifo<Entry>();
   /** Entries up to this index have been read ahead. */
   #readAheadIndex: Index = 0;
   #state: 'idle' | 'scheduled' | 'reading' | 'paused' = 'idle';
@@ -58,7 +57,7 @@ export class ApplyLoop {
   }
 
   get backlog(): number {
-    return this.#queue.length - this.#head;
+    return this.#queue.length;
   }
 
   /**
@@ -78,17 +77,12 @@ export class ApplyLoop {
     let nowMs = startMs;
     let count = 0;
     let sliceOver = false;
-    while (this.#head < this.#queue.length) {
+    for (let entry = this.#queue.peek(); entry !== undefined; entry = this.#queue.peek()) {
       sliceOver = count === SLICE_ENTRIES || nowMs - startMs >= SLICE_MS;
       if (sliceOver || machine.overlayBytes >= this.#options.overlayBytesMax) break;
-      const entry = this.#queue[this.#head] as Entry;
       if (!this.#prefetched(entry)) break;
       nowMs = this.#apply(entry, nowMs);
       count++;
-    }
-    if (this.#head === this.#queue.length) {
-      this.#queue = [];
-      this.#head = 0;
     }
     if (count > 0) this.#events.sliceDone(machine.appliedIndex);
     if (sliceOver && this.backlog > 0 && this.#state === 'idle') this.#scheduleSlice();
@@ -98,8 +92,7 @@ export class ApplyLoop {
   pause(): void {
     this.#state = 'paused';
     this.#generation++;
-    this.#queue = [];
-    this.#head = 0;
+    this.#queue.clear();
   }
 
   resume(): void {
@@ -126,7 +119,8 @@ export class ApplyLoop {
   }
 
   #readAhead(): void {
-    for (const entry of this.#queue.slice(this.#head + 1, this.#head + 1 + READ_AHEAD_ENTRIES)) {
+    for (let at = 1; at <= READ_AHEAD_ENTRIES && at < this.#queue.length; at++) {
+      const entry = this.#queue.peek(at) as Entry;
       if (entry.index <= this.#readAheadIndex) continue;
       this.#readAheadIndex = entry.index;
       if (!this.#ports.machine.readAhead(entry)) return;
@@ -138,7 +132,7 @@ export class ApplyLoop {
     const { machine, clock, traces } = this.#ports;
     assertEq(entry.index, machine.appliedIndex + 1, 'apply: the next entry');
     const applied = machine.apply(entry, nowMs);
-    this.#head++;
+    this.#queue.shift();
     this.#checkWatchPermissions();
     traces?.applied(entry);
     this.#events.applied(entry, applied);

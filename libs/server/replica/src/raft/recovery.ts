@@ -10,7 +10,7 @@ import type { SlotTable } from './slot-table.js';
 
 const MIB = 1024 * 1024;
 /** The size of each read when the tail of the log is loaded at startup. */
-const LOADED_BYTES_MAX = 64 * MIB;
+const LOADED_BYTES_MAX = MIB;
 
 /** Creates the Raft node from the recovered log and state. */
 export function newRaft(
@@ -90,15 +90,13 @@ function initialRaftState(log: DurableLog, machine: Machine, slots: SlotTable): 
  * a vote rejection needs its term to report the commit index. Earlier entries stay on disk until a
  * follower needs them.
  */
-function loadEntries(log: DurableLog, from: number): Entry[] {
-  const entries: Entry[] = [];
+function* loadEntries(log: DurableLog, from: number): Generator<Entry> {
   for (let at = from; at <= log.lastIndex;) {
     const part = log.readSync(at, log.lastIndex + 1, LOADED_BYTES_MAX);
     assert(part.length > 0, 'a read returns at least one entry');
-    for (const entry of part) entries.push(entry);
+    yield* part;
     at += part.length;
   }
-  return entries;
 }
 
 /** The only voter need not wait for an election timeout. Call this only while no leader is known. */

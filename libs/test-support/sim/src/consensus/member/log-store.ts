@@ -50,7 +50,7 @@ export class LogStore implements MemberStore {
     ports: DiskPorts,
     segmentBytes = SEGMENT_BYTES,
   ) {
-    assert(initial.entries.length === 0, 'LogStore: a new log is empty');
+    assert([...initial.entries].length === 0, 'LogStore: a new log is empty');
     this.#ports = ports;
     this.#time = time;
     this.#damageRandom = random.fork();
