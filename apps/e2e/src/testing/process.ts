@@ -5,6 +5,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { REPO_ROOT } from './paths.js';
 
 const OUTPUT_MAX = 1_000_000;
+/** Detects a hang. On a busy machine, a healthy server can stall for a few seconds. */
+const HTTP_TIMEOUT_MS = 10_000;
 
 /** The released commits that this build must stay compatible with. */
 export const RELEASES = ['e6a71f5', '8a0dfd4'] as const;
@@ -147,12 +149,18 @@ export interface HttpServerProcess {
   readonly process: TestProcess;
 }
 
-/** Waits until `/health` returns 200 on each process. Fails with its log on timeout or exit. */
+/**
+ * Waits until `/health` returns 200 on each process. Fails with its log on timeout or exit.
+ *
+ * A member can be healthy before a later one has published its name. The check is a linearizable
+ * read, so a second pass ensures that every member has applied the publications of all others.
+ */
 export async function healthy(
   served: HttpServerProcess | readonly HttpServerProcess[],
   timeoutMs = 30_000,
 ): Promise<void> {
-  for (const one of [served].flat()) {
+  const all = [served].flat();
+  for (const one of [...all, ...all.slice(0, -1)]) {
     const isHealthy = async (): Promise<boolean> => {
       if (one.process.exit !== null) throw new Error(`${one.name} ended`);
       return (await httpGet(`${one.clientUrl}/health`)).status === 200;
@@ -166,7 +174,7 @@ export async function healthy(
 /** Sends a GET request. The status is 0 if the connection fails. */
 export function httpGet(url: string): Promise<{ status: number; body: string }> {
   return new Promise((resolve) => {
-    const request = get(url, { timeout: 2_000 }, (response) => {
+    const request = get(url, { timeout: HTTP_TIMEOUT_MS }, (response) => {
       let body = '';
       response.on('data', (chunk) => (body += String(chunk)));
       response.on('end', () => resolve({ status: response.statusCode ?? 0, body }));

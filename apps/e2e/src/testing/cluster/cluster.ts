@@ -220,5 +220,7 @@ export function etcdctl(
   input = '',
 ): Promise<CommandResult> {
   const env = { ETCDCTL_API: '3' };
-  return run('etcdctl', ['--endpoints', endpoints, ...args], { input, env });
+  // The dial timeout, 2 s by default, also limits the login, in which the server runs bcrypt.
+  const login = args.some((arg) => arg.startsWith('--user')) ? ['--dial-timeout=10s'] : [];
+  return run('etcdctl', ['--endpoints', endpoints, ...login, ...args], { input, env });
 }
