@@ -74,9 +74,9 @@ describe('two services on one backend', () => {
     const [a = 0, b = 0] = await freePorts(2);
     one = `http://127.0.0.1:${a}`;
     two = `http://127.0.0.1:${b}`;
-    const flags = ['--backend', `http://${backend.endpoint}`, '--token-ttl', '3s'];
+    const flags = ['--backend', `http://${backend.endpoint}`, '--token-ttl', '1h'];
     await environment.startDiscovery(a, flags);
-    await environment.startDiscovery(b, [...flags, '--token-ttl', '1h']);
+    await environment.startDiscovery(b, flags);
   });
 
   afterEach(async () => {
@@ -171,9 +171,12 @@ describe('two services on one backend', () => {
   }, 60_000);
 
   it('a token and all of its entries expire with its lease', async () => {
-    const path = new URL((await httpGet(`${one}/new?size=3`)).body).pathname;
+    const [port = 0] = await freePorts(1);
+    await environment.startDiscovery(port, ['--backend', backend.endpoint, '--token-ttl', '8s']);
+    const path = new URL((await httpGet(`http://127.0.0.1:${port}/new?size=3`)).body).pathname;
     expect((await http('PUT', `${two}${path}/1`, 'value=n=http://h:1')).status).toBe(201);
-    await until('the token is gone', async () => (await httpGet(`${two}${path}`)).status === 404);
+    const isGone = async (): Promise<boolean> => (await httpGet(`${two}${path}`)).status === 404;
+    await until('the token is gone', isGone, 30_000);
     const left = await etcdctl(backend.endpoint, ['get', '--prefix', '/_etcd', '--keys-only']);
     expect(left.stdout.trim()).toBe('');
   }, 60_000);
