@@ -63,8 +63,10 @@ test.each(['node', 'gateway', 'discovery'] as const)(
     ];
     const result = await run(process.execPath, [bundle(app), ...args]);
     expect(result.code).toBe(1);
-    const lines = result.stderr.trim().split('\n');
-    expect(lines.at(-1)).toContain(file);
-    expect(lines.at(-1)).toContain('"level":"fatal"');
+    // The fatal line is written synchronously, so it can overtake a line in the thread pool.
+    const fatal = result.stderr.split('\n').filter((line) => line.includes('"level":"fatal"'));
+    expect(fatal).toEqual([expect.stringContaining(file)]);
+    // An uncaught error would add a stack trace.
+    expect(result.stderr).not.toMatch(/^[^{\n]/m);
   },
 );

@@ -43,7 +43,7 @@ test.each([
     };
     const flags = [...flagsIn(secured), ...flagsIn(revoked), '--initial-cluster', `a=${peer}`];
     const server = new TestProcess(command, [...first, ...memberAddressFlags(place), ...flags]);
-    const isServed = async (user: string): Promise<boolean> => {
+    const isServed = async (user: string, timeout: string): Promise<boolean> => {
       const files = [
         '--cert',
         join(kept, `user-${user}.crt`),
@@ -51,15 +51,19 @@ test.each([
         join(kept, `user-${user}.key`),
       ];
       const trust = ['--cacert', join(kept, 'ca.crt'), '--endpoints', `${client}`];
-      const asked = ['get', 'a', '--command-timeout=2s', '--dial-timeout=2s', ...files, ...trust];
+      const timeouts = [`--command-timeout=${timeout}`, `--dial-timeout=${timeout}`];
+      const asked = ['get', 'a', ...timeouts, ...files, ...trust];
       return (await run('etcdctl', asked, { env: { ETCDCTL_API: '3' } })).code === 0;
     };
+    // etcdctl retries a rejected handshake until its timeout, so only that check uses a short one.
+    const isAccepted = (user: string): Promise<boolean> => isServed(user, '15s');
+    const isRejected = async (user: string): Promise<boolean> => !(await isServed(user, '2s'));
     try {
-      await until('it serves', () => isServed('bob'), 60_000);
-      expect([await isServed('eve'), await isServed('ann')]).toEqual([false, true]);
+      await until('it serves', () => isAccepted('bob'), 60_000);
+      expect([await isRejected('eve'), await isAccepted('ann')]).toEqual([true, true]);
       expect(await certs('revoke', made, 'ann')).toMatchObject({ code: 0, stderr: '' });
-      await until('ann is refused', async () => !(await isServed('ann')));
-      expect([await isServed('eve'), await isServed('bob')]).toEqual([false, true]);
+      await until('ann is refused', () => isRejected('ann'));
+      expect([await isRejected('eve'), await isAccepted('bob')]).toEqual([true, true]);
     } catch (error) {
       throw new Error(`${(error as Error).message}\n${server.output.slice(-2_000)}`, {
         cause: error,

@@ -17,7 +17,8 @@ jest.setTimeout(120_000);
 
 let cluster: SecureCluster;
 beforeAll(async () => {
-  cluster = await SecureCluster.start();
+  // The handshake load can stall the leader, and an election fails the writes that are in flight.
+  cluster = await SecureCluster.start([], ['--election-timeout', '3000']);
 });
 afterAll(() => cluster?.stop());
 
@@ -76,10 +77,12 @@ test('npm etcd3 with a certificate puts, reads and watches', async () => {
     const credentials = { rootCertificate, certChain, privateKey };
     const client = new Etcd3({ hosts: url, credentials });
     const seen: string[] = [];
-    const watcher = await client.watch().key('node').create();
+    // A member that lags would also report the previous iteration's put of a shared key.
+    const key = `node/${url}`;
+    const watcher = await client.watch().key(key).create();
     watcher.on('put', (kv) => seen.push(kv.value.toString()));
-    await client.put('node').value(url);
-    expect(await client.get('node').string()).toBe(url);
+    await client.put(key).value(url);
+    expect(await client.get(key).string()).toBe(url);
     await until('the event comes', () => seen.length === 1);
     expect(seen).toEqual([url]);
     await watcher.cancel();
