@@ -6,9 +6,10 @@
  * further etcd versions. Run it under each supported Node version, because their OpenSSL differs.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createHash, randomInt } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { testSeed } from '@conclave/testkit';
 import { revocationList } from '../../../../libs/transport/sockets/src/testing/certificate-builder.js';
 import {
   buildChain,
@@ -28,7 +29,7 @@ import { TestProcess, run, startApp, until } from '../testing/process.js';
 
 jest.setTimeout(600_000);
 
-const SEED = process.env['TLS_SEED'] ?? String(randomInt(2 ** 31));
+const SEED = process.env['TLS_SEED'] ?? String(testSeed(process.env));
 const RANDOM_CHAINS = Number(process.env['TLS_CHAINS'] ?? 150);
 const ETCDS = [
   'etcd',
