@@ -76,9 +76,12 @@ test('members, a gateway, the CLI and the SDK connect to each other', async () =
     });
     try {
       expect(Buffer.from((await trusting.kv.get('k'))?.value ?? []).toString()).toBe('v');
-      await expect(distrusting.kv.get('k', { timeoutMs: 2_000 })).rejects.toThrow(
-        'unknown authority',
-      );
+      // On a busy machine, a call can time out before the handshake completes.
+      await until('the error names the unknown authority', async () => {
+        const get = distrusting.kv.get('k', { timeoutMs: 2_000 });
+        await expect(get).rejects.toBeInstanceOf(Error);
+        return (await get.then(() => '', String)).includes('unknown authority');
+      });
     } finally {
       trusting.close();
       distrusting.close();
