@@ -76,6 +76,7 @@ test('a member with more clients than file descriptors keeps serving and accepts
   await openIdleConnections(client as number, HELLO);
   expect(sockets.size).toBeGreaterThan(250);
   expect(sockets.size).toBeLessThan(FILES_MAX - 100);
+  await until('the limit is logged', () => app.output.includes('refusing new connections'));
   expect(app.output.match(/refusing new connections/g)?.length).toBe(1);
   for (let i = 1; i <= 50; i++) await put(i);
   expect((await httpGet(`${peerUrl}/members`)).status).toBe(200);

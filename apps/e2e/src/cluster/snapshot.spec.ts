@@ -121,16 +121,18 @@ async function someFollower(): Promise<MemberSlot> {
 }
 
 /**
- * Waits until the given members (by default, the leader) have truncated their logs past the last
- * entry of the absent member.
+ * Waits until the other members have truncated their logs past the last entry of `absent`. Each
+ * truncates on its own timer. A follower that still had the missing entries would send them instead
+ * of a snapshot after becoming the leader.
  */
-async function waitForTruncation(members?: readonly MemberSlot[]): Promise<void> {
+async function waitForTruncation(absent: MemberSlot): Promise<void> {
+  const others = cluster.members.filter((m) => m !== absent);
   const leading = await leader();
   const client = clients[cluster.members.indexOf(leading)] as RawClient;
   const { raftIndex } = await client.status();
   const isTruncated = ({ process }: MemberSlot): boolean =>
     lines(process, 'compacted Raft logs').some((line) => Number(line['compact-index']) > raftIndex);
-  await until('the log is truncated', () => (members ?? [leading]).every(isTruncated), CUT_MS_MAX);
+  await until('the log is truncated', () => others.every(isTruncated), CUT_MS_MAX);
 }
 
 async function logged(member: MemberSlot, msg: string): Promise<void> {
@@ -152,9 +154,7 @@ function stallAfter(member: MemberSlot, bytesMax: number): void {
 async function stalledReceiver(): Promise<MemberSlot> {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
-  // Each member truncates on its own timer. If the other follower still had the missing entries, it
-  // would send them instead of a snapshot after becoming the leader.
-  await waitForTruncation(cluster.members.filter((m) => m !== victim));
+  await waitForTruncation(victim);
   // Existing connections to the member ended with its process.
   stallAfter(victim, STALL_BYTES);
   cluster.startMember(victim);
@@ -248,7 +248,7 @@ function latencies(): string {
 test("a killed member catches up under load, can lead, and applies each session's writes once", async () => {
   const victim = await someFollower();
   await victim.process.stop('SIGKILL');
-  await waitForTruncation();
+  await waitForTruncation(victim);
   const quiet = latencies();
   cluster.startMember(victim);
   await applied(victim);
@@ -266,7 +266,7 @@ test('a paused member catches up from a snapshot, and its watch continues', asyn
   const { opened } = watcher;
   victim.process.kill('SIGSTOP');
   try {
-    await waitForTruncation();
+    await waitForTruncation(victim);
   } finally {
     victim.process.kill('SIGCONT');
   }
@@ -330,7 +330,7 @@ test('a member that is killed at each step of the installation catches up', asyn
       const sender = await leader();
       const other = cluster.members.find((m) => m !== victim && m !== sender) as MemberSlot;
       if (cutFor !== '') await moveLeader(other);
-      await waitForTruncation();
+      await waitForTruncation(victim);
     }
     cutFor = state;
     cluster.startMember(victim);

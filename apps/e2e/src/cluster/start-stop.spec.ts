@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { encodeUtf8 } from '@conclave/base';
 import { type MemberSlot, TestCluster, memberAddressFlags } from '../testing/cluster/cluster.js';
 import { FullWatcher, Writer, hashesAt, missingWrites } from '../testing/cluster/load.js';
+import { leaderOf } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
 import {
   type Exit,
@@ -373,8 +374,7 @@ describe('three members', () => {
   }
 
   test('a leader paused for 3 s is replaced and steps down, without data loss', async () => {
-    const old = await leader(cluster.members);
-    if (old === null) throw new Error('no leader');
+    const old = await leaderOf(cluster);
     const others = cluster.members.filter((m) => m !== old);
     const writers = others.map((m, i) => new Writer(`stop${i}`, m.clientUrl).start());
     const stale = new Writer('stale', old.clientUrl).start();
@@ -428,7 +428,8 @@ describe('three members', () => {
     client.close();
     for (const other of others) expect(other.process.exit).toBeNull();
     // It exits at the first rejection, so the other member may never be contacted.
-    const refusals = others.filter((o) => o.process.output.includes('"code":"other-incarnation"'));
-    expect(refusals).not.toEqual([]);
+    await until('a member logs the rejection', () =>
+      others.some((o) => o.process.output.includes('"code":"other-incarnation"')),
+    );
   });
 });

@@ -14,6 +14,7 @@ import {
   RangeRequest,
 } from '@conclave/wire';
 import { type ClusterOptions, TestCluster } from '../testing/cluster/cluster.js';
+import { leaderOf } from '../testing/cluster/membership.js';
 import { REPO_ROOT } from '../testing/paths.js';
 import {
   RELEASES,
@@ -123,7 +124,7 @@ describe('under load', () => {
 
   test('a read reflects every write that was acknowledged before it started', async () => {
     await start();
-    const leader = await cluster.leader();
+    const leader = await leaderOf(cluster);
     const [survivor, follower] = cluster.members.filter((member) => member !== leader);
     const { errors, moreReads } = incrementAndRead(connect(survivor?.clientUrl));
     await until('followers serve reads', async () => {
@@ -134,7 +135,7 @@ describe('under load', () => {
     await moreReads(10 * READERS);
     follower?.process.kill('SIGCONT');
     await moreReads(READERS);
-    await leader?.process.stop('SIGKILL');
+    await leader.process.stop('SIGKILL');
     await moreReads(10 * READERS);
     const before = await cacheHits();
     await until('the cache serves reads again', async () => (await cacheHits()) > before + 10_000);
