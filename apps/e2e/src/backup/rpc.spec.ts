@@ -7,7 +7,7 @@ import { Status } from '@conclave/base';
 import { ClusterService, InsightService } from '@conclave/wire';
 import { TestCluster } from '../testing/cluster/cluster.js';
 import { runApp, until } from '../testing/process.js';
-import { RawClient } from '../testing/clients/raw-client.js';
+import { type RawCallError, RawClient } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(90_000);
 
@@ -28,8 +28,21 @@ beforeAll(async () => {
   client = new RawClient(cluster.gateways[0]?.clientUrl ?? '');
   const { members } = await client.call(ClusterService.memberList, {});
   memberID = members.find(({ name }) => name === 'm2')?.ID ?? 0n;
+  // If m2 leads, its first scheduled backup could coincide with a test's. Any backup postpones it.
+  await until('m2 has a backup', async () => {
+    const { taking, backups } = await client.call(InsightService.backups, { memberID });
+    if (taking !== null) return false;
+    if (backups.length > 0) return true;
+    await client.call(InsightService.takeBackup, { memberID }).catch((error: RawCallError) => {
+      if (!error.text.includes('already in progress')) throw error;
+    });
+    return false;
+  });
   const value = new Uint8Array(1_000_000).fill(7);
   for (let i = 0; i < 3; i++) await client.put({ key: new Uint8Array([i]), value });
+  // A backup contains what its member has applied, and a linearizable read waits for that.
+  const direct = new RawClient(cluster.members[1]?.clientUrl ?? '');
+  await direct.range({ key: Uint8Array.of(9) }).finally(() => direct.close());
 });
 
 afterAll(async () => {

@@ -42,7 +42,15 @@ async function restoreAll(cluster: TestCluster, file: string, more: string[] = [
   }
 }
 
+/** Snapshots and HashKV use a member's local state. A linearizable read brings it up to date. */
+async function catchUp(endpoints: string): Promise<void> {
+  for (const endpoint of endpoints.split(',')) {
+    expect(await etcdctl(endpoint, ['get', 'last'])).toMatchObject({ code: 0 });
+  }
+}
+
 async function hashes(endpoint: string, revision: number): Promise<number[]> {
+  await catchUp(endpoint);
   const args = ['endpoint', 'hashkv', '--rev', String(revision), '-w', 'json'];
   const { stdout } = await etcdctl(endpoint, args);
   const answers = JSON.parse(stdout) as { HashKV: { hash: number } }[];
@@ -113,6 +121,7 @@ beforeAll(async () => {
   await source.etcdctl(['del', 'key-17']);
   await source.etcdctl(['compact', '120']);
   await source.etcdctl(['put', 'last', 'one']);
+  await catchUp(addresses(source));
 });
 
 afterAll(() => source.stop());
@@ -300,7 +309,10 @@ test('--skip-hash-check accepts a file without its checksum, but still verifies 
   const dataDir = at('of-unsummed');
   const args = ['snapshot', 'restore', at('unsummed'), '--data-dir', dataDir, '--skip-hash-check'];
   expect(await conclavectl(...args)).toMatchObject({ code: 0, stderr: '' });
-  bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] as number) ^ 1;
+  // An arbitrary offset could be in the unused part of a page, so change the value of large-20.
+  const offset = bytes.indexOf(Buffer.alloc(100_000, 20));
+  expect(offset).toBeGreaterThan(0);
+  bytes[offset] = (bytes[offset] as number) ^ 1;
   fs.writeFileSync(at('unsummed'), bytes);
   fs.rmSync(dataDir, { recursive: true });
   expect((await conclavectl(...args)).stderr).toMatch(/the backup records|is corrupt/);

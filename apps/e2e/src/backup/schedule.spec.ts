@@ -10,6 +10,8 @@ jest.setTimeout(90_000);
 test('the leader takes backups and retains the configured number, and the next leader continues', async () => {
   const directory = fs.mkdtempSync(join(tmpdir(), 'conclave-backups-'));
   const flags = ['--backup-dir', directory, '--backup-interval', '1s', '--backup-retention', '2'];
+  // The test expects one leader until the kill, even if that leader stalls.
+  flags.push('--election-timeout', '4000');
   const cluster = await TestCluster.start({ members: 3, flags });
   const files = (): string[] =>
     fs
