@@ -7,8 +7,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { testSeed } from '@conclave/testkit';
 import { caughtUp, storeView } from '../testing/feed/load.js';
-import { FeedCluster, LEASE_TTL_S } from '../testing/feed/feed-cluster.js';
-import { until } from '../testing/process.js';
+import { FeedCluster } from '../testing/feed/feed-cluster.js';
 
 const KILLS = Number(process.env['KILLS'] ?? 8);
 const SEED = testSeed(process.env);
@@ -18,14 +17,12 @@ jest.setTimeout(90_000 + KILLS * 15_000);
 test(`the feed matches the store after ${KILLS} kills of the publisher, NATS and the leader`, async () => {
   const feedCluster = await FeedCluster.start(SEED);
   try {
-    await until('a member publishes', async () => (await feedCluster.publisher()) !== null);
+    await feedCluster.waitForPublisher();
     for (let kill = 0; kill < KILLS; kill++) {
       await feedCluster.killOne();
       await pause(feedCluster.random.below(1_000));
     }
-    await Promise.all(feedCluster.loads.map((load) => load.stop()));
-    // Wait for the remaining leases to expire, because that deletes keys.
-    await pause(2 * LEASE_TTL_S * 1_000);
+    await feedCluster.stopWrites();
     const view = await feedCluster.onAnyMember((client) => caughtUp(feedCluster.nats, client));
     const store = await feedCluster.onAnyMember(storeView);
     const acknowledged = feedCluster.loads.reduce((n, load) => n + load.acknowledged, 0);

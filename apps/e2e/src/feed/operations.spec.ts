@@ -2,7 +2,6 @@
 import { chmodSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { encodeUtf8 } from '@conclave/base';
 import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
 import { caughtUp, storeView } from '../testing/feed/load.js';
@@ -53,11 +52,16 @@ test('a purged stream restarts with one gap up to the current revision', async (
 });
 
 test('marks preserve the position of a stream with an age limit, so resuming reports no gap', async () => {
-  const flags = ['--feed-stream-max-age', '6s'];
+  // NATS must be back before the last mark expires, which takes at least two thirds of this.
+  const flags = ['--feed-stream-max-age', '15s'];
   await withFeed(await NatsServer.start(), flags, async (client, _cluster, nats) => {
     await put(client, 'old');
-    await caughtUp(nats, client);
-    await pause(8_000);
+    const { messages } = await caughtUp(nats, client);
+    const isExpired = async (): Promise<boolean> => {
+      const { state } = await nats.manage((jsm) => jsm.streams.info('CONCLAVE'));
+      return state.first_seq > messages;
+    };
+    await until('the first messages expire', isExpired, 30_000);
     // A restart makes the publisher read the end of the stream again.
     await nats.kill();
     await nats.start();

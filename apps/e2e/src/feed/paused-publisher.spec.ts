@@ -1,18 +1,20 @@
 /** Pauses the feed's publisher with SIGSTOP until its claim expires, and then resumes it. */
 import { setTimeout as pause } from 'node:timers/promises';
+import { testSeed } from '@conclave/testkit';
 import type { MemberSlot } from '../testing/cluster/cluster.js';
 import { caughtUp, publisherOf, storeView } from '../testing/feed/load.js';
-import { FeedCluster, LEASE_TTL_S } from '../testing/feed/feed-cluster.js';
+import { FeedCluster } from '../testing/feed/feed-cluster.js';
 import { until } from '../testing/process.js';
 import type { RawClient } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(90_000);
 
-test('a publisher that was paused for longer than its lease publishes no duplicates', async () => {
-  const feedCluster = await FeedCluster.start(Date.now() % 1_000_000);
+const SEED = testSeed(process.env);
+
+test(`a publisher that was paused for longer than its lease publishes no duplicates (SEED=${SEED})`, async () => {
+  const feedCluster = await FeedCluster.start(SEED);
   try {
-    await until('a member publishes', async () => (await feedCluster.publisher()) !== null);
-    const first = (await feedCluster.publisher()) as MemberSlot;
+    const first = await feedCluster.waitForPublisher();
     first.process.kill('SIGSTOP');
     await until('another member publishes', async () => {
       const others = feedCluster.cluster.members.filter((m) => m !== first);
@@ -25,8 +27,7 @@ test('a publisher that was paused for longer than its lease publishes no duplica
     await pause(1_000);
     first.process.kill('SIGCONT');
     await pause(1_500);
-    await Promise.all(feedCluster.loads.map((load) => load.stop()));
-    await pause(2 * LEASE_TTL_S * 1_000);
+    await feedCluster.stopWrites();
     const view = await feedCluster.onAnyMember((client) => caughtUp(feedCluster.nats, client));
     const store = await feedCluster.onAnyMember(storeView);
     expect(view.violations).toEqual([]);

@@ -17,11 +17,10 @@ interface Bench {
 }
 
 async function withBench(
-  started: boolean,
+  nats: NatsServer,
   flags: readonly string[],
   use: (bench: Bench) => Promise<void>,
 ): Promise<void> {
-  const nats = started ? await NatsServer.start() : await NatsServer.reserve();
   const cluster = await TestCluster.start({
     members: 1,
     flags: ['--feed-nats', nats.url, '--feed-lease-ttl', '2s', ...flags],
@@ -55,7 +54,7 @@ async function metric(cluster: TestCluster, name: string): Promise<number> {
 }
 
 test('unusual keys, transactions, large deletes and lease expiries arrive unchanged', async () => {
-  await withBench(true, [], async ({ nats, cluster, client }) => {
+  await withBench(await NatsServer.start(), [], async ({ nats, cluster, client }) => {
     const odd = ['/', '//', 'a//b/', 'a.b', '*', '>', '100%', '%gap', ' ', '\0', '\xff\xfe', 'é'];
     for (const key of odd) await put(client, key, `odd ${key.length}`);
     const long = `long/${'x'.repeat(3_000)}`;
@@ -63,7 +62,7 @@ test('unusual keys, transactions, large deletes and lease expiries arrive unchan
     await put(client, 'a/'.repeat(100), 'deep');
     const big = 'v'.repeat(1_200_000);
     await put(client, 'big', big);
-    const { ID } = await client.leaseGrant(0n, 2);
+    const { ID } = await client.leaseGrant(0n, 5);
     await put(client, 'leased', 'gone soon', ID);
     for (let from = 0; from < 1_500; from += 100) {
       const success = Array.from({ length: 100 }, (_, i): RequestOp => {
@@ -91,12 +90,15 @@ test('unusual keys, transactions, large deletes and lease expiries arrive unchan
     await until('no lag', async () => {
       return (await metric(cluster, 'conclave_feed_lag_revisions')) === 0;
     });
-    expect(await metric(cluster, 'conclave_feed_active')).toBe(1);
+    await until(
+      'the feed is active',
+      async () => (await metric(cluster, 'conclave_feed_active')) === 1,
+    );
   });
 });
 
 test('a member serves without NATS, and revisions compacted in the meantime become one gap', async () => {
-  await withBench(false, [], async ({ nats, cluster, client }) => {
+  await withBench(await NatsServer.reserve(), [], async ({ nats, cluster, client }) => {
     expect(await putMany(client, 'before/', 100)).toBe(100);
     const { revision } = await storeView(client);
     await client.compact({ revision });
@@ -116,7 +118,7 @@ test('a member serves without NATS, and revisions compacted in the meantime beco
 });
 
 test('writes continue during a NATS outage, and are published afterwards', async () => {
-  await withBench(true, [], async ({ nats, client }) => {
+  await withBench(await NatsServer.start(), [], async ({ nats, client }) => {
     await putMany(client, 'first/', 20);
     await caughtUp(nats, client);
     await nats.kill();
@@ -130,11 +132,11 @@ test('writes continue during a NATS outage, and are published afterwards', async
 });
 
 test('a misconfigured stream is reported, and used once it is corrected', async () => {
-  await withBench(false, [], async ({ nats, cluster, client }) => {
-    await nats.start();
-    await nats.manage(async (jsm) => {
-      await jsm.streams.add({ name: 'CONCLAVE', subjects: ['conclave.>', 'orders.*'] });
-    });
+  // The stream must exist before the member starts, or the feed could create it first.
+  const server = await NatsServer.start();
+  const subjects = ['conclave.>', 'orders.*'];
+  await server.manage((jsm) => jsm.streams.add({ name: 'CONCLAVE', subjects }));
+  await withBench(server, [], async ({ nats, cluster, client }) => {
     const said = 'its subjects are conclave.>, orders.*, not conclave.>';
     await until('the refusal is logged', () => {
       return cluster.members[0]?.process.output.includes(said) ?? false;
@@ -173,7 +175,7 @@ test('a gateway can publish, and publishes only the configured keys', async () =
 });
 
 test('the last message of a new stream is not requested, because nats-server 2.9.10 can crash', async () => {
-  await withBench(false, [], async ({ nats, client }) => {
+  await withBench(await NatsServer.reserve(), [], async ({ nats, client }) => {
     await put(client, 'a', '1');
     await nats.start();
     await nats.manage(async (jsm, nc) => {

@@ -2,12 +2,13 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { Random } from '@conclave/base';
 import { type MemberSlot, TestCluster } from '../cluster/cluster.js';
-import { FeedLoad, publisherOf } from './load.js';
+import { until } from '../process.js';
+import { FeedLoad, publisherOf, storeView } from './load.js';
 import { NatsServer } from './nats.js';
 import { RawClient } from '../clients/raw-client.js';
 
-/** The TTL of the publisher's claim and of the workload's leases. */
-export const LEASE_TTL_S = 2;
+/** The TTL of the publisher's claim. */
+const LEASE_TTL_S = 2;
 
 type Victim = 'publisher' | 'nats' | 'leader';
 
@@ -51,6 +52,22 @@ export class FeedCluster {
   async publisher(): Promise<MemberSlot | null> {
     const name = await this.onAnyMember(publisherOf);
     return this.cluster.members.find((m) => m.name === name) ?? null;
+  }
+
+  async waitForPublisher(): Promise<MemberSlot> {
+    let publisher: MemberSlot | null = null;
+    await until('a member publishes', async () => (publisher = await this.publisher()) !== null);
+    return publisher as unknown as MemberSlot;
+  }
+
+  /** Stops the workload and waits for its leases to expire, after which no key changes. */
+  async stopWrites(): Promise<void> {
+    await Promise.all(this.loads.map((load) => load.stop()));
+    const isExpired = async (): Promise<boolean> => {
+      const { keys } = await this.onAnyMember(storeView);
+      return ![...keys.keys()].some((key) => key.startsWith('/leased/'));
+    };
+    await until('the leases of the workload expire', isExpired, 30_000);
   }
 
   async killMember(member: MemberSlot): Promise<void> {
