@@ -142,8 +142,10 @@ test(`three members start from the directory of one member of a three-member etc
   etcd = await StockEtcd.start(3, ['--snapshot-count', '100']);
   await writeSampleState(etcd.endpoints.split(',')[0] as string, 300, seed);
   const there = (await observeState(etcd.endpoints.split(',')[0] as string)) as object;
+  const { dataDir, clientUrl } = etcd.members[1] as EtcdSlot;
+  // A linearizable read waits until this member has every write.
+  expect(await etcdctl(clientUrl, ['get', 'last'])).toMatchObject({ code: 0 });
   await etcd.stop();
-  const { dataDir } = etcd.members[1] as EtcdSlot;
   const conclave = await clusterOf(3, 'migrate', '--from-data-dir', dataDir);
   try {
     expect(await observeState(addressOf(conclave))).toEqual(there);

@@ -5,10 +5,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Random, assertDefined } from '@conclave/base';
+import { Random } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 import { AuthService, EventType, LeaseService, type RequestOp } from '@conclave/wire';
 import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
+import { leaderOf } from '../testing/cluster/membership.js';
 import { type TestProcess, runApp, startApp, until } from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { ReferenceEtcd, STOCK_LIMITS } from '../testing/etcd/reference-etcd.js';
@@ -180,7 +181,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     const refused = await cluster.etcdctl(['put', 'a', 'b']);
     expect(refused.stderr).toContain('rejects writes until you run conclavectl migrate switch');
 
-    const leader = assertDefined((await cluster.leader()) ?? undefined, 'there is a leader');
+    const leader = await leaderOf(cluster);
     await leader.process.stop('SIGKILL');
     await writer.waitForWrites(300);
     await first.stop('SIGKILL');
@@ -191,6 +192,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
 
     // Watches do not report a password change or a lease without keys.
     await etcdctl(source.endpoint, ['user', 'passwd', 'ann', '--interactive=false'], 'other\n');
+    const grantedMs = performance.now();
     await source.client.leaseGrant(7n, 300);
     const last = migrate('switch', ...sides);
     running.push(last);
@@ -201,6 +203,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     );
     expect(await ended(second)).toMatch(/another command completed the migration.*\nexit 0$/);
 
+    await cluster.ready();
     const hash = await hashOf(source.endpoint);
     await until('every member has it', async () => {
       const hashes = await Promise.all(members().map(hashOf));
@@ -212,7 +215,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     const client = new RawClient(members()[1] as string);
     const lease = await client.call(LeaseService.leaseTimeToLive, { ID: 7n });
     expect(lease.grantedTTL).toBe(300);
-    expect(lease.TTL).toBeGreaterThan(290);
+    expect(lease.TTL).toBeGreaterThanOrEqual(299 - (performance.now() - grantedMs) / 1_000);
     expect((await client.call(AuthService.userList, {})).users).toEqual(['ann']);
     client.close();
     expect((await cluster.etcdctl(['put', 'a', 'b'])).stdout).toBe('OK\n');
@@ -226,9 +229,10 @@ describe(`a live migration (SEED=${SEED})`, () => {
     const restored = await ReferenceEtcd.restore(file, STOCK_LIMITS);
     running.push(restored);
     const sides = ['--from', members().join(','), '--to', restored.endpoint];
-    const last = migrate('switch', ...sides);
-    running.push(last);
-    await waitForOutput(last, '--to already has the history');
+    // A switch would take a pause of two seconds in these writes for their end, so it runs later.
+    const follower = migrate(...sides);
+    running.push(follower);
+    await waitForOutput(follower, '--to already has the history');
     await writer.waitForWrites(300);
     await writer.stop();
     // One lease revocation deletes more non-adjacent keys than fit in an etcd transaction.
@@ -242,8 +246,16 @@ describe(`a live migration (SEED=${SEED})`, () => {
       });
       await client.txn({ success });
     }
-    await client.leaseRevoke(9n);
+    const { header } = await client.leaseRevoke(9n);
     client.close();
+    const isCopied = async (): Promise<boolean> => {
+      if (follower.exit !== null) throw new Error(`the migration exited: ${follower.output}`);
+      return (await restored.client.range({ key: ALL.key })).header?.revision === header?.revision;
+    };
+    await until('etcd has the revocation', isCopied, 60_000);
+    await follower.stop();
+    const last = migrate('switch', ...sides);
+    running.push(last);
     expect(await ended(last)).toMatch(
       /hashes match at revision .*\nswitched at revision .*\nexit 0$/,
     );

@@ -4,6 +4,7 @@ import { TestCluster } from '../testing/cluster/cluster.js';
 import {
   type CommandResult,
   type TestProcess,
+  httpGet,
   runApp,
   startApp,
   until,
@@ -74,6 +75,8 @@ test('a first copy that failed is aborted, or resumed once the cause is fixed', 
   const member = assertDefined(target.members[0], 'there is a member');
   await member.process.stop('SIGKILL');
   target.startMember(member, LARGE_REQUESTS);
+  const isLive = async () => (await httpGet(`${member.clientUrl}/livez`)).status === 200;
+  await until('the member has restarted', isLive, 60_000);
   const resumed = await migrate('switch', '--from', source.endpoints, '--to', member.clientUrl);
   expect(resumed.stdout).toContain('switched at revision 2');
 

@@ -92,6 +92,9 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
         await until('the older build uses all it has', async () => {
           return (await featuresOf(m1)).every((feature) => feature === had);
         });
+        await until('the cluster has a version', async () => {
+          return (await versionsOf(m1)).etcdcluster !== 'not_decided';
+        });
         const before = await versionsOf(m1);
         await restart(m1, 'node', FEATURE_SUPPORTED);
         await restart(m2, 'node', FEATURE_SUPPORTED);

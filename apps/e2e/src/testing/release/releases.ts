@@ -86,14 +86,21 @@ export async function probeMethod(client: RawClient, path: string): Promise<stri
   const stream = client.streamBytes(path);
   return new Promise((resolve) => {
     // An unknown method is rejected immediately, so a stream that stays silent is implemented.
-    const timer = setTimeout(() => stream.cancel(), 1_000);
+    let timer: NodeJS.Timeout | undefined;
+    let isEnded = false;
+    const startTimer = (): void => {
+      if (!isEnded) timer = setTimeout(() => stream.cancel(), 1_000);
+    };
     stream.on('data', () => stream.cancel());
     stream.on('end', () => undefined);
     stream.on('error', () => undefined);
     stream.on('status', ({ code }: { code: number }) => {
+      isEnded = true;
       clearTimeout(timer);
       resolve(code === Status.UNIMPLEMENTED ? `status ${code}` : 'stream');
     });
     stream.end(new Uint8Array(0));
+    // Silence counts only after the server has responded to a later request on this connection.
+    client.status().then(startTimer, startTimer);
   });
 }
