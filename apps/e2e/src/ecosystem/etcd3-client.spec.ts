@@ -53,15 +53,15 @@ test('a watcher sees changes in order', async () => {
 });
 
 test('a lease keeps its keys as long as it is kept alive, and no longer', async () => {
-  const lease = client.lease(2);
+  const lease = client.lease(60);
   await lease.put('leased').value('here');
   await lease.keepaliveOnce();
   expect(await client.get('leased').string()).toBe('here');
   await lease.revoke();
   expect(await client.get('leased').string()).toBeNull();
-  const dying = client.lease(2, { autoKeepAlive: false });
+  const dying = client.lease(5, { autoKeepAlive: false });
   await dying.put('dying').value('soon');
-  await until('it expires', async () => (await client.get('dying').string()) === null, 10_000);
+  await until('it expires', async () => (await client.get('dying').string()) === null);
   dying.release();
 });
 

@@ -108,14 +108,17 @@ test('txn from stdin covers both branches, comparisons and errors', async () => 
 });
 
 test('leases are granted, shown, kept alive and revoked', async () => {
+  const grantedMs = performance.now();
   const granted = await ours.etcdctl(['lease', 'grant', '100']);
   expect(granted.stdout).toMatch(/^lease [\da-f]{16} granted with TTL\(100s\)\n$/);
   const id = /lease ([\da-f]+)/.exec(granted.stdout)?.[1] as string;
   expect((await ours.etcdctl(['put', 'leased', 'v', '--lease', id])).stdout).toBe('OK\n');
   const shown = await ours.etcdctl(['lease', 'timetolive', id, '--keys']);
   expect(shown.stdout).toMatch(
-    /^lease [\da-f]+ granted with TTL\(100s\), remaining\((99|100)s\), attached keys\(\[leased\]\)\n$/,
+    /^lease [\da-f]+ granted with TTL\(100s\), remaining\((\d\d|100)s\), attached keys\(\[leased\]\)\n$/,
   );
+  const remaining = Number(/remaining\((\d+)s/.exec(shown.stdout)?.[1]);
+  expect(remaining).toBeGreaterThanOrEqual(99 - (performance.now() - grantedMs) / 1_000);
   expect((await ours.etcdctl(['lease', 'keep-alive', '--once', id])).stdout).toBe(
     `lease ${id} keepalived with TTL(100)\n`,
   );
@@ -201,6 +204,8 @@ test('watch prints live events, history, previous values and progress', async ()
   await until('progress', () => /progress notify: \d+/.test(interactive.output));
   await ours.etcdctl(['put', 'w2', 'x']);
   await ours.etcdctl(['del', 'w2']);
+  // etcdctl prints each watch from its own goroutine, so their lines could interleave.
+  await until('the deletion', () => interactive.output.includes('DELETE\nw2\n\n'));
   await ours.etcdctl(['put', 'w3', 'y']);
   await until('live events', () => history.output.includes('PUT\nw3\ny\n'));
   await until('three events', () => interactive.output.includes('PUT\nw3\ny\n'));

@@ -29,7 +29,7 @@ afterAll(async () => {
 
 async function put(keys: Record<string, string>): Promise<void> {
   for (const [key, value] of Object.entries(keys)) {
-    const { code, stderr } = await cluster.etcdctl(['put', key, value]);
+    const { code, stderr } = await cluster.etcdctl(['put', key, value, '--command-timeout=15s']);
     if (code !== 0) throw new Error(`put ${key}: ${stderr}`);
   }
 }

@@ -107,7 +107,8 @@ describe.each(['member', 'gateway'] as const)('on a %s', (place) => {
   it('deletes all Events of a lease at once, and reports it to watches', async () => {
     const events = `/registry/events/${place}/`;
     const cache = await KubeCache.open('events', storeUrl(place), events);
-    const lease = await store.lease(1);
+    // The lease must outlast the 20 writes.
+    const lease = await store.lease(6);
     for (let i = 0; i < 20; i++) await store.create(`${events}${i}`, 'happened', lease);
     await until('they are in the cache', () => cache.events >= 20);
     await until('they are gone', async () => (await store.count(events)) === 0);

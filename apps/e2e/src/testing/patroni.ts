@@ -21,7 +21,9 @@ const NOBODY = process.getuid?.() === 0 ? 65_534 : undefined;
 export const TTL_SECONDS = 20;
 
 const SETTINGS = {
-  ...{ ttl: TTL_SECONDS, loop_wait: 1, retry_timeout: 3 },
+  // The primary demotes itself if the store is unavailable for `retry_timeout`, so that must outlast
+  // an election. Patroni requires that loop_wait + 2 * retry_timeout is at most the TTL.
+  ...{ ttl: TTL_SECONDS, loop_wait: 1, retry_timeout: 9 },
   postgresql: { use_pg_rewind: true },
 };
 const AUTHENTICATION = {
