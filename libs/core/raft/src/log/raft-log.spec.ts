@@ -25,6 +25,12 @@ test('evicts committed entries while it loads a long tail, and retains their ter
   expect(new RaftLog(0, 0, 1, 5, tail, 3 * SIZE).memoryFirst).toBe(6);
 });
 
+test('evicts unapplied entries above the total limit even if the cache is within its limit', () => {
+  const l = log(1, 9);
+  l.evict(9, 2 * SIZE, 4 * SIZE);
+  expect([l.memoryFirst, l.memoryBytes]).toEqual([6, 4 * SIZE]);
+});
+
 test('releases an evicted entry', async () => {
   const l = log(2, 3);
   const evicted = new WeakRef(l.entry(1));
@@ -98,9 +104,9 @@ describe('the cache', () => {
     l.append([testEntry(3, 10), testEntry(3, 11)]);
     l.commitTo(11);
     apply(l, 11);
-    l.evict(11, 2 * entryBytes(testEntry(3, 10)), 0);
+    l.evict(11, 2 * entryBytes(testEntry(3, 10)), 1e9);
     expect(l.memoryFirst).toBe(10);
-    l.evict(11, 2 * entryBytes(testEntry(3, 10)) - 1, 0);
+    l.evict(11, 2 * entryBytes(testEntry(3, 10)) - 1, 1e9);
     expect(l.memoryFirst).toBe(11);
   });
 

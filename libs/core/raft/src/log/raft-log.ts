@@ -227,16 +227,16 @@ export class RaftLog {
 
   /**
    * Evicts entries up to `durable` from memory: applied entries that all peers have (up to `known`)
-   * or that exceed `cacheBytesMax`, and committed but unapplied entries that exceed
-   * `unappliedBytesMax`. The latter are read back from disk later.
+   * or that exceed `cacheBytesMax`, and any committed entries while the total exceeds `bytesMax`.
+   * Unapplied entries are read back from disk later.
    */
-  evict(durable: Index, cacheBytesMax: number, unappliedBytesMax: number, known = 0): void {
+  evict(durable: Index, cacheBytesMax: number, bytesMax: number, known = 0): void {
     while (this.memoryFirst <= this.lastIndex && this.memoryFirst <= durable) {
-      const applied = this.memoryFirst <= this.applied;
-      const wanted = this.memoryFirst > known;
-      if (applied && wanted && this.#cacheBytes <= cacheBytesMax) return;
-      if (!applied && this.#bytes <= unappliedBytesMax) return;
       if (this.memoryFirst > this.commit) return;
+      const isUseful =
+        this.memoryFirst > this.applied ||
+        (this.memoryFirst > known && this.#cacheBytes <= cacheBytesMax);
+      if (isUseful && this.#bytes <= bytesMax) return;
       this.#dropFirst();
     }
   }
