@@ -115,6 +115,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       leaderPriority: settings.leaderPriority,
       requestBytesMax: maxRequestBytes,
       catchUpEntries: settings.catchUpEntries,
+      catchUpBytes: 256 * MIB,
       snapshotCount: settings.snapshotCount,
       flushBytes: 32 * MIB,
       flushIntervalMs: 10_000,

@@ -34,6 +34,8 @@ export interface ReplicaOptions {
   readonly requestBytesMax: number;
   /** The number of applied entries that the log retains for lagging followers. */
   readonly catchUpEntries: number;
+  /** A larger log is cut regardless of the number of entries, because a snapshot is faster to send. */
+  readonly catchUpBytes: number;
   /** The minimum number of entries between two cuts of the log. */
   readonly snapshotCount: number;
   /** The engine is flushed after this many bytes, or this long after a change. */

@@ -199,6 +199,24 @@ describe('three members', () => {
     cluster.until('it follows after a restart', () => get(cluster, follower, 'b') === '1');
   });
 
+  test.each([
+    ['a snapshot if the log exceeds its size limit', 128 * 1024, 1],
+    ['entries if the log is within its size limit', 1024 * 1024, 0],
+  ])('a follower that missed a few large entries receives %s', (_name, catchUpBytes, snapshots) => {
+    const cluster = new MiniCluster({ members: 3, seed, catchUpBytes, flushIntervalMs: 200 });
+    write(cluster, 'a', '0');
+    const follower = cluster.members.find((m) => m !== leaderOf(cluster)) as MiniMember;
+    cluster.crash(follower);
+    cluster.advance(2_500);
+    for (let i = 0; i < 20; i++) write(cluster, 'large', 'x'.repeat(20_000));
+    write(cluster, 'a', 'last');
+    cluster.advance(1_000);
+    const state = follower.current.stateNumber;
+    cluster.start(follower);
+    cluster.until('it has caught up', () => get(cluster, follower, 'a') === 'last');
+    expect(follower.current.stateNumber).toBe(state + snapshots);
+  });
+
   test('a snapshot is not sent until the engine has all applied entries', () => {
     const options = { members: 3, seed, catchUpEntries: 5, snapshotCount: 10 };
     const cluster = new MiniCluster({ ...options, flushIntervalMs: 200 });

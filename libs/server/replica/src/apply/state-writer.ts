@@ -199,9 +199,12 @@ export class StateWriter {
   }
 
   #cut(): void {
-    const { catchUpEntries, snapshotCount } = this.#options;
-    const target = this.#events.cutLimit(this.#flushed - catchUpEntries);
-    if (this.#cutting || target - this.#log.cut.index < snapshotCount) return;
+    const { catchUpEntries, catchUpBytes, snapshotCount } = this.#options;
+    const cutIndex = this.#log.cut.index;
+    const bySize = Math.min(this.#flushed, this.#log.cutIndexFor(catchUpBytes));
+    const target = this.#events.cutLimit(Math.max(this.#flushed - catchUpEntries, bySize));
+    const isDue = target - cutIndex >= snapshotCount || (bySize > cutIndex && target >= bySize);
+    if (this.#cutting || !isDue) return;
     this.#cutting = true;
     this.#log.cutTo(target, this.machine.confState, (failure) => {
       if (failure) {

@@ -79,6 +79,7 @@ export class MiniMember {
 
 type ReplicaSettings =
   | 'catchUpEntries'
+  | 'catchUpBytes'
   | 'snapshotCount'
   | 'flushIntervalMs'
   | 'leaseCheckpointMs'
