@@ -135,9 +135,10 @@ export const CONSENSUS = [
     patches: [
       patch(
         'libs/core/raft/src/raft.ts',
-        'this.log = new RaftLog(cut.index, cut.term, applied, commit, entries);',
-        'const from = entries[0] !== undefined && entries[0].index <= applied ? applied - 1 : applied;' +
-          '\n    this.log = new RaftLog(cut.index, cut.term, from, commit, entries);',
+        'this.log = new RaftLog(cut.index, cut.term, applied, commit, entries, ',
+        'const tail = [...entries];\n' +
+          '    const from = tail[0] !== undefined && tail[0].index <= applied ? applied - 1 : applied;\n' +
+          '    this.log = new RaftLog(cut.index, cut.term, from, commit, tail, ',
       ),
     ],
   },
