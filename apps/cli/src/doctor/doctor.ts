@@ -5,6 +5,7 @@
  */
 import {
   type ClusterFacts,
+  type EndpointFacts,
   type Finding,
   LEVELS,
   type FindingLevel,
@@ -42,7 +43,7 @@ function worstOf(findings: readonly Finding[]): FindingLevel | null {
 }
 
 function reportOf(
-  facts: ClusterFacts | Pick<ClusterFacts, 'silent'>,
+  facts: ClusterFacts | EndpointFacts,
   findings: readonly Finding[],
   colours: Colours,
 ): string {
@@ -55,11 +56,13 @@ function reportOf(
 }
 
 function summaryOf(
-  facts: ClusterFacts | Pick<ClusterFacts, 'silent'>,
+  facts: ClusterFacts | EndpointFacts,
   findings: readonly Finding[],
   colours: Colours,
 ): string {
-  if (!('members' in facts)) return colours.bad('critical: no endpoint is reachable');
+  if (!('members' in facts)) {
+    return colours.bad(`critical: ${describeWriteOutage(findings) ?? 'no endpoint is reachable'}`);
+  }
   const members = plural(facts.members.length, 'member');
   const worst = worstOf(findings) ?? 'note';
   if (worst === 'note') return colours.good(`healthy: ${members}`);

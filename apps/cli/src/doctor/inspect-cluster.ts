@@ -6,7 +6,9 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { Status } from '@conclave/base';
 import {
   type ClusterFacts,
+  type EndpointFacts,
   type MemberFacts,
+  MetricsText,
   type PrefixFacts,
   compareMemberNames,
   isLowOnSpace,
@@ -42,14 +44,24 @@ export interface InspectOptions {
   readonly hashes: boolean;
 }
 
-/** Returns only `silent` if no endpoint responds. Rejects with a `LoginError`. */
+/** Returns `EndpointFacts` if no endpoint returns its status. Rejects with a `LoginError`. */
 export async function inspectCluster(
   endpoints: Endpoints,
   connection: ConnectionSettings,
   { hashes }: InspectOptions,
-): Promise<ClusterFacts | Pick<ClusterFacts, 'silent'>> {
+): Promise<ClusterFacts | EndpointFacts> {
+  try {
+    await endpoints.client();
+  } catch (error) {
+    const leaderless = await findLeaderless(connection);
+    if (leaderless.length === 0) throw error;
+    return { silent: [], leaderless };
+  }
   const { statuses, silent } = await queryEndpoints(endpoints, connection);
-  if (statuses.size === 0) return { silent };
+  if (statuses.size === 0) {
+    const leaderless = await findLeaderless(connection);
+    return { silent: silent.filter(({ url }) => !leaderless.includes(url)), leaderless };
+  }
   endpoints.use([...statuses.keys()]);
   // A serializable read also works without a quorum.
   const { members: listed } = await endpoints.request(ClusterService.memberList, {
@@ -72,6 +84,14 @@ export async function inspectCluster(
     showedCertificate: (connection.tls?.files.certFile ?? '') !== '',
     nowMs: Date.now(),
   };
+}
+
+async function findLeaderless(connection: ConnectionSettings): Promise<string[]> {
+  const { endpoints: urls } = connection;
+  const pages = await Promise.all(urls.map((url) => httpGet(`${url}/metrics`, connection)));
+  return urls.filter(
+    (_, i) => new MetricsText(pages[i]?.body ?? '').value('etcd_server_has_leader') === 0,
+  );
 }
 
 async function queryEndpoints(

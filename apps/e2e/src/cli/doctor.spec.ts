@@ -20,7 +20,15 @@ import {
   memberIds,
 } from '../testing/cluster/membership.js';
 import { freePorts } from '../testing/ports.js';
-import { type CommandResult, bundle, healthy, run, tool, until } from '../testing/process.js';
+import {
+  type CommandResult,
+  bundle,
+  healthy,
+  httpGet,
+  run,
+  tool,
+  until,
+} from '../testing/process.js';
 import { RawClient } from '../testing/clients/raw-client.js';
 import { SecurePair, startNode } from '../testing/tls/secure-server.js';
 import { StockEtcd } from '../testing/etcd/stock-etcd.js';
@@ -291,6 +299,25 @@ onLinux('a single member with a stalled disk still leads, but rejects writes', a
   expect([first.code, JSON.parse(first.stdout)]).toMatchObject([TROUBLE, { writesRejected: true }]);
   const stalled = await finding(cluster.endpoints, 'disk-stalled');
   expect(stalled).toMatchObject({ level: 'trouble', rejectsWrites: 'cluster' });
+});
+
+test('reports a member without a leader although the login fails', async () => {
+  const cluster = await start({ members: 2, flags: ['--bcrypt-cost', '4'] });
+  const [survivor, other] = cluster.members as [MemberSlot, MemberSlot];
+  for (const line of ['user add root:secret', 'user grant-role root root', 'auth enable']) {
+    expect(await conclavectl(address(survivor), line.split(' '))).toMatchObject({ code: 0 });
+  }
+  await other.process.stop('SIGKILL');
+  await until('the survivor has no leader', async () =>
+    /^etcd_server_has_leader 0$/m.test((await httpGet(`${survivor.clientUrl}/metrics`)).body),
+  );
+  const result = await conclavectl(address(survivor), ['doctor', '--user', 'root:secret']);
+  expect(result).toMatchObject({
+    code: TROUBLE,
+    stdout: expect.stringContaining(
+      `critical no-leader: endpoint ${survivor.clientUrl} is running`,
+    ),
+  });
 });
 
 test('reports an expiring certificate and missing permissions', async () => {

@@ -44,6 +44,12 @@ export interface BackupFacts {
   readonly bytes: number;
 }
 
+/** What is known if no endpoint returned its status. */
+export interface EndpointFacts extends Pick<ClusterFacts, 'silent'> {
+  /** Endpoints whose metrics report no leader. With authentication, only metrics work without one. */
+  readonly leaderless?: readonly string[];
+}
+
 export interface ClusterFacts {
   readonly members: readonly MemberFacts[];
   /** Configured endpoints that did not respond. */

@@ -4,15 +4,13 @@ import { checkMembers } from './check-members.js';
 import { checkQuotas } from './check-quotas.js';
 import { checkState } from './check-state.js';
 import { checkProbes, checkStatusErrors } from './check-writes.js';
-import type { ClusterFacts, Finding, FindingLevel } from './facts.js';
+import type { ClusterFacts, EndpointFacts, Finding, FindingLevel } from './facts.js';
 
 /** In ascending order of severity. */
 export const LEVELS: readonly FindingLevel[] = ['note', 'warning', 'trouble'];
 
 /** Returns the findings in descending order of severity. */
-export function diagnoseCluster(
-  facts: ClusterFacts | Pick<ClusterFacts, 'silent'>,
-): readonly Finding[] {
+export function diagnoseCluster(facts: ClusterFacts | EndpointFacts): readonly Finding[] {
   const unreachable = facts.silent
     .filter(({ url }) => !isMemberUrl(url, facts))
     .map(({ url, fault }): Finding => {
@@ -24,8 +22,12 @@ export function diagnoseCluster(
         cure: 'set --endpoints or ETCDCTL_ENDPOINTS to the client URL of a running member or gateway',
       };
     });
-  if (!('members' in facts))
-    return unreachable.map((one) => ({ ...one, level: 'trouble', code: 'no-answer' }));
+  if (!('members' in facts)) {
+    return [
+      ...(facts.leaderless ?? []).map(leaderlessEndpoint),
+      ...unreachable.map((one): Finding => ({ ...one, level: 'trouble', code: 'no-answer' })),
+    ];
+  }
   const known = [
     ...checkMembers(facts),
     ...checkStatusErrors(facts),
@@ -34,6 +36,19 @@ export function diagnoseCluster(
   ];
   const all = [...known, ...checkProbes(facts, known), ...checkMachines(facts), ...unreachable];
   return all.toSorted((a, b) => LEVELS.indexOf(b.level) - LEVELS.indexOf(a.level));
+}
+
+function leaderlessEndpoint(url: string): Finding {
+  return {
+    level: 'trouble',
+    code: 'no-leader',
+    rejectsWrites: 'member',
+    what: `endpoint ${url} is running, but has no leader`,
+    why: 'writes, linearizable reads and logins fail there, so the other checks could not run',
+    cure:
+      'restart the failed members with their existing data directories, or repair the network; ' +
+      'if a majority is permanently lost, see "Loss of quorum" in docs/guides/operators/troubleshooting.md',
+  };
 }
 
 /** The name under which a level is displayed. */
@@ -49,7 +64,7 @@ export function describeWriteOutage(findings: readonly Finding[]): string | null
 }
 
 /** An unreachable member already has a more specific finding. */
-function isMemberUrl(url: string, facts: ClusterFacts | Pick<ClusterFacts, 'silent'>): boolean {
+function isMemberUrl(url: string, facts: ClusterFacts | EndpointFacts): boolean {
   if (!('members' in facts)) return false;
   return facts.members.some(({ member }) => member.clientURLs.includes(url));
 }

@@ -23,6 +23,7 @@ export { splitAdvice } from './advice-parts.js';
 export {
   type BackupFacts,
   type ClusterFacts,
+  type EndpointFacts,
   type Finding,
   type FindingLevel,
   type MemberFacts,
