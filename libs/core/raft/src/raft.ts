@@ -21,6 +21,11 @@ import {
 import { Tracker } from './tracker/tracker.js';
 import { Unstable } from './log/unstable.js';
 
+/** A working disk writes at least this many bytes of large entries in `diskStallTicks`. */
+const STALL_EXTENSION_BYTES = 8 * 1024 * 1024;
+/** Enough for the largest entry. Without a limit, a series of large entries could hide a stall. */
+const STALL_EXTENSIONS_MAX = 8;
+
 /** The state of a rollback check in progress. See `election/rollback-check.ts`. */
 export interface RollbackCheck {
   /** The term and last index at startup. */
@@ -158,10 +163,11 @@ export class Raft {
     this.electionTimeout = this.config.electionTicks + this.random.below(this.config.electionTicks);
   }
 
-  /** Whether a log write has been pending for `diskStallTicks` or longer. */
+  /** Whether a log write has been pending for `diskStallTicks`, plus the time for large entries. */
   get isDiskStalled(): boolean {
     const age = this.unstable.age(this.tick, this.term, this.vote, this.log.lastIndex);
-    return age >= this.diskStallTicks;
+    const extra = Math.min(STALL_EXTENSIONS_MAX, this.unstable.largeBytes / STALL_EXTENSION_BYTES);
+    return age >= this.diskStallTicks * (1 + extra);
   }
 
   /** Sends a message that does not depend on durable state. */

@@ -77,6 +77,7 @@ export { memberHello } from './link/hello.js';
 export {
   ENTRY_BYTES_MIN,
   ENTRY_DATA_BYTES_MAX,
+  LARGE_ENTRY_BYTES,
   decodeEntry,
   encodeEntry,
   readEntry,
@@ -96,6 +97,7 @@ export {
   type RaftFrameHeader,
   decodeRaftFrame,
   decodeRaftFrameHeader,
+  encodeRaftFrameChunks,
   encodeRaftFrames,
 } from './raft/frame.js';
 export {

@@ -7,7 +7,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { type ClientOptions, WebSocket } from 'ws';
+import { WebSocket } from 'ws';
 import type { Clock, Probe, Random } from '@conclave/base';
 import {
   type Hello,
@@ -63,8 +63,6 @@ export interface LinkPorts extends DialRacePorts {
 }
 
 export interface DialerTarget {
-  /** Uses a zero WebSocket mask. See `clientOptions`. */
-  readonly plain?: boolean;
   /** Used in logs. */
   readonly label: string;
   readonly path: string;
@@ -211,8 +209,8 @@ export class Dialer {
     // `ws` clears this timeout once the WebSocket is open.
     socket.setTimeout(this.#options.handshakeMs);
     const headers = { [LINK_VERSION_HEADER]: String(LINK_VERSION_MAX) };
-    const options = { ...this.#clientOptions(), headers, createConnection: () => socket };
-    const ws = new WebSocket(requestUrl, options);
+    const options = clientOptions(this.#options.handshakeMs, this.#target.payloadBytesMax);
+    const ws = new WebSocket(requestUrl, { ...options, headers, createConnection: () => socket });
     this.#connecting = ws;
     const fail = (error: Error): void => {
       if (this.#connecting !== ws) return;
@@ -233,11 +231,6 @@ export class Dialer {
       ws.off('error', fail);
       this.#handshake(ws, attempt, version);
     });
-  }
-
-  #clientOptions(): ClientOptions {
-    const { payloadBytesMax, plain = false } = this.#target;
-    return clientOptions(this.#options.handshakeMs, payloadBytesMax, plain);
   }
 
   /** Sends `hello` on an open WebSocket and waits for the response. */

@@ -37,16 +37,12 @@ export const SOCKET_LIMITS = {
 } as const;
 
 /**
- * `plain` uses a zero mask. Masking protects proxies from browser scripts. Between members it only
- * adds a pass over every byte on each side.
+ * The mask is zero, which `ws` skips on both sides. Masking protects proxies from browser scripts.
+ * Between Conclave processes it only adds a pass over every byte, which blocks the event loop.
  */
-export function clientOptions(
-  handshakeMs: number,
-  payloadBytesMax: number,
-  plain = false,
-): ClientOptions {
+export function clientOptions(handshakeMs: number, payloadBytesMax: number): ClientOptions {
   return {
-    ...(plain ? { generateMask: (mask: Buffer) => void mask.fill(0) } : {}),
+    generateMask: (mask: Buffer) => void mask.fill(0),
     ...SOCKET_LIMITS,
     handshakeTimeout: handshakeMs,
     maxPayload: payloadBytesMax,

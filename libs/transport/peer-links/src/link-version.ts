@@ -20,9 +20,11 @@ export const LinkVersion = {
    * The listener of `/raft` and `/link` may send its peers' addresses in text messages.
    */
   STATE_FILES: 3,
+  /** On `/raft`, a frame with a large entry is sent in fragments. */
+  RAFT_FRAGMENTS: 4,
 } as const;
 
-export const LINK_VERSION_MAX = LinkVersion.STATE_FILES;
+export const LINK_VERSION_MAX = LinkVersion.RAFT_FRAGMENTS;
 
 export const LINK_VERSION_HEADER = 'conclave-link-version';
 

@@ -20,11 +20,11 @@ export interface LinkOptions extends CallsOptions {
   readonly closeMs: number;
   /** The interval of a member's heartbeat on `/link`. */
   readonly reportMs: number;
-  /** Raft messages are dropped while a peer's socket has more than this buffered. */
+  /** Raft messages are dropped while more than this waits for a peer, not counting fragmented frames. */
   readonly peerBufferedBytesMax: number;
   /** The limit on Raft messages to one peer in one flush. */
   readonly peerMessagesMax: number;
-  /** The WebSocket message size limit on `/raft`. It must fit the largest log entry. */
+  /** The WebSocket message size limit on `/raft`. It must fit the largest log entry. It also limits a fragmented frame, and the total size of those that wait for a peer. */
   readonly raftPayloadBytesMax: number;
   /** The WebSocket message size limit on `/link` and `/raft/snapshot`. */
   readonly payloadBytesMax: number;

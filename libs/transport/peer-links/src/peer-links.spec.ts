@@ -21,6 +21,7 @@ import type { LinkOptions } from './options.js';
 import { PeerLinks } from './peer-links.js';
 import { SnapshotLinks, type SnapshotReceiverEvents } from './snapshot-links.js';
 import { Loopback, TEST_OPTIONS, identity, testPorts, until } from './testing/loopback.js';
+import { append, heartbeat } from './testing/messages.js';
 
 class Member {
   readonly self: LinkIdentity;
@@ -79,28 +80,6 @@ afterEach(async () => {
   for (const clean of cleanups.splice(0).reverse()) await clean();
 });
 
-function heartbeat(commit: number): RaftMessage {
-  return {
-    type: MessageType.HEARTBEAT,
-    to: 2,
-    from: 1,
-    term: 5,
-    logTerm: 0,
-    index: 0,
-    commit,
-    reject: false,
-    rejectHint: 0,
-    context: 0,
-    entries: [],
-    snapshot: null,
-  };
-}
-
-function append(index: number, bytes: number): RaftMessage {
-  const entry = { term: 5, index, type: 0 as const, data: new Uint8Array(bytes).fill(index) };
-  return { ...heartbeat(0), type: MessageType.APPEND, index: index - 1, entries: [entry] };
-}
-
 async function pair(): Promise<[Member, Member]> {
   const a = new Member(identity(1n));
   const b = new Member(identity(2n));
@@ -121,12 +100,31 @@ test("delivers messages once and in order, with the receiver's slots", async () 
   expect(b.got[0]).toMatchObject({ from: 1, to: 2, term: 5 });
 });
 
-test('delivers an entry of 5 MiB', async () => {
+test('delivers an entry of 30 MiB, after a heartbeat that was sent later', async () => {
   const [a, b] = await pair();
-  a.peers.send(2n, [append(9, 5 * 1024 * 1024)]);
+  a.peers.send(2n, [append(9, 30 * 1024 * 1024)]);
+  await Promise.resolve();
+  a.peers.send(2n, [heartbeat(1)]);
+  await until(() => b.got.length + a.unreachable.length === 2);
+  expect(b.got.map((m) => m.type)).toEqual([MessageType.HEARTBEAT, MessageType.APPEND]);
+  const data = b.got[1]?.entries[0]?.data as Uint8Array;
+  expect([data.length, data[0], data.at(-1)]).toEqual([30 * 1024 * 1024, 9, 9]);
+});
+
+test('sends frames with a zero mask, which costs no pass over their bytes', async () => {
+  const a = new Member(identity(1n));
+  const b = new Member(identity(2n));
+  const chunks: Buffer[] = [];
+  const handleUpgrade = b.server.handleUpgrade.bind(b.server);
+  b.server.handleUpgrade = (request, socket, head) => {
+    socket.on('data', (chunk: Buffer) => chunks.push(Buffer.from(chunk)));
+    return handleUpgrade(request, socket, head);
+  };
+  a.peers.setPeer(2n, 'b', [await b.loopback.listen()]);
+  await until(() => a.peers.isConnected(2n));
+  a.peers.send(2n, [append(9, 64)]);
   await until(() => b.got.length === 1);
-  const data = b.got[0]?.entries[0]?.data as Uint8Array;
-  expect([data.length, data[0], data.at(-1)]).toEqual([5 * 1024 * 1024, 9, 9]);
+  expect(Buffer.concat(chunks).includes(Buffer.alloc(64, 9))).toBe(true);
 });
 
 test('drops messages to a disconnected peer and reports it unreachable', async () => {

@@ -4,11 +4,11 @@
  * Sending never blocks or throws. Messages that cannot be sent are dropped and the peer is reported
  * unreachable, because Raft retransmits. Messages that are queued together are batched.
  *
- * A new connection from a peer replaces the old one, whose late frames are dropped, so frames are
- * never reordered. A frame is delivered only if its cluster, sender and recipient match the
+ * A new connection from a peer replaces the old one, whose late frames are dropped, so a reconnect
+ * never reorders frames. A frame is delivered only if its cluster, sender and recipient match the
  * handshake.
  */
-import { assert, hexId } from '@conclave/base';
+import { assert, hexId, seriesOf } from '@conclave/base';
 import {
   DecodeError,
   type Hello,
@@ -18,12 +18,13 @@ import {
   type RefusalCode,
   decodeRaftFrame,
   decodeRaftFrameHeader,
-  encodeRaftFrames,
   memberHello,
 } from '@conclave/wire';
 import { Dialer, type LinkPorts } from './dialer.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
 import type { LinkOptions } from './options.js';
+import { RaftFrameAssembler } from './raft-fragments.js';
+import { RaftSender } from './raft-sender.js';
 
 export interface PeerLinksPorts extends LinkPorts {
   identity(): LinkIdentity;
@@ -49,9 +50,16 @@ interface Peer {
   readonly dialer: Dialer;
   readonly to: PeerLabels;
   readonly pair: PeerLabels;
-  socket: FrameSocket | null;
+  sender: RaftSender | null;
   /** The messages for the next flush. */
   waiting: RaftMessage[];
+}
+
+interface IncomingLink {
+  readonly socket: FrameSocket;
+  readonly from: bigint;
+  readonly labels: PeerLabels;
+  readonly assembler: RaftFrameAssembler;
 }
 
 export class PeerLinks {
@@ -102,7 +110,7 @@ export class PeerLinks {
       dialer,
       to: Object.freeze({ To: hexId(id) }),
       pair: Object.freeze({ Local: local, Remote: hexId(id) }),
-      socket: null,
+      sender: null,
       waiting: [],
     };
     this.#peers.set(id, peer);
@@ -123,12 +131,12 @@ export class PeerLinks {
   }
 
   isConnected(id: bigint): boolean {
-    return this.#peers.get(id)?.socket != null;
+    return this.#peers.get(id)?.sender != null;
   }
 
   /** Returns the round-trip time of the last ping, or -1 if it is unknown. */
   rttMs(id: bigint): number {
-    return this.#peers.get(id)?.socket?.rttMs ?? -1;
+    return this.#peers.get(id)?.sender?.socket.rttMs ?? -1;
   }
 
   /** Queues messages for the next flush. Messages to an unknown peer are dropped. */
@@ -152,22 +160,10 @@ export class PeerLinks {
   #flushPeer(peer: Peer): void {
     const messages = peer.waiting;
     peer.waiting = [];
-    const { socket } = peer;
-    const { peerBufferedBytesMax, peerMessagesMax } = this.#options;
-    const full =
-      socket === null ||
-      socket.bufferedBytes > peerBufferedBytesMax ||
-      messages.length > peerMessagesMax;
-    if (full) {
-      this.#ports.probe.count('etcd_network_peer_sent_failures_total', messages.length, peer.to);
-      this.#events.unreachable(peer.id);
-      return;
-    }
-    const { clusterId, memberId } = this.#ports.identity();
-    for (const frame of encodeRaftFrames({ clusterId, from: memberId, to: peer.id }, messages)) {
-      this.#ports.probe.count('etcd_network_peer_sent_bytes_total', frame.length, peer.to);
-      socket.send(frame);
-    }
+    const dropped = peer.sender?.send(messages) ?? messages.length;
+    if (dropped === 0) return;
+    this.#ports.probe.count('etcd_network_peer_sent_failures_total', dropped, peer.to);
+    this.#events.unreachable(peer.id);
   }
 
   #up(peer: Peer, socket: FrameSocket, response: HelloResponse): FrameSocketEvents | string {
@@ -180,7 +176,10 @@ export class PeerLinks {
       return mismatch;
     }
     const { probe } = this.#ports;
-    peer.socket = socket;
+    const { clusterId, memberId: from } = this.#ports.identity();
+    const sender = new RaftSender(socket, { clusterId, from, to: peer.id }, this.#options);
+    peer.sender = sender;
+    socket.sentBytes = seriesOf(probe, 'etcd_network_peer_sent_bytes_total', peer.to);
     socket.onRoundTrip = (ms) => {
       probe.observe('etcd_network_peer_round_trip_time_seconds', ms / 1000, peer.to);
     };
@@ -193,12 +192,12 @@ export class PeerLinks {
     probe.log('info', 'established TCP streaming connection with remote peer', stream);
     probe.log('info', 'peer became active', { 'peer-id': hexId(peer.id) });
     // Deferred, because the owner may send from the callback.
-    queueMicrotask(() => peer.socket === socket && this.#events.connected(peer.id, true));
+    queueMicrotask(() => peer.sender === sender && this.#events.connected(peer.id, true));
     return {
       message: () => socket.destroy('unexpected message on a send-only connection'),
-      drained() {},
+      drained: () => sender.drained(),
       closed: (reason, end) => {
-        peer.socket = null;
+        peer.sender = null;
         probe.gauge('etcd_network_active_peers', 0, peer.pair);
         probe.count('etcd_network_disconnected_peers_total', 1, peer.pair);
         // An orderly shutdown of the peer does not warrant a warning.
@@ -221,9 +220,11 @@ export class PeerLinks {
     // The peer is evidently running, so reconnect without waiting for the backoff.
     this.#peers.get(from)?.dialer.dialNow();
     const labels = Object.freeze({ From: hexId(from) });
+    const assembler = new RaftFrameAssembler(this.#options.raftPayloadBytesMax);
+    const link = { socket, from, labels, assembler };
     return {
       message: (bytes) => {
-        if (this.#incoming.get(from) === socket) this.#receive(socket, from, bytes, labels);
+        if (this.#incoming.get(from) === socket) this.#receive(link, bytes);
       },
       drained() {},
       closed: () => {
@@ -232,19 +233,20 @@ export class PeerLinks {
     };
   }
 
-  #receive(socket: FrameSocket, from: bigint, bytes: Uint8Array, labels: PeerLabels): void {
+  #receive({ socket, from, labels, assembler }: IncomingLink, bytes: Uint8Array): void {
     const { probe } = this.#ports;
     const self = this.#ports.identity();
     probe.count('etcd_network_peer_received_bytes_total', bytes.length, labels);
-    const slot = this.#ports.slotOf(from);
-    if (slot === 0) return;
     let messages: readonly RaftMessage[];
     try {
-      const header = decodeRaftFrameHeader(bytes);
+      const frame = assembler.push(bytes);
+      const slot = this.#ports.slotOf(from);
+      if (frame === null || slot === 0) return;
+      const header = decodeRaftFrameHeader(frame);
       const mine = header.clusterId === self.clusterId && header.to === self.memberId;
       if (!mine || header.from !== from)
         throw new DecodeError('the frame has the wrong cluster, sender or recipient');
-      messages = decodeRaftFrame(bytes, slot, this.#ports.slotOf(self.memberId));
+      messages = decodeRaftFrame(frame, slot, this.#ports.slotOf(self.memberId));
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       probe.count('etcd_network_peer_received_failures_total', 1, labels);

@@ -156,7 +156,6 @@ class OutgoingStream implements SnapshotStreamSender {
       {
         label: hexId(to),
         path: '/raft/snapshot',
-        plain: true,
         payloadBytesMax: options.payloadBytesMax,
         hello: () => memberHello(ports.identity(), to),
       },

@@ -11,7 +11,7 @@
  * Invariant: durableIndex <= emittedIndex <= the last index of the log.
  */
 import { assert, assertLe, assertLt, type Index, type Term } from '@conclave/base';
-import { MessageType, type RaftMessage } from '@conclave/wire';
+import { type Entry, LARGE_ENTRY_BYTES, MessageType, type RaftMessage } from '@conclave/wire';
 import { NO_ENTRIES } from '../message.js';
 import type { RaftLog } from './raft-log.js';
 import type { RaftAppend, Slot, SlotHardState } from '../types.js';
@@ -26,6 +26,10 @@ interface InFlightAppend {
   readonly vote: Slot;
   /** The tick at which its oldest content was created. */
   readonly since: number;
+  /** The size of its large entries. */
+  readonly largeBytes: number;
+  /** The same, including the earlier appends that were in flight when it was created. */
+  readonly queuedLargeBytes: number;
 }
 
 const NO_MESSAGES: readonly RaftMessage[] = Object.freeze([]);
@@ -44,6 +48,8 @@ export class Unstable {
   #messages: RaftMessage[] = [];
   /** The tick of the oldest change that is not yet in an append, or -1. */
   #pendingSince = -1;
+  /** The size of the large entries in flight. */
+  #largeBytes = 0;
 
   constructor(hardState: SlotHardState, lastIndex: Index) {
     this.durableIndex = lastIndex;
@@ -113,6 +119,11 @@ export class Unstable {
     return this.#pendingSince < 0 ? 0 : tick - this.#pendingSince;
   }
 
+  /** The size of the large entries that the oldest append may be written after, or together with. */
+  get largeBytes(): number {
+    return Math.max(this.#largeBytes, this.#inFlight[0]?.queuedLargeBytes ?? 0);
+  }
+
   hasAppend(term: Term, vote: Slot, lastIndex: Index): boolean {
     if (this.#inFlight.length >= APPENDS_IN_FLIGHT_MAX) return false;
     return (
@@ -144,7 +155,17 @@ export class Unstable {
     const sequence = ++this.#sequence;
     const since = this.#pendingSince < 0 ? tick : this.#pendingSince;
     this.#pendingSince = -1;
-    this.#inFlight.push({ sequence, coveredIndex: log.lastIndex, term, vote, since });
+    const largeBytes = sizeOfLargeEntries(entries);
+    this.#largeBytes += largeBytes;
+    this.#inFlight.push({
+      sequence,
+      coveredIndex: log.lastIndex,
+      term,
+      vote,
+      since,
+      largeBytes,
+      queuedLargeBytes: this.#largeBytes,
+    });
     return { sequence, hardState, entries, messages };
   }
 
@@ -158,7 +179,8 @@ export class Unstable {
     const done = this.#inFlight[n - 1] as InFlightAppend;
     assertLt(n - 1, this.#inFlight.length, 'appendDone: in flight');
     for (let i = 0; i < n; i++) {
-      const coveredIndex = (this.#inFlight[i] as InFlightAppend).coveredIndex;
+      const { coveredIndex, largeBytes } = this.#inFlight[i] as InFlightAppend;
+      this.#largeBytes -= largeBytes;
       if (coveredIndex > this.durableIndex) this.durableIndex = coveredIndex;
     }
     this.durableTerm = done.term;
@@ -166,4 +188,10 @@ export class Unstable {
     this.#inFlight.splice(0, n);
     assertLe(this.durableIndex, this.#emittedIndex, 'durable <= emitted');
   }
+}
+
+function sizeOfLargeEntries(entries: readonly Entry[]): number {
+  let bytes = 0;
+  for (const { data } of entries) if (data.length > LARGE_ENTRY_BYTES) bytes += data.length;
+  return bytes;
 }

@@ -69,9 +69,12 @@ function emitAppend(
   prevTerm: Term,
   entries: readonly Entry[],
 ): void {
-  r.send(appendMessage(peer.slot, r.slot, r.term, prev, prevTerm, r.log.commit, entries));
   let bytes = 0;
   for (const entry of entries) bytes += entryBytes(entry);
+  // Every heartbeat response repeats a probe, so an oversized entry waits until the logs match. An
+  // empty probe at index 0 would not end probing, because its response is ignored.
+  if (peer.state === 'probe' && bytes > r.config.messageBytesMax && prev > 0) entries = NO_ENTRIES;
+  r.send(appendMessage(peer.slot, r.slot, r.term, prev, prevTerm, r.log.commit, entries));
   peer.sent(prev + entries.length, entries.length, bytes);
   if (r.log.commit > peer.sentCommit) peer.sentCommit = r.log.commit;
 }

@@ -10,6 +10,12 @@ import { type Entry, EntryType } from './message.js';
 /** The largest entry that a decoder accepts. The limit on proposals is much lower. */
 export const ENTRY_DATA_BYTES_MAX = 64 * 1024 * 1024;
 
+/**
+ * An entry with more data takes long enough to send or write that timeouts must allow for it. With
+ * the default request size limit, no entry is large.
+ */
+export const LARGE_ENTRY_BYTES = 2 * 1024 * 1024;
+
 /** The size of an entry without data. */
 export const ENTRY_BYTES_MIN = 4;
 

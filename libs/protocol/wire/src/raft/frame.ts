@@ -1,7 +1,14 @@
 import { assert } from '@conclave/base';
 import { ByteReader } from '../format/byte-reader.js';
 import { ByteWriter } from '../format/byte-writer.js';
-import { ENTRY_BYTES_MIN, readEntry, sizeOfEntry, writeEntry } from './entry.js';
+import {
+  ENTRY_BYTES_MIN,
+  readEntry,
+  sizeOfEntry,
+  sizeOfEntryHeader,
+  writeEntry,
+  writeEntryHeader,
+} from './entry.js';
 import { type Entry, MessageType, type RaftMessage } from './message.js';
 import { putSnapshotMeta, readSnapshotMeta } from './state.js';
 
@@ -89,16 +96,49 @@ function encodeFrame(
   bytes: number,
 ): Uint8Array {
   const w = new ByteWriter(bytes);
-  w.u8(RAFT_FRAME_FORMAT);
-  w.u64(header.clusterId);
-  w.u64(header.from);
-  w.u64(header.to);
-  w.number(hi - lo);
+  putHeader(header, hi - lo, w);
   for (let i = lo; i < hi; i++) putMessage(messages[i] as RaftMessage, w);
   return w.finish();
 }
 
+/**
+ * Encodes a frame with one message as chunks to concatenate. It copies no entries: their data is
+ * among the chunks. The message must not have a snapshot.
+ */
+export function encodeRaftFrameChunks(header: RaftFrameHeader, m: RaftMessage): Uint8Array[] {
+  assert(m.snapshot === null, 'a chunked frame has no snapshot');
+  const w = new ByteWriter(HEADER_BYTES + MESSAGE_BYTES_MAX);
+  putHeader(header, 1, w);
+  putFields(m, w);
+  const chunks = [w.finish()];
+  for (const entry of m.entries) {
+    const entryHeader = new Uint8Array(sizeOfEntryHeader(entry));
+    writeEntryHeader(entry, entryHeader, 0);
+    chunks.push(entryHeader, entry.data);
+  }
+  return chunks;
+}
+
+function putHeader(header: RaftFrameHeader, count: number, w: ByteWriter): void {
+  w.u8(RAFT_FRAME_FORMAT);
+  w.u64(header.clusterId);
+  w.u64(header.from);
+  w.u64(header.to);
+  w.number(count);
+}
+
 function putMessage(m: RaftMessage, w: ByteWriter): void {
+  const { entries, snapshot } = m;
+  putFields(m, w);
+  for (let i = 0; i < entries.length; i++) {
+    const entry = entries[i] as Entry;
+    w.advance(writeEntry(entry, w.reserve(sizeOfEntry(entry)), w.length));
+  }
+  if (snapshot !== null) putSnapshotMeta(snapshot, w);
+}
+
+/** Writes the part of a message that precedes its first entry. */
+function putFields(m: RaftMessage, w: ByteWriter): void {
   const { entries, snapshot } = m;
   assert(
     (snapshot !== null) === (m.type === MessageType.SNAPSHOT),
@@ -116,14 +156,7 @@ function putMessage(m: RaftMessage, w: ByteWriter): void {
   w.number(m.commit);
   w.number(m.rejectHint);
   w.number(m.context);
-  if (entries.length > 0) {
-    w.number(entries.length);
-    for (let i = 0; i < entries.length; i++) {
-      const entry = entries[i] as Entry;
-      w.advance(writeEntry(entry, w.reserve(sizeOfEntry(entry)), w.length));
-    }
-  }
-  if (snapshot !== null) putSnapshotMeta(snapshot, w);
+  if (entries.length > 0) w.number(entries.length);
 }
 
 function readHeader(r: ByteReader): RaftFrameHeader {

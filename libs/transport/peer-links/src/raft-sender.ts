@@ -1,0 +1,125 @@
+/**
+ * Writes Raft messages to one connection, so that a large entry does not delay heartbeats.
+ *
+ * A message with a large entry is sent in fragments, at the speed of the connection. Meanwhile,
+ * later appends, proposals and snapshots wait in a queue, which preserves their order. All other
+ * messages are sent between the fragments. Raft tolerates any reordering.
+ */
+import { Fifo } from '@conclave/base';
+import type { MessageSocket } from '@conclave/call-mux';
+import {
+  LARGE_ENTRY_BYTES,
+  MessageType,
+  type RaftFrameHeader,
+  type RaftMessage,
+  encodeRaftFrameChunks,
+  encodeRaftFrames,
+} from '@conclave/wire';
+import { LinkVersion } from './link-version.js';
+import type { LinkOptions } from './options.js';
+import { fragmentsOf } from './raft-fragments.js';
+
+/** The limit on fragments that the operating system has not yet accepted. */
+const WRITES_MAX = 4;
+
+export type RaftSocket = MessageSocket & { readonly linkVersion: number };
+
+interface FragmentedFrame {
+  readonly size: number;
+  readonly fragments: Iterator<Uint8Array>;
+}
+
+export class RaftSender {
+  readonly socket: RaftSocket;
+  readonly #header: RaftFrameHeader;
+  readonly #options: LinkOptions;
+  readonly #queue = new Fifo<Uint8Array | FragmentedFrame>();
+  /** The sizes of the whole and the fragmented frames in the queue. */
+  #wholeBytes = 0;
+  #fragmentedBytes = 0;
+  #writes = 0;
+
+  constructor(socket: RaftSocket, header: RaftFrameHeader, options: LinkOptions) {
+    this.socket = socket;
+    this.#header = header;
+    this.#options = options;
+  }
+
+  /** Returns the number of messages that were dropped. Entries must not be modified afterwards. */
+  send(messages: readonly RaftMessage[]): number {
+    const { peerBufferedBytesMax, peerMessagesMax } = this.#options;
+    const { bufferedBytes, linkVersion } = this.socket;
+    if (bufferedBytes > peerBufferedBytesMax || messages.length > peerMessagesMax) {
+      return messages.length;
+    }
+    const isIdle = this.#queue.length === 0;
+    if (isIdle && (linkVersion < LinkVersion.RAFT_FRAGMENTS || !messages.some(isLarge))) {
+      this.#sendNow(messages);
+      return 0;
+    }
+    this.#sendNow(messages.filter((m) => !isOrdered(m)));
+    let dropped = 0;
+    for (const m of messages) if (isOrdered(m) && !this.#enqueue(m)) dropped++;
+    this.#pump();
+    return dropped;
+  }
+
+  /** Call this on the socket's `drained` event. */
+  drained(): void {
+    this.#writes--;
+    this.#pump();
+  }
+
+  #sendNow(messages: readonly RaftMessage[]): void {
+    for (const frame of encodeRaftFrames(this.#header, messages)) this.socket.send(frame);
+  }
+
+  /** Returns false if the queue is full. */
+  #enqueue(m: RaftMessage): boolean {
+    if (isLarge(m)) {
+      if (this.#fragmentedBytes > this.#options.raftPayloadBytesMax) return false;
+      const chunks = encodeRaftFrameChunks(this.#header, m);
+      const size = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+      this.#fragmentedBytes += size;
+      this.#queue.push({ size, fragments: fragmentsOf(chunks, size) });
+      return true;
+    }
+    if (this.#wholeBytes > this.#options.peerBufferedBytesMax) return false;
+    for (const frame of encodeRaftFrames(this.#header, [m])) {
+      this.#wholeBytes += frame.length;
+      this.#queue.push(frame);
+    }
+    return true;
+  }
+
+  #pump(): void {
+    for (let head = this.#queue.peek(); head !== undefined; head = this.#queue.peek()) {
+      if (head instanceof Uint8Array) {
+        this.socket.send(head);
+        this.#wholeBytes -= head.length;
+      } else if (this.#sendFragments(head)) this.#fragmentedBytes -= head.size;
+      else return;
+      this.#queue.shift();
+    }
+  }
+
+  /** Returns true once the last fragment has been sent. */
+  #sendFragments({ fragments }: FragmentedFrame): boolean {
+    while (this.#writes < WRITES_MAX) {
+      const next = fragments.next();
+      if (next.done === true) return true;
+      this.#writes++;
+      this.socket.sendAndNotify(next.value);
+    }
+    return false;
+  }
+}
+
+function isLarge({ entries }: RaftMessage): boolean {
+  return entries.some(({ data }) => data.length > LARGE_ENTRY_BYTES);
+}
+
+function isOrdered({ type }: RaftMessage): boolean {
+  const { APPEND, PROPOSE, SNAPSHOT } = MessageType;
+  return type === APPEND || type === PROPOSE || type === SNAPSHOT;
+}
