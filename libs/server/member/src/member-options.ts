@@ -100,6 +100,9 @@ const SNAPSHOTS: MemberOptions['snapshots'] = {
   },
 };
 
+/** Log entries, Raft frames and stored rows are limited to 64 MiB, including their headers. */
+const WRITE_BYTES_MAX = 63 * MIB;
+
 /** `version` is the etcd version that the member reports. */
 export function memberOptions(settings: MemberSettings, version: string): MemberOptions {
   const { heartbeatMs, electionMs, quotaBytes, maxRequestBytes, warningApplyMs } = settings;
@@ -113,7 +116,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       electionTicks: Math.ceil(electionMs / heartbeatMs),
       preVote: settings.preVote,
       leaderPriority: settings.leaderPriority,
-      requestBytesMax: maxRequestBytes,
+      requestBytesMax: Math.min(maxRequestBytes, WRITE_BYTES_MAX),
       catchUpEntries: settings.catchUpEntries,
       catchUpBytes: 256 * MIB,
       snapshotCount: settings.snapshotCount,
