@@ -121,7 +121,7 @@ function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process
     requestHashes: (revision, done) => {
       const others = opened.machine.members.filter(({ id }) => id !== opened.memberId);
       const request = { clusterId: opened.clusterId, revision, timeoutMs: HASH_TIMEOUT_MS, tls };
-      void fetchHashes(others, request, probe).then(done);
+      void fetchHashes(others, { ...request, addresses }, probe).then(done);
     },
     sha256,
     newBackupId: () => randomBytes(8).toString('hex'),

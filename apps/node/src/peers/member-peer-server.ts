@@ -16,7 +16,7 @@ export function memberPeerServer(
     () => opened.machine,
     () => versionsJson(view),
   );
-  return new PeerServer(
+  const server = new PeerServer(
     context,
     {
       handler: autoJoin
@@ -27,4 +27,6 @@ export function memberPeerServer(
     // Until the first entry is applied, only the flags and other members list the peers.
     () => [...opened.machine.members, ...opened.known, ...opened.initialMembers],
   );
+  network.serveReverseConnections((socket) => server.adopt(socket));
+  return server;
 }

@@ -6,6 +6,7 @@ import type { IncomingMessage } from 'node:http';
 import { type Probe, type Revision, hexId } from '@conclave/base';
 import type { Http1Handler, Tls } from '@conclave/sockets';
 import type { HashResult, MvccStore } from '@conclave/mvcc';
+import type { PeerAddresses } from '@conclave/peer-links';
 import type { MemberHash, StateHash } from '@conclave/replica';
 import type { MemberRecord } from '@conclave/statemachine';
 import { EtcdError } from '@conclave/wire';
@@ -78,6 +79,7 @@ export interface PeerHashRequest {
   readonly revision: Revision;
   readonly timeoutMs: number;
   readonly tls?: Tls | null;
+  readonly addresses?: PeerAddresses;
 }
 
 /**
@@ -109,7 +111,7 @@ export function fetchHashes(
 }
 
 async function fetchHash(url: string, request: PeerHashRequest): Promise<StateHash> {
-  const { clusterId, revision, timeoutMs, tls = null } = request;
+  const { clusterId, revision, timeoutMs, tls = null, addresses } = request;
   const { status, body } = await requestPeer(url, {
     path: PEER_HASH_PATH,
     headers: {
@@ -119,6 +121,8 @@ async function fetchHash(url: string, request: PeerHashRequest): Promise<StateHa
     body: JSON.stringify({ revision }),
     timeoutMs,
     tls,
+    // An address may lead to another member, whose hash would be attributed to this one.
+    addresses: { fallbacks: () => addresses?.tunnels(url) ?? [] },
   });
   if (status !== 200) throw new Error(body.trim() || `unexpected HTTP status ${status}`);
   const parsed = JSON.parse(body) as {

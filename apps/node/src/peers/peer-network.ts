@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Channel, Clock, Probe, Random, Tracer } from '@conclave/base';
 import {
@@ -33,6 +34,7 @@ export interface PeerNetworkPorts {
 
 /** All WebSocket links of a member: to other members and from gateways. */
 export class LinkNetwork implements PeerNetwork {
+  readonly #side: PeerNetworkEvents;
   readonly #links: PeerLinks;
   readonly #calls: MemberLinks;
   readonly #snapshots: SnapshotLinks;
@@ -48,6 +50,7 @@ export class LinkNetwork implements PeerNetwork {
       validateHelloResponse: side.validateHelloResponse.bind(side),
     };
     const options = DEFAULT_LINK_OPTIONS;
+    this.#side = side;
     this.#links = new PeerLinks(options, shared, side);
     this.#calls = new MemberLinks(options, shared);
     this.#snapshots = new SnapshotLinks(options, shared, side.acceptSnapshot);
@@ -69,7 +72,18 @@ export class LinkNetwork implements PeerNetwork {
   }
 
   handleUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
-    return this.#server.handleUpgrade(request, socket, head);
+    return (
+      this.#links.handleUpgrade(request, socket, head) ||
+      this.#server.handleUpgrade(request, socket, head)
+    );
+  }
+
+  /** `serve` must treat a socket like one that the peer port has accepted. */
+  serveReverseConnections(serve: (socket: Socket) => void): void {
+    this.#links.onReverseConnection = (socket) => {
+      serve(socket);
+      this.#side.dialedInReverse();
+    };
   }
 
   setPeer(id: bigint, name: string, urls: readonly string[]): void {

@@ -26,7 +26,7 @@ export interface PeerHttpRequest extends DialRacePorts {
   readonly body?: string;
   readonly timeoutMs: number;
   /** Dialed if the URL's host fails. The caller must tolerate a response from another member. */
-  readonly addresses?: PeerAddresses | undefined;
+  readonly addresses?: Pick<PeerAddresses, 'fallbacks'> | undefined;
 }
 
 /** Sends a request to a peer port. The timeout covers the entire response. */
@@ -44,6 +44,8 @@ export function requestPeer(url: string, init: PeerHttpRequest): Promise<PeerHtt
     };
     const timer = setTimeout(() => reject(new Error('request timed out')), timeoutMs);
     const onResponse = (response: IncomingMessage): void => {
+      race.cancel();
+      outgoing?.on('error', reject);
       let body = '';
       response.setEncoding('utf8');
       response.on('data', (text: string) => {
@@ -59,12 +61,13 @@ export function requestPeer(url: string, init: PeerHttpRequest): Promise<PeerHtt
     const options = { ...DEFAULT_LINK_OPTIONS, lookupMs: timeoutMs, connectMs: timeoutMs };
     const race = new DialRace(to, options, init, {
       connected: (socket) => {
-        race.cancel();
-        outgoing = send(socket, url, to, init).on('response', onResponse).on('error', reject);
+        outgoing = send(socket, url, to, init).on('response', onResponse);
+        // A proxy may accept a connection that it cannot forward.
+        outgoing.on('error', (error) => race.next(error));
       },
       failed: reject,
     });
-    race.dial(addresses?.of(to.authority) ?? []);
+    race.dial(addresses?.fallbacks(url) ?? []);
   });
 }
 

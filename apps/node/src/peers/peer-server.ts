@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import type { Probe } from '@conclave/base';
 import {
   AddressRule,
@@ -38,6 +39,11 @@ export class PeerServer {
 
   async listen(url: string): Promise<void> {
     await this.#listener.listen(url);
+  }
+
+  /** Serves a socket as if this port had accepted it. */
+  adopt(socket: Socket): void {
+    this.#listener.adopt(socket);
   }
 
   stopListening(): void {

@@ -1,7 +1,8 @@
 /**
  * Maintains a link to one target: tries its URLs in rotation, performs the handshake, passes the
  * socket to the owner, and reconnects with backoff. If a URL's host does not lead to the target, the
- * same attempt continues with the addresses from which the target has connected.
+ * same attempt continues with the addresses from which the target has connected, and then with a
+ * reverse connection.
  *
  * There is at most one connection or attempt at a time, and none after `close`.
  */
@@ -72,7 +73,7 @@ export interface DialerTarget {
 
 export interface DialerEvents {
   /** The handshake succeeded. Returns the socket's event handler, or a reason to reject it. */
-  up(socket: FrameSocket, response: HelloResponse): FrameSocketEvents | string;
+  up(socket: FrameSocket, response: HelloResponse, url: string): FrameSocketEvents | string;
   /** The peer refused the handshake. The dialer retries, because the peer's state may change. */
   refused(code: RefusalCode, text: string): void;
   /** The connection attempt failed. */
@@ -82,7 +83,6 @@ export interface DialerEvents {
 /** A connection attempt to one URL. */
 interface Attempt {
   readonly url: string;
-  readonly authority: string;
   readonly race: DialRace;
 }
 
@@ -143,8 +143,9 @@ export class Dialer {
     this.dialNow();
   }
 
-  /** Skips the current backoff. */
+  /** Skips the current backoff, or adds the current fallbacks to the attempt in progress. */
   dialNow(): void {
+    this.#attempt?.race.dial(this.#ports.addresses?.fallbacks(this.#attempt.url) ?? []);
     if (this.#timer === null || this.#closed) return;
     clearTimeout(this.#timer);
     this.#timer = null;
@@ -182,9 +183,7 @@ export class Dialer {
     if (!this.#urls.some(matches)) return;
     // A machine that has disappeared sends no reset, and keepalives would take seconds to fail.
     if (vacated === this.#address) this.#socket?.destroy('the peer has moved to another address');
-    const attempt = this.#attempt;
-    if (attempt?.authority !== authority) this.dialNow();
-    else attempt.race.dial(this.#ports.addresses?.of(authority) ?? []);
+    this.dialNow();
   }
 
   #dial(): void {
@@ -193,15 +192,14 @@ export class Dialer {
     const url = this.#urls[this.#urlIndex++ % this.#urls.length] as string;
     const target = dialTarget(url, this.#target.path);
     if (!target.ok) return this.#failed(target.text);
-    const { authority } = target.to;
     const options = { ...this.#options, lookupMs: this.#options.handshakeMs };
     const race = new DialRace(target.to, options, this.#ports, {
       connected: (socket) => this.#upgrade(attempt, socket, target.url),
       failed: (error) => this.#attemptFailed(url, error),
     });
-    const attempt: Attempt = { url, authority, race };
+    const attempt: Attempt = { url, race };
     this.#attempt = attempt;
-    race.dial(this.#ports.addresses?.of(authority) ?? []);
+    race.dial(this.#ports.addresses?.fallbacks(url) ?? []);
   }
 
   #upgrade(attempt: Attempt, socket: Socket, requestUrl: string): void {
@@ -274,10 +272,15 @@ export class Dialer {
       return this.#attemptFailed(url, error);
     }
     socket.linkVersion = version ?? legacyVersion(response.feature);
-    const owner = this.#events.up(socket, response);
+    const owner = this.#events.up(socket, response, url);
     if (typeof owner === 'string') {
       socket.close(owner);
       return race.next(new HandshakeError(null));
+    }
+    if (race.isTunneled) {
+      const fields = { to: this.#target.label, url, path: this.#target.path };
+      const text = 'cannot reach the peer URL of member; using a reverse connection';
+      this.#ports.probe.log('info', text, fields);
     }
     this.#endAttempt();
     if (socket.linkVersion >= LinkVersion.STATE_FILES) {

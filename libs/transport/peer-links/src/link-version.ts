@@ -22,9 +22,11 @@ export const LinkVersion = {
   STATE_FILES: 3,
   /** On `/raft`, a frame with a large entry is sent in fragments. */
   RAFT_FRAGMENTS: 4,
+  /** The listener of `/raft` may request reverse connections. */
+  REVERSE_CONNECTIONS: 5,
 } as const;
 
-export const LINK_VERSION_MAX = LinkVersion.RAFT_FRAGMENTS;
+export const LINK_VERSION_MAX = LinkVersion.REVERSE_CONNECTIONS;
 
 export const LINK_VERSION_HEADER = 'conclave-link-version';
 

@@ -4,10 +4,12 @@
  *
  * An address is only a hint. It may belong to a NAT device, a proxy or, by now, another process, so
  * a connection to it is verified like any other. URLs without a DNS name get no addresses.
+ *
+ * The last resort for any URL is a reverse connection from the member that has this URL.
  */
 import { isIP } from 'node:net';
 import type { Clock } from '@conclave/base';
-import { parseDialUrl } from '@conclave/sockets';
+import { type Fallback, type Tunnel, parseDialUrl } from '@conclave/sockets';
 
 /** The first line of the text that is sent on links and saved. Other lines are `HOST:PORT ADDRESS`. */
 const HEADER = 'conclave-addresses 1';
@@ -39,6 +41,11 @@ export class PeerAddresses {
   readonly #recent = new Map<string, readonly Sighting[]>();
   /** The hosts and addresses of the latest requests, newest first. */
   #requesters: readonly (readonly [string, string])[] = [];
+  /** By member ID. */
+  readonly #tunnels = new Map<
+    bigint,
+    { readonly urls: readonly string[]; readonly tunnel: Tunnel }
+  >();
   readonly #listeners = new Set<AddressListener>();
 
   constructor(clock: Clock) {
@@ -51,6 +58,22 @@ export class PeerAddresses {
     const recent = this.#recent.get(authority)?.filter(({ atMs }) => atMs > oldestMs) ?? [];
     const connected = this.#connected.get(authority);
     return [...new Set([...(connected ? [connected] : []), ...recent].map((one) => one.address))];
+  }
+
+  /** Returns the routes to try if the host of `url` fails, the most likely one first. */
+  fallbacks(url: string): Fallback[] {
+    const to = parseDialUrl(url);
+    return to.ok ? [...this.of(to.authority), ...this.tunnels(url)] : [];
+  }
+
+  tunnels(url: string): Tunnel[] {
+    return [...this.#tunnels.values()].flatMap((one) => (one.urls.includes(url) ? one.tunnel : []));
+  }
+
+  /** Records the tunnel to a member with these peer URLs, or that it has none. */
+  setTunnel(id: bigint, urls: readonly string[], tunnel: Tunnel | null): void {
+    if (tunnel === null) this.#tunnels.delete(id);
+    else this.#tunnels.set(id, { urls, tunnel });
   }
 
   /** Returns a function that unsubscribes. */

@@ -8,6 +8,8 @@
  * never reorders frames. A frame is delivered only if its cluster, sender and recipient match the
  * handshake.
  */
+import type { Socket } from 'node:net';
+import type { Tunnel, UpgradeHook } from '@conclave/sockets';
 import { assert, hexId, seriesOf } from '@conclave/base';
 import {
   DecodeError,
@@ -22,9 +24,11 @@ import {
 } from '@conclave/wire';
 import { Dialer, type LinkPorts } from './dialer.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
+import { LinkVersion } from './link-version.js';
 import type { LinkOptions } from './options.js';
 import { RaftFrameAssembler } from './raft-fragments.js';
 import { RaftSender } from './raft-sender.js';
+import { ReverseDialer, ReverseRequests } from './reverse-connections.js';
 
 export interface PeerLinksPorts extends LinkPorts {
   identity(): LinkIdentity;
@@ -50,6 +54,7 @@ interface Peer {
   readonly dialer: Dialer;
   readonly to: PeerLabels;
   readonly pair: PeerLabels;
+  urls: readonly string[];
   sender: RaftSender | null;
   /** The messages for the next flush. */
   waiting: RaftMessage[];
@@ -60,14 +65,19 @@ interface IncomingLink {
   readonly from: bigint;
   readonly labels: PeerLabels;
   readonly assembler: RaftFrameAssembler;
+  /** Null if the peer's release opens no reverse connections. */
+  readonly tunnel: Tunnel | null;
 }
 
 export class PeerLinks {
+  /** Takes ownership of a reverse connection that this member has dialed, to serve requests on it. */
+  onReverseConnection = (socket: Socket): void => void socket.destroy();
   readonly #options: LinkOptions;
   readonly #ports: PeerLinksPorts;
   readonly #events: PeerEvents;
   readonly #peers = new Map<bigint, Peer>();
-  readonly #incoming = new Map<bigint, FrameSocket>();
+  readonly #incoming = new Map<bigint, IncomingLink>();
+  readonly #reverse = new ReverseRequests();
   /** The peers that have queued messages. */
   readonly #dirty = new Set<Peer>();
   #flushing = false;
@@ -86,7 +96,11 @@ export class PeerLinks {
   setPeer(id: bigint, name: string, urls: readonly string[]): void {
     assert(id !== this.#ports.identity().memberId, 'PeerLinks: a member cannot be its own peer');
     const known = this.#peers.get(id);
-    if (known !== undefined) return known.dialer.setUrls(urls);
+    if (known !== undefined) {
+      known.urls = urls;
+      this.#updateTunnel(id);
+      return known.dialer.setUrls(urls);
+    }
     if (this.#closed) return;
     const local = hexId(this.#ports.identity().memberId);
     const dialer = new Dialer(
@@ -100,7 +114,7 @@ export class PeerLinks {
       },
       urls,
       {
-        up: (socket, response) => this.#up(peer, socket, response),
+        up: (socket, response, url) => this.#up(peer, socket, response, url),
         refused: (code, text) => this.#events.refused(id, code, text),
         failed() {},
       },
@@ -110,10 +124,12 @@ export class PeerLinks {
       dialer,
       to: Object.freeze({ To: hexId(id) }),
       pair: Object.freeze({ Local: local, Remote: hexId(id) }),
+      urls,
       sender: null,
       waiting: [],
     };
     this.#peers.set(id, peer);
+    this.#updateTunnel(id);
     this.#ports.probe.gauge('etcd_network_known_peers', 1, peer.pair);
   }
 
@@ -127,8 +143,16 @@ export class PeerLinks {
       peer.dialer.close('the peer was removed');
       this.#ports.probe.gauge('etcd_network_known_peers', 0, peer.pair);
     }
-    this.#incoming.get(id)?.close('removed');
+    this.#incoming.get(id)?.socket.close('removed');
   }
+
+  #updateTunnel(id: bigint): void {
+    const urls = this.#peers.get(id)?.urls ?? [];
+    this.#ports.addresses?.setTunnel(id, urls, this.#incoming.get(id)?.tunnel ?? null);
+  }
+
+  /** Accepts the reverse connections that this member has requested. */
+  readonly handleUpgrade: UpgradeHook = (...upgrade) => this.#reverse.handleUpgrade(...upgrade);
 
   isConnected(id: bigint): boolean {
     return this.#peers.get(id)?.sender != null;
@@ -166,7 +190,12 @@ export class PeerLinks {
     this.#events.unreachable(peer.id);
   }
 
-  #up(peer: Peer, socket: FrameSocket, response: HelloResponse): FrameSocketEvents | string {
+  #up(
+    peer: Peer,
+    socket: FrameSocket,
+    response: HelloResponse,
+    url: string,
+  ): FrameSocketEvents | string {
     const mismatch = this.#ports.validateHelloResponse(response, peer.id);
     if (mismatch !== null) {
       this.#ports.probe.log('warn', 'found an unexpected member at the peer URL', {
@@ -193,11 +222,17 @@ export class PeerLinks {
     probe.log('info', 'peer became active', { 'peer-id': hexId(peer.id) });
     // Deferred, because the owner may send from the callback.
     queueMicrotask(() => peer.sender === sender && this.#events.connected(peer.id, true));
+    const serve = (reversed: Socket): void => this.onReverseConnection(reversed);
+    const reverse = new ReverseDialer(this.#options, this.#ports, url, serve);
     return {
-      message: () => socket.destroy('unexpected message on a send-only connection'),
+      message: (bytes) => {
+        if (!reverse.requested(bytes))
+          socket.destroy('unexpected message on a send-only connection');
+      },
       drained: () => sender.drained(),
       closed: (reason, end) => {
         peer.sender = null;
+        reverse.close();
         probe.gauge('etcd_network_active_peers', 0, peer.pair);
         probe.count('etcd_network_disconnected_peers_total', 1, peer.pair);
         // An orderly shutdown of the peer does not warrant a warning.
@@ -214,21 +249,26 @@ export class PeerLinks {
   /** Takes ownership of an accepted `/raft` connection. */
   accepted(socket: FrameSocket, hello: Hello): FrameSocketEvents {
     const from = hello.from;
-    const older = this.#incoming.get(from);
-    this.#incoming.set(from, socket);
-    older?.destroy('replaced by a newer connection from the same peer');
-    // The peer is evidently running, so reconnect without waiting for the backoff.
-    this.#peers.get(from)?.dialer.dialNow();
     const labels = Object.freeze({ From: hexId(from) });
     const assembler = new RaftFrameAssembler(this.#options.raftPayloadBytesMax);
-    const link = { socket, from, labels, assembler };
+    const canReverse = socket.linkVersion >= LinkVersion.REVERSE_CONNECTIONS;
+    const tunnel = canReverse ? this.#reverse.tunnel(socket) : null;
+    const link = { socket, from, labels, assembler, tunnel };
+    const older = this.#incoming.get(from);
+    this.#incoming.set(from, link);
+    this.#updateTunnel(from);
+    older?.socket.destroy('replaced by a newer connection from the same peer');
+    // The peer is evidently running, so reconnect without waiting for the backoff.
+    this.#peers.get(from)?.dialer.dialNow();
     return {
       message: (bytes) => {
-        if (this.#incoming.get(from) === socket) this.#receive(link, bytes);
+        if (this.#incoming.get(from) === link) this.#receive(link, bytes);
       },
       drained() {},
       closed: () => {
-        if (this.#incoming.get(from) === socket) this.#incoming.delete(from);
+        if (this.#incoming.get(from) === link) this.#incoming.delete(from);
+        this.#updateTunnel(from);
+        this.#reverse.linkClosed(socket);
       },
     };
   }
@@ -266,6 +306,6 @@ export class PeerLinks {
       this.#peers.get(id)?.dialer.close(reason);
       this.#peers.delete(id);
     }
-    for (const socket of [...this.#incoming.values()]) socket.close(reason);
+    for (const { socket } of [...this.#incoming.values()]) socket.close(reason);
   }
 }

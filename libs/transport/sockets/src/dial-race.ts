@@ -1,14 +1,14 @@
 /**
  * One connection attempt to a URL whose DNS record may be stale or missing.
  *
- * The URL's host is dialed first. A fallback address is dialed when the earlier routes have failed
- * or have not connected within `fallbackMs`, as in Happy Eyeballs (RFC 8305). The first TCP
- * connection wins, and the others are canceled before they send anything. On every route, TLS
- * verifies the server against the URL's host.
+ * The URL's host is dialed first. A fallback, which is an address or a tunnel, is dialed when the
+ * earlier routes have failed or have not connected within `fallbackMs`, as in Happy Eyeballs
+ * (RFC 8305). The first TCP connection wins, and the others are canceled before they send anything.
+ * On every route, TLS verifies the server against the URL's host.
  */
-import type { LookupFunction, Socket } from 'node:net';
+import { type LookupFunction, Socket } from 'node:net';
 
-import { dial, type DialUrl } from './dial-url.js';
+import { dial, dialOver, type DialUrl } from './dial-url.js';
 import type { Tls } from './tls/tls.js';
 
 export interface DialRaceOptions {
@@ -33,8 +33,17 @@ export interface DialRaceEvents {
   failed(error: Error): void;
 }
 
-/** A fallback address, or null for the URL's host. */
-type Route = string | null;
+/**
+ * Opens a connection to the server by other means than dialing it, and returns a function that cancels
+ * the attempt. It may throw. `done` is asynchronous, and may still be called after a cancellation.
+ */
+export type Tunnel = (done: (result: Socket | Error) => void) => () => void;
+
+/** An IP address or a tunnel. */
+export type Fallback = string | Tunnel;
+
+/** Null stands for the URL's host. */
+type Route = Fallback | null;
 
 export class DialRace {
   readonly #to: DialUrl;
@@ -57,11 +66,16 @@ export class DialRace {
     this.#events = events;
   }
 
-  /** Starts the attempt, or adds addresses to it. An address that has failed is dialed again. */
-  dial(fallbacks: readonly string[]): void {
-    for (const address of fallbacks) {
-      const isActive = this.#connecting.has(address) || this.#winner?.route === address;
-      if (!isActive && !this.#queued.includes(address)) this.#queued.push(address);
+  /** Whether the socket that the owner has leads through a tunnel. */
+  get isTunneled(): boolean {
+    return typeof this.#winner?.route === 'function';
+  }
+
+  /** Starts the attempt, or adds fallbacks to it. A fallback that has failed is dialed again. */
+  dial(fallbacks: readonly Fallback[]): void {
+    for (const route of fallbacks) {
+      const isActive = this.#connecting.has(route) || this.#winner?.route === route;
+      if (!isActive && !this.#queued.includes(route)) this.#queued.push(route);
     }
     if (this.#headStart === null) this.#advance();
   }
@@ -90,17 +104,53 @@ export class DialRace {
   }
 
   #connect(route: Route): void {
-    const { fallbackMs, lookupMs, connectMs } = this.#options;
+    try {
+      if (typeof route === 'function') this.#openTunnel(route);
+      else this.#openSocket(route);
+    } catch (error) {
+      return this.#routeFailed(route, error as Error);
+    }
+    this.#headStart = setTimeout(() => this.#advance(), this.#options.fallbackMs).unref();
+  }
+
+  #openTunnel(tunnel: Tunnel): void {
+    const settle = (result: Socket | Error): void => {
+      const isCurrent = this.#connecting.get(tunnel) === cancel && this.#connecting.delete(tunnel);
+      cancel();
+      if (result instanceof Socket) {
+        if (isCurrent) this.#tunnelOpened(tunnel, result);
+        else result.destroy();
+      } else if (isCurrent) this.#advance();
+    };
+    const abort = tunnel(settle);
+    const timer = setTimeout(() => settle(new Error('timed out')), this.#options.connectMs).unref();
+    const cancel = (): void => {
+      clearTimeout(timer);
+      abort();
+    };
+    this.#connecting.set(tunnel, cancel);
+  }
+
+  #tunnelOpened(tunnel: Tunnel, outer: Socket): void {
+    if (outer.destroyed) return this.#advance();
+    let socket: Socket;
+    try {
+      socket = dialOver(outer, this.#to, this.#ports.tls ?? null);
+    } catch {
+      outer.destroy();
+      return this.#advance();
+    }
+    socket.on('error', () => socket.destroy());
+    this.#won(tunnel, socket);
+  }
+
+  #openSocket(route: string | null): void {
+    const { lookupMs, connectMs } = this.#options;
     const { tls = null, lookup } = this.#ports;
     const { at } = this.#to;
     const to =
       route !== null && 'port' in at ? { ...this.#to, at: { ...at, host: route } } : this.#to;
-    let socket: Socket;
-    try {
-      socket = dial(to, tls, lookup);
-    } catch (error) {
-      return this.#routeFailed(route, error as Error);
-    }
+    const socket = dial(to, tls, lookup);
     const timeOut = (what: string, ms: number): NodeJS.Timeout =>
       setTimeout(() => socket.destroy(new Error(`${what} timed out`)), ms).unref();
     let timer = timeOut('DNS lookup', lookupMs);
@@ -119,7 +169,6 @@ export class DialRace {
     });
     socket.on('error', (error) => release() && this.#routeFailed(route, error));
     socket.once('connect', () => release() && this.#won(route, socket));
-    this.#headStart = setTimeout(() => this.#advance(), fallbackMs).unref();
   }
 
   #routeFailed(route: Route, error: Error): void {

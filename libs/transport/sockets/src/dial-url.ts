@@ -4,7 +4,7 @@
  */
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 
-import { dialTls } from './dial-socket.js';
+import { dialTls, type DialTlsOptions } from './dial-socket.js';
 import type { Tls } from './tls/tls.js';
 
 export interface DialUrl {
@@ -50,6 +50,15 @@ export function parseDialUrl(url: string): ParsedDialUrl {
 export function dial({ at, tlsHost }: DialUrl, tls: Tls | null, lookup?: LookupFunction): Socket {
   const to = { ...at, ...(lookup && { lookup }) };
   if (tlsHost === null) return connect({ ...to, noDelay: true });
+  return startTls(to, tlsHost, tls);
+}
+
+/** Like `dial`, but over a socket that is already connected. */
+export function dialOver(socket: Socket, { tlsHost }: DialUrl, tls: Tls | null): Socket {
+  return tlsHost === null ? socket : startTls({ socket }, tlsHost, tls);
+}
+
+function startTls(to: DialTlsOptions, tlsHost: string, tls: Tls | null): Socket {
   const servername = isIP(tlsHost) === 0 ? tlsHost : '';
   const trust = tls === null ? { servername, host: tlsHost } : tls.dialOptions(tlsHost);
   const socket = dialTls({ ...trust, ...to, ALPNProtocols: ['http/1.1'] });

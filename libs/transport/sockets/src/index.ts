@@ -2,7 +2,13 @@ export { AddressRule, type LookUp } from './tls/address-rule.js';
 export { type LocalCaller, type CallDone, callOnce } from './call-once.js';
 export { cipherSuitesError, cipherWarnings } from './tls/cipher-suites.js';
 export type { OpenFiles } from './descriptor-budget.js';
-export { DialRace, type DialRaceOptions, type DialRacePorts } from './dial-race.js';
+export {
+  DialRace,
+  type DialRaceOptions,
+  type DialRacePorts,
+  type Fallback,
+  type Tunnel,
+} from './dial-race.js';
 export { dialSocket, dialTls, httpDialOptions } from './dial-socket.js';
 export { dial, type DialUrl, type ParsedDialUrl, parseDialUrl } from './dial-url.js';
 export {

@@ -166,6 +166,17 @@ export class PortListener {
     });
   }
 
+  /**
+   * Serves a socket that was not accepted on a port. It must start a TLS handshake if any URL uses
+   * TLS, because a plaintext URL may be meant only for local clients.
+   */
+  adopt(socket: Socket): void {
+    const bindings = [...this.#bindings.values()];
+    if (bindings.length === 0) return void socket.destroy();
+    const isTls = bindings.some(({ modes }) => modes.has('tls'));
+    this.#accept(socket, new Set([isTls ? 'tls' : 'plaintext']));
+  }
+
   /** Stops accepting connections. The protocol handlers close those that were dispatched. */
   close(): void {
     for (const { server } of this.#bindings.values()) server.close();

@@ -58,6 +58,8 @@ export interface PeerNetworkEvents {
   unreachable(to: bigint): void;
   connected(to: bigint, isUp: boolean): void;
   refused(to: bigint, code: RefusalCode, text: string): void;
+  /** This member has opened a connection on behalf of a peer that cannot reach it. */
+  dialedInReverse(): void;
   acceptSnapshot(from: bigint, stream: IncomingStream): IncomingEvents;
 }
 
@@ -208,6 +210,11 @@ export class Peers implements PeerTransport, PeerNetworkEvents {
     // with it.
     if (code === 'removed') this.#ports.removed(0);
     else this.#ports.fatal(`${text}: ${REPLACE_ADVICE}`);
+  }
+
+  /** A member that was added while this one was down cannot connect to make itself known. */
+  dialedInReverse(): void {
+    this.#fetchMembers([]);
   }
 
   slotOf(id: bigint): number {

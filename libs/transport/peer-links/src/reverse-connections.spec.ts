@@ -1,0 +1,86 @@
+// Tests that links reach a member whose peer URL leads to a proxy that rejects every connection.
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { type AddressInfo, type Socket, createServer } from 'node:net';
+import type { Tls } from '@conclave/sockets';
+import {
+  type Member,
+  cleanUp,
+  cleanups,
+  link,
+  newAuthority,
+  openSnapshot,
+  reaches,
+  startMember,
+} from './testing/linked-member.js';
+import { until } from './testing/loopback.js';
+
+afterEach(cleanUp);
+
+/** Returns the member as its peers see it, and the reverse connections that it has opened. */
+async function startBlocked(tls?: Tls): Promise<Member & { reversed: Socket[] }> {
+  const member = await startMember(2n, { ...(tls && { tls }) });
+  const proxy = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  cleanups.push(() => proxy.close());
+  await once(proxy, 'listening');
+  const reversed: Socket[] = [];
+  member.peers.onReverseConnection = (socket) => {
+    reversed.push(socket);
+    member.listener.adopt(socket);
+  };
+  const url = member.url.replace(/\d+$/, String((proxy.address() as AddressInfo).port));
+  return { ...member, url, reversed };
+}
+
+test.each(['http', 'https'])('opens all links over %s, and reopens them', async (scheme) => {
+  const tlsFor = scheme === 'https' ? await newAuthority() : null;
+  const a = await startMember(1n, tlsFor ? { tls: await tlsFor('m1.test') } : {});
+  const b = await startBlocked(await tlsFor?.('m2.test'));
+  a.peers.setPeer(b.id, '', [b.url]);
+  await link(b, a);
+  await reaches(a, b);
+  for (const socket of b.reversed.splice(0)) socket.destroy();
+  await until(() => b.reversed.length >= 2);
+  await reaches(a, b);
+});
+
+test('uses the peer URL if it works', async () => {
+  const a = await startMember(1n, { options: { fallbackMs: 600_000 } });
+  const b = await startBlocked();
+  await link(b, a);
+  await reaches(a, { ...b, url: `http://${b.host}:${b.port}` });
+  expect(b.reversed).toEqual([]);
+});
+
+describe('authenticates like a direct connection', () => {
+  async function expectRejected(a: Member, b: Member & { reversed: Socket[] }): Promise<void> {
+    await link(b, a);
+    a.peers.setPeer(b.id, '', [b.url]);
+    await until(() => b.reversed.length > 0);
+    await expect(openSnapshot(a, b)).rejects.toContain(b.url);
+    expect(a.peers.isConnected(b.id)).toBe(false);
+  }
+
+  test("rejects a certificate that is not valid for the peer URL's host", async () => {
+    const tlsFor = await newAuthority();
+    const a = await startMember(1n, { tls: await tlsFor('m1.test') });
+    await expectRejected(a, await startBlocked(await tlsFor('other.test')));
+  });
+
+  test('serves no plaintext if the member listens with TLS', async () => {
+    const tlsFor = await newAuthority();
+    const a = await startMember(1n, { tls: await tlsFor('m1.test') });
+    const b = await startBlocked(await tlsFor('m2.test'));
+    await b.listener.listen('http://127.0.0.1:0');
+    await expectRejected(a, { ...b, url: b.url.replace('https:', 'http:') });
+  });
+});
+
+test('rejects a connection that was not requested', async () => {
+  const { port } = await startMember(1n);
+  const headers = { connection: 'Upgrade', upgrade: 'conclave-reverse', 'conclave-token': '00' };
+  const upgrade = request({ host: '127.0.0.1', port, path: '/raft/reverse', headers }).end();
+  const [response] = await once(upgrade, 'response');
+  upgrade.destroy();
+  expect(response.statusCode).toBe(403);
+});
