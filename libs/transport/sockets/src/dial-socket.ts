@@ -1,12 +1,12 @@
 /** Opens client sockets. Every outgoing TLS connection is verified here. */
 import { constants, X509Certificate } from 'node:crypto';
-import { connect, isIP, type Socket } from 'node:net';
+import { connect, isIP, type NetConnectOpts, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
 
 import { checkHost } from './x509/certificate-rules.js';
 import { withIssuers } from './tls/context-certificates.js';
 import { parseAnchors } from './x509/verify-chain.js';
-import { verifyPeer } from './tls/verify-peer.js';
+import { SERVER_CHAINS, verifyPeer } from './tls/verify-peer.js';
 import type { Certificate } from './x509/certificate.js';
 
 /** The options of `tls.connect`. They must be passed to `dialTls` or `dialSocket`. */
@@ -60,7 +60,7 @@ export function dialTls(options: DialTlsOptions): TLSSocket {
   const { ca, cert, crl, pfx, secureContext } = options;
   // Only OpenSSL can interpret `crl`, and the CAs inside `pfx` or `secureContext`.
   const anchors = !ca || crl || pfx || secureContext ? null : parseAnchors([ca].flat());
-  const socket = connectTls({
+  const settings: ConnectionOptions = {
     ...rest,
     ...(anchors && {
       ca: [],
@@ -69,7 +69,14 @@ export function dialTls(options: DialTlsOptions): TLSSocket {
     secureOptions: (options.secureOptions ?? 0) | constants.SSL_OP_NO_RENEGOTIATION,
     rejectUnauthorized: false,
     checkServerIdentity: () => undefined,
-  });
+  };
+  const socket = SERVER_CHAINS.mustRecord()
+    ? SERVER_CHAINS.record(
+        (options.socket as Socket | undefined) ?? connect(options as NetConnectOpts),
+        'server',
+        (stream) => connectTls({ ...settings, socket: stream }),
+      )
+    : connectTls(settings);
   // Node emits 'secureConnect' inside OpenSSL's handshake callback, before pending writes are
   // encrypted. A listener could destroy the socket there, but could not stop the other listeners.
   const emit = socket.emit as (this: TLSSocket, ...args: unknown[]) => boolean;

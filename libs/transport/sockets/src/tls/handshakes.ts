@@ -8,6 +8,7 @@
  * or stops sending the "certificate required" alert.
  */
 import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 
 import { type PeerIdentity, type Probe, timerMs } from '@conclave/base';
@@ -15,6 +16,7 @@ import { type PeerIdentity, type Probe, timerMs } from '@conclave/base';
 import { type AddressRule } from './address-rule.js';
 import { closeWithHttpError } from '../close-with-http-error.js';
 import { addressOf, identify } from '../peer-identity.js';
+import { PresentedChains } from './peer-chain.js';
 import type { Tls, TlsContext } from './tls.js';
 import { AccessError } from '../x509/verify-chain.js';
 import type { Certificate } from '../x509/certificate.js';
@@ -51,6 +53,7 @@ export class Handshakes {
   readonly #ports: HandshakePorts;
   /** Keyed by address, oldest first. */
   readonly #open = new Map<string, PendingHandshake>();
+  readonly #chains = new PresentedChains();
   #queue: Socket[] = [];
 
   constructor(tls: Tls, options: HandshakeOptions, ports: HandshakePorts) {
@@ -111,14 +114,17 @@ export class Handshakes {
   #handshake(plain: Socket, context: TlsContext): void {
     const address = addressOf(plain);
     const { requiresClientCertificate } = this.#tls;
-    const socket = new TLSSocket(plain, {
-      isServer: true,
-      secureContext: context.secureContext,
-      ALPNProtocols: [...this.#options.alpn],
-      requestCert: requiresClientCertificate,
-      // Without a `tls.Server`, this only makes OpenSSL reject a client that has no certificate.
-      rejectUnauthorized: requiresClientCertificate,
-    });
+    const secure = (stream: Duplex): TLSSocket =>
+      new TLSSocket(stream, {
+        isServer: true,
+        secureContext: context.secureContext,
+        ALPNProtocols: [...this.#options.alpn],
+        requestCert: requiresClientCertificate,
+        // Without a `tls.Server`, this only makes OpenSSL reject a client that has no certificate.
+        rejectUnauthorized: requiresClientCertificate,
+      });
+    const chains = this.#chains;
+    const socket = chains.mustRecord() ? chains.record(plain, 'client', secure) : secure(plain);
     const fail = (reason: string): void => {
       this.#failed(plain, address, reason, socket);
       socket.destroy();
@@ -150,7 +156,7 @@ export class Handshakes {
   #verify(socket: TLSSocket, address: string, context: TlsContext): void {
     let certificate: Certificate;
     try {
-      certificate = this.#tls.verify(socket, 'client', context);
+      certificate = this.#tls.verify(socket, 'client', context, this.#chains);
     } catch (error) {
       if (error instanceof AccessError) return this.#sendForbidden(socket, address, error.message);
       // An untrusted client receives nothing, not even the reason.

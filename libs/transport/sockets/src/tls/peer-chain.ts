@@ -6,18 +6,23 @@
  * omits certificates that are out of order. Never call it for a peer that has not been verified.
  *
  * `getPeerX509Certificate()` returns exactly what the peer presented, but Node 20 to 24 leak the
- * chain, and it works only once per socket. `PresentedChains` puts a limit on that leak.
+ * chain, and it works only once per socket. `PresentedChains` limits that leak.
  */
 import { createHash } from 'node:crypto';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 
 import { DerReader, Tag } from '../x509/der.js';
-import { CertificateError, type Purpose } from '../x509/verify-chain.js';
+import { type RecordedHandshake, recordHandshake } from './recorded-handshake.js';
+import type { Purpose } from '../x509/verify-chain.js';
 
-const LEAK_BYTES_MAX = 32 * 1024 * 1024;
+const LEAK_STEP_BYTES = 1024 * 1024;
+/** Accepted chains do not count toward a step until they have leaked this much. */
+const ACCEPTED_FREE_BYTES = 16 * 1024 * 1024;
 /** A parsed certificate occupies about this much in OpenSSL, plus three times its encoding. */
 const CERTIFICATE_OVERHEAD_BYTES = 4_096;
-const REREAD_MS = 10 * 60_000;
+const FIRST_PERIOD_MS = 10 * 60_000;
 
 /**
  * The parts of Node's native TLS object that have no public equivalent. If one is removed, verification
@@ -44,75 +49,83 @@ export function peerLeaf(socket: TLSSocket): Buffer | null {
   return leaf === undefined ? null : Buffer.from(leaf);
 }
 
-/** Both throw to reject the peer. */
-export interface ChainChecks {
-  /** Checks the certificates that the peer presented. Returns the intermediates of the valid path. */
-  presented(issuers: readonly Buffer[]): readonly Buffer[];
-  /** Searches for a valid path through intermediates that other peers presented. */
-  known(intermediates: readonly Buffer[]): void;
-}
-
 /**
- * Remembers the chain of each leaf, so that reconnecting leaks nothing. Once half of the limit has
- * leaked, it prefers known intermediates to reading a chain. At the limit, it reads no more chains.
- * A remembered certificate is never trusted: it is only a candidate for the next verification.
+ * Reads the chains that peers present, and never refuses to do so because of earlier peers.
+ *
+ * It normally uses Node's method, and caches accepted chains so that reconnecting leaks nothing. After
+ * `LEAK_STEP_BYTES` have leaked, new handshakes are recorded for a period instead, which leaks nothing
+ * but makes those connections slower. Each period is twice as long as the previous one, so a year of
+ * constant abuse causes 16 steps.
  */
 export class PresentedChains {
-  readonly #leakBytesMax: number;
+  /** By the hash of the leaf. Each entry has leaked more than its size, which bounds the map. */
+  readonly #accepted = new Map<string, readonly Buffer[]>();
+  readonly #recordings = new WeakMap<TLSSocket, RecordedHandshake>();
+  #acceptedBytes = 0;
+  /** Since the last period of recording ended. */
   #leakedBytes = 0;
-  /** By the hash of the leaf. The limit on the leak also bounds both maps. */
-  readonly #chains = new Map<string, { issuers: readonly Buffer[]; readAtMs: number }>();
-  readonly #intermediates = new Map<string, Buffer>();
+  #periodMs = FIRST_PERIOD_MS;
+  /** Infinite unless handshakes are being recorded. */
+  #periodEndMs = Infinity;
 
-  constructor(leakBytesMax = LEAK_BYTES_MAX) {
-    this.#leakBytesMax = leakBytesMax;
+  /** Whether a handshake that starts now must use `record`. */
+  mustRecord(): boolean {
+    if (performance.now() >= this.#periodEndMs)
+      [this.#leakedBytes, this.#periodEndMs] = [0, Infinity];
+    return this.#periodEndMs !== Infinity;
   }
 
-  /** Throws unless one of `checks` accepts the peer. */
-  check(socket: TLSSocket, purpose: Purpose, leaf: Buffer, checks: ChainChecks): void {
-    const verify = (issuers: readonly Buffer[]): void => {
-      for (const raw of checks.presented(issuers)) this.#intermediates.set(hash(raw), raw);
-    };
-    const key = hash(leaf);
-    const cached = this.#chains.get(key);
-    const nowMs = performance.now();
-    const cachedError = cached && errorOf(() => verify(cached.issuers));
-    if (cachedError === null) return;
-    if (this.#leakedBytes >= this.#leakBytesMax / 2) {
-      const knownError = errorOf(() => checks.known([...this.#intermediates.values()]));
-      if (knownError === null) return;
-      if (this.#leakedBytes >= this.#leakBytesMax) throw withLimitHint(cachedError ?? knownError);
-      // A misconfigured peer that keeps reconnecting must not use up the rest.
-      if (cached && cachedError && nowMs - cached.readAtMs < REREAD_MS) throw cachedError;
+  record(plain: Socket, peer: Purpose, secure: (stream: Duplex) => TLSSocket): TLSSocket {
+    const recording = recordHandshake(plain, peer, secure);
+    this.#recordings.set(recording.socket, recording);
+    return recording.socket;
+  }
+
+  /** Passes the certificates that followed `leaf` to `verify`, which throws to reject the peer. */
+  check(
+    socket: TLSSocket,
+    peer: Purpose,
+    leaf: Buffer,
+    verify: (issuers: readonly Buffer[]) => void,
+  ): void {
+    const recording = this.#recordings.get(socket);
+    if (recording !== undefined) return verify(recording.certificates().slice(1));
+    const key = createHash('sha256').update(leaf).digest('base64');
+    const cached = this.#accepted.get(key);
+    try {
+      if (cached !== undefined) return verify(cached);
+    } catch {
+      // The peer may present other intermediates now.
+    }
+    // Handshakes that started before the period may leak one more step.
+    if (this.#leakedBytes >= 2 * LEAK_STEP_BYTES) {
+      throw new Error(
+        'tls: too many concurrent handshakes with new certificate chains; connect again',
+      );
     }
     const issuers: Buffer[] = [];
     let next = socket.getPeerX509Certificate()?.issuerCertificate;
     for (; next !== undefined; next = next.issuerCertificate) issuers.push(next.raw);
     // On the client side, the chain that leaks includes the leaf.
-    const leaked = purpose === 'server' ? [leaf, ...issuers] : issuers;
-    for (const { length } of leaked) this.#leakedBytes += CERTIFICATE_OVERHEAD_BYTES + 3 * length;
-    if (leaked.length > 0) this.#chains.set(key, { issuers, readAtMs: nowMs });
-    verify(issuers);
+    const leaked = peer === 'server' ? [leaf, ...issuers] : issuers;
+    let bytes = leaked.reduce(
+      (sum, { length }) => sum + CERTIFICATE_OVERHEAD_BYTES + 3 * length,
+      0,
+    );
+    try {
+      verify(issuers);
+      if (bytes > 0) this.#accepted.set(key, issuers);
+      this.#acceptedBytes += bytes;
+      if (this.#acceptedBytes <= ACCEPTED_FREE_BYTES) bytes = 0;
+    } finally {
+      this.#countLeak(bytes);
+    }
   }
-}
 
-function hash(bytes: Buffer): string {
-  return createHash('sha256').update(bytes).digest('base64');
-}
-
-function errorOf(action: () => void): Error | null {
-  try {
-    action();
-    return null;
-  } catch (error) {
-    return error as Error;
+  #countLeak(bytes: number): void {
+    this.#leakedBytes += bytes;
+    if (this.#leakedBytes < LEAK_STEP_BYTES || this.#periodEndMs !== Infinity) return;
+    this.#periodEndMs = performance.now() + this.#periodMs;
+    this.#periodMs *= 2;
   }
-}
-
-function withLimitHint(error: Error): Error {
-  if (!(error instanceof CertificateError) || !error.message.includes('unknown authority'))
-    return error;
-  const hint =
-    'after too many rejected chains, new intermediate CAs must be in the trusted CA file until this process restarts';
-  return new CertificateError(error.code, `${error.message}; ${hint}`);
 }

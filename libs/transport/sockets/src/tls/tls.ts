@@ -23,6 +23,7 @@ import { namePlaceholders, withIssuers } from './context-certificates.js';
 import { pemBlocks } from '../x509/der.js';
 import type { DialTlsOptions } from '../dial-socket.js';
 import { FileBackedValue } from './file-backed-value.js';
+import type { PresentedChains } from './peer-chain.js';
 import { revokedSerials } from '../x509/revoked-serials.js';
 import { parseAnchors, type Purpose } from '../x509/verify-chain.js';
 import { type Trust, verifyPeer } from './verify-peer.js';
@@ -133,12 +134,17 @@ export class Tls {
   }
 
   /** Returns the peer's certificate. Throws if it is untrusted, revoked or has no allowed name. */
-  verify(socket: TLSSocket, purpose: Purpose, { anchors }: TlsContext): Certificate {
+  verify(
+    socket: TLSSocket,
+    purpose: Purpose,
+    { anchors }: TlsContext,
+    chains?: PresentedChains,
+  ): Certificate {
     const revoked = this.#revoked === null ? NONE : this.#revoked.get();
     if (revoked === null) {
       throw new TlsError('bad-file', 'cannot read the certificate revocation list');
     }
-    const certificate = verifyPeer(socket, purpose, { anchors, revoked });
+    const certificate = verifyPeer(socket, purpose, { anchors, revoked }, chains);
     checkAllowedNames(certificate, this.files);
     return certificate;
   }

@@ -3,13 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import {
-  connect,
-  createSecureContext,
-  createServer,
-  rootCertificates,
-  type TLSSocket,
-} from 'node:tls';
+import { connect, createSecureContext, createServer, rootCertificates } from 'node:tls';
 
 import { NO_TLS_FILES, type TlsFiles } from '@conclave/base';
 
@@ -17,20 +11,12 @@ import { namePlaceholders, withIssuers } from './context-certificates.js';
 import { encodePem } from '../x509/der.js';
 import { dialTls } from '../dial-socket.js';
 import { PresentedChains } from './peer-chain.js';
-import { ecKey, revocationList } from '../testing/certificate-builder.js';
-import {
-  buildChain,
-  type Chain,
-  HOST,
-  type Mutation,
-  MUTATIONS,
-  REVOKED_SERIAL,
-} from '../testing/chain-cases.js';
+import { revocationList } from '../testing/certificate-builder.js';
+import { buildChain, type Chain, HOST, MUTATIONS, REVOKED_SERIAL } from '../testing/chain-cases.js';
 import { dialChain, isServed, presenting } from '../testing/chain-probes.js';
 import { TestPort } from '../testing/port.js';
 import { Tls } from './tls.js';
 import { parseAnchors, type Purpose, verifyIssuers } from '../x509/verify-chain.js';
-import { peerCertificate, verifyPeer } from './verify-peer.js';
 import type { Certificate } from '../x509/certificate.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'verify-peer-'));
@@ -56,32 +42,39 @@ const own = buildChain('own', 'server', []);
 const crlFile = file(revocationList([REVOKED_SERIAL]));
 const LISTENER: TlsFiles = { ...NO_TLS_FILES, certFile: file(own.cert), keyFile: file(own.key) };
 
-test('a listener accepts the same client chains as Go', async () => {
-  const chains = MUTATIONS.map((mutation, i) => buildChain(`n${i}`, 'client', [mutation]));
-  const trustedCaFile = file(chains.map(({ trusted }) => trusted).join(''));
-  const at = await port.open({ ...LISTENER, trustedCaFile, crlFile, allowedHostnames: [HOST] });
-  const wrong: string[] = [];
-  for (const [i, { name, isAccepted }] of MUTATIONS.entries()) {
-    if ((await isServed(at, chains[i] as Chain)) !== isAccepted) wrong.push(name);
-  }
-  expect(wrong).toEqual([]);
-});
+describe.each([false, true])('with recorded handshakes: %s', (isRecorded) => {
+  beforeEach(
+    () => void jest.spyOn(PresentedChains.prototype, 'mustRecord').mockReturnValue(isRecorded),
+  );
+  afterEach(() => jest.restoreAllMocks());
 
-describe.each(['TLSv1.2', 'TLSv1.3'] as const)('a dialer with %s', (maxVersion) => {
-  test.each([
-    ['only the issuing CA is trusted', undefined],
-    ['a CA with the same name is listed first', undefined],
-    ['an expired issuer is presented first', undefined],
-    ['only a CA with the same name is trusted', 'SELF_SIGNED_CERT_IN_CHAIN'],
-    ['an intermediate is missing', 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY'],
-    ['secp256k1', 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY'],
-    ['leaf: expired', 'CERT_HAS_EXPIRED'],
-    ['lower: other extended key usage', 'INVALID_PURPOSE'],
-    ['the host is only the common name', 'ERR_TLS_CERT_ALTNAME_INVALID'],
-  ])('%s: %s', async (name, code) => {
-    const chain = chainWith('server', name);
-    const dialed = await dialChain(chain, { ca: chain.trusted, servername: HOST, maxVersion });
-    expect([dialed.error?.code, dialed.hasCommunicated]).toEqual([code, code === undefined]);
+  test('a listener accepts the same client chains as Go', async () => {
+    const chains = MUTATIONS.map((mutation, i) => buildChain(`n${i}`, 'client', [mutation]));
+    const trustedCaFile = file(chains.map(({ trusted }) => trusted).join(''));
+    const at = await port.open({ ...LISTENER, trustedCaFile, crlFile, allowedHostnames: [HOST] });
+    const wrong: string[] = [];
+    for (const [i, { name, isAccepted }] of MUTATIONS.entries()) {
+      if ((await isServed(at, chains[i] as Chain)) !== isAccepted) wrong.push(name);
+    }
+    expect(wrong).toEqual([]);
+  });
+
+  describe.each(['TLSv1.2', 'TLSv1.3'] as const)('a dialer with %s', (maxVersion) => {
+    test.each([
+      ['only the issuing CA is trusted', undefined],
+      ['a CA with the same name is listed first', undefined],
+      ['an expired issuer is presented first', undefined],
+      ['only a CA with the same name is trusted', 'SELF_SIGNED_CERT_IN_CHAIN'],
+      ['an intermediate is missing', 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY'],
+      ['secp256k1', 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY'],
+      ['leaf: expired', 'CERT_HAS_EXPIRED'],
+      ['lower: other extended key usage', 'INVALID_PURPOSE'],
+      ['the host is only the common name', 'ERR_TLS_CERT_ALTNAME_INVALID'],
+    ])('%s: %s', async (name, code) => {
+      const chain = chainWith('server', name);
+      const dialed = await dialChain(chain, { ca: chain.trusted, servername: HOST, maxVersion });
+      expect([dialed.error?.code, dialed.hasCommunicated]).toEqual([code, code === undefined]);
+    });
   });
 });
 
@@ -199,58 +192,5 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('sessions with %s', (maxVersion) 
     const second = dialTls({ ...options, session, ca: chainWith('server').trusted });
     await expect(once(second, 'secureConnect')).rejects.toThrow('unknown authority');
     server.close();
-  });
-});
-
-describe("Node's method that leaks the presented chain", () => {
-  /** Returns whether the server was accepted, and how often the method was called. */
-  async function dial(presentedChains: PresentedChains, chain: Chain): Promise<[boolean, number]> {
-    let calls = 0;
-    const verifyServer = (socket: TLSSocket): void => {
-      const read = socket.getPeerX509Certificate.bind(socket);
-      socket.getPeerX509Certificate = () => {
-        calls++;
-        return read();
-      };
-      const trust = { anchors: parseAnchors([chain.trusted]), revoked: new Set<bigint>() };
-      const { raw } = verifyPeer(socket, 'server', trust, presentedChains);
-      expect(peerCertificate(socket)?.raw).toEqual(raw);
-    };
-    return [(await dialChain(chain, { verifyServer })).error === null, calls];
-  }
-
-  test('is called once per leaf, and only if an intermediate is needed', async () => {
-    const chains = new PresentedChains();
-    expect(await dial(chains, chainWith('server', 'only the issuing CA is trusted'))).toEqual([
-      true,
-      0,
-    ]);
-    expect(await dial(chains, own)).toEqual([true, 1]);
-    expect(await dial(chains, own)).toEqual([true, 0]);
-    expect(await dial(chains, { ...own, trusted: chainWith('server').trusted })).toEqual([
-      false,
-      1,
-    ]);
-  });
-
-  test('is not called at the limit, where known intermediates still work', async () => {
-    const keys = { root: ecKey(), upper: ecKey(), lower: ecKey() };
-    const sameCas: Pick<Mutation, 'apply'> = {
-      apply: (plan) => (['root', 'upper', 'lower'] as const).map((ca) => (plan[ca].key = keys[ca])),
-    };
-    const sibling = (): Chain => buildChain('b', 'server', [sameCas]);
-    const chains = new PresentedChains(1);
-    expect(await dial(chains, sibling())).toEqual([true, 1]);
-    expect(await dial(chains, sibling())).toEqual([true, 0]);
-    expect(await dial(chains, { ...sibling(), trusted: own.trusted })).toEqual([false, 0]);
-    expect(await dial(chains, own)).toEqual([false, 0]);
-  });
-
-  test('is not called again for a rejected leaf once half of the limit has leaked', async () => {
-    const chains = new PresentedChains(25_000);
-    const untrusted = { ...own, trusted: chainWith('server').trusted };
-    expect(await dial(chains, untrusted)).toEqual([false, 1]);
-    expect(await dial(chains, untrusted)).toEqual([false, 0]);
-    expect(await dial(chains, chainWith('server'))).toEqual([true, 1]);
   });
 });

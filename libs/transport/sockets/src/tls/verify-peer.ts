@@ -20,15 +20,15 @@ export interface Trust {
   readonly revoked: ReadonlySet<bigint>;
 }
 
-/** One per process, because it limits the memory of the process. */
-const PRESENTED_CHAINS = new PresentedChains();
+/** Shared by all dialers. Each listener has its own, so that its clients affect nothing else. */
+export const SERVER_CHAINS = new PresentedChains();
 
 /** Returns the peer's certificate, or throws. The caller checks the names in it. */
 export function verifyPeer(
   socket: TLSSocket,
   purpose: Purpose,
   trust: Trust,
-  presentedChains = PRESENTED_CHAINS,
+  presentedChains = SERVER_CHAINS,
 ): Certificate {
   // A resumed session has no chain to verify. Neither listeners nor dialers offer resumption.
   if (socket.isSessionReused()) {
@@ -45,30 +45,24 @@ export function verifyPeer(
     trust.anchors === null
       ? chainFromStore(socket, nowMs)
       : { anchors: trust.anchors, intermediates: [] };
-  const findPath = (issuers: readonly Certificate[]): readonly Certificate[] =>
+  const verifyPath = (issuers: readonly Certificate[]): void =>
     verifyIssuers(leaf, issuers, anchors, purpose, nowMs);
 
   if (trust.revoked.size === 0) {
     try {
-      findPath(intermediates);
+      verifyPath(intermediates);
       return leaf;
     } catch {
       // The presented chain is needed after all.
     }
   }
-  presentedChains.check(socket, purpose, leafDer, {
-    presented(ders) {
-      const issuers = ders.map(parse);
-      const path = findPath(issuers);
-      // A listener appends trusted CAs that are not in its certificate file (`withIssuers`).
-      // Ignoring them is safe, because the server need not present them.
-      const listed = issuers.filter((each) => purpose === 'client' || !isAnchor(each, anchors));
-      checkRevocation([leaf, ...listed], trust);
-      return path.map(({ raw }) => raw);
-    },
-    known(ders) {
-      checkRevocation([leaf, ...findPath([...intermediates, ...ders.map(parse)])], trust);
-    },
+  presentedChains.check(socket, purpose, leafDer, (ders) => {
+    const issuers = ders.map(parse);
+    verifyPath(issuers);
+    // A listener appends trusted CAs that are not in its certificate file (`withIssuers`).
+    // Ignoring them is safe, because the server need not present them.
+    const listed = issuers.filter((each) => purpose === 'client' || !isAnchor(each, anchors));
+    checkRevocation([leaf, ...listed], trust);
   });
   return leaf;
 }

@@ -72,16 +72,15 @@ export function verifyLeaf(leaf: Certificate, purpose: Purpose, nowMs: number): 
   if (!hasSupportedKey(leaf)) throw rejected('unsupported public key type or size', leaf);
 }
 
-/** Returns the intermediates of a valid path from `leaf` to an anchor, or throws a `CertificateError`. */
+/** Throws a `CertificateError` unless there is a valid path from `leaf` to an anchor. */
 export function verifyIssuers(
   leaf: Certificate,
   intermediates: readonly Certificate[],
   anchors: readonly Certificate[],
   purpose: Purpose,
   nowMs: number,
-): readonly Certificate[] {
-  if (isAnchor(leaf, anchors)) return [];
-  let used: readonly Certificate[] = [];
+): void {
+  if (isAnchor(leaf, anchors)) return;
   let work = 0;
   /** The first failure that explains more than "unknown authority" does. */
   let failure: CertificateError | null = null;
@@ -105,7 +104,6 @@ export function verifyIssuers(
         (isTrusted ? chainError(leaf, longer) : null);
       failure ??= error;
       if (error !== null) return false;
-      if (isTrusted) used = path.slice(1);
       return isTrusted || reachesAnchor(issuer, longer);
     };
     return (
@@ -114,7 +112,6 @@ export function verifyIssuers(
     );
   };
   if (!reachesAnchor(leaf, [leaf])) throw failure ?? unknownAuthority(leaf, intermediates);
-  return used;
 }
 
 /** Detects loops among cross-signed certificates. */
