@@ -144,7 +144,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     listenClientURLs: read.urls('listen-client-urls'),
     listenClientHttpURLs: read.urls('listen-client-http-urls'),
     listenMetricsURLs: read.urls('listen-metrics-urls'),
-    reusePort: read.bool('socket-reuse-port'),
+    reusePort: reusePort(read, warnings),
     advertisePeerURLs,
     advertiseClientURLs: read.urls('advertise-client-urls'),
     initialCluster,
@@ -232,11 +232,6 @@ function checkConfig(read: NodeFlags, config: NodeConfig, errors: string[]): voi
       `--leader-priority must be at most ${LEADER_PRIORITY_MAX}, got ${config.leaderPriority}`,
     );
   }
-  if (config.reusePort && !canReusePort()) {
-    errors.push(
-      `--socket-reuse-port requires Node.js 22.12 or later, but this is ${process.versions.node}`,
-    );
-  }
   const { electionMs, heartbeatMs } = config;
   if (heartbeatMs < 1) errors.push(`--heartbeat-interval must be >0 (set to ${heartbeatMs}ms)`);
   if (electionMs < 1) errors.push(`--election-timeout must be >0 (set to ${electionMs}ms)`);
@@ -282,4 +277,13 @@ function progressMs(read: NodeFlags, warnings: string[]): number {
     `--watch-progress-notify-interval ${ms}ms is below the minimum; using ${PROGRESS_MS_MIN}ms`,
   );
   return PROGRESS_MS_MIN;
+}
+
+/** k3s and RKE2 always set this. Ignoring it is safe, because a port that is in use fails the start. */
+function reusePort(read: NodeFlags, warnings: string[]): boolean {
+  if (!read.bool('socket-reuse-port')) return false;
+  if (canReusePort()) return true;
+  const runtime = `Node.js ${process.versions.node} on ${process.platform}`;
+  warnings.push(`--socket-reuse-port has no effect: ${runtime} does not support it`);
+  return false;
 }

@@ -8,7 +8,8 @@ test.each([
   ['23.1.0', true],
   ['24.0.0', true],
 ])('Node %s can share ports: %s', (version, can) => {
-  expect(canReusePort(version)).toBe(can);
+  expect(canReusePort(version, 'linux')).toBe(can);
+  expect(canReusePort(version, 'darwin')).toBe(false);
 });
 
 const testIfSupported = canReusePort() ? test : test.skip;

@@ -278,8 +278,12 @@ function withoutCertificate(url: string): ListenError {
   return new ListenError('no-certificate', text, { url });
 }
 
-/** Older versions of Node silently ignore the `reusePort` option. */
-export function canReusePort(version = process.versions.node): boolean {
+/** Older versions of Node silently ignore the `reusePort` option. On macOS and Windows, it fails. */
+export function canReusePort(
+  version = process.versions.node,
+  platform = process.platform,
+): boolean {
+  if (platform === 'darwin' || platform === 'win32') return false;
   const [major = 0, minor = 0] = version.split('.').map(Number);
   return major > 23 || (major === 23 && minor >= 1) || (major === 22 && minor >= 12);
 }

@@ -134,7 +134,8 @@ export const MEMBER = defineFlags([
     'socket-reuse-port',
     'bool',
     false,
-    'Set SO_REUSEPORT on listeners so that another process can bind the same port.',
+    'Set SO_REUSEPORT on listeners so that another process can bind the same port. Ignored with a ' +
+      'warning before Node.js 22.12, and on macOS and Windows.',
   ],
   [
     'socket-reuse-address',

@@ -1,0 +1,86 @@
+/** The etcd settings that Kubernetes distributions generate must start a member. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { canReusePort } from '@conclave/sockets';
+import { loadConfig } from './load-config.js';
+
+const directory = mkdtempSync(join(tmpdir(), 'conclave-distributions-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+jest.mock('@conclave/sockets', () => ({
+  ...jest.requireActual('@conclave/sockets'),
+  canReusePort: jest.fn(),
+}));
+
+const SUITES = ['ECDSA', 'RSA'].flatMap((key) =>
+  ['AES_128_GCM_SHA256', 'AES_256_GCM_SHA384', 'CHACHA20_POLY1305_SHA256'].map(
+    (cipher) => `TLS_ECDHE_${key}_WITH_${cipher}`,
+  ),
+);
+
+const COMMON = `--name=a --data-dir=${directory}/data --initial-cluster=a=https://10.0.0.1:2380
+  --initial-advertise-peer-urls=https://10.0.0.1:2380 --listen-peer-urls=https://10.0.0.1:2380
+  --advertise-client-urls=https://10.0.0.1:2379 --listen-client-urls=https://[::]:2379
+  --client-cert-auth=true --cert-file=s.crt --key-file=s.key --trusted-ca-file=ca.crt
+  --peer-client-cert-auth=true --peer-cert-file=p.crt --peer-key-file=p.key --peer-trusted-ca-file=ca.crt`;
+
+test.each(
+  Object.entries({
+    'kubeadm with etcd 3.5': `--experimental-initial-corrupt-check=true --snapshot-count=10000
+      --experimental-watch-progress-notify-interval=5s --listen-metrics-urls=http://127.0.0.1:2381`,
+    'kubeadm with etcd 3.6': `--feature-gates=InitialCorruptCheck=true --snapshot-count=10000
+      --watch-progress-notify-interval=5s --listen-metrics-urls=http://127.0.0.1:2381`,
+    k0s: `--tls-min-version=TLS1.2 --cipher-suites=${SUITES.join()} --log-level=info --enable-pprof=false
+      --auth-token=jwt,pub-key=jwt.pub,priv-key=jwt.key,sign-method=RS512,ttl=10m`,
+    'Talos with etcd 3.5': `--auto-tls=false --peer-auto-tls=false --initial-cluster-state=new
+      --experimental-initial-corrupt-check=true --experimental-compact-hash-check-enabled=true
+      --experimental-watch-progress-notify-interval=5s`,
+    'Talos with etcd 3.6': `--auto-tls=false --peer-auto-tls=false --watch-progress-notify-interval=5s
+      --feature-gates=InitialCorruptCheck=true,CompactHashCheck=true`,
+  }),
+)('accepts the flags of %s without a warning', (_name, flags) => {
+  const args = `${COMMON} ${flags}`.split(/\s+/);
+  expect(loadConfig(args, {})).toMatchObject({ type: 'run', warnings: [] });
+});
+
+const SECURITY =
+  '{cert-file: s.crt, key-file: s.key, client-cert-auth: true, trusted-ca-file: ca.crt}';
+const K3S = `
+name: a
+data-dir: ${directory}/data
+initial-advertise-peer-urls: https://10.0.0.1:2380
+initial-cluster: a=https://10.0.0.1:2380
+initial-cluster-state: new
+advertise-client-urls: https://10.0.0.1:2379
+listen-client-urls: https://127.0.0.1:2379,https://10.0.0.1:2379
+listen-client-http-urls: https://127.0.0.1:2382
+listen-metrics-urls: http://127.0.0.1:2381
+listen-peer-urls: https://127.0.0.1:2380,https://10.0.0.1:2380
+client-transport-security: ${SECURITY}
+peer-transport-security: ${SECURITY}
+election-timeout: 5000
+heartbeat-interval: 500
+snapshot-count: 10000
+experimental-initial-corrupt-check: true
+experimental-watch-progress-notify-interval: 5000000000
+logger: zap
+log-outputs: [stderr]
+socket-options: {reuse-address: true, reuse-port: true}
+`;
+
+test.each([
+  [false, [expect.stringContaining('--socket-reuse-port has no effect')]],
+  [true, []],
+])(
+  'accepts the config file of k3s and RKE2 if SO_REUSEPORT is available: %s',
+  (reusePort, warnings) => {
+    jest.mocked(canReusePort).mockReturnValue(reusePort);
+    const file = join(directory, 'config');
+    writeFileSync(file, K3S);
+    expect(loadConfig([`--config-file=${file}`], {})).toMatchObject({
+      type: 'run',
+      config: { reusePort },
+      warnings,
+    });
+  },
+);
