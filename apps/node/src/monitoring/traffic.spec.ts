@@ -139,3 +139,9 @@ test('counts unary calls on the unary interface, but only while the statistics a
   ]);
   expect(traffic.prefixes(9)).toEqual([{ prefix: 'app/', reads: 0, writes: 2 }]);
 });
+
+test('does not retain a very long path segment', () => {
+  const traffic = new TrafficCounter(clock, 2, true);
+  sendCall(traffic, '10.0.0.1:1', KvService.put.path, putBytes(`app/${'x'.repeat(9_999)}/1`));
+  expect(traffic.prefixes(5).map(({ prefix }) => prefix)).toEqual(['app/']);
+});

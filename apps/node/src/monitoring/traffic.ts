@@ -27,6 +27,8 @@ const RECENT_SLOTS = 1_024;
 const PERIOD_MS = 5_000;
 const IDLE_TIMEOUT_MS = 60_000;
 const NAMES_MAX = 1_000;
+/** Keys are counted before authentication, and the last period is retained indefinitely. */
+const PREFIX_BYTES_MAX = 512;
 const OTHERS = '(others)';
 /** The addresses of other members and of this member's own client endpoints. */
 const NO_CLIENT = /^(member .*|edge)$/;
@@ -84,8 +86,9 @@ class Period {
   /** Returns the counters for the key in `bytes[lo, hi)`. Creates no string for a known prefix. */
   prefixCounters(bytes: Uint8Array, lo: number, hi: number, depth: number): PrefixCounters {
     // The same rule as mvcc's `prefixOf`: up to `depth` slashes, not counting a leading one.
+    const last = Math.min(hi, lo + PREFIX_BYTES_MAX);
     let end = lo < hi && bytes[lo] === SLASH ? lo + 1 : lo;
-    for (let at = end, left = depth; at < hi && left > 0; at++) {
+    for (let at = end, left = depth; at < last && left > 0; at++) {
       if (bytes[at] !== SLASH) continue;
       end = at + 1;
       left--;

@@ -5,7 +5,7 @@
  * It excludes streams, calls that wait by design (Lock and Campaign), monitoring calls, and the
  * internal calls of gateways and members.
  */
-import type { RequestHeaders, StatusCode } from '@conclave/base';
+import { decodeUtf8, encodeUtf8, type RequestHeaders, type StatusCode } from '@conclave/base';
 import type { RequestOrigin, ReplicaView } from '@conclave/replica';
 import {
   AuthService,
@@ -113,7 +113,9 @@ export class SlowCalls {
 
 function loginName(request: Uint8Array): string {
   try {
-    return AuthenticateRequest.decode(request).name.slice(0, NAME_LENGTH_MAX);
+    // A copy, because a slice of a string retains the whole string.
+    const { name } = AuthenticateRequest.decode(request);
+    return decodeUtf8(encodeUtf8(name.slice(0, NAME_LENGTH_MAX)));
   } catch (error) {
     if (error instanceof DecodeError) return '';
     throw error;

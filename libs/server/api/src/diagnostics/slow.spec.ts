@@ -1,3 +1,4 @@
+import { collectGarbage } from '@conclave/testkit/garbage';
 import { EMPTY_METADATA, encodeUtf8, toByteString } from '@conclave/base';
 import { Compare, PutRequest, type SlowCall, type SlowResponse } from '@conclave/wire';
 import { Bench, requestBytes, type TestCall } from '../testing/bench.js';
@@ -101,6 +102,20 @@ describe('Insight.Slow', () => {
     slowly(bench, '/etcdserverpb.Auth/Authenticate', { name: 'ann', password: 'ann' }, 90);
     const response = bench.ok('/conclave.Insight/Slow', {}, bench.loginAs('root')) as SlowResponse;
     expect(response.calls[0]).toMatchObject({ user: 'ann', tookUs: 90_000 });
+  });
+
+  test('does not retain the long names of failed logins', async () => {
+    const bench = new SecuredBench().enable();
+    await collectGarbage();
+    const before = process.memoryUsage();
+    for (let i = 0; i < 20; i++) {
+      const name = String(i).padEnd(1_000_000, 'x');
+      slowly(bench, '/etcdserverpb.Auth/Authenticate', { name, password: 'x' }, 90);
+    }
+    await collectGarbage();
+    expect(process.memoryUsage().heapUsed - before.heapUsed).toBeLessThan(10_000_000);
+    const response = bench.ok('/conclave.Insight/Slow', {}, bench.loginAs('root')) as SlowResponse;
+    expect(response.calls[0]?.user).toHaveLength(256);
   });
 
   test('records whether an abandoned call was cancelled or exceeded its deadline', () => {

@@ -42,3 +42,10 @@ test('reports are bounded, and exclude this member and ID 0', () => {
   known.addReported(Array.from({ length: 5_000 }, (_, i) => peer(BigInt(i + 10))));
   expect(known.all).toHaveLength(100);
 });
+
+test('a new member is learned after bogus reports have reached the limit', () => {
+  const known = new KnownPeers(3n, () => false);
+  known.addReported(Array.from({ length: 100 }, (_, i) => peer(BigInt(i + 10))));
+  expect(known.addReported([peer(1n)])).toBe(true);
+  expect([known.get(1n), known.all.length]).toEqual([peer(1n), 100]);
+});

@@ -15,7 +15,7 @@ export interface KnownPeer {
   readonly peerURLs: readonly string[];
 }
 
-/** Bounds the reported members. Far more than a cluster has. */
+/** Bounds the reported members. Far more than a cluster has. At the limit, the oldest is dropped. */
 const REPORTED_MAX = 100;
 
 export class KnownPeers {
@@ -52,10 +52,11 @@ export class KnownPeers {
   /** Adds reported members, and returns whether any of them is new. */
   addReported(members: readonly KnownPeer[]): boolean {
     let added = false;
-    for (const member of members) {
+    for (const member of members.slice(0, REPORTED_MAX)) {
       const { id } = member;
       if (id === 0n || id === this.#self || this.get(id) || this.#isRemoved(id)) continue;
-      if (this.#reported.size >= REPORTED_MAX) break;
+      const [oldest = id] = this.#reported.keys();
+      if (this.#reported.size >= REPORTED_MAX) this.#reported.delete(oldest);
       this.#reported.set(id, member);
       added = true;
     }

@@ -11,6 +11,8 @@ import {
 } from '@conclave/base';
 
 const VERSIONS_MAX = 64;
+/** Above `VERSIONS_MAX`, only these 20 labels are added, so invented versions cannot hide real ones. */
+const MINOR_VERSION = /^3\.1?\d(?!\d)/;
 const VERSION_CHARS_MAX = 32;
 const UNKNOWN = 'unknown';
 
@@ -68,9 +70,11 @@ export class ClientVersions {
   }
 
   #register(version: string): VersionSeries {
-    if (!isVersion(version) || this.#known.size >= VERSIONS_MAX) return this.#unknown;
-    const entry = emptySeries(version);
-    this.#known.set(version, entry);
+    if (!isVersion(version)) return this.#unknown;
+    const label = this.#known.size < VERSIONS_MAX ? version : MINOR_VERSION.exec(version)?.[0];
+    if (label === undefined) return this.#unknown;
+    const entry = this.#known.get(label) ?? emptySeries(label);
+    this.#known.set(label, entry);
     return entry;
   }
 }
