@@ -2,6 +2,7 @@
  * Lets metrics, tracing and traffic statistics observe calls on their way to a `CallHandler`.
  * Observation never changes which handler code runs.
  */
+import { EMPTY_BYTES } from '../bytes.js';
 import { MESSAGE_PREFIX_BYTES, sendFramed } from './framed-messages.js';
 import type { ChunkedMessage } from './chunked-message.js';
 import { type CallHandler, type ServerCall, type ServerCallEvents, sendChunked } from './call.js';
@@ -33,7 +34,8 @@ export interface CallObserver {
   sent?(messages: number, bytes: number): void;
   /** Returns the status to record for a cancelled call. */
   cancelStatus?(timeoutMs: number | null, startMs: number): CallStatus;
-  ended?(code: StatusCode, startMs: number, requestBytes: number, responseBytes: number): void;
+  /** `request` is empty unless the call takes one message and has received it. */
+  ended?(code: StatusCode, startMs: number, request: Uint8Array, responseBytes: number): void;
   /** A batch of unary calls has been dispatched. */
   flushed?(): void;
 }
@@ -64,7 +66,7 @@ export function observeCall(
   return collectUnary(unary, call, (reason) => {
     const { code, text } = reason === 'eof' ? EOF : cancelStatus(observer, timeoutMs, startMs);
     endSpan(observer.started(), code, text);
-    observer.ended?.(code, startMs, 0, 0);
+    observer.ended?.(code, startMs, EMPTY_BYTES, 0);
   });
 }
 
@@ -106,14 +108,7 @@ class ObservedUnaryHandler implements UnaryHandler {
     }
     const span = observer.started();
     observer.received?.(message);
-    const call = new ObservedUnaryCall(
-      responder,
-      callId,
-      message.length,
-      timeoutMs,
-      observer,
-      span,
-    );
+    const call = new ObservedUnaryCall(responder, callId, message, timeoutMs, observer, span);
     const inner = span === null ? this.#inner : this.#tracedHandler(span);
     call.inner = inner.handle(call, callId, message, timeoutMs, writeSequence);
     if (span !== null) inner.flush();
@@ -139,6 +134,7 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
   readonly requestBytes: number;
   isFinished = false;
   inner: UnaryServerCall | null = null;
+  readonly #request: Uint8Array;
   readonly #responder: UnaryResponder;
   readonly #timeoutMs: number | null;
   readonly #observer: CallObserver;
@@ -148,14 +144,15 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
   constructor(
     responder: UnaryResponder,
     callId: number,
-    requestBytes: number,
+    request: Uint8Array,
     timeoutMs: number | null,
     observer: CallObserver,
     span: TraceSpan | null,
   ) {
     this.#responder = responder;
     this.callId = callId;
-    this.requestBytes = requestBytes;
+    this.requestBytes = request.length;
+    this.#request = request;
     this.#timeoutMs = timeoutMs;
     this.#observer = observer;
     this.#span = span;
@@ -186,7 +183,7 @@ class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
   #finish(code: StatusCode, text: string, responseBytes: number): void {
     this.isFinished = true;
     endSpan(this.#span, code, text);
-    this.#observer.ended?.(code, this.#startMs, this.requestBytes, responseBytes);
+    this.#observer.ended?.(code, this.#startMs, this.#request, responseBytes);
   }
 }
 
@@ -201,7 +198,7 @@ class ObservedStream implements ServerCall, ServerCallEvents {
   #isFinished = false;
   #hasReplied = false;
   #hasMessage = false;
-  #requestBytes = 0;
+  #request = EMPTY_BYTES;
   #responseBytes = 0;
 
   constructor(call: ServerCall, observer: CallObserver, startMs: number) {
@@ -259,7 +256,7 @@ class ObservedStream implements ServerCall, ServerCallEvents {
   message(bytes: Uint8Array): void {
     if (this.#isFinished || (this.#hasMessage && this.#observer.takesOneMessage)) return;
     this.#hasMessage = true;
-    this.#requestBytes += bytes.length;
+    if (this.#observer.takesOneMessage) this.#request = bytes;
     this.#observer.received?.(bytes);
     this.#events?.message(bytes);
   }
@@ -287,6 +284,6 @@ class ObservedStream implements ServerCall, ServerCallEvents {
     this.#isFinished = true;
     this.#events = null;
     endSpan(this.#span, code, text);
-    this.#observer.ended?.(code, this.#startMs, this.#requestBytes, this.#responseBytes);
+    this.#observer.ended?.(code, this.#startMs, this.#request, this.#responseBytes);
   }
 }

@@ -13,6 +13,7 @@ export {
 } from './method-table.js';
 export { METHOD_ROWS, METHOD_ROWS_BY_PATH, type MethodRow } from './methods.js';
 export type { Codec, MethodDescriptor } from './protobuf/codec.js';
+export { describeRequest } from './describe-request.js';
 export type { EnumShape, FieldKind, FieldShape, MessageShape } from './protobuf/shape.js';
 export { DecodeError } from './protobuf/decode-error.js';
 export { MESSAGE_DEPTH_MAX } from './protobuf/reader.js';

@@ -1,8 +1,9 @@
 import { NO_PROBE } from '@conclave/base';
+import { KvService, type MethodRow, RangeRequest } from '@conclave/wire';
 import { ApiContext } from './context.js';
 import { API_DEFAULTS, type ApiPorts } from './options.js';
 
-test('counts and logs a read that reaches the warning threshold, without its keys', () => {
+test('counts and logs a read that reaches the warning threshold, with its key', () => {
   const counted: string[] = [];
   const lines: unknown[] = [];
   const probe = {
@@ -19,7 +20,11 @@ test('counts and logs a read that reaches the warning threshold, without its key
     timeline: { reads: 0 },
   };
   const ports = { probe, replica } as unknown as ApiPorts;
-  const call = { engineUs: 0 };
+  const call = {
+    engineUs: 0,
+    row: KvService.range as unknown as MethodRow,
+    request: RangeRequest.encode(RangeRequest.create({ key: Uint8Array.of(0x61) })),
+  };
   const api = new ApiContext({ ...API_DEFAULTS, warningApplyMs: 50 }, ports);
   api.recordRead(call, 'range', 49, 7);
   expect([counted, lines]).toEqual([[], []]);
@@ -29,6 +34,7 @@ test('counts and logs a read that reaches the warning threshold, without its key
     took: '50.000ms',
     'expected-duration': '50ms',
     prefix: 'read-only range ',
+    request: 'key:"a"',
     'response-size': 7,
   };
   expect(call.engineUs).toBe(50_000);

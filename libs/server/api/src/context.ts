@@ -19,7 +19,14 @@ import {
   type ReplicaView,
   memberProposal,
 } from '@conclave/replica';
-import { EtcdError, AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
+import {
+  EtcdError,
+  AlarmAction,
+  AlarmRequest,
+  AlarmType,
+  RequestField,
+  describeRequest,
+} from '@conclave/wire';
 import { Access } from './auth/access.js';
 import { Durations } from './call/durations.js';
 import { HeaderEncoder } from './call/header-encoder.js';
@@ -249,7 +256,7 @@ export class ApiContext implements CallRecorder {
 
   /** Records the duration of a store read, and logs and counts it if it was slow. */
   recordRead(
-    call: Pick<UnaryCall, 'engineUs'>,
+    call: Pick<UnaryCall, 'engineUs' | 'request' | 'row'>,
     what: 'range' | 'txn',
     tookMs: number,
     answerBytes: number,
@@ -264,6 +271,7 @@ export class ApiContext implements CallRecorder {
       took: `${tookMs.toFixed(3)}ms`,
       'expected-duration': `${warningMs}ms`,
       prefix: `read-only ${what} `,
+      request: describeRequest(call.row.request, call.request),
       'response-size': answerBytes,
     });
   }

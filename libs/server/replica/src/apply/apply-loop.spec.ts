@@ -1,7 +1,7 @@
 import { NO_PROBE } from '@conclave/base';
 import { TaskQueue } from '@conclave/testkit';
 import { collectGarbage } from '@conclave/testkit/garbage';
-import { EntryType } from '@conclave/wire';
+import { EntryType, InternalRaftRequest, PutRequest } from '@conclave/wire';
 import type { Entry } from '@conclave/wire';
 import { ApplyLoop } from './apply-loop.js';
 import type { ReplicaOptions, ReplicaPorts } from '../options.js';
@@ -15,6 +15,7 @@ function setUp(costMs: number) {
     overlayBytes: 0,
     slices: [] as number[],
     slow: 0,
+    logged: [] as unknown[],
     observed: [] as unknown[],
   };
   const machine = {
@@ -34,7 +35,8 @@ function setUp(costMs: number) {
     },
   };
   const observe = (...what: unknown[]): void => void state.observed.push(what);
-  const probe = { ...NO_PROBE, count: () => void state.slow++, observe };
+  const log = (...line: unknown[]): void => void state.logged.push(line[2]);
+  const probe = { ...NO_PROBE, count: () => void state.slow++, observe, log };
   const clock = { monotonicMs: () => state.nowMs, wallMs: () => 0 };
   const ports = { machine, scheduler: tasks, clock, probe } as unknown as ReplicaPorts;
   const options = { overlayBytesMax: 1_000 } as unknown as ReplicaOptions;
@@ -86,9 +88,12 @@ test('yields to the event loop after 256 entries', () => {
   expect(state.slices).toEqual([256, 512, 600]);
 });
 
-test('counts an entry that exceeds the warning threshold', () => {
+test('counts an entry that exceeds the warning threshold, and logs its key', () => {
   const { state, loop } = setUp(150);
-  loop.push(entries(1));
+  const put = PutRequest.create({ key: Uint8Array.of(0x61), value: Uint8Array.of(1) });
+  const data = InternalRaftRequest.encode(InternalRaftRequest.create({ put }));
+  loop.push(entries(1).map((entry) => ({ ...entry, data })));
+  expect(state.logged).toMatchObject([{ request: 'put:<key:"a" value_size:1 >' }]);
   expect(state.slow).toBe(1);
 });
 

@@ -1,7 +1,7 @@
 import { Fifo, assert, assertEq } from '@conclave/base';
 import type { Index } from '@conclave/base';
 import type { Applied } from '@conclave/statemachine';
-import type { Entry } from '@conclave/wire';
+import { type Entry, InternalRaftRequest, describeRequest } from '@conclave/wire';
 import type { EntryTraces } from '../telemetry/entry-traces.js';
 import { ApplyDurations } from './apply-durations.js';
 import type { ReplicaOptions, ReplicaPorts } from '../options.js';
@@ -160,7 +160,7 @@ export class ApplyLoop {
       took: `${tookMs.toFixed(3)}ms`,
       'expected-duration': `${this.#warningMs}ms`,
       prefix: '',
-      request: operation,
+      request: operation === '' ? '' : describeRequest(InternalRaftRequest, entry.data),
       index: entry.index,
       bytes: entry.data.length,
       ...(result.ok ? {} : { error: result.code }),

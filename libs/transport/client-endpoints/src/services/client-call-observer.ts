@@ -62,7 +62,7 @@ export class ClientCallObserver implements CallObserver {
     return isLate ? DEADLINE_EXCEEDED : CANCELLED;
   }
 
-  ended(code: StatusCode, startMs: number, requestBytes: number, responseBytes: number): void {
-    this.#meter.recordEnd(code, startMs, this.headers.peer.address, requestBytes, responseBytes);
+  ended(code: StatusCode, startMs: number, request: Uint8Array, responseBytes: number): void {
+    this.#meter.recordEnd(code, startMs, this.headers.peer.address, request, responseBytes);
   }
 }

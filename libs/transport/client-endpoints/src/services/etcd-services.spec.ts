@@ -129,7 +129,7 @@ test('logs a slow unary call, but not a long stream', () => {
         resumeInput: () => undefined,
       });
     nowMs += tookMs;
-    events?.message(Uint8Array.of(1, 2));
+    events?.message(Uint8Array.of(0x0a, 1, 0x61));
   };
   call(KvService.put.path, 300);
   call(WatchService.watch.path, 10_000);
@@ -139,8 +139,9 @@ test('logs a slow unary call, but not a long stream', () => {
     'time spent': '301.000ms',
     remote: '10.0.0.1:5',
     'response type': KvService.put.path,
-    'request size': 2,
-    'response size': 4,
+    'request size': 3,
+    'response size': 6,
+    'request content': 'key:"a"',
   };
   expect(warned).toEqual([['warn', 'request stats', fields]]);
 });

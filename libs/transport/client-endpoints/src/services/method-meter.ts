@@ -11,7 +11,7 @@ import {
 } from '@conclave/base';
 import { type MetricName, STATUS_NAMES } from '@conclave/base';
 
-import type { MethodRow } from '@conclave/wire';
+import { describeRequest, type MethodRow } from '@conclave/wire';
 
 const MS_PER_S = 1000;
 
@@ -55,14 +55,15 @@ export class MethodMeter {
     this.seconds = extensive ? seriesOf(probe, 'grpc_server_handling_seconds', labels) : null;
   }
 
-  /** Logs etcd's warning without the request content, which may be secret. */
-  #logSlowCall(tookMs: number, address: string, requestBytes: number, responseBytes: number): void {
+  /** Logs etcd's warning. */
+  #logSlowCall(tookMs: number, address: string, request: Uint8Array, responseBytes: number): void {
     this.#probe.log('warn', 'request stats', {
       'time spent': `${tookMs.toFixed(3)}ms`,
       remote: address,
       'response type': this.method.path,
-      'request size': requestBytes,
+      'request size': request.length,
       'response size': responseBytes,
+      'request content': describeRequest(this.method.request, request),
     });
   }
 
@@ -75,7 +76,7 @@ export class MethodMeter {
     code: StatusCode,
     startMs: number,
     address: string,
-    requestBytes: number,
+    request: Uint8Array,
     responseBytes: number,
   ): void {
     (this.#handled[code] ?? this.#handledSeries(code)).add(1);
@@ -83,7 +84,7 @@ export class MethodMeter {
     const tookMs = this.nowMs() - startMs;
     this.seconds?.observe(tookMs / MS_PER_S);
     if (this.slowMs > 0 && tookMs > this.slowMs) {
-      this.#logSlowCall(tookMs, address, requestBytes, responseBytes);
+      this.#logSlowCall(tookMs, address, request, responseBytes);
     }
   }
 

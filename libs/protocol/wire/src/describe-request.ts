@@ -1,0 +1,62 @@
+/**
+ * Describes a request for a log line, in etcd's format: `key:"a" value_size:3 lease:7`.
+ *
+ * Only the text fields in `SHOWN` are printed, so a field that is added later cannot disclose a
+ * value, a password or a token.
+ */
+import { encodeUtf8, escapeBytes } from '@conclave/base';
+import type { Codec } from './protobuf/codec.js';
+import { DecodeError } from './protobuf/decode-error.js';
+
+const TEXT_CHARS_MAX = 1_024;
+const FIELD_BYTES_MAX = 256;
+const SHOWN = new Set([
+  'key',
+  'rangeEnd',
+  'glob',
+  'prefix',
+  'path',
+  'method',
+  'name',
+  'user',
+  'role',
+]);
+/** Only the size of these is printed. */
+const SIZED = new Set(['value', 'val', 'prevValue']);
+
+/** Returns about `TEXT_CHARS_MAX` characters at most. Decodes the whole request. */
+export function describeRequest(codec: Pick<Codec<unknown>, 'decode'>, bytes: Uint8Array): string {
+  let text = '';
+  const addFields = (message: object): void => {
+    for (const [property, value] of Object.entries(message)) add(property, value);
+  };
+  const add = (property: string, value: unknown): void => {
+    // An entry's header identifies the proposal, and is not part of the request.
+    if (!value || property === 'header' || text.length > TEXT_CHARS_MAX) return;
+    const name = property.replace(/(?<=[a-z])[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+    if (typeof value === 'string' || value instanceof Uint8Array) {
+      if (SIZED.has(property) && value.length > 0) text += `${name}_size:${value.length} `;
+      if (SHOWN.has(property) && value.length > 0) text += `${name}:${quote(value)} `;
+    } else if (typeof value !== 'object') text += `${name}:${value as number | bigint | boolean} `;
+    else if (Array.isArray(value)) for (const each of value) add(property, each);
+    else if ('$case' in value) addFields(value);
+    else {
+      text += `${name}:<`;
+      addFields(value);
+      text += '> ';
+    }
+  };
+  try {
+    addFields(codec.decode(bytes) as object);
+  } catch (error) {
+    if (error instanceof DecodeError) return 'malformed request';
+    throw error;
+  }
+  return text.length > TEXT_CHARS_MAX ? `${text.slice(0, TEXT_CHARS_MAX)}...` : text.trimEnd();
+}
+
+function quote(value: string | Uint8Array): string {
+  const bytes = typeof value === 'string' ? encodeUtf8(value.slice(0, FIELD_BYTES_MAX + 1)) : value;
+  const shown = escapeBytes(bytes.subarray(0, FIELD_BYTES_MAX)).replaceAll('"', '\\"');
+  return `"${shown}"${bytes.length > FIELD_BYTES_MAX ? '...' : ''}`;
+}
