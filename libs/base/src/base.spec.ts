@@ -100,6 +100,25 @@ describe('utf8', () => {
     }
   });
 
+  test('long text gives the same results as short text', () => {
+    for (const text of ['a', '\ufeffé', '😀', 'a😀\udc00漢']) {
+      const long = encodeUtf8(text.repeat(50_000));
+      expect(Buffer.from(long).equals(Buffer.from(text.repeat(50_000)))).toBe(true);
+      expect(decodeUtf8(long)).toBe(decodeUtf8(encodeUtf8(text)).repeat(50_000));
+    }
+    const truncated = Uint8Array.of(...encodeUtf8('a'.repeat(1_000)), 0xe2, 0x82);
+    expect(decodeUtf8(truncated)).toBe(`${'a'.repeat(1_000)}\ufffd\ufffd`);
+  });
+
+  test('long text is converted without a call per character', () => {
+    const text = 'é'.repeat(100_000);
+    const calls = jest.spyOn(String.prototype, 'charCodeAt');
+    encodeUtf8(text);
+    const count = calls.mock.calls.length;
+    calls.mockRestore();
+    expect(count).toBeLessThan(1_000);
+  });
+
   test('a lone surrogate becomes U+FFFD', () => {
     expect(decodeUtf8(encodeUtf8('a\ud800b\udc00'))).toBe('a\ufffdb\ufffd');
   });

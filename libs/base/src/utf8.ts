@@ -1,10 +1,32 @@
-/** UTF-8 without platform APIs. Invalid input becomes U+FFFD and never causes an error. */
+/** UTF-8 as in Go. Invalid input becomes U+FFFD and never causes an error. */
 import { toByteString } from './bytes.js';
+
+// These classes exist in every JavaScript runtime, but the ECMAScript types omit them.
+declare class TextEncoder {
+  encodeInto(text: string, out: Uint8Array): { read: number; written: number };
+}
+declare class TextDecoder {
+  constructor(label: string, options: { fatal: boolean; ignoreBOM: boolean });
+  decode(bytes: Uint8Array): string;
+}
+
+const ENCODER = new TextEncoder();
+const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+/** From this length, the runtime's functions are faster than a loop despite the cost of the call. */
+const NATIVE_LENGTH_MIN = 256;
+/** Receives text that is encoded only to measure it. */
+const SCRATCH = new Uint8Array(64 * 1024);
 
 /** Returns the encoded size of `text`. */
 export function utf8Length(text: string): number {
   let n = 0;
-  for (let i = 0; i < text.length; i++) {
+  let i = 0;
+  while (text.length - i >= NATIVE_LENGTH_MIN) {
+    const { read, written } = ENCODER.encodeInto(text.slice(i), SCRATCH);
+    i += read;
+    n += written;
+  }
+  for (; i < text.length; i++) {
     const c = text.charCodeAt(i);
     if (c < 0x80) n += 1;
     else if (c < 0x800) n += 2;
@@ -22,6 +44,8 @@ function isLow(unit: number): boolean {
 
 /** Writes `text` into `out` at `at` and returns the end offset. A lone surrogate becomes U+FFFD. */
 export function writeUtf8(text: string, out: Uint8Array, at: number): number {
+  if (text.length >= NATIVE_LENGTH_MIN)
+    return at + ENCODER.encodeInto(text, out.subarray(at)).written;
   for (let i = 0; i < text.length; i++) {
     let c = text.charCodeAt(i);
     if (c < 0x80) {
@@ -55,8 +79,7 @@ export function writeUtf8(text: string, out: Uint8Array, at: number): number {
 
 export function encodeUtf8(text: string): Uint8Array {
   const out = new Uint8Array(utf8Length(text));
-  if (out.length > text.length) writeUtf8(text, out, 0);
-  else for (let i = 0; i < out.length; i++) out[i] = text.charCodeAt(i);
+  writeUtf8(text, out, 0);
   return out;
 }
 
@@ -64,6 +87,13 @@ const CHUNK = 4096;
 
 /** Decodes `bytes[lo, hi)`, replacing each invalid byte with U+FFFD. */
 export function decodeUtf8(bytes: Uint8Array, lo = 0, hi = bytes.length): string {
+  if (hi - lo >= NATIVE_LENGTH_MIN) {
+    try {
+      return DECODER.decode(bytes.subarray(lo, hi));
+    } catch {
+      // The runtime would replace a truncated sequence as a whole, and Go replaces each byte.
+    }
+  }
   let i = lo;
   while (i < hi && (bytes[i] as number) < 0x80) i++;
   if (i === hi) return toByteString(bytes, lo, hi);

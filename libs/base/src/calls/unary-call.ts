@@ -55,7 +55,7 @@ export interface UnaryServerCall {
 
 /** Receives exactly one result for each call that is not cancelled. */
 export interface UnaryResponder {
-  /** Takes ownership of `message`. The response of a Range or Txn may be a `StreamedMessage`. */
+  /** Takes ownership of `message`. A large response to a read may be a `StreamedMessage`. */
   onResponse(call: UnaryServerCall, message: Uint8Array | ChunkedMessage): void;
   onError(call: UnaryServerCall, code: StatusCode, text: string): void;
 }

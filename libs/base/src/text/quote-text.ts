@@ -1,4 +1,7 @@
 /** JSON encoding that escapes the same characters as Go's encoder. */
+import { decodeUtf8, encodeUtf8 } from '../utf8.js';
+
+const HEX_DIGITS = encodeUtf8('0123456789abcdef');
 const UNSAFE = /[<>&\u2028\u2029]/;
 
 /** Quotes a string, escaping characters that are unsafe in HTML and scripts. */
@@ -9,8 +12,34 @@ export function quoteText(text: string): string {
 /** Encodes any value. The unsafe characters can occur only inside strings. */
 export function jsonText(value: unknown): string {
   const text = JSON.stringify(value);
-  if (!UNSAFE.test(text)) return text;
-  return text.replace(/[<>&\u2028\u2029]/g, (c) => {
-    return `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  });
+  return UNSAFE.test(text) ? decodeUtf8(escapeUnsafe(encodeUtf8(text))) : text;
+}
+
+/** Works on bytes, because `String.replace` allocates for every match. */
+function escapeUnsafe(bytes: Uint8Array): Uint8Array {
+  let length = bytes.length;
+  for (let at = 0; at < bytes.length; at++) if (unsafeAt(bytes, at) !== 0) length += 5;
+  const out = new Uint8Array(length);
+  let end = 0;
+  for (let at = 0; at < bytes.length; at++) {
+    const code = unsafeAt(bytes, at);
+    if (code === 0) {
+      out[end++] = bytes[at] as number;
+      continue;
+    }
+    out[end++] = 0x5c;
+    out[end++] = 0x75;
+    for (let bit = 12; bit >= 0; bit -= 4) out[end++] = HEX_DIGITS[(code >> bit) & 15] as number;
+    if (code > 0x7f) at += 2;
+  }
+  return out.subarray(0, end);
+}
+
+/** Returns the unsafe character that starts at `at`, or 0. */
+function unsafeAt(bytes: Uint8Array, at: number): number {
+  const byte = bytes[at] as number;
+  if (byte === 0x3c || byte === 0x3e || byte === 0x26) return byte;
+  if (byte !== 0xe2 || bytes[at + 1] !== 0x80) return 0;
+  const last = bytes[at + 2] as number;
+  return last >> 1 === 0x54 ? 0x2000 + (last & 0x3f) : 0;
 }
