@@ -2,9 +2,9 @@
  * Decodes base64 in `bytes` fields. The URL-safe alphabet is used if one of its characters occurs.
  * Padding may be omitted but not truncated, and line breaks are skipped.
  */
-import { EMPTY_BYTES, encodeUtf8 } from '@conclave/base';
+import { EMPTY_BYTES } from '@conclave/base';
 import { JsonError } from './json-error.js';
-import { nextEscape, unescapeText } from './text.js';
+import { unescapeBytes } from './text.js';
 
 const PAD = 0x3d;
 const MINUS = 0x2d;
@@ -27,9 +27,7 @@ function digitsOf(last: string): Uint8Array {
  */
 export function readBase64(bytes: Uint8Array, lo: number, hi: number): Uint8Array {
   if (lo === hi) return EMPTY_BYTES;
-  const isPlain = nextEscape(bytes, lo, hi) === hi;
-  const text = isPlain ? bytes.subarray(lo, hi) : encodeUtf8(unescapeText(bytes, lo, hi));
-  return new Base64Decoder(text).decode();
+  return new Base64Decoder(unescapeBytes(bytes, lo, hi)).decode();
 }
 
 function illegal(at: number): never {

@@ -18,6 +18,7 @@ import {
   OPEN_BRACKET,
   QUOTE,
 } from './characters.js';
+import { isShortEscape } from './text.js';
 import { isDigit } from './integer.js';
 
 /** The same limit as in Go's encoding/json. */
@@ -298,7 +299,7 @@ export class JsonScanner {
     if (byte === 0x75) {
       this.#left = 4;
       this.#state = ScanState.Hex;
-    } else if ('"\\/bfnrt'.includes(String.fromCharCode(byte))) this.#state = ScanState.String;
+    } else if (isShortEscape(byte)) this.#state = ScanState.String;
     else this.#fail(byte, 'in string escape code');
   }
 

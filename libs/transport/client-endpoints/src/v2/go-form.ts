@@ -4,6 +4,7 @@
  *
  * Inputs are byte strings with one character per byte, as node:http provides them.
  */
+import { hexValue } from '../json/text.js';
 
 /** The first value of each name. */
 export type FormValues = ReadonlyMap<string, string>;
@@ -90,18 +91,19 @@ function badEscape(text: string): string | null {
   return at < 0 ? null : text.slice(at, at + 3);
 }
 
-const PLAIN = /^[\x20-\x24\x26-\x2a\x2c-\x7e]*$/;
+const ENCODED = /[%+\u0080-\u00ff]/;
 
+/** The escapes must be valid. */
 function unescape(text: string): string {
-  if (PLAIN.test(text)) return text;
-  const bytes = Buffer.allocUnsafe(text.length);
+  if (!ENCODED.test(text)) return text;
+  const bytes = Buffer.from(text, 'latin1');
   let length = 0;
-  for (let at = 0; at < text.length; at++) {
-    const code = text.charCodeAt(at);
-    if (code === 0x25) {
-      bytes[length++] = Number.parseInt(text.slice(at + 1, at + 3), 16);
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at] as number;
+    if (byte === 0x25) {
+      bytes[length++] = hexValue(bytes, at + 1, 2);
       at += 2;
-    } else bytes[length++] = code === 0x2b ? 0x20 : code;
+    } else bytes[length++] = byte === 0x2b ? 0x20 : byte;
   }
   return bytes.toString('utf8', 0, length);
 }
