@@ -42,7 +42,7 @@ test('a snapshot plus later WAL requests yields the same listing as etcd', () =>
   let reply = '';
   const options = { isRecursive: true, isSorted: true, nowNs };
   new V2Listing(options, { yieldTo: (task) => task() }, (event) => {
-    reply = decodeUtf8(event);
+    reply = decodeUtf8(event as Uint8Array);
   }).start(root);
   expect([store.index, reply]).toEqual([LATER.index, LATER.reply]);
   expect(store.counts).toMatchObject({ setsSuccess: 7, createSuccess: 3, expireCount: 1 });

@@ -2,22 +2,37 @@
  * Encodes the JSON response to a GET. It first captures the tree's structure, so the response is a
  * consistent snapshot. It then encodes in slices, so that a large tree does not block the event
  * loop.
+ *
+ * Every node repeats its full path, so a response can be far larger than the tree. A large response
+ * is therefore encoded twice: once to measure it, and again at the reader's speed.
  */
-import { type Scheduler, encodeUtf8, sortSliced, yieldToBackground } from '@conclave/base';
+import {
+  type MessageSource,
+  type Scheduler,
+  StreamedMessage,
+  encodeUtf8,
+  sortSliced,
+  utf8Length,
+  writeUtf8,
+  yieldToBackground,
+} from '@conclave/base';
 import { nodeFields, nodeHead, nodeTail } from './event-json.js';
 import type { V2Node } from './node.js';
 import { isHidden } from './path.js';
 
-/** Limits per event-loop iteration: nodes encoded, characters encoded and bytes copied. */
+/** Limits per event-loop iteration: nodes and characters encoded. */
 const SLICE_NODES = 1_024;
-const SLICE_LENGTH = 262_144;
-const SLICE_BYTES = 8 * 1024 * 1024;
+const SLICE_LENGTH = 65_536;
+/** A larger response is streamed. */
+const BUFFERED_BYTES_MAX = 1024 * 1024;
+/** How far a streamed response is encoded ahead of its reader. */
+const WINDOW_BYTES = 128 * 1024;
 
 export interface ListingOptions {
   readonly isRecursive: boolean;
   readonly isSorted: boolean;
   readonly nowNs: bigint;
-  /** Returns a prefix to place in the same buffer before a response of this length. */
+  /** Returns the bytes that precede a response of this length. */
   readonly prefix?: (length: number) => Uint8Array;
 }
 
@@ -26,31 +41,35 @@ interface DirSnapshot {
   readonly name: string;
   readonly node: V2Node;
   readonly expires: bigint;
-  readonly nodes: NodeSnapshot[];
+  nodes: readonly NodeSnapshot[];
+  isSorted: boolean;
 }
 
 type NodeSnapshot = V2Node | DirSnapshot;
 
 interface Level {
   readonly path: string;
-  readonly nodes: readonly NodeSnapshot[];
+  readonly dir: DirSnapshot;
   at: number;
   /** The JSON that follows the last child. */
   readonly tail: string;
 }
 
-export class V2Listing {
+type ListingDone = (response: Uint8Array | StreamedMessage) => void;
+
+export class V2Listing implements MessageSource {
   readonly #options: ListingOptions;
   readonly #scheduler: Scheduler;
-  readonly #done: (response: Uint8Array) => void;
+  readonly #done: ListingDone;
   readonly #levels: Level[] = [];
-  readonly #parts: Uint8Array[] = [];
-  #text = '{"action":"get","node":';
-  #length = 0;
+  /** The text of the current slice. */
+  #text = '';
+  #stream: StreamedMessage | null = null;
+  #isScheduled = false;
   #isOver = false;
 
   /** `done` may be called before `start` returns. */
-  constructor(options: ListingOptions, scheduler: Scheduler, done: (response: Uint8Array) => void) {
+  constructor(options: ListingOptions, scheduler: Scheduler, done: ListingDone) {
     this.#options = options;
     this.#scheduler = scheduler;
     this.#done = done;
@@ -59,84 +78,103 @@ export class V2Listing {
   /** Returns a function that cancels the listing. */
   start(node: V2Node): () => void {
     const snapshot = capture(node, this.#options.isRecursive ? Number.POSITIVE_INFINITY : 1);
-    if (this.#write(snapshot, node.path)) this.#run();
-    return () => void (this.#isOver = true);
+    const { path } = node;
+    const rewind = (): void => {
+      this.#text = '{"action":"get","node":';
+      this.#write(snapshot, path);
+    };
+    rewind();
+    this.#measure('', 0, rewind);
+    return () => this.cancel();
   }
 
-  #run(): void {
+  cancel(): void {
+    this.#isOver = true;
+  }
+
+  /** Encodes the next slice of a streamed response, if its reader is close enough. */
+  consumed(): void {
+    const stream = this.#stream as StreamedMessage;
+    if (this.#isScheduled || stream.missing === 0 || stream.available > WINDOW_BYTES) return;
+    this.#isScheduled = true;
+    yieldToBackground(this.#scheduler, () => {
+      this.#isScheduled = false;
+      if (this.#isOver) return;
+      stream.push(encodeUtf8(this.#nextSlice()));
+      this.consumed();
+    });
+  }
+
+  /** The first pass. `length` bytes have been encoded, and `text` holds them while they are few. */
+  #measure(text: string, length: number, rewind: () => void): void {
     if (this.#isOver) return;
-    for (let count = 0; this.#levels.length > 0; count++) {
-      if (count === SLICE_NODES || this.#text.length > SLICE_LENGTH) {
-        this.#cut();
-        yieldToBackground(this.#scheduler, () => this.#run());
-        return;
+    const slice = this.#nextSlice();
+    length += utf8Length(slice);
+    text = length > BUFFERED_BYTES_MAX ? '' : text + slice;
+    const dir = this.#levels.at(-1)?.dir;
+    if (dir === undefined) return this.#respond(text, length, rewind);
+    const resume = (): void =>
+      yieldToBackground(this.#scheduler, () => this.#measure(text, length, rewind));
+    if (dir.isSorted || !this.#options.isSorted) return resume();
+    sortSliced([...dir.nodes], byName, this.#scheduler, (sorted) => {
+      dir.nodes = sorted;
+      dir.isSorted = true;
+      resume();
+    });
+  }
+
+  #respond(text: string, length: number, rewind: () => void): void {
+    const prefix = this.#options.prefix?.(length) ?? new Uint8Array(0);
+    if (length <= BUFFERED_BYTES_MAX) {
+      const response = new Uint8Array(prefix.length + length);
+      response.set(prefix);
+      writeUtf8(text, response, prefix.length);
+      return this.#done(response);
+    }
+    this.#stream = new StreamedMessage(prefix.length + length, this);
+    this.#stream.push(prefix);
+    rewind();
+    this.consumed();
+    this.#done(this.#stream);
+  }
+
+  /** Stops early at a large directory that has yet to be sorted. */
+  #nextSlice(): string {
+    for (let count = 0; count < SLICE_NODES && this.#text.length < SLICE_LENGTH; count++) {
+      const level = this.#levels.at(-1);
+      if (level === undefined) break;
+      const { dir } = level;
+      if (this.#options.isSorted && !dir.isSorted) {
+        if (dir.nodes.length > SLICE_NODES) break;
+        dir.nodes = dir.nodes.toSorted(byName);
+        dir.isSorted = true;
       }
-      const level = this.#levels.at(-1) as Level;
-      const next = level.nodes[level.at++];
+      const next = dir.nodes[level.at++];
       if (next === undefined) {
         this.#text += level.tail;
         this.#levels.pop();
         continue;
       }
       if (level.at > 1) this.#text += ',';
-      if (!this.#write(next, `${level.path}/${next.name}`)) return;
+      this.#write(next, `${level.path}/${next.name}`);
     }
-    this.#text += '}';
-    this.#cut();
-    const prefix = this.#options.prefix?.(this.#length);
-    if (prefix !== undefined) this.#parts.unshift(prefix);
-    this.#join(new Uint8Array(this.#length + (prefix?.length ?? 0)), 0, 0);
+    const text = this.#text;
+    this.#text = '';
+    return this.#levels.length === 0 ? `${text}}` : text;
   }
 
-  /**
-   * Returns false if the children are being sorted asynchronously. The sort resumes the listing.
-   */
-  #write(snapshot: NodeSnapshot, path: string): boolean {
+  /** Encodes a key, or the start of a directory. */
+  #write(snapshot: NodeSnapshot, path: string): void {
     const isKey = !('nodes' in snapshot);
-    const node = isKey ? snapshot : snapshot.node;
-    const facts = nodeFields(node, path);
+    const facts = nodeFields(isKey ? snapshot : snapshot.node, path);
     const fields = isKey ? facts : { ...facts, expires: snapshot.expires };
     this.#text += nodeHead(fields, this.#options.nowNs);
     if (isKey || snapshot.nodes.length === 0) {
       this.#text += nodeTail(fields);
-      return true;
+      return;
     }
     this.#text += ',"nodes":[';
-    const tail = `]${nodeTail(fields)}`;
-    const { nodes } = snapshot;
-    if (!this.#options.isSorted) {
-      this.#levels.push({ path, nodes, at: 0, tail });
-      return true;
-    }
-    let isSorted = false;
-    let isLater = false;
-    sortSliced(nodes, byName, this.#scheduler, (sorted) => {
-      this.#levels.push({ path, nodes: sorted, at: 0, tail });
-      isSorted = true;
-      if (isLater) this.#run();
-    });
-    isLater = true;
-    return isSorted;
-  }
-
-  #cut(): void {
-    const part = encodeUtf8(this.#text);
-    this.#parts.push(part);
-    this.#length += part.length;
-    this.#text = '';
-  }
-
-  /** Copies the parts from `next` on into `out`, starting at offset `at`. */
-  #join(out: Uint8Array, next: number, at: number): void {
-    if (this.#isOver) return;
-    const end = at + SLICE_BYTES;
-    for (; next < this.#parts.length && at < end; next++) {
-      const part = this.#parts[next] as Uint8Array;
-      out.set(part, at);
-      at += part.length;
-    }
-    if (next === this.#parts.length) this.#done(out);
-    else yieldToBackground(this.#scheduler, () => this.#join(out, next, at));
+    this.#levels.push({ path, dir: snapshot, at: 0, tail: `]${nodeTail(fields)}` });
   }
 }
 
@@ -149,7 +187,7 @@ function capture(node: V2Node, levels: number): NodeSnapshot {
       if (!isHidden(child.name)) nodes.push(child.isDir ? capture(child, levels - 1) : child);
     }
   }
-  return { name: node.name, node, expires: node.expires, nodes };
+  return { name: node.name, node, expires: node.expires, nodes, isSorted: false };
 }
 
 /** Compares names in UTF-8 byte order, as Go does. */

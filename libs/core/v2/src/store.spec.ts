@@ -1,4 +1,4 @@
-import { type Scheduler, decodeUtf8 } from '@conclave/base';
+import { type Scheduler, type StreamedMessage, decodeUtf8 } from '@conclave/base';
 import { V2Request } from '@conclave/wire';
 import { V2Listing, V2StoreError, V2StoreErrorCode, V2Store, validateV2Request } from './index.js';
 import { EXPIRED_PER_ENTRY } from './store.js';
@@ -28,7 +28,7 @@ class TestStore {
     if (node instanceof V2StoreError) return `${node.code} ${node.cause}`;
     let text = '';
     new V2Listing({ isRecursive, isSorted, nowNs: NOW }, AT_ONCE, (event) => {
-      text = decodeUtf8(event);
+      text = decodeUtf8(event as Uint8Array);
     }).start(node);
     return text;
   }
@@ -158,7 +158,7 @@ test('a listing is a consistent snapshot across event-loop iterations', () => {
   const node = store.nodeAt('/');
   if (node instanceof V2StoreError) throw new Error('the root is missing');
   new V2Listing(options, { yieldTo: (task) => void tasks.push(task) }, (event) => {
-    text = decodeUtf8(event);
+    (event as StreamedMessage).collect((bytes) => (text = decodeUtf8(bytes)), jest.fn());
   }).start(node);
   for (let i = 0; i < 20_000; i++) put(`/d/${i}`, 'new');
   let count = 0;
@@ -167,6 +167,25 @@ test('a listing is a consistent snapshot across event-loop iterations', () => {
   expect(text.match(/"old"/g)).toHaveLength(20_000);
   expect(text).not.toContain('new');
   expect(() => void JSON.parse(text)).not.toThrow();
+});
+
+test('a large listing is encoded at the speed of its reader', () => {
+  const fixture = new TestStore();
+  const path = `/${'é'.repeat(1_000)}`;
+  for (let i = 0; i < 2_000; i++) fixture.put(`${path}/${i}`, '<');
+  let stream = null as unknown as StreamedMessage;
+  new V2Listing({ isRecursive: true, isSorted: true, nowNs: NOW }, AT_ONCE, (response) => {
+    stream = response as StreamedMessage;
+  }).start(fixture.store.tree.root);
+  expect(stream.length).toBeGreaterThan(4_000_000);
+  const chunks: Uint8Array[] = [];
+  while (stream.available > 0) {
+    expect(stream.available).toBeLessThan(300_000);
+    chunks.push(stream.cut(Math.min(stream.available, 100_000)));
+  }
+  const { node } = JSON.parse(Buffer.concat(chunks).toString());
+  const keys = Array.from({ length: 2_000 }, (_, i) => `${path}/${i}`).sort();
+  expect(node.nodes[0].nodes.map(({ key }: { key: string }) => key)).toEqual(keys);
 });
 
 describe('TTL', () => {
@@ -233,4 +252,15 @@ test('rejects a path with too many segments', () => {
   const path = '/a'.repeat(257);
   expect(validateV2Request(V2Request.create({ path }))?.code).toBe(V2StoreErrorCode.INVALID_FORM);
   expect(validateV2Request(V2Request.create({ path: path.slice(2) }))).toBeNull();
+});
+
+test('rejects a write whose directories would repeat a long path many times', () => {
+  const validate = (method: string, path: string): string | undefined =>
+    validateV2Request(V2Request.create({ method, path }))?.cause;
+  const path = `/${'a'.repeat(999)}`.repeat(256);
+  expect(validate('PUT', path)).toBe(
+    'the path is too long for its 256 segments: 256000 characters',
+  );
+  expect(validate('DELETE', path)).toBeUndefined();
+  expect(validate('PUT', `/${'a'.repeat(1_000_000)}`)).toBeUndefined();
 });

@@ -18,6 +18,8 @@ import { Waits } from './waits.js';
 export const EXPIRED_PER_ENTRY = 250;
 /** Limits path depth, because each directory's row key contains its full path. */
 const DEPTH_MAX = 256;
+/** Bounds the row keys that one request creates. No path that fits into HTTP headers exceeds it. */
+const ROW_KEYS_LENGTH_MAX = DEPTH_MAX * 32 * 1024;
 /** 2000-01-01. An earlier expiration is treated as none. */
 const EARLIEST_NS = 946_684_800_000_000_000n;
 /** The length of an in-order key's name. */
@@ -44,12 +46,15 @@ interface Change {
 type Counted = 'sets' | 'delete' | 'create' | 'update' | 'compareAndSwap' | 'compareAndDelete';
 
 /** Validates a request before it is proposed. Returns null if it is valid. */
-export function validateV2Request({ path }: V2Request): V2StoreError | null {
-  if (splitPath(path).length <= DEPTH_MAX) return null;
-  return new V2StoreError(
-    V2StoreErrorCode.INVALID_FORM,
-    `the path has more than ${DEPTH_MAX} segments`,
-  );
+export function validateV2Request({ method, path }: V2Request): V2StoreError | null {
+  const depth = splitPath(path).length;
+  const invalid = (cause: string): V2StoreError =>
+    new V2StoreError(V2StoreErrorCode.INVALID_FORM, cause);
+  if (depth > DEPTH_MAX) return invalid(`the path has more than ${DEPTH_MAX} segments`);
+  if ((method !== 'PUT' && method !== 'POST') || depth * path.length <= ROW_KEYS_LENGTH_MAX) {
+    return null;
+  }
+  return invalid(`the path is too long for its ${depth} segments: ${path.length} characters`);
 }
 
 export class V2Store {

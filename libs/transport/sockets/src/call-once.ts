@@ -10,6 +10,7 @@ import {
   type ServerCallEvents,
   Status,
   type StatusCode,
+  type StreamedMessage,
   timerMs,
 } from '@conclave/base';
 
@@ -23,7 +24,7 @@ const THIS_PROCESS: LocalCaller = Object.freeze({ metadata: AS_ROOT, peer: peerA
 
 /**
  * Sends `request` and calls `done` exactly once, within `timeoutMs`. Only the first response
- * message is returned.
+ * message is returned. If the handler streams its response, `streamed` is called instead, if given.
  */
 export function callOnce(
   handler: CallHandler,
@@ -32,6 +33,7 @@ export function callOnce(
   timeoutMs: number,
   done: CallDone,
   caller = THIS_PROCESS,
+  streamed?: (message: StreamedMessage) => void,
 ): void {
   let response: Uint8Array | null = null;
   let events: ServerCallEvents | null = null;
@@ -57,6 +59,14 @@ export function callOnce(
     pauseInput() {},
     resumeInput() {},
   };
+  if (streamed !== undefined) {
+    call.endWithStreamed = (message) => {
+      if (isEnded) return message.cancel();
+      isEnded = true;
+      clearTimeout(timer);
+      streamed(message);
+    };
+  }
   events = handler.open(call);
   // The call may end inside `open` or `message`.
   if (!isEnded) events.message(request);

@@ -3,7 +3,13 @@
  * etcd's JSON with the `X-Etcd-*` headers.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type CallHandler, Status } from '@conclave/base';
+import {
+  type CallHandler,
+  FieldReader,
+  Status,
+  type StreamedMessage,
+  concatBytes,
+} from '@conclave/base';
 import { type LocalCaller, callOnce } from '@conclave/sockets';
 import { EtcdError, V2Request, V2Response, V2Service } from '@conclave/wire';
 
@@ -40,6 +46,9 @@ const SHORT_ACTION = /^\{"action":"(set|compareAndSwap|create|update)"/;
 const ACTION_BYTES_MAX = 40;
 /** A larger body is sent in chunks, so that a stalled client is detected. */
 const SINGLE_WRITE_BYTES_MAX = 64 * 1024;
+
+/** The protobuf tag of `V2Response.event`. */
+const EVENT_TAG = 0x22;
 
 const { INVALID_FORM, RAFT_INTERNAL } = KeyErrorCode;
 const TOO_MANY: KeyError = {
@@ -142,6 +151,7 @@ export class KeysHttp {
         }
       },
       caller,
+      (message) => sendStreamed(response, message, stalledMs),
     );
   }
 
@@ -206,10 +216,49 @@ function sendResult(
   }
   const output = new HttpOutput(response, stalledMs, () => undefined);
   response.once('close', () => output.clear());
-  // Avoid a copy, because a tree may be hundreds of megabytes.
   output.push(Buffer.from(event.buffer, event.byteOffset, event.length));
   output.push(LINE_END);
   output.end();
+}
+
+/** Sends a large listing at the client's speed. The event is the last field of the message. */
+function sendStreamed(response: ServerResponse, message: StreamedMessage, stalledMs: number): void {
+  if (response.destroyed) return message.cancel();
+  const reader = new FieldReader(message);
+  const indexes: Uint8Array[] = [];
+  let isInEvent = false;
+  const startEvent = (): boolean => {
+    for (let field = reader.peek(); field !== null; field = reader.peek()) {
+      const prefix = reader.take(field.prefixBytes) as Uint8Array;
+      if (field.tag === EVENT_TAG) {
+        setIndexes(response, V2Response.decode(concatBytes(indexes)));
+        response.setHeader('Content-Type', JSON_TYPE);
+        response.setHeader('Content-Length', field.bytes - prefix.length + LINE_END.length);
+        return true;
+      }
+      indexes.push(prefix);
+    }
+    return false;
+  };
+  const write = (): void => {
+    isInEvent ||= startEvent();
+    if (!isInEvent || reader.isDone || output.bytes > SINGLE_WRITE_BYTES_MAX) return;
+    const chunk = reader.take(Math.min(message.length - reader.offset, SINGLE_WRITE_BYTES_MAX));
+    if (chunk === null) return;
+    output.push(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length));
+    if (!reader.isDone) return;
+    output.push(LINE_END);
+    output.end();
+  };
+  // Deferred, so that a fast client does not keep the event loop in write callbacks.
+  const output = new HttpOutput(response, stalledMs, () => setImmediate(write));
+  response.once('close', () => {
+    output.clear();
+    message.cancel();
+  });
+  // The status may have been sent, so only an incomplete body can report a failure.
+  message.open({ readable: write, failed: () => response.destroy() });
+  write();
 }
 
 function shortened(event: Uint8Array): Uint8Array {

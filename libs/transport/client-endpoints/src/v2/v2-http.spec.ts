@@ -12,6 +12,7 @@ import {
   type ServerCall,
   type ServerCallEvents,
   Status,
+  StreamedMessage,
   encodeUtf8,
 } from '@conclave/base';
 import {
@@ -117,6 +118,32 @@ async function fetchReply(...args: Parameters<typeof send>): Promise<Reply> {
 }
 
 describe('keys', () => {
+  test('sends a streamed listing, and cancels it if the client disconnects', async () => {
+    const event = `"${'a'.repeat(300_000)}"`;
+    const bytes = message({ event });
+    let cancel = (): void => undefined;
+    const respondWith = (pushed: number): void => {
+      store.respond = (call) => {
+        const stream = new StreamedMessage(bytes.length, { consumed() {}, cancel });
+        call.endWithStreamed?.(stream);
+        for (const [lo, hi] of [
+          [0, 3],
+          [3, 20],
+          [20, pushed],
+        ])
+          stream.push(bytes.subarray(lo, hi));
+      };
+    };
+    respondWith(bytes.length);
+    const { headers, body } = await fetchReply('GET', '/v2/keys/');
+    expect(headers).toMatchObject({ 'x-etcd-index': '7', 'content-length': '300003' });
+    expect(body).toBe(`${event}\n`);
+    const cancelled = new Promise<void>((resolve) => (cancel = resolve));
+    respondWith(100_000);
+    (await send('GET', '/v2/keys/')).destroy();
+    await cancelled;
+  });
+
   test('converts a request to a V2Request, and prefers body values to query values', async () => {
     const before = BigInt(Date.now()) * 1_000_000n;
     await fetchReply(
