@@ -181,6 +181,22 @@ test('allows exactly the requests that the union of the permissions covers', () 
   expect(allowed).toBeGreaterThan(rounds / 20);
 });
 
+test('the keys of a lease are listed once per transaction', () => {
+  const keysOf = jest.fn((lease: bigint) => (lease === 1n ? ['a'] : ['z']));
+  const write = new RangeSet([{ key: 'a', end: 'b' }]);
+  const check = (...leases: bigint[]): boolean => {
+    const success = leases.map((lease): RequestOp => {
+      const requestPut = PutRequest.create({ key: fromByteString('a'), lease });
+      return { request: { $case: 'requestPut', requestPut } };
+    });
+    const request = TxnRequest.create({ success });
+    return allows({ read: write, write }, { type: 'txn', request }, keysOf);
+  };
+  expect(check(1n, 1n, 1n)).toBe(true);
+  expect(keysOf).toHaveBeenCalledTimes(1);
+  expect(check(1n, 1n, 2n)).toBe(false);
+});
+
 test('the keys of a lease are not listed for the root role', () => {
   const keysOf = jest.fn(() => ['a']);
   expect(coversLease(ALL_PERMISSIONS.write, 2n, keysOf)).toBe(true);

@@ -44,7 +44,7 @@ export function allows(
       );
     }
     case 'txn':
-      return allowsTxn(permissions, keyRequest.request, keysOf);
+      return allowsTxn(permissions, keyRequest.request, oncePerLease(keysOf));
     default:
       return unreachable(keyRequest);
   }
@@ -56,6 +56,16 @@ export function coversLease(set: RangeSet, lease: bigint, keysOf: KeysOfLease): 
   if (set === EVERY_KEY) return true;
   for (const key of keysOf(lease)) if (!set.has(key)) return false;
   return true;
+}
+
+/** Many puts may name the same lease. Its keys pass every later check if they passed the first. */
+function oncePerLease(keysOf: KeysOfLease): KeysOfLease {
+  let checked: Set<bigint> | null = null;
+  return (lease) => {
+    if (checked?.has(lease) === true) return [];
+    (checked ??= new Set()).add(lease);
+    return keysOf(lease);
+  };
 }
 
 function covers(set: RangeSet, { key, rangeEnd }: KeySelection): boolean {
