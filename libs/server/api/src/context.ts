@@ -39,6 +39,7 @@ import { WriteScheduler } from './scheduling/write-scheduler.js';
 import { SharedReads } from './call/shared-reads.js';
 import { TokenSync } from './auth/token-sync.js';
 import type { CallRecorder, ReadStep, UnaryCall, WriteCallback } from './call/unary-call.js';
+import { LockQueues } from './concurrency/lock-queues.js';
 import { V2Times } from './v2/v2-times.js';
 import { PROPOSAL_ATTEMPTS_MAX, WriteBatcher } from './call/write-batcher.js';
 
@@ -68,6 +69,7 @@ export class ApiContext implements CallRecorder {
   readonly outlines: Outlines;
   readonly slow: SlowCalls;
   readonly writes = new WriteBatcher(this);
+  readonly lockQueues = new LockQueues(this);
   readonly writeScheduler: WriteScheduler;
   readonly reads: SharedReads<StreamReader>;
   readonly #unaryReads: SharedReads<UnaryCall>;

@@ -72,7 +72,6 @@ const EXPECTED: Readonly<Record<string, string>> = {
   'election: no leader': 'UNKNOWN',
   '"leader" field must be provided': 'UNKNOWN',
   'mutex: session is expired': 'UNKNOWN',
-  'lost watcher waiting for delete': 'UNKNOWN',
   'context canceled': 'CANCELLED',
   'context deadline exceeded': 'DEADLINE_EXCEEDED',
   'RangeStream does not support custom sort orders': 'UNIMPLEMENTED',

@@ -49,7 +49,6 @@ export type RequestErrorCode =
   | 'election-no-leader'
   | 'leader-missing'
   | 'session-expired'
-  | 'lost-watcher'
   | 'downgrade-format'
   | 'downgrade-target'
   | 'cluster-version-not-found'
@@ -145,7 +144,6 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
   'election-no-leader': row(Status.UNKNOWN, 'election: no leader'),
   'leader-missing': row(Status.UNKNOWN, '"leader" field must be provided'),
   'session-expired': row(Status.UNKNOWN, 'mutex: session is expired'),
-  'lost-watcher': row(Status.UNKNOWN, 'lost watcher waiting for delete'),
   'downgrade-format': row(Status.INVALID_ARGUMENT, EtcdError.DOWNGRADE_FORMAT),
   'downgrade-target': row(Status.INVALID_ARGUMENT, EtcdError.DOWNGRADE_TARGET),
   'cluster-version-not-found': row(Status.FAILED_PRECONDITION, EtcdError.CLUSTER_VERSION_NOT_FOUND),

@@ -47,7 +47,7 @@ export function campaign(api: ApiContext, call: UnaryCall, body: Uint8Array): vo
       if (rev === undefined) return recipe.fail('election-not-leader');
       const leader: LeaderKey = { name, key, rev, lease: session };
       const wait = (): void => {
-        recipe.waitDeletes(prefix, rev - 1, () => {
+        recipe.waitDeletes(prefix, rev, () => {
           const won = CampaignResponse.encode({ header: null, leader });
           call.reply(api.encodeResponse(revision, won));
         });

@@ -14,16 +14,8 @@ import {
   UnlockRequest,
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
-import {
-  Recipe,
-  createdAt,
-  firstUnder,
-  keyOfLease,
-  prefixOf,
-  putOp,
-  rangeOf,
-  rangeOp,
-} from './recipe.js';
+import { prefixRange } from './internal-watch.js';
+import { Recipe, createdAt, keyOfLease, prefixOf, putOp, rangeOf, rangeOp } from './recipe.js';
 import type { UnaryCall } from '../call/unary-call.js';
 
 export function lock(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
@@ -32,20 +24,26 @@ export function lock(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const prefix = prefixOf(name);
   recipe.session(lease, (session) => {
     const key = keyOfLease(prefix, session);
+    // A compare stops at the first key, whereas a range would count the whole queue.
+    const ifEmpty = TxnRequest.create({
+      compare: [{ ...createdAt(key, 0), ...prefixRange(prefix) }],
+    });
     const acquire = TxnRequest.create({
       compare: [createdAt(key, 0)],
-      success: [putOp(key, EMPTY_BYTES, session), rangeOp(firstUnder(prefix))],
-      failure: [rangeOp(RangeRequest.create({ key })), rangeOp(firstUnder(prefix))],
+      success: [
+        { request: { $case: 'requestTxn', requestTxn: ifEmpty } },
+        putOp(key, EMPTY_BYTES, session),
+      ],
+      failure: [rangeOp(RangeRequest.create({ key }))],
     });
     call.onCancelled(() => leaveQueue(api, call.headers, key));
     recipe.txn(acquire, (response, revision) => {
       const own = response.succeeded ? revision : rangeOf(response, 0).kvs[0]?.createRevision;
-      const owner = rangeOf(response, 1).kvs[0];
       if (own === undefined) return recipe.fail('session-expired');
-      if (owner === undefined || owner.createRevision === own) {
-        return replyWithKey(api, call, key, revision);
-      }
-      recipe.waitDeletes(prefix, own - 1, () => verify(api, call, recipe, key));
+      const first = response.responses[0]?.response;
+      const wasEmpty = first?.$case === 'responseTxn' && first.responseTxn.succeeded;
+      if (wasEmpty) return replyWithKey(api, call, key, revision);
+      recipe.waitDeletes(prefix, own, () => verify(api, call, recipe, key));
     });
   });
 }

@@ -17,7 +17,8 @@ import {
   type WatchResponse,
 } from '@conclave/wire';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
-import { firstUnder, prefixOf, prefixRange, watchFrom } from './recipe.js';
+import { prefixRange, watchFrom } from './internal-watch.js';
+import { firstUnder, prefixOf } from './recipe.js';
 import { ServerStreamingCall } from '../call/streaming-call.js';
 
 const NOTHING = new Uint8Array(0);
@@ -98,7 +99,8 @@ export class ObserveCall extends ServerStreamingCall<LeaderRequest> {
     visit: (response: WatchResponse) => boolean,
   ): void {
     this.#cancel?.();
-    this.#cancel = watchFrom(this.api, this.call.headers, range, startRevision, (response) => {
+    const permissions = this.api.access.watchPermissions(this.call.headers);
+    this.#cancel = watchFrom(this.api, permissions, range, startRevision, (response) => {
       if (this.isEnded) return false;
       if (response.canceled) {
         this.#look();

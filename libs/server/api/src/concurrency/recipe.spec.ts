@@ -66,6 +66,21 @@ describe('Lock', () => {
     expect(lockKey(third)).toBe('lck/3');
   });
 
+  test('serves all waiters with one watch, and is reentrant for the holder meanwhile', () => {
+    const leases = Array.from({ length: 9 }, (_, i) => BigInt(i + 1));
+    const bench = withLeases(...leases);
+    const calls = leases.map((lease) => lock(bench, lease));
+    const again = lock(bench, 1n);
+    settle(bench);
+    expect([lockKey(again), bench.replica.watches.streamCount]).toEqual(['lck/1', 1]);
+    for (const lease of leases) {
+      expect(calls.filter(({ ended }) => ended !== null)).toHaveLength(Number(lease));
+      bench.ok(UNLOCK, { key: b(`lck/${lease}`) });
+      settle(bench);
+    }
+    expect(bench.replica.watches.streamCount).toBe(0);
+  });
+
   test('removes the key of a waiter that cancels', () => {
     const bench = withLeases(1n, 2n);
     lock(bench, 1n);

@@ -5,22 +5,12 @@
  * etcd implements these services by running its client-side recipes inside the server, which loses
  * status codes. So every failure that etcd has is UNKNOWN with the original text.
  */
-import {
-  EMPTY_BYTES,
-  type ByteString,
-  type RequestHeaders,
-  Status,
-  fromByteString,
-  toByteString,
-  prefixEnd,
-} from '@conclave/base';
-import type { Cancel } from '@conclave/replica';
+import { EMPTY_BYTES, type ByteString, Status, fromByteString, toByteString } from '@conclave/base';
 import {
   Compare,
   CompareResult,
   CompareTarget,
   DeleteRangeRequest,
-  EventType,
   LeaseGrantRequest,
   PutRequest,
   RangeRequest,
@@ -31,13 +21,12 @@ import {
   SortTarget,
   TxnRequest,
   TxnResponse,
-  WatchCreateRequest,
-  WatchResponse,
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
 import { newLeaseId } from '../lease/lease.js';
 import type { UnaryCall } from '../call/unary-call.js';
+import { prefixRange } from './internal-watch.js';
 
 /** The TTL of the lease that is granted if the caller passes none. Nothing renews it. */
 const SESSION_TTL_SECONDS = 60;
@@ -91,52 +80,24 @@ export class Recipe {
     );
   }
 
-  /**
-   * Waits until no key under `prefix` has a create revision of `revision` or lower. It always
-   * watches the newest such key, so each deletion wakes only one waiter. `next` receives the
-   * revision of the last read.
-   */
-  waitDeletes(prefix: ByteString, revision: number, next: (revision: number) => void): void {
-    // No key has a create revision below 2, and a limit of 0 would mean no limit.
-    if (revision < 1) return next(0);
-    const request = RangeRequest.create({
-      ...prefixRange(prefix),
-      limit: 1,
-      sortOrder: SortOrder.DESCEND,
-      sortTarget: SortTarget.CREATE,
-      maxCreateRevision: revision,
-    });
-    this.range(request, (response, seen) => {
-      const newest = response.kvs[0];
-      if (newest === undefined) return next(seen);
-      this.#waitDelete(newest.key, seen, () => this.waitDeletes(prefix, revision, next));
-    });
+  /** Waits until no key under `prefix` is older than the caller's, which was created at `own`. */
+  waitDeletes(prefix: ByteString, own: number, next: () => void): void {
+    const { access, lockQueues } = this.#api;
+    const request = RangeRequest.create({ ...prefixRange(prefix), countOnly: true });
+    const denial = access.checkKeys(this.#call.headers, 'range', request);
+    if (denial !== null) return this.fail(denial);
+    this.#call.hold(() =>
+      lockQueues.wait(prefix, own, (error) => {
+        if (error !== null) this.fail(error);
+        // The read fails if the caller has lost its permission, or this member its quorum.
+        else this.range(request, next);
+      }),
+    );
   }
 
   /** Ends the call with status UNKNOWN and the error's text, as etcd does. */
   fail(code: ApiErrorCode): void {
     this.#call.end(Status.UNKNOWN, failureOf(code).message);
-  }
-
-  #waitDelete(key: Uint8Array, revision: number, next: () => void): void {
-    this.#call.hold(() =>
-      watchFrom(
-        this.#api,
-        this.#call.headers,
-        { key, rangeEnd: EMPTY_BYTES },
-        revision,
-        (response) => {
-          if (this.#call.isFinished) return false;
-          if (response.canceled) {
-            this.fail('lost-watcher');
-            return false;
-          }
-          if (!response.events.some((event) => event.type === EventType.DELETE)) return true;
-          next();
-          return false;
-        },
-      ),
-    );
   }
 
   #propose(
@@ -163,43 +124,6 @@ export class Recipe {
       ),
     );
   }
-}
-
-/**
- * Opens an internal watch with the caller's permissions. `visit` receives each response and returns
- * false to stop. The stream is closed in a later event-loop iteration, never during its own
- * delivery.
- */
-export function watchFrom(
-  api: ApiContext,
-  headers: RequestHeaders,
-  range: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array },
-  startRevision: number,
-  visit: (response: WatchResponse) => boolean,
-): Cancel {
-  let over = false;
-  const stream = api.replica.watches.open(
-    {
-      send: (response) => {
-        if (!over && !visit(WatchResponse.decode(response.join()))) end();
-        return true;
-      },
-    },
-    (revision) => api.header(revision),
-    api.access.watchPermissions(headers),
-  );
-  const end = (): void => {
-    if (over) return;
-    over = true;
-    api.ports.scheduler.yieldTo(() => stream.close());
-  };
-  const createRequest = WatchCreateRequest.create({ ...range, startRevision });
-  stream.request({ requestUnion: { $case: 'createRequest', createRequest } });
-  return end;
-}
-
-export function prefixRange(prefix: ByteString): { key: Uint8Array; rangeEnd: Uint8Array } {
-  return { key: fromByteString(prefix), rangeEnd: fromByteString(prefixEnd(prefix) ?? '\0') };
 }
 
 /**
