@@ -12,8 +12,8 @@ import {
   decodeJoinRequest,
   decodeJoinResponse,
 } from '../join/messages.js';
-import { SETTINGS_DEFAULT, memberOptions } from '../member-options.js';
-import { Member } from '../member.js';
+import { type MemberSettings, SETTINGS_DEFAULT, memberOptions } from '../member-options.js';
+import { Member, type MemberPorts } from '../member.js';
 import { openMember } from '../startup/open-member.js';
 
 const STEP_MS = 50;
@@ -26,6 +26,8 @@ export interface HostOptions extends Partial<JoinerOptions> {
   readonly restorePoint?: string;
   /** If false, the running member has no `--auto-join`. */
   readonly hasFlag?: boolean;
+  readonly settings?: Partial<MemberSettings>;
+  readonly ports?: Partial<MemberPorts>;
 }
 
 export class JoinHost {
@@ -74,8 +76,8 @@ function urlOf(number: number): string {
 
 export class JoinCluster {
   readonly clock = new VirtualClock(1_000);
-  readonly #tasks = new TaskQueue();
-  readonly network = new LocalNetwork(this.#tasks);
+  readonly tasks = new TaskQueue();
+  readonly network = new LocalNetwork(this.tasks);
   readonly #random = new Random(1);
   readonly #hosts = new Map<number, JoinHost>();
   readonly #initial: readonly number[];
@@ -97,7 +99,7 @@ export class JoinCluster {
   }
 
   host(number: number): JoinHost {
-    const ports = { log: this.#tasks, state: this.#tasks, random: this.#random };
+    const ports = { log: this.tasks, state: this.tasks, random: this.#random };
     if (!this.#hosts.has(number)) {
       this.#hosts.set(number, new JoinHost(number, new MemoryHome(ports)));
     }
@@ -142,10 +144,10 @@ export class JoinCluster {
   advance(ms: number): void {
     for (let passed = 0; passed < ms; passed += STEP_MS) {
       this.clock.run(STEP_MS);
-      this.#tasks.run();
+      this.tasks.run();
       this.network.sweep();
       for (const { member } of this.#hosts.values()) member?.poll();
-      this.#tasks.run();
+      this.tasks.run();
     }
   }
 
@@ -198,7 +200,7 @@ export class JoinCluster {
   #open(host: JoinHost, plan: Start | null, given: HostOptions): void {
     const { run, home, probe, store } = host;
     const scheduler = {
-      yieldTo: (task: () => void) => this.#tasks.yieldTo(() => void (host.run === run && task())),
+      yieldTo: (task: () => void) => this.tasks.yieldTo(() => void (host.run === run && task())),
     };
     const fatal = (message: string, cause = 'none'): void => {
       host.fatal = `${cause}: ${message}`;
@@ -207,7 +209,12 @@ export class JoinCluster {
     openMember(home, plan, options, { probe, scheduler, fatal }, (failure, opened) => {
       if (opened === null) throw failure ?? new Error('the member did not open');
       const { name = `m${host.number}`, hasFlag = true } = given;
-      const settings = { ...SETTINGS_DEFAULT, name, advertisePeerURLs: [host.url] };
+      const settings = {
+        ...SETTINGS_DEFAULT,
+        ...given.settings,
+        name,
+        advertisePeerURLs: [host.url],
+      };
       const known = [...this.#hosts.values()].flatMap(({ id, url }) =>
         id === undefined ? [] : { id, name: '', peerURLs: [url] },
       );
@@ -218,7 +225,11 @@ export class JoinCluster {
       const autoJoin = hasFlag
         ? { token: 'a', transport: this.#transport(host), store }
         : undefined;
-      host.member = new Member(opened, memberOptions(settings, '3.7.1'), { ...ports, autoJoin });
+      host.member = new Member(opened, memberOptions(settings, '3.7.1'), {
+        ...ports,
+        ...given.ports,
+        autoJoin,
+      });
       host.member.resume(() => undefined);
       host.joiner = null;
     });
