@@ -3,6 +3,7 @@ export { compactionMark } from './compaction/compaction-mark.js';
 export type { VersionPosition } from './key-index/key-index.js';
 export type { ScrubSlice } from './read/scrub.js';
 export { legacyRows } from './migration/legacy-rows.js';
+export { KeyCoverage } from './ranges/key-coverage.js';
 export { KeyGlob } from './ranges/key-glob.js';
 export { RangeSet, inRange, keyRangeOf } from './ranges/key-range.js';
 export { bumpedRevisionRow, readCompactions } from './migration/backup-rows.js';

@@ -6,117 +6,83 @@
  * nested transactions, the first may put a key that the second deletes, but not the reverse. The
  * two branches of a nested transaction are exclusive, so both may put the same key.
  *
- * Deletes are merged as sorted, disjoint ranges, so a large request costs O(n log n) comparisons.
+ * The check visits a branch's deletes, then its nested transactions, then its puts. A put conflicts
+ * with any change that was visited before it. While one branch of a nested transaction is visited,
+ * the other is hidden. Hiding the smaller one keeps the cost at O(n log^2 n) at any depth.
  */
 import { type ByteString, toByteString } from '@conclave/base';
+import { KeyCoverage, type KeyRange } from '@conclave/mvcc';
 import type { DeleteRangeRequest, RequestOp, TxnRequest } from '@conclave/wire';
 
-interface Range {
-  readonly key: ByteString;
-  readonly end: ByteString;
+interface Branch {
+  readonly deletes: KeyRange[];
+  readonly puts: ByteString[];
+  /** The two branches of each nested transaction, the smaller one first. */
+  readonly nested: (readonly [Branch, Branch])[];
+  /** The number of operations, including nested ones. */
+  size: number;
 }
 
-interface Changes {
-  readonly puts: Set<ByteString>;
-  deletes: readonly Range[];
+export function checkDuplicates({ success, failure }: TxnRequest): 'duplicate-key' | null {
+  return hasDuplicate(success) || hasDuplicate(failure) ? 'duplicate-key' : null;
 }
 
-export function checkDuplicates(request: TxnRequest): 'duplicate-key' | null {
-  const fine = changesOf(request.success) !== null && changesOf(request.failure) !== null;
-  return fine ? null : 'duplicate-key';
+function hasDuplicate(ops: readonly RequestOp[]): boolean {
+  if (ops.length < 2 && ops[0]?.request?.$case !== 'requestTxn') return false;
+  const keys: ByteString[] = [];
+  const branch = branchOf(ops, keys);
+  if (branch.deletes.length + branch.nested.length === 0) return new Set(keys).size < keys.length;
+  return !visit(branch, new KeyCoverage(keys));
 }
 
-/** Returns the puts and deletes of a branch, or null if a key is duplicated. */
-function changesOf(ops: readonly RequestOp[]): Changes | null {
-  const changes: Changes = { puts: new Set(), deletes: ownDeletes(ops) };
+/** Also appends the key of each put to `keys`. */
+function branchOf(ops: readonly RequestOp[], keys: ByteString[]): Branch {
+  const branch: Branch = { deletes: [], puts: [], nested: [], size: ops.length };
   for (const { request } of ops) {
-    if (request?.$case !== 'requestTxn') continue;
-    if (!addNested(changes, request.requestTxn)) return null;
+    if (request?.$case === 'requestPut') {
+      const key = toByteString(request.requestPut.key);
+      branch.puts.push(key);
+      keys.push(key);
+    } else if (request?.$case === 'requestDeleteRange') {
+      const range = deletedRange(request.requestDeleteRange);
+      if (range !== null) branch.deletes.push(range);
+    } else if (request?.$case === 'requestTxn') {
+      const success = branchOf(request.requestTxn.success, keys);
+      const failure = branchOf(request.requestTxn.failure, keys);
+      branch.nested.push(success.size < failure.size ? [success, failure] : [failure, success]);
+      branch.size += success.size + failure.size;
+    }
   }
-  for (const { request } of ops) {
-    if (request?.$case !== 'requestPut') continue;
-    const key = toByteString(request.requestPut.key);
-    if (changes.puts.has(key) || covers(changes.deletes, key)) return null;
-    changes.puts.add(key);
-  }
-  return changes;
+  return branch;
 }
 
-function addNested(changes: Changes, txn: TxnRequest): boolean {
-  const success = changesOf(txn.success);
-  const failure = success === null ? null : changesOf(txn.failure);
-  if (success === null || failure === null) return false;
-  for (const key of success.puts) {
-    if (changes.puts.has(key) || covers(changes.deletes, key)) return false;
-    changes.puts.add(key);
+/** Adds the changes of a branch to `changed`. Returns false at the first conflict. */
+function visit(branch: Branch, changed: KeyCoverage): boolean {
+  for (const range of branch.deletes) changed.add(range);
+  for (const [smaller, larger] of branch.nested) {
+    if (!visit(smaller, changed)) return false;
+    addAll(smaller, changed, -1);
+    if (!visit(larger, changed)) return false;
+    addAll(smaller, changed, 1);
   }
-  for (const key of failure.puts) {
-    if (changes.puts.has(key) && !success.puts.has(key)) return false;
-    if (covers(changes.deletes, key)) return false;
-    changes.puts.add(key);
+  for (const key of branch.puts) {
+    if (changed.covers(key)) return false;
+    changed.add({ key, end: `${key}\0` });
   }
-  changes.deletes = merge(changes.deletes, merge(success.deletes, failure.deletes));
   return true;
 }
 
-function ownDeletes(ops: readonly RequestOp[]): readonly Range[] {
-  const ranges: Range[] = [];
-  for (const { request } of ops) {
-    if (request?.$case !== 'requestDeleteRange') continue;
-    const range = deletedRange(request.requestDeleteRange);
-    if (range.key < range.end) ranges.push(range);
-  }
-  if (ranges.length < 2) return ranges;
-  ranges.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
-  return joined(ranges);
+function addAll(branch: Branch, changed: KeyCoverage, count: 1 | -1): void {
+  for (const range of branch.deletes) changed.add(range, count);
+  for (const key of branch.puts) changed.add({ key, end: `${key}\0` }, count);
+  for (const pair of branch.nested) for (const nested of pair) addAll(nested, changed, count);
 }
 
 /**
  * A range end of one zero byte is taken literally, so the range is empty. This is etcd's first gap.
  */
-function deletedRange({ key, rangeEnd }: DeleteRangeRequest): Range {
-  const lo = toByteString(key);
-  return { key: lo, end: rangeEnd.length === 0 ? `${lo}\0` : toByteString(rangeEnd) };
-}
-
-function merge(a: readonly Range[], b: readonly Range[]): readonly Range[] {
-  if (a.length === 0) return b;
-  if (b.length === 0) return a;
-  const out: Range[] = [];
-  let i = 0;
-  let j = 0;
-  while (i < a.length || j < b.length) {
-    const left = a[i];
-    const right = b[j];
-    if (right === undefined || (left !== undefined && left.key <= right.key)) {
-      out.push(left as Range);
-      i++;
-    } else {
-      out.push(right);
-      j++;
-    }
-  }
-  return joined(out);
-}
-
-/** Merges sorted ranges that overlap or touch. */
-function joined(sorted: readonly Range[]): readonly Range[] {
-  const out: Range[] = [];
-  for (const range of sorted) {
-    const last = out[out.length - 1];
-    if (last === undefined || range.key > last.end) out.push(range);
-    else if (range.end > last.end) out[out.length - 1] = { key: last.key, end: range.end };
-  }
-  return out;
-}
-
-function covers(ranges: readonly Range[], key: ByteString): boolean {
-  let lo = 0;
-  let hi = ranges.length;
-  while (lo < hi) {
-    const mid = (lo + hi) >>> 1;
-    if ((ranges[mid] as Range).key <= key) lo = mid + 1;
-    else hi = mid;
-  }
-  return lo > 0 && key < (ranges[lo - 1] as Range).end;
+function deletedRange(request: DeleteRangeRequest): KeyRange | null {
+  const key = toByteString(request.key);
+  const end = request.rangeEnd.length === 0 ? `${key}\0` : toByteString(request.rangeEnd);
+  return key < end ? { key, end } : null;
 }
