@@ -32,6 +32,17 @@ export function readRestoreTarget(flags: Flags): RestoreTarget {
   return { type: 'revision', revision: positiveInteger('to-revision', revision) };
 }
 
+/** Like `readRestoreTarget`, for a command that also has `--before-entry`. */
+export function readReplayTarget(flags: Flags): RestoreTarget {
+  const target = readRestoreTarget(flags);
+  const index = flags.given('before-entry');
+  if (index === undefined) return target;
+  if (target.type !== 'latest') {
+    throw new UsageError('--before-entry cannot be used with --to-revision or --to-time');
+  }
+  return { type: 'latest', beforeIndex: positiveInteger('before-entry', index) };
+}
+
 function positiveInteger(flag: string, text: string): number {
   if (/^\d{1,15}$/.test(text) && Number(text) > 0) return Number(text);
   throw new UsageError(`--${flag} must be a positive integer, got "${text}"`);

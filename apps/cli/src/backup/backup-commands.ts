@@ -32,7 +32,7 @@ import { EXIT_ERROR, ExitError, UsageError, orUsageError } from '../subcommand/e
 import { interruptible } from '../subcommand/interruptible.js';
 import { describeFileError, withFileErrors } from '../subcommand/report-errors.js';
 import { progressBar } from '../terminal/progress-bar.js';
-import { readArchiveSource, readRestoreTarget } from './archive-flags.js';
+import { readArchiveSource, readReplayTarget } from './archive-flags.js';
 import { pointJson, timelineJson, timelineLines } from './backup-text.js';
 
 interface BackupContext extends Outputs {
@@ -61,7 +61,7 @@ export const backupVerify = backupCommand(BACKUP_VERIFY, (flags) => async (conte
 });
 
 export const backupRestore = backupCommand(BACKUP_RESTORE, (flags) => {
-  const target = readRestoreTarget(flags);
+  const target = readReplayTarget(flags);
   const file = flags.given('snapshot');
   if (file === undefined) {
     const member = orUsageError(readRestoredMember(flags));

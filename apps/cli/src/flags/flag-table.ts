@@ -298,7 +298,10 @@ export const BACKUP_VERIFY = [
 export const BACKUP_RESTORE = [
   ...BACKUP_LIST,
   ...RESTORE_TARGET,
-  ...flagsOf([['snapshot', 'FILE', '', 'write an etcd snapshot instead of a data directory']]),
+  ...flagsOf([
+    ['before-entry', 'INDEX', '', 'stop before a log entry that cannot be applied'],
+    ['snapshot', 'FILE', '', 'write an etcd snapshot instead of a data directory'],
+  ]),
   ...NEW_MEMBER,
   ...RESTORE.filter(({ name }) => name === 'wal-dir'),
 ];

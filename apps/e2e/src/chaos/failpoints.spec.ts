@@ -11,7 +11,7 @@ import { testSeed } from '@conclave/testkit';
 import { type MemberSlot, type TestCluster, etcdctl } from '../testing/cluster/cluster.js';
 import { ChaosCluster } from '../testing/chaos/chaos-cluster.js';
 import { memberIds } from '../testing/cluster/membership.js';
-import { httpGet, run, tool, until } from '../testing/process.js';
+import { bundleFailpoints, httpGet, until } from '../testing/process.js';
 
 const SEED = testSeed(process.env);
 const HIT_MS = 40_000;
@@ -73,12 +73,6 @@ beforeAll(async () => {
 }, 60_000);
 
 afterAll(() => chaos?.stop(), 30_000);
-
-async function bundleFailpoints(): Promise<void> {
-  const script = tool('build/bundle.ts');
-  const built = await run(process.execPath, [...script, '--failpoints'], { timeoutMs: 50_000 });
-  if (built.code !== 0) throw new Error(`bundle: ${built.stderr}`);
-}
 
 /** Enables a failpoint over HTTP, as etcd's test tools do. */
 async function arm(m: MemberSlot, name: string, terms: string): Promise<void> {

@@ -184,3 +184,9 @@ export function httpGet(url: string): Promise<{ status: number; body: string }> 
     request.on('error', () => resolve({ status: 0, body: '' }));
   });
 }
+
+export async function bundleFailpoints(): Promise<void> {
+  const script = tool('build/bundle.ts');
+  const built = await run(process.execPath, [...script, '--failpoints'], { timeoutMs: 50_000 });
+  if (built.code !== 0) throw new Error(`bundle: ${built.stderr}`);
+}

@@ -193,6 +193,7 @@ function openMemberData(
     featureSupported: ports.featureSupported,
     ...(config.auth.token.type === 'simple' ? { tokenTtlMs: config.auth.token.ttlMs } : {}),
     forceNewCluster: config.forceNewCluster,
+    skipEntry: config.skipEntry,
   };
   return new Promise((resolve, reject) => {
     openData(home, plan, options, ports, (failure, member) => {

@@ -71,6 +71,8 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly autoJoin: AutoJoinConfig | null;
   /** Remove all other members from the cluster at this start. */
   readonly forceNewCluster: boolean;
+  /** The ID of a log entry to discard, or empty. */
+  readonly skipEntry: string;
   /**
    * Whether the plain-text welcome may be printed on a terminal. It would corrupt a JSON log, so it requires
    * the console format or a trial run without any settings.
@@ -153,6 +155,7 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
     bootstrap,
     autoJoin: readAutoJoin(read, errors),
     forceNewCluster: read.bool('force-new-cluster'),
+    skipEntry: read.text('unsafe-skip-entry'),
     strictReconfigCheck: read.bool('strict-reconfig-check'),
     maxLearners: read.number('max-learners'),
     preVote: read.bool('pre-vote'),
@@ -216,6 +219,11 @@ function discoveryToken(bootstrap: Bootstrap): string | null {
 }
 
 function checkConfig(read: NodeFlags, config: NodeConfig, errors: string[]): void {
+  if (config.skipEntry !== '' && !config.forceNewCluster) {
+    errors.push(
+      '--unsafe-skip-entry requires --force-new-cluster, because other members may apply the entry',
+    );
+  }
   if (read.isSet('listen-client-urls') && !read.isSet('advertise-client-urls')) {
     errors.push('--advertise-client-urls is required when --listen-client-urls is set explicitly');
   }

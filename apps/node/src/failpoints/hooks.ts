@@ -28,6 +28,7 @@ export function failpointHooks(failpoints: Failpoints): FailpointHooks {
       onLog(parts.log, parts.home, hit);
       onEngine(parts.engine, hit);
       onMachine(parts.machine, hit);
+      onBadEntry(parts.machine, failpoints);
     },
     links: (transport, snapshots, isLeader) => {
       onLinks(transport, snapshots, isLeader, dropped, hit);
@@ -135,6 +136,17 @@ function compactionHits(ops: readonly EngineOp[]): readonly CompactionHit[] {
   return hits;
 }
 
+function onBadEntry(machine: StateMachine, failpoints: Failpoints): void {
+  const prefetch = machine.prefetch.bind(machine);
+  machine.prefetch = (entry, ready) => {
+    const text = failpoints.hit('applyThrow');
+    if (typeof text === 'string' && Buffer.from(entry.data).includes(text)) {
+      throw new Error('failpoint applyThrow');
+    }
+    return prefetch(entry, ready);
+  };
+}
+
 function onMachine(machine: StateMachine, hit: Hit): void {
   const apply = machine.apply.bind(machine);
   machine.apply = (entry, nowMs) => {
@@ -183,6 +195,7 @@ function onWatches(watches: WatchHub, hit: Hit): void {
   const open = watches.open.bind(watches);
   watches.open = (sink, header, rights) => {
     const wrapped: WatchSink = {
+      fail: (code, text) => sink.fail(code, text),
       send(response, events) {
         hit('beforeSendWatchResponse');
         return sink.send(response, events);

@@ -1,4 +1,5 @@
 /** Applies committed log entries to the replicated state. See README.md. */
+export { describeEntry, entryFailure, entryId } from './apply/bad-entry.js';
 export { type Command, decodeCommand, operationOf } from './apply/command.js';
 export {
   ETCD_ROWS,

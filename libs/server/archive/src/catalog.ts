@@ -85,7 +85,10 @@ export function isComplete(full: FullBackup): boolean {
 }
 
 export type RestoreTarget =
-  | { readonly type: 'latest' }
+  | {
+      readonly type: 'latest';
+      /** Stops the replay before this log entry. */ readonly beforeIndex?: number;
+    }
   | { readonly type: 'revision'; readonly revision: Revision }
   | { readonly type: 'time'; readonly timeMs: number };
 

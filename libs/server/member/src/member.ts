@@ -304,8 +304,15 @@ export class Member {
     const fatal: MemberPorts['fatal'] = (message, cause) => ports.fatal(message, cause);
     const { name, replica } = this.#options;
     const identity = { clusterId, memberId, incarnation, name };
+    const { skippedIndex } = this.opened;
     return new Replica(
-      { ...replica, ...identity, restarted: !bootstrapped, seed: ports.random.uint32() },
+      {
+        ...replica,
+        ...identity,
+        skippedIndex,
+        restarted: !bootstrapped,
+        seed: ports.random.uint32(),
+      },
       {
         clock: ports.clock,
         scheduler: ports.scheduler,

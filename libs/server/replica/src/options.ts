@@ -49,6 +49,11 @@ export interface ReplicaOptions {
   readonly raftCacheBytesMax: number;
   /** Writes are rejected while the pending proposals have this total size. */
   readonly proposalBytesMax: number;
+  /**
+   * The index of an entry that is applied as an empty one, and then cut from the log so that no new
+   * member receives it. This member must be the only one.
+   */
+  readonly skippedIndex?: number;
   /** An entry that takes this long to apply is logged and counted. Defaults to 100. */
   readonly warningApplyMs?: number;
   /** This build's cluster version, as `major.minor.0`. */

@@ -58,6 +58,12 @@ export const OTHER = defineFlags([
     'Start a single-member cluster from the existing data, removing all other members.',
   ],
   [
+    'unsafe-skip-entry',
+    'string',
+    '',
+    'Discard the log entry with this ID, which cannot be applied. Requires --force-new-cluster.',
+  ],
+  [
     'unsafe-no-fsync',
     'bool',
     false,

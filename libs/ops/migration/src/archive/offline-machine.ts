@@ -4,7 +4,7 @@
  */
 import { setImmediate as nextIteration } from 'node:timers/promises';
 import { type Engine, type EngineReader, NO_PROBE } from '@conclave/base';
-import { StateMachine } from '@conclave/statemachine';
+import { StateMachine, entryFailure } from '@conclave/statemachine';
 import type { Entry } from '@conclave/wire';
 
 const MIB = 1024 * 1024;
@@ -16,6 +16,14 @@ const SLICE_ENTRIES = 512;
 const READ_AHEAD_ENTRIES = 512;
 /** Only a running cluster compares the hashes of compactions. */
 const STORE_OPTIONS = { cacheBytesMax: 64 * MIB, retainedHashes: 0 };
+
+function naming<T>(entry: Entry, step: () => T): T {
+  try {
+    return step();
+  } catch (error) {
+    throw entryFailure(entry, error);
+  }
+}
 
 export class OfflineMachine {
   readonly machine: StateMachine;
@@ -54,7 +62,7 @@ export class OfflineMachine {
     const ready = (): void => resume();
     for (let at = 0; at < entries.length; at++) {
       const entry = entries[at] as Entry;
-      while (!machine.prefetch(entry, ready)) {
+      while (!naming(entry, () => machine.prefetch(entry, ready))) {
         await this.wait<void>((done) => {
           resume = done;
           const end = Math.min(entries.length, at + READ_AHEAD_ENTRIES);
@@ -62,7 +70,7 @@ export class OfflineMachine {
           while (readAhead < end && machine.readAhead(entries[readAhead++] as Entry));
         });
       }
-      const { confChange, compacted } = machine.apply(entry, 0);
+      const { confChange, compacted } = naming(entry, () => machine.apply(entry, 0));
       // The Raft configuration does not affect any entry, and a restore replaces it.
       if (confChange?.change) machine.confStateChanged(machine.confState);
       if (compacted !== null) while (machine.store.compactionStep()) await this.#yield();

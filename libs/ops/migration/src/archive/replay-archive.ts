@@ -72,6 +72,12 @@ export async function withReplayedState<T>(
     if (store.isCopying || (target.type === 'revision' && store.revision !== target.revision)) {
       throw new Error('a migration was copying data at this point; restore a later one');
     }
+    const beforeIndex = target.type === 'latest' ? target.beforeIndex : undefined;
+    if (beforeIndex !== undefined && offline.machine.appliedIndex >= beforeIndex) {
+      throw new Error(
+        `the latest full backup already includes entry ${beforeIndex}; use --to-revision or --to-time`,
+      );
+    }
     await offline.flush();
     const { revision, compactRevision, keyCount: keys } = store;
     const point = { timeline, revision, compactRevision, timeMs, keys, hash: await offline.hash() };
@@ -153,6 +159,7 @@ async function applySegment(
 ): Promise<number | null> {
   const { machine } = offline;
   let end: Index = lastIndex;
+  if (target.type === 'latest') end = Math.min(end, (target.beforeIndex ?? Infinity) - 1);
   if (target.type === 'time') {
     end = Math.min(end, segment.marks.findLast((mark) => mark.timeMs <= target.timeMs)?.index ?? 0);
   }

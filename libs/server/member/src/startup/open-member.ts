@@ -16,8 +16,8 @@ import {
 import { createLogSync, type DurableLog, FIRST_SEGMENT, openLog } from '@conclave/log';
 import { KV_OPTIONS } from '@conclave/mvcc';
 import { soleVoterEntry } from '@conclave/replica';
-import { StateMachine } from '@conclave/statemachine';
-import type { Entry, HardState } from '@conclave/wire';
+import { StateMachine, describeEntry, entryId } from '@conclave/statemachine';
+import { type Entry, EntryType, type HardState } from '@conclave/wire';
 import type { InitialLog, MemberIdentity } from './initial-log.js';
 
 /** Bounds the size that a log file may declare. Larger than any reasonable request limit. */
@@ -50,6 +50,8 @@ export interface OpenMemberOptions {
   readonly tokenTtlMs?: number;
   /** Makes this member the only voter, for disaster recovery. */
   readonly forceNewCluster?: boolean;
+  /** The ID of an entry that cannot be applied. It requires `forceNewCluster`. */
+  readonly skipEntry?: string;
 }
 
 export interface OpenMemberPorts {
@@ -68,6 +70,8 @@ export interface OpenedMember extends MemberIdentity {
   readonly machine: StateMachine;
   /** Whether this start created the data directory. */
   readonly bootstrapped: boolean;
+  /** The index of `skipEntry`, or 0. */
+  readonly skippedIndex: number;
 }
 
 export type OpenMemberDone = (failure: Error | null, member: OpenedMember | null) => void;
@@ -142,7 +146,7 @@ export function bootstrapMember(
 
 function reopen(
   home: MemberDirectory,
-  { logSegmentBytes, forceNewCluster = false }: OpenMemberOptions,
+  { logSegmentBytes, forceNewCluster = false, skipEntry = '' }: OpenMemberOptions,
   { probe }: OpenMemberPorts,
   done: PartsDone,
 ): void {
@@ -181,8 +185,29 @@ function reopen(
     log = opened.log;
     finishIfReady();
   };
-  if (forceNewCluster) becomeSoleVoter(opened.log, identity, probe, ready);
+  const refusal = skipEntry === '' ? null : checkSkippedEntry(opened.log, skipEntry, probe);
+  if (refusal !== null)
+    opened.log.close(() => {
+      logError = new ConclaveError('missing', `--unsafe-skip-entry ${skipEntry}: ${refusal}`);
+      finishIfReady();
+    });
+  else if (forceNewCluster) becomeSoleVoter(opened.log, identity, probe, ready);
   else ready(null);
+}
+
+/** Returns the reason why the entry cannot be skipped, or null. */
+function checkSkippedEntry(log: DurableLog, id: string, probe: Probe): string | null {
+  const index = Number.parseInt(id, 10);
+  if (index <= log.cut.index) {
+    return 'the entry is no longer in the log; if it was skipped, remove this flag and --force-new-cluster';
+  }
+  const [entry] = index <= log.lastIndex ? log.readSync(index, index + 1, 1) : [];
+  if (entry === undefined || entryId(entry) !== id) {
+    return 'the log has no such entry; copy the ID from the last log line of this member';
+  }
+  if (entry.type !== EntryType.NORMAL) return 'a membership change cannot be skipped';
+  probe.log('warn', `skipping ${describeEntry(entry)}`);
+  return null;
 }
 
 /**
@@ -212,7 +237,7 @@ function becomeSoleVoter(
 function loadState(
   home: MemberDirectory,
   parts: Pick<OpenedMember, 'log' | 'engine' | 'bootstrapped'>,
-  { store, featureSupported, tokenTtlMs }: OpenMemberOptions,
+  { store, featureSupported, tokenTtlMs, skipEntry }: OpenMemberOptions,
   { scheduler, probe, fatal, newMachine }: OpenMemberPorts,
   done: OpenMemberDone,
 ): void {
@@ -237,7 +262,8 @@ function loadState(
     }
     const { identity } = home;
     if (identity === null) throw new Error('the member has no identity after bootstrap');
-    done(null, { ...identity, ...parts, home, machine });
+    const skippedIndex = skipEntry ? Number.parseInt(skipEntry, 10) : 0;
+    done(null, { ...identity, ...parts, home, machine, skippedIndex });
   });
 }
 

@@ -1,6 +1,6 @@
-import { Fifo, assert, assertEq } from '@conclave/base';
+import { EMPTY_BYTES, Fifo, assert, assertEq } from '@conclave/base';
 import type { Index } from '@conclave/base';
-import type { Applied } from '@conclave/statemachine';
+import { type Applied, describeEntry, entryFailure } from '@conclave/statemachine';
 import { type Entry, InternalRaftRequest, describeRequest } from '@conclave/wire';
 import type { EntryTraces } from '../telemetry/entry-traces.js';
 import { ApplyDurations } from './apply-durations.js';
@@ -13,6 +13,8 @@ const SLICE_MS = 10;
 const READ_AHEAD_ENTRIES = 128;
 /** etcd's default for --warning-apply-duration. */
 const WARNING_MS = 100;
+/** An entry is logged once it has taken this long, in case the process is killed before it ends. */
+const UNFINISHED_MS = 2_000;
 
 type ApplyPorts = Pick<ReplicaPorts, 'machine' | 'watches' | 'scheduler' | 'clock' | 'probe'> & {
   /** Null if tracing is disabled. */
@@ -27,8 +29,8 @@ export interface ApplyEvents {
 }
 
 /**
- * Applies committed entries in order. The data that an entry reads is prefetched, so applying it
- * performs no I/O. A large write is prefetched repeatedly, one slice each time. The loop pauses
+ * Applies committed entries in order. A write is staged by `prefetch`, one slice each time, so
+ * applying it performs no I/O. The loop pauses
  * while the engine is too far behind, and while a snapshot is being installed.
  *
  * Invariant: entries are applied without gaps.
@@ -45,6 +47,8 @@ export class ApplyLoop {
   #generation = 0;
   /** The auth version against which the watchers' permissions were last checked. */
   #authVersion = 0;
+  /** The entry that did not finish in one slice, and when to log it. */
+  #unfinished = { index: 0, reportMs: 0 };
   readonly #warningMs: number;
   readonly #durations: ApplyDurations;
 
@@ -64,7 +68,10 @@ export class ApplyLoop {
    * Queues committed entries. Raft bounds the queue through `committedBytesMax` and `appliedTo`.
    */
   push(entries: readonly Entry[]): void {
-    for (const entry of entries) this.#queue.push(entry);
+    for (const entry of entries) {
+      const isSkipped = entry.index === this.#options.skippedIndex;
+      this.#queue.push(isSkipped ? { ...entry, data: EMPTY_BYTES } : entry);
+    }
     if (this.#state === 'idle') this.run();
   }
 
@@ -80,8 +87,12 @@ export class ApplyLoop {
     for (let entry = this.#queue.peek(); entry !== undefined; entry = this.#queue.peek()) {
       sliceOver = count === SLICE_ENTRIES || nowMs - startMs >= SLICE_MS;
       if (sliceOver || machine.overlayBytes >= this.#options.overlayBytesMax) break;
-      if (!this.#prefetched(entry)) break;
-      nowMs = this.#apply(entry, nowMs);
+      try {
+        if (!this.#prefetched(entry, nowMs)) break;
+        nowMs = this.#apply(entry, nowMs);
+      } catch (error) {
+        throw entryFailure(entry, error);
+      }
       count++;
     }
     if (count > 0) this.#events.sliceDone(machine.appliedIndex);
@@ -102,7 +113,7 @@ export class ApplyLoop {
     this.run();
   }
 
-  #prefetched(entry: Entry): boolean {
+  #prefetched(entry: Entry, nowMs: number): boolean {
     const generation = this.#generation;
     let isSynchronous = true;
     const ready = this.#ports.machine.prefetch(entry, () => {
@@ -114,8 +125,18 @@ export class ApplyLoop {
     isSynchronous = false;
     if (ready) return true;
     this.#state = 'reading';
+    this.#reportUnfinished(entry, nowMs);
     this.#readAhead();
     return false;
+  }
+
+  #reportUnfinished(entry: Entry, nowMs: number): void {
+    if (this.#unfinished.index !== entry.index) {
+      this.#unfinished = { index: entry.index, reportMs: nowMs + UNFINISHED_MS };
+    } else if (nowMs >= this.#unfinished.reportMs) {
+      this.#unfinished.reportMs = Infinity;
+      this.#ports.probe.log('warn', `still applying ${describeEntry(entry)}`);
+    }
   }
 
   #readAhead(): void {

@@ -146,6 +146,7 @@ export class StateWriter {
     if (this.#changedMs !== null && nowMs - this.#changedMs >= this.#options.flushIntervalMs) {
       this.flush();
     }
+    if (this.#holdsSkippedEntry(this.#written) && !this.#cutting) this.flush();
     if (!this.#stopped) this.space.poll(nowMs);
   }
 
@@ -198,13 +199,22 @@ export class StateWriter {
     this.#notifyWritten();
   }
 
+  /** Reports whether the log has a skipped entry at or below `index`. */
+  #holdsSkippedEntry(index: Index): boolean {
+    const { skippedIndex = 0 } = this.#options;
+    return this.#log.cut.index < skippedIndex && skippedIndex <= index;
+  }
+
   #cut(): void {
     const { catchUpEntries, catchUpBytes, snapshotCount } = this.#options;
     const cutIndex = this.#log.cut.index;
     const bySize = Math.min(this.#flushed, this.#log.cutIndexFor(catchUpBytes));
-    const target = this.#events.cutLimit(Math.max(this.#flushed - catchUpEntries, bySize));
+    const isForced = this.#holdsSkippedEntry(this.#flushed);
+    const target = isForced
+      ? this.#flushed
+      : this.#events.cutLimit(Math.max(this.#flushed - catchUpEntries, bySize));
     const isDue = target - cutIndex >= snapshotCount || (bySize > cutIndex && target >= bySize);
-    if (this.#cutting || !isDue) return;
+    if (this.#cutting || !(isDue || isForced)) return;
     this.#cutting = true;
     this.#log.cutTo(target, this.machine.confState, (failure) => {
       if (failure) {
