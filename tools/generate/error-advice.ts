@@ -40,8 +40,16 @@ export const ADVICE: Readonly<Record<string, string>> = {
     'A gateway resent a write that it had already completed, and this attempt was not applied. The gateway handles this error itself.',
   'bad-session':
     'The request has invalid session metadata. Only gateways should set this metadata; remove it from the client.',
+  'sort-too-large':
+    'Set a limit, read in key order and sort in the client, or raise `--memory-limit`.',
+  'copied-values-too-large':
+    'Put fewer keys with `ignore_value` in one transaction, or raise `--memory-limit`.',
+  'applied-response-not-sent':
+    'The write succeeded, but the client read its response too slowly or the memory for responses was exhausted. Read the keys instead.',
+  'applied-response-too-large':
+    'The write succeeded. Read the keys in pages, and use limits or omit `prev_kv` in future.',
   'answer-dropped':
-    'The write succeeded, but its response was too large to retain for a retry. Do not repeat the write; read the keys instead.',
+    'The write succeeded, but its response was too large to retain for a retry, or its revision was compacted. Do not repeat the write; read the keys instead.',
 };
 
 const RETRY = 'Retry with backoff.';

@@ -34,6 +34,7 @@ export {
   type BudgetHolder,
   type EvictionReason,
   RESPONSE_MEMORY_EXHAUSTED,
+  RESPONSE_NOT_SENT,
   ResponseBudget,
 } from './calls/response-budget.js';
 export { type MessageSource, StreamedMessage } from './calls/streamed-message.js';

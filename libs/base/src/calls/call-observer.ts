@@ -220,6 +220,10 @@ class ObservedStream implements ServerCall, ServerCallEvents {
     return !this.#countSent(1, message.length) || this.#call.send(message);
   }
 
+  get acceptsStreamed(): boolean {
+    return this.#call.acceptsStreamed === true;
+  }
+
   sendChunked(message: ChunkedMessage): boolean {
     return !this.#countSent(1, message.length) || sendChunked(this.#call, message);
   }

@@ -26,6 +26,11 @@ export interface ServerCall {
   /** Sends a chunked message without joining it, if the transport supports it. */
   sendChunked?(message: ChunkedMessage): boolean;
   /**
+   * True if `sendChunked` accepts an incomplete `StreamedMessage`. The handler must send nothing else
+   * until it is complete, and must end the call if it fails.
+   */
+  readonly acceptsStreamed?: boolean;
+  /**
    * Sends the only response while it is being produced, if the transport supports it. This also ends
    * the call, with OK or with the message's failure.
    */

@@ -14,6 +14,10 @@ import type { Probe } from '../ports/probe.js';
 export const RESPONSE_MEMORY_EXHAUSTED =
   'conclave: too many large responses are in progress; retry the request';
 
+/** DATA_LOSS: the same or another failure hit the response to a write, so a retry would be wrong. */
+export const RESPONSE_NOT_SENT =
+  'conclave: the request was applied, but its response could not be sent; do not repeat it';
+
 /** A reader has stalled if it took less than `PROGRESS_BYTES` in this time. */
 const STALLED_MS = 2_000;
 const PROGRESS_BYTES = 16 * 1024;

@@ -2,7 +2,6 @@ import { Random, encodeUtf8, prefixEnd, sortSliced, toByteString } from '@concla
 import { testSeed, TaskQueue } from '@conclave/testkit';
 import { KeyValue } from '@conclave/wire';
 import { RangeSet, inRange, keyRangeOf } from './ranges/key-range.js';
-import { DeletedEvent } from './write/deleted-event.js';
 import {
   encodeDeleted,
   encodeRecord,
@@ -82,9 +81,6 @@ describe('records', () => {
     expect(KeyValue.decode(tombstone)).toEqual(KeyValue.create({ key: bytes('k') }));
     const event = KeyValue.create({ key: bytes('k'), modRevision: 300 });
     expect(encodeDeleted(tombstone, 300)).toEqual(KeyValue.encode(event));
-    const deleted = new DeletedEvent('k', 300, 0, tombstone, null);
-    expect(deleted.kv).toEqual(KeyValue.encode(event));
-    expect(deleted.kv).toBe(deleted.kv);
   });
 });
 

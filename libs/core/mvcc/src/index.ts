@@ -30,9 +30,16 @@ export type {
   PendingRead,
   RangeResult,
   ReadErrorCode,
-  ReadTxnResult,
+  ResponseResult,
   Version,
+  WriteOutcome,
   WriteRequest,
   WriteResult,
 } from './types.js';
-export { VarintReader, bytesFieldSize, writeBytesField, writeVarint } from './encoding/varint.js';
+export {
+  VarintReader,
+  bytesFieldSize,
+  varintSize,
+  writeBytesField,
+  writeVarint,
+} from './encoding/varint.js';

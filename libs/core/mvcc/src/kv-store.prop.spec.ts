@@ -134,7 +134,7 @@ class Run {
   #write(request: WriteRequest): void {
     const { naive } = this;
     const before = naive.rows.length;
-    const old = this.ours.store.isLarge(request) ? naive.clone() : naive;
+    const old = naive.clone();
     const expected = this.#expected(() => {
       switch (request.type) {
         case 'put':
@@ -160,7 +160,9 @@ class Run {
       create: row.create,
       previous: naive.before(row)?.main ?? null,
     }));
-    const made = result.ok ? [...(result.large?.events() ?? result.events)] : [];
+    const made = result.ok
+      ? (result.large?.events({ key: '', end: null }, Infinity) ?? result.events)
+      : [];
     expect(
       made.map(({ type, key, main, sub, kv, create, previous }) => {
         const at = `${main}.${sub}`;

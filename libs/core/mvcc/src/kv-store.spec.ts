@@ -10,8 +10,8 @@ import {
   TxnRequest,
   TxnResponse,
 } from '@conclave/wire';
-import { type RangeResult, type WriteResult } from './index.js';
-import { StoreHarness } from './testing/store-harness.js';
+import type { RangeResult } from './index.js';
+import { StoreHarness, type WriteResponse } from './testing/store-harness.js';
 
 const bytes = encodeUtf8;
 const show = (kv: KeyValue): string =>
@@ -23,7 +23,7 @@ beforeEach(() => {
   at = new StoreHarness({ cacheBytesMax: 0, rangeSliceRows: 10, compactionBatchRows: 10 });
 });
 
-function ok(result: WriteResult): Uint8Array {
+function ok(result: WriteResponse): Uint8Array {
   if (!result.ok) throw new Error(result.code);
   return result.body;
 }
@@ -50,7 +50,7 @@ const opTxn = (success: RequestOp[]): RequestOp =>
   RequestOp.create({
     request: { $case: 'requestTxn', requestTxn: TxnRequest.create({ success }) },
   });
-const txn = (success: RequestOp[]): WriteResult =>
+const txn = (success: RequestOp[]): WriteResponse =>
   at.write({ type: 'txn', request: TxnRequest.create({ success }) });
 
 function rows(result: RangeResult): string[] {
@@ -95,7 +95,7 @@ describe('writes', () => {
     put('a', '1', { lease: 7n });
     const request = PutRequest.create({ key: bytes('a') });
     const result = at.write({ type: 'put', request });
-    expect(result.ok && result.leaseMoves).toEqual([{ key: 'a', from: 7n, to: 0n }]);
+    expect([result.ok, at.attached.get(7n)?.has('a')]).toEqual([true, false]);
   });
 
   it('reports a missing lease before a missing key', () => {
@@ -226,16 +226,6 @@ describe('prefetch', () => {
       'b=b@4/4/1',
     ]);
   });
-
-  it('a write that reads nothing needs no I/O', () => {
-    put('a', '1');
-    put('b', 'the last one written stays in the cache');
-    at.flush();
-    const request = PutRequest.create({ key: bytes('a') });
-    expect(at.store.prefetch({ type: 'put', request }, () => {})).toBe(true);
-    const asking = { type: 'put' as const, request: { ...request, prevKv: true } };
-    expect(at.store.prefetch(asking, () => {})).toBe(false);
-  });
 });
 
 describe('reads', () => {
@@ -308,7 +298,15 @@ describe('reads', () => {
     put('a', '2');
     put('a', '3');
     at.flush();
-    const version = { main: 2, sub: 0, create: 2, version: 1, lease: 0n, tombstone: false };
+    const version = {
+      main: 2,
+      sub: 0,
+      create: 2,
+      version: 1,
+      lease: 0n,
+      tombstone: false,
+      size: 0,
+    };
     const ask = (): Uint8Array | null => at.waitFor((done) => at.store.record(version, 'a', done));
     expect(ask()).not.toBeNull();
     expect(at.store.compact(2)).toEqual({ ok: true });

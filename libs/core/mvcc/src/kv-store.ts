@@ -3,9 +3,8 @@
  *
  * The in-memory key index holds everything except values. Records (encoded KeyValues) are in the
  * engine, in unfinished batches and in bounded caches. The state machine applies writes one at a
- * time. After `prefetch`, a write needs no I/O and is visible immediately, and the next `takeOps`
- * returns its rows. A large write is staged in slices first. Reads can start at any time. Each runs
- * in slices at a single revision.
+ * time. A write is staged, in slices if it is large, and `commit` makes it visible. The next
+ * `takeOps` returns its rows. Reads can start at any time. Each runs in slices at a single revision.
  *
  * Invariants: each write that changes something increments the revision, which never decreases.
  * compactRevision <= revision. Nothing depends on a clock, randomness or cache contents, so the
@@ -20,9 +19,8 @@ import {
   assertDefined,
 } from '@conclave/base';
 import type { ImportVersion, RangeRequest, TxnRequest } from '@conclave/wire';
-import { applyWrite } from './write/apply-write.js';
-import { StagedWrite } from './write/staged-write.js';
-import { isLargeWrite } from './write/write-size.js';
+import { copiedBytes, readAhead } from './write/read-ahead.js';
+import { WriteTxn } from './write/write-txn.js';
 import { type CompactionHash, Compactor } from './compaction/compactor.js';
 import { StoreCopy, type CopyPosition, encodeCopyPosition } from './migration/store-copy.js';
 import { HashQueue } from './read/hash-read.js';
@@ -36,15 +34,20 @@ import { PrefixSurvey, type PrefixSizes } from './browse/prefix-survey.js';
 import { OutlineBuild, type OutlineEvents } from './browse/outline-build.js';
 import type { TreeLevel } from './browse/outline.js';
 import { Overlay } from './records/overlay.js';
-import { prefetchRecords, readRecordsAhead } from './write/prefetch.js';
+import { WriteResponseRead } from './read/write-response.js';
 import { startRange, startRead } from './read/start-read.js';
 import { RecordRead } from './read/record-read.js';
 import { ReadTxn } from './read/read-txn.js';
 import { type ReplayResult, replay } from './migration/replay.js';
 import { FORMAT, allRows, initialMeta, metaRow, putMeta } from './encoding/rows.js';
-import { type KvOptions, type KvPorts, type StoreState, createState } from './state.js';
+import {
+  type KvOptions,
+  type KvPorts,
+  type StoreState,
+  createState,
+  historyFloor,
+} from './state.js';
 import type { MvccStore } from './store.js';
-import { needsUsageCount } from './usage/size-limits.js';
 import type { UsageTracker } from './usage/usage-tracker.js';
 import type {
   AttachedKeys,
@@ -55,8 +58,9 @@ import type {
   MvccErrorCode,
   PendingRead,
   RangeResult,
-  ReadTxnResult,
+  ResponseResult,
   Version,
+  WriteOutcome,
   WriteRequest,
 } from './types.js';
 
@@ -70,7 +74,7 @@ export class KvStore implements MvccStore {
   #loaded = false;
   /** The copy in progress, if any. The store counts as not loaded during a copy. */
   #copy: StoreCopy | null = null;
-  #staged: StagedWrite | null = null;
+  #staged: WriteTxn | null = null;
 
   constructor(options: Partial<KvOptions>, ports: KvPorts) {
     this.#state = createState(options, ports);
@@ -101,6 +105,11 @@ export class KvStore implements MvccStore {
 
   get writeChecksum(): number {
     return this.#state.records.overlay.checksum;
+  }
+
+  /** The number of values that have been read, from memory or from the engine. */
+  get valueReads(): number {
+    return this.#state.records.lookups;
   }
 
   get overlayBytes(): number {
@@ -214,9 +223,9 @@ export class KvStore implements MvccStore {
   }
 
   /** Applies the next revisions of the source store. */
-  replay(versions: readonly ImportVersion[], leaseExists: (id: bigint) => boolean): ReplayResult {
+  replay(versions: readonly ImportVersion[], leases: AttachedKeys): ReplayResult {
     assert(this.#loaded, 'replay: after load');
-    return replay(this.#state, versions, leaseExists);
+    return replay(this.#state, versions, leases);
   }
 
   /** Sets the engine for the next `load`. Call it after `reset` or before the first load. */
@@ -253,10 +262,21 @@ export class KvStore implements MvccStore {
 
   readTxn(
     request: TxnRequest,
-    done: (result: ReadTxnResult) => void,
+    done: (result: ResponseResult) => void,
     acceptsStream = false,
   ): PendingRead {
     const read = new ReadTxn(this.#state, request, done);
+    read.acceptsStream = acceptsStream;
+    startRead(this.#state, this.#loaded, read);
+    return read;
+  }
+
+  readResponse(
+    outcome: WriteOutcome,
+    done: (result: ResponseResult) => void,
+    acceptsStream = false,
+  ): PendingRead {
+    const read = new WriteResponseRead(this.#state, outcome, done);
     read.acceptsStream = acceptsStream;
     startRead(this.#state, this.#loaded, read);
     return read;
@@ -271,39 +291,33 @@ export class KvStore implements MvccStore {
     this.#state.reads.afterResponses(resume);
   }
 
-  prefetch(request: WriteRequest, ready: () => void): boolean {
-    if (needsUsageCount(this.#state, request)) {
-      this.#state.usage.whenCounted(ready);
-      return false;
-    }
-    return prefetchRecords(this.#state, request, ready);
-  }
-
   readAhead(request: WriteRequest): boolean {
-    return this.#loaded && readRecordsAhead(this.#state, request);
+    return this.#loaded && readAhead(this.#state, request);
   }
 
-  isLarge(request: WriteRequest): boolean {
-    return isLargeWrite(this.#state, request);
+  copiedBytes(request: WriteRequest): number {
+    return copiedBytes(this.#state, request);
   }
 
   stage(request: WriteRequest, leases: AttachedKeys): void {
     assert(this.#loaded && this.#staged === null, 'stage: after load, and one write at a time');
-    this.#staged = new StagedWrite(this.#state, request, leases);
+    this.#staged = new WriteTxn(this.#state, request, leases);
   }
 
   get isStaging(): boolean {
     return this.#staged !== null;
   }
 
+  get hasMovedLeaseKeys(): boolean {
+    return this.#staged?.hasMovedLeaseKeys === true;
+  }
+
   continueStaging(ready: () => void): boolean {
     return assertDefined(this.#staged, 'continueStaging: after stage').advance(ready);
   }
 
-  write(request: WriteRequest, leaseExists: (id: bigint) => boolean): CheckedWriteResult {
-    assert(this.#loaded, 'write: after load');
-    const staged = this.#staged;
-    if (staged === null) return applyWrite(this.#state, request, leaseExists);
+  commit(): CheckedWriteResult {
+    const staged = assertDefined(this.#staged, 'commit: after stage');
     this.#staged = null;
     return staged.commit();
   }
@@ -396,6 +410,14 @@ export class KvStore implements MvccStore {
 
   walk(...args: Parameters<MvccStore['walk']>): ByteString | null {
     return this.#state.index.walk(...args);
+  }
+
+  get historyFloor(): Revision {
+    return historyFloor(this.#state);
+  }
+
+  retainHistory(revision: Revision): void {
+    if (this.#loaded) this.#state.reads.retain(Math.max(revision, this.historyFloor));
   }
 
   history(query: HistoryQuery, done: (result: HistoryResult) => void): void {

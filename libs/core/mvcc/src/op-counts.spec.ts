@@ -8,6 +8,7 @@ import {
   TxnRequest,
 } from '@conclave/wire';
 import { KvStore } from './kv-store.js';
+import type { WriteRequest } from './types.js';
 
 test('counts each put, delete and range once, and a multi-operation write as a transaction', () => {
   const counted: Record<string, number> = {};
@@ -26,9 +27,13 @@ test('counts each put, delete and range once, and a multi-operation write as a t
     RequestOp.create({ request: { $case: 'requestRange', requestRange } }),
     RequestOp.create({ request: { $case: 'requestDeleteRange', requestDeleteRange } }),
   ];
-  const noLease = (): boolean => false;
-  store.write({ type: 'put', request: requestPut }, noLease);
-  store.write({ type: 'txn', request: TxnRequest.create({ success }) }, noLease);
+  const write = (request: WriteRequest): void => {
+    store.stage(request, { exists: () => false, move() {} });
+    store.continueStaging(() => {});
+    store.commit();
+  };
+  write({ type: 'put', request: requestPut });
+  write({ type: 'txn', request: TxnRequest.create({ success }) });
   store.range(requestRange, () => undefined);
   store.takeOps();
   const all = {

@@ -16,10 +16,6 @@ export class OpCounts {
   putBytes = 0;
   #reportedBytes = 0;
 
-  get ops(): number {
-    return this.puts + this.deletes + this.ranges;
-  }
-
   flush(probe: Probe): void {
     if (this.puts > 0) probe.count('etcd_mvcc_put_total', this.puts);
     if (this.deletes > 0) probe.count('etcd_mvcc_delete_total', this.deletes);

@@ -31,8 +31,8 @@ export interface KvOptions {
   /** Rows that a read processes per event-loop iteration. Default and maximum: 1,000. */
   readonly rangeSliceRows: number;
   /**
-   * Keys that a write visits per event-loop iteration. A larger write is staged in slices. It does
-   * not affect results. Default: 4,096.
+   * Keys that a write visits per event-loop iteration. It also limits the changes that are
+   * listed as events, and does not affect results. Default: 4,096.
    */
   readonly writeSliceKeys: number;
   /** The memory for large responses. Default: 96 MiB. */
@@ -60,6 +60,11 @@ const RESPONSES_WAITING_MAX = 512;
 /** Returns the index leaves that a count may examine per event-loop iteration. */
 export function sliceLeaves(options: KvOptions): number {
   return Math.ceil(options.rangeSliceRows / 4);
+}
+
+/** Returns the oldest revision that watchers can read. It never decreases. */
+export function historyFloor(state: StoreState): Revision {
+  return Math.min(state.compactRevision, state.reads.retainedFrom);
 }
 
 export interface KvPorts {

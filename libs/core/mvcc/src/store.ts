@@ -17,8 +17,9 @@ import type {
   MvccErrorCode,
   PendingRead,
   RangeResult,
-  ReadTxnResult,
+  ResponseResult,
   Version,
+  WriteOutcome,
   WriteRequest,
 } from './types.js';
 
@@ -53,36 +54,41 @@ export interface MvccStore {
   /** Serves a transaction that contains only ranges. It runs like `range`. */
   readTxn(
     request: TxnRequest,
-    done: (result: ReadTxnResult) => void,
+    done: (result: ResponseResult) => void,
     acceptsStream?: boolean,
   ): PendingRead;
 
   /**
-   * Loads the records that `write` needs. Returns true if they are already in memory. Otherwise
-   * calls `ready` when they are. No other write may be applied in between.
-   */
-  prefetch(request: WriteRequest, ready: () => void): boolean;
-
-  /**
-   * Starts caching the records that a write would need now, so that its `prefetch` is likely to find
-   * them. Returns false, and does nothing, if the write needs many.
-   */
-  readAhead(request: WriteRequest): boolean;
-
-  /** Reports whether a write is too large for one event-loop iteration, and should be staged. */
-  isLarge(request: WriteRequest): boolean;
-  /**
-   * Starts executing a large write in slices, in place of `prefetch`. It cannot be canceled, and it
-   * moves keys between `leases` as it proceeds. Reads do not see it until `write` commits it.
+   * Starts a write at revision + 1. It cannot be canceled, and it moves keys between `leases` as it
+   * proceeds. Reads do not see it until `commit`. It must not put a key twice.
    */
   stage(request: WriteRequest, leases: AttachedKeys): void;
-  /** True from `stage` until `write`. */
-  readonly isStaging: boolean;
   /** Runs one slice. Returns true after the last one. Otherwise calls `ready` for the next. */
   continueStaging(ready: () => void): boolean;
+  /** Completes the staged write. The result is deterministic. */
+  commit(): CheckedWriteResult;
+  /** True from `stage` until `commit`. */
+  readonly isStaging: boolean;
+  /** True while the leases reflect a part of the staged write. */
+  readonly hasMovedLeaseKeys: boolean;
 
-  /** Applies a write at revision + 1, or commits the staged one. The result is deterministic. */
-  write(request: WriteRequest, leaseExists: (id: bigint) => boolean): CheckedWriteResult;
+  /**
+   * Reads a response that contains ranges or previous values. It runs like `range`, and fails with
+   * `compacted` if the history that it needs is gone. The write remains applied if it fails.
+   */
+  readResponse(
+    outcome: WriteOutcome,
+    done: (result: ResponseResult) => void,
+    acceptsStream?: boolean,
+  ): PendingRead;
+
+  /**
+   * Starts caching the values that a write would compare or copy now, so that it does not have to
+   * wait for them later. Returns false, and does nothing, if the write needs many.
+   */
+  readAhead(request: WriteRequest): boolean;
+  /** Returns the size of the records that the write's puts with `ignore_value` would copy now. */
+  copiedBytes(request: WriteRequest): number;
 
   /** Sets the compact revision immediately. `compactionStep` does the physical work later. */
   compact(
@@ -120,9 +126,16 @@ export interface MvccStore {
   /**
    * Reads the events in `ranges` for up to `limit` complete revisions starting at `lo`, in order.
    * `next` is the revision to continue from, and exceeds `revision` once the reader has caught up.
-   * The events own their bytes. Fails with `compacted` if lo < compactRevision.
+   * The events own their bytes. Fails with `compacted` if lo < historyFloor.
    */
   history(query: HistoryQuery, done: (result: HistoryResult) => void): void;
+  /** The compact revision, or a lower one that `retainHistory` protects. It never decreases. */
+  readonly historyFloor: Revision;
+  /**
+   * Keeps `history` and `record` working from `revision` on, by delaying physical compaction. It
+   * replaces the previous call. Infinity ends the protection, and so does a snapshot.
+   */
+  retainHistory(revision: Revision): void;
 
   /** Walks the key index. See `KeyIndex.walk`. */
   walk(

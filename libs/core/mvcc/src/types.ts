@@ -13,13 +13,14 @@ export interface Version {
   /** 0n if the key has no lease. */
   readonly lease: bigint;
   readonly tombstone: boolean;
+  /** The size of its record. */
+  readonly size: number;
 }
 
-/** A version with the checksum and size of its record, from which HashKV is computed. */
+/** A version with the checksum of its record, from which HashKV is computed. */
 export interface StoredVersion extends Version {
   /** The record's CRC-32C as a signed integer, which V8 stores without allocating. */
   readonly crc: number;
-  readonly size: number;
 }
 
 /** A change to one key. */
@@ -46,8 +47,12 @@ export type MvccErrorCode =
   | 'lease-not-found'
   | 'invalid-sort-option';
 
-/** The last two occur only if the caller accepts a stream. */
-export type ReadErrorCode = MvccErrorCode | 'response-memory' | 'response-too-large';
+/** The last three occur only for a read that uses the response budget. */
+export type ReadErrorCode =
+  | MvccErrorCode
+  | 'response-memory'
+  | 'response-too-large'
+  | 'sort-too-large';
 
 export type RangeResult =
   | {
@@ -62,14 +67,7 @@ export type RangeResult =
     }
   | { readonly ok: false; readonly code: ReadErrorCode };
 
-/** A change of the lease that a key is attached to. 0n means no lease. */
-export interface LeaseMove {
-  readonly key: ByteString;
-  readonly from: bigint;
-  readonly to: bigint;
-}
-
-/** The leases, as a staged write uses them. */
+/** The leases, as a write uses them. 0n means no lease. */
 export interface AttachedKeys {
   exists(id: bigint): boolean;
   move(key: ByteString, from: bigint, to: bigint): void;
@@ -80,8 +78,23 @@ export interface LargeRevision {
   readonly main: Revision;
   /** Ranges that contain all changed keys. */
   readonly ranges: readonly KeyRange[];
-  /** Creates the events. Valid until the next compaction. */
-  events(): Iterable<MvccEvent>;
+  /**
+   * Creates the events of a range, in order. Returns null if the index has more than `keysMax` keys
+   * in that range. Valid until the next compaction.
+   */
+  events(range: KeyRange, keysMax: number): MvccEvent[] | null;
+}
+
+/** Everything that is needed, apart from history, to produce the response to an applied write. */
+export interface WriteOutcome {
+  readonly request: WriteRequest;
+  /** The revision after the write. */
+  readonly revision: Revision;
+  /**
+   * One number for each transaction and each delete that ran, in order: 1 if the transaction
+   * succeeded or else 0, and the number of deleted keys. Sessions store these numbers.
+   */
+  readonly choices: readonly number[];
 }
 
 export type WriteResult =
@@ -89,13 +102,12 @@ export type WriteResult =
       readonly ok: true;
       /** Revision after the write; unchanged if nothing was modified. */
       readonly revision: Revision;
-      /** The response message without its header. */
-      readonly body: Uint8Array;
+      /** The response without its header, or null if it must be read with `readResponse`. */
+      readonly body: Uint8Array | null;
+      readonly outcome: WriteOutcome;
       /** In order, and all with `main === revision`. Empty if nothing changed, or for `large`. */
       readonly events: readonly MvccEvent[];
-      /** Empty for a staged write, which has already moved its keys. */
-      readonly leaseMoves: readonly LeaseMove[];
-      readonly large?: LargeRevision;
+      readonly large: LargeRevision | null;
     }
   | { readonly ok: false; readonly code: MvccErrorCode };
 
@@ -104,9 +116,14 @@ export type CheckedWriteResult =
   | WriteResult
   | { readonly ok: false; readonly code: 'quota-exceeded'; readonly violation: QuotaViolation };
 
-/** `stream` is as in `RangeResult`. */
-export type ReadTxnResult =
-  | (WriteResult & { readonly ok: true; readonly stream?: StreamedMessage })
+/** The response to a transaction or a write. `body` and `stream` are as in `RangeResult`. */
+export type ResponseResult =
+  | {
+      readonly ok: true;
+      readonly revision: Revision;
+      readonly body: Uint8Array;
+      readonly stream?: StreamedMessage;
+    }
   | { readonly ok: false; readonly code: ReadErrorCode };
 
 /** A read that has not delivered its result. */

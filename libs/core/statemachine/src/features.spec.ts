@@ -141,7 +141,7 @@ test('responses follow etcd 3.7 once the feature is enabled', () => {
     member.tasks.run();
     return reported;
   };
-  /** The same read in a write transaction, whose response a session may store. */
+  /** The same read in a write transaction. */
   const readInTxn = (): bigint[] => {
     const requestRange = RangeRequest.create(all);
     const requestPut = PutRequest.create({ key: encodeUtf8('z') });
@@ -150,9 +150,7 @@ test('responses follow etcd 3.7 once the feature is enabled', () => {
       { request: { $case: 'requestRange' as const, requestRange } },
     ];
     const { result } = member.apply(log.message(RequestField.TXN, TxnRequest, { success }));
-    const { response } = TxnResponse.decode(
-      result.ok ? (result.body as Uint8Array) : new Uint8Array(),
-    ).responses[1] as ResponseOp;
+    const { response } = TxnResponse.decode(member.response(result)).responses[1] as ResponseOp;
     return response?.$case === 'responseRange'
       ? response.responseRange.kvs.map((kv) => kv.lease)
       : [];

@@ -1,6 +1,13 @@
 import { encodeUtf8 } from '@conclave/base';
-import { DeleteRangeRequest, type Entry, RangeRequest, RequestField } from '@conclave/wire';
+import {
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  type Entry,
+  RangeRequest,
+  RequestField,
+} from '@conclave/wire';
 import { LogWriter, Member } from './testing/member.js';
+import type { Applied } from './types.js';
 
 const KEYS = 40;
 const SLICE_KEYS = 4;
@@ -56,7 +63,7 @@ describe.each(WRITES)('%s of many keys', (_, write) => {
     }
     const applied = machine.apply(entry, 0);
     expect([applied.revision, count(member), attached(member)]).toEqual([revision + 1, 0, 0]);
-    expect([...(applied.large?.events() ?? [])]).toHaveLength(KEYS);
+    expect(applied.large?.events({ key: '', end: null }, Infinity)).toHaveLength(KEYS);
     expect(machine.store.changedSince(revision)).toBeNull();
   });
 
@@ -89,4 +96,36 @@ test('a retried large delete is not staged again', () => {
   for (let i = 0; i < KEYS; i++) member.apply(log.put(`k${i}`));
   member.apply(remove(log, header));
   expect(count(member)).toBe(KEYS);
+});
+
+describe('a retried write with previous values', () => {
+  const header = { session: 1n, sequence: 1, lowestUnanswered: 1 };
+
+  function previousKeys(member: Member, { result }: Applied): number | string {
+    if (!result.ok || result.body !== null || result.outcome === undefined) return 'no outcome';
+    let found: number | string = 'pending';
+    member.machine.store.readResponse(result.outcome, (read) => {
+      found = read.ok ? DeleteRangeResponse.decode(read.body).prevKvs.length : read.code;
+    });
+    member.tasks.run();
+    return found;
+  }
+
+  it('gets its original response from history, also after a restart', () => {
+    const { member, log } = setUp();
+    expect(previousKeys(member, member.apply(remove(log, header)))).toBe(KEYS);
+    member.apply(log.put('k1'));
+    member.write();
+    member.load();
+    expect(previousKeys(member, member.apply(remove(log, header)))).toBe(KEYS);
+    expect(count(member)).toBe(1);
+  });
+
+  it('is not applied again if that history is compacted', () => {
+    const { member, log } = setUp();
+    member.apply(remove(log, header));
+    member.apply(log.compact(member.apply(log.put('k1')).revision));
+    expect(previousKeys(member, member.apply(remove(log, header)))).toBe('compacted');
+    expect(count(member)).toBe(1);
+  });
 });

@@ -7,6 +7,9 @@
  * sequence number is applied and its response is stored, and a duplicate gets the stored response.
  * Each write is therefore applied at most once, regardless of order and repetition.
  *
+ * A response that contains keys is not stored, because every member would have to read them. The
+ * session stores the write's choices instead (`WriteOutcome`), and a duplicate reads it from history.
+ *
  * Example, starting with mark 5 and stored responses {5, 7}:
  *
  *     (sequence 6, lowest 5)   applied; stored {5, 6, 7}
@@ -26,7 +29,8 @@ import {
   assertLe,
   assertLt,
 } from '@conclave/base';
-import { SessionAnswer, SessionRow } from '@conclave/wire';
+import { VarintReader, varintSize, writeVarint } from '@conclave/mvcc';
+import { type RequestHeader, SessionAnswer, SessionRow } from '@conclave/wire';
 import { keyId, sessionKey } from './persistence/rows.js';
 import type { ApplyErrorCode, ApplyResult } from './types.js';
 
@@ -63,7 +67,7 @@ interface Session {
 /** `apply`: the write is new, so apply it and `record` the result. `duplicate`: reuse `result`. */
 export type Admission =
   | { readonly type: 'apply' }
-  | { readonly type: 'duplicate'; readonly result: ApplyResult }
+  | { readonly type: 'duplicate'; readonly result: ApplyResult; readonly choices?: number[] }
   | { readonly type: 'rejected'; readonly code: 'session-unknown' | 'sequence-too-low' };
 
 const NEW: Admission = Object.freeze({ type: 'apply' });
@@ -102,7 +106,7 @@ export class Sessions {
   }
 
   /** Reports whether `admit` would let the write be applied, without changing anything. */
-  isNew(id: bigint, sequence: number, lowest: number): boolean {
+  isNew({ session: id, sequence, lowestUnanswered: lowest }: RequestHeader): boolean {
     const session = this.#sessions.get(id);
     if (session === undefined || lowest > sequence) return false;
     return sequence >= session.mark && !session.responses.has(sequence);
@@ -118,7 +122,10 @@ export class Sessions {
     if (floor > session.mark) this.#raise(session, floor);
     if (sequence < session.mark) return { type: 'rejected', code: 'sequence-too-low' };
     const stored = session.responses.get(sequence);
-    return stored === undefined ? NEW : { type: 'duplicate', result: resultOf(stored) };
+    if (stored === undefined) return NEW;
+    const duplicate = { type: 'duplicate', result: resultOf(stored) } as const;
+    const hasChoices = stored.dropped && stored.body.length > 0;
+    return hasChoices ? { ...duplicate, choices: decodeChoices(stored.body) } : duplicate;
   }
 
   /** Stores the result of a write that was admitted at the same index. */
@@ -130,12 +137,12 @@ export class Sessions {
       sequence >= session.mark && !session.responses.has(sequence),
       'a recorded sequence number is new',
     );
-    const body = result.ok ? result.body : (result.violation ?? null);
+    const body = storedBody(result);
     const keeps = body !== null && this.#canStore(session, body.length);
     const response = SessionAnswer.create({ sequence, index, revision: result.revision });
     if (keeps) response.body = compact(body);
     if (!result.ok) response.error = result.code;
-    else response.dropped = !keeps;
+    else response.dropped = !keeps || result.body === null;
     session.responses.set(sequence, response);
     session.bytes += response.body.length;
     this.#totalBytes += response.body.length;
@@ -235,6 +242,21 @@ function encodeSession({ mark, lastIndex, responses: stored }: Session): Uint8Ar
     if (response !== undefined) answers.push(response);
   }
   return SessionRow.encode({ mark, lastIndex, answers });
+}
+
+function storedBody(result: ApplyResult): Uint8Array | null {
+  if (!result.ok) return result.violation ?? null;
+  if (result.body !== null || result.outcome === undefined) return result.body;
+  // The count keeps the encoding from being empty.
+  const numbers = [result.outcome.choices.length, ...result.outcome.choices];
+  const bytes = new Uint8Array(numbers.reduce((size, number) => size + varintSize(number), 0));
+  numbers.reduce((at, number) => writeVarint(bytes, at, number), 0);
+  return bytes;
+}
+
+function decodeChoices(bytes: Uint8Array): number[] {
+  const reader = new VarintReader(bytes);
+  return Array.from({ length: reader.next() }, () => reader.next());
 }
 
 function resultOf(response: SessionAnswer): ApplyResult {

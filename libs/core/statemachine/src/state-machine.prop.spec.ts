@@ -132,7 +132,7 @@ class RandomLog {
 }
 
 function outline({ large, ...applied }: Applied): unknown {
-  const events = [...(large?.events() ?? applied.events)].map(
+  const events = [...(large?.events({ key: '', end: null }, Infinity) ?? applied.events)].map(
     ({ type, key, main, sub, kv, previous }) => ({ type, key, main, sub, kv, previous }),
   );
   return { ...applied, events, result: { ...applied.result } };

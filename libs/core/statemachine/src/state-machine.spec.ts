@@ -460,14 +460,14 @@ describe('sessions', () => {
   });
 
   test('stores only the revision of an oversized response', () => {
-    const member = new Member({ sessions: { ...SESSION_LIMITS, responseBytesMax: 4 } });
+    const member = new Member({ sessions: { ...SESSION_LIMITS, responseBytesMax: 0 } });
     const log = new LogWriter();
     member.apply(log.openSession(5n));
     member.apply(log.put('a', 'x'.repeat(50)));
     const withPrevious = (header: object): Applied =>
       member.apply(log.request(RequestField.PUT, encodePutPrevKv(), header as never));
     const first = withPrevious(under(1, 1)).result;
-    expect(first.ok && first.body !== null && first.body.length).toBeGreaterThan(4);
+    expect(member.response(first).length).toBeGreaterThan(4);
     expect(withPrevious(under(1, 1)).result).toEqual({ ok: true, revision: 3, body: null });
   });
 });

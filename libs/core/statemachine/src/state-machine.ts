@@ -9,7 +9,7 @@
  *
  * Checks run in this order: session, CORRUPT alarm, NOSPACE alarm, permissions, store.
  *
- * `prefetch` stages a large write in slices, and `apply` then only commits it (ADR 18).
+ * `prefetch` stages a write, in slices if it is large, and `apply` then only commits it (ADR 18).
  *
  * Invariants: each entry is applied once, in log order. An entry's changes are in the same batch as
  * its index and term. After a configuration change, `confStateChanged` is called before the next
@@ -228,25 +228,30 @@ export class StateMachine implements Machine {
     assert(this.#loaded, 'prefetch: the state is loaded');
     if (this.store.isStaging) return this.store.continueStaging(ready);
     if (entry.type !== EntryType.NORMAL || entry.data.length === 0) return true;
-    const { command } = this.#decode(entry);
+    const decoded = this.#decode(entry);
+    const { command, header } = decoded;
     const unsupported = this.#applier.unsupportedFeature(command);
     if (unsupported !== null) {
       this.#failed(featureTooLow(unsupported, this.featureSupported));
       return false;
     }
     if (command.type === 'import') return this.#parts.importer.prefetch(command.request, ready);
-    const needed = this.#applier.reads(command);
-    if (needed === null) return true;
-    if (!this.store.isLarge(needed)) return this.store.prefetch(needed, ready);
-    if (!this.#reachesStore(entry)) return true;
-    this.store.stage(needed, this.leases);
+    if (header.session !== 0n && !this.#parts.sessions.isNew(header)) return true;
+    const write = this.#applier.writeOf(decoded, entry);
+    if (write === null) return true;
+    this.store.stage(write, this.leases);
     return this.store.continueStaging(ready);
   }
 
   readAhead(entry: Entry): boolean {
     if (entry.type !== EntryType.NORMAL || entry.data.length === 0) return true;
-    const { command } = decodeEntryRequest(entry);
-    return command.type !== 'write' || this.store.readAhead(command.write);
+    try {
+      const { command } = decodeEntryRequest(entry);
+      return command.type !== 'write' || this.store.readAhead(command.write);
+    } catch {
+      // A bad entry must fail in its turn, after all earlier ones are applied.
+      return false;
+    }
   }
 
   apply(entry: Entry, nowMs: number): Applied {
@@ -324,14 +329,6 @@ export class StateMachine implements Machine {
     return this.#decoded as DecodedEntry;
   }
 
-  /** Reports whether a write passes every check that `apply` makes before the store's. */
-  #reachesStore(entry: Entry): boolean {
-    const decoded = this.#decode(entry);
-    const { session, sequence, lowestUnanswered } = decoded.header;
-    const isNew = session === 0n || this.#parts.sessions.isNew(session, sequence, lowestUnanswered);
-    return isNew && this.#applier.admits(decoded, entry);
-  }
-
   /** Applies the entry unless its session reports a duplicate or rejects it. */
   #applyOnce(
     decoded: DecodedEntry,
@@ -343,7 +340,11 @@ export class StateMachine implements Machine {
     const { revision } = this.store;
     if (session === 0n) return this.#applier.apply(decoded, entry, nowMs, effects);
     const admission = this.#parts.sessions.admit(session, sequence, lowestUnanswered, entry.index);
-    if (admission.type === 'duplicate') return admission.result;
+    if (admission.type === 'duplicate') {
+      const { result, choices } = admission;
+      const outcome = choices && this.#applier.repeatedOutcome(decoded, result.revision, choices);
+      return outcome ? { ok: true, revision: result.revision, body: null, outcome } : result;
+    }
     if (admission.type === 'rejected') return { ok: false, code: admission.code, revision };
     const result = this.#applier.apply(decoded, entry, nowMs, effects);
     if (result.ok || !RETRIED_ERRORS.has(result.code))

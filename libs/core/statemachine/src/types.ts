@@ -1,6 +1,6 @@
 import type { AuthErrorCode, AuthStore, Tokens } from '@conclave/auth';
 import type { EngineOp, Index, Revision, Term } from '@conclave/base';
-import type { LargeRevision, MvccEvent, MvccStore } from '@conclave/mvcc';
+import type { LargeRevision, MvccEvent, MvccStore, WriteOutcome } from '@conclave/mvcc';
 import type { Leases } from '@conclave/lease';
 import type { V2Store } from '@conclave/v2';
 import type { ConfChange, ConfState, Entry, TxnRequest } from '@conclave/wire';
@@ -47,8 +47,16 @@ export type ApplyResult =
       /** The response message without its header. */
       readonly body: Uint8Array;
     }
-  /** A duplicate write whose original response was too large to store. */
-  | { readonly ok: true; readonly revision: Revision; readonly body: null }
+  | {
+      readonly ok: true;
+      readonly revision: Revision;
+      readonly body: null;
+      /**
+       * The argument for `MvccStore.readResponse`. It is missing for a duplicate write whose
+       * response was too large to store.
+       */
+      readonly outcome?: WriteOutcome;
+    }
   | {
       readonly ok: false;
       readonly code: ApplyErrorCode;
@@ -145,7 +153,7 @@ export interface Machine {
 
   /**
    * Returns true if `apply(entry)` can run at once and without I/O. Otherwise calls `ready` when the
-   * caller should call this again. Each call stages one slice of a large write, and that entry must
+   * caller should call this again. Each call stages one slice of a write, and that entry must
    * then be applied next, unless `attach` replaces the state.
    */
   prefetch(entry: Entry, ready: () => void): boolean;

@@ -51,13 +51,10 @@ export class EncodedEvent {
     return (this.#full ??= new EventEncoding(this.event, previous));
   }
 
-  /**
-   * Estimates the encoded size. An unread previous record is assumed to be as large as the event.
-   */
+  /** Estimates the encoded size, without reading the previous record. */
   estimateSize(withPrevious: boolean): number {
     const size = bytesFieldSize(eventSize(this.event, null));
-    if (!withPrevious || this.#previous === null) return size;
-    return this.#previous === undefined ? 2 * size : size + this.#previous.length;
+    return withPrevious ? size + (this.event.previous?.size ?? 0) : size;
   }
 
   /** Notifies `waiter` when the previous record has been read. It must not be known yet. */

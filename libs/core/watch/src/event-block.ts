@@ -1,22 +1,110 @@
 /**
- * Encodes the events of a large revision as they are read. A watcher must receive the revision as a
- * whole, and holding or encoding millions of event objects at once would block the event loop.
+ * Encodes the events of a large revision in blocks, as they are read. A watcher must receive the
+ * revision in one response, whose size must be known first, and it may not fit into memory. Blocks
+ * therefore share a bounded cache. An evicted block retains its size, and is read again to be sent.
  */
-import { ChunkedMessage, type Revision } from '@conclave/base';
-import type { EncodedEvent } from './encoded-event.js';
+import { ChunkedMessage, Fifo, type Revision } from '@conclave/base';
+import type { MvccEvent, MvccStore } from '@conclave/mvcc';
+import { EncodedEvent } from './encoded-event.js';
+import { type WatchRange, toKeyRange } from './watch-range.js';
+
+/** The properties of a watcher that determine its blocks. */
+export interface BlockFilter extends WatchRange {
+  readonly prevKv: boolean;
+  accepts(event: MvccEvent): boolean;
+}
 
 /** Consecutive events of one revision, encoded as fields of a WatchResponse. */
 export class EventBlock {
   readonly revision: Revision;
   readonly count: number;
-  readonly chunks: readonly Uint8Array[];
   readonly length: number;
+  readonly #cache: BlockCache;
+  readonly #filter: BlockFilter;
+  readonly #firstSub: number;
+  readonly #lastSub: number;
+  /** Null once the cache has evicted it. */
+  bytes: Uint8Array | null;
 
-  constructor(revision: Revision, count: number, bytes: Uint8Array) {
-    this.revision = revision;
-    this.count = count;
-    this.chunks = [bytes];
-    this.length = bytes.length;
+  constructor(cache: BlockCache, filter: BlockFilter, events: readonly EncodedEvent[]) {
+    const { main, sub } = (events[0] as EncodedEvent).event;
+    this.revision = main;
+    this.count = events.length;
+    this.#cache = cache;
+    this.#filter = filter;
+    this.#firstSub = sub;
+    this.#lastSub = (events.at(-1) as EncodedEvent).event.sub;
+    this.bytes = encodeAll(events, filter.prevKv);
+    this.length = this.bytes.length;
+    cache.add(this);
+  }
+
+  /** Reads an evicted block again. The result is null if its history is gone. */
+  reload(done: (bytes: Uint8Array | null) => void): void {
+    const filter = this.#filter;
+    const { prevKv } = filter;
+    const events: EncodedEvent[] = [];
+    const read = (sub: number): void => {
+      const rowsMax = this.#lastSub + 1 - sub;
+      const query = { lo: this.revision, sub, ranges: [toKeyRange(filter)], limit: 1, rowsMax };
+      this.#cache.store.history({ ...query, prevKv }, (result) => {
+        if (!result.ok) return done(null);
+        for (const event of result.events) {
+          if (filter.accepts(event)) events.push(EncodedEvent.fromHistory(event, prevKv));
+        }
+        const { nextSub = Infinity } = result;
+        if (nextSub <= this.#lastSub) return read(nextSub);
+        const bytes = encodeAll(events, prevKv);
+        // A compaction may have removed the previous values.
+        if (bytes.length !== this.length) return done(null);
+        if (this.bytes === null) this.#cache.add(this);
+        this.bytes = bytes;
+        done(bytes);
+      });
+    };
+    read(this.#firstSub);
+  }
+}
+
+function encodeAll(events: readonly EncodedEvent[], withPrevious: boolean): Uint8Array {
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  for (const event of events) {
+    const encoding = event.encoding(withPrevious);
+    chunks.push(...encoding.chunks);
+    length += encoding.length;
+  }
+  return new ChunkedMessage(chunks, length).join();
+}
+
+/** Bounds the memory of all blocks. The oldest are evicted first, and the newest never. */
+export class BlockCache {
+  readonly store: MvccStore;
+  readonly #bytesMax: number;
+  readonly #blocks = new Fifo<EventBlock>();
+  #bytes = 0;
+
+  constructor(store: MvccStore, bytesMax: number) {
+    this.store = store;
+    this.#bytesMax = bytesMax;
+  }
+
+  add(block: EventBlock): void {
+    this.#shrinkTo(this.#bytesMax - block.length);
+    this.#blocks.push(block);
+    this.#bytes += block.length;
+  }
+
+  clear(): void {
+    this.#shrinkTo(0);
+  }
+
+  #shrinkTo(bytesMax: number): void {
+    while (this.#bytes > Math.max(0, bytesMax)) {
+      const oldest = this.#blocks.shift() as EventBlock;
+      oldest.bytes = null;
+      this.#bytes -= oldest.length;
+    }
   }
 }
 
@@ -28,16 +116,19 @@ interface Encoded {
 
 /** Encodes the events of one history read. Watchers with the same events share the blocks. */
 export class BlockEncoder {
+  readonly #cache: BlockCache;
   readonly #bytesMax: number;
   /** By first event. */
   readonly #encoded = new Map<EncodedEvent | undefined, Encoded[]>();
 
   /** A block exceeds `bytesMax` only if it has a single event. */
-  constructor(bytesMax: number) {
+  constructor(cache: BlockCache, bytesMax: number) {
+    this.#cache = cache;
     this.#bytesMax = bytesMax;
   }
 
-  encode(events: readonly EncodedEvent[], withPrevious: boolean): readonly EventBlock[] {
+  encode(events: readonly EncodedEvent[], filter: BlockFilter): readonly EventBlock[] {
+    const withPrevious = filter.prevKv;
     const similar = this.#encoded.get(events[0]) ?? [];
     const same = similar.find(
       (other) =>
@@ -47,27 +138,15 @@ export class BlockEncoder {
     );
     if (same !== undefined) return same.blocks;
     const blocks: EventBlock[] = [];
-    for (let at = 0; at < events.length;) {
-      const block = this.#block(events, at, withPrevious);
-      blocks.push(block);
-      at += block.count;
+    for (let from = 0, to = 0; from < events.length; from = to) {
+      for (let length = 0; to < events.length; to++) {
+        length += (events[to] as EncodedEvent).encoding(withPrevious).length;
+        if (to > from && length > this.#bytesMax) break;
+      }
+      blocks.push(new EventBlock(this.#cache, filter, events.slice(from, to)));
     }
     this.#encoded.set(events[0], [...similar, { events, withPrevious, blocks }]);
     return blocks;
-  }
-
-  #block(events: readonly EncodedEvent[], from: number, withPrevious: boolean): EventBlock {
-    const chunks: Uint8Array[] = [];
-    let length = 0;
-    let at = from;
-    for (; at < events.length; at++) {
-      const encoding = (events[at] as EncodedEvent).encoding(withPrevious);
-      if (at > from && length + encoding.length > this.#bytesMax) break;
-      chunks.push(...encoding.chunks);
-      length += encoding.length;
-    }
-    const { revision } = events[from] as EncodedEvent;
-    return new EventBlock(revision, at - from, new ChunkedMessage(chunks, length).join());
   }
 }
 

@@ -21,15 +21,16 @@ function setup(seed: number, overrides: Partial<WatchOptions> = {}) {
       watchersPerStreamMax: 1_000,
       historyRowsMax: 1 + random.below(30),
       streamQueueBytesMax: 2_000,
+      blockCacheBytesMax: 1_000,
       ...overrides,
     },
     { store, scheduler: tasks, probe: NO_PROBE, random: random.fork() },
   );
   const all: MvccEvent[] = [];
   const write = (request: WriteRequest): void => {
-    let ready = store.prefetch(request, () => (ready = true));
-    while (!ready) tasks.runOne();
-    const result = store.write(request, () => true);
+    store.stage(request, { exists: () => true, move() {} });
+    while (!store.continueStaging(() => {})) tasks.runOne();
+    const result = store.commit();
     if (!result.ok || result.events.length === 0) return;
     all.push(...result.events);
     dispatcher.publish(result.revision, result.events);

@@ -1,6 +1,17 @@
-import { BoundedQueue, type ChunkedMessage, type Revision, assert } from '@conclave/base';
+import {
+  BoundedQueue,
+  ChunkedMessage,
+  type Revision,
+  type Scheduler,
+  Status,
+  type StatusCode,
+  assert,
+} from '@conclave/base';
 import type { WatchBatchSink, WatchResponseBatch } from '@conclave/wire';
+import { BlockResponse } from './block-response.js';
+import type { HistoryReader, HistoryRetention } from './history-retention.js';
 import type { EncodedEvent, PreviousWaiter } from './encoded-event.js';
+import type { EventBlock } from './event-block.js';
 import type { EventEncoding } from './event-encoding.js';
 import type { EventsResponse } from './response.js';
 import type { WatchSink } from './types.js';
@@ -9,7 +20,7 @@ import type { WatchSink } from './types.js';
  * A stream's queue of outgoing responses. They are sent strictly in order, so fragments are
  * consecutive and a progress notification follows all events queued before it.
  *
- * Sending pauses while the sink is full or the next response needs a previous record. Responses are
+ * Sending pauses while the sink is full or the next response needs the store. Responses are
  * assembled only when they are sent, so queued events are shared between watchers.
  *
  * Invariants: `#bytes` is the total size of the queued entries. Nothing is sent after `close`.
@@ -25,11 +36,28 @@ const ENTRY_BYTES = 64;
 const ENTRIES_MAX = 1 << 20;
 export const WATCHERS_MAX = ENTRIES_MAX / 4;
 
+/** The limit of a response that cannot be streamed, which is converted to JSON as a whole. */
+const UNSTREAMED_BYTES_MAX = 32 * 1024 * 1024;
+/** The limit of gRPC clients and of gateways. */
+const STREAMED_BYTES_MAX = 1000 * 1024 * 1024;
+const TOO_LARGE =
+  'conclave: a revision has too many events for one watch response; set fragment on the watch';
+
 interface Entry {
   /** An encoded response without events, or null. */
   readonly control: ChunkedMessage | null;
   readonly events: EventsResponse | null;
   readonly bytes: number;
+  /** Protects the history of a large revision until it has been sent. */
+  readonly reader: HistoryReader | null;
+}
+
+/** What all outboxes of a member share. */
+export interface OutboxHost {
+  /** Batches the responses for an event that many watchers receive. */
+  readonly batch: WatchResponseBatch;
+  readonly retention: HistoryRetention;
+  readonly scheduler: Scheduler;
 }
 
 export interface OutboxOptions {
@@ -52,15 +80,21 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
   readonly #batch: WatchResponseBatch;
   /** The event whose previous record blocks the queue. */
   #awaited: EncodedEvent | null = null;
+  /** The response with blocks that is being produced. It also blocks the queue. */
+  #producing: BlockResponse | null = null;
+  readonly #host: OutboxHost;
+  #sentBytes = 0;
+  #lastSent: ChunkedMessage | null = null;
 
   constructor(
     options: OutboxOptions,
     sink: WatchSink,
     header: (revision: Revision) => Uint8Array,
-    batch: WatchResponseBatch,
+    host: OutboxHost,
     onDrain: () => void,
   ) {
-    this.#batch = batch;
+    this.#batch = host.batch;
+    this.#host = host;
     this.#options = options;
     this.#sink = sink;
     this.#header = header;
@@ -87,14 +121,33 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
     return this.#bytes;
   }
 
+  get awaitsClient(): boolean {
+    const producing = this.#producing;
+    return producing === null ? this.#blocked : !producing.isLoading;
+  }
+
+  /** Increases while the client reads, also in the middle of a large response. */
+  get takenBytes(): number {
+    const last = this.#lastSent;
+    const missing = last === this.#producing?.message ? this.#producing.message.missing : 0;
+    return this.#sentBytes - (last?.available ?? 0) - missing;
+  }
+
   sendControl(response: ChunkedMessage): void {
-    this.#push({ control: response, events: null, bytes: ENTRY_BYTES + response.length });
+    this.#push({
+      control: response,
+      events: null,
+      bytes: ENTRY_BYTES + response.length,
+      reader: null,
+    });
   }
 
   /** Queues events and returns their estimated size. The caller must check `full` first. */
   sendEvents(events: EventsResponse): number {
     const bytes = events.estimateSize();
-    this.#push({ control: null, events, bytes: ENTRY_BYTES + bytes });
+    const reader = events.hasBlocks ? { next: events.firstRevision, outbox: this } : null;
+    if (reader !== null && !this.#closed) this.#host.retention.add(reader);
+    this.#push({ control: null, events, bytes: ENTRY_BYTES + bytes, reader });
     return bytes;
   }
 
@@ -128,8 +181,10 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
 
   close(): void {
     this.#closed = true;
-    this.#queue.clear();
-    this.#bytes = 0;
+    while (this.#queue.length > 0) this.#drop(this.#queue.peek() as Entry);
+    this.#producing?.cancel();
+    this.#producing?.message.fail(Status.UNAVAILABLE, 'conclave: the watch stream has ended');
+    this.#producing = null;
   }
 
   #push(entry: Entry): void {
@@ -145,7 +200,7 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
     if (this.#flushing) return;
     this.#flushing = true;
     this.#batch.flush();
-    while (!this.#blocked && this.#awaited === null && !this.#closed) {
+    while (!this.#blocked && this.#awaited === null && this.#producing === null && !this.#closed) {
       const entry = this.#queue.peek();
       if (entry === undefined) break;
       if (entry.control !== null) {
@@ -165,21 +220,54 @@ export class Outbox implements PreviousWaiter, WatchBatchSink {
       return;
     }
     const { taken } = events;
-    const response = events.take(this.#header, this.#options.fragmentBytesMax);
+    const parts = events.take(this.#header, this.#options.fragmentBytesMax);
+    const count = events.taken - taken;
+    const length = parts.reduce((bytes, part) => bytes + part.length, 0);
+    if (events.hasBlocks) return this.#produce(entry, parts, length, count);
     if (events.done) this.#drop(entry);
-    this.#send(response, events.taken - taken);
+    this.#send(new ChunkedMessage(parts as Uint8Array[], length), count);
+  }
+
+  /** Sends a response with blocks once it is complete, or as a stream if it exceeds the outbox. */
+  #produce(entry: Entry, parts: (Uint8Array | EventBlock)[], length: number, count: number): void {
+    const isStreamed = this.#sink.acceptsStreamed === true;
+    const failed = (code: StatusCode, text: string): void => {
+      this.close();
+      this.#sink.fail(code, text);
+    };
+    if (length > (isStreamed ? STREAMED_BYTES_MAX : UNSTREAMED_BYTES_MAX)) {
+      return failed(Status.RESOURCE_EXHAUSTED, TOO_LARGE);
+    }
+    const produced = (): void => {
+      const { message } = response;
+      if (this.#lastSent !== message) this.#send(message, count);
+      if (message.missing > 0 || this.#closed) return;
+      this.#producing = null;
+      if (entry.events?.done === true) this.#drop(entry);
+      this.#flush();
+    };
+    const windowBytes = isStreamed ? this.#options.bytesMax : Infinity;
+    const response = new BlockResponse(parts, windowBytes, this.#host.scheduler, {
+      produced,
+      failed,
+    });
+    this.#producing = response;
+    response.produce();
   }
 
   #drop(entry: Entry): void {
     const first = this.#queue.shift();
     assert(first === entry, 'the sent entry is first in the queue');
     this.#bytes -= entry.bytes;
+    if (entry.reader !== null) this.#host.retention.remove(entry.reader);
     assert(this.#bytes >= 0, 'queued bytes are not negative');
   }
 
   /** Sets `#blocked` before the call, so that a synchronous `drained` is not lost. */
   #send(response: ChunkedMessage, events: number): void {
     this.#blocked = true;
+    this.#sentBytes += response.length;
+    this.#lastSent = response;
     if (this.#sink.send(response, events)) this.#blocked = false;
   }
 }

@@ -79,6 +79,15 @@ export class EventsResponse {
     return this.#taken;
   }
 
+  /** True if it begins with a large revision. */
+  get hasBlocks(): boolean {
+    return this.#events[0] instanceof EventBlock;
+  }
+
+  get firstRevision(): Revision {
+    return this.#revisionAt(0);
+  }
+
   get done(): boolean {
     return this.#at === this.#events.length;
   }
@@ -103,10 +112,10 @@ export class EventsResponse {
   }
 
   /**
-   * Returns the next response. All events must be ready. `header` encodes the ResponseHeader for a
-   * revision. A response reaches `bytesMax` only if it cannot be split.
+   * Returns the parts of the next response. All events must be ready. `header` encodes the
+   * ResponseHeader for a revision. A response reaches `bytesMax` only if it cannot be split.
    */
-  take(header: (revision: Revision) => Uint8Array, bytesMax: number): ChunkedMessage {
+  take(header: (revision: Revision) => Uint8Array, bytesMax: number): (Uint8Array | EventBlock)[] {
     assert(!this.done, 'events remain');
     const whole = header(this.revision);
     const last = this.#fragment
@@ -116,15 +125,14 @@ export class EventsResponse {
     const front = isLast || this.#fragment ? whole : header(this.#revisionAt(last - 1));
     const fragment = this.#fragment && !isLast;
     const start = encodeFields(front, { watchId: this.#watchId, fragment });
-    const chunks = [start];
-    let size = start.length;
+    const parts: (Uint8Array | EventBlock)[] = [start];
     for (; this.#at < last; this.#at++) {
       const encoding = this.#encoding(this.#at);
-      for (const chunk of encoding.chunks) chunks.push(chunk);
-      size += encoding.length;
+      if (encoding instanceof EventBlock) parts.push(encoding);
+      else for (const chunk of encoding.chunks) parts.push(chunk);
       this.#taken += encoding instanceof EventBlock ? encoding.count : 1;
     }
-    return new ChunkedMessage(chunks, size);
+    return parts;
   }
 
   /** Returns the end of the fragment that starts at `#at`. */
@@ -132,7 +140,8 @@ export class EventsResponse {
     const fields = { watchId: this.#watchId, fragment: this.#at > 0 };
     const base = bytesFieldSize(header.length) + WatchResponse.sizeOf(WatchResponse.create(fields));
     let whole = base;
-    for (let i = this.#at; i < this.#events.length; i++) whole += this.#encoding(i).length;
+    for (let i = 0; this.#at === 0 && i < this.#events.length; i++)
+      whole += this.#encoding(i).length;
     if (this.#at === 0 && whole < bytesMax) return this.#events.length;
     let size = this.#at > 0 ? base : base + FRAGMENT_FIELD_BYTES;
     let last = this.#at;

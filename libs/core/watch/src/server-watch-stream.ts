@@ -5,11 +5,10 @@ import {
   BATCHED_EVENTS_BYTES_MAX,
   type WatchCreateRequest,
   type WatchRequest,
-  type WatchResponseBatch,
 } from '@conclave/wire';
 import type { EncodedEvent } from './encoded-event.js';
 import { type QueuedEvent, countEvents } from './event-block.js';
-import { Outbox, type OutboxOptions } from './outbox.js';
+import { Outbox, type OutboxHost, type OutboxOptions } from './outbox.js';
 import {
   type ControlFields,
   EventsResponse,
@@ -38,9 +37,7 @@ const FILTER_NO_PUT = 0;
 const FILTER_NO_DELETE = 1;
 
 /** The dispatcher, as seen by a stream. */
-export interface StreamHost {
-  /** Batches the responses for an event that many watchers receive. */
-  readonly batch: WatchResponseBatch;
+export interface StreamHost extends OutboxHost {
   /** The store's revision. It is never below `published`. */
   readonly revision: Revision;
   /** The last revision delivered to the synced watchers. */
@@ -97,7 +94,7 @@ export class ServerWatchStream implements WatchStream {
     this.#header = header;
     this.#permissions = permissions;
     this.glob = glob;
-    this.outbox = new Outbox(options, sink, header, host.batch, () => {
+    this.outbox = new Outbox(options, sink, header, host, () => {
       if (this.parked.size > 0) host.unpark(this);
     });
   }

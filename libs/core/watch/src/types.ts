@@ -1,4 +1,4 @@
-import type { ChunkedMessage, Revision } from '@conclave/base';
+import type { ChunkedMessage, Revision, StatusCode } from '@conclave/base';
 import type { KeyGlob, KeyRange, LargeRevision, MvccEvent } from '@conclave/mvcc';
 import type { WatchRequest } from '@conclave/wire';
 
@@ -8,6 +8,10 @@ import type { WatchRequest } from '@conclave/wire';
  */
 export interface WatchSink {
   send(response: ChunkedMessage, events: number): boolean;
+  /** True if `send` accepts a `StreamedMessage` that is still being produced. */
+  readonly acceptsStreamed?: boolean;
+  /** Ends the stream, because a response cannot be sent. */
+  fail(code: StatusCode, text: string): void;
   /** Sends `count` single-event responses in the format of `sendFramed`. Optional. */
   sendMany?(framed: Uint8Array, count: number): boolean;
 }
@@ -44,6 +48,8 @@ export interface WatchOptions {
   readonly historyRowsMax: number;
   /** Estimated bytes queued for a stream above which its watchers become unsynced. */
   readonly streamQueueBytesMax: number;
+  /** The memory for the encoded events of large revisions. */
+  readonly blockCacheBytesMax: number;
 }
 
 export interface WatchHub {
@@ -64,7 +70,7 @@ export interface WatchHub {
   permissionsChanged(): void;
   /** Publishes an applied revision. Call it once per revision, in order. */
   publish(revision: Revision, events: readonly MvccEvent[]): void;
-  /** Publishes a large revision. The watchers that it may affect read it from history. */
+  /** Publishes a large revision. Watchers of many keys read it from history. */
   publishLarge(revision: LargeRevision): void;
   /** Call after the compact revision changes. */
   compacted(revision: Revision): void;

@@ -8,7 +8,8 @@ import {
 } from '@conclave/base';
 import { type HistoryResult, type MvccEvent, RangeSet, type MvccStore } from '@conclave/mvcc';
 import { EncodedEvent } from './encoded-event.js';
-import { BlockEncoder, type QueuedEvent } from './event-block.js';
+import { type BlockCache, BlockEncoder, type QueuedEvent } from './event-block.js';
+import type { HistoryRetention } from './history-retention.js';
 import { toKeyRange } from './watch-range.js';
 import { WatcherIndex } from './watcher-index.js';
 import type { Watcher, WatcherState } from './watcher.js';
@@ -52,6 +53,8 @@ const BLOCKS_PER_FRAGMENT = 16;
 
 export interface UnsyncedWatchersHost {
   readonly published: Revision;
+  readonly retention: HistoryRetention;
+  readonly blocks: BlockCache;
   /** Delivers historical events to a watcher. */
   deliver(watcher: Watcher, revision: Revision, events: readonly QueuedEvent[]): void;
   /** Called when a watcher has received everything up to `published`. */
@@ -151,12 +154,13 @@ export class UnsyncedWatchers {
     return this.#group !== null;
   }
 
-  /** Cancels the queued watchers whose next revision has been compacted. */
+  /** Cancels the queued watchers whose next revision has been compacted, and is not retained. */
   cancelCompacted(compactRevision: Revision): void {
     for (const [number, bucket] of this.#buckets) {
       if (number * BUCKET_REVISIONS >= compactRevision) continue;
       for (const watcher of bucket) {
-        if (watcher.next < compactRevision) this.#host.onCompacted(watcher, compactRevision);
+        if (this.#isLost(watcher, compactRevision))
+          this.#host.onCompacted(watcher, compactRevision);
       }
     }
   }
@@ -257,13 +261,17 @@ export class UnsyncedWatchers {
 
   /** Ends a read that covered only the changes of `revision` before `sub`. */
   #holdPart(revision: Revision, sub: number): void {
-    const encoder = new BlockEncoder(this.#options.fragmentBytesMax / BLOCKS_PER_FRAGMENT);
+    const encoder = new BlockEncoder(
+      this.#host.blocks,
+      this.#options.fragmentBytesMax / BLOCKS_PER_FRAGMENT,
+    );
     for (const watcher of this.#endRead()) {
       const events = takeNewEvents(watcher) ?? [];
       if (watcher.next === revision) {
         const partial = (watcher.partial ??= { sub, blocks: [] });
         partial.sub = Math.max(partial.sub, sub);
-        for (const block of encoder.encode(events, watcher.prevKv)) partial.blocks.push(block);
+        for (const block of encoder.encode(events, watcher)) partial.blocks.push(block);
+        this.#host.retention.add(watcher);
       }
       this.add(watcher);
     }
@@ -294,9 +302,14 @@ export class UnsyncedWatchers {
   #compacted(compactRevision: Revision): void {
     for (const watcher of this.#endRead()) {
       if (watcher.state !== 'unsynced') continue;
-      if (watcher.next < compactRevision) this.#host.onCompacted(watcher, compactRevision);
+      if (this.#isLost(watcher, compactRevision)) this.#host.onCompacted(watcher, compactRevision);
       else this.add(watcher);
     }
+  }
+
+  #isLost(watcher: Watcher, compactRevision: Revision): boolean {
+    const isRetained = this.#host.retention.has(watcher);
+    return watcher.next < (isRetained ? this.#store.historyFloor : compactRevision);
   }
 
   /** Ends the read and returns its remaining watchers, removed from the read's index. */

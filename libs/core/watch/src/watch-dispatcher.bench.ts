@@ -16,6 +16,7 @@ const OPTIONS = {
   watchersPerStreamMax: 200_000,
   historyRowsMax: 1_000,
   streamQueueBytesMax: 1024 * 1024,
+  blockCacheBytesMax: 1024 * 1024,
 };
 
 function setup() {
@@ -33,6 +34,7 @@ function setup() {
   const open = () =>
     dispatcher.open(
       {
+        fail() {},
         send: () => {
           responses++;
           return true;

@@ -1,5 +1,5 @@
 import { NO_PROBE, Random } from '@conclave/base';
-import { KeyGlob, type MvccEvent } from '@conclave/mvcc';
+import { KeyGlob, type KeyRange, type MvccEvent } from '@conclave/mvcc';
 import type { WatchResponse } from '@conclave/wire';
 import { TaskQueue } from '@conclave/testkit';
 import { WatchDispatcher } from './index.js';
@@ -60,6 +60,11 @@ class StreamChecker {
   }
 
   check(): void {
+    // A stream fails if it must read a large revision again that is no longer retained.
+    if (this.client.failure !== null) {
+      must(this.#store.compactRevision > 0, 'a stream fails only after a compaction');
+      this.closed = true;
+    }
     const { responses } = this.client;
     for (; this.#checked < responses.length; this.#checked++) {
       const response = responses[this.#checked] as WatchResponse;
@@ -249,6 +254,7 @@ function run(seed: number): { replies: number; fragments: number; compacted: num
       watchersPerStreamMax: 1_000,
       historyRowsMax: 1 + random.below(20),
       streamQueueBytesMax: random.chance(0.3) ? 1 : 200 + random.below(4_000),
+      blockCacheBytesMax: random.pick([1, 1 << 20]),
     },
     { store: store.asStore(), scheduler: tasks, probe: NO_PROBE, random: random.fork() },
   );
@@ -259,7 +265,9 @@ function run(seed: number): { replies: number; fragments: number; compacted: num
     const { revision, events } = next;
     if (random.chance(0.9)) return dispatcher.publish(revision, events);
     const ranges = events.map(({ key }) => ({ key, end: `${key}\0` }));
-    dispatcher.publishLarge({ main: revision, ranges, events: () => events });
+    const eventsIn = (range: KeyRange): MvccEvent[] | null =>
+      random.chance(0.5) ? events.filter(({ key }) => inRange(key, range)) : null;
+    dispatcher.publishLarge({ main: revision, ranges, events: eventsIn });
   };
   const checkers: StreamChecker[] = [];
   const write = (to: FakeStore): readonly MvccEvent[] => {

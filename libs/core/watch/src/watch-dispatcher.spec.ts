@@ -11,6 +11,7 @@ const OPTIONS: WatchOptions = {
   watchersPerStreamMax: 100_000,
   historyRowsMax: 1_000,
   streamQueueBytesMax: 1024 * 1024,
+  blockCacheBytesMax: 1024 * 1024,
 };
 
 function setup(options: Partial<WatchOptions> = {}) {
@@ -570,12 +571,13 @@ describe('slow readers', () => {
   });
 
   test('receive their queued events before a compaction cancels them', () => {
-    const { client, tasks, put, compact } = setup({ streamQueueBytesMax: 1_000 });
+    const { client, dispatcher, tasks, put, compact } = setup({ streamQueueBytesMax: 1_000 });
     client.create('a');
     client.take();
     client.credit = 0;
     for (let i = 2; i < 100; i++) put('a', `v${i}`);
     compact(90);
+    for (let nowMs = 0; nowMs <= 6_000; nowMs += 500) dispatcher.tick(nowMs);
     client.read(null);
     tasks.run();
     const lines = client.take();

@@ -17,7 +17,9 @@ import {
 import { WatchResponseBatch } from '@conclave/wire';
 import { UnsyncedWatchers, type UnsyncedWatchersHost } from './unsynced-watchers.js';
 import { EncodedEvent, PreviousRecords } from './encoded-event.js';
-import { EventBlock, type QueuedEvent, countEvents } from './event-block.js';
+import { HistoryRetention } from './history-retention.js';
+import { BlockCache, EventBlock, type QueuedEvent, countEvents } from './event-block.js';
+import { NarrowEvents } from './narrow-events.js';
 import { WATCHERS_MAX } from './outbox.js';
 import { ServerWatchStream, type StreamHost, type StreamOptions } from './server-watch-stream.js';
 import type { WatchHub, WatchOptions, WatchPermissions, WatchSink, WatchStream } from './types.js';
@@ -32,7 +34,8 @@ import type { Watcher } from './watcher.js';
  * watchers read history until they catch up (unsynced-watchers.ts).
  *
  * A watcher never loses an event. If its stream's outbox is full, it becomes unsynced at the first
- * revision that was not queued. If that revision is compacted, the watcher is canceled.
+ * revision that was not queued. A compaction cancels it only if its client has stopped reading
+ * (history-retention.ts).
  *
  * Invariants: revisions are published consecutively, up to `#published`. Every synced watcher has
  * been given each matching event up to that revision.
@@ -44,6 +47,9 @@ import type { Watcher } from './watcher.js';
  * The maximum random delay of a stream's first progress notification, as a share of the interval.
  */
 const PROGRESS_JITTER = 0.1;
+
+/** A revision that matches more often than this reaches its wide watchers through history. */
+const LIVE_MATCHES_MAX = 100_000;
 
 export interface WatchPorts {
   readonly store: MvccStore;
@@ -64,6 +70,9 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   readonly #unsynced: UnsyncedWatchers;
   readonly #previous: PreviousRecords;
   readonly batch = new WatchResponseBatch();
+  readonly retention: HistoryRetention;
+  readonly blocks: BlockCache;
+  readonly scheduler: Scheduler;
   #published: Revision;
   #publishing = false;
   #watcherCount = 0;
@@ -81,6 +90,9 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
       watchersMax: options.watchersPerStreamMax,
     });
     this.#published = ports.store.revision;
+    this.scheduler = ports.scheduler;
+    this.retention = new HistoryRetention(ports.store);
+    this.blocks = new BlockCache(ports.store, options.blockCacheBytesMax);
     this.#unsynced = new UnsyncedWatchers(options, ports.store, ports.scheduler, this);
     this.#previous = new PreviousRecords(ports.store);
   }
@@ -134,31 +146,24 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
 
   publish(revision: Revision, events: readonly MvccEvent[]): void {
     this.#advanceTo(revision);
-    if (this.#watcherCount === 0) return;
-    this.#publishing = true;
-    const touched: Watcher[] = [];
-    const recorded: EncodedEvent[] | null = this.#unsynced.listening ? [] : null;
-    for (const event of events) {
-      assertEq(event.main, revision, 'an event belongs to the revision published');
-      const encoded = new EncodedEvent(event);
-      recorded?.push(encoded);
-      this.#synced.collect(encoded, touched);
-    }
-    if (recorded !== null) this.#unsynced.record(recorded);
-    this.#deliverAll(touched, revision);
-    this.#publishing = false;
+    if (this.#watcherCount > 0) this.#publish(revision, events);
   }
 
-  publishLarge({ main, ranges }: LargeRevision): void {
+  publishLarge(large: LargeRevision): void {
+    const { main } = large;
     this.#advanceTo(main);
     this.#unsynced.skipped();
-    const changed = new RangeSet(ranges);
+    if (this.#watcherCount === 0) return;
+    const changed = new RangeSet(large.ranges);
+    const narrow = new NarrowEvents(large);
     for (const stream of this.#streams) {
       for (const watcher of stream.watchers) {
         if (watcher.state !== 'synced' || watcher.next > main) continue;
-        if (changed.overlaps(toKeyRange(watcher))) this.#fallBack(watcher, main);
+        const range = toKeyRange(watcher);
+        if (changed.overlaps(range) && !narrow.add(range)) this.#fallBack(watcher, main);
       }
     }
+    this.#publish(main, narrow.events());
   }
 
   compacted(revision: Revision): void {
@@ -172,6 +177,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     assertLe(this.#published, revision, 'a snapshot does not lower the revision');
     const missed = this.#published + 1;
     this.#published = revision;
+    this.retention.clear();
     this.#previous.restart();
     this.#unsynced.restart();
     // A snapshot can be ahead in the log without containing new revisions.
@@ -186,6 +192,8 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
 
   tick(nowMs: number): void {
     this.#nowMs = nowMs;
+    this.retention.tick(nowMs);
+    if (this.retention.isEmpty) this.blocks.clear();
     for (const stream of this.#notifying) {
       if (stream.progressAtMs === null) stream.progressAtMs = this.#firstProgress(nowMs);
       else if (nowMs >= stream.progressAtMs) {
@@ -293,6 +301,34 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     this.#published = revision;
   }
 
+  #publish(revision: Revision, events: readonly MvccEvent[]): void {
+    this.#publishing = true;
+    const synced = this.#synced;
+    const touched: Watcher[] = [];
+    const recorded: EncodedEvent[] | null = this.#unsynced.listening ? [] : null;
+    synced.matches = 0;
+    for (const event of events) {
+      assertEq(event.main, revision, 'an event belongs to the revision published');
+      if (synced.matches > LIVE_MATCHES_MAX) this.#deferWide(touched, revision);
+      const encoded = new EncodedEvent(event);
+      recorded?.push(encoded);
+      synced.collect(encoded, touched);
+    }
+    if (recorded !== null) this.#unsynced.record(recorded);
+    this.#deliverAll(touched, revision);
+    this.#publishing = false;
+  }
+
+  /** Bounds the work of one publication, which is the product of its events and their watchers. */
+  #deferWide(touched: readonly Watcher[], revision: Revision): void {
+    this.#synced.matches = 0;
+    for (const watcher of touched) {
+      if (watcher.batch === null || watcher.batch.length < 2) continue;
+      watcher.batch = null;
+      this.#fallBack(watcher, revision);
+    }
+  }
+
   /** A stream's watchers are often adjacent, so their responses are sent as one batch. */
   #deliverAll(touched: readonly Watcher[], revision: Revision): void {
     let sent = 0;
@@ -317,16 +353,26 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
     const events = watcher.takeBatch();
     // An earlier delivery may have closed its stream.
     if (watcher.state !== 'synced') return;
-    if (watcher.stream.outbox.full) this.#fallBack(watcher, revision);
+    if (watcher.outbox.full || this.#exceedsOutbox(watcher, events))
+      this.#fallBack(watcher, revision);
     else {
       watcher.next = revision + 1;
       this.deliver(watcher, revision, events);
     }
   }
 
+  /** A small delete can have previous values of any size, which only history reads in parts. */
+  #exceedsOutbox(watcher: Watcher, events: readonly EncodedEvent[]): boolean {
+    if (!watcher.prevKv || events.length === 1) return false;
+    let bytes = 0;
+    for (const { event } of events) bytes += event.previous?.size ?? 0;
+    return bytes > this.#options.streamQueueBytesMax;
+  }
+
   #fallBack(watcher: Watcher, next: Revision): void {
     this.#synced.remove(watcher);
     watcher.next = next;
+    this.retention.add(watcher);
     this.#markUnsynced(watcher);
     this.#unsynced.add(watcher);
   }
@@ -345,6 +391,7 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
 
   #removeUnsynced(watcher: Watcher): void {
     this.#unsynced.remove(watcher);
+    this.retention.remove(watcher);
     watcher.stream.unsynced--;
     this.#unsyncedCount--;
   }

@@ -10,6 +10,8 @@ import type { Watcher } from './watcher.js';
  * Invariant: a watcher is in at most one index, which `watcher.index` refers to.
  */
 export class WatcherIndex {
+  /** Counts the events that `collect` has added to batches. The caller may reset it. */
+  matches = 0;
   readonly #keys = new Map<ByteString, Watcher>();
   readonly #ranges = new IntervalTree<Watcher>();
   /** The arguments of the running `collect`. */
@@ -55,11 +57,9 @@ export class WatcherIndex {
   readonly #offer = (first: Watcher): void => {
     const encoded = this.#event as EncodedEvent;
     const event = encoded.event;
-    const put = event.type === 'put';
     for (let watcher: Watcher | null = first; watcher !== null; watcher = watcher.after) {
-      if (event.main < watcher.next || !(put ? watcher.puts : watcher.deletes)) continue;
-      const { glob } = watcher.stream;
-      if (glob !== null && !glob.matches(event.key)) continue;
+      if (event.main < watcher.next || !watcher.accepts(event)) continue;
+      this.matches++;
       if (watcher.batch === null) {
         watcher.batch = [encoded];
         this.#touched?.push(watcher);

@@ -1,5 +1,5 @@
 import type { ByteString, Revision } from '@conclave/base';
-import type { KeyGlob } from '@conclave/mvcc';
+import type { KeyGlob, MvccEvent } from '@conclave/mvcc';
 import type { EncodedEvent } from './encoded-event.js';
 import type { EventBlock, QueuedEvent } from './event-block.js';
 import type { Outbox } from './outbox.js';
@@ -84,6 +84,16 @@ export class Watcher {
     this.progressNotify = options.progressNotify;
     this.puts = options.puts;
     this.deletes = options.deletes;
+  }
+
+  get outbox(): Outbox {
+    return this.stream.outbox;
+  }
+
+  /** Applies the filters to an event in the watcher's range. */
+  accepts({ type, key }: MvccEvent): boolean {
+    const { glob } = this.stream;
+    return (type === 'put' ? this.puts : this.deletes) && (glob === null || glob.matches(key));
   }
 
   takeBatch(): EncodedEvent[] {

@@ -99,27 +99,37 @@ export class MuxServerCall implements ServerCall, OutboundEvents, InboundOwner, 
     return this.#isFinished || this.#context.scheduler.message(this.#out, message);
   }
 
+  get acceptsStreamed(): boolean {
+    return true;
+  }
+
   sendChunked(message: ChunkedMessage): boolean {
-    return this.#isFinished || this.#context.scheduler.message(this.#out, message);
+    if (this.#isFinished) return true;
+    if (message instanceof StreamedMessage) this.#follow(message);
+    return this.#context.scheduler.message(this.#out, message);
   }
 
   endWithStreamed(message: StreamedMessage): void {
     if (this.#isFinished) return message.cancel();
     const { scheduler, sendsLengths } = this.#context;
+    const length = { type: 'length', callId: this.#callId, bytes: message.length } as const;
+    if (sendsLengths) scheduler.push(this.#out, length);
+    this.sendChunked(message);
+    this.end(Status.OK, '');
+  }
+
+  #follow(message: StreamedMessage): void {
+    const { scheduler } = this.#context;
     const out = this.#out;
     this.#streamed = message;
     message.open({
       readable: (bytes) => scheduler.addBytes(out, bytes),
       failed: (status, text) => {
-        // A released client closes the connection if this follows part of the message.
+        // A released client closes the connection if the end follows part of the message.
         scheduler.clear(out);
-        scheduler.push(out, { type: 'end', status, message: text });
+        if (this.#isFinished) scheduler.push(out, { type: 'end', status, message: text });
       },
     });
-    const length = { type: 'length', callId: this.#callId, bytes: message.length } as const;
-    if (sendsLengths) scheduler.push(out, length);
-    scheduler.message(out, message);
-    this.end(Status.OK, '');
   }
 
   end(status: StatusCode, message: string): void {

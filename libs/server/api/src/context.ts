@@ -10,6 +10,7 @@ import {
   Status,
   type StatusCode,
 } from '@conclave/base';
+import type { ResponseResult, WriteOutcome } from '@conclave/mvcc';
 import {
   type Cancel,
   type Proposal,
@@ -32,6 +33,7 @@ import { Durations } from './call/durations.js';
 import { HeaderEncoder } from './call/header-encoder.js';
 import { Outlines } from './diagnostics/outlines.js';
 import { SlowCalls } from './diagnostics/slow-calls.js';
+import { appliedErrorOf } from './error-table.js';
 import { type ApiOptions, type ApiPorts, QUOTA_BYTES_DEFAULT } from './options.js';
 import { QuotaAdmission } from './quota/quota-admission.js';
 import { originOf } from './call/session-metadata.js';
@@ -215,9 +217,29 @@ export class ApiContext implements CallRecorder {
       if (applied.violation === undefined) return call.fail(applied.code);
       return this.quotas.rejections.full(call, applied.violation);
     }
-    if (applied.body === null) return call.fail('answer-dropped');
-    if (written !== null) written(applied.body, applied.revision);
-    else call.reply(this.encodeResponse(applied.revision, applied.body));
+    if (applied.body !== null) {
+      if (written !== null) written(applied.body, applied.revision);
+      else call.reply(this.encodeResponse(applied.revision, applied.body));
+    } else if (applied.outcome === undefined) call.fail('answer-dropped');
+    else this.#readResponse(call, applied.outcome, written);
+  }
+
+  #readResponse(call: UnaryCall, outcome: WriteOutcome, written: WriteCallback | null): void {
+    const done = (result: ResponseResult): void => {
+      if (!result.ok) call.fail(appliedErrorOf(result.code));
+      else if (written !== null) written(result.body, result.revision);
+      else this.replyWith(call, result);
+    };
+    call.hold(() => {
+      const read = this.replica.machine.store.readResponse(outcome, done, written === null);
+      return () => read.cancel();
+    });
+  }
+
+  /** Sends a response that the store has read, or is streaming. */
+  replyWith(call: UnaryCall, result: ResponseResult & { ok: true }, nowMs?: number): void {
+    const response = this.encodeResponse(result.revision, result.body);
+    call.reply(result.stream?.prepend(response) ?? response, nowMs);
   }
 
   /**

@@ -7,6 +7,7 @@
  */
 import {
   RESPONSE_MEMORY_EXHAUSTED,
+  RESPONSE_NOT_SENT,
   SEQUENCE_BELOW_MARK,
   SESSION_UNKNOWN,
   STATUS_NAMES,
@@ -44,6 +45,9 @@ export type RequestErrorCode =
   | 'stream-filters'
   | 'bad-session'
   | 'answer-dropped'
+  | 'applied-response-too-large'
+  | 'applied-response-not-sent'
+  | 'copied-values-too-large'
   | 'lease-not-primary'
   | 'election-not-leader'
   | 'election-no-leader'
@@ -77,6 +81,10 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
   'response-too-large': row(
     Status.RESOURCE_EXHAUSTED,
     'conclave: the response exceeds 2 GiB; set a limit or use RangeStream',
+  ),
+  'sort-too-large': row(
+    Status.RESOURCE_EXHAUSTED,
+    'conclave: sorting this range needs more than the memory for responses; set a limit or read in key order',
   ),
   'future-revision': row(Status.OUT_OF_RANGE, EtcdError.FUTURE_REVISION),
   'no-space': row(Status.RESOURCE_EXHAUSTED, EtcdError.NO_SPACE),
@@ -190,11 +198,27 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
   'session-unknown': row(Status.FAILED_PRECONDITION, SESSION_UNKNOWN),
   'sequence-too-low': row(Status.FAILED_PRECONDITION, SEQUENCE_BELOW_MARK),
   'bad-session': row(Status.INVALID_ARGUMENT, 'conclave: session metadata is malformed'),
+  'copied-values-too-large': row(
+    Status.INVALID_ARGUMENT,
+    'conclave: the transaction was not applied, because the values that ignore_value copies are too large; split it',
+  ),
+  'applied-response-not-sent': row(Status.DATA_LOSS, RESPONSE_NOT_SENT),
+  'applied-response-too-large': row(
+    Status.DATA_LOSS,
+    'conclave: the request was applied, but its response is too large; do not repeat it',
+  ),
   'answer-dropped': row(
     Status.DATA_LOSS,
     'conclave: the request was already applied, but its response is no longer cached',
   ),
 });
+
+/** Returns the error for a response that could not be read after its write was applied. */
+export function appliedErrorOf(code: ReadErrorCode): ApiErrorCode {
+  if (code === 'response-memory') return 'applied-response-not-sent';
+  const isTooLarge = code === 'response-too-large' || code === 'sort-too-large';
+  return isTooLarge ? 'applied-response-too-large' : 'answer-dropped';
+}
 
 /** Formats a status as Go does. Clients compare this text in the cancel reason of a watch. */
 export function statusText({ code, message }: CallFailure): string {

@@ -26,6 +26,8 @@ export interface ApiOptions {
   readonly quotaBytes: number;
   /** The limit on the writes of heavy clients that wait to be proposed. */
   readonly queuedWriteBytesMax: number;
+  /** The limit on the values that one transaction rewrites with `ignore_value`. */
+  readonly copiedBytesMax: number;
   readonly maxLearners: number;
   readonly strictReconfigCheck: boolean;
   /** A read that takes longer is logged and counted. Defaults to 100. */
@@ -38,6 +40,7 @@ export const API_DEFAULTS: ApiOptions = Object.freeze({
   maxTxnOps: 128,
   quotaBytes: 0,
   queuedWriteBytesMax: 256 * 1024 * 1024,
+  copiedBytesMax: 256 * 1024 * 1024,
   maxLearners: 1,
   strictReconfigCheck: true,
 });

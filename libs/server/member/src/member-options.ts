@@ -136,6 +136,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       maxTxnOps: settings.maxTxnOps,
       quotaBytes: quotaBytes === 0 ? -1 : quotaBytes,
       queuedWriteBytesMax: settings.memory.pendingProposalBytes,
+      copiedBytesMax: Math.max(settings.memory.pendingProposalBytes, maxRequestBytes),
       maxLearners: settings.maxLearners,
       strictReconfigCheck: settings.strictReconfigCheck,
       warningApplyMs,
@@ -146,6 +147,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       watchersPerStreamMax: 131_072,
       historyRowsMax: 2_000,
       streamQueueBytesMax: 4 * MIB,
+      blockCacheBytesMax: settings.memory.unwrittenStateBytes,
     },
     snapshots: SNAPSHOTS,
     throttle: {

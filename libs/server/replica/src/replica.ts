@@ -127,8 +127,8 @@ export class Replica implements ReplicaView {
     this.#reads = new ReadQueue({
       ...shared,
       requestIndex: (context) => this.#raft.readIndex(context),
-      // A staged write has already detached keys from leases, so reads wait for its commit.
-      applied: () => (this.machine.store.isStaging ? -1 : this.machine.appliedIndex),
+      // Reads must not see the leases of a partly staged write, so they wait for its commit.
+      applied: () => (this.machine.store.hasMovedLeaseKeys ? -1 : this.machine.appliedIndex),
     });
     const traces = ports.tracer ? new EntryTraces(ports.tracer) : null;
     const stateBytes = (): number => this.engine.sizeBytes().inUse;

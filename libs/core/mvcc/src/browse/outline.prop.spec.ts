@@ -14,6 +14,7 @@ import {
   RangeSet,
   type TreeLevel,
   type TreeRow,
+  type WriteRequest,
 } from '../index.js';
 
 const SEED = testSeed(process.env);
@@ -44,7 +45,7 @@ class TestStore {
 
   put(key: ByteString): void {
     const request = PutRequest.create({ key: fromByteString(key) });
-    this.store.write({ type: 'put', request }, () => false);
+    this.#write({ type: 'put', request });
     const main = this.store.revision;
     const { create = main, version = 0 } = this.#now.get(key) ?? {};
     this.#now.set(key, { main, create, version: version + 1 });
@@ -52,8 +53,14 @@ class TestStore {
 
   delete(key: ByteString): void {
     const request = DeleteRangeRequest.create({ key: fromByteString(key) });
-    this.store.write({ type: 'delete-range', request }, () => false);
+    this.#write({ type: 'delete-range', request });
     this.#now.delete(key);
+  }
+
+  #write(request: WriteRequest): void {
+    this.store.stage(request, { exists: () => false, move() {} });
+    this.store.continueStaging(() => {});
+    this.store.commit();
   }
 
   remember(): void {

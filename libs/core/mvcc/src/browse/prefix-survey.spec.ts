@@ -14,7 +14,8 @@ function store(): { kv: KvStore; tasks: TaskQueue } {
 
 function put(kv: KvStore, key: string, bytes = 1): void {
   const request = PutRequest.create({ key: encodeUtf8(key), value: new Uint8Array(bytes) });
-  expect(kv.write({ type: 'put', request }, () => false).ok).toBe(true);
+  kv.stage({ type: 'put', request }, { exists: () => false, move() {} });
+  expect(kv.continueStaging(() => {}) && kv.commit().ok).toBe(true);
 }
 
 function survey({ kv, tasks }: ReturnType<typeof store>, depth: number): PrefixSizes {
@@ -43,7 +44,8 @@ test('sums live keys, versions and bytes by prefix, largest first', () => {
   for (let i = 0; i < 10; i++) put(kv, `/b/y/${i}`, 5_000);
   put(kv, '/b/y/0', 5_000);
   const request = DeleteRangeRequest.create({ key: encodeUtf8('/a/x/7') });
-  kv.write({ type: 'delete-range', request }, () => false);
+  kv.stage({ type: 'delete-range', request }, { exists: () => false, move() {} });
+  expect(kv.continueStaging(() => {}) && kv.commit().ok).toBe(true);
   const sizes = survey(opened, 2);
   expect(sizes).toMatchObject({ keys: 309, versions: 312, other: { keys: 0, versions: 0 } });
   expect(sizes.prefixes.map(({ prefix, keys, versions }) => [prefix, keys, versions])).toEqual([

@@ -6,7 +6,6 @@
  * which costs more in garbage collection than the copies do.
  */
 import { EMPTY_BYTES, assertEq } from '@conclave/base';
-import { RANGE_KVS } from './response.js';
 import type { Slab } from './slab.js';
 import { varintSize, writeVarint } from './varint.js';
 
@@ -31,14 +30,13 @@ export class ChunkedBody {
     this.#left = bytes;
   }
 
-  /** Adds a record as a `kvs` field. */
-  addRecord(record: Uint8Array): void {
+  addRecord(tag: number, record: Uint8Array): void {
     const { length } = record;
     const prefixBytes = 1 + varintSize(length);
     const isCopied = length <= COPY_BYTES_MAX;
     if (isCopied) this.#reserve(prefixBytes + length, CHUNK_BYTES);
     else this.#reserve(prefixBytes, PREFIX_CHUNK_BYTES);
-    this.#chunk[this.#at] = RANGE_KVS;
+    this.#chunk[this.#at] = tag;
     this.#at = writeVarint(this.#chunk, this.#at + 1, length);
     if (isCopied) return this.#copy(record);
     this.#cut();
@@ -46,9 +44,9 @@ export class ChunkedBody {
     this.#left -= length;
   }
 
-  /** Adds a few bytes of encoded fields. */
+  /** Adds encoded fields. */
   addFields(fields: Uint8Array): void {
-    this.#reserve(fields.length, CHUNK_BYTES);
+    this.#reserve(fields.length, Math.max(fields.length, CHUNK_BYTES));
     this.#copy(fields);
   }
 

@@ -17,7 +17,7 @@ import {
   toByteString,
 } from '@conclave/base';
 import { DecodeError, KeyValue } from '@conclave/wire';
-import type { StoredVersion } from '../types.js';
+import type { StoredVersion, Version } from '../types.js';
 import { FORMAT, LEGACY_FORMAT, rowIsTombstone, rowMain, rowSub } from './rows.js';
 import { VarintReader, varintSize, writeVarint } from './varint.js';
 
@@ -150,6 +150,12 @@ export class PackedVersion extends VarintReader implements StoredVersion {
   /** Creates a string on each access. */
   get key(): ByteString {
     return toByteString(this.bytes, this.keyStart, this.keyEnd);
+  }
+
+  /** Returns a copy that stays valid when this object decodes another version. */
+  copy(): Version {
+    const { main, sub, create, version, lease, tombstone, size } = this;
+    return { main, sub, create, version, lease, tombstone, size };
   }
 
   /** Decodes the version at `start`. Returns false if it is truncated or invalid. */

@@ -2,158 +2,139 @@
  * Builds response bodies from stored records without decoding them.
  *
  * A body is the response message without its header, which the `api` package prepends. Inside a
- * transaction, the header is part of the body and contains only a revision. A `revision` argument
- * of 0 omits the header.
+ * transaction, each response has a header that contains only a revision.
  */
-import { EMPTY_BYTES, assert } from '@conclave/base';
+import { type Revision, assert } from '@conclave/base';
 import type { Slab } from './slab.js';
-import { bytesFieldSize, varintSize, writeBytesField, writeVarint } from './varint.js';
+import { bytesFieldSize, writeBytesField } from './varint.js';
 
 const HEADER = 0x0a;
 const HEADER_REVISION = 0x18;
-export const RANGE_KVS = 0x12;
 const RANGE_MORE = 0x18;
 const RANGE_COUNT = 0x20;
-const PUT_PREV_KV = 0x12;
 const DELETE_DELETED = 0x10;
-const DELETE_PREV_KVS = 0x1a;
 const TXN_SUCCEEDED = 0x10;
 const TXN_RESPONSES = 0x1a;
+/** The tags of `ResponseOp.response`. */
+const RESPONSE_OP = { range: 0x0a, put: 0x12, delete: 0x1a, txn: 0x22 } as const;
 
-/** Field numbers of `ResponseOp.response`. */
-export const ResponseField = { range: 1, put: 2, deleteRange: 3, txn: 4 } as const;
-export type ResponseField = (typeof ResponseField)[keyof typeof ResponseField];
+/** The tags of the KeyValue fields of RangeResponse, PutResponse and DeleteRangeResponse. */
+export const RowsField = { kvs: 0x12, prevKv: 0x12, prevKvs: 0x1a } as const;
+export type RowsField = (typeof RowsField)[keyof typeof RowsField];
 
-const headerSize = (revision: number): number => (revision === 0 ? 0 : 3 + varintSize(revision));
-
-function writeHeader(out: Uint8Array, at: number, revision: number): number {
-  if (revision === 0) return at;
-  out[at] = HEADER;
-  out[at + 1] = 1 + varintSize(revision);
-  out[at + 2] = HEADER_REVISION;
-  return writeVarint(out, at + 3, revision);
+/** KeyValues that have been measured but not read. */
+export interface MeasuredRows {
+  readonly bytes: number;
+  readonly count: number;
+  readonly hasMore: boolean;
 }
 
-/** Encodes a RangeResponse, allocated from `slab`. */
-export function rangeBody(
-  slab: Slab,
-  revision: number,
-  kvs: readonly Uint8Array[],
-  more: boolean,
-  count: number,
-): Uint8Array {
-  let size = headerSize(revision) + rangeEndSize(more, count);
-  for (let i = 0; i < kvs.length; i++) size += bytesFieldSize((kvs[i] as Uint8Array).length);
-  if (size === 0) return EMPTY_BYTES;
-  const out = slab.allocate(size);
-  let at = writeHeader(out, 0, revision);
-  for (let i = 0; i < kvs.length; i++)
-    at = writeBytesField(out, at, RANGE_KVS, kvs[i] as Uint8Array);
-  at = writeRangeEnd(out, at, more, count);
-  assert(at === size, 'rangeBody: the body has the computed size');
+export type OpResponse<Rows extends MeasuredRows> =
+  | {
+      readonly type: 'range' | 'put' | 'delete';
+      /** The number of keys that the operation changed. */
+      readonly count: number;
+      /** True if this operation or an earlier one changed a key. */
+      readonly followsChange: boolean;
+      readonly rows: Rows | null;
+    }
+  | {
+      readonly type: 'txn';
+      readonly succeeded: boolean;
+      readonly responses: readonly OpResponse<Rows>[];
+    };
+
+/** Encodes a RangeResponse with a count of 1, allocated from `slab`. */
+export function oneKeyBody(slab: Slab, record: Uint8Array | null): Uint8Array {
+  const out = slab.allocate(2 + (record === null ? 0 : bytesFieldSize(record.length)));
+  const at = record === null ? 0 : writeBytesField(out, 0, RowsField.kvs, record);
+  out[at] = RANGE_COUNT;
+  out[at + 1] = 1;
   return out;
 }
 
-/** Encodes the header that precedes the rows of a range in a transaction. */
-export function rangeStart(revision: number): Uint8Array {
-  const out = new Uint8Array(headerSize(revision));
-  writeHeader(out, 0, revision);
-  return out;
+/**
+ * Returns a body as encoded fields, with rows in between. `revision` is the store's before the
+ * request changed anything.
+ */
+export function layoutResponse<Rows extends MeasuredRows>(
+  response: OpResponse<Rows> | null,
+  revision: Revision,
+): (Uint8Array | Rows)[] {
+  const writer = new BackwardWriter<Rows>();
+  if (response !== null) writeFields(writer, response, revision);
+  return writer.finish();
 }
 
-/** Encodes the `more` and `count` fields that follow the rows. */
-export function rangeEnd(more: boolean, count: number): Uint8Array {
-  const out = new Uint8Array(rangeEndSize(more, count));
-  writeRangeEnd(out, 0, more, count);
-  return out;
-}
-
-function rangeEndSize(more: boolean, count: number): number {
-  return (more ? 2 : 0) + (count > 0 ? 1 + varintSize(count) : 0);
-}
-
-/** Encodes what precedes a RangeResponse of `bytes` in the `responses` of a TxnResponse. */
-export function txnRangePrefix(bytes: number): Uint8Array {
-  const opBytes = bytesFieldSize(bytes);
-  const out = new Uint8Array(bytesFieldSize(opBytes) - bytes);
-  out[0] = TXN_RESPONSES;
-  const at = writeVarint(out, 1, opBytes);
-  out[at] = (ResponseField.range << 3) | 2;
-  writeVarint(out, at + 1, bytes);
-  return out;
-}
-
-function writeRangeEnd(out: Uint8Array, at: number, more: boolean, count: number): number {
-  if (more) {
-    out[at++] = RANGE_MORE;
-    out[at++] = 1;
+function writeFields<Rows extends MeasuredRows>(
+  writer: BackwardWriter<Rows>,
+  response: OpResponse<Rows>,
+  revision: Revision,
+): void {
+  if (response.type !== 'txn') {
+    const { type, count, rows } = response;
+    if (type === 'range') {
+      assert(rows !== null, 'a range has rows');
+      if (rows.count > 0) writer.field(RANGE_COUNT, rows.count);
+      if (rows.hasMore) writer.field(RANGE_MORE, 1);
+    }
+    if (rows !== null) writer.rows(rows);
+    if (type === 'delete' && count > 0) writer.field(DELETE_DELETED, count);
+    return;
   }
-  if (count === 0) return at;
-  out[at++] = RANGE_COUNT;
-  return writeVarint(out, at, count);
+  for (let i = response.responses.length - 1; i >= 0; i--) {
+    const nested = response.responses[i] as OpResponse<Rows>;
+    const end = writer.size;
+    writeFields(writer, nested, revision);
+    const headerEnd = writer.size;
+    // As in etcd, the header of a nested transaction is empty.
+    if (nested.type !== 'txn') {
+      writer.field(HEADER_REVISION, revision + (nested.followsChange ? 1 : 0));
+    }
+    writer.field(HEADER, writer.size - headerEnd);
+    writer.field(RESPONSE_OP[nested.type], writer.size - end);
+    writer.field(TXN_RESPONSES, writer.size - end);
+  }
+  if (response.succeeded) writer.field(TXN_SUCCEEDED, 1);
 }
 
-/** Encodes a PutResponse. */
-export function putBody(revision: number, previous: Uint8Array | null): Uint8Array {
-  const size = headerSize(revision) + (previous === null ? 0 : bytesFieldSize(previous.length));
-  if (size === 0) return EMPTY_BYTES;
-  const out = new Uint8Array(size);
-  const at = writeHeader(out, 0, revision);
-  if (previous !== null) writeBytesField(out, at, PUT_PREV_KV, previous);
-  return out;
-}
+/**
+ * Writes a message from its last field to its first. The length of a nested message is then known
+ * when its prefix is written, so no byte is copied once per level.
+ */
+class BackwardWriter<Rows extends MeasuredRows> {
+  size = 0;
+  readonly #parts: (Uint8Array | Rows)[] = [];
+  #bytes: number[] = [];
 
-/** Encodes a DeleteRangeResponse. */
-export function deleteBody(
-  revision: number,
-  deleted: number,
-  previous: readonly Uint8Array[],
-): Uint8Array {
-  let size = headerSize(revision) + (deleted > 0 ? 1 + varintSize(deleted) : 0);
-  for (let i = 0; i < previous.length; i++)
-    size += bytesFieldSize((previous[i] as Uint8Array).length);
-  if (size === 0) return EMPTY_BYTES;
-  const out = new Uint8Array(size);
-  let at = writeHeader(out, 0, revision);
-  if (deleted > 0) {
-    out[at++] = DELETE_DELETED;
-    at = writeVarint(out, at, deleted);
+  /** Prepends a tag and a varint, which is a number or the length of what follows. */
+  field(tag: number, value: number): void {
+    const bytes = this.#bytes;
+    const before = bytes.length;
+    let unit = 1;
+    while (unit * 128 <= value) unit *= 128;
+    bytes.push(Math.floor(value / unit));
+    for (unit /= 128; unit >= 1; unit /= 128) bytes.push((Math.floor(value / unit) % 128) | 128);
+    this.size += bytes.push(tag) - before;
   }
-  for (let i = 0; i < previous.length; i++) {
-    at = writeBytesField(out, at, DELETE_PREV_KVS, previous[i] as Uint8Array);
-  }
-  return out;
-}
 
-/** Encodes a ResponseOp. */
-export function responseOp(field: ResponseField, body: Uint8Array): Uint8Array {
-  const out = new Uint8Array(bytesFieldSize(body.length));
-  writeBytesField(out, 0, (field << 3) | 2, body);
-  return out;
-}
+  rows(rows: Rows): void {
+    this.#cut();
+    this.#parts.push(rows);
+    this.size += rows.bytes;
+  }
 
-/** Encodes a TxnResponse. A nested response has an empty header. */
-export function txnBody(
-  nested: boolean,
-  succeeded: boolean,
-  responses: readonly Uint8Array[],
-): Uint8Array {
-  let size = (nested ? 2 : 0) + (succeeded ? 2 : 0);
-  for (let i = 0; i < responses.length; i++)
-    size += bytesFieldSize((responses[i] as Uint8Array).length);
-  if (size === 0) return EMPTY_BYTES;
-  const out = new Uint8Array(size);
-  let at = 0;
-  if (nested) {
-    out[at++] = HEADER;
-    out[at++] = 0;
+  finish(): (Uint8Array | Rows)[] {
+    this.#cut();
+    return this.#parts.reverse();
   }
-  if (succeeded) {
-    out[at++] = TXN_SUCCEEDED;
-    out[at++] = 1;
+
+  #cut(): void {
+    const bytes = this.#bytes;
+    if (bytes.length === 0) return;
+    const out = new Uint8Array(bytes.length);
+    for (let i = 0; i < out.length; i++) out[i] = bytes[bytes.length - 1 - i] as number;
+    this.#parts.push(out);
+    this.#bytes = [];
   }
-  for (let i = 0; i < responses.length; i++) {
-    at = writeBytesField(out, at, TXN_RESPONSES, responses[i] as Uint8Array);
-  }
-  return out;
 }

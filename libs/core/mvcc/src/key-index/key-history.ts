@@ -119,22 +119,14 @@ export class KeyHistory {
       version: this.versionAt(i),
       lease: this.leaseAt(i),
       tombstone: this.tombstoneAt(i),
+      size: this.sizeAt(i),
     };
   }
 
-  /** Returns a copy of entry `i` with its checksum and size. */
+  /** Returns a copy of entry `i` with its checksum. */
   stored(i: number): StoredVersion {
-    const { main, sub, create, version, lease, tombstone } = this.version(i);
-    return {
-      main,
-      sub,
-      create,
-      version,
-      lease,
-      tombstone,
-      crc: this.crcAt(i),
-      size: this.sizeAt(i),
-    };
+    const { main, sub, create, version, lease, tombstone, size } = this.version(i);
+    return { main, sub, create, version, lease, tombstone, crc: this.crcAt(i), size };
   }
 
   /** Returns the newest entry with main <= revision, which may be a tombstone, or -1. */
@@ -170,6 +162,12 @@ export class KeyHistory {
   /** Returns the entry visible at `revision`, or -1 if the key does not exist at that revision. */
   aliveAt(revision: Revision): number {
     const i = this.find(revision);
+    return i < 0 || this.tombstoneAt(i) ? -1 : i;
+  }
+
+  /** Like `aliveAt`, for the moment before the change (main, sub). */
+  aliveBefore(main: Revision, sub: number): number {
+    const i = this.lowerBound(main, sub) - 1;
     return i < 0 || this.tombstoneAt(i) ? -1 : i;
   }
 

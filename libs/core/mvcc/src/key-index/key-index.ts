@@ -4,7 +4,7 @@
  * A key with one version is packed into its leaf (leaf.ts), and lookups return a temporary history
  * for it. A second version unpacks it into a resident `KeyHistory`, and compaction packs it again.
  * Resident histories are also in a hash map. It speeds up frequently written keys, and it lists the
- * only keys that a compaction has to visit, apart from those that a large write deleted. Packing
+ * only keys that a compaction has to visit, apart from packed keys that were deleted. Packing
  * costs time, so a small index does not pack.
  *
  * Callers must treat histories as read-only, and must not retain them across changes.
@@ -43,7 +43,7 @@ export interface IndexObserver {
 }
 
 /** Creates the tombstone for a live key. The index does not retain the result. */
-export type TombstoneFor = (key: ByteString | PackedVersion, lease: bigint) => StoredVersion;
+export type TombstoneFor = (live: KeyHistory | PackedVersion) => StoredVersion;
 
 export class KeyIndex {
   observer: IndexObserver | null = null;
@@ -130,6 +130,7 @@ export class KeyIndex {
 
   /**
    * Deletes the live keys among the first `max` keys of `[from, end)`, without unpacking them.
+   * Leaves without live keys are skipped, so repeating a delete is cheap.
    * Returns the key to continue from, or null.
    */
   deleteRange(
@@ -140,7 +141,12 @@ export class KeyIndex {
   ): ByteString | null {
     let leaf: Leaf | null = this.#leafOf(from);
     let left = max;
-    for (let i = leaf.lowerBound(from); leaf !== null; leaf = leaf.next, i = 0) {
+    for (
+      let i = leaf.lowerBound(from);
+      leaf !== null;
+      leaf = leaf.nextLive() as Leaf | null, i = 0
+    ) {
+      if (end !== null && leaf.low >= end) break;
       const isLast = end !== null && (leaf.next === null || leaf.next.low >= end);
       const to = isLast ? leaf.lowerBound(end) : leaf.slots.length;
       this.#deleteSlots(leaf, i, Math.min(to, i + left), tombstoneFor);
@@ -296,12 +302,11 @@ export class KeyIndex {
       let tombstone: StoredVersion;
       if (typeof slot === 'number') {
         if (slot < 0) continue;
-        const version = leaf.decode(slot);
-        tombstone = tombstoneFor(version, version.lease);
+        tombstone = tombstoneFor(leaf.decode(slot));
         leaf.deletePacked(i, tombstone);
       } else {
         if (!slot.alive) continue;
-        tombstone = tombstoneFor(slot.key, slot.leaseAt(slot.length - 1));
+        tombstone = tombstoneFor(slot);
         assert(slot.add(tombstone), 'a tombstone follows a live version');
       }
       deleted++;

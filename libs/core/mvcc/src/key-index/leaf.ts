@@ -6,7 +6,7 @@
  * nothing. The slot of any other key is a `KeyHistory`. New versions are appended to `#bytes`, and
  * unused ones are dropped when it is resized.
  *
- * A packed key that a large write deletes stays packed, because unpacking would cost ten times as
+ * A packed key that is deleted stays packed, because unpacking would cost ten times as
  * much. Its slot is then negative, and refers to its offset and its tombstone in `#deletions`.
  */
 import { type ByteString, EMPTY_BYTES, type Revision } from '@conclave/base';

@@ -52,6 +52,17 @@ export abstract class TreeNode {
       .concat(revision, count);
   }
 
+  /** Returns the next node on this level that has a live key. It skips whole subtrees. */
+  nextLive(): TreeNode | null {
+    for (let parent = this.parent; parent !== null; parent = parent.nextLive() as Branch | null) {
+      const { children } = parent;
+      for (let i = children.indexOf(this) + 1; i < children.length; i++) {
+        if ((children[i] as TreeNode).live > 0) return children[i] as TreeNode;
+      }
+    }
+    return null;
+  }
+
   /** Inserts `upper` after this node. It has taken over `live` of this node's live keys. */
   protected addSibling(upper: TreeNode, live: number): void {
     const parent = assertDefined(this.parent, 'only the root has no parent');

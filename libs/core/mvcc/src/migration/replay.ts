@@ -6,13 +6,12 @@
 import { type ByteString, EMPTY_BYTES, type Revision, toByteString } from '@conclave/base';
 import { type ImportVersion, type KeyValue, PutRequest } from '@conclave/wire';
 import type { StoreState } from '../state.js';
-import type { LeaseMove, MvccEvent } from '../types.js';
-import { WriteTxn } from '../write/write-txn.js';
+import type { AttachedKeys, MvccEvent } from '../types.js';
+import { PendingRevision } from '../write/pending-revision.js';
 
 export interface ReplayResult {
   /** The events of all applied revisions, in order. */
   readonly events: readonly MvccEvent[];
-  readonly leaseMoves: readonly LeaseMove[];
   /** Why the next revision was rejected, or null if all were applied. */
   readonly code: 'import-order' | 'lease-not-found' | null;
 }
@@ -21,31 +20,33 @@ export interface ReplayResult {
 export function replay(
   state: StoreState,
   versions: readonly ImportVersion[],
-  leaseExists: (id: bigint) => boolean,
+  leases: AttachedKeys,
 ): ReplayResult {
   const events: MvccEvent[] = [];
-  const leaseMoves: LeaseMove[] = [];
   let at = 0;
   while (at < versions.length && mainOf(versions[at]) <= state.revision) at++;
   while (at < versions.length) {
     const next = readNextRevision(state, versions, at);
-    if (next === null) return { events, leaseMoves, code: 'import-order' };
+    if (next === null) return { events, code: 'import-order' };
     for (const { lease } of next) {
-      if (lease !== 0n && !leaseExists(lease)) {
-        return { events, leaseMoves, code: 'lease-not-found' };
+      if (lease !== 0n && !leases.exists(lease)) {
+        return { events, code: 'lease-not-found' };
       }
     }
-    const txn = new WriteTxn(state);
+    // The size of the request bounds the changes, so all of them are listed.
+    const revision = new PendingRevision(state, leases, Infinity);
     for (const { key, value, lease, version } of next) {
-      if (version > 0) txn.put(PutRequest.create({ key, value, lease }));
-      else txn.deleteRange({ key: toByteString(key), end: null }, true, false);
+      if (version > 0) revision.put(PutRequest.create({ key, value, lease }));
+      else {
+        revision.deleteKeys([toByteString(key)]);
+        state.counts.deletes++;
+      }
     }
-    state.revision = txn.revision;
-    for (const event of txn.events) events.push(event);
-    for (const move of txn.leaseMoves) leaseMoves.push(move);
+    revision.commit();
+    for (const event of revision.events) events.push(event);
     at += next.length;
   }
-  return { events, leaseMoves, code: null };
+  return { events, code: null };
 }
 
 function mainOf(version: ImportVersion | undefined): Revision {

@@ -23,6 +23,7 @@ export class ActiveReads {
   /** The reads that depend on a client's speed, and for which a compaction is waiting. */
   readonly #delaying = new Set<ActiveRead>();
   #resume: (() => void) | null = null;
+  #retention: ActiveRead | null = null;
 
   add(read: ActiveRead): void {
     this.#reads.add(read);
@@ -31,6 +32,20 @@ export class ActiveReads {
   remove(read: ActiveRead): void {
     this.#reads.delete(read);
     if (this.#delaying.size > 0 && this.#delaying.delete(read)) this.#notify();
+  }
+
+  /** The revision from which history is retained for watchers, or Infinity. */
+  get retainedFrom(): Revision {
+    return this.#retention?.floor ?? Infinity;
+  }
+
+  /** See `MvccStore.retainHistory`. */
+  retain(floor: Revision): void {
+    const old = this.#retention;
+    if (floor === this.retainedFrom) return;
+    this.#retention = floor === Infinity ? null : { floor, restart() {}, delaysCompaction() {} };
+    if (this.#retention !== null) this.add(this.#retention);
+    if (old !== null) this.remove(old);
   }
 
   /** Reports whether physical compaction at `revision` is safe for every active read. */
@@ -53,6 +68,7 @@ export class ActiveReads {
   }
 
   suspendAll(): void {
+    this.retain(Infinity);
     for (const read of [...this.#reads]) read.suspend?.();
     this.#delaying.clear();
     this.#notify();

@@ -4,19 +4,20 @@
  */
 import { Fifo } from '@conclave/base';
 import { ChunkedBody } from '../encoding/chunked-body.js';
+import { RowsField } from '../encoding/response.js';
 import type { StoreState } from '../state.js';
 import type { RangeRow } from './range-plan.js';
 import type { RangeRows } from './range-rows.js';
 
-/** A body is a sequence of encoded fields and of ranges, whose rows become `kvs` fields. */
+/** A body is a sequence of encoded fields and of ranges, whose rows become KeyValue fields. */
 export type BodyPart = Uint8Array | RangeRows;
 
 const SLICE_BYTES = 256 * 1024;
 
 interface Slice {
-  /** Encoded fields, `keys_only` records, and rows whose records must be fetched. */
-  readonly items: (Uint8Array | { readonly record: Uint8Array } | null)[];
-  /** One row for each null item. */
+  /** Encoded fields, `keys_only` records, and the tags of rows whose records must be fetched. */
+  readonly items: (Uint8Array | { readonly record: Uint8Array } | RowsField)[];
+  /** One row for each tag. */
   readonly rows: RangeRow[];
   bytes: number;
   records: readonly Uint8Array[] | null;
@@ -106,7 +107,7 @@ export class BodyProducer {
         if (row === null) break;
         slice.bytes += part.sizeOf(row);
         const { keysOnly } = part.plan.request;
-        slice.items.push(keysOnly ? { record: part.keyOnly(row) } : null);
+        slice.items.push(keysOnly ? { record: part.keyOnly(row) } : part.field);
         if (!keysOnly) slice.rows.push(row);
         continue;
       }
@@ -122,7 +123,7 @@ export class BodyProducer {
       let next = 0;
       for (const item of slice.items) {
         if (item instanceof Uint8Array) body.addFields(item);
-        else if (item !== null) body.addRecord(item.record);
+        else if (typeof item !== 'number') body.addRecord(RowsField.kvs, item.record);
         else {
           const { main, sub, size } = slice.rows[next] as RangeRow;
           const record = slice.records[next++] as Uint8Array;
@@ -131,7 +132,7 @@ export class BodyProducer {
               `state: the record of revision ${main}.${sub} has ${record.length} bytes, expected ${size}`,
             );
           }
-          body.addRecord(record);
+          body.addRecord(item, record);
         }
       }
       const isLast = this.#part === this.#parts.length && this.#slices.length === 0;

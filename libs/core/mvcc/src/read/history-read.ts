@@ -11,7 +11,7 @@ import type { ActiveRead } from './active-reads.js';
 import { encodeDeleted, recordKey } from '../encoding/record.js';
 import { RevisionScan } from './revision-scan.js';
 import { rowIsTombstone, rowMain, rowSub } from '../encoding/rows.js';
-import type { StoreState } from '../state.js';
+import { type StoreState, historyFloor } from '../state.js';
 import type { HistoryEvent, HistoryQuery, HistoryResult, Version } from '../types.js';
 
 /** Above this size, a read ends at the last complete revision, even if `limit` allows more. */
@@ -30,7 +30,7 @@ export class HistoryRead implements ActiveRead {
   #examined = 0;
   #nextSub = 0;
   #scan: RevisionScan | null = null;
-  #compactRevision: Revision = -1;
+  #oldest: Revision = -1;
 
   constructor(state: StoreState, query: HistoryQuery, done: (result: HistoryResult) => void) {
     this.#state = state;
@@ -42,7 +42,8 @@ export class HistoryRead implements ActiveRead {
   restart(): void {
     const { revision, compactRevision, reads } = this.#state;
     const { lo, sub = 0, limit } = this.#query;
-    if (lo < compactRevision) {
+    this.#oldest = historyFloor(this.#state);
+    if (lo < this.#oldest) {
       this.#done({ ok: false, code: 'compacted', compactRevision });
       return;
     }
@@ -50,9 +51,8 @@ export class HistoryRead implements ActiveRead {
     this.#bytes = 0;
     this.#examined = 0;
     this.#nextSub = 0;
-    this.#compactRevision = compactRevision;
     // The previous values of the first revision's events are read at `lo - 1`.
-    this.floor = Math.max(lo - 1, compactRevision);
+    this.floor = Math.max(lo - 1, this.#oldest);
     if (lo > revision) {
       this.#done({ ok: true, events: this.#events, next: lo });
       return;
@@ -81,7 +81,7 @@ export class HistoryRead implements ActiveRead {
       const event = this.#event(row, key);
       if (event === null) continue;
       this.#events.push(event);
-      this.#bytes += event.kv.length;
+      this.#bytes += event.kv.length + (this.#query.prevKv ? (event.previous?.size ?? 0) : 0);
     }
   }
 
@@ -108,7 +108,7 @@ export class HistoryRead implements ActiveRead {
     if (history === undefined || at < 0) return null;
     const tombstone = rowIsTombstone(row.key);
     const create = history.createAt(at);
-    const none = create === main || main <= this.#compactRevision;
+    const none = create === main || main <= this.#oldest;
     const before = none ? -1 : history.aliveAt(main - 1);
     return {
       type: tombstone ? 'delete' : 'put',

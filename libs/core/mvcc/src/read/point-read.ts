@@ -3,7 +3,7 @@
  * the measuring, sorting and streaming of a `RangeRead`.
  */
 import { EMPTY_BYTES, type Revision } from '@conclave/base';
-import { rangeBody } from '../encoding/response.js';
+import { oneKeyBody } from '../encoding/response.js';
 import type { StoreState } from '../state.js';
 import type { PendingRead, RangeResult } from '../types.js';
 import type { ActiveRead } from './active-reads.js';
@@ -47,7 +47,7 @@ export class PointRead implements ActiveRead, PendingRead {
       return true;
     }
     if (request.countOnly) {
-      this.#respond(storeRevision, [], false);
+      this.#respond(storeRevision, null, false);
       return true;
     }
     if (history.sizeAt(at) >= bytesMax) return false;
@@ -55,7 +55,7 @@ export class PointRead implements ActiveRead, PendingRead {
     const sub = history.subAt(at);
     const record = state.records.peek(main, sub);
     if (record !== null) {
-      this.#respond(storeRevision, [record], revision === storeRevision);
+      this.#respond(storeRevision, record, revision === storeRevision);
       return true;
     }
     this.floor = revision;
@@ -64,7 +64,7 @@ export class PointRead implements ActiveRead, PendingRead {
     state.records.fetch([{ main, sub }], (records) => {
       if (!this.isPending) return;
       this.cancel();
-      this.#respond(storeRevision, records, false);
+      this.#respond(storeRevision, records[0] as Uint8Array, false);
     });
     return true;
   }
@@ -79,8 +79,8 @@ export class PointRead implements ActiveRead, PendingRead {
     this.#state.reads.remove(this);
   }
 
-  #respond(revision: Revision, records: readonly Uint8Array[], isCacheable: boolean): void {
-    const body = rangeBody(this.#state.bodies, 0, records, false, 1);
+  #respond(revision: Revision, record: Uint8Array | null, isCacheable: boolean): void {
+    const body = oneKeyBody(this.#state.bodies, record);
     if (isCacheable) this.#state.responseCache.set(this.#plan.request.key, body);
     this.#done({ ok: true, revision, body, count: 1 });
   }

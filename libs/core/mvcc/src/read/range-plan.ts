@@ -1,6 +1,5 @@
 /**
- * Plans a RangeRequest and selects its rows from the key index. No records are read here, so
- * synchronous reads in transactions and sliced reads share this code.
+ * Plans a RangeRequest and selects its rows from the key index. No records are read here.
  *
  * Clients can observe etcd's order of evaluation, so it is preserved:
  *
@@ -114,26 +113,14 @@ export class RangeSelection {
   rows: RangeRow[] = [];
   readonly #plan: RangePlan;
   readonly #revision: Revision;
-  readonly #touched: ((key: ByteString) => boolean) | null;
+  readonly #sub: number;
   #collected = 0;
 
-  /**
-   * `touched` selects keys that the same transaction may change before the range runs. They are
-   * collected but do not count toward the limit.
-   */
-  constructor(
-    plan: RangePlan,
-    revision: Revision,
-    touched: ((key: ByteString) => boolean) | null = null,
-  ) {
+  /** Of the changes in `revision`, only those before `sub` are visible. */
+  constructor(plan: RangePlan, revision: Revision, sub: number) {
     this.#plan = plan;
     this.#revision = revision;
-    this.#touched = touched;
-  }
-
-  /** The number of rows collected, including those already taken and excluding touched keys. */
-  get collected(): number {
-    return this.#collected;
+    this.#sub = sub;
   }
 
   get collecting(): boolean {
@@ -154,7 +141,8 @@ export class RangeSelection {
     const end = range?.end ?? null;
     let uncollected: ByteString | null = null;
     const next = index.walk(from, end, max, (history) => {
-      if (this.collecting || glob !== null) this.visit(history);
+      // The tree's counts hold only for all keys and for complete revisions.
+      if (this.collecting || glob !== null || this.#sub !== Infinity) this.visit(history);
       else uncollected = history.key;
       return uncollected === null;
     });
@@ -165,7 +153,9 @@ export class RangeSelection {
   }
 
   visit(history: KeyHistory): void {
-    const i = history.aliveAt(this.#revision);
+    const revision = this.#revision;
+    const i =
+      this.#sub === Infinity ? history.aliveAt(revision) : history.aliveBefore(revision, this.#sub);
     if (i < 0) return;
     if (this.#plan.glob !== null && !this.#plan.glob.matches(history.key)) return;
     this.count++;
@@ -173,7 +163,7 @@ export class RangeSelection {
     const main = history.mainAt(i);
     const create = history.createAt(i);
     if (this.#plan.filtered && !passes(this.#plan.request, main, create)) return;
-    if (this.#touched === null || !this.#touched(history.key)) this.#collected++;
+    this.#collected++;
     this.rows.push({
       key: history.key,
       main,
@@ -197,7 +187,7 @@ export class RangeSelection {
   /** A limited, descending read by key needs only the last rows. */
   get keepsLastRows(): boolean {
     const { descending, target, limit } = this.#plan;
-    return descending && target === SortTarget.KEY && limit > 0 && this.#touched === null;
+    return descending && target === SortTarget.KEY && limit > 0;
   }
 
   #trim(): void {

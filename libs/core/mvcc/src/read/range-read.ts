@@ -1,6 +1,6 @@
 /** Serves a Range at one revision, which is fixed at the start. */
 import type { Revision, StreamedMessage } from '@conclave/base';
-import { rangeEnd, rangeStart } from '../encoding/response.js';
+import { layoutResponse } from '../encoding/response.js';
 import type { StoreState } from '../state.js';
 import type { MvccErrorCode, RangeResult, ReadErrorCode } from '../types.js';
 import type { BodyPart } from './body-producer.js';
@@ -17,44 +17,30 @@ export function readRevision(state: StoreState, requested: Revision): Revision |
 
 export class RangeRead extends ResponseRead {
   readonly #plan: RangePlan;
-  readonly #headerRevision: Revision;
-  readonly #fixed: Revision | null;
   readonly #done: (result: RangeResult) => void;
   #storeRevision: Revision = 0;
   #count = 0;
 
-  /**
-   * `fixed` overrides the request's revision, and the caller must protect it from compaction. Unless
-   * `headerRevision` is 0, the body starts with a header.
-   */
-  constructor(
-    state: StoreState,
-    plan: RangePlan,
-    done: (result: RangeResult) => void,
-    fixed: Revision | null = null,
-    headerRevision: Revision = 0,
-  ) {
+  constructor(state: StoreState, plan: RangePlan, done: (result: RangeResult) => void) {
     super(state);
     this.#plan = plan;
     this.#done = done;
-    this.#fixed = fixed;
-    this.#headerRevision = headerRevision;
   }
 
   restart(): void {
     const { state } = this;
-    const revision = this.#fixed ?? readRevision(state, this.#plan.request.revision);
+    const revision = readRevision(state, this.#plan.request.revision);
     if (typeof revision === 'string') return this.fail(revision);
     this.floor = revision;
     this.#storeRevision = state.revision;
-    if (this.#fixed === null) state.reads.add(this);
+    state.reads.add(this);
     this.read([new RangeRows(state, this.#plan, revision)]);
   }
 
   protected layout(ranges: readonly RangeRows[]): BodyPart[] {
-    const range = ranges[0] as RangeRows;
-    this.#count = range.count;
-    return [rangeStart(this.#headerRevision), range, rangeEnd(range.hasMore, range.count)];
+    const rows = ranges[0] as RangeRows;
+    this.#count = rows.count;
+    return layoutResponse({ type: 'range', count: 0, followsChange: false, rows }, 0);
   }
 
   protected succeeded(body: Uint8Array, stream: StreamedMessage | undefined): void {

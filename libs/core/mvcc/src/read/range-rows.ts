@@ -3,11 +3,13 @@
  *
  * `measure` walks the key index once to compute the size of the response, without reading a value.
  * It retains only the first rows. `take` finds the others with a second walk, so the memory of a
- * range in key order does not depend on its size. Any other order needs `sort` in between.
+ * range in key order does not depend on its size. Any other order needs `sort` in between, which
+ * holds about twice the limit of rows, or all of them if there is no limit.
  */
-import { type ByteString, EMPTY_BYTES, type Revision, assert, sortSliced } from '@conclave/base';
+import { type ByteString, type Revision, assert, sortSliced } from '@conclave/base';
 import { SortTarget } from '@conclave/wire';
 import { recordValue } from '../encoding/record.js';
+import { RowsField } from '../encoding/response.js';
 import { bytesFieldSize } from '../encoding/varint.js';
 import { type StoreState, sliceLeaves } from '../state.js';
 import {
@@ -24,6 +26,8 @@ import {
 const ROW_BYTES = 128;
 /** Comparing this many bytes of two values costs as much as comparing two revisions. */
 const COMPARE_BYTES = 32;
+/** The bytes of values that a sort reads at a time. */
+const FETCH_BYTES = 256 * 1024;
 /** The rows that a second walk finds at a time. */
 const REFILL_ROWS = 256;
 
@@ -35,6 +39,8 @@ export interface SortSteps {
 
 export class RangeRows {
   readonly plan: RangePlan;
+  /** The field of the response that holds the rows. */
+  readonly field: RowsField;
   /** The number of rows that have not been taken. Before `sort`, the number to sort. */
   length = 0;
   /** The size of the rows in the response, and that of the largest. */
@@ -43,6 +49,7 @@ export class RangeRows {
   hasMore = false;
   readonly #state: StoreState;
   readonly #revision: Revision;
+  readonly #sub: number;
   /** Fixed at the start, because it affects the size of the response. */
   readonly #format: KeyOnlyFormat;
   readonly #selection: RangeSelection;
@@ -53,15 +60,24 @@ export class RangeRows {
   #refillFrom: ByteString | null = null;
   #keyBytes = 0;
   #recordBytes = 0;
+  #largestRecordBytes = 0;
   #isSorted = false;
 
-  /** The caller must protect `revision` from compaction. */
-  constructor(state: StoreState, plan: RangePlan, revision: Revision) {
+  /** Sees the changes in `revision` before `sub`. The caller must protect them from compaction. */
+  constructor(
+    state: StoreState,
+    plan: RangePlan,
+    revision: Revision,
+    sub = Infinity,
+    field: RowsField = RowsField.kvs,
+  ) {
     this.plan = plan;
+    this.field = field;
+    this.#sub = sub;
     this.#state = state;
     this.#revision = revision;
     this.#format = { bodies: state.bodies, etcd37Responses: state.etcd37Responses };
-    this.#selection = new RangeSelection(plan, revision);
+    this.#selection = new RangeSelection(plan, revision, sub);
     this.#measureFrom = plan.range?.key ?? null;
   }
 
@@ -72,12 +88,21 @@ export class RangeRows {
 
   /** The memory that the rows need from `sort` until they are taken. */
   get sortedBytes(): number {
-    return this.plan.natural ? 0 : this.length * ROW_BYTES + this.#keyBytes;
+    return this.plan.natural ? 0 : this.#rowBytes(this.#limit);
   }
 
   /** The memory that `sort` needs in addition. */
   get sortingBytes(): number {
-    return this.plan.target === SortTarget.VALUE && !this.#isSorted ? this.#recordBytes : 0;
+    if (this.plan.natural || this.#isSorted) return 0;
+    const rows = 2 * this.#limit;
+    const bytes = this.#rowBytes(rows) - this.sortedBytes;
+    if (this.plan.target !== SortTarget.VALUE || this.length === 0) return bytes;
+    return bytes + Math.min(this.#recordBytes, rows * this.#largestRecordBytes + FETCH_BYTES);
+  }
+
+  #rowBytes(rowsMax: number): number {
+    const bytes = this.length * ROW_BYTES + this.#keyBytes;
+    return this.length <= rowsMax ? bytes : Math.ceil((bytes * rowsMax) / this.length);
   }
 
   /** Measures one slice, retaining at most `retainMax` rows in total. Returns true when done. */
@@ -106,24 +131,34 @@ export class RangeRows {
   }
 
   /** Sorts the measured rows, applies the limit and corrects the sizes. */
-  sort(steps: SortSteps, done: () => void): void {
-    if (this.#rows.length < this.length) {
-      this.#rows.push(...this.#walk(this.length - this.#rows.length));
-      return steps.yieldTo(() => this.sort(steps, done));
-    }
+  sort(steps: SortSteps, done: () => void, held: RangeRow[] = []): void {
     const isByValue = this.plan.target === SortTarget.VALUE;
+    const added: RangeRow[] = [];
+    let bytes = 0;
+    while (this.length > 0 && added.length < this.#state.options.rangeSliceRows) {
+      const row = bytes < FETCH_BYTES ? this.take() : null;
+      if (row === null) break;
+      added.push(row);
+      if (isByValue) bytes += row.size;
+    }
     const sorted = (rows: RangeRow[]): void => {
-      this.hasMore = rows.length > this.#limit;
-      if (this.hasMore) rows.length = this.#limit;
+      this.hasMore ||= rows.length > this.#limit;
+      rows.length = Math.min(rows.length, this.#limit);
+      if (this.length > 0) return steps.yieldTo(() => this.sort(steps, done, rows));
       this.#rows = rows;
-      this.length = this.bytes = this.largestBytes = this.#keyBytes = 0;
+      this.#at = this.bytes = this.largestBytes = this.#keyBytes = 0;
       this.#isSorted = true;
       this.#measureSorted(steps, done);
     };
-    const order = rowOrder(this.plan);
-    if (!isByValue) return sortSliced(this.#rows, order, steps, sorted);
-    const cost = (row: RangeRow): number => 1 + row.size / COMPARE_BYTES;
-    this.#fetchValues(0, steps, () => sortSliced(this.#rows, order, steps, sorted, cost));
+    steps.fetch(isByValue ? added : [], (records) => {
+      records.forEach((record, i) => ((added[i] as RangeRow).value = recordValue(record)));
+      held.push(...added);
+      if (this.length > 0 && held.length < 2 * this.#limit) {
+        return steps.yieldTo(() => this.sort(steps, done, held));
+      }
+      const cost = (row: RangeRow): number => 1 + (isByValue ? row.size / COMPARE_BYTES : 0);
+      sortSliced(held, rowOrder(this.plan), steps, sorted, cost);
+    });
   }
 
   /** Returns the next row, or null if this slice should end because a walk found none. */
@@ -133,8 +168,10 @@ export class RangeRows {
       this.#at = 0;
       if (this.#rows.length === 0) return null;
     }
-    this.length--;
-    return this.#rows[this.#at++] as RangeRow;
+    const row = this.#rows[this.#at++] as RangeRow;
+    // A transaction may have thousands of ranges, so a finished one releases its rows.
+    if (--this.length === 0) this.#rows = [];
+    return row;
   }
 
   /** The size of a row in the response. */
@@ -159,6 +196,7 @@ export class RangeRows {
     this.largestBytes = Math.max(this.largestBytes, bytes);
     this.#keyBytes += row.key.length;
     this.#recordBytes += row.size;
+    this.#largestRecordBytes = Math.max(this.#largestRecordBytes, row.size);
   }
 
   /** Finds up to `wanted` of the rows that were not retained. */
@@ -166,7 +204,7 @@ export class RangeRows {
     assert(this.#refillFrom !== null, 'range: the second walk finds every measured row');
     const { index, options } = this.#state;
     const plan = { ...this.plan, limit: 0, collectMax: Number.POSITIVE_INFINITY };
-    const selection = new RangeSelection(plan, this.#revision);
+    const selection = new RangeSelection(plan, this.#revision, this.#sub);
     const max = Math.min(Math.max(wanted, REFILL_ROWS), options.rangeSliceRows);
     this.#refillFrom = selection.advance(index, this.#refillFrom, max);
     const rows = selection.take();
@@ -175,17 +213,6 @@ export class RangeRows {
       rows.length = wanted;
     }
     return rows;
-  }
-
-  #fetchValues(from: number, steps: SortSteps, done: () => void): void {
-    const { options, records } = this.#state;
-    const rows = this.#rows.slice(from, from + Math.min(options.rangeSliceRows, records.sliceRows));
-    steps.fetch(rows, (found) => {
-      rows.forEach((row, i) => (row.value = recordValue(found[i] ?? EMPTY_BYTES)));
-      const next = from + rows.length;
-      if (next === this.#rows.length) done();
-      else steps.yieldTo(() => this.#fetchValues(next, steps, done));
-    });
   }
 
   /** Also releases the values, which are read again at the reader's speed. */

@@ -6,7 +6,7 @@
  */
 import type { ByteString, Revision } from '@conclave/base';
 import type { ActiveRead } from './active-reads.js';
-import type { StoreState } from '../state.js';
+import { type StoreState, historyFloor } from '../state.js';
 import type { Version } from '../types.js';
 
 export class RecordRead implements ActiveRead {
@@ -54,6 +54,6 @@ export class RecordRead implements ActiveRead {
     const at = history.exact(this.#version.main, this.#version.sub);
     if (at < 0 || history.tombstoneAt(at)) return false;
     const last = at + 1 < history.length ? history.mainAt(at + 1) - 1 : this.#state.revision;
-    return last >= this.#state.compactRevision;
+    return last >= historyFloor(this.#state);
   }
 }

@@ -13,7 +13,7 @@ import {
   SortTarget,
   TxnRequest,
 } from '@conclave/wire';
-import type { KvOptions, PendingRead, RangeResult, ReadTxnResult } from '../index.js';
+import type { KvOptions, PendingRead, RangeResult, ResponseResult } from '../index.js';
 import { StoreHarness } from '../testing/store-harness.js';
 
 const KIB = 1024;
@@ -29,7 +29,7 @@ class Reader {
 
   constructor(harness: StoreHarness, request: Partial<RangeRequest> | TxnRequest = ALL) {
     this.#harness = harness;
-    const done = (result: RangeResult | ReadTxnResult): void => {
+    const done = (result: RangeResult | ResponseResult): void => {
       if (!result.ok) return void (this.failure = result.code);
       this.#chunks.push(result.body);
       this.stream = result.stream ?? null;

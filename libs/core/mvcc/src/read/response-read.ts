@@ -1,5 +1,5 @@
 /**
- * Reads the ranges of one Range or read-only Txn, in background slices:
+ * Reads the ranges of one response, in background slices:
  *
  *     measure -> (reserve memory) -> (sort) -> produce the body
  *
@@ -34,6 +34,8 @@ const WINDOW_BYTES_MIN = 128 * 1024;
 const WINDOW_BYTES = 768 * 1024;
 /** The limit of gRPC clients. */
 const BODY_BYTES_MAX = 2 ** 31 - 1024;
+/** A body that is not streamed is joined, decoded and encoded again. */
+const BUFFERED_COPIES = 4;
 /** Starting a range costs about as much as visiting this many rows. */
 const RANGE_COST_ROWS = 16;
 
@@ -46,6 +48,8 @@ export abstract class ResponseRead
   floor: Revision = 0;
   /** Whether the caller accepts a streamed body. Set it before the read starts. */
   acceptsStream = false;
+  /** Whether a body that is not streamed also needs a reservation. */
+  protected isBudgeted = false;
   protected readonly state: StoreState;
   /** Incremented when an attempt ends, which invalidates its callbacks. */
   #attempt = 0;
@@ -84,7 +88,8 @@ export abstract class ResponseRead
 
   protected read(ranges: readonly RangeRows[]): void {
     this.#ranges = ranges;
-    this.#measure(0, this.acceptsStream ? this.state.options.rangeSliceRows : Infinity);
+    this.isBudgeted ||= this.acceptsStream;
+    this.#measure(0, this.isBudgeted ? this.state.options.rangeSliceRows : Infinity);
   }
 
   #later(task: () => void): void {
@@ -108,24 +113,38 @@ export abstract class ResponseRead
   }
 
   #reserve(): void {
+    const { streamedBytesMin, responseBytesMax } = this.state.options;
     let bytes = 0;
     for (const range of this.#ranges) bytes += range.bytes + range.sortingBytes;
-    if (!this.acceptsStream || bytes < this.state.options.streamedBytesMin) return this.#sort(0);
+    if (!this.isBudgeted || bytes < streamedBytesMin) return this.#sort(0);
+    if (this.#sortBytes() > responseBytesMax) return this.fail('sort-too-large');
     this.#usesBudget = true;
     const outcome = this.state.responses.reserve(this, this.#neededBytes());
     if (outcome === 'granted') this.#sort(0);
     else if (outcome === 'rejected') this.fail('response-memory');
   }
 
-  /** A slice ends with the row that fills the window, so it may exceed the window by one row. */
+  /** Ranges are sorted one at a time. */
+  #sortBytes(): number {
+    let sorted = 0;
+    let sorting = 0;
+    for (const range of this.#ranges) {
+      sorted += range.sortedBytes;
+      sorting = Math.max(sorting, range.sortingBytes);
+    }
+    return sorted + sorting;
+  }
+
   #neededBytes(): number {
-    let bytes = WINDOW_BYTES_MIN;
+    let all = 0;
     let largest = 0;
     for (const range of this.#ranges) {
-      bytes += range.sortedBytes + range.sortingBytes;
+      all += range.bytes;
       largest = Math.max(largest, range.largestBytes);
     }
-    return bytes + largest;
+    // A slice ends with the row that fills the window, so it may exceed the window by one row.
+    const body = this.acceptsStream ? WINDOW_BYTES_MIN + largest : BUFFERED_COPIES * all;
+    return this.#sortBytes() + body;
   }
 
   admitted(): void {
@@ -156,8 +175,12 @@ export abstract class ResponseRead
     const producer = new BodyProducer(state, parts, this);
     this.#producer = producer;
     if (!this.#usesBudget || bytes < state.options.streamedBytesMin) return producer.startNow();
-    if (bytes > BODY_BYTES_MAX) return this.fail('response-too-large');
+    const bufferedMax = state.options.responseBytesMax / BUFFERED_COPIES;
+    if (bytes > (this.acceptsStream ? BODY_BYTES_MAX : bufferedMax)) {
+      return this.fail('response-too-large');
+    }
     state.responses.shrink(this, this.#neededBytes());
+    if (!this.acceptsStream) return producer.startNow();
     producer.windowBytes = WINDOW_BYTES_MIN;
     this.#widenWindow(Math.min(bytes, WINDOW_BYTES));
     this.#stream = new StreamedMessage(bytes, this);
@@ -213,16 +236,17 @@ export abstract class ResponseRead
 
   evicted(reason: EvictionReason): void {
     if (this.#stream === null) this.fail('compacted');
-    else if (reason === 'compaction') this.#abort(Status.OUT_OF_RANGE, EtcdError.COMPACTED);
-    else this.#abort(Status.UNAVAILABLE, RESPONSE_MEMORY_EXHAUSTED);
+    else if (reason === 'compaction') this.abort(Status.OUT_OF_RANGE, EtcdError.COMPACTED);
+    else this.abort(Status.UNAVAILABLE, RESPONSE_MEMORY_EXHAUSTED);
   }
 
   suspend(): void {
     if (this.#stream === null) this.#endAttempt();
-    else this.#abort(Status.UNAVAILABLE, STATE_REPLACED);
+    else this.abort(Status.UNAVAILABLE, STATE_REPLACED);
   }
 
-  #abort(code: StatusCode, text: string): void {
+  /** Fails a stream that has begun. */
+  protected abort(code: StatusCode, text: string): void {
     const stream = this.#stream as StreamedMessage;
     this.cancel();
     stream.fail(code, text);

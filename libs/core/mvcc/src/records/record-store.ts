@@ -1,6 +1,5 @@
 /**
- * Looks up the record of a version in the overlay, the records prefetched for the next write, the
- * caches and finally the engine.
+ * Looks up the record of a version in the overlay, the caches and finally the engine.
  *
  * The misses of one event-loop iteration are batched, because a single-row read costs several times
  * more per row. Each engine call has at most `GET_KEYS_MAX` keys, and at most `GETS_MAX` calls are
@@ -11,12 +10,11 @@ import {
   type EngineReader,
   type Revision,
   type Scheduler,
-  assert,
   yieldToBackground,
 } from '@conclave/base';
 import { Overlay } from './overlay.js';
 import { RangeCache } from './range-cache.js';
-import { RecordCache, type RecordId, recordId } from './record-cache.js';
+import { RecordCache } from './record-cache.js';
 import { versionRow } from '../encoding/rows.js';
 import { WriteCache } from './write-cache.js';
 
@@ -60,6 +58,8 @@ export interface RecordStorePorts {
 export class RecordStore {
   overlay: Overlay;
   engine: EngineReader;
+  /** The number of records that have been looked up. */
+  lookups = 0;
   /** Moving average of the sizes of records read from the engine. */
   #meanBytes = INITIAL_MEAN_BYTES;
   readonly #written: WriteCache;
@@ -67,7 +67,6 @@ export class RecordStore {
   readonly #ranged = new RangeCache();
   readonly #cacheBytesMax: number;
   readonly #ports: RecordStorePorts;
-  readonly #pinned = new Map<RecordId, Uint8Array>();
   #queue: Miss[] = [];
   #scheduled = false;
   #gets = 0;
@@ -102,31 +101,12 @@ export class RecordStore {
 
   /** Returns the record if it is in memory, or null. The caller must not modify it. */
   peek(main: Revision, sub: number): Uint8Array | null {
+    this.lookups++;
     const written = this.overlay.record(main, sub);
     if (written !== null) return written;
-    if (this.#pinned.size > 0) {
-      const pinned = this.#pinned.get(recordId(main, sub));
-      if (pinned !== undefined) return pinned;
-    }
     return (
       this.#written.get(main, sub) ?? this.#cache.get(main, sub) ?? this.#ranged.get(main, sub)
     );
-  }
-
-  /** Returns a record that must have been prefetched. */
-  now(main: Revision, sub: number): Uint8Array {
-    const record = this.peek(main, sub);
-    assert(record !== null, 'write: every record it needs was prefetched');
-    return record;
-  }
-
-  /** Keeps a record in memory until `unpin`. */
-  pin(main: Revision, sub: number, record: Uint8Array): void {
-    this.#pinned.set(recordId(main, sub), record);
-  }
-
-  unpin(): void {
-    if (this.#pinned.size > 0) this.#pinned.clear();
   }
 
   /**
@@ -173,7 +153,6 @@ export class RecordStore {
     this.#written.clear();
     this.#cache.clear();
     this.#ranged.clear();
-    this.#pinned.clear();
     this.#queue = [];
     this.#gets = 0;
   }

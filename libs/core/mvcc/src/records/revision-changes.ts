@@ -91,13 +91,13 @@ export class RevisionChanges implements LargeRevision {
     return this.#puts.get(sub) ?? null;
   }
 
-  record(version: PackedVersion): Uint8Array {
+  #record(version: PackedVersion): Uint8Array {
     if (version.tombstone) return encodeTombstone(version.key, this.#slab);
     return assertDefined(this.#puts.get(version.sub), 'a put has a record');
   }
 
   /** Iterates over the versions from sub revision `from` on. The object is reused. */
-  *versions(from = 0): Generator<PackedVersion, void, void> {
+  *#versions(from: number): Generator<PackedVersion, void, void> {
     for (let part = Math.floor(from / this.#partRows); part < this.#parts.length; part++) {
       const reader = new IndexRowReader(this.#parts[part] as Uint8Array);
       for (let version = reader.next(); version !== null; version = reader.next()) {
@@ -110,9 +110,9 @@ export class RevisionChanges implements LargeRevision {
   /** Returns up to `max` version rows, starting at sub revision `from`. */
   rows(from: number, max: number): EngineRow[] {
     const rows: EngineRow[] = [];
-    for (const version of this.versions(from)) {
+    for (const version of this.#versions(from)) {
       const key = versionRow(this.main, version.sub, version.tombstone, this.#slab);
-      if (rows.push({ key, value: this.record(version) }) === max) break;
+      if (rows.push({ key, value: this.#record(version) }) === max) break;
     }
     return rows;
   }
@@ -131,15 +131,21 @@ export class RevisionChanges implements LargeRevision {
     });
   }
 
-  *events(): Iterable<MvccEvent> {
-    for (const version of this.versions()) {
-      const { key, main, sub, create, tombstone } = version;
-      const history = create === main ? undefined : this.#index.get(key);
-      const before = history?.aliveAt(main - 1) ?? -1;
-      const previous = history === undefined || before < 0 ? null : history.version(before);
-      const kv = tombstone ? encodeDeleted(this.record(version), main) : this.record(version);
-      yield { type: tombstone ? 'delete' : 'put', key, main, sub, kv, create, previous };
-    }
+  events({ key: from, end }: KeyRange, keysMax: number): MvccEvent[] | null {
+    const { main } = this;
+    const events: MvccEvent[] = [];
+    const unvisited = this.#index.walk(from, end, keysMax, (history) => {
+      const { key } = history;
+      const before = history.aliveAt(main - 1);
+      for (let at = history.lowerBound(main, 0); at <= history.find(main); at++) {
+        const { sub, create, tombstone } = history.version(at);
+        const previous = create === main || before < 0 ? null : history.version(before);
+        const kv = this.putRecord(sub) ?? encodeDeleted(encodeTombstone(key), main);
+        events.push({ type: tombstone ? 'delete' : 'put', key, main, sub, kv, create, previous });
+      }
+      return true;
+    });
+    return unvisited === null ? events.sort((a, b) => a.sub - b.sub) : null;
   }
 
   #addTombstone(bytes: Uint8Array, start: number, end: number): StoredVersion {

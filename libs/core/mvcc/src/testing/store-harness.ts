@@ -15,12 +15,15 @@ import {
   type KvOptions,
   KvStore,
   type RangeResult,
-  type ReadTxnResult,
+  type ResponseResult,
   type WriteRequest,
   type WriteResult,
   legacyRows,
   rowAfter,
 } from '../index.js';
+
+/** A write's result, with its complete response. */
+export type WriteResponse = WriteResult & ({ ok: false } | { body: Uint8Array });
 
 export class StoreHarness {
   readonly tasks = new TaskQueue();
@@ -53,7 +56,7 @@ export class StoreHarness {
     return this.waitFor((done) => this.store.range(request, done));
   }
 
-  readTxn(request: TxnRequest): ReadTxnResult {
+  readTxn(request: TxnRequest): ResponseResult {
     return this.waitFor((done) => this.store.readTxn(request, done));
   }
 
@@ -65,8 +68,8 @@ export class StoreHarness {
     return this.waitFor((done) => this.store.history(query, done));
   }
 
-  /** Applies a write. If it is staged, `betweenSlices` runs whenever it waits. */
-  write(request: WriteRequest, betweenSlices: () => void = () => {}): WriteResult {
+  /** Applies a write. `betweenSlices` runs whenever it waits. */
+  apply(request: WriteRequest, betweenSlices: () => void = () => {}): WriteResult {
     const { store } = this;
     const exists = (id: bigint): boolean => this.leases.has(id);
     const now = { ready: false };
@@ -75,15 +78,24 @@ export class StoreHarness {
       while (!now.ready) assert(this.tasks.runOne(), 'the write continues');
       now.ready = false;
     };
-    if (store.isLarge(request)) {
-      store.stage(request, { exists, move: (key, from, to) => this.#move(key, from, to) });
-      for (; !store.continueStaging(ready); wait()) betweenSlices();
-    } else if (!store.prefetch(request, ready)) wait();
-    const result = store.write(request, exists);
+    store.stage(request, { exists, move: (key, from, to) => this.#move(key, from, to) });
+    for (; !store.continueStaging(ready); wait()) betweenSlices();
+    const result = store.commit();
     if (!result.ok && result.code === 'quota-exceeded')
       throw new Error('the harness sets no quota');
-    if (result.ok) for (const { key, from, to } of result.leaseMoves) this.#move(key, from, to);
     return result;
+  }
+
+  /** Like `apply`, and also reads the response. */
+  write(request: WriteRequest, betweenSlices?: () => void): WriteResponse {
+    const result = this.apply(request, betweenSlices);
+    if (!result.ok) return result;
+    if (result.body !== null) return { ...result, body: result.body };
+    const response = this.waitFor<ResponseResult>((done) =>
+      this.store.readResponse(result.outcome, done),
+    );
+    assert(response.ok, 'the response can be read');
+    return { ...result, body: response.body };
   }
 
   #move(key: ByteString, from: bigint, to: bigint): void {
@@ -91,7 +103,7 @@ export class StoreHarness {
     if (to !== 0n) this.attached.set(to, (this.attached.get(to) ?? new Set<string>()).add(key));
   }
 
-  revoke(lease: bigint): WriteResult {
+  revoke(lease: bigint): WriteResponse {
     const keys = [...(this.attached.get(lease) ?? [])];
     const result = this.write({ type: 'delete-keys', keys });
     this.leases.delete(lease);

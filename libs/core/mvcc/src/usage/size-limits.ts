@@ -5,10 +5,11 @@
  * rejected if it increases the bytes or keys of a prefix and leaves them above the limit. A prefix
  * that is already over its limit therefore accepts any write that does not grow it.
  */
-import { type ByteString, assert, toByteString } from '@conclave/base';
-import type { PutRequest, QuotaViolation, RequestOp, TxnRequest } from '@conclave/wire';
+import { type ByteString, toByteString } from '@conclave/base';
+import type { QuotaViolation, RequestOp, TxnRequest } from '@conclave/wire';
 import type { KeyHistory } from '../key-index/key-history.js';
-import { RangeSet, inRange, keyRangeOf } from '../ranges/key-range.js';
+import { KeyCoverage } from '../ranges/key-coverage.js';
+import { RangeSet, keyRangeOf } from '../ranges/key-range.js';
 import type { StoreState } from '../state.js';
 import type { KeyRange, WriteRequest } from '../types.js';
 import type { SliceBudget, Steps } from '../write/slices.js';
@@ -19,16 +20,6 @@ import type { PrefixUsage } from './prefix-usage.js';
 interface Growth {
   bytes: number;
   keys: number;
-}
-
-/** A prefix whose limit the puts exceed, unless the deletes make up for them. */
-interface Excess {
-  readonly usage: PrefixUsage;
-  readonly growth: Growth;
-  /** The deleted ranges within the prefix. */
-  readonly deleted: readonly KeyRange[];
-  /** Subtracts a deleted key from `growth`. Returns false once the write fits. */
-  readonly credit: (history: KeyHistory) => boolean;
 }
 
 /** Returns the keys that a request may put, in either branch of a transaction. */
@@ -47,44 +38,28 @@ function addPutKeys(txn: TxnRequest, keys: ByteString[]): ByteString[] {
   return keys;
 }
 
-/** Reports whether the request may be checked against a limit whose usage is not counted yet. */
-export function needsUsageCount(state: StoreState, request: WriteRequest): boolean {
-  if (state.usage.isCounted) return false;
-  return putKeys(request).some((key) => {
-    for (let usage = state.usage.innermost(key); usage !== null; usage = usage.parent) {
-      if (usage.hasSizeLimit && usage.countedTo !== null) return true;
-    }
-    return false;
-  });
-}
-
-export function checkPutLimits(state: StoreState, request: PutRequest): QuotaViolation | null {
-  if (state.usage.list.length === 0) return null;
-  const effect = new WriteEffect(state);
-  effect.put(request);
-  return effect.violation();
-}
-
-export function checkTxnLimits(state: StoreState, path: TxnPath): QuotaViolation | null {
-  if (state.usage.list.length === 0) return null;
-  const effect = new WriteEffect(state);
-  effect.run(path);
-  return effect.violation();
-}
-
-/** Like `checkTxnLimits`, for a transaction whose deletes may cover any number of keys. */
-export function* checkTxnLimitsInSlices(
+/** Returns the first limit that the write exceeds. Inner prefixes are checked first. */
+export function* checkLimits(
   state: StoreState,
-  path: TxnPath,
   budget: SliceBudget,
+  path: TxnPath,
 ): Steps<QuotaViolation | null> {
-  if (state.usage.list.length === 0) return null;
-  const effect = new WriteEffect(state);
-  effect.run(path);
-  for (const { usage, growth, deleted, credit } of effect.excesses()) {
-    for (const { key, end } of deleted) {
-      let from: ByteString | null = key;
-      while (from !== null) from = yield* budget.walk(from, end, false, credit);
+  const { puts, deleted } = effectOf(state, path);
+  for (const [usage, growth] of growthByPrefix(state, puts)) {
+    if (usage.countedTo !== null) yield (resume) => state.usage.whenCounted(resume);
+    if (exceededLimit(usage, growth) === null) continue;
+    /** Subtracts a deleted key, and stops the walk once the write fits. */
+    const credit = (history: KeyHistory): boolean => {
+      if (!history.alive || puts.has(history.key)) return true;
+      growth.bytes -= currentBytes(history);
+      growth.keys--;
+      return exceededLimit(usage, growth) !== null;
+    };
+    for (const { key, end } of new RangeSet(deleted).within(usage.range)) {
+      for (let from: ByteString | null = key; from !== null;) {
+        if (budget.isSpent) yield budget.pause();
+        from = budget.walk(from, end, credit);
+      }
     }
     const violation = exceededLimit(usage, growth);
     if (violation !== null) return violation;
@@ -92,86 +67,52 @@ export function* checkTxnLimitsInSlices(
   return null;
 }
 
-/** The keys that a write leaves behind and the ranges that it deletes. */
-class WriteEffect {
-  readonly #state: StoreState;
+interface WriteEffect {
   /** The final size of each key that is put under a prefix with a quota, and not deleted again. */
-  readonly #puts = new Map<ByteString, number>();
-  readonly #deleted: KeyRange[] = [];
+  readonly puts: Map<ByteString, number>;
+  readonly deleted: KeyRange[];
+}
 
-  constructor(state: StoreState) {
-    this.#state = state;
-  }
-
-  put(request: PutRequest): void {
+function effectOf(state: StoreState, path: TxnPath): WriteEffect {
+  const puts = new Map<ByteString, number>();
+  const deleted: KeyRange[] = [];
+  const changes: (ByteString | KeyRange)[] = [];
+  for (const step of path) {
     // With `ignore_value`, the key exists and keeps its size.
-    if (request.ignoreValue) return;
-    const key = toByteString(request.key);
-    if (this.#state.usage.innermost(key) === null) return;
-    this.#puts.set(key, key.length + request.value.length);
-  }
-
-  run(path: TxnPath): void {
-    let nested = 0;
-    for (const { request } of path.ops) {
-      if (request?.$case === 'requestPut') this.put(request.requestPut);
-      else if (request?.$case === 'requestTxn') this.run(path.nested[nested++] as TxnPath);
-      else if (request?.$case === 'requestDeleteRange') {
-        const { key, rangeEnd } = request.requestDeleteRange;
-        this.#delete(keyRangeOf(key, rangeEnd));
-      }
+    if (step.$case === 'requestPut' && !step.requestPut.ignoreValue) {
+      const key = toByteString(step.requestPut.key);
+      if (state.usage.innermost(key) === null) continue;
+      puts.set(key, key.length + step.requestPut.value.length);
+      changes.push(key);
+    } else if (step.$case === 'requestDeleteRange') {
+      const range = keyRangeOf(step.requestDeleteRange.key, step.requestDeleteRange.rangeEnd);
+      if (range === null) continue;
+      deleted.push(range);
+      changes.push(range);
     }
   }
+  if (deleted.length === 0) return { puts, deleted };
+  const deletedLater = new KeyCoverage(puts.keys());
+  for (const change of changes.reverse()) {
+    if (typeof change !== 'string') deletedLater.add(change);
+    else if (deletedLater.covers(change)) puts.delete(change);
+  }
+  return { puts, deleted };
+}
 
-  /** Returns the first limit that the write exceeds. Inner prefixes are checked first. */
-  violation(): QuotaViolation | null {
-    for (const { usage, growth, deleted, credit } of this.excesses()) {
-      for (const { key, end } of deleted) {
-        this.#state.index.walk(key, end, Number.MAX_SAFE_INTEGER, credit);
-      }
-      const violation = exceededLimit(usage, growth);
-      if (violation !== null) return violation;
+function growthByPrefix(state: StoreState, puts: WriteEffect['puts']): Map<PrefixUsage, Growth> {
+  const growths = new Map<PrefixUsage, Growth>();
+  for (const [key, bytes] of puts) {
+    const before = currentBytes(state.index.get(key));
+    for (let usage = state.usage.innermost(key); usage !== null; usage = usage.parent) {
+      if (!usage.hasSizeLimit) continue;
+      const growth = growths.get(usage) ?? { bytes: 0, keys: 0 };
+      growth.bytes += bytes - before;
+      if (before === 0) growth.keys++;
+      growths.set(usage, growth);
     }
-    return null;
   }
-
-  excesses(): Excess[] {
-    const excesses: Excess[] = [];
-    for (const [usage, growth] of this.#growthByPuts()) {
-      if (exceededLimit(usage, growth) === null) continue;
-      const deleted = new RangeSet(this.#deleted).within(usage.range);
-      const credit = (history: KeyHistory): boolean => {
-        if (!history.alive || this.#puts.has(history.key)) return true;
-        growth.bytes -= currentBytes(history);
-        growth.keys--;
-        return exceededLimit(usage, growth) !== null;
-      };
-      excesses.push({ usage, growth, deleted, credit });
-    }
-    return excesses;
-  }
-
-  #delete(range: KeyRange | null): void {
-    if (range === null) return;
-    this.#deleted.push(range);
-    for (const key of this.#puts.keys()) if (inRange(range, key)) this.#puts.delete(key);
-  }
-
-  #growthByPuts(): Map<PrefixUsage, Growth> {
-    const growths = new Map<PrefixUsage, Growth>();
-    for (const [key, bytes] of this.#puts) {
-      const before = currentBytes(this.#state.index.get(key));
-      for (let usage = this.#state.usage.innermost(key); usage !== null; usage = usage.parent) {
-        if (!usage.hasSizeLimit) continue;
-        assert(usage.countedTo === null, 'quota: prefetch waited for the count');
-        const growth = growths.get(usage) ?? { bytes: 0, keys: 0 };
-        growth.bytes += bytes - before;
-        if (before === 0) growth.keys++;
-        growths.set(usage, growth);
-      }
-    }
-    return growths;
-  }
+  return growths;
 }
 
 function exceededLimit(usage: PrefixUsage, growth: Growth): QuotaViolation | null {

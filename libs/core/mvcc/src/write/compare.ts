@@ -4,70 +4,59 @@
  * A compare over a range must hold for every key in the range. For a missing key or an empty range,
  * the version, revisions and lease compare as 0, and a VALUE compare is always false.
  */
-import { EMPTY_BYTES, type Revision, compareBytes } from '@conclave/base';
+import { EMPTY_BYTES, type Revision, compareBytes, toByteString } from '@conclave/base';
 import { type Compare, CompareResult, CompareTarget } from '@conclave/wire';
-import type { KeyHistory } from '../key-index/key-history.js';
-import type { KeyIndex } from '../key-index/key-index.js';
-import { keyRangeOf } from '../ranges/key-range.js';
 import { recordValue } from '../encoding/record.js';
+import type { KeyHistory } from '../key-index/key-history.js';
+import { keyRangeOf } from '../ranges/key-range.js';
+import type { RecordRevision } from '../records/record-store.js';
+import type { StoreState } from '../state.js';
+import { type SliceBudget, type Steps, fetchRecords } from './slices.js';
 
-/** Returns the record of a version. The record must be in memory. */
-export type RecordOf = (main: Revision, sub: number) => Uint8Array;
-
-/** Visits each key of the compare that exists at `revision`, until `visit` returns false. */
-export function eachCompared(
-  index: KeyIndex,
+/** The caller must protect `revision` from physical compaction. */
+export function* compareHolds(
+  state: StoreState,
+  budget: SliceBudget,
   compare: Compare,
   revision: Revision,
-  visit: (history: KeyHistory, at: number) => boolean,
-): void {
-  const range = keyRangeOf(compare.key, compare.rangeEnd);
-  if (range === null) return;
-  const one = (history: KeyHistory): boolean => {
+): Steps<boolean> {
+  const byValue = compare.target === CompareTarget.VALUE;
+  const unread: RecordRevision[] = [];
+  let isFound = false;
+  let holds = true;
+  const visit = (history: KeyHistory): boolean => {
     const at = history.aliveAt(revision);
-    return at < 0 || visit(history, at);
+    if (at < 0) return true;
+    isFound = true;
+    if (byValue) {
+      unread.push({ main: history.mainAt(at), sub: history.subAt(at) });
+      budget.spendBytes(history.sizeAt(at));
+    } else holds = satisfies(compare.result, orderOf(compare, history, at));
+    return holds;
   };
-  if (compare.rangeEnd.length > 0) index.walk(range.key, range.end, Number.MAX_SAFE_INTEGER, one);
-  else {
-    const history = index.get(range.key);
-    if (history !== undefined) one(history);
+  const isOneKey = compare.rangeEnd.length === 0;
+  const range = isOneKey ? null : keyRangeOf(compare.key, compare.rangeEnd);
+  let from = isOneKey ? toByteString(compare.key) : (range?.key ?? null);
+  while (holds && from !== null) {
+    if (budget.isSpent) yield budget.pause();
+    if (range !== null) from = budget.walk(from, range.end, visit);
+    else {
+      // A lookup is cheaper than a walk, and most compares have one key.
+      const history = state.index.get(from);
+      if (history !== undefined) visit(history);
+      budget.left--;
+      from = null;
+    }
+    if (unread.length === 0) continue;
+    const records = yield* fetchRecords(state, unread.splice(0));
+    holds = records.every((record) => valueHolds(compare, record));
   }
+  return isFound ? holds : !byValue && satisfies(compare.result, orderOf(compare, null, 0));
 }
 
-export function comparesValue(compare: Compare): boolean {
-  return compare.target === CompareTarget.VALUE;
-}
-
-export function matches(
-  index: KeyIndex,
-  compare: Compare,
-  revision: Revision,
-  recordOf: RecordOf,
-): boolean {
-  let found = false;
-  let ok = true;
-  eachCompared(index, compare, revision, (history, at) => {
-    found = true;
-    ok = comparesValue(compare)
-      ? matchesValue(compare, recordOf(history.mainAt(at), history.subAt(at)))
-      : matchesMetadata(compare, history, at);
-    return ok;
-  });
-  return found ? ok : matchesMissing(compare);
-}
-
-export function matchesValue({ result, targetUnion }: Compare, record: Uint8Array): boolean {
+function valueHolds({ result, targetUnion }: Compare, record: Uint8Array): boolean {
   const value = targetUnion?.$case === 'value' ? targetUnion.value : EMPTY_BYTES;
   return satisfies(result, compareBytes(recordValue(record), value));
-}
-
-/** Evaluates a compare of anything except the value against version `at` of a key. */
-export function matchesMetadata(compare: Compare, history: KeyHistory, at: number): boolean {
-  return satisfies(compare.result, orderOf(compare, history, at));
-}
-
-export function matchesMissing(compare: Compare): boolean {
-  return !comparesValue(compare) && satisfies(compare.result, orderOf(compare, null, 0));
 }
 
 /** Returns the sign of (stored value - compared value). A null `history` is a missing key. */

@@ -11,8 +11,8 @@ import type { StoreState } from '../state.js';
 export type Wait = (resume: () => void) => void;
 export type Steps<T> = Generator<Wait, T, void>;
 
-/** Copying this many bytes of records costs about as much as visiting one key. */
-export const BYTES_PER_KEY = 256;
+/** Reading or copying this many bytes of records costs about as much as visiting one key. */
+const BYTES_PER_KEY = 256;
 
 /** Waits for the result that `start` passes to its callback. */
 export function* resultOf<T>(start: (done: (result: T) => void) => void): Steps<T> {
@@ -25,17 +25,28 @@ export function* resultOf<T>(start: (done: (result: T) => void) => void): Steps<
   return result as T;
 }
 
-/** The work, in keys, that is left for this event-loop iteration. */
+/** Returns the records of some versions, and waits only if one is not in memory. */
+export function fetchRecords(
+  state: StoreState,
+  revisions: readonly RecordRevision[],
+): Steps<readonly Uint8Array[]> {
+  return resultOf((done) => state.records.fetch(revisions, done));
+}
+
+/**
+ * The work, in keys, that is left for this event-loop iteration. Before each step, the generator
+ * runs `if (budget.isSpent) yield budget.pause()`, so a request that fits into one slice never waits.
+ */
 export class SliceBudget {
   readonly #state: StoreState;
   readonly #isBackground: boolean;
-  #left: number;
+  left: number;
 
   /** Set `isBackground` unless writes wait for the work. Its slices are then shorter. */
   constructor(state: StoreState, isBackground = false) {
     this.#state = state;
     this.#isBackground = isBackground;
-    this.#left = this.#sliceKeys;
+    this.left = this.#sliceKeys;
   }
 
   get #sliceKeys(): number {
@@ -43,44 +54,36 @@ export class SliceBudget {
     return this.#isBackground ? rangeSliceRows : writeSliceKeys;
   }
 
-  /** Returns the keys to visit next. Set `readsValues` if their records are then fetched. */
-  keysMax(readsValues: boolean): number {
-    return readsValues ? Math.min(this.#left, 4 * this.#state.records.sliceRows) : this.#left;
+  get isSpent(): boolean {
+    return this.left <= 0;
   }
 
-  /** Charges work, and waits for the next iteration if the budget is used up. */
-  *spend(keys: number): Steps<void> {
-    this.#left -= keys;
-    if (this.#left > 0) return;
+  spendBytes(bytes: number): void {
+    this.left -= Math.floor(bytes / BYTES_PER_KEY);
+  }
+
+  /** Waits for the next iteration, which has a new budget. */
+  pause(): Wait {
     const { scheduler, records } = this.#state;
-    if (this.#isBackground) yield (resume) => records.yieldTo(records.epoch, resume);
-    else yield (resume) => scheduler.yieldTo(resume);
-    this.#left = this.#sliceKeys;
+    this.left = this.#sliceKeys;
+    if (this.#isBackground) return (resume) => records.yieldTo(records.epoch, resume);
+    return (resume) => scheduler.yieldTo(resume);
   }
 
-  /** Walks the next `keysMax` keys of a range like `KeyIndex.walk`. */
-  *walk(
+  /** Like `KeyIndex.walk`, until the budget is spent. `visit` may spend more of it. */
+  walk(
     from: ByteString,
     end: ByteString | null,
-    readsValues: boolean,
     visit: (history: KeyHistory) => boolean,
-  ): Steps<ByteString | null> {
-    let visited = 0;
-    const next = this.#state.index.walk(from, end, this.keysMax(readsValues), (history) => {
-      visited++;
-      return visit(history);
+  ): ByteString | null {
+    let next: ByteString | null = null;
+    this.#state.index.walk(from, end, Number.MAX_SAFE_INTEGER, (history) => {
+      if (this.left-- > 0) return visit(history);
+      next = history.key;
+      return false;
     });
-    yield* this.spend(Math.max(1, visited));
+    this.left--;
     return next;
-  }
-
-  *fetch(revisions: readonly RecordRevision[]): Steps<readonly Uint8Array[]> {
-    const { records } = this.#state;
-    const found = yield* resultOf<readonly Uint8Array[]>((done) => records.fetch(revisions, done));
-    let bytes = 0;
-    for (const record of found) bytes += record.length;
-    yield* this.spend(Math.floor(bytes / BYTES_PER_KEY));
-    return found;
   }
 }
 
@@ -88,8 +91,9 @@ export class SliceBudget {
 export class SlicedTask<T> {
   readonly #steps: Steps<T>;
   #isWaiting = false;
-  /** Null until the task has finished. */
-  result: T | null = null;
+  isDone = false;
+  /** Valid once `isDone` is set. */
+  result!: T;
 
   constructor(steps: Steps<T>) {
     this.#steps = steps;
@@ -97,12 +101,15 @@ export class SlicedTask<T> {
 
   /** Returns true if the task has finished. Otherwise calls `ready` when it can advance again. */
   advance(ready: () => void): boolean {
-    while (!this.#isWaiting && this.result === null) {
+    while (!this.#isWaiting && !this.isDone) {
       const step = this.#steps.next();
-      if (step.done === true) this.result = step.value;
-      else this.#wait(step.value, ready);
+      if (step.done !== true) this.#wait(step.value, ready);
+      else {
+        this.result = step.value;
+        this.isDone = true;
+      }
     }
-    return this.result !== null;
+    return this.isDone;
   }
 
   #wait(wait: Wait, ready: () => void): void {

@@ -1,49 +1,58 @@
 /**
- * Chooses and validates the branch that a transaction takes.
+ * Chooses and validates the branches that a transaction takes.
  *
  * All compares, including nested ones, see the state before the transaction. Each put and range on
  * the chosen path is then validated in order. On the first error, nothing is applied.
  */
 import { type ByteString, type Revision, toByteString } from '@conclave/base';
-import type { PutRequest, RangeRequest, RequestOp, TxnRequest } from '@conclave/wire';
-import { type RecordOf, matches } from './compare.js';
+import type { Compare, PutRequest, RangeRequest, RequestOp, TxnRequest } from '@conclave/wire';
 import type { KeyIndex } from '../key-index/key-index.js';
-import { inRange, keyRangeOf } from '../ranges/key-range.js';
+import { KeyCoverage } from '../ranges/key-coverage.js';
+import { keyRangeOf } from '../ranges/key-range.js';
 import { planRange } from '../read/range-plan.js';
+import type { StoreState } from '../state.js';
+import type { AttachedKeys, MvccErrorCode } from '../types.js';
+import { compareHolds } from './compare.js';
+import type { SliceBudget, Steps } from './slices.js';
 
-import type { KeyRange, MvccErrorCode } from '../types.js';
+/** An operation to run, or the start of a transaction with the branch that it takes. */
+export type PathStep =
+  | Exclude<NonNullable<RequestOp['request']>, { $case: 'requestTxn' }>
+  | { readonly $case: 'branch'; readonly succeeded: boolean }
+  | { readonly $case: 'empty' };
 
-/** The branch taken, with the paths of its nested transactions in order. */
-export interface TxnPath {
-  readonly succeeded: boolean;
-  readonly ops: readonly RequestOp[];
-  readonly nested: readonly TxnPath[];
-}
+/** The steps of a write in order. The steps of a nested transaction follow its branch. */
+export type TxnPath = readonly PathStep[];
 
-const NO_PATHS: readonly TxnPath[] = [];
+const SUCCESS: PathStep = { $case: 'branch', succeeded: true };
+const FAILURE: PathStep = { $case: 'branch', succeeded: false };
+const EMPTY: PathStep = { $case: 'empty' };
 
-export function choosePath(
-  index: KeyIndex,
+/** The caller must protect `revision` from physical compaction. */
+export function* choosePath(
+  state: StoreState,
+  budget: SliceBudget,
   txn: TxnRequest,
   revision: Revision,
-  recordOf: RecordOf,
-): TxnPath {
-  let succeeded = true;
-  for (let i = 0; succeeded && i < txn.compare.length; i++) {
-    const compare = txn.compare[i];
-    if (compare !== undefined) succeeded = matches(index, compare, revision, recordOf);
+): Steps<TxnPath> {
+  const path: PathStep[] = [];
+  const stack: RequestOp['request'][] = [{ $case: 'requestTxn', requestTxn: txn }];
+  for (let op = stack.pop(); op !== undefined; op = stack.pop()) {
+    if (op?.$case !== 'requestTxn') {
+      path.push(op ?? EMPTY);
+      continue;
+    }
+    const { compare, success, failure } = op.requestTxn;
+    let succeeded = true;
+    for (let i = 0; succeeded && i < compare.length; i++) {
+      succeeded = yield* compareHolds(state, budget, compare[i] as Compare, revision);
+    }
+    path.push(succeeded ? SUCCESS : FAILURE);
+    const ops = succeeded ? success : failure;
+    for (let i = ops.length - 1; i >= 0; i--) stack.push((ops[i] as RequestOp).request);
   }
-  const ops = succeeded ? txn.success : txn.failure;
-  let nested: TxnPath[] | null = null;
-  for (const op of ops) {
-    if (op.request?.$case !== 'requestTxn') continue;
-    if (nested === null) nested = [];
-    nested.push(choosePath(index, op.request.requestTxn, revision, recordOf));
-  }
-  return { succeeded, ops, nested: nested ?? NO_PATHS };
+  return path;
 }
-
-export type LeaseExists = (id: bigint) => boolean;
 
 /** The store's state at the start of the transaction. */
 export interface TxnStart {
@@ -55,101 +64,53 @@ export interface TxnStart {
 
 /** Returns the first error, or null if the path can be applied. */
 export function checkPath(
-  begin: TxnStart,
+  start: TxnStart,
   path: TxnPath,
-  leaseExists: LeaseExists,
+  leases: Pick<AttachedKeys, 'exists'>,
 ): MvccErrorCode | null {
-  const error = checkOps(begin, path, leaseExists);
-  return error ?? (checkPendingDeletes(path, new PendingDeletes()) ? null : 'key-not-found');
-}
-
-/**
- * Tracks the keys that a path has deleted so far. etcd crashes on a put with ignore_value or
- * ignore_lease after a delete of the same key. Conclave rejects such a transaction before applying
- * it, but after all the checks that etcd performs.
- */
-class PendingDeletes {
-  readonly #deleted: KeyRange[] = [];
-  readonly #revived = new Set<ByteString>();
-
-  delete(range: KeyRange | null): void {
-    if (range === null) return;
-    this.#deleted.push(range);
-    for (const key of this.#revived) if (inRange(range, key)) this.#revived.delete(key);
-  }
-
-  put(key: Uint8Array): void {
-    if (this.#deleted.length > 0) this.#revived.add(toByteString(key));
-  }
-
-  gone(key: Uint8Array): boolean {
-    if (this.#deleted.length === 0) return false;
-    const text = toByteString(key);
-    return !this.#revived.has(text) && this.#deleted.some((range) => inRange(range, text));
-  }
-}
-
-/** Returns false if a put needs the value or lease of a key that the path has deleted. */
-function checkPendingDeletes(path: TxnPath, deletes: PendingDeletes): boolean {
-  let nested = 0;
-  for (const { request } of path.ops) {
-    if (request?.$case === 'requestPut') {
-      const { key, ignoreValue, ignoreLease } = request.requestPut;
-      if ((ignoreValue || ignoreLease) && deletes.gone(key)) return false;
-      deletes.put(key);
-    } else if (request?.$case === 'requestDeleteRange') {
-      const { key, rangeEnd } = request.requestDeleteRange;
-      deletes.delete(keyRangeOf(key, rangeEnd));
-    } else if (request?.$case === 'requestTxn') {
-      if (!checkPendingDeletes(path.nested[nested++] as TxnPath, deletes)) return false;
-    }
-  }
-  return true;
-}
-
-function checkOps(begin: TxnStart, path: TxnPath, leaseExists: LeaseExists): MvccErrorCode | null {
-  let nested = 0;
-  for (const op of path.ops) {
+  const checksLeaseFirst = start.etcd37Responses || path[0]?.$case !== 'branch';
+  let required: ByteString[] | null = null;
+  for (const step of path) {
     let code: MvccErrorCode | null = null;
-    switch (op.request?.$case) {
-      case undefined:
-        code = 'key-not-found';
-        break;
-      case 'requestPut': {
-        const put = op.request.requestPut;
-        const noKey = needsMissingKey(begin, put);
-        const noLease = needsMissingLease(put, leaseExists);
-        code = begin.etcd37Responses ? (noLease ?? noKey) : (noKey ?? noLease);
-        break;
+    if (step.$case === 'empty') code = 'key-not-found';
+    else if (step.$case === 'requestRange') code = checkRange(start, step.requestRange);
+    else if (step.$case === 'requestPut') {
+      const put = step.requestPut;
+      if (requiresKey(put)) {
+        const key = toByteString(put.key);
+        (required ??= []).push(key);
+        if ((start.index.get(key)?.aliveAt(start.revision) ?? -1) < 0) code = 'key-not-found';
       }
-      case 'requestRange':
-        code = checkRange(begin, op.request.requestRange);
-        break;
-      case 'requestTxn':
-        code = checkOps(begin, path.nested[nested++] as TxnPath, leaseExists);
-        break;
-      case 'requestDeleteRange':
-        break;
+      const isLeaseMissing = put.lease !== 0n && !leases.exists(put.lease);
+      if (isLeaseMissing && (checksLeaseFirst || code === null)) code = 'lease-not-found';
     }
     if (code !== null) return code;
   }
-  return null;
+  return required !== null && deletesRequiredKey(path, required) ? 'key-not-found' : null;
 }
 
-function checkRange(begin: TxnStart, request: RangeRequest): MvccErrorCode | null {
+function requiresKey(put: PutRequest): boolean {
+  return put.ignoreValue || put.ignoreLease;
+}
+
+/**
+ * etcd crashes on a put with `ignore_value` or `ignore_lease` after a delete of the same key.
+ * Conclave rejects such a transaction, but after all the checks that etcd performs.
+ */
+function deletesRequiredKey(path: TxnPath, required: ByteString[]): boolean {
+  const deleted = new KeyCoverage(required);
+  return path.some((step) => {
+    if (step.$case === 'requestDeleteRange') {
+      deleted.add(keyRangeOf(step.requestDeleteRange.key, step.requestDeleteRange.rangeEnd));
+    }
+    if (step.$case !== 'requestPut' || !requiresKey(step.requestPut)) return false;
+    return deleted.covers(toByteString(step.requestPut.key));
+  });
+}
+
+function checkRange(start: TxnStart, request: RangeRequest): MvccErrorCode | null {
   if (planRange(request) === null) return 'invalid-sort-option';
   if (request.revision === 0) return null;
-  if (request.revision > begin.revision) return 'future-revision';
-  return request.revision < begin.compactRevision ? 'compacted' : null;
-}
-
-/** A put with `ignore_value` or `ignore_lease` requires the key to exist. */
-export function needsMissingKey(begin: TxnStart, put: PutRequest): MvccErrorCode | null {
-  if (!put.ignoreValue && !put.ignoreLease) return null;
-  const history = begin.index.get(toByteString(put.key));
-  return history !== undefined && history.aliveAt(begin.revision) >= 0 ? null : 'key-not-found';
-}
-
-export function needsMissingLease(put: PutRequest, leaseExists: LeaseExists): MvccErrorCode | null {
-  return put.lease !== 0n && !leaseExists(put.lease) ? 'lease-not-found' : null;
+  if (request.revision > start.revision) return 'future-revision';
+  return request.revision < start.compactRevision ? 'compacted' : null;
 }

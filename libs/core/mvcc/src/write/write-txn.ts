@@ -1,259 +1,157 @@
 /**
- * Executes one put, delete or transaction at the store's next revision.
+ * Executes a write: a put, a delete, a transaction or the deletion of a lease's keys (ADR 18).
  *
- * The request has been validated and prefetched, so it cannot fail partway. Each change goes
- * directly into the key index and the overlay, where later ranges see it. All changes share one
- * main revision and have consecutive sub revisions starting at 0.
+ *     choose the path -> validate it -> check quotas -> change keys -> commit
  *
- * A staged write (staged-write.ts) uses only `put`, and collects the change outside the overlay.
+ * Most writes finish in the first call of `advance`. A write that visits many keys, or needs a value
+ * from the engine, continues in later event-loop iterations.
+ *
+ * Every member runs this code, also when it replays its log, so it does only what determines the
+ * next state. It reads a value only for a compare or for `ignore_value`, and it does not run ranges.
+ * If the response contains keys, the member that has the client reads it from history afterwards
+ * (read/write-response.ts).
+ *
+ * Invariants: no other write or compaction request is applied until the commit. A rejected write
+ * changes nothing. The result does not depend on the slice size.
  */
-import {
-  type ByteString,
-  type Revision,
-  assert,
-  assertDefined,
-  assertEq,
-  keyHash,
-  toByteString,
-} from '@conclave/base';
-import {
-  type DeleteRangeRequest,
-  type PutRequest,
-  type RangeRequest,
-  SortTarget,
-} from '@conclave/wire';
-import { DeletedEvent } from './deleted-event.js';
-import type { KeyHistory } from '../key-index/key-history.js';
+import { type ByteString, assert, assertDefined, sortSliced, toByteString } from '@conclave/base';
+import type { PutRequest } from '@conclave/wire';
+import { recordValue } from '../encoding/record.js';
 import { keyRangeOf } from '../ranges/key-range.js';
-import { type RangeRow, RangeSelection, keyOnly, planRange, rowOrder } from '../read/range-plan.js';
-import { storedVersion } from '../encoding/packed-version.js';
-import { encodeRecord, encodeTombstone, recordKey, recordValue } from '../encoding/record.js';
-import {
-  ResponseField,
-  deleteBody,
-  putBody,
-  rangeBody,
-  responseOp,
-  txnBody,
-} from '../encoding/response.js';
-import type { RevisionChanges } from '../records/revision-changes.js';
+import { encodeWithoutRows } from '../read/write-response.js';
 import type { StoreState } from '../state.js';
-import type { TxnPath } from './txn-path.js';
-import type { KeyRange, LeaseMove, MvccEvent, StoredVersion, Version } from '../types.js';
+import type { AttachedKeys, CheckedWriteResult, WriteRequest } from '../types.js';
+import { checkLimits } from '../usage/size-limits.js';
+import { PendingRevision } from './pending-revision.js';
+import { SliceBudget, SlicedTask, type Steps, fetchRecords, resultOf } from './slices.js';
+import { type TxnPath, checkPath, choosePath } from './txn-path.js';
+
+type Rejection = Extract<CheckedWriteResult, { ok: false }>;
 
 export class WriteTxn {
-  readonly events: MvccEvent[] = [];
-  readonly leaseMoves: LeaseMove[] = [];
+  /** The number of keys at the visible revision. */
+  readonly keyCount: number;
   readonly #state: StoreState;
-  readonly #begin: Revision;
-  readonly #main: Revision;
-  readonly #staged: RevisionChanges | null;
-  #sub = 0;
+  readonly #request: WriteRequest;
+  readonly #leases: AttachedKeys;
+  readonly #next: PendingRevision;
+  readonly #budget: SliceBudget;
+  readonly #task: SlicedTask<Rejection | null>;
+  /** See `WriteOutcome.choices`. */
+  readonly #choices: number[] = [];
+  #hasRows = false;
 
-  constructor(state: StoreState, staged: RevisionChanges | null = null) {
-    this.#staged = staged;
+  constructor(state: StoreState, request: WriteRequest, leases: AttachedKeys) {
+    this.keyCount = state.index.live;
     this.#state = state;
-    this.#begin = state.revision;
-    this.#main = state.revision + 1;
+    this.#request = request;
+    this.#leases = leases;
+    this.#next = new PendingRevision(state, leases, state.options.writeSliceKeys);
+    this.#budget = new SliceBudget(state);
+    this.#task = new SlicedTask(this.#run(request));
   }
 
-  /** The revision visible inside the transaction. The first change increments it. */
-  get revision(): Revision {
-    return (this.#staged?.size ?? this.#sub) === 0 ? this.#begin : this.#main;
-  }
-
-  /** Returns the previous record if the request sets `prev_kv` and the key existed. */
-  put(request: PutRequest): Uint8Array | null {
-    this.#state.counts.puts++;
-    const key = toByteString(request.key);
-    const history = this.#state.index.get(key);
-    const before = history?.alive === true ? history.version(history.length - 1) : null;
-    let previous: Uint8Array | null = null;
-    if (before !== null && (request.prevKv || request.ignoreValue)) {
-      previous = this.#state.records.now(before.main, before.sub);
-    }
-    const value = request.ignoreValue ? recordValue(validated(previous)) : request.value;
-    this.#state.counts.putBytes += key.length + value.length;
-    const lease = request.ignoreLease ? validated(before).lease : request.lease;
-    const create = before === null ? this.#main : before.create;
-    const version = before === null ? 1 : before.version + 1;
-    const record = encodeRecord(
-      this.#state.recordBytes,
-      request.key,
-      create,
-      this.#main,
-      version,
-      value,
-      lease,
-    );
-    const settled = history === undefined ? null : this.#eventPrevious(history, before);
-    const main = this.#main;
-    const sub = this.#staged?.size ?? this.#sub++;
-    this.#store(
-      key,
-      storedVersion(main, sub, create, version, lease, false, record),
-      record,
-      request.key,
-    );
-    this.events.push({
-      type: 'put',
-      key,
-      main,
-      sub,
-      kv: record,
-      create,
-      previous: settled,
-    });
-    this.#moveLease(key, before === null ? 0n : before.lease, lease);
-    return request.prevKv ? previous : null;
-  }
-
-  /** Deletes the keys in the range. Returns their previous records if `prevKv` is set. */
-  deleteRange(range: KeyRange | null, point: boolean, prevKv: boolean): DeletedKeys {
-    this.#state.counts.deletes++;
-    const { index } = this.#state;
-    const previous: Uint8Array[] = [];
-    const before = this.events.length;
-    if (range !== null && point) {
-      const history = index.get(range.key);
-      if (history !== undefined) this.#deleteAlive(history, prevKv, previous);
-    } else if (range !== null) {
-      // Appending a tombstone does not change the index structure, so it is safe during the walk.
-      index.walk(range.key, range.end, Number.MAX_SAFE_INTEGER, (history) => {
-        this.#deleteAlive(history, prevKv, previous);
-        return true;
-      });
-    }
-    return { count: this.events.length - before, previous };
-  }
-
-  deleteKeys(keys: readonly ByteString[]): void {
-    for (const key of keys.slice().sort((a, b) => (a < b ? -1 : a > b ? 1 : 0))) {
-      this.deleteRange({ key, end: key + '\0' }, true, false);
-    }
-  }
-
-  /** Runs the operations of a validated path and returns the TxnResponse body. */
-  run(path: TxnPath, nested: boolean): Uint8Array {
-    const responses: Uint8Array[] = [];
-    let paths = 0;
-    for (const op of path.ops) {
-      const request = validated(op.request);
-      switch (request.$case) {
-        case 'requestRange':
-          responses.push(responseOp(ResponseField.range, this.range(request.requestRange)));
-          break;
-        case 'requestPut': {
-          const previous = this.put(request.requestPut);
-          responses.push(responseOp(ResponseField.put, putBody(this.revision, previous)));
-          break;
-        }
-        case 'requestDeleteRange':
-          responses.push(
-            responseOp(ResponseField.deleteRange, this.#deleteOp(request.requestDeleteRange)),
-          );
-          break;
-        case 'requestTxn': {
-          const body = this.run(validated(path.nested[paths++]), true);
-          responses.push(responseOp(ResponseField.txn, body));
-          break;
-        }
-      }
-    }
-    return txnBody(nested, path.succeeded, responses);
-  }
-
-  /** Serves a range that sees the transaction's changes so far. */
-  range(request: RangeRequest): Uint8Array {
-    this.#state.counts.ranges++;
-    const plan = validated(planRange(request));
-    const revision = request.revision > 0 ? request.revision : this.revision;
-    const selection = new RangeSelection(plan, revision);
-    const { index, records, bodies } = this.#state;
-    if (plan.range !== null) selection.advance(index, plan.range.key, Number.MAX_SAFE_INTEGER);
-    const rows: RangeRow[] = selection.rows;
-    if (!plan.natural) {
-      if (plan.target === SortTarget.VALUE) {
-        for (const row of rows) row.value = recordValue(records.now(row.main, row.sub));
-      }
-      rows.sort(rowOrder(plan));
-    }
-    const more = plan.limit > 0 && rows.length > plan.limit;
-    if (more) rows.length = plan.limit;
-    const kvs: Uint8Array[] = [];
-    for (const row of rows) {
-      kvs.push(request.keysOnly ? keyOnly(this.#state, plan, row) : records.now(row.main, row.sub));
-    }
-    return rangeBody(bodies, this.revision, kvs, more, selection.count);
-  }
-
-  #deleteOp(request: DeleteRangeRequest): Uint8Array {
-    const range = keyRangeOf(request.key, request.rangeEnd);
-    const deleted = this.deleteRange(range, request.rangeEnd.length === 0, request.prevKv);
-    return deleteBody(this.revision, deleted.count, deleted.previous);
-  }
-
-  #deleteAlive(history: KeyHistory, prevKv: boolean, previous: Uint8Array[]): void {
-    const at = history.aliveAt(this.#main);
-    if (at < 0) return;
-    assertEq(at, history.length - 1, 'the deleted version is the newest');
-    if (prevKv) previous.push(this.#state.records.now(history.mainAt(at), history.subAt(at)));
-    this.#delete(history, at);
-  }
-
-  #delete(history: KeyHistory, at: number): void {
-    const before = history.version(at);
-    const { key } = history;
-    const record = encodeTombstone(key);
-    const settled = this.#eventPrevious(history, before);
-    const main = this.#main;
-    const sub = this.#sub++;
-    this.#store(key, storedVersion(main, sub, 0, 0, 0n, true, record), record, recordKey(record));
-    this.events.push(new DeletedEvent(key, main, sub, record, settled));
-    this.#moveLease(key, before.lease, 0n);
-  }
-
-  #store(key: ByteString, version: StoredVersion, record: Uint8Array, keyBytes: Uint8Array): void {
-    const state = this.#state;
-    assert(state.index.add(key, version), 'write: the version follows the previous one');
-    if (this.#staged === null) return publishChange(state, key, version, record, keyBytes);
-    this.#staged.addPut(key, version, record);
-    state.records.pin(version.main, version.sub, record);
+  get hasMovedLeaseKeys(): boolean {
+    return this.#next.hasMovedLeaseKeys;
   }
 
   /**
-   * Returns an event's previous version: the one before this main revision, or null on creation.
+   * See `SlicedTask.advance`. Leases follow one slice behind, so that reads that waited for earlier
+   * entries still see them unchanged after the first.
    */
-  #eventPrevious(history: KeyHistory, before: Version | null): Version | null {
-    if (before === null || history.mainAt(history.length - 1) < this.#main) return before;
-    const at = history.aliveAt(this.#begin);
-    return at < 0 ? null : history.version(at);
+  advance(ready: () => void): boolean {
+    this.#next.moveLeaseKeys();
+    return this.#task.advance(ready);
   }
 
-  #moveLease(key: ByteString, from: bigint, to: bigint): void {
-    if (from !== to) this.leaseMoves.push({ key, from, to });
+  commit(): CheckedWriteResult {
+    assert(this.#task.isDone, 'commit: the write is fully staged');
+    if (this.#task.result !== null) return this.#task.result;
+    this.#next.commit();
+    const { events, large } = this.#next;
+    const { revision } = this.#state;
+    const outcome = { request: this.#request, revision, choices: this.#choices };
+    const body = this.#hasRows ? null : encodeWithoutRows(outcome);
+    return { ok: true, revision, body, outcome, events, large };
   }
-}
 
-/** Adds a change to the next engine batch, and invalidates the cached reads of its key. */
-export function publishChange(
-  state: StoreState,
-  key: ByteString,
-  version: StoredVersion,
-  record: Uint8Array,
-  keyBytes = recordKey(record),
-): void {
-  state.records.overlay.add(key, version, record);
-  const hash = keyHash(keyBytes);
-  state.responseCache.invalidate(hash);
-  state.changed.add(hash, version.main);
-}
+  *#run(write: WriteRequest): Steps<Rejection | null> {
+    if (write.type === 'delete-keys') return yield* this.#deleteKeys(write.keys);
+    const state = this.#state;
+    const budget = this.#budget;
+    let path: TxnPath;
+    if (write.type === 'txn')
+      path = yield* choosePath(state, budget, write.request, state.revision);
+    else if (write.type === 'put') path = [{ $case: 'requestPut', requestPut: write.request }];
+    else path = [{ $case: 'requestDeleteRange', requestDeleteRange: write.request }];
+    const code = checkPath(state, path, this.#leases);
+    if (code !== null) return { ok: false, code };
+    const violation = state.usage.list.length > 0 ? yield* checkLimits(state, budget, path) : null;
+    if (violation !== null) return { ok: false, code: 'quota-exceeded', violation };
+    let operations = 0;
+    for (const step of path) {
+      if (step.$case === 'branch') {
+        this.#choices.push(step.succeeded ? 1 : 0);
+        continue;
+      }
+      if (budget.isSpent) yield budget.pause();
+      budget.left--;
+      if (++operations === 2) state.counts.txns++;
+      if (step.$case === 'requestPut') {
+        const put = step.requestPut;
+        const value = put.ignoreValue ? yield* this.#currentValue(put) : put.value;
+        if (this.#next.put(put, value) && put.prevKv) this.#hasRows = true;
+        budget.spendBytes(value.length);
+      } else if (step.$case === 'requestDeleteRange') {
+        const { key, rangeEnd, prevKv } = step.requestDeleteRange;
+        const count = yield* this.#deleteRange(key, rangeEnd);
+        this.#choices.push(count);
+        if (count > 0 && prevKv) this.#hasRows = true;
+      } else {
+        state.counts.ranges++;
+        this.#hasRows = true;
+      }
+    }
+    return null;
+  }
 
-export interface DeletedKeys {
-  readonly count: number;
-  readonly previous: readonly Uint8Array[];
-}
+  /** A valid request puts a key at most once, so its current version is already committed. */
+  *#currentValue(put: PutRequest): Steps<Uint8Array> {
+    const state = this.#state;
+    const history = assertDefined(state.index.get(toByteString(put.key)), 'the key exists');
+    const [record] = yield* fetchRecords(state, [history.version(history.find(state.revision))]);
+    return recordValue(record as Uint8Array);
+  }
 
-function validated<T>(value: T | null | undefined): T {
-  return assertDefined(value, 'write: checked before the first change');
+  /** Returns the number of deleted keys. */
+  *#deleteRange(key: Uint8Array, rangeEnd: Uint8Array): Steps<number> {
+    const budget = this.#budget;
+    const next = this.#next;
+    const range = keyRangeOf(key, rangeEnd);
+    const before = next.size;
+    this.#state.counts.deletes++;
+    for (let from = range?.key ?? null; range !== null && from !== null;) {
+      const { size } = next;
+      from = next.deleteRange(from, range.end, Math.max(1, budget.left));
+      if (from !== null) yield budget.pause();
+      else budget.left -= next.size - size;
+    }
+    return next.size - before;
+  }
+
+  *#deleteKeys(keys: readonly ByteString[]): Steps<null> {
+    const { scheduler, counts, options } = this.#state;
+    // Other writes wait for this sort, so it does not share the budget of background jobs.
+    const foreground = { yieldTo: (task: () => void) => scheduler.yieldTo(task) };
+    const sorted = yield* resultOf<ByteString[]>((done) =>
+      sortSliced(keys.slice(), (a, b) => (a < b ? -1 : a > b ? 1 : 0), foreground, done),
+    );
+    counts.deletes += sorted.length;
+    if (sorted.length > 1) counts.txns++;
+    for (let from = 0; from < sorted.length; from += options.writeSliceKeys) {
+      if (from > 0) yield this.#budget.pause();
+      this.#next.deleteKeys(sorted.slice(from, from + options.writeSliceKeys));
+    }
+    return null;
+  }
 }

@@ -5,8 +5,15 @@
  * every change to keys or leases. NOSPACE blocks changes that could add data. When a lease is
  * revoked or expires, its keys are deleted in one revision.
  */
-import { EMPTY_BYTES, type ByteString, type Probe, assert, unreachable } from '@conclave/base';
-import type { WriteRequest } from '@conclave/mvcc';
+import {
+  EMPTY_BYTES,
+  type ByteString,
+  type Probe,
+  type Revision,
+  assert,
+  unreachable,
+} from '@conclave/base';
+import type { WriteOutcome, WriteRequest } from '@conclave/mvcc';
 import {
   AlarmAction,
   type AlarmMember,
@@ -63,19 +70,28 @@ export class Applier {
     this.#leaseExists = (id) => parts.leases.exists(id);
   }
 
-  /** Returns the write whose records must be prefetched before `apply`, or null. */
-  reads(command: Command): WriteRequest | null {
-    if (this.#parts.importer.blocks(command)) return null;
-    if (command.type === 'write') return command.write;
-    if (command.type === 'lease-revoke') return this.#keysOf([command.request.ID]);
-    if (command.type === 'lease-expire') return this.#keysOf(command.request.leaseID);
-    return null;
+  /** Returns the write that must be staged before `apply`, or null if the entry changes no keys. */
+  writeOf({ command, header }: DecodedEntry, entry: Entry): WriteRequest | null {
+    let write: WriteRequest | null = null;
+    if (command.type === 'write') write = command.write;
+    else if (command.type === 'lease-revoke') write = this.#keysOf([command.request.ID]);
+    else if (command.type === 'lease-expire' && command.request.term === entry.term) {
+      write = this.#keysOf(command.request.leaseID);
+    }
+    return write !== null && this.#check(command, header) === null ? write : null;
   }
 
-  /** Reports whether `apply` will pass the write that `reads` returned to the store. */
-  admits({ command, header }: DecodedEntry, entry: Entry): boolean {
-    if (command.type === 'lease-expire' && command.request.term !== entry.term) return false;
-    return this.#check(command, header) === null;
+  /**
+   * Returns the outcome of a write that its session has already applied. The permissions are checked
+   * again, because the response is read for the request in this entry.
+   */
+  repeatedOutcome(
+    { command, header }: DecodedEntry,
+    revision: Revision,
+    choices: readonly number[],
+  ): WriteOutcome | null {
+    if (command.type !== 'write' || this.#auth.check(command, header) !== null) return null;
+    return { request: command.write, revision, choices };
   }
 
   apply(
@@ -86,11 +102,12 @@ export class Applier {
   ): ApplyResult {
     // Older builds do not check permissions for an unknown entry, so this check comes first.
     if (this.#isEarlyQuotaChange(command)) return this.#fail('unknown-request');
-    const rejection = this.#check(command, header);
+    // A staged write has passed these checks in `writeOf`.
+    const rejection = this.#parts.store.isStaging ? null : this.#check(command, header);
     if (rejection !== null) return this.#fail(rejection);
     switch (command.type) {
       case 'write':
-        return this.#write(command.write, effects);
+        return this.#commit(effects);
       case 'compaction':
         return this.#compact(command.request.revision, effects);
       case 'lease-grant':
@@ -184,18 +201,18 @@ export class Applier {
     return adds && alarms.has(AlarmType.NOSPACE) ? 'no-space' : null;
   }
 
-  #write(request: WriteRequest, effects: ApplyEffects): ApplyResult {
-    const { store, leases } = this.#parts;
-    const result = store.write(request, this.#leaseExists);
+  #commit(effects: ApplyEffects): ApplyResult {
+    const { store } = this.#parts;
+    const result = store.commit();
     if (!result.ok) {
       if (result.code !== 'quota-exceeded') return this.#fail(result.code);
       const violation = QuotaViolation.encode(result.violation);
       return { ok: false, code: result.code, revision: store.revision, violation };
     }
-    for (const { key, from, to } of result.leaseMoves) leases.move(key, from, to);
-    effects.events = result.events;
-    effects.large = result.large ?? null;
-    return { ok: true, revision: result.revision, body: result.body };
+    const { revision, body, outcome, events, large } = result;
+    effects.events = events;
+    effects.large = large;
+    return body === null ? { ok: true, revision, body, outcome } : { ok: true, revision, body };
   }
 
   #compact(revision: number, effects: ApplyEffects): ApplyResult {
@@ -282,17 +299,13 @@ export class Applier {
   }
 
   #revoke(ids: readonly bigint[], effects: ApplyEffects): ApplyResult {
-    const { leases, leaseRows } = this.#parts;
-    const request = this.#keysOf(ids);
+    const { store, leases, leaseRows } = this.#parts;
+    if (store.isStaging) assert(this.#commit(effects).ok, 'keys of a lease can be deleted');
     for (const id of ids) {
-      assert(leases.revoke(id) !== null, 'the revoked lease exists');
+      assert(leases.revoke(id)?.length === 0, 'the revoked lease exists, and its keys are deleted');
       leaseRows.changed(id);
     }
     this.#ports.probe.count('etcd_debugging_lease_revoked_total', ids.length);
-    // Staging has already detached the keys.
-    if (request === null && !this.#parts.store.isStaging) return this.#ok();
-    const written = this.#write(request ?? { type: 'delete-keys', keys: [] }, effects);
-    assert(written.ok, 'keys of a lease can be deleted');
     return this.#ok();
   }
 

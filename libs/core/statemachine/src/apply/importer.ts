@@ -193,8 +193,7 @@ export class Importer {
   ): ApplyErrorCode | null {
     const { store, leases } = this.#parts;
     if (store.isCopying) return 'import-order';
-    const { events, leaseMoves, code } = store.replay(versions, (id) => leases.exists(id));
-    for (const { key, from, to } of leaseMoves) leases.move(key, from, to);
+    const { events, code } = store.replay(versions, leases);
     effects.events = events;
     // Report partial progress as success. The next step reports the error.
     if (code !== null) return events.length > 0 ? null : code;

@@ -1,5 +1,5 @@
 /** A state machine on an in-memory engine, and a builder for log entries. */
-import { EMPTY_BYTES, NO_PROBE, assert, encodeUtf8 } from '@conclave/base';
+import { EMPTY_BYTES, NO_PROBE, assert, assertDefined, encodeUtf8 } from '@conclave/base';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import {
   AlarmRequest,
@@ -22,7 +22,7 @@ import {
 } from '@conclave/wire';
 import { StateMachine } from '../index.js';
 import type { SessionLimits } from '../sessions.js';
-import type { Applied } from '../types.js';
+import type { Applied, ApplyResult } from '../types.js';
 
 export interface MemberSettings {
   readonly cacheBytesMax?: number;
@@ -83,6 +83,18 @@ export class Member {
     const change = applied.confChange?.change ?? null;
     if (change !== null) this.machine.confStateChanged(confStateAfter(this.machine, change));
     return applied;
+  }
+
+  /** Returns the response to a successful write, which it reads from the store if necessary. */
+  response(result: ApplyResult): Uint8Array {
+    assert(result.ok, 'the write succeeded');
+    if (result.body !== null) return result.body;
+    let body: Uint8Array | null = null;
+    this.machine.store.readResponse(assertDefined(result.outcome, 'it has an outcome'), (read) => {
+      if (read.ok) body = read.body;
+    });
+    this.tasks.run();
+    return assertDefined<Uint8Array>(body, 'the response was read');
   }
 
   /** Writes one batch to the engine. */

@@ -1,5 +1,8 @@
 import {
   type ChunkedMessage,
+  type StatusCode,
+  StreamedMessage,
+  concatBytes,
   type Revision,
   type ServerCall,
   assertEq,
@@ -24,6 +27,10 @@ export class FakeClient implements WatchSink {
   /** The number of sends before the sink reports that it is full. Null means unlimited. */
   credit: number | null = null;
   readonly stream: WatchStream;
+  acceptsStreamed = false;
+  /** The most bytes that a streamed response had ready at once. */
+  availableBytesMax = 0;
+  failure: StatusCode | null = null;
   #bytes = 0;
 
   sendMany?: (framed: Uint8Array, count: number) => boolean;
@@ -61,7 +68,23 @@ export class FakeClient implements WatchSink {
   }
 
   send(response: ChunkedMessage): boolean {
-    return this.#receive(response.join());
+    if (!(response instanceof StreamedMessage) || response.missing === 0) {
+      return this.#receive(response.join());
+    }
+    const chunks: Uint8Array[] = [];
+    const readable = (): void => {
+      this.availableBytesMax = Math.max(this.availableBytesMax, response.available);
+      chunks.push(response.join());
+      if (response.missing === 0) this.#receive(concatBytes(chunks));
+    };
+    response.open({ readable, failed() {} });
+    readable();
+    return true;
+  }
+
+  fail(code: StatusCode): void {
+    this.failure = code;
+    this.stream.close();
   }
 
   #receive(response: Uint8Array): boolean {

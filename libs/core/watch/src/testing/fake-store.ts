@@ -19,7 +19,10 @@ export interface FakeWrite {
   readonly value: string | null;
 }
 
-export type WatchedStore = Pick<MvccStore, 'revision' | 'compactRevision' | 'history' | 'record'>;
+export type WatchedStore = Pick<
+  MvccStore,
+  'revision' | 'compactRevision' | 'history' | 'record' | 'historyFloor' | 'retainHistory'
+>;
 
 export class FakeStore implements WatchedStore {
   revision: Revision = 1;
@@ -31,6 +34,7 @@ export class FakeStore implements WatchedStore {
   recordReads = 0;
   /** If set, record reads complete only on `releaseRecords`. */
   holdRecords = false;
+  #retained = Infinity;
   readonly #held: (() => void)[] = [];
   readonly #scheduler: Scheduler;
   readonly #random: Random | null;
@@ -65,12 +69,21 @@ export class FakeStore implements WatchedStore {
     this.compactRevision = revision;
   }
 
+  get historyFloor(): Revision {
+    return Math.min(this.compactRevision, this.#retained);
+  }
+
+  retainHistory(revision: Revision): void {
+    this.#retained = Math.max(revision, this.historyFloor);
+  }
+
   /** Copies the state of `source`, as a snapshot install would. */
   replaceBy(source: FakeStore): void {
     this.events.length = 0;
     this.events.push(...source.events);
     this.revision = source.revision;
     this.compactRevision = source.compactRevision;
+    this.#retained = Infinity;
     this.#held.length = 0;
     this.#latest.clear();
     for (const [key, version] of source.#latest) this.#latest.set(key, version);
@@ -81,7 +94,7 @@ export class FakeStore implements WatchedStore {
   readonly history: MvccStore['history'] = (query, done) => {
     this.queries.push({ lo: query.lo, ranges: query.ranges });
     this.#respond(() => {
-      if (query.lo < this.compactRevision) {
+      if (query.lo < this.historyFloor) {
         done({ ok: false, code: 'compacted', compactRevision: this.compactRevision });
         return;
       }
@@ -95,7 +108,12 @@ export class FakeStore implements WatchedStore {
         for (const event of this.#at(next)) {
           const first = next === query.lo ? (query.sub ?? 0) : 0;
           if (event.sub < first) continue;
-          if (next === query.lo && event.sub > first && this.#random?.chance(0.3) === true) {
+          const isFull = event.sub - first >= (query.rowsMax ?? Infinity);
+          if (
+            next === query.lo &&
+            event.sub > first &&
+            (isFull || this.#random?.chance(0.3) === true)
+          ) {
             return done({ ok: true, events, next, nextSub: event.sub });
           }
           if (!query.ranges.some((range) => inRange(event.key, range))) continue;
@@ -142,7 +160,15 @@ export class FakeStore implements WatchedStore {
         value: fromByteString(value ?? ''),
       }),
     );
-    this.#latest.set(key, { main, sub, create, version, lease: 0n, tombstone: !put });
+    this.#latest.set(key, {
+      main,
+      sub,
+      create,
+      version,
+      lease: 0n,
+      tombstone: !put,
+      size: kv.length,
+    });
     this.#records.set(`${main}/${key}`, kv);
     return { type: put ? 'put' : 'delete', key, main, sub, kv, create, previous };
   }
@@ -154,8 +180,7 @@ export class FakeStore implements WatchedStore {
   /** Returns null once a later version of the key is at or below the compact revision. */
   #recordOf(version: Version, key: ByteString): Uint8Array | null {
     const gone = this.events.some(
-      (event) =>
-        event.key === key && event.main > version.main && event.main <= this.compactRevision,
+      (event) => event.key === key && event.main > version.main && event.main <= this.historyFloor,
     );
     return gone ? null : (this.#records.get(`${version.main}/${key}`) ?? null);
   }

@@ -45,6 +45,10 @@ export class TrackedCall implements ServerCall {
     return this.#call.send(message);
   }
 
+  get acceptsStreamed(): boolean {
+    return this.#call.acceptsStreamed === true;
+  }
+
   sendChunked(message: ChunkedMessage): boolean {
     return sendChunked(this.#call, message);
   }

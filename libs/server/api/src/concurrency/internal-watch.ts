@@ -31,6 +31,10 @@ export function watchFrom(
         if (!over && !visit(WatchResponse.decode(response.join()))) end();
         return true;
       },
+      fail: () => {
+        if (!over) visit(WatchResponse.create({ canceled: true }));
+        end();
+      },
     },
     (revision) => api.header(revision),
     permissions,

@@ -115,11 +115,8 @@ export class Recipe {
           if (this.#call.isFinished) return;
           if (!result.ok) return this.fail(result.code);
           const applied = result.result;
-          if (!applied.ok) {
-            if (applied.violation === undefined) return this.fail(applied.code);
-            return this.#api.quotas.rejections.full(this.#call, applied.violation);
-          }
-          next(applied.body ?? EMPTY_BYTES, applied.revision);
+          if (!applied.ok && applied.violation === undefined) return this.fail(applied.code);
+          this.#api.settle(this.#call, result, next);
         },
       ),
     );

@@ -7,7 +7,7 @@
  */
 import { hasInvertedRange, withoutInvertedRanges } from '@conclave/auth';
 import { ExtensionMetadata, Status } from '@conclave/base';
-import type { KeyGlob, PendingRead, RangeResult, ReadTxnResult } from '@conclave/mvcc';
+import type { KeyGlob, PendingRead, RangeResult, ResponseResult } from '@conclave/mvcc';
 import {
   CompactionRequest,
   DeleteRangeRequest,
@@ -58,8 +58,7 @@ function readRange(api: ApiContext, call: UnaryCall, startMs: number): void {
     const bytes = result.ok ? (result.stream ?? result.body).length : 0;
     api.recordRead(call, 'range', nowMs - startMs, bytes, result.ok);
     if (!result.ok) return call.fail(result.code);
-    const response = api.encodeResponse(result.revision, result.body);
-    call.reply(result.stream?.prepend(response) ?? response, nowMs);
+    api.replyWith(call, result, nowMs);
   };
   holdRead(call, api.replica.machine.store.range(request, done, glob as KeyGlob | null, true));
 }
@@ -104,6 +103,9 @@ export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   if (!api.checkQuota(call, txnCost(request))) return;
   const error = checkTxn(request, api.options.maxTxnOps);
   if (error !== null) return call.fail(error);
+  // A small request can make every member hold copies of large values.
+  const copiedBytes = api.replica.machine.store.copiedBytes({ type: 'txn', request });
+  if (copiedBytes > api.options.copiedBytesMax) return call.fail('copied-values-too-large');
   const proposed = api.access.isEnforced
     ? withoutInvertedRanges({ type: 'txn', request }).request
     : request;
@@ -143,13 +145,12 @@ function readTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
 function serveTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
   const startMs = api.replica.nowMs;
   const span = call.scope.headers.trace?.child('engine read');
-  const done = (result: ReadTxnResult): void => {
+  const done = (result: ResponseResult): void => {
     span?.end(result.ok ? '' : result.code);
     const bytes = result.ok ? (result.stream ?? result.body).length : 0;
     api.recordRead(call, 'txn', api.replica.nowMs - startMs, bytes);
     if (!result.ok) return call.fail(result.code);
-    const response = api.encodeResponse(result.revision, result.body);
-    call.reply(result.stream?.prepend(response) ?? response);
+    api.replyWith(call, result);
   };
   holdRead(call, api.replica.machine.store.readTxn(request, done, true));
 }

@@ -92,6 +92,7 @@ export class FakeReplica implements ReplicaView {
         watchersPerStreamMax: 100_000,
         historyRowsMax: 1_000,
         streamQueueBytesMax: 1_048_576,
+        blockCacheBytesMax: 1_048_576,
       },
       { store: this.machine.store, scheduler: this.tasks, probe: NO_PROBE, random: new Random(1) },
     );

@@ -26,6 +26,8 @@ export class WatchCall extends StreamingCall {
     this.#stream = api.replica.watches.open(
       {
         send: (response, events) => this.isEnded || this.#send(api, response, events),
+        acceptsStreamed: call.acceptsStreamed === true,
+        fail: (code, text) => this.end(code, text),
         sendMany: (framed, count) => this.isEnded || this.#sendMany(api, framed, count),
       },
       // The header is encoded first, so this marks the start of building a response.

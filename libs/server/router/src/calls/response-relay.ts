@@ -7,13 +7,15 @@
  * If the member fails during a relay, another member repeats the response, and the bytes that the
  * client already has are skipped. The repeated body must have the same length, and the same checksum
  * up to that point, so the client always receives a body that one member produced. A Range is
- * repeated at its revision. A Txn contains its revision, so it matches only if nothing was written.
+ * repeated at its revision. So is a write, by its session. A read-only Txn contains its revision, so
+ * it matches only if nothing was written.
  */
 import {
   type BudgetHolder,
   type FragmentFlow,
   type MessageSource,
   RESPONSE_MEMORY_EXHAUSTED,
+  RESPONSE_NOT_SENT,
   ResponseBudget,
   Status,
   type StatusCode,
@@ -36,6 +38,7 @@ export function relayBudget(bytesMax: number, { scheduler, probe }: RouterPorts)
 }
 
 export interface RelayOwner {
+  readonly isSessionWrite: boolean;
   /** Passes the response to the client. */
   relayStarted(message: StreamedMessage): void;
   /** The member has sent every byte. */
@@ -131,7 +134,13 @@ export class ResponseRelay implements BudgetHolder, MessageSource {
   abort(code: StatusCode, text: string): void {
     if (this.isComplete && this.#isStarted) return;
     this.#close();
-    this.#message.fail(code, text);
+    this.#message.fail(...this.#statusOf(code, text));
+  }
+
+  /** A write has been applied once its response has begun, so its error must not invite a retry. */
+  #statusOf(code: StatusCode, text: string): [StatusCode, string] {
+    const isApplied = this.#owner.isSessionWrite && code !== Status.CANCELLED;
+    return isApplied ? [Status.DATA_LOSS, RESPONSE_NOT_SENT] : [code, text];
   }
 
   consumed(bytes: number): void {
@@ -165,8 +174,8 @@ export class ResponseRelay implements BudgetHolder, MessageSource {
 
   #fail(code: StatusCode, text: string): void {
     this.#close();
-    this.#message.fail(code, text);
-    this.#owner.relayFailed(code, text);
+    this.#message.fail(...this.#statusOf(code, text));
+    this.#owner.relayFailed(...this.#statusOf(code, text));
   }
 
   #close(): void {

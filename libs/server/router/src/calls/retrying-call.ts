@@ -346,6 +346,10 @@ export abstract class RetryingCall
     return true;
   }
 
+  get isSessionWrite(): boolean {
+    return this.#rule.repeat === 'session';
+  }
+
   /** The client has part of the response, and no other member can continue it. */
   get #isBound(): boolean {
     return this.hasResponded && !this.canResume;

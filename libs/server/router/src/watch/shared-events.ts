@@ -5,7 +5,7 @@
  * The instances for one watch form a doubly linked list, oldest first. Invariant: revisions
  * increase along the list, and no revision spans two nodes.
  */
-import { EMPTY_BYTES, assert, concatBytes } from '@conclave/base';
+import { ChunkedMessage, EMPTY_BYTES, assert, concatBytes } from '@conclave/base';
 import { FieldScanner, pushVarintField, wrapField } from '../protobuf/scanner.js';
 import { type WatchResponseSummary, dropEvents, eventRevision } from './watch-messages.js';
 
@@ -67,7 +67,7 @@ export class SharedEvents {
    * Returns the responses for one watcher, without events before the revision `from`. Several
    * responses are fragments, which must be sent consecutively.
    */
-  responses(id: number, omitted: number, from: number, fragmentBytesMax: number): Uint8Array[] {
+  responses(id: number, omitted: number, from: number, fragmentBytesMax: number): ChunkedMessage[] {
     let events = this.view(omitted);
     if (events !== null && from > this.first) {
       const cut = dropEvents(events, (revision) => revision !== null && revision < from);
@@ -90,16 +90,14 @@ export class SharedEvents {
     return view;
   }
 
-  #response(id: number, events: Uint8Array, fragment = false): Uint8Array {
+  /** References the events, because a copy of a large revision for each watcher would not fit. */
+  #response(id: number, events: Uint8Array, fragment = false): ChunkedMessage {
     const own: number[] = [];
     if (id !== 0) pushVarintField(own, WATCH_ID_FIELD, id);
     if (fragment) pushVarintField(own, FRAGMENT_FIELD, 1);
-    const header = this.header;
-    const out = new Uint8Array(header.length + own.length + events.length);
-    out.set(header, 0);
-    out.set(own, header.length);
-    out.set(events, header.length + own.length);
-    return out;
+    const { header } = this;
+    const chunks = own.length === 0 ? [header, events] : [header, Uint8Array.from(own), events];
+    return new ChunkedMessage(chunks, header.length + own.length + events.length);
   }
 }
 

@@ -6,6 +6,7 @@
  *
  * Invariant: each of these watchers is in exactly one `Subscription`, and `size` counts them.
  */
+import type { ChunkedMessage } from '@conclave/base';
 import { BATCHED_EVENTS_BYTES_MAX, type WatchBatchSink, WatchCreateRequest } from '@conclave/wire';
 import { type SharedEvents, Omitted } from './shared-events.js';
 import type { SharedWatchStream } from './shared-stream.js';
@@ -25,7 +26,7 @@ const FILTER_NO_DELETE = 1;
 export interface SharedSubscriberOwner extends WatchBatchSink {
   /** The client has flow-control credit and is not in the middle of a fragmented response. */
   readonly acceptsShared: boolean;
-  forward(response: Uint8Array): void;
+  forward(response: Uint8Array | ChunkedMessage): void;
   /** Cancels a watcher with the member's cancel response for the shared watch. */
   endShared(id: number, response: Uint8Array): void;
   /** Some watchers have left their shared watch and need their own again. */

@@ -15,12 +15,14 @@
  * Invariant: every live watcher is in `#watchers`.
  */
 import {
+  ChunkedMessage,
   type Metadata,
   type ServerCall,
   type ServerCallEvents,
   Status,
   type StatusCode,
   assert,
+  sendChunked,
   sendFramed,
 } from '@conclave/base';
 import { EtcdError } from '@conclave/wire';
@@ -243,8 +245,11 @@ export class WatchCall
     else this.#progress.memberResponded(bytes, summary);
   }
 
-  forward(bytes: Uint8Array): void {
-    if (!this.#client.send(bytes)) this.#pauseMember();
+  forward(message: Uint8Array | ChunkedMessage): void {
+    const client = this.#client;
+    const isWritable =
+      message instanceof ChunkedMessage ? sendChunked(client, message) : client.send(message);
+    if (!isWritable) this.#pauseMember();
   }
 
   #pauseMember(): void {

@@ -43,6 +43,8 @@ export class WatchSharing {
   /** Oldest first. */
   readonly #retained = new Fifo<{ readonly watch: SharedWatch; readonly events: SharedEvents }>();
   #retainedBytes = 0;
+  /** The newest events that need over half of the limit. They do not count against it. */
+  #oversized: SharedEvents | null = null;
   /** The number of watches that sharing saves the members. */
   #saved = 0;
   readonly #queue = new Fifo<SharedWatchClient>();
@@ -87,7 +89,13 @@ export class WatchSharing {
     this.#probe.count('etcd_grpc_proxy_events_coalescing_total', saved);
     this.#retained.push({ watch, events });
     this.#retainedBytes += OVERHEAD_BYTES + events.bytes;
-    while (this.#retainedBytes > this.options.sharedBytesMax && this.#retained.length > 1) {
+    const { sharedBytesMax } = this.options;
+    // Otherwise the next event would evict a large revision while it is still being delivered.
+    if (events.bytes > sharedBytesMax / 2) this.#oversized = events;
+    while (
+      this.#retainedBytes - (this.#oversized?.bytes ?? 0) > sharedBytesMax &&
+      this.#retained.length > 1
+    ) {
       const oldest = this.#retained.shift() as { watch: SharedWatch; events: SharedEvents };
       this.#retainedBytes -= OVERHEAD_BYTES + oldest.events.bytes;
       oldest.watch.evict(oldest.events);

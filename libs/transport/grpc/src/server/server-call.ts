@@ -10,6 +10,7 @@ import {
   type ServerCallEvents,
   Status,
   type StatusCode,
+  StreamedMessage,
 } from '@conclave/base';
 
 import type { FramingFailure } from '../messages/framing-failure.js';
@@ -95,8 +96,13 @@ export class Http2ServerCall extends ServerStream implements HttpCall {
     this.host.scheduleWrite(this);
   }
 
+  get acceptsStreamed(): boolean {
+    return true;
+  }
+
   sendChunked(message: ChunkedMessage): boolean {
-    return this.#send(message);
+    if (!(message instanceof StreamedMessage)) return this.#send(message);
+    return !this.#mayQueue() || this.#queued(this.pushStreamed(message));
   }
 
   send(message: Uint8Array): boolean {

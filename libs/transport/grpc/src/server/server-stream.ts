@@ -161,11 +161,17 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
 
   endWithStreamed(message: StreamedMessage): void {
     if (this.#state !== 'open') return message.cancel();
+    this.host.countQueued(this.pushStreamed(message));
+    this.end(Status.OK, '');
+  }
+
+  /** Queues a message that is still being produced. Returns the bytes that are available now. */
+  protected pushStreamed(message: StreamedMessage): number {
     const { output, host } = this;
+    const before = output.bytes;
     this.#streamed = message;
     output.push(message);
     host.countMessage();
-    host.countQueued(output.bytes);
     message.open({
       readable: (bytes) => {
         output.bytes += bytes;
@@ -180,7 +186,7 @@ export class ServerStream implements UnaryResponder, Expiring, StreamWriter {
         host.scheduleWrite(this);
       },
     });
-    this.end(Status.OK, '');
+    return output.bytes - before;
   }
 
   onError(_call: UnaryServerCall, code: StatusCode, text: string): void {

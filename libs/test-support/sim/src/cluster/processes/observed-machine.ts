@@ -34,7 +34,7 @@ export class ObservedMachine extends StateMachine {
 
   override apply(entry: Entry, nowMs: number): Applied {
     const applied = super.apply(entry, nowMs);
-    const events = applied.large === null ? applied.events : [...applied.large.events()];
+    const events = applied.large?.events({ key: '', end: null }, Infinity) ?? applied.events;
     this.#observer.applied(this.#member, this, entry, { ...applied, events });
     return applied;
   }
