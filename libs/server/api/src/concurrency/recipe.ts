@@ -5,7 +5,7 @@
  * etcd implements these services by running its client-side recipes inside the server, which loses
  * status codes. So every failure that etcd has is UNKNOWN with the original text.
  */
-import { EMPTY_BYTES, type ByteString, Status, fromByteString, toByteString } from '@conclave/base';
+import { type ByteString, Status, fromByteString, toByteString } from '@conclave/base';
 import {
   Compare,
   CompareResult,
