@@ -16,6 +16,22 @@ const SNAPSHOTS = {
 /** Followers are left behind, and may crash while they receive a snapshot of many chunks. */
 const LAGGING = { member: { ...SNAPSHOTS.member, chunkBytes: 256 }, kinds: ['lag'] };
 
+/** Clients keep reading, but watchers fall behind a slow engine and read history in small parts. */
+const SLOW_HISTORY = {
+  kinds: ['slow-state'],
+  member: {
+    streamQueueBytesMax: 300,
+    cacheBytesMax: 1_000,
+    flushIntervalMs: 50,
+    historyRowsMax: 2,
+  },
+  override: {
+    ...{ members: 1, gateways: 0, access: 'members', workers: 6, watchers: 3, bulkBytes: 0 },
+    ...{ readerStallChance: 0, clientCreditBytes: 256 * 1024 },
+    work: { registers: 8, counters: 1, thinkMs: 10, paddingMax: 200, compacts: true },
+  },
+};
+
 export const CLUSTER = [
   {
     id: '10b',
@@ -110,9 +126,9 @@ export const CLUSTER = [
     limit: 100,
     patches: [
       patch(
-        'libs/core/statemachine/src/apply/applier.ts',
-        'const result = store.write(request, this.#leaseExists);',
-        'const result = store.write(request, (id) => !leases.primary || this.#leaseExists(id));',
+        'libs/core/mvcc/src/write/txn-path.ts',
+        '!leases.exists(put.lease);',
+        '(leases.primary || !leases.exists(put.lease));',
       ),
     ],
   },
@@ -122,11 +138,24 @@ export const CLUSTER = [
     limit: 500,
     patches: [
       patch(
-        'libs/core/statemachine/src/apply/applier.ts',
-        'const result = store.write(request, this.#leaseExists);',
-        "const bare = request.type === 'txn' && !leases.primary\n" +
-          '      ? { ...request, request: { ...request.request, compare: [] } }\n      : request;\n' +
-          '    const result = store.write(bare, this.#leaseExists);',
+        'libs/core/statemachine/src/state-machine.ts',
+        'this.store.stage(write, this.leases);',
+        "const bare = write.type === 'txn' && !this.leases.primary\n" +
+          '      ? { ...write, request: { ...write.request, compare: [] } }\n      : write;\n' +
+          '    this.store.stage(bare, this.leases);',
+      ),
+    ],
+  },
+  {
+    id: '14b',
+    what: 'applying a put reads the previous value for prev_kv',
+    limit: 10,
+    patches: [
+      patch(
+        'libs/core/mvcc/src/write/write-txn.ts',
+        'if (this.#next.put(put, value) && put.prevKv) this.#hasRows = true;',
+        'if (this.#next.put(put, value) && put.prevKv) {\n' +
+          '          this.#hasRows = true;\n          yield* this.#currentValue(put);\n        }',
       ),
     ],
   },
@@ -162,13 +191,14 @@ export const CLUSTER = [
     patches: [
       patch(
         'libs/core/watch/src/unsynced-watchers.ts',
-        'if (watcher.next < compactRevision) this.#host.onCompacted(watcher, compactRevision);\n      else this.add(watcher);',
-        'watcher.next = Math.max(watcher.next, compactRevision);\n      this.add(watcher);',
+        'if (this.#isLost(watcher, compactRevision)) this.#host.onCompacted(watcher, compactRevision);\n      else this.add(watcher);',
+        'if (this.#isLost(watcher, compactRevision)) {\n' +
+          '        watcher.next = compactRevision;\n        watcher.partial = null;\n      }\n      this.add(watcher);',
       ),
       patch(
         'libs/core/watch/src/unsynced-watchers.ts',
-        'if (watcher.next < compactRevision) this.#host.onCompacted(watcher, compactRevision);\n      }',
-        '}',
+        'if (number * BUCKET_REVISIONS >= compactRevision) continue;',
+        'continue;',
       ),
       patch(
         'libs/core/watch/src/watch-dispatcher.ts',
@@ -196,8 +226,8 @@ export const CLUSTER = [
     patches: [
       patch(
         'libs/core/watch/src/watch-dispatcher.ts',
-        'if (watcher.stream.outbox.full) this.#fallBack(watcher, revision);',
-        'if (watcher.stream.outbox.full) this.#fallBack(watcher, revision + 1);',
+        'this.#fallBack(watcher, revision);\n    else {',
+        'this.#fallBack(watcher, revision + 1);\n    else {',
       ),
     ],
   },
@@ -213,6 +243,20 @@ export const CLUSTER = [
         'watcher.next = revision + 1;',
       ),
     ],
+  },
+  {
+    id: '25e',
+    what: 'history is not retained for a watcher that falls back from synced',
+    limit: 100,
+    draw: SLOW_HISTORY,
+    patches: [patch('libs/core/watch/src/watch-dispatcher.ts', 'this.retention.add(watcher);', '')],
+  },
+  {
+    id: '25f',
+    what: 'an evicted block is read again from the start of its revision',
+    limit: 30,
+    draw: SLOW_HISTORY,
+    patches: [patch('libs/core/watch/src/event-block.ts', 'read(this.#firstSub);', 'read(0);')],
   },
   {
     id: '26b',

@@ -26,7 +26,7 @@ export const QUOTA_MUTANTS = [
       patch(
         LIMITS,
         'if (!usage.hasSizeLimit) continue;',
-        'if (!usage.hasSizeLimit || usage !== this.#state.usage.innermost(key)) continue;',
+        'if (!usage.hasSizeLimit || usage !== state.usage.innermost(key)) continue;',
       ),
     ],
   },
@@ -43,10 +43,9 @@ export const QUOTA_MUTANTS = [
     limit: 200,
     draw: withRestarts,
     patches: [
-      patch(LIMITS, 'if (state.usage.isCounted) return false;', 'if (request) return false;'),
       patch(
         LIMITS,
-        "assert(usage.countedTo === null, 'quota: prefetch waited for the count');",
+        'if (usage.countedTo !== null) yield (resume) => state.usage.whenCounted(resume);',
         '',
       ),
     ],

@@ -290,6 +290,7 @@ function digestOf(entry: Entry, applied: Applied): number {
   }`;
   let crc = crc32c(entry.data, crc32c(encodeUtf8(summary)));
   if (result.ok && result.body !== null) crc = crc32c(result.body, crc);
+  else if (result.ok) crc = crc32c(encodeUtf8(result.outcome?.choices.join() ?? 'none'), crc);
   for (const event of applied.events) crc = crc32c(event.kv, crc);
   return crc;
 }

@@ -86,6 +86,8 @@ export function toMemberOptions(
   const defaults = memberOptions(settings, '3.6.9');
   const { flushBytes, flushIntervalMs, overlayBytesMax, chunkBytes } = shape;
   const { fragmentBytesMax, historyRowsMax, streamQueueBytesMax } = shape;
+  // With the smallest record cache, a block is evicted as soon as the next one is encoded.
+  const blockCacheBytesMax = shape.cacheBytesMax / 16;
   return {
     ...defaults,
     replica: {
@@ -96,7 +98,13 @@ export function toMemberOptions(
       manualLeaderHoldMs: 5_000,
     },
     archive: shape.archive ?? defaults.archive,
-    watch: { ...defaults.watch, fragmentBytesMax, historyRowsMax, streamQueueBytesMax },
+    watch: {
+      ...defaults.watch,
+      fragmentBytesMax,
+      historyRowsMax,
+      streamQueueBytesMax,
+      blockCacheBytesMax,
+    },
     snapshots: {
       sender: {
         ...defaults.snapshots.sender,

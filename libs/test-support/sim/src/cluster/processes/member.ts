@@ -29,6 +29,7 @@ import type { JoinContext } from '../auto-join/join-context.js';
 import { JoinStartup } from '../auto-join/join-startup.js';
 import { Host, type HostPorts } from './host.js';
 import type { ResourceUsage } from '../checkers/bounds.js';
+import { WatchRetentionChecker } from '../checkers/watch-retention.js';
 import { type DiskImage, MemberDisk } from './member-disk.js';
 import {
   type DrawnMemberSettings,
@@ -365,6 +366,7 @@ export class SimMember {
     );
     this.#running = new Member(opened, options, this.#createPorts(known));
     const running = this.#running;
+    new WatchRetentionChecker(host.name, () => this.#isInstalling).observe(running.watches);
     running.resume(() => {
       this.#isListening = true;
       new PollLoop(running, {
