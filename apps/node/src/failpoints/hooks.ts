@@ -195,7 +195,7 @@ function onWatches(watches: WatchHub, hit: Hit): void {
   const open = watches.open.bind(watches);
   watches.open = (sink, header, rights) => {
     const wrapped: WatchSink = {
-      fail: (code, text) => sink.fail(code, text),
+      ...sink,
       send(response, events) {
         hit('beforeSendWatchResponse');
         return sink.send(response, events);

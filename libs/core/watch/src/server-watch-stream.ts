@@ -96,6 +96,7 @@ export class ServerWatchStream implements WatchStream {
     this.glob = glob;
     this.outbox = new Outbox(options, sink, header, host, () => {
       if (this.parked.size > 0) host.unpark(this);
+      sink.hasSpace?.();
     });
   }
 

@@ -10,6 +10,8 @@ export interface WatchSink {
   send(response: ChunkedMessage, events: number): boolean;
   /** True if `send` accepts a `StreamedMessage` that is still being produced. */
   readonly acceptsStreamed?: boolean;
+  /** The outbox has space. It also fills while it waits for the store, without any `drained`. */
+  hasSpace?(): void;
   /** Ends the stream, because a response cannot be sent. */
   fail(code: StatusCode, text: string): void;
   /** Sends `count` single-event responses in the format of `sendFramed`. Optional. */
@@ -29,7 +31,7 @@ export interface WatchStream {
   request(request: WatchRequest): void;
   /**
    * False if the outbox is full because the client is not reading. Pause the call's input until
-   * this is true again after a `drained`. Further requests are handled up to a hard limit and then
+   * the sink's `hasSpace`. Further requests are handled up to a hard limit and then
    * ignored.
    */
   readonly accepting: boolean;

@@ -769,3 +769,16 @@ describe('scale', () => {
     expect(dispatcher.watcherCount).toBe(0);
   });
 });
+
+test('an outbox that filled while it waited for the store reports that it has space again', () => {
+  const { client, store, put } = setup({ streamQueueBytesMax: 100 });
+  put('a', 'x'.repeat(200));
+  client.create('a', { prevKv: true });
+  store.holdRecords = true;
+  put('a', '2');
+  expect(client.stream.accepting).toBe(false);
+  const hasSpace = jest.fn(() => client.stream.accepting);
+  Object.assign(client, { hasSpace });
+  store.releaseRecords();
+  expect(hasSpace).toHaveLastReturnedWith(true);
+});

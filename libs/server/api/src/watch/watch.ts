@@ -27,6 +27,7 @@ export class WatchCall extends StreamingCall {
       {
         send: (response, events) => this.isEnded || this.#send(api, response, events),
         acceptsStreamed: call.acceptsStreamed === true,
+        hasSpace: () => this.#resumeInput(),
         fail: (code, text) => this.end(code, text),
         sendMany: (framed, count) => this.isEnded || this.#sendMany(api, framed, count),
       },
@@ -76,11 +77,12 @@ export class WatchCall extends StreamingCall {
   }
 
   drained(): void {
-    if (this.isEnded) return;
-    this.#stream.drained();
-    if (this.#paused && this.#stream.accepting) {
-      this.#paused = false;
-      this.call.resumeInput();
-    }
+    if (!this.isEnded) this.#stream.drained();
+  }
+
+  #resumeInput(): void {
+    if (!this.#paused || this.isEnded) return;
+    this.#paused = false;
+    this.call.resumeInput();
   }
 }
