@@ -3,7 +3,7 @@ import { toByteString } from './bytes.js';
 
 // These classes exist in every JavaScript runtime, but the ECMAScript types omit them.
 declare class TextEncoder {
-  encodeInto(text: string, out: Uint8Array): { read: number; written: number };
+  encodeInto(text: string, out: Uint8Array): { written: number };
 }
 declare class TextDecoder {
   constructor(label: string, options: { fatal: boolean; ignoreBOM: boolean });
@@ -14,19 +14,11 @@ const ENCODER = new TextEncoder();
 const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /** From this length, the runtime's functions are faster than a loop despite the cost of the call. */
 const NATIVE_LENGTH_MIN = 256;
-/** Receives text that is encoded only to measure it. */
-const SCRATCH = new Uint8Array(64 * 1024);
 
 /** Returns the encoded size of `text`. */
 export function utf8Length(text: string): number {
   let n = 0;
-  let i = 0;
-  while (text.length - i >= NATIVE_LENGTH_MIN) {
-    const { read, written } = ENCODER.encodeInto(text.slice(i), SCRATCH);
-    i += read;
-    n += written;
-  }
-  for (; i < text.length; i++) {
+  for (let i = 0; i < text.length; i++) {
     const c = text.charCodeAt(i);
     if (c < 0x80) n += 1;
     else if (c < 0x800) n += 2;
