@@ -203,7 +203,7 @@ function checkSkippedEntry(log: DurableLog, id: string, probe: Probe): string | 
   }
   const [entry] = index <= log.lastIndex ? log.readSync(index, index + 1, 1) : [];
   if (entry === undefined || entryId(entry) !== id) {
-    return 'the log has no such entry; copy the ID from the last log line of this member';
+    return 'the log has no such entry; copy the whole ID, INDEX-CHECKSUM, from the "cannot apply entry" line of any member';
   }
   if (entry.type !== EntryType.NORMAL) return 'a membership change cannot be skipped';
   probe.log('warn', `skipping ${describeEntry(entry)}`);
