@@ -206,7 +206,9 @@ test('the restored cluster rejects a member of the old cluster', async () => {
     await old.process.stop('SIGTERM');
     fs.rmSync(second.dataDir, { recursive: true });
     fs.cpSync(old.dataDir, second.dataDir, { recursive: true });
+    // The old cluster must not replicate to the copy, which would make the original look rolled back.
     source.startMember(old);
+    await source.ready();
     restored.startMember(second);
     await until('the old member is rejected', () => {
       const reported = second.process.output + (restored.members[0]?.process.output ?? '');
@@ -216,6 +218,7 @@ test('the restored cluster rejects a member of the old cluster', async () => {
       ...['put', 'a', 'b', '--command-timeout', '2s'],
     ]);
     expect(put.code).not.toBe(0);
+    await second.process.stop('SIGKILL');
     await source.ready();
   } finally {
     await restored.stop();

@@ -67,6 +67,8 @@ interface IncomingLink {
   readonly assembler: RaftFrameAssembler;
   /** Null if the peer's release opens no reverse connections. */
   readonly tunnel: Tunnel | null;
+  /** The peer URLs that the dialing process advertises. */
+  readonly urls: readonly string[];
 }
 
 export class PeerLinks {
@@ -146,9 +148,11 @@ export class PeerLinks {
     this.#incoming.get(id)?.socket.close('removed');
   }
 
+  /** A process that runs on a copy of the member's data, under other URLs, must not replace it. */
   #updateTunnel(id: bigint): void {
-    const urls = this.#peers.get(id)?.urls ?? [];
-    this.#ports.addresses?.setTunnel(id, urls, this.#incoming.get(id)?.tunnel ?? null);
+    const link = this.#incoming.get(id);
+    const urls = this.#peers.get(id)?.urls.filter((url) => link?.urls.includes(url)) ?? [];
+    this.#ports.addresses?.setTunnel(id, urls, link?.tunnel ?? null);
   }
 
   /** Accepts the reverse connections that this member has requested. */
@@ -253,7 +257,7 @@ export class PeerLinks {
     const assembler = new RaftFrameAssembler(this.#options.raftPayloadBytesMax);
     const canReverse = socket.linkVersion >= LinkVersion.REVERSE_CONNECTIONS;
     const tunnel = canReverse ? this.#reverse.tunnel(socket) : null;
-    const link = { socket, from, labels, assembler, tunnel };
+    const link = { socket, from, labels, assembler, tunnel, urls: hello.peerURLs };
     const older = this.#incoming.get(from);
     this.#incoming.set(from, link);
     this.#updateTunnel(from);

@@ -29,6 +29,7 @@ async function startBlocked(tls?: Tls): Promise<Member & { reversed: Socket[] }>
     member.listener.adopt(socket);
   };
   const url = member.url.replace(/\d+$/, String((proxy.address() as AddressInfo).port));
+  member.peerURLs[0] = url;
   return { ...member, url, reversed };
 }
 
@@ -52,6 +53,16 @@ test('uses the peer URL if it works', async () => {
   expect(b.reversed).toEqual([]);
 });
 
+test('does not use a process with the same ID for a URL that it does not advertise', async () => {
+  const a = await startMember(1n);
+  const copy = await startBlocked();
+  const original = 'http://original.test:2380';
+  a.peers.setPeer(copy.id, '', [original, copy.url]);
+  await link(copy, a);
+  await until(() => a.addresses.tunnels(copy.url).length > 0);
+  expect(a.addresses.tunnels(original)).toEqual([]);
+});
+
 describe('authenticates like a direct connection', () => {
   async function expectRejected(a: Member, b: Member & { reversed: Socket[] }): Promise<void> {
     await link(b, a);
@@ -72,7 +83,9 @@ describe('authenticates like a direct connection', () => {
     const a = await startMember(1n, { tls: await tlsFor('m1.test') });
     const b = await startBlocked(await tlsFor('m2.test'));
     await b.listener.listen('http://127.0.0.1:0');
-    await expectRejected(a, { ...b, url: b.url.replace('https:', 'http:') });
+    const url = b.url.replace('https:', 'http:');
+    b.peerURLs.push(url);
+    await expectRejected(a, { ...b, url });
   });
 });
 

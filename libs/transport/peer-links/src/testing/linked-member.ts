@@ -96,7 +96,20 @@ export async function startMember(id: bigint, placement: Placement = {}) {
     listener.close();
     http.shutdown(0, () => undefined);
   });
-  return { id, url, host, port, peers, calls, snapshots, listener, refusals, errors, ...ports };
+  return {
+    id,
+    url,
+    peerURLs: self.peerURLs,
+    host,
+    port,
+    peers,
+    calls,
+    snapshots,
+    listener,
+    refusals,
+    errors,
+    ...ports,
+  };
 }
 export type Member = Awaited<ReturnType<typeof startMember>>;
 
