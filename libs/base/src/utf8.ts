@@ -3,6 +3,7 @@ import { toByteString } from './bytes.js';
 
 // These classes exist in every JavaScript runtime, but the ECMAScript types omit them.
 declare class TextEncoder {
+  encode(text: string): Uint8Array;
   encodeInto(text: string, out: Uint8Array): { written: number };
 }
 declare class TextDecoder {
@@ -17,6 +18,7 @@ const NATIVE_LENGTH_MIN = 256;
 
 /** Returns the encoded size of `text`. */
 export function utf8Length(text: string): number {
+  if (text.length >= NATIVE_LENGTH_MIN) return ENCODER.encode(text).length;
   let n = 0;
   for (let i = 0; i < text.length; i++) {
     const c = text.charCodeAt(i);
