@@ -7,6 +7,7 @@ export {
   assertLt,
   unreachable,
 } from './assert.js';
+export { Backoff, backoffMs, withJitter } from './backoff.js';
 export { BoundedQueue } from './collections/bounded-queue.js';
 export {
   type ByteString,

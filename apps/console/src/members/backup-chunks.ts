@@ -1,5 +1,5 @@
 /** Reads a backup or snapshot in chunks, and resumes at the same offset after a lost connection. */
-import { BACKUP_POSITION } from '@conclave/base';
+import { BACKUP_POSITION, backoffMs } from '@conclave/base';
 import { type Client, ClientError } from '@conclave/sdk';
 import { InsightService, MaintenanceService } from '@conclave/wire';
 
@@ -104,7 +104,7 @@ class RetryPolicy {
   async failed(error: unknown): Promise<void> {
     const isTransient = error instanceof ClientError && this.#transientCodes.includes(error.code);
     if (this.#signal.aborted || !isTransient || ++this.#failures >= ATTEMPTS_MAX) throw error;
-    await this.#pause(Math.min(PAUSE_MS_MAX, 100 * 2 ** this.#failures));
+    await this.#pause(backoffMs(this.#failures, 100, PAUSE_MS_MAX));
   }
 }
 

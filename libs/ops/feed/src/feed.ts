@@ -15,6 +15,7 @@ import {
   type CallHandler,
   ConclaveError,
   type Probe,
+  backoffMs,
   encodeUtf8,
   hexId,
   prefixEnd,
@@ -182,7 +183,7 @@ export class Feed {
       else this.#nats = opened;
     } catch (error) {
       this.#warnOnce('feed: cannot connect to NATS; retrying', errorText(error));
-      this.#nextConnectMs = this.#ports.nowMs() + backOffMs(this.#connectFailures++);
+      this.#nextConnectMs = this.#ports.nowMs() + retryDelayMs(this.#connectFailures++);
     }
     this.#connecting = false;
   }
@@ -258,7 +259,7 @@ export class Feed {
           : 'feed: cannot read the stream',
         errorText(error),
       );
-      const wait = isRefused ? FEED_LIMITS.refusedRetryMs : backOffMs(this.#failures++);
+      const wait = isRefused ? FEED_LIMITS.refusedRetryMs : retryDelayMs(this.#failures++);
       this.#nextSessionMs = this.#ports.nowMs() + wait;
     }
   }
@@ -384,7 +385,7 @@ export class Feed {
     const { probe } = this.#ports;
     probe.count('conclave_feed_restarts_total', 1, { reason: why });
     this.#warnOnce('feed: publishing was interrupted; resuming from the end of the stream', text);
-    this.#nextSessionMs = this.#ports.nowMs() + backOffMs(this.#failures++);
+    this.#nextSessionMs = this.#ports.nowMs() + retryDelayMs(this.#failures++);
   }
 }
 
@@ -407,7 +408,7 @@ function markIntervalMs(maxAgeMs: number): number {
   return maxAgeMs > 0 ? Math.min(usual, maxAgeMs / 3) : usual;
 }
 
-function backOffMs(failures: number): number {
+function retryDelayMs(failures: number): number {
   const { retryFirstMs, retryMaxMs } = FEED_LIMITS;
-  return Math.min(retryMaxMs, retryFirstMs * 2 ** Math.min(failures, 16));
+  return backoffMs(failures, retryFirstMs, retryMaxMs);
 }

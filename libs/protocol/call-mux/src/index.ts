@@ -1,4 +1,3 @@
-export { Backoff } from './backoff.js';
 export { MuxServer } from './mux-server.js';
 export { MuxClient, type MuxClientEvents } from './mux-client.js';
 export type { FrameSocketEvents, MessageSocket, SocketEnd } from './message-socket.js';

@@ -1,12 +1,18 @@
 /** The state that all calls of one router share. Calls have no other reference to the router. */
-import type { Probe, ResponseBudget, StatusCode } from '@conclave/base';
+import {
+  type Probe,
+  type ResponseBudget,
+  type StatusCode,
+  backoffMs,
+  withJitter,
+} from '@conclave/base';
+import type { ReadCache } from './cache/read-cache.js';
+import type { SessionPool } from './calls/session.js';
 import type { LinkEntry } from './members/member-link.js';
 import type { MemberTable } from './members/member-table.js';
-import type { ReadCache } from './cache/read-cache.js';
-import type { RouterRandom, RouterOptions } from './options.js';
 import type { ReadBalancer } from './members/read-balancer.js';
 import type { RevisionFloor } from './members/revision-floor.js';
-import type { SessionPool } from './calls/session.js';
+import type { RouterOptions, RouterRandom } from './options.js';
 import type { TimerWheel } from './timer-wheel.js';
 
 /** A call that is waiting for a member to become available. */
@@ -57,8 +63,7 @@ export interface RouterContext {
  */
 export function retryDelayMs(context: RouterContext, tries: number): number {
   const { retryDelayMs: first, retryDelayMaxMs: max } = context.options;
-  const capped = Math.min(max, first * 2 ** Math.min(tries - 1, 16));
-  return capped / 2 + (capped / 2) * context.random.fraction();
+  return withJitter(backoffMs(tries - 1, first, max), context.random.fraction());
 }
 
 /** Reports whether a call on `entry` should move to `other`. */

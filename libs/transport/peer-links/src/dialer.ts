@@ -8,8 +8,8 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { WebSocket } from 'ws';
-import type { Clock, Probe, Random } from '@conclave/base';
+import { Backoff, type Clock, type Probe, type Random, withJitter } from '@conclave/base';
+import { DialRace, type DialRacePorts, type Tls } from '@conclave/sockets';
 import {
   type Hello,
   type HelloResponse,
@@ -17,8 +17,7 @@ import {
   type RefusalCode,
   encodeLinkFrames,
 } from '@conclave/wire';
-import { DialRace, type DialRacePorts, type Tls } from '@conclave/sockets';
-import { Backoff } from '@conclave/call-mux';
+import { WebSocket } from 'ws';
 import {
   FrameSocket,
   type FrameSocketEvents,
@@ -129,7 +128,7 @@ export class Dialer {
     this.#target = target;
     this.#urls = urls;
     this.#events = events;
-    this.#backoff = new Backoff(options.backoffMs, options.backoffMaxMs, ports.random);
+    this.#backoff = new Backoff(options.backoffMs, options.backoffMaxMs);
     this.#logOnce = new LogOnce(ports.probe);
     this.#unsubscribe = ports.addresses?.subscribe((host, old) => this.#addressLearned(host, old));
     this.#wait(0);
@@ -295,7 +294,7 @@ export class Dialer {
     const closed = (reason: string, end: SocketEnd): void => {
       this.#socket = null;
       owner.closed(reason, end);
-      this.#wait(this.#backoff.next());
+      this.#wait(this.#nextDelayMs());
     };
     if (socket.isClosed) return closed('closed immediately after the handshake', 'broken');
     socket.setEvents({
@@ -326,7 +325,7 @@ export class Dialer {
       });
       this.#events.refused(code, text);
     }
-    this.#wait(this.#backoff.next());
+    this.#wait(this.#nextDelayMs());
   }
 
   #failed(text: string): void {
@@ -342,7 +341,13 @@ export class Dialer {
     }
     this.#events.failed(text);
     // The backoff counts from the start of the attempt, so a timeout is not followed by a delay.
-    this.#wait(Math.max(0, this.#attemptStartMs + this.#backoff.next() - nowMs));
+    this.#wait(Math.max(0, this.#attemptStartMs + this.#nextDelayMs() - nowMs));
+  }
+
+  /** The jitter keeps members from reconnecting at the same time. */
+  #nextDelayMs(): number {
+    const delayMs = withJitter(this.#backoff.next(), this.#ports.random.fraction());
+    return Math.max(this.#options.backoffMs, delayMs);
   }
 }
 

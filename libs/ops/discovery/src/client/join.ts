@@ -6,7 +6,7 @@
  * The token is read again after each wait, so nothing depends on the order or number of events.
  * Network errors are retried indefinitely, after 2, 4, ... 256 s. Registry errors end the join.
  */
-import { ConclaveError, type Probe } from '@conclave/base';
+import { ConclaveError, type Probe, backoffMs } from '@conclave/base';
 import { parseRegistration } from '../names.js';
 import { type Publication, parsePublishedCluster } from '../published-cluster.js';
 
@@ -85,33 +85,20 @@ export interface JoiningMember {
   readonly value: string;
 }
 
-const BACK_OFF_EXPONENT_MAX = 8;
-
-class BackOff {
-  readonly #ports: JoinPorts;
-  #failed = 0;
-
-  constructor(ports: JoinPorts) {
-    this.#ports = ports;
-  }
-
-  async until<T>(what: string, attempt: () => Promise<T>): Promise<T> {
-    for (;;) {
-      try {
-        const result = await attempt();
-        this.#failed = 0;
-        return result;
-      } catch (error) {
-        if (!(error instanceof DiscoveryUnavailable)) throw error;
-        this.#failed = Math.min(this.#failed + 1, BACK_OFF_EXPONENT_MAX);
-        const ms = 2 ** this.#failed * 1_000;
-        this.#ports.probe.log('warn', 'discovery service is unreachable; retrying', {
-          what,
-          error: error.message,
-          'retry-in': `${ms / 1_000}s`,
-        });
-        await this.#ports.sleep(ms);
-      }
+/** Repeats `attempt` while the registry is unreachable. */
+async function retry<T>(ports: JoinPorts, what: string, attempt: () => Promise<T>): Promise<T> {
+  for (let retries = 0; ; retries++) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof DiscoveryUnavailable)) throw error;
+      const ms = backoffMs(retries, 2_000, 256_000);
+      ports.probe.log('warn', 'discovery service is unreachable; retrying', {
+        what,
+        error: error.message,
+        'retry-in': `${ms / 1_000}s`,
+      });
+      await ports.sleep(ms);
     }
   }
 }
@@ -124,12 +111,11 @@ export async function joinCluster(
   self: JoiningMember,
   ports: JoinPorts,
 ): Promise<string> {
-  const backOff = new BackOff(ports);
-  const read = (): Promise<TokenState> => backOff.until('read the token', () => client.read());
+  const read = (): Promise<TokenState> => retry(ports, 'read the token', () => client.read());
   const first = await read();
   rejectIfFull(first, self);
   if (first.publication !== null && !isAwaited(first, self)) rejectAsBootstrapped(first, self);
-  await register(client, self, backOff);
+  await register(client, self, ports);
   let logged = -1;
   for (;;) {
     const state = await read();
@@ -144,7 +130,7 @@ export async function joinCluster(
       logged = found;
     }
     if (members.length >= size) return initialCluster(state);
-    await backOff.until('wait for more members', () => client.waitAfter(index));
+    await retry(ports, 'wait for more members', () => client.waitAfter(index));
   }
 }
 
@@ -189,14 +175,14 @@ function rejectAsBootstrapped({ members, publication }: TokenState, self: Joinin
  * is still incomplete, as after a restart. Otherwise the cluster may already have been
  * bootstrapped, and a member that has lost its data must not bootstrap it again.
  */
-async function register(client: TokenClient, self: JoiningMember, backOff: BackOff): Promise<void> {
+async function register(client: TokenClient, self: JoiningMember, ports: JoinPorts): Promise<void> {
   let attempts = 0;
-  const outcome = await backOff.until('register', () => {
+  const outcome = await retry(ports, 'register', () => {
     attempts++;
     return client.register(self.id, self.value);
   });
   if (outcome === 'registered') return;
-  const { size, members } = await backOff.until('read the token', () => client.read());
+  const { size, members } = await retry(ports, 'read the token', () => client.read());
   const existing = members.find((m) => m.id === self.id);
   const isOurs = existing?.value === self.value && (attempts > 1 || members.length < size);
   if (!isOurs) throw new DiscoveryError('duplicate-id');

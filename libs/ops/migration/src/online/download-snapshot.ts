@@ -12,7 +12,7 @@ import { type Hash, createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { BACKUP_POSITION, EMPTY_METADATA, Status } from '@conclave/base';
+import { BACKUP_POSITION, EMPTY_METADATA, Status, backoffMs } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { NODE_FS, readBackupHead, syncDirectorySync, writeAllSync } from '@conclave/storage';
 import { MaintenanceService, SnapshotResponse } from '@conclave/wire';
@@ -77,7 +77,7 @@ async function receive(
         throw new Error(error.message + partialText);
       bar.end();
       log(`${error.message}; retrying`);
-      await pause(Math.min(RETRY_MS_MAX, 100 * 2 ** failedAttempts));
+      await pause(backoffMs(failedAttempts, 100, RETRY_MS_MAX));
     }
   }
 }

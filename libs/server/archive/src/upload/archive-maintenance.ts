@@ -1,9 +1,9 @@
 /** Schedules the leader's full backups and retention passes, independently of the change stream. */
 import type { Index } from '@conclave/base';
-import { Backoff } from './backoff.js';
 import type { UploadContext } from './ports.js';
 import { applyRetention } from './retention.js';
 import { readObject } from './steps.js';
+import { TaskBackoff } from './task-backoff.js';
 import { type Steps, TaskFailure, TaskSlot } from './task.js';
 import type { TimelineCursor } from './timeline-cursor.js';
 import { uploadFullBackup } from './upload-full-backup.js';
@@ -21,9 +21,9 @@ export class ArchiveMaintenance {
   readonly #context: UploadContext;
   readonly #events: MaintenanceEvents;
   readonly #fullBackup = new TaskSlot();
-  readonly #fullBackupBackoff: Backoff;
+  readonly #fullBackupBackoff: TaskBackoff;
   readonly #retention = new TaskSlot();
-  readonly #retentionBackoff: Backoff;
+  readonly #retentionBackoff: TaskBackoff;
   /** The Unix time of the next retention pass. */
   #retentionMs = 0;
 
@@ -33,11 +33,11 @@ export class ArchiveMaintenance {
     for (const result of ['success', 'failure']) {
       context.probe.count('conclave_archive_full_backups_total', 0, { result });
     }
-    this.#fullBackupBackoff = new Backoff(
+    this.#fullBackupBackoff = new TaskBackoff(
       { ...DELAYS, level: 'error', message: 'cannot upload a full backup' },
       context.probe,
     );
-    this.#retentionBackoff = new Backoff(
+    this.#retentionBackoff = new TaskBackoff(
       { ...DELAYS, level: 'warn', message: 'cannot delete expired backup objects' },
       context.probe,
     );

@@ -12,10 +12,10 @@ import type { Index, Term } from '@conclave/base';
 import type { Applied } from '@conclave/statemachine';
 import { formatId } from '../format/object-names.js';
 import { ArchiveMaintenance } from './archive-maintenance.js';
-import { Backoff } from './backoff.js';
 import { MarkRecorder } from './mark-recorder.js';
 import { ForeignArchive, followTimeline, openTimeline } from './open-timeline.js';
 import type { ArchiveOptions, UploadContext, UploaderPorts } from './ports.js';
+import { TaskBackoff } from './task-backoff.js';
 import { type Steps, type TaskFailure, TaskSlot } from './task.js';
 import type { TimelineCursor } from './timeline-cursor.js';
 import { uploadSegment } from './upload-segment.js';
@@ -33,7 +33,7 @@ export class ArchiveUploader {
   readonly #maintenance: ArchiveMaintenance;
   /** Opens the timeline, uploads a segment, or follows the leader's progress. */
   readonly #task = new TaskSlot();
-  readonly #backoff: Backoff;
+  readonly #backoff: TaskBackoff;
   #cursor: TimelineCursor | null = null;
   /** The term in which this member uploads, or 0 on a follower. */
   #term: Term = 0;
@@ -54,7 +54,7 @@ export class ArchiveUploader {
   constructor(options: ArchiveOptions, ports: UploaderPorts) {
     this.#context = { ...ports, options };
     this.#recorder = new MarkRecorder(ports.machine, ports.clock);
-    this.#backoff = new Backoff(
+    this.#backoff = new TaskBackoff(
       { delayMsMin: 100, delayMsMax: 5_000, level: 'error', message: 'continuous backup failed' },
       ports.probe,
     );
@@ -67,7 +67,7 @@ export class ArchiveUploader {
   get state(): UploaderState {
     if (this.#term === 0) return 'standby';
     if (this.#isRefused) return 'refused';
-    if (this.#backoff.isFailing) return 'failing';
+    if (this.#backoff.failures > 0) return 'failing';
     return this.#isOpen && this.#cursor?.isRestorable === true ? 'streaming' : 'starting';
   }
 
@@ -238,7 +238,7 @@ export class ArchiveUploader {
   }
 
   #recovered(): void {
-    if (this.#backoff.isFailing) this.#context.probe.log('info', 'continuous backup recovered');
+    if (this.#backoff.failures > 0) this.#context.probe.log('info', 'continuous backup recovered');
     this.#backoff.reset();
   }
 

@@ -6,7 +6,7 @@
  * successor therefore has no reason to transfer leadership except to a still higher priority, and
  * leadership settles. Backoffs limit the rate of transfers while latencies or connections change.
  */
-import { isComparableDisk, isMuchSlowerDisk } from '@conclave/base';
+import { Backoff, isComparableDisk, isMuchSlowerDisk } from '@conclave/base';
 
 /** The leader's disk must be much slower for this long, and for this many writes. */
 const SLOW_FOR_MS = 4_000;
@@ -51,8 +51,8 @@ type Streaks = ReadonlyMap<bigint, Streak>;
 
 export class PlacementPolicy {
   readonly #priority: number;
-  readonly #slowDiskBackoff = new Backoff(SLOW_DISK_BACKOFF_MS);
-  readonly #priorityBackoff = new Backoff(PRIORITY_BACKOFF_MS);
+  readonly #slowDiskBackoff = new Backoff(SLOW_DISK_BACKOFF_MS, BACKOFF_MAX_MS);
+  readonly #priorityBackoff = new Backoff(PRIORITY_BACKOFF_MS, BACKOFF_MAX_MS);
   #faster: Streaks = new Map();
   #preferred: Streaks = new Map();
   #slowWrites = 0;
@@ -104,6 +104,7 @@ export class PlacementPolicy {
   }
 
   #transfer(nowMs: number, backoff: Backoff, decision: PlacementDecision): PlacementDecision {
+    if (nowMs - backoff.notBeforeMs >= BACKOFF_RESET_MS) backoff.reset();
     backoff.start(nowMs);
     this.reset();
     return decision;
@@ -128,25 +129,4 @@ export function best(candidates: readonly Candidate[]): Candidate | undefined {
 /** Continues or starts the streaks of `candidates`, and ends all others. */
 function extend(streaks: Streaks, candidates: readonly Candidate[], now: Streak): Streaks {
   return new Map(candidates.map(({ id }) => [id, streaks.get(id) ?? now]));
-}
-
-/** A pause that doubles each time it starts. */
-class Backoff {
-  readonly #firstMs: number;
-  #lengthMs = 0;
-  #endMs = Number.NEGATIVE_INFINITY;
-
-  constructor(firstMs: number) {
-    this.#firstMs = firstMs;
-  }
-
-  isActive(nowMs: number): boolean {
-    return nowMs < this.#endMs;
-  }
-
-  start(nowMs: number): void {
-    const isRepeat = nowMs - this.#endMs < BACKOFF_RESET_MS;
-    this.#lengthMs = isRepeat ? Math.min(2 * this.#lengthMs, BACKOFF_MAX_MS) : this.#firstMs;
-    this.#endMs = nowMs + this.#lengthMs;
-  }
 }
