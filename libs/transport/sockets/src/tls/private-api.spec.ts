@@ -1,0 +1,72 @@
+/**
+ * Checks the undocumented parts of Node's TLS sockets that this package uses. If a test fails on a
+ * new version of Node.js, adapt the file that its name mentions.
+ */
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
+import * as tls from 'node:tls';
+import { TestAuthority } from '../testing/authority.js';
+import { nativeTls, peerLeaf } from './peer-chain.js';
+
+const authority = new TestAuthority();
+const ca = readFileSync(authority.cert);
+const [SERVER, CLIENT] = ['server', 'client'].map((name) => {
+  const { cert, key } = authority.sign(name);
+  return { cert: readFileSync(cert), key: readFileSync(key) };
+}) as [KeyPair, KeyPair];
+
+interface KeyPair {
+  readonly cert: Buffer;
+  readonly key: Buffer;
+}
+
+const sockets: Socket[] = [];
+afterEach(() => sockets.splice(0).forEach((socket) => socket.destroy()));
+
+/** Completes a handshake with a `TLSSocket` that has no `tls.Server`, as in handshakes.ts. */
+async function handshake(clientOptions: tls.ConnectionOptions = { ca }) {
+  const listener = createServer().listen(0, '127.0.0.1');
+  await once(listener, 'listening');
+  const plain = connect((listener.address() as AddressInfo).port, '127.0.0.1');
+  const [accepted] = (await once(listener, 'connection')) as [Socket];
+  listener.close();
+  const secureContext = tls.createSecureContext(SERVER);
+  const server = new tls.TLSSocket(accepted, { isServer: true, secureContext, requestCert: true });
+  const options = { ...CLIENT, ...clientOptions, servername: 'localhost' };
+  const client = tls.connect({ ...options, socket: plain, rejectUnauthorized: false });
+  sockets.push(server, client);
+  await Promise.all([once(server, 'secure'), once(client, 'secure')]);
+  for (const socket of [server, client]) socket.on('error', () => {});
+  return { server, client, plain };
+}
+
+test("peer-chain.ts: socket.ssl.getSession() returns DER with the peer's certificate", async () => {
+  const { server, client } = await handshake();
+  expect(peerLeaf(server)).toEqual(new X509Certificate(CLIENT.cert).raw);
+  expect(peerLeaf(client)).toEqual(new X509Certificate(SERVER.cert).raw);
+});
+
+test("peer-chain.ts: socket.ssl.verifyError() returns OpenSSL's result on both sides", async () => {
+  const trusting = await handshake();
+  expect(nativeTls(trusting.client).verifyError()).toBeNull();
+  const { server, client } = await handshake({});
+  for (const socket of [server, client]) {
+    expect(nativeTls(socket).verifyError()?.code).toBe('UNABLE_TO_VERIFY_LEAF_SIGNATURE');
+  }
+});
+
+test("handshakes.ts: a corrupt record after the handshake emits '_tlsError'", async () => {
+  const { server, plain } = await handshake();
+  const events = ['_tlsError', 'error', 'close'].map(
+    (event) => new Promise((resolve) => server.once(event, () => resolve(event))),
+  );
+  server.resume();
+  plain.end(Buffer.concat([Buffer.from('1703030020', 'hex'), Buffer.alloc(32)]));
+  expect(await Promise.race(events)).toBe('_tlsError');
+});
+
+test('handshakes.ts: socket.servername is the name that the client requested', async () => {
+  expect(Reflect.get((await handshake()).server, 'servername')).toBe('localhost');
+});
