@@ -10,6 +10,7 @@ import {
   versionText,
 } from '@conclave/process';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { loadZstd } from '@conclave/storage';
 import { NODE_CATALOGUE } from '@conclave/telemetry';
 import { loadConfig, usage } from './config/load-config.js';
 import type { NodeConfig } from './config/node-config.js';
@@ -53,6 +54,11 @@ async function start(
   const failpoints = CONCLAVE_FAILPOINTS ? await openFailpoints(process.env) : null;
   if (!CONCLAVE_FAILPOINTS && process.env['GOFAIL_HTTP']) {
     telemetry.log('warn', 'ignoring GOFAIL_HTTP because this build does not include failpoints');
+  }
+  if (loadZstd().addon === null) {
+    telemetry.log('warn', 'cannot load @toondepauw/node-zstd; storing new values uncompressed', {
+      advice: 'reinstall Conclave on this platform with its optional dependencies',
+    });
   }
   await makeSelfSigned(config.selfSigned, telemetry);
   const hooks: NodeHooks = {

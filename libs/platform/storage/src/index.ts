@@ -18,3 +18,4 @@ export { moveMemberAside } from './member/move-aside.js';
 export { type Identity, readMemberFilesSync } from './member/member-files.js';
 export { clusterId, memberId } from './member/member-ids.js';
 export { RollingFiles } from './files/rolling-files.js';
+export { loadZstd } from './rocksdb/zstd.js';

@@ -4,10 +4,10 @@
  * A few values are compressed on Node's thread pool. A worker thread, which takes about 10 MiB, is
  * started only for a batch with more.
  */
-import type { Decoder, Encoder } from '@toondepauw/node-zstd';
+import type { Encoder } from '@toondepauw/node-zstd';
 import { compressionDictionary } from './compression-dictionary.js';
 import { CompressionThread } from './compression-thread.js';
-import { storageError } from '../storage-error.js';
+import { type ZstdDecoder, loadZstd } from './zstd.js';
 
 /** Smaller values cost almost as much to compress, and save little. */
 export const COMPRESSED_BYTES_MIN = 1024;
@@ -16,8 +16,6 @@ const POOL_VALUES_MAX = 8;
 /** Limits the bytes that are copied in one event-loop iteration. */
 const COMPRESS_STEP_BYTES = 4 * 1024 * 1024;
 const DECOMPRESS_STEP_BYTES = 1024 * 1024;
-/** Up to this size, decompressing costs the event loop less than a thread-pool task does. */
-const INLINE_BYTES_MAX = 16 * 1024;
 
 export class CompressedValue {
   readonly frame: Uint8Array;
@@ -33,23 +31,16 @@ export class CompressedValue {
 export type StoredValue = Uint8Array | CompressedValue;
 
 export class Compression {
-  readonly #encoder: Encoder;
-  readonly #decoder: Decoder;
+  /** Null without the addon. Values are then stored uncompressed. */
+  readonly #encoder: Encoder | null;
+  readonly #decode: ZstdDecoder;
   #thread: CompressionThread | null = null;
 
   /** Throws `missing-library`. */
   constructor() {
-    try {
-      const zstd = require('@toondepauw/node-zstd') as typeof import('@toondepauw/node-zstd');
-      const dictionary = compressionDictionary();
-      this.#encoder = new zstd.Encoder(LEVEL, dictionary);
-      this.#decoder = new zstd.Decoder(dictionary);
-    } catch (error) {
-      const message =
-        `cannot load zstd for ${process.platform}-${process.arch}; ` +
-        'reinstall Conclave on this platform, with its optional dependencies';
-      throw storageError('missing-library', message, error);
-    }
+    const { addon, decode } = loadZstd();
+    this.#encoder = addon && new addon.Encoder(LEVEL, compressionDictionary());
+    this.#decode = decode;
   }
 
   /**
@@ -70,8 +61,10 @@ export class Compression {
   }
 
   #encode(values: readonly Uint8Array[]): Promise<(Uint8Array | null)[]> {
+    const encoder = this.#encoder;
+    if (encoder === null) return Promise.resolve(values.map(() => null));
     if (values.length <= POOL_VALUES_MAX) {
-      return Promise.all(values.map((value) => this.#encoder.encode(value as Buffer)));
+      return Promise.all(values.map((value) => encoder.encode(value as Buffer)));
     }
     this.#thread ??= new CompressionThread({
       addon: require.resolve('@toondepauw/node-zstd'),
@@ -86,7 +79,7 @@ export class Compression {
   }
 
   /**
-   * Replaces each compressed value in the array. Concatenated frames are decompressed in one call,
+   * Replaces each compressed value in the array. Many frames are decompressed in one call,
    * so the results are views of a few shared buffers.
    */
   async decompress(values: (StoredValue | null)[]): Promise<void> {
@@ -94,11 +87,8 @@ export class Compression {
     let next = 0;
     for (const step of splitBySize(compressed, DECOMPRESS_STEP_BYTES)) {
       const length = step.reduce((sum, value) => sum + value.length, 0);
-      const frames = Buffer.concat(step.map((value) => value.frame));
-      const output =
-        length <= INLINE_BYTES_MAX
-          ? this.#decoder.decodeSync(frames)
-          : await this.#decoder.decode(frames);
+      const frames = step.map((value) => value.frame);
+      const output = await this.#decode(frames, length);
       if (output.length !== length) {
         throw new Error(`decompression returned ${output.length} bytes, expected ${length}`);
       }
