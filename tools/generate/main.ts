@@ -18,6 +18,7 @@ const page = (name: string, text: string): [string, string][] => [
 /** Pages are loaded lazily, because the sources that they import may need the workspace files first. */
 const GENERATORS: Readonly<Record<string, Generator>> = {
   workspace: async () => workspaceFiles(ROOT),
+  protobuf: async () => (await import('./protobuf/files.js')).protobufFiles(ROOT),
   flags: async () => page('flags', (await import('./flags-page.js')).flagsPage()),
   metrics: async () => page('metrics', (await import('./metrics-page.js')).metricsPage()),
   errors: async () => page('errors', (await import('./errors-page.js')).errorsPage()),

@@ -1,5 +1,3 @@
-import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
 import { Random } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
 import * as protobuf from 'protobufjs';
@@ -91,9 +89,4 @@ test('every method has the codecs of its request and response types', () => {
     expect(wire.METHODS_BY_PATH.get(method.path)).toBe(method);
   }
   expect(wire.METHODS_BY_HTTP_PATH.get('/v3/kv/lease/revoke')).toBe(wire.LeaseService.leaseRevoke);
-});
-
-test('the generated code is up to date', () => {
-  const generator = join(__dirname, '../../../../tools/codegen/main.mjs');
-  expect(() => execFileSync(process.execPath, [generator, '--check'])).not.toThrow();
 });

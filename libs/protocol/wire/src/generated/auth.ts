@@ -1,9 +1,29 @@
-// Generated from libs/protocol/wire/proto by tools/codegen. Do not edit; run it again.
-import { EMPTY_BYTES } from '@conclave/base';
-import { allocate } from '../protobuf/allocate.js';
-import type { Codec } from '../protobuf/codec.js';
-import { type FieldNames, Reader } from '../protobuf/reader.js';
-import { Sizes, checkEnd, sizeBytes, sizeInt32, sizeString, sizeUint32, writeBytes, writeInt32, writeString, writeUint32 } from '../protobuf/writer.js';
+// Generated from libs/protocol/wire/proto by `npm run generate`. Do not edit.
+import {
+  EMPTY_BYTES,
+} from '@conclave/base';
+import {
+  allocate,
+} from '../protobuf/allocate.js';
+import {
+  type Codec,
+} from '../protobuf/codec.js';
+import {
+  Reader,
+  type FieldNames,
+} from '../protobuf/reader.js';
+import {
+  Sizes,
+  checkEnd,
+  sizeBytes,
+  sizeInt32,
+  sizeString,
+  sizeUint32,
+  writeBytes,
+  writeInt32,
+  writeString,
+  writeUint32,
+} from '../protobuf/writer.js';
 
 /** `authpb.Permission.Type`. Unknown values are kept, hence any number. */
 export const PermissionType = {
@@ -36,11 +56,7 @@ export function sizeUserAddOptions(m: UserAddOptions): number {
   return n;
 }
 
-export function writeUserAddOptions(
-  m: UserAddOptions,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeUserAddOptions(m: UserAddOptions, out: Uint8Array, at: number): number {
   if (m.noPassword) {
     out[at++] = 8;
     out[at++] = 1;
@@ -81,6 +97,7 @@ export const UserAddOptions: Codec<UserAddOptions> = {
     checkEnd(writeUserAddOptions(m, out, 0), size);
     return out;
   },
+  merge: mergeUserAddOptions,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newUserAddOptions();
@@ -132,12 +149,7 @@ export function sizeUser(m: User, sizes: Sizes): number {
   return n;
 }
 
-export function writeUser(
-  m: User,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeUser(m: User, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.name.length !== 0) {
     out[at++] = 10;
     at = writeBytes(m.name, out, at);
@@ -209,6 +221,7 @@ export const User: Codec<User> = {
     checkEnd(writeUser(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeUser,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newUser();
@@ -252,11 +265,7 @@ export function sizePermission(m: Permission): number {
   return n;
 }
 
-export function writePermission(
-  m: Permission,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writePermission(m: Permission, out: Uint8Array, at: number): number {
   if (m.permType !== 0) {
     out[at++] = 8;
     at = writeInt32(m.permType, out, at);
@@ -313,6 +322,7 @@ export const Permission: Codec<Permission> = {
     checkEnd(writePermission(m, out, 0), size);
     return out;
   },
+  merge: mergePermission,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newPermission();
@@ -352,12 +362,7 @@ export function sizeRole(m: Role, sizes: Sizes): number {
   return n;
 }
 
-export function writeRole(
-  m: Role,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeRole(m: Role, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.name.length !== 0) {
     out[at++] = 10;
     at = writeBytes(m.name, out, at);
@@ -414,6 +419,7 @@ export const Role: Codec<Role> = {
     checkEnd(writeRole(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeRole,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newRole();

@@ -1,5 +1,10 @@
-// Generated from libs/protocol/wire/proto by tools/codegen. Do not edit; run it again.
-import { type Compact, compact } from '../protobuf/compact.js';
+// Generated from libs/protocol/wire/proto by `npm run generate`. Do not edit.
+import {
+  type Codec,
+} from '../protobuf/codec.js';
+import {
+  compact,
+} from '../protobuf/compact.js';
 
 /** `grpc.health.v1.HealthCheckResponse.ServingStatus`. Unknown values are kept, hence any number. */
 export const ServingStatus = {
@@ -10,8 +15,8 @@ export const ServingStatus = {
 } as const;
 export type ServingStatus = number;
 
-export const HealthCheckRequest: Compact = /* @__PURE__ */ compact('service:s1');
-export const HealthCheckResponse: Compact = /* @__PURE__ */ compact('status:i1');
-export const HealthListRequest: Compact = /* @__PURE__ */ compact('');
-export const HealthListResponse: Compact = /* @__PURE__ */ compact('statuses:m*1', () => [HealthStatusesEntry]);
-export const HealthStatusesEntry: Compact = /* @__PURE__ */ compact('key:s1 value:m2', () => [HealthCheckResponse]);
+export const HealthCheckRequest: Codec<object> = /* @__PURE__ */ compact('service:s1');
+export const HealthCheckResponse: Codec<object> = /* @__PURE__ */ compact('status:i1');
+export const HealthListRequest: Codec<object> = /* @__PURE__ */ compact('');
+export const HealthListResponse: Codec<object> = /* @__PURE__ */ compact('statuses:m*1', () => [HealthStatusesEntry]);
+export const HealthStatusesEntry: Codec<object> = /* @__PURE__ */ compact('key:s1 value:m2', () => [HealthCheckResponse]);

@@ -1,39 +1,70 @@
-// Generated from libs/protocol/wire/proto by tools/codegen. Do not edit; run it again.
-import { EMPTY_BYTES } from '@conclave/base';
-import { allocate } from '../protobuf/allocate.js';
-import type { Codec } from '../protobuf/codec.js';
-import { type FieldNames, Reader } from '../protobuf/reader.js';
-import { Sizes, checkEnd, sizeBigint, sizeBytes, sizeInt32, sizeNumber, sizePackedBigint, sizePackedInt32, sizeString, sizeUint32, writeBigint, writeBytes, writeInt32, writeNumber, writePackedBigint, writePackedInt32, writeString, writeUint32 } from '../protobuf/writer.js';
+// Generated from libs/protocol/wire/proto by `npm run generate`. Do not edit.
 import {
+  EMPTY_BYTES,
+} from '@conclave/base';
+import {
+  allocate,
+} from '../protobuf/allocate.js';
+import {
+  type Codec,
+} from '../protobuf/codec.js';
+import {
+  tableCodec,
+} from '../protobuf/compact.js';
+import {
+  Reader,
+  type FieldNames,
+} from '../protobuf/reader.js';
+import {
+  Sizes,
+  checkEnd,
+  sizeBigint,
+  sizeBytes,
+  sizeInt32,
+  sizeNumber,
+  sizePackedBigint,
+  sizePackedInt32,
+  sizeString,
+  sizeUint32,
+  writeBigint,
+  writeBytes,
+  writeInt32,
+  writeNumber,
+  writePackedBigint,
+  writePackedInt32,
+  writeString,
+  writeUint32,
+} from '../protobuf/writer.js';
+import {
+  ResponseHeader,
   mergeResponseHeader,
   newResponseHeader,
   sizeResponseHeader,
-  type ResponseHeader,
   writeResponseHeader,
 } from './rpc.js';
 import {
+  Lease,
   mergeLease,
   newLease,
   sizeLease,
-  type Lease,
   writeLease,
 } from './lease.js';
 import {
+  KeyValue,
   mergeKeyValue,
   newKeyValue,
   sizeKeyValue,
-  type KeyValue,
   writeKeyValue,
 } from './mvcc.js';
 import {
+  Role,
+  User,
   mergeRole,
   mergeUser,
   newRole,
   newUser,
   sizeRole,
   sizeUser,
-  type Role,
-  type User,
   writeRole,
   writeUser,
 } from './auth.js';
@@ -79,12 +110,7 @@ export function sizeChangesSinceRequest(m: ChangesSinceRequest, sizes: Sizes): n
   return n;
 }
 
-export function writeChangesSinceRequest(
-  m: ChangesSinceRequest,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeChangesSinceRequest(m: ChangesSinceRequest, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.revision !== 0) {
     out[at++] = 8;
     at = writeNumber(m.revision, out, at);
@@ -141,6 +167,7 @@ export const ChangesSinceRequest: Codec<ChangesSinceRequest> = {
     checkEnd(writeChangesSinceRequest(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeChangesSinceRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newChangesSinceRequest();
@@ -178,11 +205,7 @@ export function sizeReaderCredentials(m: ReaderCredentials): number {
   return n;
 }
 
-export function writeReaderCredentials(
-  m: ReaderCredentials,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeReaderCredentials(m: ReaderCredentials, out: Uint8Array, at: number): number {
   for (let i = 0, metadata = m.metadata; i < metadata.length; i++) {
     out[at++] = 10;
     at = writeString(metadata[i] as string, out, at);
@@ -231,6 +254,7 @@ export const ReaderCredentials: Codec<ReaderCredentials> = {
     checkEnd(writeReaderCredentials(m, out, 0), size);
     return out;
   },
+  merge: mergeReaderCredentials,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newReaderCredentials();
@@ -302,12 +326,7 @@ export function sizeChangesSinceResponse(m: ChangesSinceResponse, sizes: Sizes):
   return n;
 }
 
-export function writeChangesSinceResponse(
-  m: ChangesSinceResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeChangesSinceResponse(m: ChangesSinceResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -408,6 +427,7 @@ export const ChangesSinceResponse: Codec<ChangesSinceResponse> = {
     checkEnd(writeChangesSinceResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeChangesSinceResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newChangesSinceResponse();
@@ -446,11 +466,7 @@ export function sizeReadableKeys(m: ReadableKeys): number {
   return n;
 }
 
-export function writeReadableKeys(
-  m: ReadableKeys,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeReadableKeys(m: ReadableKeys, out: Uint8Array, at: number): number {
   if (m.readers.length !== 0) {
     out[at++] = 10;
     at = writePackedInt32(m.readers, out, at);
@@ -505,6 +521,7 @@ export const ReadableKeys: Codec<ReadableKeys> = {
     checkEnd(writeReadableKeys(m, out, 0), size);
     return out;
   },
+  merge: mergeReadableKeys,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newReadableKeys();
@@ -517,313 +534,24 @@ export const ReadableKeys: Codec<ReadableKeys> = {
 export interface TokenRenewRequest {
   tokens: string[];
 }
-
-const TokenRenewRequestFields: FieldNames = new Map([
-  [1, 'Tokens'],
-]);
-
-export function newTokenRenewRequest(): TokenRenewRequest {
-  return {
-    tokens: [],
-  };
-}
-
-export function sizeTokenRenewRequest(m: TokenRenewRequest): number {
-  let n = 0;
-  for (let i = 0, tokens = m.tokens; i < tokens.length; i++) {
-    n += 1 + sizeString(tokens[i] as string);
-  }
-  return n;
-}
-
-export function writeTokenRenewRequest(
-  m: TokenRenewRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  for (let i = 0, tokens = m.tokens; i < tokens.length; i++) {
-    out[at++] = 10;
-    at = writeString(tokens[i] as string, out, at);
-  }
-  return at;
-}
-
-export function mergeTokenRenewRequest(r: Reader, m: TokenRenewRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.tokens.push(r.string());
-        break;
-      }
-      default:
-        r.other(tag, 'TokenRenewRequest', TokenRenewRequestFields);
-    }
-  }
-}
-
-export const TokenRenewRequest: Codec<TokenRenewRequest> = {
-  typeName: 'conclave.TokenRenewRequest',
-  create(fields) {
-    const m = newTokenRenewRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeTokenRenewRequest(m);
-  },
-  write(m, out, at) {
-    return writeTokenRenewRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeTokenRenewRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeTokenRenewRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newTokenRenewRequest();
-    mergeTokenRenewRequest(r, m);
-    return m;
-  },
-};
+export const TokenRenewRequest: Codec<TokenRenewRequest> = /* @__PURE__ */ tableCodec('conclave.TokenRenewRequest', 'tokens:s*1');
 
 /** `conclave.TokenRenewResponse` */
 export type TokenRenewResponse = object;
-
-const TokenRenewResponseFields: FieldNames = new Map(
-);
-
-export function newTokenRenewResponse(): TokenRenewResponse {
-  return {};
-}
-
-export function sizeTokenRenewResponse(_m: TokenRenewResponse): number {
-  return 0;
-}
-
-export function writeTokenRenewResponse(
-  _m: TokenRenewResponse,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeTokenRenewResponse(r: Reader, _m: TokenRenewResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'TokenRenewResponse', TokenRenewResponseFields);
-    }
-  }
-}
-
-export const TokenRenewResponse: Codec<TokenRenewResponse> = {
-  typeName: 'conclave.TokenRenewResponse',
-  create(fields) {
-    const m = newTokenRenewResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeTokenRenewResponse(m);
-  },
-  write(m, out, at) {
-    return writeTokenRenewResponse(m, out, at);
-  },
-  encode(m) {
-    const size = sizeTokenRenewResponse(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeTokenRenewResponse(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newTokenRenewResponse();
-    mergeTokenRenewResponse(r, m);
-    return m;
-  },
-};
+export const TokenRenewResponse: Codec<TokenRenewResponse> = /* @__PURE__ */ tableCodec('conclave.TokenRenewResponse', '');
 
 /** `conclave.TokenFetchRequest` */
 export interface TokenFetchRequest {
   tokens: string[];
   appliedIndex: number;
 }
-
-const TokenFetchRequestFields: FieldNames = new Map([
-  [1, 'Tokens'],
-  [2, 'AppliedIndex'],
-]);
-
-export function newTokenFetchRequest(): TokenFetchRequest {
-  return {
-    tokens: [],
-    appliedIndex: 0,
-  };
-}
-
-export function sizeTokenFetchRequest(m: TokenFetchRequest): number {
-  let n = 0;
-  for (let i = 0, tokens = m.tokens; i < tokens.length; i++) {
-    n += 1 + sizeString(tokens[i] as string);
-  }
-  if (m.appliedIndex !== 0) {
-    n += 1 + sizeNumber(m.appliedIndex);
-  }
-  return n;
-}
-
-export function writeTokenFetchRequest(
-  m: TokenFetchRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  for (let i = 0, tokens = m.tokens; i < tokens.length; i++) {
-    out[at++] = 10;
-    at = writeString(tokens[i] as string, out, at);
-  }
-  if (m.appliedIndex !== 0) {
-    out[at++] = 16;
-    at = writeNumber(m.appliedIndex, out, at);
-  }
-  return at;
-}
-
-export function mergeTokenFetchRequest(r: Reader, m: TokenFetchRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.tokens.push(r.string());
-        break;
-      }
-      case 16: {
-        m.appliedIndex = r.uint64Number();
-        break;
-      }
-      default:
-        r.other(tag, 'TokenFetchRequest', TokenFetchRequestFields);
-    }
-  }
-}
-
-export const TokenFetchRequest: Codec<TokenFetchRequest> = {
-  typeName: 'conclave.TokenFetchRequest',
-  create(fields) {
-    const m = newTokenFetchRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeTokenFetchRequest(m);
-  },
-  write(m, out, at) {
-    return writeTokenFetchRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeTokenFetchRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeTokenFetchRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newTokenFetchRequest();
-    mergeTokenFetchRequest(r, m);
-    return m;
-  },
-};
+export const TokenFetchRequest: Codec<TokenFetchRequest> = /* @__PURE__ */ tableCodec('conclave.TokenFetchRequest', 'tokens:s*1 appliedIndex:N2');
 
 /** `conclave.TokenFetchResponse` */
 export interface TokenFetchResponse {
   tokens: ValidToken[];
 }
-
-const TokenFetchResponseFields: FieldNames = new Map([
-  [1, 'Tokens'],
-]);
-
-export function newTokenFetchResponse(): TokenFetchResponse {
-  return {
-    tokens: [],
-  };
-}
-
-export function sizeTokenFetchResponse(m: TokenFetchResponse, sizes: Sizes): number {
-  let n = 0;
-  for (let i = 0, tokens = m.tokens; i < tokens.length; i++) {
-    const size = sizeValidToken(tokens[i] as ValidToken);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeTokenFetchResponse(
-  m: TokenFetchResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  for (let i = 0, tokens = m.tokens; i < tokens.length; i++) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeValidToken(tokens[i] as ValidToken, out, at);
-  }
-  return at;
-}
-
-export function mergeTokenFetchResponse(r: Reader, m: TokenFetchResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = newValidToken();
-        const outer = r.enter();
-        mergeValidToken(r, v);
-        r.leave(outer);
-        m.tokens.push(v);
-        break;
-      }
-      default:
-        r.other(tag, 'TokenFetchResponse', TokenFetchResponseFields);
-    }
-  }
-}
-
-export const TokenFetchResponse: Codec<TokenFetchResponse> = {
-  typeName: 'conclave.TokenFetchResponse',
-  create(fields) {
-    const m = newTokenFetchResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeTokenFetchResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeTokenFetchResponse(m, sizes);
-    return writeTokenFetchResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeTokenFetchResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeTokenFetchResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newTokenFetchResponse();
-    mergeTokenFetchResponse(r, m);
-    return m;
-  },
-};
+export const TokenFetchResponse: Codec<TokenFetchResponse> = /* @__PURE__ */ tableCodec('conclave.TokenFetchResponse', 'tokens:m*1', () => [ValidToken]);
 
 /** `conclave.ValidToken` */
 export interface ValidToken {
@@ -831,567 +559,41 @@ export interface ValidToken {
   username: string;
   remainingMs: number;
 }
-
-const ValidTokenFields: FieldNames = new Map([
-  [1, 'Token'],
-  [2, 'Username'],
-  [3, 'RemainingMs'],
-]);
-
-export function newValidToken(): ValidToken {
-  return {
-    token: '',
-    username: '',
-    remainingMs: 0,
-  };
-}
-
-export function sizeValidToken(m: ValidToken): number {
-  let n = 0;
-  if (m.token !== '') {
-    n += 1 + sizeString(m.token);
-  }
-  if (m.username !== '') {
-    n += 1 + sizeString(m.username);
-  }
-  if (m.remainingMs !== 0) {
-    n += 1 + sizeNumber(m.remainingMs);
-  }
-  return n;
-}
-
-export function writeValidToken(
-  m: ValidToken,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.token !== '') {
-    out[at++] = 10;
-    at = writeString(m.token, out, at);
-  }
-  if (m.username !== '') {
-    out[at++] = 18;
-    at = writeString(m.username, out, at);
-  }
-  if (m.remainingMs !== 0) {
-    out[at++] = 24;
-    at = writeNumber(m.remainingMs, out, at);
-  }
-  return at;
-}
-
-export function mergeValidToken(r: Reader, m: ValidToken): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.token = r.string();
-        break;
-      }
-      case 18: {
-        m.username = r.string();
-        break;
-      }
-      case 24: {
-        m.remainingMs = r.uint64Number();
-        break;
-      }
-      default:
-        r.other(tag, 'ValidToken', ValidTokenFields);
-    }
-  }
-}
-
-export const ValidToken: Codec<ValidToken> = {
-  typeName: 'conclave.ValidToken',
-  create(fields) {
-    const m = newValidToken();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeValidToken(m);
-  },
-  write(m, out, at) {
-    return writeValidToken(m, out, at);
-  },
-  encode(m) {
-    const size = sizeValidToken(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeValidToken(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newValidToken();
-    mergeValidToken(r, m);
-    return m;
-  },
-};
+export const ValidToken: Codec<ValidToken> = /* @__PURE__ */ tableCodec('conclave.ValidToken', 'token:s1 username:s2 remainingMs:N3');
 
 /** `conclave.SessionOpenRequest` */
 export type SessionOpenRequest = object;
-
-const SessionOpenRequestFields: FieldNames = new Map(
-);
-
-export function newSessionOpenRequest(): SessionOpenRequest {
-  return {};
-}
-
-export function sizeSessionOpenRequest(_m: SessionOpenRequest): number {
-  return 0;
-}
-
-export function writeSessionOpenRequest(
-  _m: SessionOpenRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeSessionOpenRequest(r: Reader, _m: SessionOpenRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'SessionOpenRequest', SessionOpenRequestFields);
-    }
-  }
-}
-
-export const SessionOpenRequest: Codec<SessionOpenRequest> = {
-  typeName: 'conclave.SessionOpenRequest',
-  create(fields) {
-    const m = newSessionOpenRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeSessionOpenRequest(m);
-  },
-  write(m, out, at) {
-    return writeSessionOpenRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeSessionOpenRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeSessionOpenRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newSessionOpenRequest();
-    mergeSessionOpenRequest(r, m);
-    return m;
-  },
-};
+export const SessionOpenRequest: Codec<SessionOpenRequest> = /* @__PURE__ */ tableCodec('conclave.SessionOpenRequest', '');
 
 /** `conclave.SessionOpenResponse` */
 export type SessionOpenResponse = object;
-
-const SessionOpenResponseFields: FieldNames = new Map(
-);
-
-export function newSessionOpenResponse(): SessionOpenResponse {
-  return {};
-}
-
-export function sizeSessionOpenResponse(_m: SessionOpenResponse): number {
-  return 0;
-}
-
-export function writeSessionOpenResponse(
-  _m: SessionOpenResponse,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeSessionOpenResponse(r: Reader, _m: SessionOpenResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'SessionOpenResponse', SessionOpenResponseFields);
-    }
-  }
-}
-
-export const SessionOpenResponse: Codec<SessionOpenResponse> = {
-  typeName: 'conclave.SessionOpenResponse',
-  create(fields) {
-    const m = newSessionOpenResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeSessionOpenResponse(m);
-  },
-  write(m, out, at) {
-    return writeSessionOpenResponse(m, out, at);
-  },
-  encode(m) {
-    const size = sizeSessionOpenResponse(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeSessionOpenResponse(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newSessionOpenResponse();
-    mergeSessionOpenResponse(r, m);
-    return m;
-  },
-};
+export const SessionOpenResponse: Codec<SessionOpenResponse> = /* @__PURE__ */ tableCodec('conclave.SessionOpenResponse', '');
 
 /** `conclave.SessionCloseRequest` */
 export type SessionCloseRequest = object;
-
-const SessionCloseRequestFields: FieldNames = new Map(
-);
-
-export function newSessionCloseRequest(): SessionCloseRequest {
-  return {};
-}
-
-export function sizeSessionCloseRequest(_m: SessionCloseRequest): number {
-  return 0;
-}
-
-export function writeSessionCloseRequest(
-  _m: SessionCloseRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeSessionCloseRequest(r: Reader, _m: SessionCloseRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'SessionCloseRequest', SessionCloseRequestFields);
-    }
-  }
-}
-
-export const SessionCloseRequest: Codec<SessionCloseRequest> = {
-  typeName: 'conclave.SessionCloseRequest',
-  create(fields) {
-    const m = newSessionCloseRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeSessionCloseRequest(m);
-  },
-  write(m, out, at) {
-    return writeSessionCloseRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeSessionCloseRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeSessionCloseRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newSessionCloseRequest();
-    mergeSessionCloseRequest(r, m);
-    return m;
-  },
-};
+export const SessionCloseRequest: Codec<SessionCloseRequest> = /* @__PURE__ */ tableCodec('conclave.SessionCloseRequest', '');
 
 /** `conclave.SessionCloseResponse` */
 export type SessionCloseResponse = object;
-
-const SessionCloseResponseFields: FieldNames = new Map(
-);
-
-export function newSessionCloseResponse(): SessionCloseResponse {
-  return {};
-}
-
-export function sizeSessionCloseResponse(_m: SessionCloseResponse): number {
-  return 0;
-}
-
-export function writeSessionCloseResponse(
-  _m: SessionCloseResponse,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeSessionCloseResponse(r: Reader, _m: SessionCloseResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'SessionCloseResponse', SessionCloseResponseFields);
-    }
-  }
-}
-
-export const SessionCloseResponse: Codec<SessionCloseResponse> = {
-  typeName: 'conclave.SessionCloseResponse',
-  create(fields) {
-    const m = newSessionCloseResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeSessionCloseResponse(m);
-  },
-  write(m, out, at) {
-    return writeSessionCloseResponse(m, out, at);
-  },
-  encode(m) {
-    const size = sizeSessionCloseResponse(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeSessionCloseResponse(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newSessionCloseResponse();
-    mergeSessionCloseResponse(r, m);
-    return m;
-  },
-};
+export const SessionCloseResponse: Codec<SessionCloseResponse> = /* @__PURE__ */ tableCodec('conclave.SessionCloseResponse', '');
 
 /** `conclave.SessionOpen` */
 export interface SessionOpen {
   session: bigint;
 }
-
-const SessionOpenFields: FieldNames = new Map([
-  [1, 'Session'],
-]);
-
-export function newSessionOpen(): SessionOpen {
-  return {
-    session: 0n,
-  };
-}
-
-export function sizeSessionOpen(m: SessionOpen): number {
-  let n = 0;
-  if (m.session !== 0n) {
-    n += 1 + sizeBigint(m.session);
-  }
-  return n;
-}
-
-export function writeSessionOpen(
-  m: SessionOpen,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.session !== 0n) {
-    out[at++] = 8;
-    at = writeBigint(m.session, out, at);
-  }
-  return at;
-}
-
-export function mergeSessionOpen(r: Reader, m: SessionOpen): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.session = r.uint64();
-        break;
-      }
-      default:
-        r.other(tag, 'SessionOpen', SessionOpenFields);
-    }
-  }
-}
-
-export const SessionOpen: Codec<SessionOpen> = {
-  typeName: 'conclave.SessionOpen',
-  create(fields) {
-    const m = newSessionOpen();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeSessionOpen(m);
-  },
-  write(m, out, at) {
-    return writeSessionOpen(m, out, at);
-  },
-  encode(m) {
-    const size = sizeSessionOpen(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeSessionOpen(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newSessionOpen();
-    mergeSessionOpen(r, m);
-    return m;
-  },
-};
+export const SessionOpen: Codec<SessionOpen> = /* @__PURE__ */ tableCodec('conclave.SessionOpen', 'session:L1');
 
 /** `conclave.SessionClose` */
 export interface SessionClose {
   session: bigint;
 }
-
-const SessionCloseFields: FieldNames = new Map([
-  [1, 'Session'],
-]);
-
-export function newSessionClose(): SessionClose {
-  return {
-    session: 0n,
-  };
-}
-
-export function sizeSessionClose(m: SessionClose): number {
-  let n = 0;
-  if (m.session !== 0n) {
-    n += 1 + sizeBigint(m.session);
-  }
-  return n;
-}
-
-export function writeSessionClose(
-  m: SessionClose,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.session !== 0n) {
-    out[at++] = 8;
-    at = writeBigint(m.session, out, at);
-  }
-  return at;
-}
-
-export function mergeSessionClose(r: Reader, m: SessionClose): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.session = r.uint64();
-        break;
-      }
-      default:
-        r.other(tag, 'SessionClose', SessionCloseFields);
-    }
-  }
-}
-
-export const SessionClose: Codec<SessionClose> = {
-  typeName: 'conclave.SessionClose',
-  create(fields) {
-    const m = newSessionClose();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeSessionClose(m);
-  },
-  write(m, out, at) {
-    return writeSessionClose(m, out, at);
-  },
-  encode(m) {
-    const size = sizeSessionClose(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeSessionClose(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newSessionClose();
-    mergeSessionClose(r, m);
-    return m;
-  },
-};
+export const SessionClose: Codec<SessionClose> = /* @__PURE__ */ tableCodec('conclave.SessionClose', 'session:L1');
 
 /** `conclave.FeatureSet` */
 export interface FeatureSet {
   feature: number;
 }
-
-const FeatureSetFields: FieldNames = new Map([
-  [1, 'Feature'],
-]);
-
-export function newFeatureSet(): FeatureSet {
-  return {
-    feature: 0,
-  };
-}
-
-export function sizeFeatureSet(m: FeatureSet): number {
-  let n = 0;
-  if (m.feature !== 0) {
-    n += 1 + sizeNumber(m.feature);
-  }
-  return n;
-}
-
-export function writeFeatureSet(
-  m: FeatureSet,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.feature !== 0) {
-    out[at++] = 8;
-    at = writeNumber(m.feature, out, at);
-  }
-  return at;
-}
-
-export function mergeFeatureSet(r: Reader, m: FeatureSet): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.feature = r.uint64Number();
-        break;
-      }
-      default:
-        r.other(tag, 'FeatureSet', FeatureSetFields);
-    }
-  }
-}
-
-export const FeatureSet: Codec<FeatureSet> = {
-  typeName: 'conclave.FeatureSet',
-  create(fields) {
-    const m = newFeatureSet();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeFeatureSet(m);
-  },
-  write(m, out, at) {
-    return writeFeatureSet(m, out, at);
-  },
-  encode(m) {
-    const size = sizeFeatureSet(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeFeatureSet(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newFeatureSet();
-    mergeFeatureSet(r, m);
-    return m;
-  },
-};
+export const FeatureSet: Codec<FeatureSet> = /* @__PURE__ */ tableCodec('conclave.FeatureSet', 'feature:N1');
 
 /** `conclave.TimelineStart` */
 export interface TimelineStart {
@@ -1400,116 +602,7 @@ export interface TimelineStart {
   parentId: bigint;
   index: number;
 }
-
-const TimelineStartFields: FieldNames = new Map([
-  [1, 'ArchiveId'],
-  [2, 'TimelineId'],
-  [3, 'ParentId'],
-  [4, 'Index'],
-]);
-
-export function newTimelineStart(): TimelineStart {
-  return {
-    archiveId: 0n,
-    timelineId: 0n,
-    parentId: 0n,
-    index: 0,
-  };
-}
-
-export function sizeTimelineStart(m: TimelineStart): number {
-  let n = 0;
-  if (m.archiveId !== 0n) {
-    n += 1 + sizeBigint(m.archiveId);
-  }
-  if (m.timelineId !== 0n) {
-    n += 1 + sizeBigint(m.timelineId);
-  }
-  if (m.parentId !== 0n) {
-    n += 1 + sizeBigint(m.parentId);
-  }
-  if (m.index !== 0) {
-    n += 1 + sizeNumber(m.index);
-  }
-  return n;
-}
-
-export function writeTimelineStart(
-  m: TimelineStart,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.archiveId !== 0n) {
-    out[at++] = 8;
-    at = writeBigint(m.archiveId, out, at);
-  }
-  if (m.timelineId !== 0n) {
-    out[at++] = 16;
-    at = writeBigint(m.timelineId, out, at);
-  }
-  if (m.parentId !== 0n) {
-    out[at++] = 24;
-    at = writeBigint(m.parentId, out, at);
-  }
-  if (m.index !== 0) {
-    out[at++] = 32;
-    at = writeNumber(m.index, out, at);
-  }
-  return at;
-}
-
-export function mergeTimelineStart(r: Reader, m: TimelineStart): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.archiveId = r.uint64();
-        break;
-      }
-      case 16: {
-        m.timelineId = r.uint64();
-        break;
-      }
-      case 24: {
-        m.parentId = r.uint64();
-        break;
-      }
-      case 32: {
-        m.index = r.uint64Number();
-        break;
-      }
-      default:
-        r.other(tag, 'TimelineStart', TimelineStartFields);
-    }
-  }
-}
-
-export const TimelineStart: Codec<TimelineStart> = {
-  typeName: 'conclave.TimelineStart',
-  create(fields) {
-    const m = newTimelineStart();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeTimelineStart(m);
-  },
-  write(m, out, at) {
-    return writeTimelineStart(m, out, at);
-  },
-  encode(m) {
-    const size = sizeTimelineStart(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeTimelineStart(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newTimelineStart();
-    mergeTimelineStart(r, m);
-    return m;
-  },
-};
+export const TimelineStart: Codec<TimelineStart> = /* @__PURE__ */ tableCodec('conclave.TimelineStart', 'archiveId:L1 timelineId:L2 parentId:L3 index:N4');
 
 /** `conclave.LeaseExpire` */
 export interface LeaseExpire {
@@ -1541,11 +634,7 @@ export function sizeLeaseExpire(m: LeaseExpire): number {
   return n;
 }
 
-export function writeLeaseExpire(
-  m: LeaseExpire,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeLeaseExpire(m: LeaseExpire, out: Uint8Array, at: number): number {
   if (m.leaseID.length !== 0) {
     out[at++] = 10;
     at = writePackedBigint(m.leaseID, out, at);
@@ -1600,6 +689,7 @@ export const LeaseExpire: Codec<LeaseExpire> = {
     checkEnd(writeLeaseExpire(m, out, 0), size);
     return out;
   },
+  merge: mergeLeaseExpire,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseExpire();
@@ -1733,11 +823,7 @@ export function sizeV2Request(m: V2Request): number {
   return n;
 }
 
-export function writeV2Request(
-  m: V2Request,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeV2Request(m: V2Request, out: Uint8Array, at: number): number {
   if (m.ID !== 0n) {
     out[at++] = 8;
     at = writeBigint(m.ID, out, at);
@@ -1917,6 +1003,7 @@ export const V2Request: Codec<V2Request> = {
     checkEnd(writeV2Request(m, out, 0), size);
     return out;
   },
+  merge: mergeV2Request,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newV2Request();
@@ -1980,12 +1067,7 @@ export function sizeV2Response(m: V2Response, sizes: Sizes): number {
   return n;
 }
 
-export function writeV2Response(
-  m: V2Response,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeV2Response(m: V2Response, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.etcdIndex !== 0) {
     out[at++] = 8;
     at = writeNumber(m.etcdIndex, out, at);
@@ -2073,6 +1155,7 @@ export const V2Response: Codec<V2Response> = {
     checkEnd(writeV2Response(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeV2Response,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newV2Response();
@@ -2104,11 +1187,7 @@ export function sizeV2StatsRequest(m: V2StatsRequest): number {
   return n;
 }
 
-export function writeV2StatsRequest(
-  m: V2StatsRequest,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeV2StatsRequest(m: V2StatsRequest, out: Uint8Array, at: number): number {
   if (m.name !== '') {
     out[at++] = 10;
     at = writeString(m.name, out, at);
@@ -2149,6 +1228,7 @@ export const V2StatsRequest: Codec<V2StatsRequest> = {
     checkEnd(writeV2StatsRequest(m, out, 0), size);
     return out;
   },
+  merge: mergeV2StatsRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newV2StatsRequest();
@@ -2180,11 +1260,7 @@ export function sizeV2StatsResponse(m: V2StatsResponse): number {
   return n;
 }
 
-export function writeV2StatsResponse(
-  m: V2StatsResponse,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeV2StatsResponse(m: V2StatsResponse, out: Uint8Array, at: number): number {
   if (m.json !== '') {
     out[at++] = 10;
     at = writeString(m.json, out, at);
@@ -2225,6 +1301,7 @@ export const V2StatsResponse: Codec<V2StatsResponse> = {
     checkEnd(writeV2StatsResponse(m, out, 0), size);
     return out;
   },
+  merge: mergeV2StatsResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newV2StatsResponse();
@@ -2268,11 +1345,7 @@ export function sizeV2Error(m: V2Error): number {
   return n;
 }
 
-export function writeV2Error(
-  m: V2Error,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeV2Error(m: V2Error, out: Uint8Array, at: number): number {
   if (m.code !== 0) {
     out[at++] = 8;
     at = writeUint32(m.code, out, at);
@@ -2329,6 +1402,7 @@ export const V2Error: Codec<V2Error> = {
     checkEnd(writeV2Error(m, out, 0), size);
     return out;
   },
+  merge: mergeV2Error,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newV2Error();
@@ -2387,9 +1461,9 @@ export function sizeImportRequest(m: ImportRequest, sizes: Sizes): number {
     n += 1 + sizeUint32(size) + size;
   }
   for (let i = 0, versions = m.versions; i < versions.length; i++) {
-    const place = sizes.reserve();
+    const slot = sizes.reserve();
     const size = sizeImportVersion(versions[i] as ImportVersion, sizes);
-    sizes.fill(place, size);
+    sizes.fill(slot, size);
     n += 1 + sizeUint32(size) + size;
   }
   if (m.goneLeases.length !== 0) {
@@ -2397,9 +1471,9 @@ export function sizeImportRequest(m: ImportRequest, sizes: Sizes): number {
     n += 1 + sizeUint32(size) + size;
   }
   if (m.users !== null) {
-    const place = sizes.reserve();
+    const slot = sizes.reserve();
     const size = sizeImportUsers(m.users, sizes);
-    sizes.fill(place, size);
+    sizes.fill(slot, size);
     n += 1 + sizeUint32(size) + size;
   }
   if (m.compactRevision !== 0) {
@@ -2411,12 +1485,7 @@ export function sizeImportRequest(m: ImportRequest, sizes: Sizes): number {
   return n;
 }
 
-export function writeImportRequest(
-  m: ImportRequest,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeImportRequest(m: ImportRequest, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.step !== 0) {
     out[at++] = 8;
     at = writeInt32(m.step, out, at);
@@ -2536,6 +1605,7 @@ export const ImportRequest: Codec<ImportRequest> = {
     checkEnd(writeImportRequest(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeImportRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newImportRequest();
@@ -2575,12 +1645,7 @@ export function sizeImportVersion(m: ImportVersion, sizes: Sizes): number {
   return n;
 }
 
-export function writeImportVersion(
-  m: ImportVersion,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeImportVersion(m: ImportVersion, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.kv !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -2636,6 +1701,7 @@ export const ImportVersion: Codec<ImportVersion> = {
     checkEnd(writeImportVersion(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeImportVersion,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newImportVersion();
@@ -2677,26 +1743,21 @@ export function sizeImportUsers(m: ImportUsers, sizes: Sizes): number {
     n += 1 + sizeNumber(m.revision);
   }
   for (let i = 0, users = m.users; i < users.length; i++) {
-    const place = sizes.reserve();
+    const slot = sizes.reserve();
     const size = sizeUser(users[i] as User, sizes);
-    sizes.fill(place, size);
+    sizes.fill(slot, size);
     n += 1 + sizeUint32(size) + size;
   }
   for (let i = 0, roles = m.roles; i < roles.length; i++) {
-    const place = sizes.reserve();
+    const slot = sizes.reserve();
     const size = sizeRole(roles[i] as Role, sizes);
-    sizes.fill(place, size);
+    sizes.fill(slot, size);
     n += 1 + sizeUint32(size) + size;
   }
   return n;
 }
 
-export function writeImportUsers(
-  m: ImportUsers,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeImportUsers(m: ImportUsers, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.enabled) {
     out[at++] = 8;
     out[at++] = 1;
@@ -2774,6 +1835,7 @@ export const ImportUsers: Codec<ImportUsers> = {
     checkEnd(writeImportUsers(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeImportUsers,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newImportUsers();
@@ -2785,22 +1847,20 @@ export const ImportUsers: Codec<ImportUsers> = {
 /** `conclave.ImportStateRequest` */
 export type ImportStateRequest = object;
 
-const ImportStateRequestFields: FieldNames = new Map(
-);
+const ImportStateRequestFields: FieldNames = new Map([
+]);
 
 export function newImportStateRequest(): ImportStateRequest {
-  return {};
+  return {
+  };
 }
 
 export function sizeImportStateRequest(_m: ImportStateRequest): number {
-  return 0;
+  const n = 0;
+  return n;
 }
 
-export function writeImportStateRequest(
-  _m: ImportStateRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
+export function writeImportStateRequest(_m: ImportStateRequest, _out: Uint8Array, at: number): number {
   return at;
 }
 
@@ -2833,6 +1893,7 @@ export const ImportStateRequest: Codec<ImportStateRequest> = {
     checkEnd(writeImportStateRequest(m, out, 0), size);
     return out;
   },
+  merge: mergeImportStateRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newImportStateRequest();
@@ -2890,12 +1951,7 @@ export function sizeImportResponse(m: ImportResponse, sizes: Sizes): number {
   return n;
 }
 
-export function writeImportResponse(
-  m: ImportResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeImportResponse(m: ImportResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -2975,6 +2031,7 @@ export const ImportResponse: Codec<ImportResponse> = {
     checkEnd(writeImportResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeImportResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newImportResponse();

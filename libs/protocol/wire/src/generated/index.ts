@@ -1,4 +1,7 @@
-// Generated from libs/protocol/wire/proto by tools/codegen. Do not edit; run it again.
+// Generated from libs/protocol/wire/proto by `npm run generate`. Do not edit.
+export * from './services.js';
+export * from './method-table.js';
+export * from './shapes.js';
 export {
   PermissionType,
   UserAddOptions,
@@ -273,6 +276,3 @@ export {
   EtcdSnapshotMeta,
   EtcdConfState,
 } from './wal.js';
-export * from './services.js';
-export * from './method-table.js';
-export * from './shapes.js';

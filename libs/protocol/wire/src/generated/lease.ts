@@ -1,9 +1,24 @@
-// Generated from libs/protocol/wire/proto by tools/codegen. Do not edit; run it again.
-import { EMPTY_BYTES } from '@conclave/base';
-import { allocate } from '../protobuf/allocate.js';
-import type { Codec } from '../protobuf/codec.js';
-import { type FieldNames, Reader } from '../protobuf/reader.js';
-import { checkEnd, sizeBigint, sizeNumber, writeBigint, writeNumber } from '../protobuf/writer.js';
+// Generated from libs/protocol/wire/proto by `npm run generate`. Do not edit.
+import {
+  EMPTY_BYTES,
+} from '@conclave/base';
+import {
+  allocate,
+} from '../protobuf/allocate.js';
+import {
+  type Codec,
+} from '../protobuf/codec.js';
+import {
+  Reader,
+  type FieldNames,
+} from '../protobuf/reader.js';
+import {
+  checkEnd,
+  sizeBigint,
+  sizeNumber,
+  writeBigint,
+  writeNumber,
+} from '../protobuf/writer.js';
 
 /** `leasepb.Lease` */
 export interface Lease {
@@ -46,11 +61,7 @@ export function sizeLease(m: Lease): number {
   return n;
 }
 
-export function writeLease(
-  m: Lease,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeLease(m: Lease, out: Uint8Array, at: number): number {
   if (m.ID !== 0n) {
     out[at++] = 8;
     at = writeBigint(m.ID, out, at);
@@ -116,6 +127,7 @@ export const Lease: Codec<Lease> = {
     checkEnd(writeLease(m, out, 0), size);
     return out;
   },
+  merge: mergeLease,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLease();

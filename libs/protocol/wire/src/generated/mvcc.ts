@@ -1,9 +1,31 @@
-// Generated from libs/protocol/wire/proto by tools/codegen. Do not edit; run it again.
-import { EMPTY_BYTES } from '@conclave/base';
-import { allocate } from '../protobuf/allocate.js';
-import type { Codec } from '../protobuf/codec.js';
-import { type FieldNames, Reader } from '../protobuf/reader.js';
-import { Sizes, checkEnd, sizeBigint, sizeBytes, sizeInt32, sizeNumber, sizeUint32, writeBigint, writeBytes, writeInt32, writeNumber, writeUint32 } from '../protobuf/writer.js';
+// Generated from libs/protocol/wire/proto by `npm run generate`. Do not edit.
+import {
+  EMPTY_BYTES,
+} from '@conclave/base';
+import {
+  allocate,
+} from '../protobuf/allocate.js';
+import {
+  type Codec,
+} from '../protobuf/codec.js';
+import {
+  Reader,
+  type FieldNames,
+} from '../protobuf/reader.js';
+import {
+  Sizes,
+  checkEnd,
+  sizeBigint,
+  sizeBytes,
+  sizeInt32,
+  sizeNumber,
+  sizeUint32,
+  writeBigint,
+  writeBytes,
+  writeInt32,
+  writeNumber,
+  writeUint32,
+} from '../protobuf/writer.js';
 
 /** `mvccpb.Event.EventType`. Unknown values are kept, hence any number. */
 export const EventType = {
@@ -65,11 +87,7 @@ export function sizeKeyValue(m: KeyValue): number {
   return n;
 }
 
-export function writeKeyValue(
-  m: KeyValue,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeKeyValue(m: KeyValue, out: Uint8Array, at: number): number {
   if (m.key.length !== 0) {
     out[at++] = 10;
     at = writeBytes(m.key, out, at);
@@ -150,6 +168,7 @@ export const KeyValue: Codec<KeyValue> = {
     checkEnd(writeKeyValue(m, out, 0), size);
     return out;
   },
+  merge: mergeKeyValue,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newKeyValue();
@@ -197,12 +216,7 @@ export function sizeEvent(m: Event, sizes: Sizes): number {
   return n;
 }
 
-export function writeEvent(
-  m: Event,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeEvent(m: Event, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.type !== 0) {
     out[at++] = 8;
     at = writeInt32(m.type, out, at);
@@ -270,6 +284,7 @@ export const Event: Codec<Event> = {
     checkEnd(writeEvent(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeEvent,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newEvent();

@@ -1,171 +1,108 @@
-// Generated from libs/protocol/wire/proto by tools/codegen. Do not edit; run it again.
-import { EMPTY_BYTES } from '@conclave/base';
-import { allocate } from '../protobuf/allocate.js';
-import type { Codec } from '../protobuf/codec.js';
-import { type FieldNames, Reader } from '../protobuf/reader.js';
-import { Sizes, checkEnd, sizeBigint, sizeBytes, sizeNumber, sizeString, sizeUint32, writeBigint, writeBytes, writeNumber, writeString, writeUint32 } from '../protobuf/writer.js';
+// Generated from libs/protocol/wire/proto by `npm run generate`. Do not edit.
 import {
-  mergeFeatureSet,
+  EMPTY_BYTES,
+} from '@conclave/base';
+import {
+  allocate,
+} from '../protobuf/allocate.js';
+import {
+  type Codec,
+} from '../protobuf/codec.js';
+import {
+  tableCodec,
+} from '../protobuf/compact.js';
+import {
+  Reader,
+  type FieldNames,
+} from '../protobuf/reader.js';
+import {
+  Sizes,
+  checkEnd,
+  sizeBigint,
+  sizeBytes,
+  sizeNumber,
+  sizeString,
+  sizeUint32,
+  writeBigint,
+  writeBytes,
+  writeNumber,
+  writeString,
+  writeUint32,
+} from '../protobuf/writer.js';
+import {
+  FeatureSet,
+  ImportRequest,
+  LeaseExpire,
+  SessionClose,
+  SessionOpen,
+  TimelineStart,
+  V2Request,
   mergeImportRequest,
   mergeLeaseExpire,
-  mergeSessionClose,
-  mergeSessionOpen,
-  mergeTimelineStart,
   mergeV2Request,
-  newFeatureSet,
   newImportRequest,
   newLeaseExpire,
-  newSessionClose,
-  newSessionOpen,
-  newTimelineStart,
   newV2Request,
-  sizeFeatureSet,
   sizeImportRequest,
   sizeLeaseExpire,
-  sizeSessionClose,
-  sizeSessionOpen,
-  sizeTimelineStart,
   sizeV2Request,
-  type FeatureSet,
-  type ImportRequest,
-  type LeaseExpire,
-  type SessionClose,
-  type SessionOpen,
-  type TimelineStart,
-  type V2Request,
-  writeFeatureSet,
   writeImportRequest,
   writeLeaseExpire,
-  writeSessionClose,
-  writeSessionOpen,
-  writeTimelineStart,
   writeV2Request,
 } from './conclave.js';
 import {
-  mergeAlarmRequest,
-  mergeAuthDisableRequest,
-  mergeAuthEnableRequest,
-  mergeAuthRoleAddRequest,
-  mergeAuthRoleDeleteRequest,
-  mergeAuthRoleGetRequest,
-  mergeAuthRoleGrantPermissionRequest,
-  mergeAuthRoleListRequest,
-  mergeAuthRoleRevokePermissionRequest,
-  mergeAuthStatusRequest,
-  mergeAuthUserAddRequest,
-  mergeAuthUserChangePasswordRequest,
-  mergeAuthUserDeleteRequest,
-  mergeAuthUserGetRequest,
-  mergeAuthUserGrantRoleRequest,
-  mergeAuthUserListRequest,
-  mergeAuthUserRevokeRoleRequest,
+  AlarmRequest,
+  AuthDisableRequest,
+  AuthEnableRequest,
+  AuthRoleAddRequest,
+  AuthRoleDeleteRequest,
+  AuthRoleGetRequest,
+  AuthRoleGrantPermissionRequest,
+  AuthRoleListRequest,
+  AuthRoleRevokePermissionRequest,
+  AuthStatusRequest,
+  AuthUserAddRequest,
+  AuthUserChangePasswordRequest,
+  AuthUserDeleteRequest,
+  AuthUserGetRequest,
+  AuthUserGrantRoleRequest,
+  AuthUserListRequest,
+  AuthUserRevokeRoleRequest,
+  CompactionRequest,
+  DeleteRangeRequest,
+  DowngradeVersionTestRequest,
+  LeaseCheckpointRequest,
+  LeaseGrantRequest,
+  LeaseRevokeRequest,
+  PutRequest,
+  RangeRequest,
+  TxnRequest,
   mergeCompactionRequest,
   mergeDeleteRangeRequest,
-  mergeDowngradeVersionTestRequest,
   mergeLeaseCheckpointRequest,
   mergeLeaseGrantRequest,
   mergeLeaseRevokeRequest,
   mergePutRequest,
   mergeRangeRequest,
   mergeTxnRequest,
-  newAlarmRequest,
-  newAuthDisableRequest,
-  newAuthEnableRequest,
-  newAuthRoleAddRequest,
-  newAuthRoleDeleteRequest,
-  newAuthRoleGetRequest,
-  newAuthRoleGrantPermissionRequest,
-  newAuthRoleListRequest,
-  newAuthRoleRevokePermissionRequest,
-  newAuthStatusRequest,
-  newAuthUserAddRequest,
-  newAuthUserChangePasswordRequest,
-  newAuthUserDeleteRequest,
-  newAuthUserGetRequest,
-  newAuthUserGrantRoleRequest,
-  newAuthUserListRequest,
-  newAuthUserRevokeRoleRequest,
   newCompactionRequest,
   newDeleteRangeRequest,
-  newDowngradeVersionTestRequest,
   newLeaseCheckpointRequest,
   newLeaseGrantRequest,
   newLeaseRevokeRequest,
   newPutRequest,
   newRangeRequest,
   newTxnRequest,
-  sizeAlarmRequest,
-  sizeAuthDisableRequest,
-  sizeAuthEnableRequest,
-  sizeAuthRoleAddRequest,
-  sizeAuthRoleDeleteRequest,
-  sizeAuthRoleGetRequest,
-  sizeAuthRoleGrantPermissionRequest,
-  sizeAuthRoleListRequest,
-  sizeAuthRoleRevokePermissionRequest,
-  sizeAuthStatusRequest,
-  sizeAuthUserAddRequest,
-  sizeAuthUserChangePasswordRequest,
-  sizeAuthUserDeleteRequest,
-  sizeAuthUserGetRequest,
-  sizeAuthUserGrantRoleRequest,
-  sizeAuthUserListRequest,
-  sizeAuthUserRevokeRoleRequest,
   sizeCompactionRequest,
   sizeDeleteRangeRequest,
-  sizeDowngradeVersionTestRequest,
   sizeLeaseCheckpointRequest,
   sizeLeaseGrantRequest,
   sizeLeaseRevokeRequest,
   sizePutRequest,
   sizeRangeRequest,
   sizeTxnRequest,
-  type AlarmRequest,
-  type AuthDisableRequest,
-  type AuthEnableRequest,
-  type AuthRoleAddRequest,
-  type AuthRoleDeleteRequest,
-  type AuthRoleGetRequest,
-  type AuthRoleGrantPermissionRequest,
-  type AuthRoleListRequest,
-  type AuthRoleRevokePermissionRequest,
-  type AuthStatusRequest,
-  type AuthUserAddRequest,
-  type AuthUserChangePasswordRequest,
-  type AuthUserDeleteRequest,
-  type AuthUserGetRequest,
-  type AuthUserGrantRoleRequest,
-  type AuthUserListRequest,
-  type AuthUserRevokeRoleRequest,
-  type CompactionRequest,
-  type DeleteRangeRequest,
-  type DowngradeVersionTestRequest,
-  type LeaseCheckpointRequest,
-  type LeaseGrantRequest,
-  type LeaseRevokeRequest,
-  type PutRequest,
-  type RangeRequest,
-  type TxnRequest,
-  writeAlarmRequest,
-  writeAuthDisableRequest,
-  writeAuthEnableRequest,
-  writeAuthRoleAddRequest,
-  writeAuthRoleDeleteRequest,
-  writeAuthRoleGetRequest,
-  writeAuthRoleGrantPermissionRequest,
-  writeAuthRoleListRequest,
-  writeAuthRoleRevokePermissionRequest,
-  writeAuthStatusRequest,
-  writeAuthUserAddRequest,
-  writeAuthUserChangePasswordRequest,
-  writeAuthUserDeleteRequest,
-  writeAuthUserGetRequest,
-  writeAuthUserGrantRoleRequest,
-  writeAuthUserListRequest,
-  writeAuthUserRevokeRoleRequest,
   writeCompactionRequest,
   writeDeleteRangeRequest,
-  writeDowngradeVersionTestRequest,
   writeLeaseCheckpointRequest,
   writeLeaseGrantRequest,
   writeLeaseRevokeRequest,
@@ -174,40 +111,16 @@ import {
   writeTxnRequest,
 } from './rpc.js';
 import {
-  mergeClusterMemberAttrSetRequest,
-  mergeClusterVersionSetRequest,
-  mergeDowngradeInfoSetRequest,
-  newClusterMemberAttrSetRequest,
-  newClusterVersionSetRequest,
-  newDowngradeInfoSetRequest,
-  sizeClusterMemberAttrSetRequest,
-  sizeClusterVersionSetRequest,
-  sizeDowngradeInfoSetRequest,
-  type ClusterMemberAttrSetRequest,
-  type ClusterVersionSetRequest,
-  type DowngradeInfoSetRequest,
-  writeClusterMemberAttrSetRequest,
-  writeClusterVersionSetRequest,
-  writeDowngradeInfoSetRequest,
+  ClusterMemberAttrSetRequest,
+  ClusterVersionSetRequest,
+  DowngradeInfoSetRequest,
 } from './membership.js';
 import {
-  mergeMemberUpdate,
-  newMemberUpdate,
-  sizeMemberUpdate,
-  type MemberUpdate,
-  writeMemberUpdate,
+  MemberUpdate,
 } from './state.js';
 import {
-  mergeQuotaRemoveRequest,
-  mergeQuotaSetRequest,
-  newQuotaRemoveRequest,
-  newQuotaSetRequest,
-  sizeQuotaRemoveRequest,
-  sizeQuotaSetRequest,
-  type QuotaRemoveRequest,
-  type QuotaSetRequest,
-  writeQuotaRemoveRequest,
-  writeQuotaSetRequest,
+  QuotaRemoveRequest,
+  QuotaSetRequest,
 } from './quota.js';
 
 /** `etcdserverpb.RequestHeader` */
@@ -269,11 +182,7 @@ export function sizeRequestHeader(m: RequestHeader): number {
   return n;
 }
 
-export function writeRequestHeader(
-  m: RequestHeader,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeRequestHeader(m: RequestHeader, out: Uint8Array, at: number): number {
   if (m.ID !== 0n) {
     out[at++] = 8;
     at = writeBigint(m.ID, out, at);
@@ -366,6 +275,7 @@ export const RequestHeader: Codec<RequestHeader> = {
     checkEnd(writeRequestHeader(m, out, 0), size);
     return out;
   },
+  merge: mergeRequestHeader,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newRequestHeader();
@@ -380,103 +290,7 @@ export interface InternalAuthenticateRequest {
   password: string;
   simpleToken: string;
 }
-
-const InternalAuthenticateRequestFields: FieldNames = new Map([
-  [1, 'Name'],
-  [2, 'Password'],
-  [3, 'SimpleToken'],
-]);
-
-export function newInternalAuthenticateRequest(): InternalAuthenticateRequest {
-  return {
-    name: '',
-    password: '',
-    simpleToken: '',
-  };
-}
-
-export function sizeInternalAuthenticateRequest(m: InternalAuthenticateRequest): number {
-  let n = 0;
-  if (m.name !== '') {
-    n += 1 + sizeString(m.name);
-  }
-  if (m.password !== '') {
-    n += 1 + sizeString(m.password);
-  }
-  if (m.simpleToken !== '') {
-    n += 1 + sizeString(m.simpleToken);
-  }
-  return n;
-}
-
-export function writeInternalAuthenticateRequest(
-  m: InternalAuthenticateRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.name !== '') {
-    out[at++] = 10;
-    at = writeString(m.name, out, at);
-  }
-  if (m.password !== '') {
-    out[at++] = 18;
-    at = writeString(m.password, out, at);
-  }
-  if (m.simpleToken !== '') {
-    out[at++] = 26;
-    at = writeString(m.simpleToken, out, at);
-  }
-  return at;
-}
-
-export function mergeInternalAuthenticateRequest(r: Reader, m: InternalAuthenticateRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.name = r.string();
-        break;
-      }
-      case 18: {
-        m.password = r.string();
-        break;
-      }
-      case 26: {
-        m.simpleToken = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'InternalAuthenticateRequest', InternalAuthenticateRequestFields);
-    }
-  }
-}
-
-export const InternalAuthenticateRequest: Codec<InternalAuthenticateRequest> = {
-  typeName: 'etcdserverpb.InternalAuthenticateRequest',
-  create(fields) {
-    const m = newInternalAuthenticateRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeInternalAuthenticateRequest(m);
-  },
-  write(m, out, at) {
-    return writeInternalAuthenticateRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeInternalAuthenticateRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeInternalAuthenticateRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newInternalAuthenticateRequest();
-    mergeInternalAuthenticateRequest(r, m);
-    return m;
-  },
-};
+export const InternalAuthenticateRequest: Codec<InternalAuthenticateRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.InternalAuthenticateRequest', 'name:s1 password:s2 simpleToken:s3');
 
 /** `etcdserverpb.InternalRaftRequest` */
 export interface InternalRaftRequest {
@@ -642,9 +456,9 @@ export function sizeInternalRaftRequest(m: InternalRaftRequest, sizes: Sizes): n
     n += 1 + sizeUint32(size) + size;
   }
   if (m.txn !== null) {
-    const place = sizes.reserve();
+    const slot = sizes.reserve();
     const size = sizeTxnRequest(m.txn, sizes);
-    sizes.fill(place, size);
+    sizes.fill(slot, size);
     n += 1 + sizeUint32(size) + size;
   }
   if (m.compaction !== null) {
@@ -663,14 +477,14 @@ export function sizeInternalRaftRequest(m: InternalRaftRequest, sizes: Sizes): n
     n += 1 + sizeUint32(size) + size;
   }
   if (m.alarm !== null) {
-    const size = sizeAlarmRequest(m.alarm);
+    const size = AlarmRequest.sizeOf(m.alarm);
     sizes.add(size);
     n += 1 + sizeUint32(size) + size;
   }
   if (m.leaseCheckpoint !== null) {
-    const place = sizes.reserve();
+    const slot = sizes.reserve();
     const size = sizeLeaseCheckpointRequest(m.leaseCheckpoint, sizes);
-    sizes.fill(place, size);
+    sizes.fill(slot, size);
     n += 1 + sizeUint32(size) + size;
   }
   if (m.header !== null) {
@@ -679,125 +493,122 @@ export function sizeInternalRaftRequest(m: InternalRaftRequest, sizes: Sizes): n
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authEnable !== null) {
-    const size = sizeAuthEnableRequest(m.authEnable);
+    const size = AuthEnableRequest.sizeOf(m.authEnable);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authDisable !== null) {
-    const size = sizeAuthDisableRequest(m.authDisable);
+    const size = AuthDisableRequest.sizeOf(m.authDisable);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authenticate !== null) {
-    const size = sizeInternalAuthenticateRequest(m.authenticate);
+    const size = InternalAuthenticateRequest.sizeOf(m.authenticate);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authStatus !== null) {
-    const size = sizeAuthStatusRequest(m.authStatus);
+    const size = AuthStatusRequest.sizeOf(m.authStatus);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authUserAdd !== null) {
-    const place = sizes.reserve();
-    const size = sizeAuthUserAddRequest(m.authUserAdd, sizes);
-    sizes.fill(place, size);
+    const size = AuthUserAddRequest.sizeOf(m.authUserAdd);
+    sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authUserDelete !== null) {
-    const size = sizeAuthUserDeleteRequest(m.authUserDelete);
+    const size = AuthUserDeleteRequest.sizeOf(m.authUserDelete);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authUserGet !== null) {
-    const size = sizeAuthUserGetRequest(m.authUserGet);
+    const size = AuthUserGetRequest.sizeOf(m.authUserGet);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authUserChangePassword !== null) {
-    const size = sizeAuthUserChangePasswordRequest(m.authUserChangePassword);
+    const size = AuthUserChangePasswordRequest.sizeOf(m.authUserChangePassword);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authUserGrantRole !== null) {
-    const size = sizeAuthUserGrantRoleRequest(m.authUserGrantRole);
+    const size = AuthUserGrantRoleRequest.sizeOf(m.authUserGrantRole);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authUserRevokeRole !== null) {
-    const size = sizeAuthUserRevokeRoleRequest(m.authUserRevokeRole);
+    const size = AuthUserRevokeRoleRequest.sizeOf(m.authUserRevokeRole);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authUserList !== null) {
-    const size = sizeAuthUserListRequest(m.authUserList);
+    const size = AuthUserListRequest.sizeOf(m.authUserList);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authRoleList !== null) {
-    const size = sizeAuthRoleListRequest(m.authRoleList);
+    const size = AuthRoleListRequest.sizeOf(m.authRoleList);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authRoleAdd !== null) {
-    const size = sizeAuthRoleAddRequest(m.authRoleAdd);
+    const size = AuthRoleAddRequest.sizeOf(m.authRoleAdd);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authRoleDelete !== null) {
-    const size = sizeAuthRoleDeleteRequest(m.authRoleDelete);
+    const size = AuthRoleDeleteRequest.sizeOf(m.authRoleDelete);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authRoleGet !== null) {
-    const size = sizeAuthRoleGetRequest(m.authRoleGet);
+    const size = AuthRoleGetRequest.sizeOf(m.authRoleGet);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authRoleGrantPermission !== null) {
-    const place = sizes.reserve();
-    const size = sizeAuthRoleGrantPermissionRequest(m.authRoleGrantPermission, sizes);
-    sizes.fill(place, size);
+    const size = AuthRoleGrantPermissionRequest.sizeOf(m.authRoleGrantPermission);
+    sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.authRoleRevokePermission !== null) {
-    const size = sizeAuthRoleRevokePermissionRequest(m.authRoleRevokePermission);
+    const size = AuthRoleRevokePermissionRequest.sizeOf(m.authRoleRevokePermission);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.clusterVersionSet !== null) {
-    const size = sizeClusterVersionSetRequest(m.clusterVersionSet);
+    const size = ClusterVersionSetRequest.sizeOf(m.clusterVersionSet);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.clusterMemberAttrSet !== null) {
-    const place = sizes.reserve();
-    const size = sizeClusterMemberAttrSetRequest(m.clusterMemberAttrSet, sizes);
-    sizes.fill(place, size);
+    const size = ClusterMemberAttrSetRequest.sizeOf(m.clusterMemberAttrSet);
+    sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.downgradeInfoSet !== null) {
-    const size = sizeDowngradeInfoSetRequest(m.downgradeInfoSet);
+    const size = DowngradeInfoSetRequest.sizeOf(m.downgradeInfoSet);
     sizes.add(size);
     n += 2 + sizeUint32(size) + size;
   }
   if (m.downgradeVersionTest !== null) {
-    const size = sizeDowngradeVersionTestRequest(m.downgradeVersionTest);
+    const size = DowngradeVersionTestRequest.sizeOf(m.downgradeVersionTest);
     sizes.add(size);
     n += 3 + sizeUint32(size) + size;
   }
   if (m.sessionOpen !== null) {
-    const size = sizeSessionOpen(m.sessionOpen);
+    const size = SessionOpen.sizeOf(m.sessionOpen);
     sizes.add(size);
     n += 3 + sizeUint32(size) + size;
   }
   if (m.sessionClose !== null) {
-    const size = sizeSessionClose(m.sessionClose);
+    const size = SessionClose.sizeOf(m.sessionClose);
     sizes.add(size);
     n += 3 + sizeUint32(size) + size;
   }
   if (m.featureSet !== null) {
-    const size = sizeFeatureSet(m.featureSet);
+    const size = FeatureSet.sizeOf(m.featureSet);
     sizes.add(size);
     n += 3 + sizeUint32(size) + size;
   }
@@ -807,40 +618,35 @@ export function sizeInternalRaftRequest(m: InternalRaftRequest, sizes: Sizes): n
     n += 3 + sizeUint32(size) + size;
   }
   if (m.memberUpdate !== null) {
-    const size = sizeMemberUpdate(m.memberUpdate);
+    const size = MemberUpdate.sizeOf(m.memberUpdate);
     sizes.add(size);
     n += 3 + sizeUint32(size) + size;
   }
   if (m.import !== null) {
-    const place = sizes.reserve();
+    const slot = sizes.reserve();
     const size = sizeImportRequest(m.import, sizes);
-    sizes.fill(place, size);
+    sizes.fill(slot, size);
     n += 3 + sizeUint32(size) + size;
   }
   if (m.quotaSet !== null) {
-    const size = sizeQuotaSetRequest(m.quotaSet);
+    const size = QuotaSetRequest.sizeOf(m.quotaSet);
     sizes.add(size);
     n += 3 + sizeUint32(size) + size;
   }
   if (m.quotaRemove !== null) {
-    const size = sizeQuotaRemoveRequest(m.quotaRemove);
+    const size = QuotaRemoveRequest.sizeOf(m.quotaRemove);
     sizes.add(size);
     n += 3 + sizeUint32(size) + size;
   }
   if (m.timelineStart !== null) {
-    const size = sizeTimelineStart(m.timelineStart);
+    const size = TimelineStart.sizeOf(m.timelineStart);
     sizes.add(size);
     n += 3 + sizeUint32(size) + size;
   }
   return n;
 }
 
-export function writeInternalRaftRequest(
-  m: InternalRaftRequest,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeInternalRaftRequest(m: InternalRaftRequest, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.ID !== 0n) {
     out[at++] = 8;
     at = writeBigint(m.ID, out, at);
@@ -888,7 +694,7 @@ export function writeInternalRaftRequest(
   if (m.alarm !== null) {
     out[at++] = 82;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAlarmRequest(m.alarm, out, at);
+    at = AlarmRequest.write(m.alarm, out, at);
   }
   if (m.leaseCheckpoint !== null) {
     out[at++] = 90;
@@ -905,149 +711,149 @@ export function writeInternalRaftRequest(
     out[at++] = 194;
     out[at++] = 62;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthEnableRequest(m.authEnable, out, at);
+    at = AuthEnableRequest.write(m.authEnable, out, at);
   }
   if (m.authDisable !== null) {
     out[at++] = 154;
     out[at++] = 63;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthDisableRequest(m.authDisable, out, at);
+    at = AuthDisableRequest.write(m.authDisable, out, at);
   }
   if (m.authenticate !== null) {
     out[at++] = 162;
     out[at++] = 63;
     at = writeUint32(sizes.next(), out, at);
-    at = writeInternalAuthenticateRequest(m.authenticate, out, at);
+    at = InternalAuthenticateRequest.write(m.authenticate, out, at);
   }
   if (m.authStatus !== null) {
     out[at++] = 170;
     out[at++] = 63;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthStatusRequest(m.authStatus, out, at);
+    at = AuthStatusRequest.write(m.authStatus, out, at);
   }
   if (m.authUserAdd !== null) {
     out[at++] = 226;
     out[at++] = 68;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthUserAddRequest(m.authUserAdd, out, at, sizes);
+    at = AuthUserAddRequest.write(m.authUserAdd, out, at);
   }
   if (m.authUserDelete !== null) {
     out[at++] = 234;
     out[at++] = 68;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthUserDeleteRequest(m.authUserDelete, out, at);
+    at = AuthUserDeleteRequest.write(m.authUserDelete, out, at);
   }
   if (m.authUserGet !== null) {
     out[at++] = 242;
     out[at++] = 68;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthUserGetRequest(m.authUserGet, out, at);
+    at = AuthUserGetRequest.write(m.authUserGet, out, at);
   }
   if (m.authUserChangePassword !== null) {
     out[at++] = 250;
     out[at++] = 68;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthUserChangePasswordRequest(m.authUserChangePassword, out, at);
+    at = AuthUserChangePasswordRequest.write(m.authUserChangePassword, out, at);
   }
   if (m.authUserGrantRole !== null) {
     out[at++] = 130;
     out[at++] = 69;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthUserGrantRoleRequest(m.authUserGrantRole, out, at);
+    at = AuthUserGrantRoleRequest.write(m.authUserGrantRole, out, at);
   }
   if (m.authUserRevokeRole !== null) {
     out[at++] = 138;
     out[at++] = 69;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthUserRevokeRoleRequest(m.authUserRevokeRole, out, at);
+    at = AuthUserRevokeRoleRequest.write(m.authUserRevokeRole, out, at);
   }
   if (m.authUserList !== null) {
     out[at++] = 146;
     out[at++] = 69;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthUserListRequest(m.authUserList, out, at);
+    at = AuthUserListRequest.write(m.authUserList, out, at);
   }
   if (m.authRoleList !== null) {
     out[at++] = 154;
     out[at++] = 69;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthRoleListRequest(m.authRoleList, out, at);
+    at = AuthRoleListRequest.write(m.authRoleList, out, at);
   }
   if (m.authRoleAdd !== null) {
     out[at++] = 130;
     out[at++] = 75;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthRoleAddRequest(m.authRoleAdd, out, at);
+    at = AuthRoleAddRequest.write(m.authRoleAdd, out, at);
   }
   if (m.authRoleDelete !== null) {
     out[at++] = 138;
     out[at++] = 75;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthRoleDeleteRequest(m.authRoleDelete, out, at);
+    at = AuthRoleDeleteRequest.write(m.authRoleDelete, out, at);
   }
   if (m.authRoleGet !== null) {
     out[at++] = 146;
     out[at++] = 75;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthRoleGetRequest(m.authRoleGet, out, at);
+    at = AuthRoleGetRequest.write(m.authRoleGet, out, at);
   }
   if (m.authRoleGrantPermission !== null) {
     out[at++] = 154;
     out[at++] = 75;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthRoleGrantPermissionRequest(m.authRoleGrantPermission, out, at, sizes);
+    at = AuthRoleGrantPermissionRequest.write(m.authRoleGrantPermission, out, at);
   }
   if (m.authRoleRevokePermission !== null) {
     out[at++] = 162;
     out[at++] = 75;
     at = writeUint32(sizes.next(), out, at);
-    at = writeAuthRoleRevokePermissionRequest(m.authRoleRevokePermission, out, at);
+    at = AuthRoleRevokePermissionRequest.write(m.authRoleRevokePermission, out, at);
   }
   if (m.clusterVersionSet !== null) {
     out[at++] = 162;
     out[at++] = 81;
     at = writeUint32(sizes.next(), out, at);
-    at = writeClusterVersionSetRequest(m.clusterVersionSet, out, at);
+    at = ClusterVersionSetRequest.write(m.clusterVersionSet, out, at);
   }
   if (m.clusterMemberAttrSet !== null) {
     out[at++] = 170;
     out[at++] = 81;
     at = writeUint32(sizes.next(), out, at);
-    at = writeClusterMemberAttrSetRequest(m.clusterMemberAttrSet, out, at, sizes);
+    at = ClusterMemberAttrSetRequest.write(m.clusterMemberAttrSet, out, at);
   }
   if (m.downgradeInfoSet !== null) {
     out[at++] = 178;
     out[at++] = 81;
     at = writeUint32(sizes.next(), out, at);
-    at = writeDowngradeInfoSetRequest(m.downgradeInfoSet, out, at);
+    at = DowngradeInfoSetRequest.write(m.downgradeInfoSet, out, at);
   }
   if (m.downgradeVersionTest !== null) {
     out[at++] = 226;
     out[at++] = 234;
     out[at++] = 4;
     at = writeUint32(sizes.next(), out, at);
-    at = writeDowngradeVersionTestRequest(m.downgradeVersionTest, out, at);
+    at = DowngradeVersionTestRequest.write(m.downgradeVersionTest, out, at);
   }
   if (m.sessionOpen !== null) {
     out[at++] = 130;
     out[at++] = 226;
     out[at++] = 9;
     at = writeUint32(sizes.next(), out, at);
-    at = writeSessionOpen(m.sessionOpen, out, at);
+    at = SessionOpen.write(m.sessionOpen, out, at);
   }
   if (m.sessionClose !== null) {
     out[at++] = 138;
     out[at++] = 226;
     out[at++] = 9;
     at = writeUint32(sizes.next(), out, at);
-    at = writeSessionClose(m.sessionClose, out, at);
+    at = SessionClose.write(m.sessionClose, out, at);
   }
   if (m.featureSet !== null) {
     out[at++] = 146;
     out[at++] = 226;
     out[at++] = 9;
     at = writeUint32(sizes.next(), out, at);
-    at = writeFeatureSet(m.featureSet, out, at);
+    at = FeatureSet.write(m.featureSet, out, at);
   }
   if (m.leaseExpire !== null) {
     out[at++] = 154;
@@ -1061,7 +867,7 @@ export function writeInternalRaftRequest(
     out[at++] = 226;
     out[at++] = 9;
     at = writeUint32(sizes.next(), out, at);
-    at = writeMemberUpdate(m.memberUpdate, out, at);
+    at = MemberUpdate.write(m.memberUpdate, out, at);
   }
   if (m.import !== null) {
     out[at++] = 170;
@@ -1075,21 +881,21 @@ export function writeInternalRaftRequest(
     out[at++] = 226;
     out[at++] = 9;
     at = writeUint32(sizes.next(), out, at);
-    at = writeQuotaSetRequest(m.quotaSet, out, at);
+    at = QuotaSetRequest.write(m.quotaSet, out, at);
   }
   if (m.quotaRemove !== null) {
     out[at++] = 186;
     out[at++] = 226;
     out[at++] = 9;
     at = writeUint32(sizes.next(), out, at);
-    at = writeQuotaRemoveRequest(m.quotaRemove, out, at);
+    at = QuotaRemoveRequest.write(m.quotaRemove, out, at);
   }
   if (m.timelineStart !== null) {
     out[at++] = 194;
     out[at++] = 226;
     out[at++] = 9;
     at = writeUint32(sizes.next(), out, at);
-    at = writeTimelineStart(m.timelineStart, out, at);
+    at = TimelineStart.write(m.timelineStart, out, at);
   }
   return at;
 }
@@ -1159,9 +965,9 @@ export function mergeInternalRaftRequest(r: Reader, m: InternalRaftRequest): voi
         break;
       }
       case 82: {
-        const v = (m.alarm ??= newAlarmRequest());
+        const v = (m.alarm ??= AlarmRequest.create());
         const outer = r.enter();
-        mergeAlarmRequest(r, v);
+        AlarmRequest.merge(r, v);
         r.leave(outer);
         break;
       }
@@ -1180,170 +986,170 @@ export function mergeInternalRaftRequest(r: Reader, m: InternalRaftRequest): voi
         break;
       }
       case 8002: {
-        const v = (m.authEnable ??= newAuthEnableRequest());
+        const v = (m.authEnable ??= AuthEnableRequest.create());
         const outer = r.enter();
-        mergeAuthEnableRequest(r, v);
+        AuthEnableRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 8090: {
-        const v = (m.authDisable ??= newAuthDisableRequest());
+        const v = (m.authDisable ??= AuthDisableRequest.create());
         const outer = r.enter();
-        mergeAuthDisableRequest(r, v);
+        AuthDisableRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 8098: {
-        const v = (m.authenticate ??= newInternalAuthenticateRequest());
+        const v = (m.authenticate ??= InternalAuthenticateRequest.create());
         const outer = r.enter();
-        mergeInternalAuthenticateRequest(r, v);
+        InternalAuthenticateRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 8106: {
-        const v = (m.authStatus ??= newAuthStatusRequest());
+        const v = (m.authStatus ??= AuthStatusRequest.create());
         const outer = r.enter();
-        mergeAuthStatusRequest(r, v);
+        AuthStatusRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 8802: {
-        const v = (m.authUserAdd ??= newAuthUserAddRequest());
+        const v = (m.authUserAdd ??= AuthUserAddRequest.create());
         const outer = r.enter();
-        mergeAuthUserAddRequest(r, v);
+        AuthUserAddRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 8810: {
-        const v = (m.authUserDelete ??= newAuthUserDeleteRequest());
+        const v = (m.authUserDelete ??= AuthUserDeleteRequest.create());
         const outer = r.enter();
-        mergeAuthUserDeleteRequest(r, v);
+        AuthUserDeleteRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 8818: {
-        const v = (m.authUserGet ??= newAuthUserGetRequest());
+        const v = (m.authUserGet ??= AuthUserGetRequest.create());
         const outer = r.enter();
-        mergeAuthUserGetRequest(r, v);
+        AuthUserGetRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 8826: {
-        const v = (m.authUserChangePassword ??= newAuthUserChangePasswordRequest());
+        const v = (m.authUserChangePassword ??= AuthUserChangePasswordRequest.create());
         const outer = r.enter();
-        mergeAuthUserChangePasswordRequest(r, v);
+        AuthUserChangePasswordRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 8834: {
-        const v = (m.authUserGrantRole ??= newAuthUserGrantRoleRequest());
+        const v = (m.authUserGrantRole ??= AuthUserGrantRoleRequest.create());
         const outer = r.enter();
-        mergeAuthUserGrantRoleRequest(r, v);
+        AuthUserGrantRoleRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 8842: {
-        const v = (m.authUserRevokeRole ??= newAuthUserRevokeRoleRequest());
+        const v = (m.authUserRevokeRole ??= AuthUserRevokeRoleRequest.create());
         const outer = r.enter();
-        mergeAuthUserRevokeRoleRequest(r, v);
+        AuthUserRevokeRoleRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 8850: {
-        const v = (m.authUserList ??= newAuthUserListRequest());
+        const v = (m.authUserList ??= AuthUserListRequest.create());
         const outer = r.enter();
-        mergeAuthUserListRequest(r, v);
+        AuthUserListRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 8858: {
-        const v = (m.authRoleList ??= newAuthRoleListRequest());
+        const v = (m.authRoleList ??= AuthRoleListRequest.create());
         const outer = r.enter();
-        mergeAuthRoleListRequest(r, v);
+        AuthRoleListRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 9602: {
-        const v = (m.authRoleAdd ??= newAuthRoleAddRequest());
+        const v = (m.authRoleAdd ??= AuthRoleAddRequest.create());
         const outer = r.enter();
-        mergeAuthRoleAddRequest(r, v);
+        AuthRoleAddRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 9610: {
-        const v = (m.authRoleDelete ??= newAuthRoleDeleteRequest());
+        const v = (m.authRoleDelete ??= AuthRoleDeleteRequest.create());
         const outer = r.enter();
-        mergeAuthRoleDeleteRequest(r, v);
+        AuthRoleDeleteRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 9618: {
-        const v = (m.authRoleGet ??= newAuthRoleGetRequest());
+        const v = (m.authRoleGet ??= AuthRoleGetRequest.create());
         const outer = r.enter();
-        mergeAuthRoleGetRequest(r, v);
+        AuthRoleGetRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 9626: {
-        const v = (m.authRoleGrantPermission ??= newAuthRoleGrantPermissionRequest());
+        const v = (m.authRoleGrantPermission ??= AuthRoleGrantPermissionRequest.create());
         const outer = r.enter();
-        mergeAuthRoleGrantPermissionRequest(r, v);
+        AuthRoleGrantPermissionRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 9634: {
-        const v = (m.authRoleRevokePermission ??= newAuthRoleRevokePermissionRequest());
+        const v = (m.authRoleRevokePermission ??= AuthRoleRevokePermissionRequest.create());
         const outer = r.enter();
-        mergeAuthRoleRevokePermissionRequest(r, v);
+        AuthRoleRevokePermissionRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 10402: {
-        const v = (m.clusterVersionSet ??= newClusterVersionSetRequest());
+        const v = (m.clusterVersionSet ??= ClusterVersionSetRequest.create());
         const outer = r.enter();
-        mergeClusterVersionSetRequest(r, v);
+        ClusterVersionSetRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 10410: {
-        const v = (m.clusterMemberAttrSet ??= newClusterMemberAttrSetRequest());
+        const v = (m.clusterMemberAttrSet ??= ClusterMemberAttrSetRequest.create());
         const outer = r.enter();
-        mergeClusterMemberAttrSetRequest(r, v);
+        ClusterMemberAttrSetRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 10418: {
-        const v = (m.downgradeInfoSet ??= newDowngradeInfoSetRequest());
+        const v = (m.downgradeInfoSet ??= DowngradeInfoSetRequest.create());
         const outer = r.enter();
-        mergeDowngradeInfoSetRequest(r, v);
+        DowngradeInfoSetRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 79202: {
-        const v = (m.downgradeVersionTest ??= newDowngradeVersionTestRequest());
+        const v = (m.downgradeVersionTest ??= DowngradeVersionTestRequest.create());
         const outer = r.enter();
-        mergeDowngradeVersionTestRequest(r, v);
+        DowngradeVersionTestRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 160002: {
-        const v = (m.sessionOpen ??= newSessionOpen());
+        const v = (m.sessionOpen ??= SessionOpen.create());
         const outer = r.enter();
-        mergeSessionOpen(r, v);
+        SessionOpen.merge(r, v);
         r.leave(outer);
         break;
       }
       case 160010: {
-        const v = (m.sessionClose ??= newSessionClose());
+        const v = (m.sessionClose ??= SessionClose.create());
         const outer = r.enter();
-        mergeSessionClose(r, v);
+        SessionClose.merge(r, v);
         r.leave(outer);
         break;
       }
       case 160018: {
-        const v = (m.featureSet ??= newFeatureSet());
+        const v = (m.featureSet ??= FeatureSet.create());
         const outer = r.enter();
-        mergeFeatureSet(r, v);
+        FeatureSet.merge(r, v);
         r.leave(outer);
         break;
       }
@@ -1355,9 +1161,9 @@ export function mergeInternalRaftRequest(r: Reader, m: InternalRaftRequest): voi
         break;
       }
       case 160034: {
-        const v = (m.memberUpdate ??= newMemberUpdate());
+        const v = (m.memberUpdate ??= MemberUpdate.create());
         const outer = r.enter();
-        mergeMemberUpdate(r, v);
+        MemberUpdate.merge(r, v);
         r.leave(outer);
         break;
       }
@@ -1369,23 +1175,23 @@ export function mergeInternalRaftRequest(r: Reader, m: InternalRaftRequest): voi
         break;
       }
       case 160050: {
-        const v = (m.quotaSet ??= newQuotaSetRequest());
+        const v = (m.quotaSet ??= QuotaSetRequest.create());
         const outer = r.enter();
-        mergeQuotaSetRequest(r, v);
+        QuotaSetRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 160058: {
-        const v = (m.quotaRemove ??= newQuotaRemoveRequest());
+        const v = (m.quotaRemove ??= QuotaRemoveRequest.create());
         const outer = r.enter();
-        mergeQuotaRemoveRequest(r, v);
+        QuotaRemoveRequest.merge(r, v);
         r.leave(outer);
         break;
       }
       case 160066: {
-        const v = (m.timelineStart ??= newTimelineStart());
+        const v = (m.timelineStart ??= TimelineStart.create());
         const outer = r.enter();
-        mergeTimelineStart(r, v);
+        TimelineStart.merge(r, v);
         r.leave(outer);
         break;
       }
@@ -1417,6 +1223,7 @@ export const InternalRaftRequest: Codec<InternalRaftRequest> = {
     checkEnd(writeInternalRaftRequest(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeInternalRaftRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newInternalRaftRequest();

@@ -1,32 +1,53 @@
-// Generated from libs/protocol/wire/proto by tools/codegen. Do not edit; run it again.
-import { EMPTY_BYTES } from '@conclave/base';
-import { allocate } from '../protobuf/allocate.js';
-import type { Codec } from '../protobuf/codec.js';
-import { type FieldNames, Reader } from '../protobuf/reader.js';
-import { Sizes, checkEnd, sizeBigint, sizeBytes, sizeInt32, sizeNumber, sizePackedInt32, sizeString, sizeUint32, writeBigint, writeBytes, writeInt32, writeNumber, writePackedInt32, writeString, writeUint32 } from '../protobuf/writer.js';
+// Generated from libs/protocol/wire/proto by `npm run generate`. Do not edit.
 import {
+  EMPTY_BYTES,
+} from '@conclave/base';
+import {
+  allocate,
+} from '../protobuf/allocate.js';
+import {
+  type Codec,
+} from '../protobuf/codec.js';
+import {
+  tableCodec,
+} from '../protobuf/compact.js';
+import {
+  Reader,
+  type FieldNames,
+} from '../protobuf/reader.js';
+import {
+  Sizes,
+  checkEnd,
+  sizeBigint,
+  sizeBytes,
+  sizeInt32,
+  sizeNumber,
+  sizePackedInt32,
+  sizeString,
+  sizeUint32,
+  writeBigint,
+  writeBytes,
+  writeInt32,
+  writeNumber,
+  writePackedInt32,
+  writeString,
+  writeUint32,
+} from '../protobuf/writer.js';
+import {
+  Event,
+  KeyValue,
   mergeEvent,
   mergeKeyValue,
   newEvent,
   newKeyValue,
   sizeEvent,
   sizeKeyValue,
-  type Event,
-  type KeyValue,
   writeEvent,
   writeKeyValue,
 } from './mvcc.js';
 import {
-  mergePermission,
-  mergeUserAddOptions,
-  newPermission,
-  newUserAddOptions,
-  sizePermission,
-  sizeUserAddOptions,
-  type Permission,
-  type UserAddOptions,
-  writePermission,
-  writeUserAddOptions,
+  Permission,
+  UserAddOptions,
 } from './auth.js';
 
 /** `etcdserverpb.RangeRequest.SortOrder`. Unknown values are kept, hence any number. */
@@ -138,11 +159,7 @@ export function sizeResponseHeader(m: ResponseHeader): number {
   return n;
 }
 
-export function writeResponseHeader(
-  m: ResponseHeader,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeResponseHeader(m: ResponseHeader, out: Uint8Array, at: number): number {
   if (m.clusterId !== 0n) {
     out[at++] = 8;
     at = writeBigint(m.clusterId, out, at);
@@ -207,6 +224,7 @@ export const ResponseHeader: Codec<ResponseHeader> = {
     checkEnd(writeResponseHeader(m, out, 0), size);
     return out;
   },
+  merge: mergeResponseHeader,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newResponseHeader();
@@ -310,11 +328,7 @@ export function sizeRangeRequest(m: RangeRequest): number {
   return n;
 }
 
-export function writeRangeRequest(
-  m: RangeRequest,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeRangeRequest(m: RangeRequest, out: Uint8Array, at: number): number {
   if (m.key.length !== 0) {
     out[at++] = 10;
     at = writeBytes(m.key, out, at);
@@ -451,6 +465,7 @@ export const RangeRequest: Codec<RangeRequest> = {
     checkEnd(writeRangeRequest(m, out, 0), size);
     return out;
   },
+  merge: mergeRangeRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newRangeRequest();
@@ -504,12 +519,7 @@ export function sizeRangeResponse(m: RangeResponse, sizes: Sizes): number {
   return n;
 }
 
-export function writeRangeResponse(
-  m: RangeResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeRangeResponse(m: RangeResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -586,6 +596,7 @@ export const RangeResponse: Codec<RangeResponse> = {
     checkEnd(writeRangeResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeRangeResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newRangeResponse();
@@ -647,11 +658,7 @@ export function sizePutRequest(m: PutRequest): number {
   return n;
 }
 
-export function writePutRequest(
-  m: PutRequest,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writePutRequest(m: PutRequest, out: Uint8Array, at: number): number {
   if (m.key.length !== 0) {
     out[at++] = 10;
     at = writeBytes(m.key, out, at);
@@ -732,6 +739,7 @@ export const PutRequest: Codec<PutRequest> = {
     checkEnd(writePutRequest(m, out, 0), size);
     return out;
   },
+  merge: mergePutRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newPutRequest();
@@ -773,12 +781,7 @@ export function sizePutResponse(m: PutResponse, sizes: Sizes): number {
   return n;
 }
 
-export function writePutResponse(
-  m: PutResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writePutResponse(m: PutResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -838,6 +841,7 @@ export const PutResponse: Codec<PutResponse> = {
     checkEnd(writePutResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergePutResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newPutResponse();
@@ -881,11 +885,7 @@ export function sizeDeleteRangeRequest(m: DeleteRangeRequest): number {
   return n;
 }
 
-export function writeDeleteRangeRequest(
-  m: DeleteRangeRequest,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeDeleteRangeRequest(m: DeleteRangeRequest, out: Uint8Array, at: number): number {
   if (m.key.length !== 0) {
     out[at++] = 10;
     at = writeBytes(m.key, out, at);
@@ -942,6 +942,7 @@ export const DeleteRangeRequest: Codec<DeleteRangeRequest> = {
     checkEnd(writeDeleteRangeRequest(m, out, 0), size);
     return out;
   },
+  merge: mergeDeleteRangeRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newDeleteRangeRequest();
@@ -989,12 +990,7 @@ export function sizeDeleteRangeResponse(m: DeleteRangeResponse, sizes: Sizes): n
   return n;
 }
 
-export function writeDeleteRangeResponse(
-  m: DeleteRangeResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeDeleteRangeResponse(m: DeleteRangeResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -1063,6 +1059,7 @@ export const DeleteRangeResponse: Codec<DeleteRangeResponse> = {
     checkEnd(writeDeleteRangeResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeDeleteRangeResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newDeleteRangeResponse();
@@ -1118,9 +1115,9 @@ export function sizeRequestOp(m: RequestOp, sizes: Sizes): number {
         break;
       }
       case 'requestTxn': {
-        const place = sizes.reserve();
+        const slot = sizes.reserve();
         const size = sizeTxnRequest(request.requestTxn, sizes);
-        sizes.fill(place, size);
+        sizes.fill(slot, size);
         n += 1 + sizeUint32(size) + size;
         break;
       }
@@ -1129,12 +1126,7 @@ export function sizeRequestOp(m: RequestOp, sizes: Sizes): number {
   return n;
 }
 
-export function writeRequestOp(
-  m: RequestOp,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeRequestOp(m: RequestOp, out: Uint8Array, at: number, sizes: Sizes): number {
   const request = m.request;
   if (request !== null) {
     switch (request.$case) {
@@ -1231,6 +1223,7 @@ export const RequestOp: Codec<RequestOp> = {
     checkEnd(writeRequestOp(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeRequestOp,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newRequestOp();
@@ -1268,30 +1261,30 @@ export function sizeResponseOp(m: ResponseOp, sizes: Sizes): number {
   if (response !== null) {
     switch (response.$case) {
       case 'responseRange': {
-        const place = sizes.reserve();
+        const slot = sizes.reserve();
         const size = sizeRangeResponse(response.responseRange, sizes);
-        sizes.fill(place, size);
+        sizes.fill(slot, size);
         n += 1 + sizeUint32(size) + size;
         break;
       }
       case 'responsePut': {
-        const place = sizes.reserve();
+        const slot = sizes.reserve();
         const size = sizePutResponse(response.responsePut, sizes);
-        sizes.fill(place, size);
+        sizes.fill(slot, size);
         n += 1 + sizeUint32(size) + size;
         break;
       }
       case 'responseDeleteRange': {
-        const place = sizes.reserve();
+        const slot = sizes.reserve();
         const size = sizeDeleteRangeResponse(response.responseDeleteRange, sizes);
-        sizes.fill(place, size);
+        sizes.fill(slot, size);
         n += 1 + sizeUint32(size) + size;
         break;
       }
       case 'responseTxn': {
-        const place = sizes.reserve();
+        const slot = sizes.reserve();
         const size = sizeTxnResponse(response.responseTxn, sizes);
-        sizes.fill(place, size);
+        sizes.fill(slot, size);
         n += 1 + sizeUint32(size) + size;
         break;
       }
@@ -1300,12 +1293,7 @@ export function sizeResponseOp(m: ResponseOp, sizes: Sizes): number {
   return n;
 }
 
-export function writeResponseOp(
-  m: ResponseOp,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeResponseOp(m: ResponseOp, out: Uint8Array, at: number, sizes: Sizes): number {
   const response = m.response;
   if (response !== null) {
     switch (response.$case) {
@@ -1402,6 +1390,7 @@ export const ResponseOp: Codec<ResponseOp> = {
     checkEnd(writeResponseOp(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeResponseOp,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newResponseOp();
@@ -1489,11 +1478,7 @@ export function sizeCompare(m: Compare): number {
   return n;
 }
 
-export function writeCompare(
-  m: Compare,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeCompare(m: Compare, out: Uint8Array, at: number): number {
   if (m.result !== 0) {
     out[at++] = 8;
     at = writeInt32(m.result, out, at);
@@ -1609,6 +1594,7 @@ export const Compare: Codec<Compare> = {
     checkEnd(writeCompare(m, out, 0), size);
     return out;
   },
+  merge: mergeCompare,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newCompare();
@@ -1646,26 +1632,21 @@ export function sizeTxnRequest(m: TxnRequest, sizes: Sizes): number {
     n += 1 + sizeUint32(size) + size;
   }
   for (let i = 0, success = m.success; i < success.length; i++) {
-    const place = sizes.reserve();
+    const slot = sizes.reserve();
     const size = sizeRequestOp(success[i] as RequestOp, sizes);
-    sizes.fill(place, size);
+    sizes.fill(slot, size);
     n += 1 + sizeUint32(size) + size;
   }
   for (let i = 0, failure = m.failure; i < failure.length; i++) {
-    const place = sizes.reserve();
+    const slot = sizes.reserve();
     const size = sizeRequestOp(failure[i] as RequestOp, sizes);
-    sizes.fill(place, size);
+    sizes.fill(slot, size);
     n += 1 + sizeUint32(size) + size;
   }
   return n;
 }
 
-export function writeTxnRequest(
-  m: TxnRequest,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeTxnRequest(m: TxnRequest, out: Uint8Array, at: number, sizes: Sizes): number {
   for (let i = 0, compare = m.compare; i < compare.length; i++) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -1740,6 +1721,7 @@ export const TxnRequest: Codec<TxnRequest> = {
     checkEnd(writeTxnRequest(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeTxnRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newTxnRequest();
@@ -1780,20 +1762,15 @@ export function sizeTxnResponse(m: TxnResponse, sizes: Sizes): number {
     n += 2;
   }
   for (let i = 0, responses = m.responses; i < responses.length; i++) {
-    const place = sizes.reserve();
+    const slot = sizes.reserve();
     const size = sizeResponseOp(responses[i] as ResponseOp, sizes);
-    sizes.fill(place, size);
+    sizes.fill(slot, size);
     n += 1 + sizeUint32(size) + size;
   }
   return n;
 }
 
-export function writeTxnResponse(
-  m: TxnResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeTxnResponse(m: TxnResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -1862,6 +1839,7 @@ export const TxnResponse: Codec<TxnResponse> = {
     checkEnd(writeTxnResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeTxnResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newTxnResponse();
@@ -1899,11 +1877,7 @@ export function sizeCompactionRequest(m: CompactionRequest): number {
   return n;
 }
 
-export function writeCompactionRequest(
-  m: CompactionRequest,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeCompactionRequest(m: CompactionRequest, out: Uint8Array, at: number): number {
   if (m.revision !== 0) {
     out[at++] = 8;
     at = writeNumber(m.revision, out, at);
@@ -1952,6 +1926,7 @@ export const CompactionRequest: Codec<CompactionRequest> = {
     checkEnd(writeCompactionRequest(m, out, 0), size);
     return out;
   },
+  merge: mergeCompactionRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newCompactionRequest();
@@ -1985,12 +1960,7 @@ export function sizeCompactionResponse(m: CompactionResponse, sizes: Sizes): num
   return n;
 }
 
-export function writeCompactionResponse(
-  m: CompactionResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeCompactionResponse(m: CompactionResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -2038,6 +2008,7 @@ export const CompactionResponse: Codec<CompactionResponse> = {
     checkEnd(writeCompactionResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeCompactionResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newCompactionResponse();
@@ -2048,138 +2019,13 @@ export const CompactionResponse: Codec<CompactionResponse> = {
 
 /** `etcdserverpb.HashRequest` */
 export type HashRequest = object;
-
-const HashRequestFields: FieldNames = new Map(
-);
-
-export function newHashRequest(): HashRequest {
-  return {};
-}
-
-export function sizeHashRequest(_m: HashRequest): number {
-  return 0;
-}
-
-export function writeHashRequest(
-  _m: HashRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeHashRequest(r: Reader, _m: HashRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'HashRequest', HashRequestFields);
-    }
-  }
-}
-
-export const HashRequest: Codec<HashRequest> = {
-  typeName: 'etcdserverpb.HashRequest',
-  create(fields) {
-    const m = newHashRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeHashRequest(m);
-  },
-  write(m, out, at) {
-    return writeHashRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeHashRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeHashRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newHashRequest();
-    mergeHashRequest(r, m);
-    return m;
-  },
-};
+export const HashRequest: Codec<HashRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.HashRequest', '');
 
 /** `etcdserverpb.HashKVRequest` */
 export interface HashKVRequest {
   revision: number;
 }
-
-const HashKVRequestFields: FieldNames = new Map([
-  [1, 'Revision'],
-]);
-
-export function newHashKVRequest(): HashKVRequest {
-  return {
-    revision: 0,
-  };
-}
-
-export function sizeHashKVRequest(m: HashKVRequest): number {
-  let n = 0;
-  if (m.revision !== 0) {
-    n += 1 + sizeNumber(m.revision);
-  }
-  return n;
-}
-
-export function writeHashKVRequest(
-  m: HashKVRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.revision !== 0) {
-    out[at++] = 8;
-    at = writeNumber(m.revision, out, at);
-  }
-  return at;
-}
-
-export function mergeHashKVRequest(r: Reader, m: HashKVRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.revision = r.int64Number();
-        break;
-      }
-      default:
-        r.other(tag, 'HashKVRequest', HashKVRequestFields);
-    }
-  }
-}
-
-export const HashKVRequest: Codec<HashKVRequest> = {
-  typeName: 'etcdserverpb.HashKVRequest',
-  create(fields) {
-    const m = newHashKVRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeHashKVRequest(m);
-  },
-  write(m, out, at) {
-    return writeHashKVRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeHashKVRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeHashKVRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newHashKVRequest();
-    mergeHashKVRequest(r, m);
-    return m;
-  },
-};
+export const HashKVRequest: Codec<HashKVRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.HashKVRequest', 'revision:n1');
 
 /** `etcdserverpb.HashKVResponse` */
 export interface HashKVResponse {
@@ -2188,285 +2034,18 @@ export interface HashKVResponse {
   compactRevision: number;
   hashRevision: number;
 }
-
-const HashKVResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Hash'],
-  [3, 'CompactRevision'],
-  [4, 'HashRevision'],
-]);
-
-export function newHashKVResponse(): HashKVResponse {
-  return {
-    header: null,
-    hash: 0,
-    compactRevision: 0,
-    hashRevision: 0,
-  };
-}
-
-export function sizeHashKVResponse(m: HashKVResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  if (m.hash !== 0) {
-    n += 1 + sizeUint32(m.hash);
-  }
-  if (m.compactRevision !== 0) {
-    n += 1 + sizeNumber(m.compactRevision);
-  }
-  if (m.hashRevision !== 0) {
-    n += 1 + sizeNumber(m.hashRevision);
-  }
-  return n;
-}
-
-export function writeHashKVResponse(
-  m: HashKVResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  if (m.hash !== 0) {
-    out[at++] = 16;
-    at = writeUint32(m.hash, out, at);
-  }
-  if (m.compactRevision !== 0) {
-    out[at++] = 24;
-    at = writeNumber(m.compactRevision, out, at);
-  }
-  if (m.hashRevision !== 0) {
-    out[at++] = 32;
-    at = writeNumber(m.hashRevision, out, at);
-  }
-  return at;
-}
-
-export function mergeHashKVResponse(r: Reader, m: HashKVResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 16: {
-        m.hash = r.uint32();
-        break;
-      }
-      case 24: {
-        m.compactRevision = r.int64Number();
-        break;
-      }
-      case 32: {
-        m.hashRevision = r.int64Number();
-        break;
-      }
-      default:
-        r.other(tag, 'HashKVResponse', HashKVResponseFields);
-    }
-  }
-}
-
-export const HashKVResponse: Codec<HashKVResponse> = {
-  typeName: 'etcdserverpb.HashKVResponse',
-  create(fields) {
-    const m = newHashKVResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeHashKVResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeHashKVResponse(m, sizes);
-    return writeHashKVResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeHashKVResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeHashKVResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newHashKVResponse();
-    mergeHashKVResponse(r, m);
-    return m;
-  },
-};
+export const HashKVResponse: Codec<HashKVResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.HashKVResponse', 'header:m1 hash:u2 compactRevision:n3 hashRevision:n4', () => [ResponseHeader]);
 
 /** `etcdserverpb.HashResponse` */
 export interface HashResponse {
   header: ResponseHeader | null;
   hash: number;
 }
-
-const HashResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Hash'],
-]);
-
-export function newHashResponse(): HashResponse {
-  return {
-    header: null,
-    hash: 0,
-  };
-}
-
-export function sizeHashResponse(m: HashResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  if (m.hash !== 0) {
-    n += 1 + sizeUint32(m.hash);
-  }
-  return n;
-}
-
-export function writeHashResponse(
-  m: HashResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  if (m.hash !== 0) {
-    out[at++] = 16;
-    at = writeUint32(m.hash, out, at);
-  }
-  return at;
-}
-
-export function mergeHashResponse(r: Reader, m: HashResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 16: {
-        m.hash = r.uint32();
-        break;
-      }
-      default:
-        r.other(tag, 'HashResponse', HashResponseFields);
-    }
-  }
-}
-
-export const HashResponse: Codec<HashResponse> = {
-  typeName: 'etcdserverpb.HashResponse',
-  create(fields) {
-    const m = newHashResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeHashResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeHashResponse(m, sizes);
-    return writeHashResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeHashResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeHashResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newHashResponse();
-    mergeHashResponse(r, m);
-    return m;
-  },
-};
+export const HashResponse: Codec<HashResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.HashResponse', 'header:m1 hash:u2', () => [ResponseHeader]);
 
 /** `etcdserverpb.SnapshotRequest` */
 export type SnapshotRequest = object;
-
-const SnapshotRequestFields: FieldNames = new Map(
-);
-
-export function newSnapshotRequest(): SnapshotRequest {
-  return {};
-}
-
-export function sizeSnapshotRequest(_m: SnapshotRequest): number {
-  return 0;
-}
-
-export function writeSnapshotRequest(
-  _m: SnapshotRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeSnapshotRequest(r: Reader, _m: SnapshotRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'SnapshotRequest', SnapshotRequestFields);
-    }
-  }
-}
-
-export const SnapshotRequest: Codec<SnapshotRequest> = {
-  typeName: 'etcdserverpb.SnapshotRequest',
-  create(fields) {
-    const m = newSnapshotRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeSnapshotRequest(m);
-  },
-  write(m, out, at) {
-    return writeSnapshotRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeSnapshotRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeSnapshotRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newSnapshotRequest();
-    mergeSnapshotRequest(r, m);
-    return m;
-  },
-};
+export const SnapshotRequest: Codec<SnapshotRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.SnapshotRequest', '');
 
 /** `etcdserverpb.SnapshotResponse` */
 export interface SnapshotResponse {
@@ -2511,12 +2090,7 @@ export function sizeSnapshotResponse(m: SnapshotResponse, sizes: Sizes): number 
   return n;
 }
 
-export function writeSnapshotResponse(
-  m: SnapshotResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeSnapshotResponse(m: SnapshotResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -2588,6 +2162,7 @@ export const SnapshotResponse: Codec<SnapshotResponse> = {
     checkEnd(writeSnapshotResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeSnapshotResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newSnapshotResponse();
@@ -2645,12 +2220,7 @@ export function sizeWatchRequest(m: WatchRequest, sizes: Sizes): number {
   return n;
 }
 
-export function writeWatchRequest(
-  m: WatchRequest,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeWatchRequest(m: WatchRequest, out: Uint8Array, at: number, sizes: Sizes): number {
   const requestUnion = m.requestUnion;
   if (requestUnion !== null) {
     switch (requestUnion.$case) {
@@ -2733,6 +2303,7 @@ export const WatchRequest: Codec<WatchRequest> = {
     checkEnd(writeWatchRequest(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeWatchRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newWatchRequest();
@@ -2807,11 +2378,7 @@ export function sizeWatchCreateRequest(m: WatchCreateRequest): number {
   return n;
 }
 
-export function writeWatchCreateRequest(
-  m: WatchCreateRequest,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeWatchCreateRequest(m: WatchCreateRequest, out: Uint8Array, at: number): number {
   if (m.key.length !== 0) {
     out[at++] = 10;
     at = writeBytes(m.key, out, at);
@@ -2914,6 +2481,7 @@ export const WatchCreateRequest: Codec<WatchCreateRequest> = {
     checkEnd(writeWatchCreateRequest(m, out, 0), size);
     return out;
   },
+  merge: mergeWatchCreateRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newWatchCreateRequest();
@@ -2945,11 +2513,7 @@ export function sizeWatchCancelRequest(m: WatchCancelRequest): number {
   return n;
 }
 
-export function writeWatchCancelRequest(
-  m: WatchCancelRequest,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeWatchCancelRequest(m: WatchCancelRequest, out: Uint8Array, at: number): number {
   if (m.watchId !== 0) {
     out[at++] = 8;
     at = writeNumber(m.watchId, out, at);
@@ -2990,6 +2554,7 @@ export const WatchCancelRequest: Codec<WatchCancelRequest> = {
     checkEnd(writeWatchCancelRequest(m, out, 0), size);
     return out;
   },
+  merge: mergeWatchCancelRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newWatchCancelRequest();
@@ -3001,22 +2566,20 @@ export const WatchCancelRequest: Codec<WatchCancelRequest> = {
 /** `etcdserverpb.WatchProgressRequest` */
 export type WatchProgressRequest = object;
 
-const WatchProgressRequestFields: FieldNames = new Map(
-);
+const WatchProgressRequestFields: FieldNames = new Map([
+]);
 
 export function newWatchProgressRequest(): WatchProgressRequest {
-  return {};
+  return {
+  };
 }
 
 export function sizeWatchProgressRequest(_m: WatchProgressRequest): number {
-  return 0;
+  const n = 0;
+  return n;
 }
 
-export function writeWatchProgressRequest(
-  _m: WatchProgressRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
+export function writeWatchProgressRequest(_m: WatchProgressRequest, _out: Uint8Array, at: number): number {
   return at;
 }
 
@@ -3049,6 +2612,7 @@ export const WatchProgressRequest: Codec<WatchProgressRequest> = {
     checkEnd(writeWatchProgressRequest(m, out, 0), size);
     return out;
   },
+  merge: mergeWatchProgressRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newWatchProgressRequest();
@@ -3119,20 +2683,15 @@ export function sizeWatchResponse(m: WatchResponse, sizes: Sizes): number {
     n += 2;
   }
   for (let i = 0, events = m.events; i < events.length; i++) {
-    const place = sizes.reserve();
+    const slot = sizes.reserve();
     const size = sizeEvent(events[i] as Event, sizes);
-    sizes.fill(place, size);
+    sizes.fill(slot, size);
     n += 1 + sizeUint32(size) + size;
   }
   return n;
 }
 
-export function writeWatchResponse(
-  m: WatchResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeWatchResponse(m: WatchResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -3241,6 +2800,7 @@ export const WatchResponse: Codec<WatchResponse> = {
     checkEnd(writeWatchResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeWatchResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newWatchResponse();
@@ -3278,11 +2838,7 @@ export function sizeLeaseGrantRequest(m: LeaseGrantRequest): number {
   return n;
 }
 
-export function writeLeaseGrantRequest(
-  m: LeaseGrantRequest,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeLeaseGrantRequest(m: LeaseGrantRequest, out: Uint8Array, at: number): number {
   if (m.TTL !== 0) {
     out[at++] = 8;
     at = writeNumber(m.TTL, out, at);
@@ -3331,6 +2887,7 @@ export const LeaseGrantRequest: Codec<LeaseGrantRequest> = {
     checkEnd(writeLeaseGrantRequest(m, out, 0), size);
     return out;
   },
+  merge: mergeLeaseGrantRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseGrantRequest();
@@ -3382,12 +2939,7 @@ export function sizeLeaseGrantResponse(m: LeaseGrantResponse, sizes: Sizes): num
   return n;
 }
 
-export function writeLeaseGrantResponse(
-  m: LeaseGrantResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeLeaseGrantResponse(m: LeaseGrantResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -3459,6 +3011,7 @@ export const LeaseGrantResponse: Codec<LeaseGrantResponse> = {
     checkEnd(writeLeaseGrantResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeLeaseGrantResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseGrantResponse();
@@ -3490,11 +3043,7 @@ export function sizeLeaseRevokeRequest(m: LeaseRevokeRequest): number {
   return n;
 }
 
-export function writeLeaseRevokeRequest(
-  m: LeaseRevokeRequest,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeLeaseRevokeRequest(m: LeaseRevokeRequest, out: Uint8Array, at: number): number {
   if (m.ID !== 0n) {
     out[at++] = 8;
     at = writeBigint(m.ID, out, at);
@@ -3535,6 +3084,7 @@ export const LeaseRevokeRequest: Codec<LeaseRevokeRequest> = {
     checkEnd(writeLeaseRevokeRequest(m, out, 0), size);
     return out;
   },
+  merge: mergeLeaseRevokeRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseRevokeRequest();
@@ -3568,12 +3118,7 @@ export function sizeLeaseRevokeResponse(m: LeaseRevokeResponse, sizes: Sizes): n
   return n;
 }
 
-export function writeLeaseRevokeResponse(
-  m: LeaseRevokeResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeLeaseRevokeResponse(m: LeaseRevokeResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -3621,6 +3166,7 @@ export const LeaseRevokeResponse: Codec<LeaseRevokeResponse> = {
     checkEnd(writeLeaseRevokeResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeLeaseRevokeResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseRevokeResponse();
@@ -3658,11 +3204,7 @@ export function sizeLeaseCheckpoint(m: LeaseCheckpoint): number {
   return n;
 }
 
-export function writeLeaseCheckpoint(
-  m: LeaseCheckpoint,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeLeaseCheckpoint(m: LeaseCheckpoint, out: Uint8Array, at: number): number {
   if (m.ID !== 0n) {
     out[at++] = 8;
     at = writeBigint(m.ID, out, at);
@@ -3711,6 +3253,7 @@ export const LeaseCheckpoint: Codec<LeaseCheckpoint> = {
     checkEnd(writeLeaseCheckpoint(m, out, 0), size);
     return out;
   },
+  merge: mergeLeaseCheckpoint,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseCheckpoint();
@@ -3756,12 +3299,7 @@ export function sizeLeaseCheckpointRequest(m: LeaseCheckpointRequest, sizes: Siz
   return n;
 }
 
-export function writeLeaseCheckpointRequest(
-  m: LeaseCheckpointRequest,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeLeaseCheckpointRequest(m: LeaseCheckpointRequest, out: Uint8Array, at: number, sizes: Sizes): number {
   for (let i = 0, checkpoints = m.checkpoints; i < checkpoints.length; i++) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -3828,6 +3366,7 @@ export const LeaseCheckpointRequest: Codec<LeaseCheckpointRequest> = {
     checkEnd(writeLeaseCheckpointRequest(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeLeaseCheckpointRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseCheckpointRequest();
@@ -3840,87 +3379,7 @@ export const LeaseCheckpointRequest: Codec<LeaseCheckpointRequest> = {
 export interface LeaseCheckpointResponse {
   header: ResponseHeader | null;
 }
-
-const LeaseCheckpointResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newLeaseCheckpointResponse(): LeaseCheckpointResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeLeaseCheckpointResponse(m: LeaseCheckpointResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeLeaseCheckpointResponse(
-  m: LeaseCheckpointResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeLeaseCheckpointResponse(r: Reader, m: LeaseCheckpointResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'LeaseCheckpointResponse', LeaseCheckpointResponseFields);
-    }
-  }
-}
-
-export const LeaseCheckpointResponse: Codec<LeaseCheckpointResponse> = {
-  typeName: 'etcdserverpb.LeaseCheckpointResponse',
-  create(fields) {
-    const m = newLeaseCheckpointResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeLeaseCheckpointResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeLeaseCheckpointResponse(m, sizes);
-    return writeLeaseCheckpointResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeLeaseCheckpointResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeLeaseCheckpointResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newLeaseCheckpointResponse();
-    mergeLeaseCheckpointResponse(r, m);
-    return m;
-  },
-};
+export const LeaseCheckpointResponse: Codec<LeaseCheckpointResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.LeaseCheckpointResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.LeaseKeepAliveRequest` */
 export interface LeaseKeepAliveRequest {
@@ -3945,11 +3404,7 @@ export function sizeLeaseKeepAliveRequest(m: LeaseKeepAliveRequest): number {
   return n;
 }
 
-export function writeLeaseKeepAliveRequest(
-  m: LeaseKeepAliveRequest,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeLeaseKeepAliveRequest(m: LeaseKeepAliveRequest, out: Uint8Array, at: number): number {
   if (m.ID !== 0n) {
     out[at++] = 8;
     at = writeBigint(m.ID, out, at);
@@ -3990,6 +3445,7 @@ export const LeaseKeepAliveRequest: Codec<LeaseKeepAliveRequest> = {
     checkEnd(writeLeaseKeepAliveRequest(m, out, 0), size);
     return out;
   },
+  merge: mergeLeaseKeepAliveRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseKeepAliveRequest();
@@ -4035,12 +3491,7 @@ export function sizeLeaseKeepAliveResponse(m: LeaseKeepAliveResponse, sizes: Siz
   return n;
 }
 
-export function writeLeaseKeepAliveResponse(
-  m: LeaseKeepAliveResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeLeaseKeepAliveResponse(m: LeaseKeepAliveResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -4104,6 +3555,7 @@ export const LeaseKeepAliveResponse: Codec<LeaseKeepAliveResponse> = {
     checkEnd(writeLeaseKeepAliveResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeLeaseKeepAliveResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseKeepAliveResponse();
@@ -4141,11 +3593,7 @@ export function sizeLeaseTimeToLiveRequest(m: LeaseTimeToLiveRequest): number {
   return n;
 }
 
-export function writeLeaseTimeToLiveRequest(
-  m: LeaseTimeToLiveRequest,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeLeaseTimeToLiveRequest(m: LeaseTimeToLiveRequest, out: Uint8Array, at: number): number {
   if (m.ID !== 0n) {
     out[at++] = 8;
     at = writeBigint(m.ID, out, at);
@@ -4194,6 +3642,7 @@ export const LeaseTimeToLiveRequest: Codec<LeaseTimeToLiveRequest> = {
     checkEnd(writeLeaseTimeToLiveRequest(m, out, 0), size);
     return out;
   },
+  merge: mergeLeaseTimeToLiveRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseTimeToLiveRequest();
@@ -4251,12 +3700,7 @@ export function sizeLeaseTimeToLiveResponse(m: LeaseTimeToLiveResponse, sizes: S
   return n;
 }
 
-export function writeLeaseTimeToLiveResponse(
-  m: LeaseTimeToLiveResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeLeaseTimeToLiveResponse(m: LeaseTimeToLiveResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -4336,6 +3780,7 @@ export const LeaseTimeToLiveResponse: Codec<LeaseTimeToLiveResponse> = {
     checkEnd(writeLeaseTimeToLiveResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeLeaseTimeToLiveResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseTimeToLiveResponse();
@@ -4347,22 +3792,20 @@ export const LeaseTimeToLiveResponse: Codec<LeaseTimeToLiveResponse> = {
 /** `etcdserverpb.LeaseLeasesRequest` */
 export type LeaseLeasesRequest = object;
 
-const LeaseLeasesRequestFields: FieldNames = new Map(
-);
+const LeaseLeasesRequestFields: FieldNames = new Map([
+]);
 
 export function newLeaseLeasesRequest(): LeaseLeasesRequest {
-  return {};
+  return {
+  };
 }
 
 export function sizeLeaseLeasesRequest(_m: LeaseLeasesRequest): number {
-  return 0;
+  const n = 0;
+  return n;
 }
 
-export function writeLeaseLeasesRequest(
-  _m: LeaseLeasesRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
+export function writeLeaseLeasesRequest(_m: LeaseLeasesRequest, _out: Uint8Array, at: number): number {
   return at;
 }
 
@@ -4395,6 +3838,7 @@ export const LeaseLeasesRequest: Codec<LeaseLeasesRequest> = {
     checkEnd(writeLeaseLeasesRequest(m, out, 0), size);
     return out;
   },
+  merge: mergeLeaseLeasesRequest,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseLeasesRequest();
@@ -4426,11 +3870,7 @@ export function sizeLeaseStatus(m: LeaseStatus): number {
   return n;
 }
 
-export function writeLeaseStatus(
-  m: LeaseStatus,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeLeaseStatus(m: LeaseStatus, out: Uint8Array, at: number): number {
   if (m.ID !== 0n) {
     out[at++] = 8;
     at = writeBigint(m.ID, out, at);
@@ -4471,6 +3911,7 @@ export const LeaseStatus: Codec<LeaseStatus> = {
     checkEnd(writeLeaseStatus(m, out, 0), size);
     return out;
   },
+  merge: mergeLeaseStatus,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseStatus();
@@ -4512,12 +3953,7 @@ export function sizeLeaseLeasesResponse(m: LeaseLeasesResponse, sizes: Sizes): n
   return n;
 }
 
-export function writeLeaseLeasesResponse(
-  m: LeaseLeasesResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeLeaseLeasesResponse(m: LeaseLeasesResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.header !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -4578,6 +4014,7 @@ export const LeaseLeasesResponse: Codec<LeaseLeasesResponse> = {
     checkEnd(writeLeaseLeasesResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeLeaseLeasesResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newLeaseLeasesResponse();
@@ -4594,219 +4031,14 @@ export interface Member {
   clientURLs: string[];
   isLearner: boolean;
 }
-
-const MemberFields: FieldNames = new Map([
-  [1, 'ID'],
-  [2, 'Name'],
-  [3, 'PeerURLs'],
-  [4, 'ClientURLs'],
-  [5, 'IsLearner'],
-]);
-
-export function newMember(): Member {
-  return {
-    ID: 0n,
-    name: '',
-    peerURLs: [],
-    clientURLs: [],
-    isLearner: false,
-  };
-}
-
-export function sizeMember(m: Member): number {
-  let n = 0;
-  if (m.ID !== 0n) {
-    n += 1 + sizeBigint(m.ID);
-  }
-  if (m.name !== '') {
-    n += 1 + sizeString(m.name);
-  }
-  for (let i = 0, peerURLs = m.peerURLs; i < peerURLs.length; i++) {
-    n += 1 + sizeString(peerURLs[i] as string);
-  }
-  for (let i = 0, clientURLs = m.clientURLs; i < clientURLs.length; i++) {
-    n += 1 + sizeString(clientURLs[i] as string);
-  }
-  if (m.isLearner) {
-    n += 2;
-  }
-  return n;
-}
-
-export function writeMember(
-  m: Member,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.ID !== 0n) {
-    out[at++] = 8;
-    at = writeBigint(m.ID, out, at);
-  }
-  if (m.name !== '') {
-    out[at++] = 18;
-    at = writeString(m.name, out, at);
-  }
-  for (let i = 0, peerURLs = m.peerURLs; i < peerURLs.length; i++) {
-    out[at++] = 26;
-    at = writeString(peerURLs[i] as string, out, at);
-  }
-  for (let i = 0, clientURLs = m.clientURLs; i < clientURLs.length; i++) {
-    out[at++] = 34;
-    at = writeString(clientURLs[i] as string, out, at);
-  }
-  if (m.isLearner) {
-    out[at++] = 40;
-    out[at++] = 1;
-  }
-  return at;
-}
-
-export function mergeMember(r: Reader, m: Member): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.ID = r.uint64();
-        break;
-      }
-      case 18: {
-        m.name = r.string();
-        break;
-      }
-      case 26: {
-        m.peerURLs.push(r.string());
-        break;
-      }
-      case 34: {
-        m.clientURLs.push(r.string());
-        break;
-      }
-      case 40: {
-        m.isLearner = r.bool();
-        break;
-      }
-      default:
-        r.other(tag, 'Member', MemberFields);
-    }
-  }
-}
-
-export const Member: Codec<Member> = {
-  typeName: 'etcdserverpb.Member',
-  create(fields) {
-    const m = newMember();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMember(m);
-  },
-  write(m, out, at) {
-    return writeMember(m, out, at);
-  },
-  encode(m) {
-    const size = sizeMember(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMember(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMember();
-    mergeMember(r, m);
-    return m;
-  },
-};
+export const Member: Codec<Member> = /* @__PURE__ */ tableCodec('etcdserverpb.Member', 'ID:L1 name:s2 peerURLs:s*3 clientURLs:s*4 isLearner:o5');
 
 /** `etcdserverpb.MemberAddRequest` */
 export interface MemberAddRequest {
   peerURLs: string[];
   isLearner: boolean;
 }
-
-const MemberAddRequestFields: FieldNames = new Map([
-  [1, 'PeerURLs'],
-  [2, 'IsLearner'],
-]);
-
-export function newMemberAddRequest(): MemberAddRequest {
-  return {
-    peerURLs: [],
-    isLearner: false,
-  };
-}
-
-export function sizeMemberAddRequest(m: MemberAddRequest): number {
-  let n = 0;
-  for (let i = 0, peerURLs = m.peerURLs; i < peerURLs.length; i++) {
-    n += 1 + sizeString(peerURLs[i] as string);
-  }
-  if (m.isLearner) {
-    n += 2;
-  }
-  return n;
-}
-
-export function writeMemberAddRequest(
-  m: MemberAddRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  for (let i = 0, peerURLs = m.peerURLs; i < peerURLs.length; i++) {
-    out[at++] = 10;
-    at = writeString(peerURLs[i] as string, out, at);
-  }
-  if (m.isLearner) {
-    out[at++] = 16;
-    out[at++] = 1;
-  }
-  return at;
-}
-
-export function mergeMemberAddRequest(r: Reader, m: MemberAddRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.peerURLs.push(r.string());
-        break;
-      }
-      case 16: {
-        m.isLearner = r.bool();
-        break;
-      }
-      default:
-        r.other(tag, 'MemberAddRequest', MemberAddRequestFields);
-    }
-  }
-}
-
-export const MemberAddRequest: Codec<MemberAddRequest> = {
-  typeName: 'etcdserverpb.MemberAddRequest',
-  create(fields) {
-    const m = newMemberAddRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMemberAddRequest(m);
-  },
-  write(m, out, at) {
-    return writeMemberAddRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeMemberAddRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMemberAddRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMemberAddRequest();
-    mergeMemberAddRequest(r, m);
-    return m;
-  },
-};
+export const MemberAddRequest: Codec<MemberAddRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.MemberAddRequest', 'peerURLs:s*1 isLearner:o2');
 
 /** `etcdserverpb.MemberAddResponse` */
 export interface MemberAddResponse {
@@ -4814,1179 +4046,82 @@ export interface MemberAddResponse {
   member: Member | null;
   members: Member[];
 }
-
-const MemberAddResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Member'],
-  [3, 'Members'],
-]);
-
-export function newMemberAddResponse(): MemberAddResponse {
-  return {
-    header: null,
-    member: null,
-    members: [],
-  };
-}
-
-export function sizeMemberAddResponse(m: MemberAddResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  if (m.member !== null) {
-    const size = sizeMember(m.member);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  for (let i = 0, members = m.members; i < members.length; i++) {
-    const size = sizeMember(members[i] as Member);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeMemberAddResponse(
-  m: MemberAddResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  if (m.member !== null) {
-    out[at++] = 18;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeMember(m.member, out, at);
-  }
-  for (let i = 0, members = m.members; i < members.length; i++) {
-    out[at++] = 26;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeMember(members[i] as Member, out, at);
-  }
-  return at;
-}
-
-export function mergeMemberAddResponse(r: Reader, m: MemberAddResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 18: {
-        const v = (m.member ??= newMember());
-        const outer = r.enter();
-        mergeMember(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 26: {
-        const v = newMember();
-        const outer = r.enter();
-        mergeMember(r, v);
-        r.leave(outer);
-        m.members.push(v);
-        break;
-      }
-      default:
-        r.other(tag, 'MemberAddResponse', MemberAddResponseFields);
-    }
-  }
-}
-
-export const MemberAddResponse: Codec<MemberAddResponse> = {
-  typeName: 'etcdserverpb.MemberAddResponse',
-  create(fields) {
-    const m = newMemberAddResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMemberAddResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeMemberAddResponse(m, sizes);
-    return writeMemberAddResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeMemberAddResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMemberAddResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMemberAddResponse();
-    mergeMemberAddResponse(r, m);
-    return m;
-  },
-};
+export const MemberAddResponse: Codec<MemberAddResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.MemberAddResponse', 'header:m1 member:m2 members:m*3', () => [ResponseHeader, Member, Member]);
 
 /** `etcdserverpb.MemberRemoveRequest` */
 export interface MemberRemoveRequest {
   ID: bigint;
 }
-
-const MemberRemoveRequestFields: FieldNames = new Map([
-  [1, 'ID'],
-]);
-
-export function newMemberRemoveRequest(): MemberRemoveRequest {
-  return {
-    ID: 0n,
-  };
-}
-
-export function sizeMemberRemoveRequest(m: MemberRemoveRequest): number {
-  let n = 0;
-  if (m.ID !== 0n) {
-    n += 1 + sizeBigint(m.ID);
-  }
-  return n;
-}
-
-export function writeMemberRemoveRequest(
-  m: MemberRemoveRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.ID !== 0n) {
-    out[at++] = 8;
-    at = writeBigint(m.ID, out, at);
-  }
-  return at;
-}
-
-export function mergeMemberRemoveRequest(r: Reader, m: MemberRemoveRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.ID = r.uint64();
-        break;
-      }
-      default:
-        r.other(tag, 'MemberRemoveRequest', MemberRemoveRequestFields);
-    }
-  }
-}
-
-export const MemberRemoveRequest: Codec<MemberRemoveRequest> = {
-  typeName: 'etcdserverpb.MemberRemoveRequest',
-  create(fields) {
-    const m = newMemberRemoveRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMemberRemoveRequest(m);
-  },
-  write(m, out, at) {
-    return writeMemberRemoveRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeMemberRemoveRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMemberRemoveRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMemberRemoveRequest();
-    mergeMemberRemoveRequest(r, m);
-    return m;
-  },
-};
+export const MemberRemoveRequest: Codec<MemberRemoveRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.MemberRemoveRequest', 'ID:L1');
 
 /** `etcdserverpb.MemberRemoveResponse` */
 export interface MemberRemoveResponse {
   header: ResponseHeader | null;
   members: Member[];
 }
-
-const MemberRemoveResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Members'],
-]);
-
-export function newMemberRemoveResponse(): MemberRemoveResponse {
-  return {
-    header: null,
-    members: [],
-  };
-}
-
-export function sizeMemberRemoveResponse(m: MemberRemoveResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  for (let i = 0, members = m.members; i < members.length; i++) {
-    const size = sizeMember(members[i] as Member);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeMemberRemoveResponse(
-  m: MemberRemoveResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  for (let i = 0, members = m.members; i < members.length; i++) {
-    out[at++] = 18;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeMember(members[i] as Member, out, at);
-  }
-  return at;
-}
-
-export function mergeMemberRemoveResponse(r: Reader, m: MemberRemoveResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 18: {
-        const v = newMember();
-        const outer = r.enter();
-        mergeMember(r, v);
-        r.leave(outer);
-        m.members.push(v);
-        break;
-      }
-      default:
-        r.other(tag, 'MemberRemoveResponse', MemberRemoveResponseFields);
-    }
-  }
-}
-
-export const MemberRemoveResponse: Codec<MemberRemoveResponse> = {
-  typeName: 'etcdserverpb.MemberRemoveResponse',
-  create(fields) {
-    const m = newMemberRemoveResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMemberRemoveResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeMemberRemoveResponse(m, sizes);
-    return writeMemberRemoveResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeMemberRemoveResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMemberRemoveResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMemberRemoveResponse();
-    mergeMemberRemoveResponse(r, m);
-    return m;
-  },
-};
+export const MemberRemoveResponse: Codec<MemberRemoveResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.MemberRemoveResponse', 'header:m1 members:m*2', () => [ResponseHeader, Member]);
 
 /** `etcdserverpb.MemberUpdateRequest` */
 export interface MemberUpdateRequest {
   ID: bigint;
   peerURLs: string[];
 }
-
-const MemberUpdateRequestFields: FieldNames = new Map([
-  [1, 'ID'],
-  [2, 'PeerURLs'],
-]);
-
-export function newMemberUpdateRequest(): MemberUpdateRequest {
-  return {
-    ID: 0n,
-    peerURLs: [],
-  };
-}
-
-export function sizeMemberUpdateRequest(m: MemberUpdateRequest): number {
-  let n = 0;
-  if (m.ID !== 0n) {
-    n += 1 + sizeBigint(m.ID);
-  }
-  for (let i = 0, peerURLs = m.peerURLs; i < peerURLs.length; i++) {
-    n += 1 + sizeString(peerURLs[i] as string);
-  }
-  return n;
-}
-
-export function writeMemberUpdateRequest(
-  m: MemberUpdateRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.ID !== 0n) {
-    out[at++] = 8;
-    at = writeBigint(m.ID, out, at);
-  }
-  for (let i = 0, peerURLs = m.peerURLs; i < peerURLs.length; i++) {
-    out[at++] = 18;
-    at = writeString(peerURLs[i] as string, out, at);
-  }
-  return at;
-}
-
-export function mergeMemberUpdateRequest(r: Reader, m: MemberUpdateRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.ID = r.uint64();
-        break;
-      }
-      case 18: {
-        m.peerURLs.push(r.string());
-        break;
-      }
-      default:
-        r.other(tag, 'MemberUpdateRequest', MemberUpdateRequestFields);
-    }
-  }
-}
-
-export const MemberUpdateRequest: Codec<MemberUpdateRequest> = {
-  typeName: 'etcdserverpb.MemberUpdateRequest',
-  create(fields) {
-    const m = newMemberUpdateRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMemberUpdateRequest(m);
-  },
-  write(m, out, at) {
-    return writeMemberUpdateRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeMemberUpdateRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMemberUpdateRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMemberUpdateRequest();
-    mergeMemberUpdateRequest(r, m);
-    return m;
-  },
-};
+export const MemberUpdateRequest: Codec<MemberUpdateRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.MemberUpdateRequest', 'ID:L1 peerURLs:s*2');
 
 /** `etcdserverpb.MemberUpdateResponse` */
 export interface MemberUpdateResponse {
   header: ResponseHeader | null;
   members: Member[];
 }
-
-const MemberUpdateResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Members'],
-]);
-
-export function newMemberUpdateResponse(): MemberUpdateResponse {
-  return {
-    header: null,
-    members: [],
-  };
-}
-
-export function sizeMemberUpdateResponse(m: MemberUpdateResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  for (let i = 0, members = m.members; i < members.length; i++) {
-    const size = sizeMember(members[i] as Member);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeMemberUpdateResponse(
-  m: MemberUpdateResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  for (let i = 0, members = m.members; i < members.length; i++) {
-    out[at++] = 18;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeMember(members[i] as Member, out, at);
-  }
-  return at;
-}
-
-export function mergeMemberUpdateResponse(r: Reader, m: MemberUpdateResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 18: {
-        const v = newMember();
-        const outer = r.enter();
-        mergeMember(r, v);
-        r.leave(outer);
-        m.members.push(v);
-        break;
-      }
-      default:
-        r.other(tag, 'MemberUpdateResponse', MemberUpdateResponseFields);
-    }
-  }
-}
-
-export const MemberUpdateResponse: Codec<MemberUpdateResponse> = {
-  typeName: 'etcdserverpb.MemberUpdateResponse',
-  create(fields) {
-    const m = newMemberUpdateResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMemberUpdateResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeMemberUpdateResponse(m, sizes);
-    return writeMemberUpdateResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeMemberUpdateResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMemberUpdateResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMemberUpdateResponse();
-    mergeMemberUpdateResponse(r, m);
-    return m;
-  },
-};
+export const MemberUpdateResponse: Codec<MemberUpdateResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.MemberUpdateResponse', 'header:m1 members:m*2', () => [ResponseHeader, Member]);
 
 /** `etcdserverpb.MemberListRequest` */
 export interface MemberListRequest {
   linearizable: boolean;
 }
-
-const MemberListRequestFields: FieldNames = new Map([
-  [1, 'Linearizable'],
-]);
-
-export function newMemberListRequest(): MemberListRequest {
-  return {
-    linearizable: false,
-  };
-}
-
-export function sizeMemberListRequest(m: MemberListRequest): number {
-  let n = 0;
-  if (m.linearizable) {
-    n += 2;
-  }
-  return n;
-}
-
-export function writeMemberListRequest(
-  m: MemberListRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.linearizable) {
-    out[at++] = 8;
-    out[at++] = 1;
-  }
-  return at;
-}
-
-export function mergeMemberListRequest(r: Reader, m: MemberListRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.linearizable = r.bool();
-        break;
-      }
-      default:
-        r.other(tag, 'MemberListRequest', MemberListRequestFields);
-    }
-  }
-}
-
-export const MemberListRequest: Codec<MemberListRequest> = {
-  typeName: 'etcdserverpb.MemberListRequest',
-  create(fields) {
-    const m = newMemberListRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMemberListRequest(m);
-  },
-  write(m, out, at) {
-    return writeMemberListRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeMemberListRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMemberListRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMemberListRequest();
-    mergeMemberListRequest(r, m);
-    return m;
-  },
-};
+export const MemberListRequest: Codec<MemberListRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.MemberListRequest', 'linearizable:o1');
 
 /** `etcdserverpb.MemberListResponse` */
 export interface MemberListResponse {
   header: ResponseHeader | null;
   members: Member[];
 }
-
-const MemberListResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Members'],
-]);
-
-export function newMemberListResponse(): MemberListResponse {
-  return {
-    header: null,
-    members: [],
-  };
-}
-
-export function sizeMemberListResponse(m: MemberListResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  for (let i = 0, members = m.members; i < members.length; i++) {
-    const size = sizeMember(members[i] as Member);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeMemberListResponse(
-  m: MemberListResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  for (let i = 0, members = m.members; i < members.length; i++) {
-    out[at++] = 18;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeMember(members[i] as Member, out, at);
-  }
-  return at;
-}
-
-export function mergeMemberListResponse(r: Reader, m: MemberListResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 18: {
-        const v = newMember();
-        const outer = r.enter();
-        mergeMember(r, v);
-        r.leave(outer);
-        m.members.push(v);
-        break;
-      }
-      default:
-        r.other(tag, 'MemberListResponse', MemberListResponseFields);
-    }
-  }
-}
-
-export const MemberListResponse: Codec<MemberListResponse> = {
-  typeName: 'etcdserverpb.MemberListResponse',
-  create(fields) {
-    const m = newMemberListResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMemberListResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeMemberListResponse(m, sizes);
-    return writeMemberListResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeMemberListResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMemberListResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMemberListResponse();
-    mergeMemberListResponse(r, m);
-    return m;
-  },
-};
+export const MemberListResponse: Codec<MemberListResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.MemberListResponse', 'header:m1 members:m*2', () => [ResponseHeader, Member]);
 
 /** `etcdserverpb.MemberPromoteRequest` */
 export interface MemberPromoteRequest {
   ID: bigint;
 }
-
-const MemberPromoteRequestFields: FieldNames = new Map([
-  [1, 'ID'],
-]);
-
-export function newMemberPromoteRequest(): MemberPromoteRequest {
-  return {
-    ID: 0n,
-  };
-}
-
-export function sizeMemberPromoteRequest(m: MemberPromoteRequest): number {
-  let n = 0;
-  if (m.ID !== 0n) {
-    n += 1 + sizeBigint(m.ID);
-  }
-  return n;
-}
-
-export function writeMemberPromoteRequest(
-  m: MemberPromoteRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.ID !== 0n) {
-    out[at++] = 8;
-    at = writeBigint(m.ID, out, at);
-  }
-  return at;
-}
-
-export function mergeMemberPromoteRequest(r: Reader, m: MemberPromoteRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.ID = r.uint64();
-        break;
-      }
-      default:
-        r.other(tag, 'MemberPromoteRequest', MemberPromoteRequestFields);
-    }
-  }
-}
-
-export const MemberPromoteRequest: Codec<MemberPromoteRequest> = {
-  typeName: 'etcdserverpb.MemberPromoteRequest',
-  create(fields) {
-    const m = newMemberPromoteRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMemberPromoteRequest(m);
-  },
-  write(m, out, at) {
-    return writeMemberPromoteRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeMemberPromoteRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMemberPromoteRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMemberPromoteRequest();
-    mergeMemberPromoteRequest(r, m);
-    return m;
-  },
-};
+export const MemberPromoteRequest: Codec<MemberPromoteRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.MemberPromoteRequest', 'ID:L1');
 
 /** `etcdserverpb.MemberPromoteResponse` */
 export interface MemberPromoteResponse {
   header: ResponseHeader | null;
   members: Member[];
 }
-
-const MemberPromoteResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Members'],
-]);
-
-export function newMemberPromoteResponse(): MemberPromoteResponse {
-  return {
-    header: null,
-    members: [],
-  };
-}
-
-export function sizeMemberPromoteResponse(m: MemberPromoteResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  for (let i = 0, members = m.members; i < members.length; i++) {
-    const size = sizeMember(members[i] as Member);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeMemberPromoteResponse(
-  m: MemberPromoteResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  for (let i = 0, members = m.members; i < members.length; i++) {
-    out[at++] = 18;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeMember(members[i] as Member, out, at);
-  }
-  return at;
-}
-
-export function mergeMemberPromoteResponse(r: Reader, m: MemberPromoteResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 18: {
-        const v = newMember();
-        const outer = r.enter();
-        mergeMember(r, v);
-        r.leave(outer);
-        m.members.push(v);
-        break;
-      }
-      default:
-        r.other(tag, 'MemberPromoteResponse', MemberPromoteResponseFields);
-    }
-  }
-}
-
-export const MemberPromoteResponse: Codec<MemberPromoteResponse> = {
-  typeName: 'etcdserverpb.MemberPromoteResponse',
-  create(fields) {
-    const m = newMemberPromoteResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMemberPromoteResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeMemberPromoteResponse(m, sizes);
-    return writeMemberPromoteResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeMemberPromoteResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMemberPromoteResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMemberPromoteResponse();
-    mergeMemberPromoteResponse(r, m);
-    return m;
-  },
-};
+export const MemberPromoteResponse: Codec<MemberPromoteResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.MemberPromoteResponse', 'header:m1 members:m*2', () => [ResponseHeader, Member]);
 
 /** `etcdserverpb.DefragmentRequest` */
 export type DefragmentRequest = object;
-
-const DefragmentRequestFields: FieldNames = new Map(
-);
-
-export function newDefragmentRequest(): DefragmentRequest {
-  return {};
-}
-
-export function sizeDefragmentRequest(_m: DefragmentRequest): number {
-  return 0;
-}
-
-export function writeDefragmentRequest(
-  _m: DefragmentRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeDefragmentRequest(r: Reader, _m: DefragmentRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'DefragmentRequest', DefragmentRequestFields);
-    }
-  }
-}
-
-export const DefragmentRequest: Codec<DefragmentRequest> = {
-  typeName: 'etcdserverpb.DefragmentRequest',
-  create(fields) {
-    const m = newDefragmentRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeDefragmentRequest(m);
-  },
-  write(m, out, at) {
-    return writeDefragmentRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeDefragmentRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeDefragmentRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newDefragmentRequest();
-    mergeDefragmentRequest(r, m);
-    return m;
-  },
-};
+export const DefragmentRequest: Codec<DefragmentRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.DefragmentRequest', '');
 
 /** `etcdserverpb.DefragmentResponse` */
 export interface DefragmentResponse {
   header: ResponseHeader | null;
 }
-
-const DefragmentResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newDefragmentResponse(): DefragmentResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeDefragmentResponse(m: DefragmentResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeDefragmentResponse(
-  m: DefragmentResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeDefragmentResponse(r: Reader, m: DefragmentResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'DefragmentResponse', DefragmentResponseFields);
-    }
-  }
-}
-
-export const DefragmentResponse: Codec<DefragmentResponse> = {
-  typeName: 'etcdserverpb.DefragmentResponse',
-  create(fields) {
-    const m = newDefragmentResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeDefragmentResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeDefragmentResponse(m, sizes);
-    return writeDefragmentResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeDefragmentResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeDefragmentResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newDefragmentResponse();
-    mergeDefragmentResponse(r, m);
-    return m;
-  },
-};
+export const DefragmentResponse: Codec<DefragmentResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.DefragmentResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.MoveLeaderRequest` */
 export interface MoveLeaderRequest {
   targetID: bigint;
 }
-
-const MoveLeaderRequestFields: FieldNames = new Map([
-  [1, 'TargetID'],
-]);
-
-export function newMoveLeaderRequest(): MoveLeaderRequest {
-  return {
-    targetID: 0n,
-  };
-}
-
-export function sizeMoveLeaderRequest(m: MoveLeaderRequest): number {
-  let n = 0;
-  if (m.targetID !== 0n) {
-    n += 1 + sizeBigint(m.targetID);
-  }
-  return n;
-}
-
-export function writeMoveLeaderRequest(
-  m: MoveLeaderRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.targetID !== 0n) {
-    out[at++] = 8;
-    at = writeBigint(m.targetID, out, at);
-  }
-  return at;
-}
-
-export function mergeMoveLeaderRequest(r: Reader, m: MoveLeaderRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.targetID = r.uint64();
-        break;
-      }
-      default:
-        r.other(tag, 'MoveLeaderRequest', MoveLeaderRequestFields);
-    }
-  }
-}
-
-export const MoveLeaderRequest: Codec<MoveLeaderRequest> = {
-  typeName: 'etcdserverpb.MoveLeaderRequest',
-  create(fields) {
-    const m = newMoveLeaderRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMoveLeaderRequest(m);
-  },
-  write(m, out, at) {
-    return writeMoveLeaderRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeMoveLeaderRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMoveLeaderRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMoveLeaderRequest();
-    mergeMoveLeaderRequest(r, m);
-    return m;
-  },
-};
+export const MoveLeaderRequest: Codec<MoveLeaderRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.MoveLeaderRequest', 'targetID:L1');
 
 /** `etcdserverpb.MoveLeaderResponse` */
 export interface MoveLeaderResponse {
   header: ResponseHeader | null;
 }
-
-const MoveLeaderResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newMoveLeaderResponse(): MoveLeaderResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeMoveLeaderResponse(m: MoveLeaderResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeMoveLeaderResponse(
-  m: MoveLeaderResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeMoveLeaderResponse(r: Reader, m: MoveLeaderResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'MoveLeaderResponse', MoveLeaderResponseFields);
-    }
-  }
-}
-
-export const MoveLeaderResponse: Codec<MoveLeaderResponse> = {
-  typeName: 'etcdserverpb.MoveLeaderResponse',
-  create(fields) {
-    const m = newMoveLeaderResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMoveLeaderResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeMoveLeaderResponse(m, sizes);
-    return writeMoveLeaderResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeMoveLeaderResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMoveLeaderResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMoveLeaderResponse();
-    mergeMoveLeaderResponse(r, m);
-    return m;
-  },
-};
+export const MoveLeaderResponse: Codec<MoveLeaderResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.MoveLeaderResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.AlarmRequest` */
 export interface AlarmRequest {
@@ -5994,625 +4129,45 @@ export interface AlarmRequest {
   memberID: bigint;
   alarm: AlarmType;
 }
-
-const AlarmRequestFields: FieldNames = new Map([
-  [1, 'Action'],
-  [2, 'MemberID'],
-  [3, 'Alarm'],
-]);
-
-export function newAlarmRequest(): AlarmRequest {
-  return {
-    action: 0,
-    memberID: 0n,
-    alarm: 0,
-  };
-}
-
-export function sizeAlarmRequest(m: AlarmRequest): number {
-  let n = 0;
-  if (m.action !== 0) {
-    n += 1 + sizeInt32(m.action);
-  }
-  if (m.memberID !== 0n) {
-    n += 1 + sizeBigint(m.memberID);
-  }
-  if (m.alarm !== 0) {
-    n += 1 + sizeInt32(m.alarm);
-  }
-  return n;
-}
-
-export function writeAlarmRequest(
-  m: AlarmRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.action !== 0) {
-    out[at++] = 8;
-    at = writeInt32(m.action, out, at);
-  }
-  if (m.memberID !== 0n) {
-    out[at++] = 16;
-    at = writeBigint(m.memberID, out, at);
-  }
-  if (m.alarm !== 0) {
-    out[at++] = 24;
-    at = writeInt32(m.alarm, out, at);
-  }
-  return at;
-}
-
-export function mergeAlarmRequest(r: Reader, m: AlarmRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.action = r.int32();
-        break;
-      }
-      case 16: {
-        m.memberID = r.uint64();
-        break;
-      }
-      case 24: {
-        m.alarm = r.int32();
-        break;
-      }
-      default:
-        r.other(tag, 'AlarmRequest', AlarmRequestFields);
-    }
-  }
-}
-
-export const AlarmRequest: Codec<AlarmRequest> = {
-  typeName: 'etcdserverpb.AlarmRequest',
-  create(fields) {
-    const m = newAlarmRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAlarmRequest(m);
-  },
-  write(m, out, at) {
-    return writeAlarmRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAlarmRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAlarmRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAlarmRequest();
-    mergeAlarmRequest(r, m);
-    return m;
-  },
-};
+export const AlarmRequest: Codec<AlarmRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AlarmRequest', 'action:i1 memberID:L2 alarm:i3');
 
 /** `etcdserverpb.AlarmMember` */
 export interface AlarmMember {
   memberID: bigint;
   alarm: AlarmType;
 }
-
-const AlarmMemberFields: FieldNames = new Map([
-  [1, 'MemberID'],
-  [2, 'Alarm'],
-]);
-
-export function newAlarmMember(): AlarmMember {
-  return {
-    memberID: 0n,
-    alarm: 0,
-  };
-}
-
-export function sizeAlarmMember(m: AlarmMember): number {
-  let n = 0;
-  if (m.memberID !== 0n) {
-    n += 1 + sizeBigint(m.memberID);
-  }
-  if (m.alarm !== 0) {
-    n += 1 + sizeInt32(m.alarm);
-  }
-  return n;
-}
-
-export function writeAlarmMember(
-  m: AlarmMember,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.memberID !== 0n) {
-    out[at++] = 8;
-    at = writeBigint(m.memberID, out, at);
-  }
-  if (m.alarm !== 0) {
-    out[at++] = 16;
-    at = writeInt32(m.alarm, out, at);
-  }
-  return at;
-}
-
-export function mergeAlarmMember(r: Reader, m: AlarmMember): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.memberID = r.uint64();
-        break;
-      }
-      case 16: {
-        m.alarm = r.int32();
-        break;
-      }
-      default:
-        r.other(tag, 'AlarmMember', AlarmMemberFields);
-    }
-  }
-}
-
-export const AlarmMember: Codec<AlarmMember> = {
-  typeName: 'etcdserverpb.AlarmMember',
-  create(fields) {
-    const m = newAlarmMember();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAlarmMember(m);
-  },
-  write(m, out, at) {
-    return writeAlarmMember(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAlarmMember(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAlarmMember(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAlarmMember();
-    mergeAlarmMember(r, m);
-    return m;
-  },
-};
+export const AlarmMember: Codec<AlarmMember> = /* @__PURE__ */ tableCodec('etcdserverpb.AlarmMember', 'memberID:L1 alarm:i2');
 
 /** `etcdserverpb.AlarmResponse` */
 export interface AlarmResponse {
   header: ResponseHeader | null;
   alarms: AlarmMember[];
 }
-
-const AlarmResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Alarms'],
-]);
-
-export function newAlarmResponse(): AlarmResponse {
-  return {
-    header: null,
-    alarms: [],
-  };
-}
-
-export function sizeAlarmResponse(m: AlarmResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  for (let i = 0, alarms = m.alarms; i < alarms.length; i++) {
-    const size = sizeAlarmMember(alarms[i] as AlarmMember);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAlarmResponse(
-  m: AlarmResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  for (let i = 0, alarms = m.alarms; i < alarms.length; i++) {
-    out[at++] = 18;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeAlarmMember(alarms[i] as AlarmMember, out, at);
-  }
-  return at;
-}
-
-export function mergeAlarmResponse(r: Reader, m: AlarmResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 18: {
-        const v = newAlarmMember();
-        const outer = r.enter();
-        mergeAlarmMember(r, v);
-        r.leave(outer);
-        m.alarms.push(v);
-        break;
-      }
-      default:
-        r.other(tag, 'AlarmResponse', AlarmResponseFields);
-    }
-  }
-}
-
-export const AlarmResponse: Codec<AlarmResponse> = {
-  typeName: 'etcdserverpb.AlarmResponse',
-  create(fields) {
-    const m = newAlarmResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAlarmResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAlarmResponse(m, sizes);
-    return writeAlarmResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAlarmResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAlarmResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAlarmResponse();
-    mergeAlarmResponse(r, m);
-    return m;
-  },
-};
+export const AlarmResponse: Codec<AlarmResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AlarmResponse', 'header:m1 alarms:m*2', () => [ResponseHeader, AlarmMember]);
 
 /** `etcdserverpb.DowngradeRequest` */
 export interface DowngradeRequest {
   action: DowngradeAction;
   version: string;
 }
-
-const DowngradeRequestFields: FieldNames = new Map([
-  [1, 'Action'],
-  [2, 'Version'],
-]);
-
-export function newDowngradeRequest(): DowngradeRequest {
-  return {
-    action: 0,
-    version: '',
-  };
-}
-
-export function sizeDowngradeRequest(m: DowngradeRequest): number {
-  let n = 0;
-  if (m.action !== 0) {
-    n += 1 + sizeInt32(m.action);
-  }
-  if (m.version !== '') {
-    n += 1 + sizeString(m.version);
-  }
-  return n;
-}
-
-export function writeDowngradeRequest(
-  m: DowngradeRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.action !== 0) {
-    out[at++] = 8;
-    at = writeInt32(m.action, out, at);
-  }
-  if (m.version !== '') {
-    out[at++] = 18;
-    at = writeString(m.version, out, at);
-  }
-  return at;
-}
-
-export function mergeDowngradeRequest(r: Reader, m: DowngradeRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.action = r.int32();
-        break;
-      }
-      case 18: {
-        m.version = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'DowngradeRequest', DowngradeRequestFields);
-    }
-  }
-}
-
-export const DowngradeRequest: Codec<DowngradeRequest> = {
-  typeName: 'etcdserverpb.DowngradeRequest',
-  create(fields) {
-    const m = newDowngradeRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeDowngradeRequest(m);
-  },
-  write(m, out, at) {
-    return writeDowngradeRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeDowngradeRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeDowngradeRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newDowngradeRequest();
-    mergeDowngradeRequest(r, m);
-    return m;
-  },
-};
+export const DowngradeRequest: Codec<DowngradeRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.DowngradeRequest', 'action:i1 version:s2');
 
 /** `etcdserverpb.DowngradeResponse` */
 export interface DowngradeResponse {
   header: ResponseHeader | null;
   version: string;
 }
-
-const DowngradeResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Version'],
-]);
-
-export function newDowngradeResponse(): DowngradeResponse {
-  return {
-    header: null,
-    version: '',
-  };
-}
-
-export function sizeDowngradeResponse(m: DowngradeResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  if (m.version !== '') {
-    n += 1 + sizeString(m.version);
-  }
-  return n;
-}
-
-export function writeDowngradeResponse(
-  m: DowngradeResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  if (m.version !== '') {
-    out[at++] = 18;
-    at = writeString(m.version, out, at);
-  }
-  return at;
-}
-
-export function mergeDowngradeResponse(r: Reader, m: DowngradeResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 18: {
-        m.version = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'DowngradeResponse', DowngradeResponseFields);
-    }
-  }
-}
-
-export const DowngradeResponse: Codec<DowngradeResponse> = {
-  typeName: 'etcdserverpb.DowngradeResponse',
-  create(fields) {
-    const m = newDowngradeResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeDowngradeResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeDowngradeResponse(m, sizes);
-    return writeDowngradeResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeDowngradeResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeDowngradeResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newDowngradeResponse();
-    mergeDowngradeResponse(r, m);
-    return m;
-  },
-};
+export const DowngradeResponse: Codec<DowngradeResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.DowngradeResponse', 'header:m1 version:s2', () => [ResponseHeader]);
 
 /** `etcdserverpb.DowngradeVersionTestRequest` */
 export interface DowngradeVersionTestRequest {
   ver: string;
 }
-
-const DowngradeVersionTestRequestFields: FieldNames = new Map([
-  [1, 'Ver'],
-]);
-
-export function newDowngradeVersionTestRequest(): DowngradeVersionTestRequest {
-  return {
-    ver: '',
-  };
-}
-
-export function sizeDowngradeVersionTestRequest(m: DowngradeVersionTestRequest): number {
-  let n = 0;
-  if (m.ver !== '') {
-    n += 1 + sizeString(m.ver);
-  }
-  return n;
-}
-
-export function writeDowngradeVersionTestRequest(
-  m: DowngradeVersionTestRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.ver !== '') {
-    out[at++] = 10;
-    at = writeString(m.ver, out, at);
-  }
-  return at;
-}
-
-export function mergeDowngradeVersionTestRequest(r: Reader, m: DowngradeVersionTestRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.ver = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'DowngradeVersionTestRequest', DowngradeVersionTestRequestFields);
-    }
-  }
-}
-
-export const DowngradeVersionTestRequest: Codec<DowngradeVersionTestRequest> = {
-  typeName: 'etcdserverpb.DowngradeVersionTestRequest',
-  create(fields) {
-    const m = newDowngradeVersionTestRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeDowngradeVersionTestRequest(m);
-  },
-  write(m, out, at) {
-    return writeDowngradeVersionTestRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeDowngradeVersionTestRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeDowngradeVersionTestRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newDowngradeVersionTestRequest();
-    mergeDowngradeVersionTestRequest(r, m);
-    return m;
-  },
-};
+export const DowngradeVersionTestRequest: Codec<DowngradeVersionTestRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.DowngradeVersionTestRequest', 'ver:s1');
 
 /** `etcdserverpb.StatusRequest` */
 export type StatusRequest = object;
-
-const StatusRequestFields: FieldNames = new Map(
-);
-
-export function newStatusRequest(): StatusRequest {
-  return {};
-}
-
-export function sizeStatusRequest(_m: StatusRequest): number {
-  return 0;
-}
-
-export function writeStatusRequest(
-  _m: StatusRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeStatusRequest(r: Reader, _m: StatusRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'StatusRequest', StatusRequestFields);
-    }
-  }
-}
-
-export const StatusRequest: Codec<StatusRequest> = {
-  typeName: 'etcdserverpb.StatusRequest',
-  create(fields) {
-    const m = newStatusRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeStatusRequest(m);
-  },
-  write(m, out, at) {
-    return writeStatusRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeStatusRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeStatusRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newStatusRequest();
-    mergeStatusRequest(r, m);
-    return m;
-  },
-};
+export const StatusRequest: Codec<StatusRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.StatusRequest', '');
 
 /** `etcdserverpb.StatusResponse` */
 export interface StatusResponse {
@@ -6630,606 +4185,33 @@ export interface StatusResponse {
   dbSizeQuota: number;
   downgradeInfo: DowngradeInfo | null;
 }
-
-const StatusResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Version'],
-  [3, 'DbSize'],
-  [4, 'Leader'],
-  [5, 'RaftIndex'],
-  [6, 'RaftTerm'],
-  [7, 'RaftAppliedIndex'],
-  [8, 'Errors'],
-  [9, 'DbSizeInUse'],
-  [10, 'IsLearner'],
-  [11, 'StorageVersion'],
-  [12, 'DbSizeQuota'],
-  [13, 'DowngradeInfo'],
-]);
-
-export function newStatusResponse(): StatusResponse {
-  return {
-    header: null,
-    version: '',
-    dbSize: 0,
-    leader: 0n,
-    raftIndex: 0,
-    raftTerm: 0,
-    raftAppliedIndex: 0,
-    errors: [],
-    dbSizeInUse: 0,
-    isLearner: false,
-    storageVersion: '',
-    dbSizeQuota: 0,
-    downgradeInfo: null,
-  };
-}
-
-export function sizeStatusResponse(m: StatusResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  if (m.version !== '') {
-    n += 1 + sizeString(m.version);
-  }
-  if (m.dbSize !== 0) {
-    n += 1 + sizeNumber(m.dbSize);
-  }
-  if (m.leader !== 0n) {
-    n += 1 + sizeBigint(m.leader);
-  }
-  if (m.raftIndex !== 0) {
-    n += 1 + sizeNumber(m.raftIndex);
-  }
-  if (m.raftTerm !== 0) {
-    n += 1 + sizeNumber(m.raftTerm);
-  }
-  if (m.raftAppliedIndex !== 0) {
-    n += 1 + sizeNumber(m.raftAppliedIndex);
-  }
-  for (let i = 0, errors = m.errors; i < errors.length; i++) {
-    n += 1 + sizeString(errors[i] as string);
-  }
-  if (m.dbSizeInUse !== 0) {
-    n += 1 + sizeNumber(m.dbSizeInUse);
-  }
-  if (m.isLearner) {
-    n += 2;
-  }
-  if (m.storageVersion !== '') {
-    n += 1 + sizeString(m.storageVersion);
-  }
-  if (m.dbSizeQuota !== 0) {
-    n += 1 + sizeNumber(m.dbSizeQuota);
-  }
-  if (m.downgradeInfo !== null) {
-    const size = sizeDowngradeInfo(m.downgradeInfo);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeStatusResponse(
-  m: StatusResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  if (m.version !== '') {
-    out[at++] = 18;
-    at = writeString(m.version, out, at);
-  }
-  if (m.dbSize !== 0) {
-    out[at++] = 24;
-    at = writeNumber(m.dbSize, out, at);
-  }
-  if (m.leader !== 0n) {
-    out[at++] = 32;
-    at = writeBigint(m.leader, out, at);
-  }
-  if (m.raftIndex !== 0) {
-    out[at++] = 40;
-    at = writeNumber(m.raftIndex, out, at);
-  }
-  if (m.raftTerm !== 0) {
-    out[at++] = 48;
-    at = writeNumber(m.raftTerm, out, at);
-  }
-  if (m.raftAppliedIndex !== 0) {
-    out[at++] = 56;
-    at = writeNumber(m.raftAppliedIndex, out, at);
-  }
-  for (let i = 0, errors = m.errors; i < errors.length; i++) {
-    out[at++] = 66;
-    at = writeString(errors[i] as string, out, at);
-  }
-  if (m.dbSizeInUse !== 0) {
-    out[at++] = 72;
-    at = writeNumber(m.dbSizeInUse, out, at);
-  }
-  if (m.isLearner) {
-    out[at++] = 80;
-    out[at++] = 1;
-  }
-  if (m.storageVersion !== '') {
-    out[at++] = 90;
-    at = writeString(m.storageVersion, out, at);
-  }
-  if (m.dbSizeQuota !== 0) {
-    out[at++] = 96;
-    at = writeNumber(m.dbSizeQuota, out, at);
-  }
-  if (m.downgradeInfo !== null) {
-    out[at++] = 106;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeDowngradeInfo(m.downgradeInfo, out, at);
-  }
-  return at;
-}
-
-export function mergeStatusResponse(r: Reader, m: StatusResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 18: {
-        m.version = r.string();
-        break;
-      }
-      case 24: {
-        m.dbSize = r.int64Number();
-        break;
-      }
-      case 32: {
-        m.leader = r.uint64();
-        break;
-      }
-      case 40: {
-        m.raftIndex = r.uint64Number();
-        break;
-      }
-      case 48: {
-        m.raftTerm = r.uint64Number();
-        break;
-      }
-      case 56: {
-        m.raftAppliedIndex = r.uint64Number();
-        break;
-      }
-      case 66: {
-        m.errors.push(r.string());
-        break;
-      }
-      case 72: {
-        m.dbSizeInUse = r.int64Number();
-        break;
-      }
-      case 80: {
-        m.isLearner = r.bool();
-        break;
-      }
-      case 90: {
-        m.storageVersion = r.string();
-        break;
-      }
-      case 96: {
-        m.dbSizeQuota = r.int64Number();
-        break;
-      }
-      case 106: {
-        const v = (m.downgradeInfo ??= newDowngradeInfo());
-        const outer = r.enter();
-        mergeDowngradeInfo(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'StatusResponse', StatusResponseFields);
-    }
-  }
-}
-
-export const StatusResponse: Codec<StatusResponse> = {
-  typeName: 'etcdserverpb.StatusResponse',
-  create(fields) {
-    const m = newStatusResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeStatusResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeStatusResponse(m, sizes);
-    return writeStatusResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeStatusResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeStatusResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newStatusResponse();
-    mergeStatusResponse(r, m);
-    return m;
-  },
-};
+export const StatusResponse: Codec<StatusResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.StatusResponse', 'header:m1 version:s2 dbSize:n3 leader:L4 raftIndex:N5 raftTerm:N6 raftAppliedIndex:N7 errors:s*8 dbSizeInUse:n9 isLearner:o10 storageVersion:s11 dbSizeQuota:n12 downgradeInfo:m13', () => [ResponseHeader, DowngradeInfo]);
 
 /** `etcdserverpb.DowngradeInfo` */
 export interface DowngradeInfo {
   enabled: boolean;
   targetVersion: string;
 }
-
-const DowngradeInfoFields: FieldNames = new Map([
-  [1, 'Enabled'],
-  [2, 'TargetVersion'],
-]);
-
-export function newDowngradeInfo(): DowngradeInfo {
-  return {
-    enabled: false,
-    targetVersion: '',
-  };
-}
-
-export function sizeDowngradeInfo(m: DowngradeInfo): number {
-  let n = 0;
-  if (m.enabled) {
-    n += 2;
-  }
-  if (m.targetVersion !== '') {
-    n += 1 + sizeString(m.targetVersion);
-  }
-  return n;
-}
-
-export function writeDowngradeInfo(
-  m: DowngradeInfo,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.enabled) {
-    out[at++] = 8;
-    out[at++] = 1;
-  }
-  if (m.targetVersion !== '') {
-    out[at++] = 18;
-    at = writeString(m.targetVersion, out, at);
-  }
-  return at;
-}
-
-export function mergeDowngradeInfo(r: Reader, m: DowngradeInfo): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.enabled = r.bool();
-        break;
-      }
-      case 18: {
-        m.targetVersion = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'DowngradeInfo', DowngradeInfoFields);
-    }
-  }
-}
-
-export const DowngradeInfo: Codec<DowngradeInfo> = {
-  typeName: 'etcdserverpb.DowngradeInfo',
-  create(fields) {
-    const m = newDowngradeInfo();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeDowngradeInfo(m);
-  },
-  write(m, out, at) {
-    return writeDowngradeInfo(m, out, at);
-  },
-  encode(m) {
-    const size = sizeDowngradeInfo(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeDowngradeInfo(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newDowngradeInfo();
-    mergeDowngradeInfo(r, m);
-    return m;
-  },
-};
+export const DowngradeInfo: Codec<DowngradeInfo> = /* @__PURE__ */ tableCodec('etcdserverpb.DowngradeInfo', 'enabled:o1 targetVersion:s2');
 
 /** `etcdserverpb.AuthEnableRequest` */
 export type AuthEnableRequest = object;
-
-const AuthEnableRequestFields: FieldNames = new Map(
-);
-
-export function newAuthEnableRequest(): AuthEnableRequest {
-  return {};
-}
-
-export function sizeAuthEnableRequest(_m: AuthEnableRequest): number {
-  return 0;
-}
-
-export function writeAuthEnableRequest(
-  _m: AuthEnableRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeAuthEnableRequest(r: Reader, _m: AuthEnableRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'AuthEnableRequest', AuthEnableRequestFields);
-    }
-  }
-}
-
-export const AuthEnableRequest: Codec<AuthEnableRequest> = {
-  typeName: 'etcdserverpb.AuthEnableRequest',
-  create(fields) {
-    const m = newAuthEnableRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthEnableRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthEnableRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthEnableRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthEnableRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthEnableRequest();
-    mergeAuthEnableRequest(r, m);
-    return m;
-  },
-};
+export const AuthEnableRequest: Codec<AuthEnableRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthEnableRequest', '');
 
 /** `etcdserverpb.AuthDisableRequest` */
 export type AuthDisableRequest = object;
-
-const AuthDisableRequestFields: FieldNames = new Map(
-);
-
-export function newAuthDisableRequest(): AuthDisableRequest {
-  return {};
-}
-
-export function sizeAuthDisableRequest(_m: AuthDisableRequest): number {
-  return 0;
-}
-
-export function writeAuthDisableRequest(
-  _m: AuthDisableRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeAuthDisableRequest(r: Reader, _m: AuthDisableRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'AuthDisableRequest', AuthDisableRequestFields);
-    }
-  }
-}
-
-export const AuthDisableRequest: Codec<AuthDisableRequest> = {
-  typeName: 'etcdserverpb.AuthDisableRequest',
-  create(fields) {
-    const m = newAuthDisableRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthDisableRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthDisableRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthDisableRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthDisableRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthDisableRequest();
-    mergeAuthDisableRequest(r, m);
-    return m;
-  },
-};
+export const AuthDisableRequest: Codec<AuthDisableRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthDisableRequest', '');
 
 /** `etcdserverpb.AuthStatusRequest` */
 export type AuthStatusRequest = object;
-
-const AuthStatusRequestFields: FieldNames = new Map(
-);
-
-export function newAuthStatusRequest(): AuthStatusRequest {
-  return {};
-}
-
-export function sizeAuthStatusRequest(_m: AuthStatusRequest): number {
-  return 0;
-}
-
-export function writeAuthStatusRequest(
-  _m: AuthStatusRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeAuthStatusRequest(r: Reader, _m: AuthStatusRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'AuthStatusRequest', AuthStatusRequestFields);
-    }
-  }
-}
-
-export const AuthStatusRequest: Codec<AuthStatusRequest> = {
-  typeName: 'etcdserverpb.AuthStatusRequest',
-  create(fields) {
-    const m = newAuthStatusRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthStatusRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthStatusRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthStatusRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthStatusRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthStatusRequest();
-    mergeAuthStatusRequest(r, m);
-    return m;
-  },
-};
+export const AuthStatusRequest: Codec<AuthStatusRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthStatusRequest', '');
 
 /** `etcdserverpb.AuthenticateRequest` */
 export interface AuthenticateRequest {
   name: string;
   password: string;
 }
-
-const AuthenticateRequestFields: FieldNames = new Map([
-  [1, 'Name'],
-  [2, 'Password'],
-]);
-
-export function newAuthenticateRequest(): AuthenticateRequest {
-  return {
-    name: '',
-    password: '',
-  };
-}
-
-export function sizeAuthenticateRequest(m: AuthenticateRequest): number {
-  let n = 0;
-  if (m.name !== '') {
-    n += 1 + sizeString(m.name);
-  }
-  if (m.password !== '') {
-    n += 1 + sizeString(m.password);
-  }
-  return n;
-}
-
-export function writeAuthenticateRequest(
-  m: AuthenticateRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.name !== '') {
-    out[at++] = 10;
-    at = writeString(m.name, out, at);
-  }
-  if (m.password !== '') {
-    out[at++] = 18;
-    at = writeString(m.password, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthenticateRequest(r: Reader, m: AuthenticateRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.name = r.string();
-        break;
-      }
-      case 18: {
-        m.password = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'AuthenticateRequest', AuthenticateRequestFields);
-    }
-  }
-}
-
-export const AuthenticateRequest: Codec<AuthenticateRequest> = {
-  typeName: 'etcdserverpb.AuthenticateRequest',
-  create(fields) {
-    const m = newAuthenticateRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthenticateRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthenticateRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthenticateRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthenticateRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthenticateRequest();
-    mergeAuthenticateRequest(r, m);
-    return m;
-  },
-};
+export const AuthenticateRequest: Codec<AuthenticateRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthenticateRequest', 'name:s1 password:s2');
 
 /** `etcdserverpb.AuthUserAddRequest` */
 export interface AuthUserAddRequest {
@@ -7238,278 +4220,19 @@ export interface AuthUserAddRequest {
   options: UserAddOptions | null;
   hashedPassword: string;
 }
-
-const AuthUserAddRequestFields: FieldNames = new Map([
-  [1, 'Name'],
-  [2, 'Password'],
-  [3, 'Options'],
-  [4, 'HashedPassword'],
-]);
-
-export function newAuthUserAddRequest(): AuthUserAddRequest {
-  return {
-    name: '',
-    password: '',
-    options: null,
-    hashedPassword: '',
-  };
-}
-
-export function sizeAuthUserAddRequest(m: AuthUserAddRequest, sizes: Sizes): number {
-  let n = 0;
-  if (m.name !== '') {
-    n += 1 + sizeString(m.name);
-  }
-  if (m.password !== '') {
-    n += 1 + sizeString(m.password);
-  }
-  if (m.options !== null) {
-    const size = sizeUserAddOptions(m.options);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  if (m.hashedPassword !== '') {
-    n += 1 + sizeString(m.hashedPassword);
-  }
-  return n;
-}
-
-export function writeAuthUserAddRequest(
-  m: AuthUserAddRequest,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.name !== '') {
-    out[at++] = 10;
-    at = writeString(m.name, out, at);
-  }
-  if (m.password !== '') {
-    out[at++] = 18;
-    at = writeString(m.password, out, at);
-  }
-  if (m.options !== null) {
-    out[at++] = 26;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeUserAddOptions(m.options, out, at);
-  }
-  if (m.hashedPassword !== '') {
-    out[at++] = 34;
-    at = writeString(m.hashedPassword, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthUserAddRequest(r: Reader, m: AuthUserAddRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.name = r.string();
-        break;
-      }
-      case 18: {
-        m.password = r.string();
-        break;
-      }
-      case 26: {
-        const v = (m.options ??= newUserAddOptions());
-        const outer = r.enter();
-        mergeUserAddOptions(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 34: {
-        m.hashedPassword = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'AuthUserAddRequest', AuthUserAddRequestFields);
-    }
-  }
-}
-
-export const AuthUserAddRequest: Codec<AuthUserAddRequest> = {
-  typeName: 'etcdserverpb.AuthUserAddRequest',
-  create(fields) {
-    const m = newAuthUserAddRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserAddRequest(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthUserAddRequest(m, sizes);
-    return writeAuthUserAddRequest(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthUserAddRequest(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserAddRequest(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserAddRequest();
-    mergeAuthUserAddRequest(r, m);
-    return m;
-  },
-};
+export const AuthUserAddRequest: Codec<AuthUserAddRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserAddRequest', 'name:s1 password:s2 options:m3 hashedPassword:s4', () => [UserAddOptions]);
 
 /** `etcdserverpb.AuthUserGetRequest` */
 export interface AuthUserGetRequest {
   name: string;
 }
-
-const AuthUserGetRequestFields: FieldNames = new Map([
-  [1, 'Name'],
-]);
-
-export function newAuthUserGetRequest(): AuthUserGetRequest {
-  return {
-    name: '',
-  };
-}
-
-export function sizeAuthUserGetRequest(m: AuthUserGetRequest): number {
-  let n = 0;
-  if (m.name !== '') {
-    n += 1 + sizeString(m.name);
-  }
-  return n;
-}
-
-export function writeAuthUserGetRequest(
-  m: AuthUserGetRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.name !== '') {
-    out[at++] = 10;
-    at = writeString(m.name, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthUserGetRequest(r: Reader, m: AuthUserGetRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.name = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'AuthUserGetRequest', AuthUserGetRequestFields);
-    }
-  }
-}
-
-export const AuthUserGetRequest: Codec<AuthUserGetRequest> = {
-  typeName: 'etcdserverpb.AuthUserGetRequest',
-  create(fields) {
-    const m = newAuthUserGetRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserGetRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthUserGetRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthUserGetRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserGetRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserGetRequest();
-    mergeAuthUserGetRequest(r, m);
-    return m;
-  },
-};
+export const AuthUserGetRequest: Codec<AuthUserGetRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserGetRequest', 'name:s1');
 
 /** `etcdserverpb.AuthUserDeleteRequest` */
 export interface AuthUserDeleteRequest {
   name: string;
 }
-
-const AuthUserDeleteRequestFields: FieldNames = new Map([
-  [1, 'Name'],
-]);
-
-export function newAuthUserDeleteRequest(): AuthUserDeleteRequest {
-  return {
-    name: '',
-  };
-}
-
-export function sizeAuthUserDeleteRequest(m: AuthUserDeleteRequest): number {
-  let n = 0;
-  if (m.name !== '') {
-    n += 1 + sizeString(m.name);
-  }
-  return n;
-}
-
-export function writeAuthUserDeleteRequest(
-  m: AuthUserDeleteRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.name !== '') {
-    out[at++] = 10;
-    at = writeString(m.name, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthUserDeleteRequest(r: Reader, m: AuthUserDeleteRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.name = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'AuthUserDeleteRequest', AuthUserDeleteRequestFields);
-    }
-  }
-}
-
-export const AuthUserDeleteRequest: Codec<AuthUserDeleteRequest> = {
-  typeName: 'etcdserverpb.AuthUserDeleteRequest',
-  create(fields) {
-    const m = newAuthUserDeleteRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserDeleteRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthUserDeleteRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthUserDeleteRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserDeleteRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserDeleteRequest();
-    mergeAuthUserDeleteRequest(r, m);
-    return m;
-  },
-};
+export const AuthUserDeleteRequest: Codec<AuthUserDeleteRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserDeleteRequest', 'name:s1');
 
 /** `etcdserverpb.AuthUserChangePasswordRequest` */
 export interface AuthUserChangePasswordRequest {
@@ -7517,729 +4240,54 @@ export interface AuthUserChangePasswordRequest {
   password: string;
   hashedPassword: string;
 }
-
-const AuthUserChangePasswordRequestFields: FieldNames = new Map([
-  [1, 'Name'],
-  [2, 'Password'],
-  [3, 'HashedPassword'],
-]);
-
-export function newAuthUserChangePasswordRequest(): AuthUserChangePasswordRequest {
-  return {
-    name: '',
-    password: '',
-    hashedPassword: '',
-  };
-}
-
-export function sizeAuthUserChangePasswordRequest(m: AuthUserChangePasswordRequest): number {
-  let n = 0;
-  if (m.name !== '') {
-    n += 1 + sizeString(m.name);
-  }
-  if (m.password !== '') {
-    n += 1 + sizeString(m.password);
-  }
-  if (m.hashedPassword !== '') {
-    n += 1 + sizeString(m.hashedPassword);
-  }
-  return n;
-}
-
-export function writeAuthUserChangePasswordRequest(
-  m: AuthUserChangePasswordRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.name !== '') {
-    out[at++] = 10;
-    at = writeString(m.name, out, at);
-  }
-  if (m.password !== '') {
-    out[at++] = 18;
-    at = writeString(m.password, out, at);
-  }
-  if (m.hashedPassword !== '') {
-    out[at++] = 26;
-    at = writeString(m.hashedPassword, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthUserChangePasswordRequest(r: Reader, m: AuthUserChangePasswordRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.name = r.string();
-        break;
-      }
-      case 18: {
-        m.password = r.string();
-        break;
-      }
-      case 26: {
-        m.hashedPassword = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'AuthUserChangePasswordRequest', AuthUserChangePasswordRequestFields);
-    }
-  }
-}
-
-export const AuthUserChangePasswordRequest: Codec<AuthUserChangePasswordRequest> = {
-  typeName: 'etcdserverpb.AuthUserChangePasswordRequest',
-  create(fields) {
-    const m = newAuthUserChangePasswordRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserChangePasswordRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthUserChangePasswordRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthUserChangePasswordRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserChangePasswordRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserChangePasswordRequest();
-    mergeAuthUserChangePasswordRequest(r, m);
-    return m;
-  },
-};
+export const AuthUserChangePasswordRequest: Codec<AuthUserChangePasswordRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserChangePasswordRequest', 'name:s1 password:s2 hashedPassword:s3');
 
 /** `etcdserverpb.AuthUserGrantRoleRequest` */
 export interface AuthUserGrantRoleRequest {
   user: string;
   role: string;
 }
-
-const AuthUserGrantRoleRequestFields: FieldNames = new Map([
-  [1, 'User'],
-  [2, 'Role'],
-]);
-
-export function newAuthUserGrantRoleRequest(): AuthUserGrantRoleRequest {
-  return {
-    user: '',
-    role: '',
-  };
-}
-
-export function sizeAuthUserGrantRoleRequest(m: AuthUserGrantRoleRequest): number {
-  let n = 0;
-  if (m.user !== '') {
-    n += 1 + sizeString(m.user);
-  }
-  if (m.role !== '') {
-    n += 1 + sizeString(m.role);
-  }
-  return n;
-}
-
-export function writeAuthUserGrantRoleRequest(
-  m: AuthUserGrantRoleRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.user !== '') {
-    out[at++] = 10;
-    at = writeString(m.user, out, at);
-  }
-  if (m.role !== '') {
-    out[at++] = 18;
-    at = writeString(m.role, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthUserGrantRoleRequest(r: Reader, m: AuthUserGrantRoleRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.user = r.string();
-        break;
-      }
-      case 18: {
-        m.role = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'AuthUserGrantRoleRequest', AuthUserGrantRoleRequestFields);
-    }
-  }
-}
-
-export const AuthUserGrantRoleRequest: Codec<AuthUserGrantRoleRequest> = {
-  typeName: 'etcdserverpb.AuthUserGrantRoleRequest',
-  create(fields) {
-    const m = newAuthUserGrantRoleRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserGrantRoleRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthUserGrantRoleRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthUserGrantRoleRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserGrantRoleRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserGrantRoleRequest();
-    mergeAuthUserGrantRoleRequest(r, m);
-    return m;
-  },
-};
+export const AuthUserGrantRoleRequest: Codec<AuthUserGrantRoleRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserGrantRoleRequest', 'user:s1 role:s2');
 
 /** `etcdserverpb.AuthUserRevokeRoleRequest` */
 export interface AuthUserRevokeRoleRequest {
   name: string;
   role: string;
 }
-
-const AuthUserRevokeRoleRequestFields: FieldNames = new Map([
-  [1, 'Name'],
-  [2, 'Role'],
-]);
-
-export function newAuthUserRevokeRoleRequest(): AuthUserRevokeRoleRequest {
-  return {
-    name: '',
-    role: '',
-  };
-}
-
-export function sizeAuthUserRevokeRoleRequest(m: AuthUserRevokeRoleRequest): number {
-  let n = 0;
-  if (m.name !== '') {
-    n += 1 + sizeString(m.name);
-  }
-  if (m.role !== '') {
-    n += 1 + sizeString(m.role);
-  }
-  return n;
-}
-
-export function writeAuthUserRevokeRoleRequest(
-  m: AuthUserRevokeRoleRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.name !== '') {
-    out[at++] = 10;
-    at = writeString(m.name, out, at);
-  }
-  if (m.role !== '') {
-    out[at++] = 18;
-    at = writeString(m.role, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthUserRevokeRoleRequest(r: Reader, m: AuthUserRevokeRoleRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.name = r.string();
-        break;
-      }
-      case 18: {
-        m.role = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'AuthUserRevokeRoleRequest', AuthUserRevokeRoleRequestFields);
-    }
-  }
-}
-
-export const AuthUserRevokeRoleRequest: Codec<AuthUserRevokeRoleRequest> = {
-  typeName: 'etcdserverpb.AuthUserRevokeRoleRequest',
-  create(fields) {
-    const m = newAuthUserRevokeRoleRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserRevokeRoleRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthUserRevokeRoleRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthUserRevokeRoleRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserRevokeRoleRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserRevokeRoleRequest();
-    mergeAuthUserRevokeRoleRequest(r, m);
-    return m;
-  },
-};
+export const AuthUserRevokeRoleRequest: Codec<AuthUserRevokeRoleRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserRevokeRoleRequest', 'name:s1 role:s2');
 
 /** `etcdserverpb.AuthRoleAddRequest` */
 export interface AuthRoleAddRequest {
   name: string;
 }
-
-const AuthRoleAddRequestFields: FieldNames = new Map([
-  [1, 'Name'],
-]);
-
-export function newAuthRoleAddRequest(): AuthRoleAddRequest {
-  return {
-    name: '',
-  };
-}
-
-export function sizeAuthRoleAddRequest(m: AuthRoleAddRequest): number {
-  let n = 0;
-  if (m.name !== '') {
-    n += 1 + sizeString(m.name);
-  }
-  return n;
-}
-
-export function writeAuthRoleAddRequest(
-  m: AuthRoleAddRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.name !== '') {
-    out[at++] = 10;
-    at = writeString(m.name, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthRoleAddRequest(r: Reader, m: AuthRoleAddRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.name = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'AuthRoleAddRequest', AuthRoleAddRequestFields);
-    }
-  }
-}
-
-export const AuthRoleAddRequest: Codec<AuthRoleAddRequest> = {
-  typeName: 'etcdserverpb.AuthRoleAddRequest',
-  create(fields) {
-    const m = newAuthRoleAddRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthRoleAddRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthRoleAddRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthRoleAddRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthRoleAddRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthRoleAddRequest();
-    mergeAuthRoleAddRequest(r, m);
-    return m;
-  },
-};
+export const AuthRoleAddRequest: Codec<AuthRoleAddRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthRoleAddRequest', 'name:s1');
 
 /** `etcdserverpb.AuthRoleGetRequest` */
 export interface AuthRoleGetRequest {
   role: string;
 }
-
-const AuthRoleGetRequestFields: FieldNames = new Map([
-  [1, 'Role'],
-]);
-
-export function newAuthRoleGetRequest(): AuthRoleGetRequest {
-  return {
-    role: '',
-  };
-}
-
-export function sizeAuthRoleGetRequest(m: AuthRoleGetRequest): number {
-  let n = 0;
-  if (m.role !== '') {
-    n += 1 + sizeString(m.role);
-  }
-  return n;
-}
-
-export function writeAuthRoleGetRequest(
-  m: AuthRoleGetRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.role !== '') {
-    out[at++] = 10;
-    at = writeString(m.role, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthRoleGetRequest(r: Reader, m: AuthRoleGetRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.role = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'AuthRoleGetRequest', AuthRoleGetRequestFields);
-    }
-  }
-}
-
-export const AuthRoleGetRequest: Codec<AuthRoleGetRequest> = {
-  typeName: 'etcdserverpb.AuthRoleGetRequest',
-  create(fields) {
-    const m = newAuthRoleGetRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthRoleGetRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthRoleGetRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthRoleGetRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthRoleGetRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthRoleGetRequest();
-    mergeAuthRoleGetRequest(r, m);
-    return m;
-  },
-};
+export const AuthRoleGetRequest: Codec<AuthRoleGetRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthRoleGetRequest', 'role:s1');
 
 /** `etcdserverpb.AuthUserListRequest` */
 export type AuthUserListRequest = object;
-
-const AuthUserListRequestFields: FieldNames = new Map(
-);
-
-export function newAuthUserListRequest(): AuthUserListRequest {
-  return {};
-}
-
-export function sizeAuthUserListRequest(_m: AuthUserListRequest): number {
-  return 0;
-}
-
-export function writeAuthUserListRequest(
-  _m: AuthUserListRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeAuthUserListRequest(r: Reader, _m: AuthUserListRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'AuthUserListRequest', AuthUserListRequestFields);
-    }
-  }
-}
-
-export const AuthUserListRequest: Codec<AuthUserListRequest> = {
-  typeName: 'etcdserverpb.AuthUserListRequest',
-  create(fields) {
-    const m = newAuthUserListRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserListRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthUserListRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthUserListRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserListRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserListRequest();
-    mergeAuthUserListRequest(r, m);
-    return m;
-  },
-};
+export const AuthUserListRequest: Codec<AuthUserListRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserListRequest', '');
 
 /** `etcdserverpb.AuthRoleListRequest` */
 export type AuthRoleListRequest = object;
-
-const AuthRoleListRequestFields: FieldNames = new Map(
-);
-
-export function newAuthRoleListRequest(): AuthRoleListRequest {
-  return {};
-}
-
-export function sizeAuthRoleListRequest(_m: AuthRoleListRequest): number {
-  return 0;
-}
-
-export function writeAuthRoleListRequest(
-  _m: AuthRoleListRequest,
-  _out: Uint8Array,
-  at: number,
-): number {
-  return at;
-}
-
-export function mergeAuthRoleListRequest(r: Reader, _m: AuthRoleListRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      default:
-        r.other(tag, 'AuthRoleListRequest', AuthRoleListRequestFields);
-    }
-  }
-}
-
-export const AuthRoleListRequest: Codec<AuthRoleListRequest> = {
-  typeName: 'etcdserverpb.AuthRoleListRequest',
-  create(fields) {
-    const m = newAuthRoleListRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthRoleListRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthRoleListRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthRoleListRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthRoleListRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthRoleListRequest();
-    mergeAuthRoleListRequest(r, m);
-    return m;
-  },
-};
+export const AuthRoleListRequest: Codec<AuthRoleListRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthRoleListRequest', '');
 
 /** `etcdserverpb.AuthRoleDeleteRequest` */
 export interface AuthRoleDeleteRequest {
   role: string;
 }
-
-const AuthRoleDeleteRequestFields: FieldNames = new Map([
-  [1, 'Role'],
-]);
-
-export function newAuthRoleDeleteRequest(): AuthRoleDeleteRequest {
-  return {
-    role: '',
-  };
-}
-
-export function sizeAuthRoleDeleteRequest(m: AuthRoleDeleteRequest): number {
-  let n = 0;
-  if (m.role !== '') {
-    n += 1 + sizeString(m.role);
-  }
-  return n;
-}
-
-export function writeAuthRoleDeleteRequest(
-  m: AuthRoleDeleteRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.role !== '') {
-    out[at++] = 10;
-    at = writeString(m.role, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthRoleDeleteRequest(r: Reader, m: AuthRoleDeleteRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.role = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'AuthRoleDeleteRequest', AuthRoleDeleteRequestFields);
-    }
-  }
-}
-
-export const AuthRoleDeleteRequest: Codec<AuthRoleDeleteRequest> = {
-  typeName: 'etcdserverpb.AuthRoleDeleteRequest',
-  create(fields) {
-    const m = newAuthRoleDeleteRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthRoleDeleteRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthRoleDeleteRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthRoleDeleteRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthRoleDeleteRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthRoleDeleteRequest();
-    mergeAuthRoleDeleteRequest(r, m);
-    return m;
-  },
-};
+export const AuthRoleDeleteRequest: Codec<AuthRoleDeleteRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthRoleDeleteRequest', 'role:s1');
 
 /** `etcdserverpb.AuthRoleGrantPermissionRequest` */
 export interface AuthRoleGrantPermissionRequest {
   name: string;
   perm: Permission | null;
 }
-
-const AuthRoleGrantPermissionRequestFields: FieldNames = new Map([
-  [1, 'Name'],
-  [2, 'Perm'],
-]);
-
-export function newAuthRoleGrantPermissionRequest(): AuthRoleGrantPermissionRequest {
-  return {
-    name: '',
-    perm: null,
-  };
-}
-
-export function sizeAuthRoleGrantPermissionRequest(m: AuthRoleGrantPermissionRequest, sizes: Sizes): number {
-  let n = 0;
-  if (m.name !== '') {
-    n += 1 + sizeString(m.name);
-  }
-  if (m.perm !== null) {
-    const size = sizePermission(m.perm);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAuthRoleGrantPermissionRequest(
-  m: AuthRoleGrantPermissionRequest,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.name !== '') {
-    out[at++] = 10;
-    at = writeString(m.name, out, at);
-  }
-  if (m.perm !== null) {
-    out[at++] = 18;
-    at = writeUint32(sizes.next(), out, at);
-    at = writePermission(m.perm, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthRoleGrantPermissionRequest(r: Reader, m: AuthRoleGrantPermissionRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.name = r.string();
-        break;
-      }
-      case 18: {
-        const v = (m.perm ??= newPermission());
-        const outer = r.enter();
-        mergePermission(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'AuthRoleGrantPermissionRequest', AuthRoleGrantPermissionRequestFields);
-    }
-  }
-}
-
-export const AuthRoleGrantPermissionRequest: Codec<AuthRoleGrantPermissionRequest> = {
-  typeName: 'etcdserverpb.AuthRoleGrantPermissionRequest',
-  create(fields) {
-    const m = newAuthRoleGrantPermissionRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthRoleGrantPermissionRequest(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthRoleGrantPermissionRequest(m, sizes);
-    return writeAuthRoleGrantPermissionRequest(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthRoleGrantPermissionRequest(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthRoleGrantPermissionRequest(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthRoleGrantPermissionRequest();
-    mergeAuthRoleGrantPermissionRequest(r, m);
-    return m;
-  },
-};
+export const AuthRoleGrantPermissionRequest: Codec<AuthRoleGrantPermissionRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthRoleGrantPermissionRequest', 'name:s1 perm:m2', () => [Permission]);
 
 /** `etcdserverpb.AuthRoleRevokePermissionRequest` */
 export interface AuthRoleRevokePermissionRequest {
@@ -8247,275 +4295,19 @@ export interface AuthRoleRevokePermissionRequest {
   key: Uint8Array;
   rangeEnd: Uint8Array;
 }
-
-const AuthRoleRevokePermissionRequestFields: FieldNames = new Map([
-  [1, 'Role'],
-  [2, 'Key'],
-  [3, 'RangeEnd'],
-]);
-
-export function newAuthRoleRevokePermissionRequest(): AuthRoleRevokePermissionRequest {
-  return {
-    role: '',
-    key: EMPTY_BYTES,
-    rangeEnd: EMPTY_BYTES,
-  };
-}
-
-export function sizeAuthRoleRevokePermissionRequest(m: AuthRoleRevokePermissionRequest): number {
-  let n = 0;
-  if (m.role !== '') {
-    n += 1 + sizeString(m.role);
-  }
-  if (m.key.length !== 0) {
-    n += 1 + sizeBytes(m.key);
-  }
-  if (m.rangeEnd.length !== 0) {
-    n += 1 + sizeBytes(m.rangeEnd);
-  }
-  return n;
-}
-
-export function writeAuthRoleRevokePermissionRequest(
-  m: AuthRoleRevokePermissionRequest,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.role !== '') {
-    out[at++] = 10;
-    at = writeString(m.role, out, at);
-  }
-  if (m.key.length !== 0) {
-    out[at++] = 18;
-    at = writeBytes(m.key, out, at);
-  }
-  if (m.rangeEnd.length !== 0) {
-    out[at++] = 26;
-    at = writeBytes(m.rangeEnd, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthRoleRevokePermissionRequest(r: Reader, m: AuthRoleRevokePermissionRequest): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.role = r.string();
-        break;
-      }
-      case 18: {
-        m.key = r.view();
-        break;
-      }
-      case 26: {
-        m.rangeEnd = r.view();
-        break;
-      }
-      default:
-        r.other(tag, 'AuthRoleRevokePermissionRequest', AuthRoleRevokePermissionRequestFields);
-    }
-  }
-}
-
-export const AuthRoleRevokePermissionRequest: Codec<AuthRoleRevokePermissionRequest> = {
-  typeName: 'etcdserverpb.AuthRoleRevokePermissionRequest',
-  create(fields) {
-    const m = newAuthRoleRevokePermissionRequest();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthRoleRevokePermissionRequest(m);
-  },
-  write(m, out, at) {
-    return writeAuthRoleRevokePermissionRequest(m, out, at);
-  },
-  encode(m) {
-    const size = sizeAuthRoleRevokePermissionRequest(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthRoleRevokePermissionRequest(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthRoleRevokePermissionRequest();
-    mergeAuthRoleRevokePermissionRequest(r, m);
-    return m;
-  },
-};
+export const AuthRoleRevokePermissionRequest: Codec<AuthRoleRevokePermissionRequest> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthRoleRevokePermissionRequest', 'role:s1 key:b2 rangeEnd:b3');
 
 /** `etcdserverpb.AuthEnableResponse` */
 export interface AuthEnableResponse {
   header: ResponseHeader | null;
 }
-
-const AuthEnableResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newAuthEnableResponse(): AuthEnableResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeAuthEnableResponse(m: AuthEnableResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAuthEnableResponse(
-  m: AuthEnableResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthEnableResponse(r: Reader, m: AuthEnableResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'AuthEnableResponse', AuthEnableResponseFields);
-    }
-  }
-}
-
-export const AuthEnableResponse: Codec<AuthEnableResponse> = {
-  typeName: 'etcdserverpb.AuthEnableResponse',
-  create(fields) {
-    const m = newAuthEnableResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthEnableResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthEnableResponse(m, sizes);
-    return writeAuthEnableResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthEnableResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthEnableResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthEnableResponse();
-    mergeAuthEnableResponse(r, m);
-    return m;
-  },
-};
+export const AuthEnableResponse: Codec<AuthEnableResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthEnableResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthDisableResponse` */
 export interface AuthDisableResponse {
   header: ResponseHeader | null;
 }
-
-const AuthDisableResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newAuthDisableResponse(): AuthDisableResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeAuthDisableResponse(m: AuthDisableResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAuthDisableResponse(
-  m: AuthDisableResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthDisableResponse(r: Reader, m: AuthDisableResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'AuthDisableResponse', AuthDisableResponseFields);
-    }
-  }
-}
-
-export const AuthDisableResponse: Codec<AuthDisableResponse> = {
-  typeName: 'etcdserverpb.AuthDisableResponse',
-  create(fields) {
-    const m = newAuthDisableResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthDisableResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthDisableResponse(m, sizes);
-    return writeAuthDisableResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthDisableResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthDisableResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthDisableResponse();
-    mergeAuthDisableResponse(r, m);
-    return m;
-  },
-};
+export const AuthDisableResponse: Codec<AuthDisableResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthDisableResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthStatusResponse` */
 export interface AuthStatusResponse {
@@ -8523,1394 +4315,96 @@ export interface AuthStatusResponse {
   enabled: boolean;
   authRevision: number;
 }
-
-const AuthStatusResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Enabled'],
-  [3, 'AuthRevision'],
-]);
-
-export function newAuthStatusResponse(): AuthStatusResponse {
-  return {
-    header: null,
-    enabled: false,
-    authRevision: 0,
-  };
-}
-
-export function sizeAuthStatusResponse(m: AuthStatusResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  if (m.enabled) {
-    n += 2;
-  }
-  if (m.authRevision !== 0) {
-    n += 1 + sizeNumber(m.authRevision);
-  }
-  return n;
-}
-
-export function writeAuthStatusResponse(
-  m: AuthStatusResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  if (m.enabled) {
-    out[at++] = 16;
-    out[at++] = 1;
-  }
-  if (m.authRevision !== 0) {
-    out[at++] = 24;
-    at = writeNumber(m.authRevision, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthStatusResponse(r: Reader, m: AuthStatusResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 16: {
-        m.enabled = r.bool();
-        break;
-      }
-      case 24: {
-        m.authRevision = r.uint64Number();
-        break;
-      }
-      default:
-        r.other(tag, 'AuthStatusResponse', AuthStatusResponseFields);
-    }
-  }
-}
-
-export const AuthStatusResponse: Codec<AuthStatusResponse> = {
-  typeName: 'etcdserverpb.AuthStatusResponse',
-  create(fields) {
-    const m = newAuthStatusResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthStatusResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthStatusResponse(m, sizes);
-    return writeAuthStatusResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthStatusResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthStatusResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthStatusResponse();
-    mergeAuthStatusResponse(r, m);
-    return m;
-  },
-};
+export const AuthStatusResponse: Codec<AuthStatusResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthStatusResponse', 'header:m1 enabled:o2 authRevision:N3', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthenticateResponse` */
 export interface AuthenticateResponse {
   header: ResponseHeader | null;
   token: string;
 }
-
-const AuthenticateResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Token'],
-]);
-
-export function newAuthenticateResponse(): AuthenticateResponse {
-  return {
-    header: null,
-    token: '',
-  };
-}
-
-export function sizeAuthenticateResponse(m: AuthenticateResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  if (m.token !== '') {
-    n += 1 + sizeString(m.token);
-  }
-  return n;
-}
-
-export function writeAuthenticateResponse(
-  m: AuthenticateResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  if (m.token !== '') {
-    out[at++] = 18;
-    at = writeString(m.token, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthenticateResponse(r: Reader, m: AuthenticateResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 18: {
-        m.token = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'AuthenticateResponse', AuthenticateResponseFields);
-    }
-  }
-}
-
-export const AuthenticateResponse: Codec<AuthenticateResponse> = {
-  typeName: 'etcdserverpb.AuthenticateResponse',
-  create(fields) {
-    const m = newAuthenticateResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthenticateResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthenticateResponse(m, sizes);
-    return writeAuthenticateResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthenticateResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthenticateResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthenticateResponse();
-    mergeAuthenticateResponse(r, m);
-    return m;
-  },
-};
+export const AuthenticateResponse: Codec<AuthenticateResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthenticateResponse', 'header:m1 token:s2', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthUserAddResponse` */
 export interface AuthUserAddResponse {
   header: ResponseHeader | null;
 }
-
-const AuthUserAddResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newAuthUserAddResponse(): AuthUserAddResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeAuthUserAddResponse(m: AuthUserAddResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAuthUserAddResponse(
-  m: AuthUserAddResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthUserAddResponse(r: Reader, m: AuthUserAddResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'AuthUserAddResponse', AuthUserAddResponseFields);
-    }
-  }
-}
-
-export const AuthUserAddResponse: Codec<AuthUserAddResponse> = {
-  typeName: 'etcdserverpb.AuthUserAddResponse',
-  create(fields) {
-    const m = newAuthUserAddResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserAddResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthUserAddResponse(m, sizes);
-    return writeAuthUserAddResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthUserAddResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserAddResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserAddResponse();
-    mergeAuthUserAddResponse(r, m);
-    return m;
-  },
-};
+export const AuthUserAddResponse: Codec<AuthUserAddResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserAddResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthUserGetResponse` */
 export interface AuthUserGetResponse {
   header: ResponseHeader | null;
   roles: string[];
 }
-
-const AuthUserGetResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Roles'],
-]);
-
-export function newAuthUserGetResponse(): AuthUserGetResponse {
-  return {
-    header: null,
-    roles: [],
-  };
-}
-
-export function sizeAuthUserGetResponse(m: AuthUserGetResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  for (let i = 0, roles = m.roles; i < roles.length; i++) {
-    n += 1 + sizeString(roles[i] as string);
-  }
-  return n;
-}
-
-export function writeAuthUserGetResponse(
-  m: AuthUserGetResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  for (let i = 0, roles = m.roles; i < roles.length; i++) {
-    out[at++] = 18;
-    at = writeString(roles[i] as string, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthUserGetResponse(r: Reader, m: AuthUserGetResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 18: {
-        m.roles.push(r.string());
-        break;
-      }
-      default:
-        r.other(tag, 'AuthUserGetResponse', AuthUserGetResponseFields);
-    }
-  }
-}
-
-export const AuthUserGetResponse: Codec<AuthUserGetResponse> = {
-  typeName: 'etcdserverpb.AuthUserGetResponse',
-  create(fields) {
-    const m = newAuthUserGetResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserGetResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthUserGetResponse(m, sizes);
-    return writeAuthUserGetResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthUserGetResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserGetResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserGetResponse();
-    mergeAuthUserGetResponse(r, m);
-    return m;
-  },
-};
+export const AuthUserGetResponse: Codec<AuthUserGetResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserGetResponse', 'header:m1 roles:s*2', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthUserDeleteResponse` */
 export interface AuthUserDeleteResponse {
   header: ResponseHeader | null;
 }
-
-const AuthUserDeleteResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newAuthUserDeleteResponse(): AuthUserDeleteResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeAuthUserDeleteResponse(m: AuthUserDeleteResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAuthUserDeleteResponse(
-  m: AuthUserDeleteResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthUserDeleteResponse(r: Reader, m: AuthUserDeleteResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'AuthUserDeleteResponse', AuthUserDeleteResponseFields);
-    }
-  }
-}
-
-export const AuthUserDeleteResponse: Codec<AuthUserDeleteResponse> = {
-  typeName: 'etcdserverpb.AuthUserDeleteResponse',
-  create(fields) {
-    const m = newAuthUserDeleteResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserDeleteResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthUserDeleteResponse(m, sizes);
-    return writeAuthUserDeleteResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthUserDeleteResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserDeleteResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserDeleteResponse();
-    mergeAuthUserDeleteResponse(r, m);
-    return m;
-  },
-};
+export const AuthUserDeleteResponse: Codec<AuthUserDeleteResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserDeleteResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthUserChangePasswordResponse` */
 export interface AuthUserChangePasswordResponse {
   header: ResponseHeader | null;
 }
-
-const AuthUserChangePasswordResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newAuthUserChangePasswordResponse(): AuthUserChangePasswordResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeAuthUserChangePasswordResponse(m: AuthUserChangePasswordResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAuthUserChangePasswordResponse(
-  m: AuthUserChangePasswordResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthUserChangePasswordResponse(r: Reader, m: AuthUserChangePasswordResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'AuthUserChangePasswordResponse', AuthUserChangePasswordResponseFields);
-    }
-  }
-}
-
-export const AuthUserChangePasswordResponse: Codec<AuthUserChangePasswordResponse> = {
-  typeName: 'etcdserverpb.AuthUserChangePasswordResponse',
-  create(fields) {
-    const m = newAuthUserChangePasswordResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserChangePasswordResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthUserChangePasswordResponse(m, sizes);
-    return writeAuthUserChangePasswordResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthUserChangePasswordResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserChangePasswordResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserChangePasswordResponse();
-    mergeAuthUserChangePasswordResponse(r, m);
-    return m;
-  },
-};
+export const AuthUserChangePasswordResponse: Codec<AuthUserChangePasswordResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserChangePasswordResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthUserGrantRoleResponse` */
 export interface AuthUserGrantRoleResponse {
   header: ResponseHeader | null;
 }
-
-const AuthUserGrantRoleResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newAuthUserGrantRoleResponse(): AuthUserGrantRoleResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeAuthUserGrantRoleResponse(m: AuthUserGrantRoleResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAuthUserGrantRoleResponse(
-  m: AuthUserGrantRoleResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthUserGrantRoleResponse(r: Reader, m: AuthUserGrantRoleResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'AuthUserGrantRoleResponse', AuthUserGrantRoleResponseFields);
-    }
-  }
-}
-
-export const AuthUserGrantRoleResponse: Codec<AuthUserGrantRoleResponse> = {
-  typeName: 'etcdserverpb.AuthUserGrantRoleResponse',
-  create(fields) {
-    const m = newAuthUserGrantRoleResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserGrantRoleResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthUserGrantRoleResponse(m, sizes);
-    return writeAuthUserGrantRoleResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthUserGrantRoleResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserGrantRoleResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserGrantRoleResponse();
-    mergeAuthUserGrantRoleResponse(r, m);
-    return m;
-  },
-};
+export const AuthUserGrantRoleResponse: Codec<AuthUserGrantRoleResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserGrantRoleResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthUserRevokeRoleResponse` */
 export interface AuthUserRevokeRoleResponse {
   header: ResponseHeader | null;
 }
-
-const AuthUserRevokeRoleResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newAuthUserRevokeRoleResponse(): AuthUserRevokeRoleResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeAuthUserRevokeRoleResponse(m: AuthUserRevokeRoleResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAuthUserRevokeRoleResponse(
-  m: AuthUserRevokeRoleResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthUserRevokeRoleResponse(r: Reader, m: AuthUserRevokeRoleResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'AuthUserRevokeRoleResponse', AuthUserRevokeRoleResponseFields);
-    }
-  }
-}
-
-export const AuthUserRevokeRoleResponse: Codec<AuthUserRevokeRoleResponse> = {
-  typeName: 'etcdserverpb.AuthUserRevokeRoleResponse',
-  create(fields) {
-    const m = newAuthUserRevokeRoleResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserRevokeRoleResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthUserRevokeRoleResponse(m, sizes);
-    return writeAuthUserRevokeRoleResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthUserRevokeRoleResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserRevokeRoleResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserRevokeRoleResponse();
-    mergeAuthUserRevokeRoleResponse(r, m);
-    return m;
-  },
-};
+export const AuthUserRevokeRoleResponse: Codec<AuthUserRevokeRoleResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserRevokeRoleResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthRoleAddResponse` */
 export interface AuthRoleAddResponse {
   header: ResponseHeader | null;
 }
-
-const AuthRoleAddResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newAuthRoleAddResponse(): AuthRoleAddResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeAuthRoleAddResponse(m: AuthRoleAddResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAuthRoleAddResponse(
-  m: AuthRoleAddResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthRoleAddResponse(r: Reader, m: AuthRoleAddResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'AuthRoleAddResponse', AuthRoleAddResponseFields);
-    }
-  }
-}
-
-export const AuthRoleAddResponse: Codec<AuthRoleAddResponse> = {
-  typeName: 'etcdserverpb.AuthRoleAddResponse',
-  create(fields) {
-    const m = newAuthRoleAddResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthRoleAddResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthRoleAddResponse(m, sizes);
-    return writeAuthRoleAddResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthRoleAddResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthRoleAddResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthRoleAddResponse();
-    mergeAuthRoleAddResponse(r, m);
-    return m;
-  },
-};
+export const AuthRoleAddResponse: Codec<AuthRoleAddResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthRoleAddResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthRoleGetResponse` */
 export interface AuthRoleGetResponse {
   header: ResponseHeader | null;
   perm: Permission[];
 }
-
-const AuthRoleGetResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Perm'],
-]);
-
-export function newAuthRoleGetResponse(): AuthRoleGetResponse {
-  return {
-    header: null,
-    perm: [],
-  };
-}
-
-export function sizeAuthRoleGetResponse(m: AuthRoleGetResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  for (let i = 0, perm = m.perm; i < perm.length; i++) {
-    const size = sizePermission(perm[i] as Permission);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAuthRoleGetResponse(
-  m: AuthRoleGetResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  for (let i = 0, perm = m.perm; i < perm.length; i++) {
-    out[at++] = 18;
-    at = writeUint32(sizes.next(), out, at);
-    at = writePermission(perm[i] as Permission, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthRoleGetResponse(r: Reader, m: AuthRoleGetResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 18: {
-        const v = newPermission();
-        const outer = r.enter();
-        mergePermission(r, v);
-        r.leave(outer);
-        m.perm.push(v);
-        break;
-      }
-      default:
-        r.other(tag, 'AuthRoleGetResponse', AuthRoleGetResponseFields);
-    }
-  }
-}
-
-export const AuthRoleGetResponse: Codec<AuthRoleGetResponse> = {
-  typeName: 'etcdserverpb.AuthRoleGetResponse',
-  create(fields) {
-    const m = newAuthRoleGetResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthRoleGetResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthRoleGetResponse(m, sizes);
-    return writeAuthRoleGetResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthRoleGetResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthRoleGetResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthRoleGetResponse();
-    mergeAuthRoleGetResponse(r, m);
-    return m;
-  },
-};
+export const AuthRoleGetResponse: Codec<AuthRoleGetResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthRoleGetResponse', 'header:m1 perm:m*2', () => [ResponseHeader, Permission]);
 
 /** `etcdserverpb.AuthRoleListResponse` */
 export interface AuthRoleListResponse {
   header: ResponseHeader | null;
   roles: string[];
 }
-
-const AuthRoleListResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Roles'],
-]);
-
-export function newAuthRoleListResponse(): AuthRoleListResponse {
-  return {
-    header: null,
-    roles: [],
-  };
-}
-
-export function sizeAuthRoleListResponse(m: AuthRoleListResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  for (let i = 0, roles = m.roles; i < roles.length; i++) {
-    n += 1 + sizeString(roles[i] as string);
-  }
-  return n;
-}
-
-export function writeAuthRoleListResponse(
-  m: AuthRoleListResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  for (let i = 0, roles = m.roles; i < roles.length; i++) {
-    out[at++] = 18;
-    at = writeString(roles[i] as string, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthRoleListResponse(r: Reader, m: AuthRoleListResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 18: {
-        m.roles.push(r.string());
-        break;
-      }
-      default:
-        r.other(tag, 'AuthRoleListResponse', AuthRoleListResponseFields);
-    }
-  }
-}
-
-export const AuthRoleListResponse: Codec<AuthRoleListResponse> = {
-  typeName: 'etcdserverpb.AuthRoleListResponse',
-  create(fields) {
-    const m = newAuthRoleListResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthRoleListResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthRoleListResponse(m, sizes);
-    return writeAuthRoleListResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthRoleListResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthRoleListResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthRoleListResponse();
-    mergeAuthRoleListResponse(r, m);
-    return m;
-  },
-};
+export const AuthRoleListResponse: Codec<AuthRoleListResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthRoleListResponse', 'header:m1 roles:s*2', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthUserListResponse` */
 export interface AuthUserListResponse {
   header: ResponseHeader | null;
   users: string[];
 }
-
-const AuthUserListResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-  [2, 'Users'],
-]);
-
-export function newAuthUserListResponse(): AuthUserListResponse {
-  return {
-    header: null,
-    users: [],
-  };
-}
-
-export function sizeAuthUserListResponse(m: AuthUserListResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  for (let i = 0, users = m.users; i < users.length; i++) {
-    n += 1 + sizeString(users[i] as string);
-  }
-  return n;
-}
-
-export function writeAuthUserListResponse(
-  m: AuthUserListResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  for (let i = 0, users = m.users; i < users.length; i++) {
-    out[at++] = 18;
-    at = writeString(users[i] as string, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthUserListResponse(r: Reader, m: AuthUserListResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 18: {
-        m.users.push(r.string());
-        break;
-      }
-      default:
-        r.other(tag, 'AuthUserListResponse', AuthUserListResponseFields);
-    }
-  }
-}
-
-export const AuthUserListResponse: Codec<AuthUserListResponse> = {
-  typeName: 'etcdserverpb.AuthUserListResponse',
-  create(fields) {
-    const m = newAuthUserListResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthUserListResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthUserListResponse(m, sizes);
-    return writeAuthUserListResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthUserListResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthUserListResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthUserListResponse();
-    mergeAuthUserListResponse(r, m);
-    return m;
-  },
-};
+export const AuthUserListResponse: Codec<AuthUserListResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthUserListResponse', 'header:m1 users:s*2', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthRoleDeleteResponse` */
 export interface AuthRoleDeleteResponse {
   header: ResponseHeader | null;
 }
-
-const AuthRoleDeleteResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newAuthRoleDeleteResponse(): AuthRoleDeleteResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeAuthRoleDeleteResponse(m: AuthRoleDeleteResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAuthRoleDeleteResponse(
-  m: AuthRoleDeleteResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthRoleDeleteResponse(r: Reader, m: AuthRoleDeleteResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'AuthRoleDeleteResponse', AuthRoleDeleteResponseFields);
-    }
-  }
-}
-
-export const AuthRoleDeleteResponse: Codec<AuthRoleDeleteResponse> = {
-  typeName: 'etcdserverpb.AuthRoleDeleteResponse',
-  create(fields) {
-    const m = newAuthRoleDeleteResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthRoleDeleteResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthRoleDeleteResponse(m, sizes);
-    return writeAuthRoleDeleteResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthRoleDeleteResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthRoleDeleteResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthRoleDeleteResponse();
-    mergeAuthRoleDeleteResponse(r, m);
-    return m;
-  },
-};
+export const AuthRoleDeleteResponse: Codec<AuthRoleDeleteResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthRoleDeleteResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthRoleGrantPermissionResponse` */
 export interface AuthRoleGrantPermissionResponse {
   header: ResponseHeader | null;
 }
-
-const AuthRoleGrantPermissionResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newAuthRoleGrantPermissionResponse(): AuthRoleGrantPermissionResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeAuthRoleGrantPermissionResponse(m: AuthRoleGrantPermissionResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAuthRoleGrantPermissionResponse(
-  m: AuthRoleGrantPermissionResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthRoleGrantPermissionResponse(r: Reader, m: AuthRoleGrantPermissionResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'AuthRoleGrantPermissionResponse', AuthRoleGrantPermissionResponseFields);
-    }
-  }
-}
-
-export const AuthRoleGrantPermissionResponse: Codec<AuthRoleGrantPermissionResponse> = {
-  typeName: 'etcdserverpb.AuthRoleGrantPermissionResponse',
-  create(fields) {
-    const m = newAuthRoleGrantPermissionResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthRoleGrantPermissionResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthRoleGrantPermissionResponse(m, sizes);
-    return writeAuthRoleGrantPermissionResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthRoleGrantPermissionResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthRoleGrantPermissionResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthRoleGrantPermissionResponse();
-    mergeAuthRoleGrantPermissionResponse(r, m);
-    return m;
-  },
-};
+export const AuthRoleGrantPermissionResponse: Codec<AuthRoleGrantPermissionResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthRoleGrantPermissionResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.AuthRoleRevokePermissionResponse` */
 export interface AuthRoleRevokePermissionResponse {
   header: ResponseHeader | null;
 }
-
-const AuthRoleRevokePermissionResponseFields: FieldNames = new Map([
-  [1, 'Header'],
-]);
-
-export function newAuthRoleRevokePermissionResponse(): AuthRoleRevokePermissionResponse {
-  return {
-    header: null,
-  };
-}
-
-export function sizeAuthRoleRevokePermissionResponse(m: AuthRoleRevokePermissionResponse, sizes: Sizes): number {
-  let n = 0;
-  if (m.header !== null) {
-    const size = sizeResponseHeader(m.header);
-    sizes.add(size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  return n;
-}
-
-export function writeAuthRoleRevokePermissionResponse(
-  m: AuthRoleRevokePermissionResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.header !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeResponseHeader(m.header, out, at);
-  }
-  return at;
-}
-
-export function mergeAuthRoleRevokePermissionResponse(r: Reader, m: AuthRoleRevokePermissionResponse): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.header ??= newResponseHeader());
-        const outer = r.enter();
-        mergeResponseHeader(r, v);
-        r.leave(outer);
-        break;
-      }
-      default:
-        r.other(tag, 'AuthRoleRevokePermissionResponse', AuthRoleRevokePermissionResponseFields);
-    }
-  }
-}
-
-export const AuthRoleRevokePermissionResponse: Codec<AuthRoleRevokePermissionResponse> = {
-  typeName: 'etcdserverpb.AuthRoleRevokePermissionResponse',
-  create(fields) {
-    const m = newAuthRoleRevokePermissionResponse();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeAuthRoleRevokePermissionResponse(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeAuthRoleRevokePermissionResponse(m, sizes);
-    return writeAuthRoleRevokePermissionResponse(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeAuthRoleRevokePermissionResponse(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeAuthRoleRevokePermissionResponse(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newAuthRoleRevokePermissionResponse();
-    mergeAuthRoleRevokePermissionResponse(r, m);
-    return m;
-  },
-};
+export const AuthRoleRevokePermissionResponse: Codec<AuthRoleRevokePermissionResponse> = /* @__PURE__ */ tableCodec('etcdserverpb.AuthRoleRevokePermissionResponse', 'header:m1', () => [ResponseHeader]);
 
 /** `etcdserverpb.RangeStreamResponse` */
 export interface RangeStreamResponse {
@@ -9933,9 +4427,9 @@ export function newRangeStreamResponse(): RangeStreamResponse {
 export function sizeRangeStreamResponse(m: RangeStreamResponse, sizes: Sizes): number {
   let n = 0;
   if (m.rangeResponse !== null) {
-    const place = sizes.reserve();
+    const slot = sizes.reserve();
     const size = sizeRangeResponse(m.rangeResponse, sizes);
-    sizes.fill(place, size);
+    sizes.fill(slot, size);
     n += 1 + sizeUint32(size) + size;
   }
   if (m.readRevision !== 0) {
@@ -9944,12 +4438,7 @@ export function sizeRangeStreamResponse(m: RangeStreamResponse, sizes: Sizes): n
   return n;
 }
 
-export function writeRangeStreamResponse(
-  m: RangeStreamResponse,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeRangeStreamResponse(m: RangeStreamResponse, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.rangeResponse !== null) {
     out[at++] = 10;
     at = writeUint32(sizes.next(), out, at);
@@ -10007,6 +4496,7 @@ export const RangeStreamResponse: Codec<RangeStreamResponse> = {
     checkEnd(writeRangeStreamResponse(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeRangeStreamResponse,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newRangeStreamResponse();

@@ -1,5 +1,7 @@
-// Generated from libs/protocol/wire/proto by tools/codegen. Do not edit; run it again.
-import type { MethodDescriptor } from '../protobuf/codec.js';
+// Generated from libs/protocol/wire/proto by `npm run generate`. Do not edit.
+import {
+  type MethodDescriptor,
+} from '../protobuf/codec.js';
 import {
   ChangesSinceRequest,
   ChangesSinceResponse,

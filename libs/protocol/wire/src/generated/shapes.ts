@@ -1,5 +1,8 @@
-// Generated from libs/protocol/wire/proto by tools/codegen. Do not edit; run it again.
-import type { EnumShape, MessageShape } from '../protobuf/shape.js';
+// Generated from libs/protocol/wire/proto by `npm run generate`. Do not edit.
+import {
+  type EnumShape,
+  type MessageShape,
+} from '../protobuf/shape.js';
 import {
   CampaignRequest,
   CampaignResponse,
@@ -424,7 +427,8 @@ export const MESSAGE_SHAPES: readonly MessageShape[] = [
   {
     typeName: 'etcdserverpb.WatchProgressRequest',
     create: () => WatchProgressRequest.create(),
-    fields: [],
+    fields: [
+    ],
   },
   {
     typeName: 'etcdserverpb.WatchResponse',
@@ -519,7 +523,8 @@ export const MESSAGE_SHAPES: readonly MessageShape[] = [
   {
     typeName: 'etcdserverpb.LeaseLeasesRequest',
     create: () => LeaseLeasesRequest.create(),
-    fields: [],
+    fields: [
+    ],
   },
   {
     typeName: 'etcdserverpb.LeaseLeasesResponse',
@@ -653,7 +658,8 @@ export const MESSAGE_SHAPES: readonly MessageShape[] = [
   {
     typeName: 'etcdserverpb.StatusRequest',
     create: () => StatusRequest.create(),
-    fields: [],
+    fields: [
+    ],
   },
   {
     typeName: 'etcdserverpb.StatusResponse',
@@ -685,7 +691,8 @@ export const MESSAGE_SHAPES: readonly MessageShape[] = [
   {
     typeName: 'etcdserverpb.DefragmentRequest',
     create: () => DefragmentRequest.create(),
-    fields: [],
+    fields: [
+    ],
   },
   {
     typeName: 'etcdserverpb.DefragmentResponse',
@@ -697,7 +704,8 @@ export const MESSAGE_SHAPES: readonly MessageShape[] = [
   {
     typeName: 'etcdserverpb.HashRequest',
     create: () => HashRequest.create(),
-    fields: [],
+    fields: [
+    ],
   },
   {
     typeName: 'etcdserverpb.HashResponse',
@@ -727,7 +735,8 @@ export const MESSAGE_SHAPES: readonly MessageShape[] = [
   {
     typeName: 'etcdserverpb.SnapshotRequest',
     create: () => SnapshotRequest.create(),
-    fields: [],
+    fields: [
+    ],
   },
   {
     typeName: 'etcdserverpb.SnapshotResponse',
@@ -772,7 +781,8 @@ export const MESSAGE_SHAPES: readonly MessageShape[] = [
   {
     typeName: 'etcdserverpb.AuthEnableRequest',
     create: () => AuthEnableRequest.create(),
-    fields: [],
+    fields: [
+    ],
   },
   {
     typeName: 'etcdserverpb.AuthEnableResponse',
@@ -784,7 +794,8 @@ export const MESSAGE_SHAPES: readonly MessageShape[] = [
   {
     typeName: 'etcdserverpb.AuthDisableRequest',
     create: () => AuthDisableRequest.create(),
-    fields: [],
+    fields: [
+    ],
   },
   {
     typeName: 'etcdserverpb.AuthDisableResponse',
@@ -796,7 +807,8 @@ export const MESSAGE_SHAPES: readonly MessageShape[] = [
   {
     typeName: 'etcdserverpb.AuthStatusRequest',
     create: () => AuthStatusRequest.create(),
-    fields: [],
+    fields: [
+    ],
   },
   {
     typeName: 'etcdserverpb.AuthStatusResponse',
@@ -865,7 +877,8 @@ export const MESSAGE_SHAPES: readonly MessageShape[] = [
   {
     typeName: 'etcdserverpb.AuthUserListRequest',
     create: () => AuthUserListRequest.create(),
-    fields: [],
+    fields: [
+    ],
   },
   {
     typeName: 'etcdserverpb.AuthUserListResponse',
@@ -976,7 +989,8 @@ export const MESSAGE_SHAPES: readonly MessageShape[] = [
   {
     typeName: 'etcdserverpb.AuthRoleListRequest',
     create: () => AuthRoleListRequest.create(),
-    fields: [],
+    fields: [
+    ],
   },
   {
     typeName: 'etcdserverpb.AuthRoleListResponse',

@@ -1,15 +1,36 @@
-// Generated from libs/protocol/wire/proto by tools/codegen. Do not edit; run it again.
-import { EMPTY_BYTES } from '@conclave/base';
-import { allocate } from '../protobuf/allocate.js';
-import type { Codec } from '../protobuf/codec.js';
-import { type FieldNames, Reader } from '../protobuf/reader.js';
-import { Sizes, checkEnd, sizeBigint, sizeBytes, sizeNumber, sizeString, sizeUint32, writeBigint, writeBytes, writeNumber, writeString, writeUint32 } from '../protobuf/writer.js';
+// Generated from libs/protocol/wire/proto by `npm run generate`. Do not edit.
 import {
-  mergeMember,
-  newMember,
-  sizeMember,
-  type Member,
-  writeMember,
+  EMPTY_BYTES,
+} from '@conclave/base';
+import {
+  allocate,
+} from '../protobuf/allocate.js';
+import {
+  type Codec,
+} from '../protobuf/codec.js';
+import {
+  tableCodec,
+} from '../protobuf/compact.js';
+import {
+  Reader,
+  type FieldNames,
+} from '../protobuf/reader.js';
+import {
+  Sizes,
+  checkEnd,
+  sizeBigint,
+  sizeBytes,
+  sizeNumber,
+  sizeString,
+  sizeUint32,
+  writeBigint,
+  writeBytes,
+  writeNumber,
+  writeString,
+  writeUint32,
+} from '../protobuf/writer.js';
+import {
+  Member,
 } from './membership.js';
 
 /** `conclave.MemberChange` */
@@ -19,218 +40,14 @@ export interface MemberChange {
   learnersMax: number;
   leaving: boolean;
 }
-
-const MemberChangeFields: FieldNames = new Map([
-  [1, 'Request_ID'],
-  [2, 'Members'],
-  [3, 'LearnersMax'],
-  [4, 'Leaving'],
-]);
-
-export function newMemberChange(): MemberChange {
-  return {
-    requestID: 0n,
-    members: [],
-    learnersMax: 0,
-    leaving: false,
-  };
-}
-
-export function sizeMemberChange(m: MemberChange, sizes: Sizes): number {
-  let n = 0;
-  if (m.requestID !== 0n) {
-    n += 1 + sizeBigint(m.requestID);
-  }
-  for (let i = 0, members = m.members; i < members.length; i++) {
-    const place = sizes.reserve();
-    const size = sizeMember(members[i] as Member, sizes);
-    sizes.fill(place, size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  if (m.learnersMax !== 0) {
-    n += 1 + sizeNumber(m.learnersMax);
-  }
-  if (m.leaving) {
-    n += 2;
-  }
-  return n;
-}
-
-export function writeMemberChange(
-  m: MemberChange,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.requestID !== 0n) {
-    out[at++] = 8;
-    at = writeBigint(m.requestID, out, at);
-  }
-  for (let i = 0, members = m.members; i < members.length; i++) {
-    out[at++] = 18;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeMember(members[i] as Member, out, at, sizes);
-  }
-  if (m.learnersMax !== 0) {
-    out[at++] = 24;
-    at = writeNumber(m.learnersMax, out, at);
-  }
-  if (m.leaving) {
-    out[at++] = 32;
-    out[at++] = 1;
-  }
-  return at;
-}
-
-export function mergeMemberChange(r: Reader, m: MemberChange): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.requestID = r.uint64();
-        break;
-      }
-      case 18: {
-        const v = newMember();
-        const outer = r.enter();
-        mergeMember(r, v);
-        r.leave(outer);
-        m.members.push(v);
-        break;
-      }
-      case 24: {
-        m.learnersMax = r.uint64Number();
-        break;
-      }
-      case 32: {
-        m.leaving = r.bool();
-        break;
-      }
-      default:
-        r.other(tag, 'MemberChange', MemberChangeFields);
-    }
-  }
-}
-
-export const MemberChange: Codec<MemberChange> = {
-  typeName: 'conclave.MemberChange',
-  create(fields) {
-    const m = newMemberChange();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMemberChange(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeMemberChange(m, sizes);
-    return writeMemberChange(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeMemberChange(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMemberChange(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMemberChange();
-    mergeMemberChange(r, m);
-    return m;
-  },
-};
+export const MemberChange: Codec<MemberChange> = /* @__PURE__ */ tableCodec('conclave.MemberChange', 'requestID:L1 members:m*2 learnersMax:N3 leaving:o4', () => [Member]);
 
 /** `conclave.MemberUpdate` */
 export interface MemberUpdate {
   memberID: bigint;
   peerUrls: string[];
 }
-
-const MemberUpdateFields: FieldNames = new Map([
-  [1, 'Member_ID'],
-  [2, 'PeerUrls'],
-]);
-
-export function newMemberUpdate(): MemberUpdate {
-  return {
-    memberID: 0n,
-    peerUrls: [],
-  };
-}
-
-export function sizeMemberUpdate(m: MemberUpdate): number {
-  let n = 0;
-  if (m.memberID !== 0n) {
-    n += 1 + sizeBigint(m.memberID);
-  }
-  for (let i = 0, peerUrls = m.peerUrls; i < peerUrls.length; i++) {
-    n += 1 + sizeString(peerUrls[i] as string);
-  }
-  return n;
-}
-
-export function writeMemberUpdate(
-  m: MemberUpdate,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.memberID !== 0n) {
-    out[at++] = 8;
-    at = writeBigint(m.memberID, out, at);
-  }
-  for (let i = 0, peerUrls = m.peerUrls; i < peerUrls.length; i++) {
-    out[at++] = 18;
-    at = writeString(peerUrls[i] as string, out, at);
-  }
-  return at;
-}
-
-export function mergeMemberUpdate(r: Reader, m: MemberUpdate): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 8: {
-        m.memberID = r.uint64();
-        break;
-      }
-      case 18: {
-        m.peerUrls.push(r.string());
-        break;
-      }
-      default:
-        r.other(tag, 'MemberUpdate', MemberUpdateFields);
-    }
-  }
-}
-
-export const MemberUpdate: Codec<MemberUpdate> = {
-  typeName: 'conclave.MemberUpdate',
-  create(fields) {
-    const m = newMemberUpdate();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMemberUpdate(m);
-  },
-  write(m, out, at) {
-    return writeMemberUpdate(m, out, at);
-  },
-  encode(m) {
-    const size = sizeMemberUpdate(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMemberUpdate(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMemberUpdate();
-    mergeMemberUpdate(r, m);
-    return m;
-  },
-};
+export const MemberUpdate: Codec<MemberUpdate> = /* @__PURE__ */ tableCodec('conclave.MemberUpdate', 'memberID:L1 peerUrls:s*2');
 
 /** `conclave.MemberRow` */
 export interface MemberRow {
@@ -239,127 +56,7 @@ export interface MemberRow {
   feature: number;
   leaving: boolean;
 }
-
-const MemberRowFields: FieldNames = new Map([
-  [1, 'Member'],
-  [2, 'Incarnation'],
-  [3, 'Feature'],
-  [4, 'Leaving'],
-]);
-
-export function newMemberRow(): MemberRow {
-  return {
-    member: null,
-    incarnation: 0n,
-    feature: 0,
-    leaving: false,
-  };
-}
-
-export function sizeMemberRow(m: MemberRow, sizes: Sizes): number {
-  let n = 0;
-  if (m.member !== null) {
-    const place = sizes.reserve();
-    const size = sizeMember(m.member, sizes);
-    sizes.fill(place, size);
-    n += 1 + sizeUint32(size) + size;
-  }
-  if (m.incarnation !== 0n) {
-    n += 1 + sizeBigint(m.incarnation);
-  }
-  if (m.feature !== 0) {
-    n += 1 + sizeNumber(m.feature);
-  }
-  if (m.leaving) {
-    n += 2;
-  }
-  return n;
-}
-
-export function writeMemberRow(
-  m: MemberRow,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
-  if (m.member !== null) {
-    out[at++] = 10;
-    at = writeUint32(sizes.next(), out, at);
-    at = writeMember(m.member, out, at, sizes);
-  }
-  if (m.incarnation !== 0n) {
-    out[at++] = 16;
-    at = writeBigint(m.incarnation, out, at);
-  }
-  if (m.feature !== 0) {
-    out[at++] = 24;
-    at = writeNumber(m.feature, out, at);
-  }
-  if (m.leaving) {
-    out[at++] = 32;
-    out[at++] = 1;
-  }
-  return at;
-}
-
-export function mergeMemberRow(r: Reader, m: MemberRow): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        const v = (m.member ??= newMember());
-        const outer = r.enter();
-        mergeMember(r, v);
-        r.leave(outer);
-        break;
-      }
-      case 16: {
-        m.incarnation = r.uint64();
-        break;
-      }
-      case 24: {
-        m.feature = r.uint64Number();
-        break;
-      }
-      case 32: {
-        m.leaving = r.bool();
-        break;
-      }
-      default:
-        r.other(tag, 'MemberRow', MemberRowFields);
-    }
-  }
-}
-
-export const MemberRow: Codec<MemberRow> = {
-  typeName: 'conclave.MemberRow',
-  create(fields) {
-    const m = newMemberRow();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeMemberRow(m, new Sizes());
-  },
-  write(m, out, at) {
-    const sizes = new Sizes();
-    sizeMemberRow(m, sizes);
-    return writeMemberRow(m, out, at, sizes);
-  },
-  encode(m) {
-    const sizes = new Sizes();
-    const size = sizeMemberRow(m, sizes);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeMemberRow(m, out, 0, sizes), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newMemberRow();
-    mergeMemberRow(r, m);
-    return m;
-  },
-};
+export const MemberRow: Codec<MemberRow> = /* @__PURE__ */ tableCodec('conclave.MemberRow', 'member:m1 incarnation:L2 feature:N3 leaving:o4', () => [Member]);
 
 /** `conclave.SessionAnswer` */
 export interface SessionAnswer {
@@ -414,11 +111,7 @@ export function sizeSessionAnswer(m: SessionAnswer): number {
   return n;
 }
 
-export function writeSessionAnswer(
-  m: SessionAnswer,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeSessionAnswer(m: SessionAnswer, out: Uint8Array, at: number): number {
   if (m.sequence !== 0) {
     out[at++] = 8;
     at = writeNumber(m.sequence, out, at);
@@ -499,6 +192,7 @@ export const SessionAnswer: Codec<SessionAnswer> = {
     checkEnd(writeSessionAnswer(m, out, 0), size);
     return out;
   },
+  merge: mergeSessionAnswer,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newSessionAnswer();
@@ -515,129 +209,7 @@ export interface QuotaViolation {
   used: number;
   growth: number;
 }
-
-const QuotaViolationFields: FieldNames = new Map([
-  [1, 'Prefix'],
-  [2, 'CountsKeys'],
-  [3, 'Limit'],
-  [4, 'Used'],
-  [5, 'Growth'],
-]);
-
-export function newQuotaViolation(): QuotaViolation {
-  return {
-    prefix: EMPTY_BYTES,
-    countsKeys: false,
-    limit: 0,
-    used: 0,
-    growth: 0,
-  };
-}
-
-export function sizeQuotaViolation(m: QuotaViolation): number {
-  let n = 0;
-  if (m.prefix.length !== 0) {
-    n += 1 + sizeBytes(m.prefix);
-  }
-  if (m.countsKeys) {
-    n += 2;
-  }
-  if (m.limit !== 0) {
-    n += 1 + sizeNumber(m.limit);
-  }
-  if (m.used !== 0) {
-    n += 1 + sizeNumber(m.used);
-  }
-  if (m.growth !== 0) {
-    n += 1 + sizeNumber(m.growth);
-  }
-  return n;
-}
-
-export function writeQuotaViolation(
-  m: QuotaViolation,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.prefix.length !== 0) {
-    out[at++] = 10;
-    at = writeBytes(m.prefix, out, at);
-  }
-  if (m.countsKeys) {
-    out[at++] = 16;
-    out[at++] = 1;
-  }
-  if (m.limit !== 0) {
-    out[at++] = 24;
-    at = writeNumber(m.limit, out, at);
-  }
-  if (m.used !== 0) {
-    out[at++] = 32;
-    at = writeNumber(m.used, out, at);
-  }
-  if (m.growth !== 0) {
-    out[at++] = 40;
-    at = writeNumber(m.growth, out, at);
-  }
-  return at;
-}
-
-export function mergeQuotaViolation(r: Reader, m: QuotaViolation): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.prefix = r.view();
-        break;
-      }
-      case 16: {
-        m.countsKeys = r.bool();
-        break;
-      }
-      case 24: {
-        m.limit = r.uint64Number();
-        break;
-      }
-      case 32: {
-        m.used = r.uint64Number();
-        break;
-      }
-      case 40: {
-        m.growth = r.uint64Number();
-        break;
-      }
-      default:
-        r.other(tag, 'QuotaViolation', QuotaViolationFields);
-    }
-  }
-}
-
-export const QuotaViolation: Codec<QuotaViolation> = {
-  typeName: 'conclave.QuotaViolation',
-  create(fields) {
-    const m = newQuotaViolation();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeQuotaViolation(m);
-  },
-  write(m, out, at) {
-    return writeQuotaViolation(m, out, at);
-  },
-  encode(m) {
-    const size = sizeQuotaViolation(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeQuotaViolation(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newQuotaViolation();
-    mergeQuotaViolation(r, m);
-    return m;
-  },
-};
+export const QuotaViolation: Codec<QuotaViolation> = /* @__PURE__ */ tableCodec('conclave.QuotaViolation', 'prefix:b1 countsKeys:o2 limit:N3 used:N4 growth:N5');
 
 /** `conclave.SessionRow` */
 export interface SessionRow {
@@ -676,12 +248,7 @@ export function sizeSessionRow(m: SessionRow, sizes: Sizes): number {
   return n;
 }
 
-export function writeSessionRow(
-  m: SessionRow,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeSessionRow(m: SessionRow, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.mark !== 0) {
     out[at++] = 8;
     at = writeNumber(m.mark, out, at);
@@ -746,6 +313,7 @@ export const SessionRow: Codec<SessionRow> = {
     checkEnd(writeSessionRow(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeSessionRow,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newSessionRow();
@@ -758,77 +326,7 @@ export const SessionRow: Codec<SessionRow> = {
 export interface ImportRow {
   id: string;
 }
-
-const ImportRowFields: FieldNames = new Map([
-  [1, 'Id'],
-]);
-
-export function newImportRow(): ImportRow {
-  return {
-    id: '',
-  };
-}
-
-export function sizeImportRow(m: ImportRow): number {
-  let n = 0;
-  if (m.id !== '') {
-    n += 1 + sizeString(m.id);
-  }
-  return n;
-}
-
-export function writeImportRow(
-  m: ImportRow,
-  out: Uint8Array,
-  at: number,
-): number {
-  if (m.id !== '') {
-    out[at++] = 10;
-    at = writeString(m.id, out, at);
-  }
-  return at;
-}
-
-export function mergeImportRow(r: Reader, m: ImportRow): void {
-  while (r.pos < r.end) {
-    const tag = r.tag();
-    switch (tag) {
-      case 10: {
-        m.id = r.string();
-        break;
-      }
-      default:
-        r.other(tag, 'ImportRow', ImportRowFields);
-    }
-  }
-}
-
-export const ImportRow: Codec<ImportRow> = {
-  typeName: 'conclave.ImportRow',
-  create(fields) {
-    const m = newImportRow();
-    return fields === undefined ? m : Object.assign(m, fields);
-  },
-  sizeOf(m) {
-    return sizeImportRow(m);
-  },
-  write(m, out, at) {
-    return writeImportRow(m, out, at);
-  },
-  encode(m) {
-    const size = sizeImportRow(m);
-    if (size === 0) return EMPTY_BYTES;
-    const out = allocate(size);
-    checkEnd(writeImportRow(m, out, 0), size);
-    return out;
-  },
-  decode(bytes, lo = 0, hi = bytes.length) {
-    const r = new Reader(bytes, lo, hi);
-    const m = newImportRow();
-    mergeImportRow(r, m);
-    return m;
-  },
-};
+export const ImportRow: Codec<ImportRow> = /* @__PURE__ */ tableCodec('conclave.ImportRow', 'id:s1');
 
 /** `conclave.V2NodeRow` */
 export interface V2NodeRow {
@@ -877,11 +375,7 @@ export function sizeV2NodeRow(m: V2NodeRow): number {
   return n;
 }
 
-export function writeV2NodeRow(
-  m: V2NodeRow,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeV2NodeRow(m: V2NodeRow, out: Uint8Array, at: number): number {
   if (m.dir) {
     out[at++] = 8;
     out[at++] = 1;
@@ -954,6 +448,7 @@ export const V2NodeRow: Codec<V2NodeRow> = {
     checkEnd(writeV2NodeRow(m, out, 0), size);
     return out;
   },
+  merge: mergeV2NodeRow,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newV2NodeRow();
@@ -1003,11 +498,7 @@ export function sizeV2EventRow(m: V2EventRow): number {
   return n;
 }
 
-export function writeV2EventRow(
-  m: V2EventRow,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeV2EventRow(m: V2EventRow, out: Uint8Array, at: number): number {
   if (m.path !== '') {
     out[at++] = 10;
     at = writeString(m.path, out, at);
@@ -1072,6 +563,7 @@ export const V2EventRow: Codec<V2EventRow> = {
     checkEnd(writeV2EventRow(m, out, 0), size);
     return out;
   },
+  merge: mergeV2EventRow,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newV2EventRow();
@@ -1117,12 +609,7 @@ export function sizeV2HeadRow(m: V2HeadRow, sizes: Sizes): number {
   return n;
 }
 
-export function writeV2HeadRow(
-  m: V2HeadRow,
-  out: Uint8Array,
-  at: number,
-  sizes: Sizes,
-): number {
+export function writeV2HeadRow(m: V2HeadRow, out: Uint8Array, at: number, sizes: Sizes): number {
   if (m.index !== 0) {
     out[at++] = 8;
     at = writeNumber(m.index, out, at);
@@ -1186,6 +673,7 @@ export const V2HeadRow: Codec<V2HeadRow> = {
     checkEnd(writeV2HeadRow(m, out, 0, sizes), size);
     return out;
   },
+  merge: mergeV2HeadRow,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newV2HeadRow();
@@ -1289,11 +777,7 @@ export function sizeV2Counts(m: V2Counts): number {
   return n;
 }
 
-export function writeV2Counts(
-  m: V2Counts,
-  out: Uint8Array,
-  at: number,
-): number {
+export function writeV2Counts(m: V2Counts, out: Uint8Array, at: number): number {
   if (m.setsSuccess !== 0) {
     out[at++] = 8;
     at = writeNumber(m.setsSuccess, out, at);
@@ -1430,6 +914,7 @@ export const V2Counts: Codec<V2Counts> = {
     checkEnd(writeV2Counts(m, out, 0), size);
     return out;
   },
+  merge: mergeV2Counts,
   decode(bytes, lo = 0, hi = bytes.length) {
     const r = new Reader(bytes, lo, hi);
     const m = newV2Counts();

@@ -1,3 +1,5 @@
+import type { Reader } from './reader.js';
+
 /**
  * The interface of a generated message codec.
  *
@@ -13,6 +15,8 @@ export interface Codec<T> {
   /** Writes at offset `at` and returns the end offset. `out` must have `sizeOf` bytes free. */
   write(message: T, out: Uint8Array, at: number): number;
   encode(message: T): Uint8Array;
+  /** Reads fields into `message` until the reader's end. */
+  merge(reader: Reader, message: T): void;
   /** Decodes `bytes[lo, hi)`. Throws only `DecodeError`. */
   decode(bytes: Uint8Array, lo?: number, hi?: number): T;
 }

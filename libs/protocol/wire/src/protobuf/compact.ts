@@ -1,6 +1,6 @@
 /**
- * Table-driven codecs for browser bundles. They are compatible with the generated codecs, slower,
- * and an eighth of the size.
+ * Table-driven codecs for rarely sent messages and for browser bundles. They are compatible with the
+ * straight-line codecs, slower, and an eighth of the size.
  *
  * A schema is a list of fields of the form `name@oneof:kind*?number`. `@oneof`, `*` (repeated) and
  * `?` (nullable) are optional. The kinds are:
@@ -23,28 +23,33 @@ interface Field {
   readonly isRepeated: boolean;
   readonly isOptional: boolean;
   readonly number: number;
-  readonly ref: Compact | null;
+  readonly ref: Codec<object> | null;
 }
 
 const FIELD = /(\w+)(?:@(\w+))?:(\w)(\*?)(\??)(\d+)/g;
 const DEFAULTS: Values = { b: EMPTY_BYTES, s: '', o: false, m: null, l: 0n, L: 0n };
-const NOTHING = (): readonly Compact[] => [];
 
-/** `refs` returns the codecs of the `m` fields, in order. */
-export function compact(text: string, refs: () => readonly Compact[] = NOTHING): Compact {
+/** Returns the codecs of a message's `m` fields, in order. */
+type Refs = () => readonly Codec<object>[];
+
+/** Returns a codec without a type name, which keeps browser bundles small. */
+export function compact(text: string, refs: Refs = () => []): Codec<object> {
   return new Compact(text, refs);
 }
 
-export class Compact implements Codec<Values> {
-  /** Omitted to reduce the bundle size. */
-  readonly typeName = '';
+export function tableCodec<T>(typeName: string, text: string, refs?: Refs): Codec<T> {
+  return Object.assign(compact(text, refs), { typeName }) as Codec<T>;
+}
+
+class Compact implements Codec<Values> {
+  readonly typeName: string = 'message';
   readonly #text: string;
-  readonly #refs: () => readonly Compact[];
+  readonly #refs: Refs;
   #fields: readonly Field[] | null = null;
   readonly #byTag = new Map<number, Field>();
   readonly #names = new Map<number, string>();
 
-  constructor(text: string, refs: () => readonly Compact[]) {
+  constructor(text: string, refs: Refs) {
     this.#text = text;
     this.#refs = refs;
   }
@@ -56,12 +61,17 @@ export class Compact implements Codec<Values> {
     this.#fields = [...this.#text.matchAll(FIELD)].map((found) => {
       const [, name = '', oneof, kind = '', repeated, optional, number] = found;
       const field: Field = {
-        ...{ name, oneof, kind, number: Number(number) },
-        ...{ isRepeated: repeated !== '', isOptional: optional !== '' },
-        ref: kind === 'm' ? (refs.next().value as Compact) : null,
+        name,
+        oneof,
+        kind,
+        number: Number(number),
+        isRepeated: repeated !== '',
+        isOptional: optional !== '',
+        ref: kind === 'm' ? (refs.next().value as Codec<object>) : null,
       };
       this.#byTag.set(field.number * 8 + (hasLength(kind) ? 2 : 0), field);
-      this.#names.set(field.number, name);
+      // etcd's decoding errors use the Go names of fields.
+      this.#names.set(field.number, name.charAt(0).toUpperCase() + name.slice(1));
       return field;
     });
     return this.#fields;
@@ -105,11 +115,11 @@ export class Compact implements Codec<Values> {
 
   decode(bytes: Uint8Array, lo = 0, hi = bytes.length): Values {
     const message = this.create();
-    this.#merge(new Reader(bytes, lo, hi), message);
+    this.merge(new Reader(bytes, lo, hi), message);
     return message;
   }
 
-  #merge(r: Reader, message: Values): void {
+  merge(r: Reader, message: Values): void {
     while (r.pos < r.end) {
       const tag = r.tag();
       const field = this.#byTag.get(tag);
@@ -125,7 +135,7 @@ export class Compact implements Codec<Values> {
       const known = isRepeated || oneof !== undefined ? null : message[name];
       const inner = (known ?? ref.create()) as Values;
       const outer = r.enter();
-      ref.#merge(r, inner);
+      ref.merge(r, inner);
       r.leave(outer);
       value = inner;
     }
@@ -138,7 +148,7 @@ export class Compact implements Codec<Values> {
   #other(r: Reader, tag: number, message: Values): void {
     const packed = this.#byTag.get(tag - 2);
     if (packed?.isRepeated !== true || hasLength(packed.kind)) {
-      return r.other(tag, 'message', this.#names);
+      return r.other(tag, this.typeName.replace(/.*\./, ''), this.#names);
     }
     const outer = r.enter();
     while (r.pos < r.end) this.#take(r, packed, message);
