@@ -1,9 +1,9 @@
-// Level 2 mutants: automatic joining.
-import { patch } from './patch.mjs';
+/** Level 2 mutants: automatic joining. */
+import type { Mutant } from './mutant.js';
 
 const JOIN = 'libs/server/member/src/join';
 
-function draw(kinds, autoJoin = {}) {
+function draw(kinds: string[], autoJoin = {}): object {
   return {
     autoJoin: true,
     durationMsMax: 30_000,
@@ -12,86 +12,82 @@ function draw(kinds, autoJoin = {}) {
   };
 }
 
-export const AUTO_JOIN = [
+export const AUTO_JOIN: Mutant[] = [
   {
     id: '170',
     what: 'a majority of empty members bootstraps a cluster',
     limit: 20,
     draw: draw(['erase-majority'], { losesQuorum: true }),
-    patches: [
-      patch(
-        `${JOIN}/bootstrap-rule.ts`,
-        'if (obstacles.length === 0) return members;',
-        `if (members.length > obstacles.length) {
+    file: `${JOIN}/bootstrap-rule.ts`,
+    find: 'if (obstacles.length === 0) return members;',
+    replace: `if (members.length > obstacles.length) {
           const all = initialMembers.map((m) => ({ ...m, incarnation: 1n }));
           return all.map((m) => members.find(({ id }) => id === m.id) ?? m);
         }`,
-      ),
-    ],
   },
   {
     id: '171',
     what: 'an empty member that responds at the URL of another member counts twice',
     limit: 40,
     draw: draw(['erase-majority'], { losesQuorum: true, misdirectChance: 0.6 }),
-    patches: [patch(`${JOIN}/bootstrap-rule.ts`, ' || other.memberId !== id', '')],
+    file: `${JOIN}/bootstrap-rule.ts`,
+    find: ' || other.memberId !== id',
+    replace: '',
   },
   {
     id: '172',
     what: 'a wiped member rejoins under its old ID',
     limit: 10,
     draw: draw(['erase']),
-    patches: [
-      patch(
-        `${JOIN}/admission.ts`,
-        "predecessor?.name === '' && this.#isUnusedLearner(predecessor)",
-        'predecessor !== null',
-      ),
-    ],
+    file: `${JOIN}/admission.ts`,
+    find: "predecessor?.name === '' && this.#isUnusedLearner(predecessor)",
+    replace: 'predecessor !== null',
   },
   {
     id: '173',
     what: 'a disk that was rolled back to before the bootstrap adopts the decision again',
     limit: 20,
     draw: draw(['rewind']),
-    patches: [patch(`${JOIN}/joiner.ts`, 'hasRun(replies, this.#incarnation)', 'false')],
+    file: `${JOIN}/joiner.ts`,
+    find: 'hasRun(replies, this.#incarnation)',
+    replace: 'false',
   },
   {
     id: '174',
     what: 'a new process displaces a running member that has the same name',
     limit: 10,
     draw: draw(['impostor']),
-    patches: [
-      patch(`${JOIN}/join-rule.ts`, 'isRunning ? stillRunning(predecessor) : null', 'null'),
-      patch(`${JOIN}/admission.ts`, 'this.#checkDead(predecessor) ?? ', ''),
-    ],
+    file: `${JOIN}/join-rule.ts`,
+    find: 'isRunning ? stillRunning(predecessor) : null',
+    replace: 'null',
+    also: [{ file: `${JOIN}/admission.ts`, find: 'this.#checkDead(predecessor) ?? ', replace: '' }],
   },
   {
     id: '175',
     what: 'a replacement stays a learner',
     limit: 10,
     draw: draw(['erase']),
-    patches: [patch(`${JOIN}/auto-join.ts`, '    this.#requestPromotion();\n', '')],
+    file: `${JOIN}/auto-join.ts`,
+    find: '    this.#requestPromotion();\n',
+    replace: '',
   },
   {
     id: '176',
     what: 'a wiped member votes under its old identity, and only lost writes are checked',
     limit: 20,
     draw: draw(['wipe']),
-    patches: [
-      patch(
-        `${JOIN}/joiner.ts`,
-        'if (hasRun(replies, this.#incarnation)) this.#renewIncarnation();',
-        `const initial = replies.flatMap(({ reply }) => reply.decision?.members ?? []);
+    file: `${JOIN}/joiner.ts`,
+    find: 'if (hasRun(replies, this.#incarnation)) this.#renewIncarnation();',
+    replace: `const initial = replies.flatMap(({ reply }) => reply.decision?.members ?? []);
         const old = initial.find((m) => sharesUrl(m.peerURLs, this.#options.peerURLs));
         const isLeaderless = typeof findLeader(replies) === 'string';
         if (old && isLeaderless) this.#record = newJoinRecord(old.incarnation);`,
-      ),
-      patch(
-        'libs/test-support/sim/src/cluster/auto-join/join-checker.ts',
-        ' || this.#ran.has(memberId)',
-        '',
-      ),
+    also: [
+      {
+        file: 'libs/test-support/sim/src/cluster/auto-join/join-checker.ts',
+        find: ' || this.#ran.has(memberId)',
+        replace: '',
+      },
     ],
   },
 ];

@@ -1,5 +1,5 @@
-// Level 2 mutants: the gateway's read cache.
-import { patch } from './patch.mjs';
+/** Level 2 mutants: the gateway's read cache. */
+import type { Mutant } from './mutant.js';
 
 const CACHE = 'libs/server/router/src/cache';
 
@@ -8,12 +8,25 @@ const draw = {
   kinds: [],
   durationMsMax: 8_000,
   override: {
-    ...{ members: 3, gateways: 1, access: 'both', newcomers: false, changesRights: false },
-    ...{ workers: 10, watchers: 1, leases: 0, lockers: 0, v2Clients: 0, changesMembers: false },
+    members: 3,
+    gateways: 1,
+    access: 'both',
+    newcomers: false,
+    changesRights: false,
+    workers: 10,
+    watchers: 1,
+    leases: 0,
+    lockers: 0,
+    v2Clients: 0,
+    changesMembers: false,
     work: { registers: 6, counters: 1, thinkMs: 5, paddingMax: 0, compacts: false },
     network: {
-      ...{ minMs: 0.1, meanMs: 10 },
-      ...{ lossChance: 0, duplicateChance: 0, reorderChance: 0, replayChance: 0 },
+      minMs: 0.1,
+      meanMs: 10,
+      lossChance: 0,
+      duplicateChance: 0,
+      reorderChance: 0,
+      replayChance: 0,
     },
   },
 };
@@ -24,46 +37,59 @@ const drawWithAuth = {
   durationMsMax: 20_000,
   override: {
     ...draw.override,
-    ...{ changesRights: true, mixesBuilds: false, movesLeader: false, workers: 1 },
+    changesRights: true,
+    mixesBuilds: false,
+    movesLeader: false,
+    workers: 1,
     work: { ...draw.override.work, thinkMs: 100 },
     network: { ...draw.override.network, meanMs: 1 },
   },
 };
 
-export const READ_CACHE = [
+export const READ_CACHE: Mutant[] = [
   {
     id: '104',
     what: 'a gateway does not evict a key that has changed',
     limit: 60,
     draw,
-    patches: [patch(`${CACHE}/read-cache.ts`, 'this.#entries.invalidate(', 'Math.abs(')],
+    file: `${CACHE}/read-cache.ts`,
+    find: 'this.#entries.invalidate(',
+    replace: 'Math.abs(',
   },
   {
     id: '105',
     what: 'a get joins a validation that was sent before the get arrived',
     limit: 400,
     draw,
-    patches: [patch(`${CACHE}/validation.ts`, 'if (this.isSent) return false;', '')],
+    file: `${CACHE}/validation.ts`,
+    find: 'if (this.isSent) return false;',
+    replace: '',
   },
   {
     id: '106',
     what: 'a gateway uses a stale permission, because the auth version does not change',
     limit: 40,
     draw: drawWithAuth,
-    patches: [patch('libs/server/api/src/gateway/changes-since.ts', 'auth.version + 1', '1')],
+    file: 'libs/server/api/src/gateway/changes-since.ts',
+    find: 'auth.version + 1',
+    replace: '1',
   },
   {
     id: '107',
     what: 'a gateway serves any cached key to any authenticated client',
     limit: 40,
     draw: drawWithAuth,
-    patches: [patch(`${CACHE}/permissions.ts`, 'return lo % 2 === 1;', 'return true;')],
+    file: `${CACHE}/permissions.ts`,
+    find: 'return lo % 2 === 1;',
+    replace: 'return true;',
   },
   {
     id: '108',
     what: 'a gateway uses the stored permissions of a client that the leader did not accept',
     limit: 100,
     draw: drawWithAuth,
-    patches: [patch(`${CACHE}/batch-readers.ts`, 'accepted[index] !== 1 || !isCurrent', 'false')],
+    file: `${CACHE}/batch-readers.ts`,
+    find: 'accepted[index] !== 1 || !isCurrent',
+    replace: 'false',
   },
 ];

@@ -1,5 +1,5 @@
-// Level 2 mutants: quotas by prefix.
-import { patch } from './patch.mjs';
+/** Level 2 mutants: quotas by prefix. */
+import type { Mutant } from './mutant.js';
 
 const TRACKER = 'libs/core/mvcc/src/usage/usage-tracker.ts';
 const LIMITS = 'libs/core/mvcc/src/usage/size-limits.ts';
@@ -9,66 +9,68 @@ const override = { members: 3, newcomers: false, prefixQuotas: true };
 const draw = { override };
 const withRestarts = { override, kinds: ['kill', 'kill-all'], member: { flushIntervalMs: 50 } };
 
-export const QUOTA_MUTANTS = [
+export const QUOTA_MUTANTS: Mutant[] = [
   {
     id: '120',
     what: 'a delete does not free the allowance of its prefix',
     limit: 10,
     draw,
-    patches: [patch(TRACKER, 'usage.bytes += bytes;', 'if (isPut) usage.bytes += bytes;')],
+    file: TRACKER,
+    find: 'usage.bytes += bytes;',
+    replace: 'if (isPut) usage.bytes += bytes;',
   },
   {
     id: '121',
     what: 'a write is checked only against the innermost prefix',
     limit: 10,
     draw,
-    patches: [
-      patch(
-        LIMITS,
-        'if (!usage.hasSizeLimit) continue;',
-        'if (!usage.hasSizeLimit || usage !== state.usage.innermost(key)) continue;',
-      ),
-    ],
+    file: LIMITS,
+    find: 'if (!usage.hasSizeLimit) continue;',
+    replace: 'if (!usage.hasSizeLimit || usage !== state.usage.innermost(key)) continue;',
   },
   {
     id: '122',
     what: 'a transaction is credited for deletes outside the full prefix',
     limit: 30,
     draw,
-    patches: [patch(LIMITS, '.within(usage.range)', ".within({ key: '', end: null })")],
+    file: LIMITS,
+    find: '.within(usage.range)',
+    replace: ".within({ key: '', end: null })",
   },
   {
     id: '123',
     what: 'a put is checked before the usage has been counted',
     limit: 200,
     draw: withRestarts,
-    patches: [
-      patch(
-        LIMITS,
-        'if (usage.countedTo !== null) yield (resume) => state.usage.whenCounted(resume);',
-        '',
-      ),
-    ],
+    file: LIMITS,
+    find: 'if (usage.countedTo !== null) yield (resume) => state.usage.whenCounted(resume);',
+    replace: '',
   },
   {
     id: '124',
     what: 'a change to a key that has not been counted yet is counted twice',
     limit: 60,
     draw: withRestarts,
-    patches: [patch(TRACKER, 'if (!usage.hasCounted(key)) continue;', '')],
+    file: TRACKER,
+    find: 'if (!usage.hasCounted(key)) continue;',
+    replace: '',
   },
   {
     id: '125',
     what: 'a removed quota returns after a restart',
     limit: 30,
     draw: withRestarts,
-    patches: [patch(QUOTAS, "ops.push({ type: 'delete', key: rowKey(prefix) });", 'continue;')],
+    file: QUOTAS,
+    find: "ops.push({ type: 'delete', key: rowKey(prefix) });",
+    replace: 'continue;',
   },
   {
     id: '126',
     what: 'a member keeps its old quotas when it installs a snapshot',
     limit: 60,
     draw: { override, kinds: ['lag'], member: { snapshotCount: 5, catchUpEntries: 5 } },
-    patches: [patch(QUOTAS, 'this.usage.clear();', '')],
+    file: QUOTAS,
+    find: 'this.usage.clear();',
+    replace: '',
   },
 ];

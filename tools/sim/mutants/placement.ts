@@ -1,10 +1,10 @@
-// Level 2 mutants: leader placement, and applying entries ahead of a slow disk.
-import { patch } from './patch.mjs';
+/** Level 2 mutants: leader placement, and applying entries ahead of a slow disk. */
+import type { Mutant } from './mutant.js';
 
 const POLICY = 'libs/server/replica/src/leadership/placement-policy.ts';
 
 /** `placement` has the priority and the added log latency of each member. */
-function draw(kinds, ...placement) {
+function draw(kinds: string[], ...placement: [priority: number, slowDiskMs: number][]): object {
   return {
     kinds,
     override: { members: 3, changesMembers: false },
@@ -17,32 +17,32 @@ function draw(kinds, ...placement) {
   };
 }
 
-export const PLACEMENT = [
+export const PLACEMENT: Mutant[] = [
   {
     id: '140',
     what: 'a priority returns leadership to a member with a slow disk',
     limit: 20,
     draw: draw([], [1, 200], [0, 0], [0, 0]),
-    patches: [patch(POLICY, 'comparableToFastest(candidates, diskLatencyMs)', 'candidates')],
+    file: POLICY,
+    find: 'comparableToFastest(candidates, diskLatencyMs)',
+    replace: 'candidates',
   },
   {
     id: '141',
     what: 'a leader with a slow disk transfers leadership to an equally slow member',
     limit: 20,
     draw: draw([], [0, 200], [0, 200], [0, 200]),
-    patches: [patch(POLICY, 'diskLatencyMs, c.diskLatencyMs)', 'diskLatencyMs, 0)')],
+    file: POLICY,
+    find: 'diskLatencyMs, c.diskLatencyMs)',
+    replace: 'diskLatencyMs, 0)',
   },
   {
     id: '142',
     what: 'the state is written before the log entries that it was built from',
     limit: 20,
     draw: draw(['power'], [0, 200], [0, 0], [0, 0]),
-    patches: [
-      patch(
-        'libs/server/replica/src/raft/raft-driver.ts',
-        '!this.#parts.raft.hasAppliedAhead',
-        'true',
-      ),
-    ],
+    file: 'libs/server/replica/src/raft/raft-driver.ts',
+    find: '!this.#parts.raft.hasAppliedAhead',
+    replace: 'true',
   },
 ];

@@ -1,0 +1,74 @@
+/** Level 2 mutants: gaps and forks in a continuous backup. */
+import type { Mutant } from './mutant.js';
+
+const UPLOAD = 'libs/server/archive/src/upload';
+
+/** Frequent leader changes and log cuts, with a store that is slow and sometimes down. */
+function draw(kinds: string[], archive = {}): object {
+  return {
+    kinds,
+    override: { members: 3, changesMembers: false, movesLeader: true, operatorPaceMs: 500 },
+    member: {
+      tickMs: 50,
+      electionTicks: 5,
+      snapshotCount: 5,
+      catchUpEntries: 0,
+      flushIntervalMs: 50,
+      archive: {
+        fullBackupIntervalMs: 3_600_000,
+        maxAgeMs: 0,
+        uploadIntervalMs: 100,
+        followIntervalMs: 300,
+        objectBytes: 20_000,
+        pageSize: 1_000,
+        latencyMs: 20,
+        failureChance: 0.02,
+        outageEveryMs: 10_000,
+        ...archive,
+      },
+    },
+  };
+}
+
+export const ARCHIVE: Mutant[] = [
+  {
+    id: '180',
+    what: 'gap: a new leader continues at its applied index instead of the end of the archive',
+    limit: 10,
+    draw: draw(['kill']),
+    file: `${UPLOAD}/archive-uploader.ts`,
+    find: 'this.#isOpen = true;',
+    replace:
+      'this.#isOpen = true;\n    cursor.tail = { index: this.#context.machine.appliedIndex };',
+  },
+  {
+    id: '181',
+    what: 'gap: a follower cuts entries from its log before the leader has uploaded them',
+    limit: 10,
+    draw: draw([]),
+    file: `${UPLOAD}/archive-uploader.ts`,
+    find: '|| this.#isRefused)',
+    replace: '|| this.#term === 0)',
+  },
+  {
+    id: '182',
+    what: 'fork: a leader uploads entries that are not committed',
+    limit: 10,
+    draw: draw(['isolate']),
+    file: `${UPLOAD}/upload-segment.ts`,
+    find: 'recorder.segmentEnd(firstIndex, committedInLog(context))',
+    replace: '(recorder.segmentEnd(firstIndex, 0), context.log.lastIndex)',
+  },
+  {
+    id: '183',
+    what: 'fork: a full backup lacks the sessions, so a restore applies writes differently',
+    limit: 10,
+    draw: {
+      ...draw(['kill'], { fullBackupIntervalMs: 2_000 }),
+      override: { members: 3, changesMembers: false, gateways: 1, access: 'gateways' },
+    },
+    file: 'libs/server/snapshot/src/backup/backup-row-reader.ts',
+    find: 'this.#pending.push(row);',
+    replace: 'if (row.key[0] === 0x73) continue;\n      this.#pending.push(row);',
+  },
+];

@@ -1,0 +1,320 @@
+/** Level 2 mutants: the state machine, the store, watches, gateways and snapshots. */
+import type { Mutant } from './mutant.js';
+
+/** Members fall behind, receive snapshots and crash during transfers. */
+const SNAPSHOTS = {
+  member: {
+    snapshotCount: 5,
+    catchUpEntries: 0,
+    flushIntervalMs: 50,
+    tickMs: 50,
+    electionTicks: 5,
+  },
+  kinds: ['isolate', 'kill', 'ambush'],
+};
+
+/** Followers are left behind, and may crash while they receive a snapshot of many chunks. */
+const LAGGING = { member: { ...SNAPSHOTS.member, chunkBytes: 256 }, kinds: ['lag'] };
+
+/** Clients keep reading, but watchers fall behind a slow engine and read history in small parts. */
+const SLOW_HISTORY = {
+  kinds: ['slow-state'],
+  member: {
+    streamQueueBytesMax: 300,
+    cacheBytesMax: 1_000,
+    flushIntervalMs: 50,
+    historyRowsMax: 2,
+  },
+  override: {
+    members: 1,
+    gateways: 0,
+    access: 'members',
+    workers: 6,
+    watchers: 3,
+    bulkBytes: 0,
+    readerStallChance: 0,
+    clientCreditBytes: 256 * 1024,
+    work: { registers: 8, counters: 1, thinkMs: 10, paddingMax: 200, compacts: true },
+  },
+};
+
+export const CLUSTER: Mutant[] = [
+  {
+    id: '10b',
+    what: 'a received state becomes current before the log is reset',
+    limit: 300,
+    draw: SNAPSHOTS,
+    file: 'libs/server/replica/src/snapshots/snapshot-installer.ts',
+    find: 'this.#log.reset(\n      meta,',
+    replace:
+      'const { firstSegment: old } = directory.current;\n' +
+      '    directory.switchTo({ stateNumber, firstSegment: old }, () => this.#log.reset(\n      meta,',
+    also: [
+      {
+        file: 'libs/server/replica/src/snapshots/snapshot-installer.ts',
+        find: "finish('installed');\n        });\n      },\n    );",
+        replace: "finish('installed');\n        });\n      },\n    ));",
+      },
+    ],
+  },
+  {
+    id: '10c',
+    what: 'the progress of received files is saved without syncing them',
+    limit: 300,
+    draw: LAGGING,
+    file: 'libs/server/snapshot/src/transfer/file-writer.ts',
+    find: 'this.#files.sync((failure) => {',
+    replace:
+      'const isLast = this.#blocks === this.#manifest?.blocks;\n' +
+      '    (isLast ? (synced) => this.#files.sync(synced) : (synced) => synced(null))((failure) => {',
+  },
+  {
+    id: '10d',
+    what: 'a checkpoint is not released after its transfer',
+    limit: 100,
+    draw: LAGGING,
+    file: 'libs/server/snapshot/src/transfer/capture-state.ts',
+    find: 'release: () => checkpoint.release()',
+    replace: 'release: () => {}',
+  },
+  {
+    id: '11',
+    what: 'the applied index is written in a separate batch, before the data',
+    limit: 100,
+    file: 'libs/server/replica/src/apply/state-writer.ts',
+    find: 'this.#engine.write(ops, (failure) => {',
+    replace:
+      'this.#engine.write(ops.slice(-4), () => this.#engine.write(ops.slice(0, -4), (failure) => {',
+    also: [
+      {
+        file: 'libs/server/replica/src/apply/state-writer.ts',
+        find: 'this.#notifyIdle();\n    });\n  }\n\n  /** Calls `done` when the batch',
+        replace: 'this.#notifyIdle();\n    }));\n  }\n\n  /** Calls `done` when the batch',
+      },
+    ],
+  },
+  {
+    id: '12b',
+    what: 'an entry is applied again after a restart',
+    limit: 50,
+    file: 'libs/core/statemachine/src/state-machine.ts',
+    find: 'this.#appliedIndex = meta.index;\n      this.#appliedTerm',
+    replace: 'this.#appliedIndex = Math.max(0, meta.index - 1);\n      this.#appliedTerm',
+  },
+  {
+    id: '13',
+    what: 'applying an entry reads the local clock',
+    limit: 100,
+    file: 'libs/core/statemachine/src/apply/applier.ts',
+    find: 'leases.grant(request.ID, request.TTL, nowMs, index);',
+    replace:
+      'leases.grant(request.ID, request.TTL + (Math.floor(nowMs) % 7 === 0 ? 1 : 0), nowMs, index);',
+  },
+  {
+    id: '13b',
+    what: 'applying an entry depends on whether the member is the leader',
+    limit: 100,
+    file: 'libs/core/mvcc/src/write/txn-path.ts',
+    find: '!leases.exists(put.lease);',
+    replace: '(leases.primary || !leases.exists(put.lease));',
+  },
+  {
+    id: '14',
+    what: "only the leader evaluates a transaction's comparisons",
+    limit: 500,
+    file: 'libs/core/statemachine/src/state-machine.ts',
+    find: 'this.store.stage(write, this.leases);',
+    replace:
+      "const bare = write.type === 'txn' && !this.leases.primary\n" +
+      '      ? { ...write, request: { ...write.request, compare: [] } }\n      : write;\n' +
+      '    this.store.stage(bare, this.leases);',
+  },
+  {
+    id: '14b',
+    what: 'applying a put reads the previous value for prev_kv',
+    limit: 10,
+    file: 'libs/core/mvcc/src/write/write-txn.ts',
+    find: 'if (this.#next.put(put, value) && put.prevKv) this.#hasRows = true;',
+    replace:
+      'if (this.#next.put(put, value) && put.prevKv) {\n' +
+      '          this.#hasRows = true;\n          yield* this.#currentValue(put);\n        }',
+  },
+  {
+    id: '17',
+    what: 'a lease expiry from an earlier term is applied',
+    limit: 1_000,
+    draw: { override: { leases: 6, movesLeader: true, operatorPaceMs: 300 } },
+    file: 'libs/core/statemachine/src/apply/applier.ts',
+    find: 'if (request.term !== entry.term) return this.#ok();\n    const present',
+    replace: 'if (request.term > entry.term) return this.#ok();\n    const present',
+  },
+  {
+    id: '19',
+    what: 'a gateway retries a write without its session',
+    limit: 100,
+    file: 'libs/server/router/src/calls/retrying-call.ts',
+    find: 'let metadata = this.#slot?.session.addTo(route.metadata) ?? route.metadata;',
+    replace: 'let metadata = route.metadata;',
+  },
+  {
+    id: '25',
+    what: 'a slow watcher skips compacted revisions',
+    limit: 300,
+    file: 'libs/core/watch/src/unsynced-watchers.ts',
+    find: 'if (this.#isLost(watcher, compactRevision)) this.#host.onCompacted(watcher, compactRevision);\n      else this.add(watcher);',
+    replace:
+      'if (this.#isLost(watcher, compactRevision)) {\n' +
+      '        watcher.next = compactRevision;\n        watcher.partial = null;\n      }\n      this.add(watcher);',
+    also: [
+      {
+        file: 'libs/core/watch/src/unsynced-watchers.ts',
+        find: 'if (number * BUCKET_REVISIONS >= compactRevision) continue;',
+        replace: 'continue;',
+      },
+      {
+        file: 'libs/core/watch/src/watch-dispatcher.ts',
+        find: 'else if (watcher.next < this.#ports.store.compactRevision) {\n      this.#compact(watcher, this.#ports.store.compactRevision);\n    } else {',
+        replace: 'else {',
+      },
+    ],
+  },
+  {
+    id: '25b',
+    what: 'progress is reported while a watcher is unsynced',
+    limit: 300,
+    file: 'libs/core/watch/src/server-watch-stream.ts',
+    find: 'if (this.#watchers.size === 0 || this.unsynced > 0 || this.compacted > 0) return;',
+    replace: 'if (this.#watchers.size === 0) return;',
+  },
+  {
+    id: '25c',
+    what: 'a watcher falls back to history one revision too late',
+    limit: 300,
+    file: 'libs/core/watch/src/watch-dispatcher.ts',
+    find: 'this.#fallBack(watcher, revision);\n    else {',
+    replace: 'this.#fallBack(watcher, revision + 1);\n    else {',
+  },
+  {
+    id: '25d',
+    what: 'watchers miss the events in an installed snapshot',
+    limit: 1_000,
+    draw: SNAPSHOTS,
+    file: 'libs/core/watch/src/watch-dispatcher.ts',
+    find: 'this.#fallBack(watcher, Math.max(watcher.next, missed));',
+    replace: 'watcher.next = revision + 1;',
+  },
+  {
+    id: '25e',
+    what: 'history is not retained for a watcher that falls back from synced',
+    limit: 100,
+    draw: SLOW_HISTORY,
+    file: 'libs/core/watch/src/watch-dispatcher.ts',
+    find: 'this.retention.add(watcher);',
+    replace: '',
+  },
+  {
+    id: '25f',
+    what: 'an evicted block is read again from the start of its revision',
+    limit: 30,
+    draw: SLOW_HISTORY,
+    file: 'libs/core/watch/src/event-block.ts',
+    find: 'read(this.#firstSub);',
+    replace: 'read(0);',
+  },
+  {
+    id: '26b',
+    what: 'a member continues after a disk error',
+    limit: 100,
+    file: 'libs/server/log/src/segmented-log.ts',
+    find: 'if (failure !== null || this.#failure !== null) {\n      const first',
+    replace: 'if (failure !== null && this.#failure !== null) {\n      const first',
+  },
+  {
+    id: '28b',
+    what: 'a member whose disk was rolled back votes before checking with its peers',
+    limit: 100,
+    draw: { kinds: ['roll-back'], override: { members: 3, changesMembers: false } },
+    file: 'libs/core/raft/src/raft.ts',
+    find: 'this.rollbackCheck = initial.restarted',
+    replace: 'this.rollbackCheck = initial.watermarks === null',
+  },
+  {
+    id: '30',
+    what: 'a tombstone at the compact revision is dropped',
+    limit: 1_000,
+    file: 'libs/core/mvcc/src/key-index/key-history.ts',
+    find: 'let first = last;\n    while (first > 0',
+    replace:
+      'if (this.tombstoneAt(last)) return last + 1;\n    let first = last;\n    while (first > 0',
+  },
+  {
+    id: '31',
+    what: 'a leader renews a lease without confirming its leadership',
+    limit: 300,
+    // A paused leader resumes after its successor was elected, with renewals waiting.
+    draw: {
+      kinds: ['pause'],
+      member: { tickMs: 50, electionTicks: 5 },
+      override: { members: 3, leases: 6, workers: 1, watchers: 0, lockers: 0, access: 'members' },
+    },
+    file: 'libs/server/api/src/lease/keep-alive.ts',
+    find: 'this.api.reads.add(this);',
+    replace: 'this.confirmed(null);',
+  },
+  {
+    id: '32',
+    what: 'a session releases a response before the client has received it',
+    limit: 300,
+    file: 'libs/server/router/src/calls/session.ts',
+    find: 'while (this.#lowest < this.#next && this.#finished[this.#lowest % SESSION_WINDOW] === 1) {',
+    replace: 'while (this.#lowest < this.#next) {',
+  },
+  {
+    id: '33',
+    what: 'a linearizable read does not wait for its read index',
+    limit: 100,
+    file: 'libs/server/replica/src/reads/read-queue.ts',
+    find: 'if (this.#ports.applied() >= index) {',
+    replace: 'if (index > 0) {',
+  },
+  {
+    id: '34',
+    what: 'a gateway resumes a watch one revision too late',
+    limit: 300,
+    file: 'libs/server/router/src/watch/watcher.ts',
+    find: 'return this.isPartial ? this.partialRevision : this.next;',
+    replace: 'return this.isPartial ? this.partialRevision : this.next + (this.next > 0 ? 1 : 0);',
+  },
+  {
+    id: '35',
+    what: "a new leader uses the old leader's lease deadlines",
+    limit: 300,
+    file: 'libs/core/lease/src/lessor.ts',
+    find: 'lease.deadlineMs = nowMs + left * 1_000 + extendMs;',
+    replace: 'lease.deadlineMs ||= nowMs + left * 500;',
+  },
+  {
+    id: '36',
+    what: 'the log is truncated up to the applied index instead of the flushed index',
+    limit: 100,
+    file: 'libs/server/replica/src/apply/state-writer.ts',
+    find: 'const writtenIndex = this.#written;',
+    replace: 'const writtenIndex = this.machine.appliedIndex;',
+  },
+  {
+    id: '37',
+    what: 'a gateway treats a closed link as open',
+    limit: 100,
+    file: 'libs/server/router/src/members/link-pool.ts',
+    find: 'this.#linked.delete(memberId);',
+    replace: '',
+  },
+  {
+    id: '38',
+    what: "a gateway ignores a member's report unless the member list is current",
+    limit: 100,
+    file: 'libs/server/router/src/members/link-pool.ts',
+    find: 'this.#router.memberReport(linkId, isCurrent',
+    replace: 'if (isCurrent) this.#router.memberReport(linkId, isCurrent',
+  },
+];

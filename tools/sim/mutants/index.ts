@@ -1,0 +1,41 @@
+/** All mutants, each with what must detect it: a level of the simulator, or unit tests. */
+import { ARCHIVE } from './archive.js';
+import { AUTO_JOIN } from './auto-join.js';
+import { CALL_MUX } from './call-mux.js';
+import { CLUSTER } from './cluster.js';
+import { CONSENSUS } from './consensus.js';
+import { MEMBERSHIP } from './membership.js';
+import type { Mutant } from './mutant.js';
+import { PLACEMENT } from './placement.js';
+import { QUOTA_MUTANTS } from './quotas.js';
+import { READ_CACHE } from './read-cache.js';
+import { SHARED_WATCHES } from './shared-watches.js';
+import { UNIT } from './unit.js';
+
+export type LeveledMutant = Mutant & { readonly level: string };
+
+const LEVELS = {
+  1: [CONSENSUS],
+  2: [
+    CLUSTER,
+    MEMBERSHIP,
+    CALL_MUX,
+    SHARED_WATCHES,
+    READ_CACHE,
+    PLACEMENT,
+    QUOTA_MUTANTS,
+    ARCHIVE,
+    AUTO_JOIN,
+  ],
+  unit: [UNIT],
+};
+
+export const MUTANTS: readonly LeveledMutant[] = Object.entries(LEVELS).flatMap(([level, lists]) =>
+  lists.flat().map((mutant) => ({ ...mutant, level })),
+);
+
+export function findMutant(id: string): LeveledMutant {
+  const mutant = MUTANTS.find((one) => one.id === id);
+  if (mutant === undefined) throw new Error(`no mutant has the ID "${id}"`);
+  return mutant;
+}

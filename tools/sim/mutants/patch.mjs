@@ -1,2 +1,0 @@
-/** Replaces `find`, which must occur exactly once in `file`. */
-export const patch = (file, find, replace) => ({ file, find, replace });
