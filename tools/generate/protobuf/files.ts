@@ -5,6 +5,7 @@ import {
   type Enum,
   type Field,
   type Message,
+  type Method,
   type Model,
   type NamedType,
   type Service,
@@ -21,7 +22,7 @@ const HEAD = `// Generated from ${WIRE}/proto by \`npm run generate\`. Do not ed
 const RUNTIME: Readonly<Record<string, RegExp>> = {
   '@conclave/base': /\bEMPTY_BYTES\b/g,
   '../protobuf/allocate.js': /\ballocate\b/g,
-  '../protobuf/codec.js': /\b(Codec|MethodDescriptor)(?=[<[>])/g,
+  '../protobuf/codec.js': /\b(Codec|MethodDescriptor)(?=[<[>])|\bdescribeMethod\b/g,
   '../protobuf/compact.js': /\b(compact|tableCodec)(?=\()/g,
   '../protobuf/reader.js': /\b(FieldNames|Reader)\b/g,
   '../protobuf/shape.js': /\b(Enum|Message)Shape\b/g,
@@ -121,23 +122,20 @@ function compactFile(file: string, enums: Enum[], messages: Message[]): string {
 
 const serviceName = ({ name }: Service): string => `${name === 'KV' ? 'Kv' : name}Service`;
 
+function emitMethod({ fullName }: Service, method: Method): string {
+  const { name, request, response, clientStreaming, serverStreaming } = method;
+  const streams = clientStreaming ? ['client', 'both'] : ['none', 'server'];
+  const rest = [streams[Number(serverStreaming)], ...method.httpPaths].map((text) => `'${text}'`);
+  const args = [`'/${fullName}/${name}'`, request.name, response.name, ...rest].join(', ');
+  return `  ${propertyName(name)}: /* @__PURE__ */ describeMethod(${args}),`;
+}
+
 function servicesFile(services: readonly Service[]): string {
   const body = services.flatMap((service) => [
     '',
     `/** Methods of \`${service.fullName}\`. */`,
     `export const ${serviceName(service)} = {`,
-    ...service.methods.map(
-      (method) => `  ${propertyName(method.name)}: {
-    path: '/${service.fullName}/${method.name}',
-    service: '${service.fullName}',
-    name: '${method.name}',
-    request: ${method.request.name},
-    response: ${method.response.name},
-    clientStreaming: ${method.clientStreaming},
-    serverStreaming: ${method.serverStreaming},
-    httpPaths: [${method.httpPaths.map((httpPath) => `'${httpPath}'`).join(', ')}],
-  } as MethodDescriptor<${method.request.name}, ${method.response.name}>,`,
-    ),
+    ...service.methods.map((method) => emitMethod(service, method)),
     '} as const;',
   ]);
   return fileText(body, messagesOf(services.flatMap(({ methods }) => methods)).map(importOf));

@@ -35,3 +35,16 @@ export interface MethodDescriptor<Request = unknown, Response = unknown> {
   /** The JSON gateway's POST paths for this method. Empty if it is available only over gRPC. */
   readonly httpPaths: readonly string[];
 }
+
+export function describeMethod<Request, Response>(
+  path: string,
+  request: Codec<Request>,
+  response: Codec<Response>,
+  streams: 'client' | 'server' | 'both' | 'none',
+  ...httpPaths: string[]
+): MethodDescriptor<Request, Response> {
+  const [, service = '', name = ''] = path.split('/');
+  const clientStreaming = streams === 'client' || streams === 'both';
+  const serverStreaming = streams === 'server' || streams === 'both';
+  return { path, service, name, request, response, clientStreaming, serverStreaming, httpPaths };
+}
