@@ -1,13 +1,5 @@
-// One configuration for all packages. Tests import sources (the `@conclave/source` condition), so they need
-// no build. The end-to-end tests in apps/e2e need the bundles and system packages, and run only with
-// CONCLAVE_E2E=1.
-const swc = (moduleOptions) => [
-  '@swc/jest',
-  {
-    jsc: { target: 'es2022', parser: { syntax: 'typescript' } },
-    module: { type: 'commonjs', ...moduleOptions },
-  },
-];
+// One configuration for all packages. Tests import sources through tools/run.cjs, so they need no build.
+// The end-to-end tests in apps/e2e need the bundles and system packages, and run only with CONCLAVE_E2E=1.
 
 /** @type {import('jest').Config} */
 module.exports = {
@@ -17,18 +9,9 @@ module.exports = {
   testPathIgnorePatterns: process.env.CONCLAVE_E2E
     ? ['/node_modules/']
     : ['/node_modules/', '<rootDir>/apps/e2e/'],
-  // These packages ship only ES modules, which Jest must transform.
-  transformIgnorePatterns: ['/node_modules/(?!@peculiar/|asn1js/)'],
-  transform: {
-    // This index imports the whole member, which most tests do not need, so it loads on first use.
-    '/testkit/src/index\\.ts$': swc({ lazy: { patterns: ['.'] } }),
-    '^.+\\.ts$|/node_modules/(@peculiar|asn1js)/.+\\.js$': swc({}),
-  },
-  moduleNameMapper: { '^(\\.{1,2}/.*)\\.js$': '$1' },
-  testEnvironmentOptions: {
-    customExportConditions: ['@conclave/source', 'node', 'node-addons', 'require', 'default'],
-  },
-  testEnvironment: '<rootDir>/tools/jest/environment.ts',
+  transform: {},
+  testEnvironment: '<rootDir>/tools/jest/load-environment.cjs',
+  testRunner: '<rootDir>/tools/jest/load-test-runner.cjs',
   setupFilesAfterEnv: ['<rootDir>/tools/jest/byte-equality.ts'],
   ...(process.env.CONCLAVE_E2E && { testSequencer: '<rootDir>/tools/jest/load-sequencer.cjs' }),
   // The timeout only detects hangs. A busy machine must not fail a test.

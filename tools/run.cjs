@@ -3,22 +3,41 @@
 //   node tools/run.cjs FILE.ts [ARGUMENTS]
 //
 // Requiring this file only installs the loader. Types are checked by the `typecheck` target, not here.
+const { hash, randomUUID } = require('node:crypto');
 const fs = require('node:fs');
 const Module = require('node:module');
 const path = require('node:path');
-const { transformSync } = require('esbuild');
+const esbuild = require('esbuild');
 
-Module._extensions['.ts'] = (module, file) => {
-  const { code } = transformSync(fs.readFileSync(file, 'utf8'), {
+const CACHE = path.join(__dirname, '../.nx/compiled');
+
+/** Mutation tests replace this function to change a source before it is compiled. */
+exports.transform = (_file, source) => source;
+
+Module._extensions['.ts'] = (module, file) => module._compile(compile(file), file);
+
+/** Starting esbuild and calling it for every file takes longer than most tools do, hence the cache. */
+function compile(file) {
+  const source = exports.transform(file, fs.readFileSync(file, 'utf8'));
+  const options = {
     loader: 'ts',
     format: 'cjs',
     target: 'node20',
     supported: { 'dynamic-import': false },
     sourcefile: file,
     sourcemap: process.sourceMapsEnabled ? 'inline' : false,
-  });
-  module._compile(code, file);
-};
+    sourcesContent: false,
+  };
+  const cached = path.join(CACHE, hash('sha1', JSON.stringify([esbuild.version, options, source])));
+  if (fs.existsSync(cached)) return fs.readFileSync(cached, 'utf8');
+  const { code } = esbuild.transformSync(source, options);
+  fs.mkdirSync(CACHE, { recursive: true });
+  // Other processes may read the entry at any time.
+  const temporary = `${cached}.${randomUUID()}`;
+  fs.writeFileSync(temporary, code);
+  fs.renameSync(temporary, cached);
+  return code;
+}
 
 const resolveFilename = Module._resolveFilename;
 Module._resolveFilename = function (request, parent, ...rest) {

@@ -1,17 +1,14 @@
 /**
- * Jest's Node.js environment, with a separate temporary directory for each test file. Everything that the
- * tests and their child processes leave in `os.tmpdir()` is deleted when the file finishes.
+ * Runs tests in the worker's own context instead of a sandbox, so that `test-runner.ts` can share loaded
+ * modules among test files. It restores what a file may change, and gives each file a temporary
+ * directory, which is deleted together with everything that tests and child processes leave in it.
  */
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
-import { TestEnvironment } from 'jest-environment-node';
-
-const SYSTEM_TMPDIR = os.tmpdir();
-
-function setTmpdir(directory: string): void {
-  for (const name of ['TMPDIR', 'TEMP']) process.env[name] = directory;
-}
+import type { JestEnvironment, JestEnvironmentConfig } from '@jest/environment';
+import { ModernFakeTimers } from '@jest/fake-timers';
+import { ModuleMocker } from 'jest-mock';
 
 // Node.js parses this file at startup, which can double the cost of every process that a test starts.
 // Only tests that install packages need it, and they read the renamed variable.
@@ -20,23 +17,46 @@ if (process.env['NODE_EXTRA_CA_CERTS'] !== undefined) {
   delete process.env['NODE_EXTRA_CA_CERTS'];
 }
 
-// Jest requires the class itself as the module's export.
-module.exports = class extends TestEnvironment {
-  readonly #directory: string;
+/** Returns a function that restores the current values of the properties. */
+function save<T extends object>(object: T, ...keys: (keyof T)[]): () => void {
+  const values = Object.fromEntries(keys.map((key) => [key, object[key]]));
+  return () => void Object.assign(object, values);
+}
 
-  constructor(...args: ConstructorParameters<typeof TestEnvironment>) {
-    const directory = fs.mkdtempSync(path.join(SYSTEM_TMPDIR, 'conclave-'));
-    // The base constructor copies `process.env` for the tests.
-    setTmpdir(directory);
-    super(...args);
-    this.#directory = directory;
-    // Some tests start processes as another user.
-    fs.chmodSync(directory, 0o755);
+export class SharedEnvironment implements JestEnvironment {
+  readonly global = globalThis as unknown as JestEnvironment['global'];
+  readonly moduleMocker = new ModuleMocker(globalThis);
+  readonly fakeTimers = null;
+  readonly fakeTimersModern: ModernFakeTimers;
+  readonly #directory = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-'));
+  readonly #variables = { ...process.env };
+  readonly #restoreStackTraces = save(Error, 'prepareStackTrace');
+  readonly #restore = [save(globalThis, 'console'), save(process, 'exit', 'exitCode')];
+
+  constructor({ projectConfig }: JestEnvironmentConfig) {
+    this.fakeTimersModern = new ModernFakeTimers({ config: projectConfig, global: globalThis });
   }
 
-  override async teardown(): Promise<void> {
-    await super.teardown();
-    setTmpdir(SYSTEM_TMPDIR);
+  getVmContext(): null {
+    return null;
+  }
+
+  async setup(): Promise<void> {
+    // Jest replaces the formatter of stack traces with one that knows only the modules that Jest loaded.
+    this.#restoreStackTraces();
+    for (const name of ['TMPDIR', 'TEMP']) process.env[name] = this.#directory;
+    // Some tests start processes as another user.
+    fs.chmodSync(this.#directory, 0o755);
+  }
+
+  async teardown(): Promise<void> {
+    this.fakeTimersModern.dispose();
+    this.moduleMocker.restoreAllMocks();
+    for (const restore of this.#restore) restore();
+    for (const name of Object.keys(process.env)) {
+      if (!(name in this.#variables)) delete process.env[name];
+    }
+    Object.assign(process.env, this.#variables);
     fs.rmSync(this.#directory, { recursive: true, force: true, maxRetries: 10 });
   }
-};
+}

@@ -7,11 +7,6 @@ import { loadConfig } from './load-config.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-distributions-'));
 afterAll(() => rmSync(directory, { recursive: true }));
-jest.mock('@conclave/sockets', () => ({
-  ...jest.requireActual('@conclave/sockets'),
-  canReusePort: jest.fn(),
-}));
-
 const SUITES = ['ECDSA', 'RSA'].flatMap((key) =>
   ['AES_128_GCM_SHA256', 'AES_256_GCM_SHA384', 'CHACHA20_POLY1305_SHA256'].map(
     (cipher) => `TLS_ECDHE_${key}_WITH_${cipher}`,
@@ -68,19 +63,14 @@ log-outputs: [stderr]
 socket-options: {reuse-address: true, reuse-port: true}
 `;
 
-test.each([
-  [false, [expect.stringContaining('--socket-reuse-port has no effect')]],
-  [true, []],
-])(
-  'accepts the config file of k3s and RKE2 if SO_REUSEPORT is available: %s',
-  (reusePort, warnings) => {
-    jest.mocked(canReusePort).mockReturnValue(reusePort);
-    const file = join(directory, 'config');
-    writeFileSync(file, K3S);
-    expect(loadConfig([`--config-file=${file}`], {})).toMatchObject({
-      type: 'run',
-      config: { reusePort },
-      warnings,
-    });
-  },
-);
+// CI runs this test on Node.js 20, which lacks SO_REUSEPORT, and on Node.js 24, which has it.
+test('accepts the config file of k3s and RKE2, with or without SO_REUSEPORT', () => {
+  const reusePort = canReusePort();
+  const file = join(directory, 'config');
+  writeFileSync(file, K3S);
+  expect(loadConfig([`--config-file=${file}`], {})).toMatchObject({
+    type: 'run',
+    config: { reusePort },
+    warnings: reusePort ? [] : [expect.stringContaining('--socket-reuse-port has no effect')],
+  });
+});

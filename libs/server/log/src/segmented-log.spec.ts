@@ -1,5 +1,6 @@
 import type { DiskFailure } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
+import { checkLogOptions } from './open.js';
 import { CONF, LogHarness, OPTIONS, entry, text } from './testing/log-harness.js';
 
 const EIO: DiskFailure = { code: 'EIO', message: 'input/output error' };
@@ -329,7 +330,6 @@ test('appends wait during a reset, and only their entries after the cut are writ
 });
 
 test('reports invalid options', () => {
-  const { checkLogOptions } = jest.requireActual<typeof import('./open.js')>('./open.js');
   expect(checkLogOptions({ ...OPTIONS, segmentBytes: 1 })).toContain('WAL segment size');
   expect(checkLogOptions({ ...OPTIONS, segmentBytes: 16 * 1024 + 1 })).toContain('multiple');
 });

@@ -1,9 +1,10 @@
+import crypto from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, type Server, createServer } from 'node:net';
 import { freePorts } from './ports.js';
 
 // Every instance of the module starts its search at the same block, so only the locks separate them.
-jest.mock('node:crypto', () => ({ randomInt: () => 0 }));
+jest.spyOn(crypto, 'randomInt').mockImplementation(() => 0);
 
 const servers: Server[] = [];
 
@@ -18,7 +19,7 @@ async function listen(port: number): Promise<number> {
 
 /** Like another process, a new instance shares only the kernel's sockets with the other instances. */
 function newInstance(): Promise<typeof import('./ports.js')> {
-  jest.resetModules();
+  delete require.cache[require.resolve('./ports.js')];
   return import('./ports.js');
 }
 

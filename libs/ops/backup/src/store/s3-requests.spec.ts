@@ -1,8 +1,6 @@
-import { createClient } from './s3-client.js';
 import { S3Requests } from './s3-requests.js';
 import { type S3Location, parseStoreUrl } from './store-url.js';
 
-jest.mock('./s3-client.js', () => ({ createClient: jest.fn(async () => ({})) }));
 afterEach(() => void jest.restoreAllMocks());
 
 const REFUSED = Object.assign(new Error('connect ECONNREFUSED'), { code: 'ECONNREFUSED' });
@@ -35,6 +33,8 @@ test.each([
     await expect(requests.send(request, () => Promise.reject(REFUSED))).rejects.toMatchObject({
       message: `cannot read s3://backups/prod/archive: ${REFUSED.message}; check that the S3 server ${advice}`,
     });
-    expect(createClient).toHaveBeenLastCalledWith(expect.objectContaining({ pathStyle }));
+    const config = await requests.send(request, async (client) => client.config);
+    expect(config.forcePathStyle).toBe(pathStyle);
+    requests.close();
   },
 );

@@ -1,0 +1,46 @@
+/**
+ * Runs a test file with Jest's own framework, but loads modules with Node.js instead of Jest's registry.
+ * A worker then loads and optimizes each package once, not once for every test file. In exchange,
+ * `jest.mock` does not exist, and a test must restore any module-level state that it changes.
+ */
+import type Runtime from 'jest-runtime';
+
+type TestRunner = (
+  globalConfig: object,
+  config: object,
+  environment: object,
+  runtime: Runtime,
+  ...rest: [testPath: string, sendMessage?: unknown]
+) => Promise<object>;
+
+const runCircus = (require('jest-circus/runner') as { default: TestRunner }).default;
+
+/** Matches the members of `jest` that depend on Jest's module registry. */
+const REGISTRY_FUNCTION = /mock$|Modules|^require|FromModule/i;
+
+function loadAgain(file: string): unknown {
+  delete require.cache[file];
+  return require(file);
+}
+
+export const runTestFile: TestRunner = (globalConfig, config, environment, runtime, ...rest) => {
+  const [testPath] = rest;
+  const overrides: Partial<Runtime> = {
+    // The framework keeps a file's tests and event handlers in module-level and global variables.
+    requireInternalModule: ((file: string) => {
+      Reflect.deleteProperty(globalThis, Symbol.for('EVENT_HANDLERS'));
+      Reflect.deleteProperty(globalThis, Symbol.for('TEST_TIMEOUT_SYMBOL'));
+      return loadAgain(file);
+    }) as Runtime['requireInternalModule'],
+    // Setup files run once for each worker.
+    requireModule: ((file: string) => {
+      if (file !== testPath) return require(file);
+      const { jest } = runtime.requireModuleOrMock<{ jest: object }>(file, '@jest/globals');
+      const usable = Object.entries(jest).filter(([name]) => !REGISTRY_FUNCTION.test(name));
+      Object.assign(globalThis, { jest: Object.fromEntries(usable) });
+      return loadAgain(file);
+    }) as Runtime['requireModule'],
+    unstable_shouldLoadAsEsm: () => false,
+  };
+  return runCircus(globalConfig, config, environment, Object.assign(runtime, overrides), ...rest);
+};
