@@ -15,16 +15,14 @@ import {
   rejectCall,
 } from '@conclave/base';
 import { METHODS } from '@conclave/wire';
-import { awaitAdmission, mayBegin } from './call/admission.js';
+import type { Cancel, ReplicaView } from '@conclave/replica';
+import { HeldStream, awaitAdmission, mayBegin } from './call/admission.js';
 import { CallScope } from './call/call-scope.js';
 import { ApiContext } from './context.js';
 import { failureOf } from './error-table.js';
-import { HeldStream } from './call/held-stream.js';
 import { MethodHandler } from './call/method-handler.js';
 import type { ApiOptions, ApiPorts } from './options.js';
 import { type StreamingCallClass, METHOD_IMPLEMENTATIONS } from './methods.js';
-import { LeaderLoss } from './call/leader-loss.js';
-import { TrackedCall } from './call/tracked-call.js';
 
 const SERVICES: ReadonlySet<string> = new Set(METHODS.map((method) => method.service));
 
@@ -71,12 +69,10 @@ export class Api implements CallHandler {
 
   #startStream(Stream: StreamingCallClass, scope: CallScope, call: ServerCall): ServerCallEvents {
     const release = scope.row.rule.kind === 'stream' ? this.#api.holdToken(scope.headers) : null;
-    if (release === null && !scope.requiresLeader) return new Stream(this.#api, call);
-    const tracked = new TrackedCall(call);
-    if (release !== null) tracked.onEnd(release);
-    const stream = new Stream(this.#api, tracked);
-    if (scope.requiresLeader) tracked.onEnd(this.#leaderLoss.watch(() => stream.fail('no-leader')));
-    return tracked.events(stream);
+    const stream = new Stream(this.#api, call);
+    if (release !== null) stream.onEnd(release);
+    if (scope.requiresLeader) stream.onEnd(this.#leaderLoss.watch(() => stream.fail('no-leader')));
+    return stream;
   }
 }
 
@@ -87,4 +83,49 @@ function unknownMethodText(path: string): string {
   const service = path.slice(1, slash);
   if (!SERVICES.has(service)) return `unknown service ${service}`;
   return `unknown method ${path.slice(slash + 1)} for service ${service}`;
+}
+
+const ELECTIONS_WITHOUT_LEADER = 3;
+
+/**
+ * Ends streams that require a leader (`hasleader: true`) once this member has had none for three
+ * election timeouts. New calls are rejected at once, but streams get this delay because
+ * reconnecting them is expensive.
+ */
+class LeaderLoss {
+  readonly #replica: ReplicaView;
+  readonly #streams = new Set<() => void>();
+  #timer: Cancel | null = null;
+  #listening = false;
+
+  constructor(replica: ReplicaView) {
+    this.#replica = replica;
+  }
+
+  /** Calls `lost` at most once. The result unregisters a stream that has ended. */
+  watch(lost: () => void): Cancel {
+    if (!this.#listening) {
+      this.#listening = true;
+      this.#replica.onLeaderChange(() => this.#changed());
+    }
+    this.#streams.add(lost);
+    this.#changed();
+    return () => void this.#streams.delete(lost);
+  }
+
+  #changed(): void {
+    if (this.#replica.hasUsableLeader) {
+      this.#timer?.();
+      this.#timer = null;
+      return;
+    }
+    if (this.#timer !== null || this.#streams.size === 0) return;
+    const waitMs = ELECTIONS_WITHOUT_LEADER * this.#replica.electionMs;
+    this.#timer = this.#replica.after(waitMs, () => {
+      this.#timer = null;
+      const streams = [...this.#streams];
+      this.#streams.clear();
+      for (const lost of streams) lost();
+    });
+  }
 }

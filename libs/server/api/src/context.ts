@@ -36,14 +36,13 @@ import { SlowCalls } from './diagnostics/slow-calls.js';
 import { appliedErrorOf } from './error-table.js';
 import { type ApiOptions, type ApiPorts, QUOTA_BYTES_DEFAULT } from './options.js';
 import { QuotaAdmission } from './quota/quota-admission.js';
-import { originOf } from './call/session-metadata.js';
+import { originOf } from './call/call-scope.js';
 import { WriteScheduler } from './scheduling/write-scheduler.js';
-import { SharedReads } from './call/shared-reads.js';
+import { PROPOSAL_ATTEMPTS_MAX, SharedReads, WriteBatcher } from './call/batching.js';
 import { TokenSync } from './auth/token-sync.js';
 import type { CallRecorder, ReadStep, UnaryCall, WriteCallback } from './call/unary-call.js';
 import { LockQueues } from './concurrency/lock-queues.js';
 import { V2Times } from './v2/v2-times.js';
-import { PROPOSAL_ATTEMPTS_MAX, WriteBatcher } from './call/write-batcher.js';
 
 /** etcd's request timeout is this plus two election timeouts. */
 const REQUEST_TIMEOUT_BASE_MS = 5_000;

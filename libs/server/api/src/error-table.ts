@@ -20,53 +20,16 @@ import type { CallFailure, ReplicaErrorCode } from '@conclave/replica';
 import type { ApplyErrorCode } from '@conclave/statemachine';
 import { EtcdError, QuotaError } from '@conclave/wire';
 
-/** The errors that originate in this package. */
-export type RequestErrorCode =
-  | 'empty-key'
-  | 'empty-operation'
-  | 'value-provided'
-  | 'lease-provided'
-  | 'too-many-operations'
-  | 'duplicate-key'
-  | 'invalid-client-api-version'
-  | 'bad-member-urls'
-  | 'learner-not-ready'
-  | 'unhealthy-cluster'
-  | 'not-for-learner'
-  | 'applied-index-slow'
-  | 'bad-token'
-  | 'no-password-user'
-  | 'no-passwords'
-  | 'too-long'
-  | 'verify-only'
-  | 'not-capable'
-  | 'watch-canceled'
-  | 'stream-sort'
-  | 'stream-filters'
-  | 'bad-session'
-  | 'answer-dropped'
-  | 'applied-response-too-large'
-  | 'applied-response-not-sent'
-  | 'copied-values-too-large'
-  | 'lease-not-primary'
-  | 'election-not-leader'
-  | 'election-no-leader'
-  | 'leader-missing'
-  | 'session-expired'
-  | 'downgrade-format'
-  | 'downgrade-target'
-  | 'cluster-version-not-found'
-  | 'unknown-method'
-  | 'quotas-not-supported'
-  | 'import-copying';
+export type ApiErrorCode = keyof typeof ERROR_TABLE;
 
-export type ApiErrorCode = RequestErrorCode | ReadErrorCode | ApplyErrorCode | ReplicaErrorCode;
+/** The errors of lower packages. Each must have a row. */
+type LowerErrorCode = ReadErrorCode | ApplyErrorCode | ReplicaErrorCode;
 
 function row(code: StatusCode, message: string): CallFailure {
   return Object.freeze({ code, message });
 }
 
-export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.freeze({
+export const ERROR_TABLE = Object.freeze({
   'empty-key': row(Status.INVALID_ARGUMENT, EtcdError.EMPTY_KEY),
   'empty-operation': row(Status.INVALID_ARGUMENT, EtcdError.KEY_NOT_FOUND),
   'key-not-found': row(Status.INVALID_ARGUMENT, EtcdError.KEY_NOT_FOUND),
@@ -211,7 +174,7 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
     Status.DATA_LOSS,
     'conclave: the request was already applied, but its response is no longer cached',
   ),
-});
+}) satisfies Record<LowerErrorCode, CallFailure>;
 
 /** Returns the error for a response that could not be read after its write was applied. */
 export function appliedErrorOf(code: ReadErrorCode): ApiErrorCode {

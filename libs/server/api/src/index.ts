@@ -4,12 +4,14 @@ export {
   type MembershipChange,
   type MembershipContext,
   addition,
+  mayAdd,
+  mayPromote,
+  mayRemove,
   promotion,
   proposeChange,
   removal,
 } from './cluster/membership-change.js';
-export { mayAdd, mayPromote, mayRemove } from './cluster/reconfiguration.js';
-export { type ApiErrorCode, ERROR_TABLE, failureOf } from './error-table.js';
+export { type ApiErrorCode, failureOf } from './error-table.js';
 export {
   API_DEFAULTS,
   type ApiOptions,

@@ -19,63 +19,30 @@ import {
   V2Service,
   WatchService,
 } from '@conclave/wire';
-import {
-  authDisable,
-  authEnable,
-  authStatus,
-  roleAdd,
-  roleDelete,
-  roleGet,
-  roleGrantPermission,
-  roleList,
-  roleRevokePermission,
-  userAdd,
-  userChangePassword,
-  userDelete,
-  userGet,
-  userGrantRole,
-  userList,
-  userRevokeRole,
-} from './auth/auth.js';
-import {
-  memberAdd,
-  memberList,
-  memberPromote,
-  memberRemove,
-  memberUpdate,
-} from './cluster/cluster.js';
+import * as auth from './auth/auth.js';
+import * as cluster from './cluster/cluster.js';
 import type { ApiContext, UnaryMethod } from './context.js';
-import { downgrade } from './maintenance/downgrade.js';
-import { campaign, electionLeader, proclaim, resign } from './concurrency/election.js';
+import * as maintenance from './maintenance/maintenance.js';
+import * as election from './concurrency/election.js';
 import { importState, importStep } from './maintenance/import.js';
-import { report, top } from './diagnostics/report.js';
-import { backups, checkBackup, readBackup, takeBackup } from './diagnostics/backups.js';
+import * as report from './diagnostics/report.js';
+import * as backups from './diagnostics/backups.js';
 import { changesSince } from './gateway/changes-since.js';
-import { authors } from './diagnostics/authors.js';
+import { authors, moments } from './diagnostics/authors.js';
 import { changes } from './diagnostics/changes.js';
-import { moments } from './diagnostics/moments.js';
 import { tree } from './diagnostics/tree.js';
-import { events, gateways } from './diagnostics/cluster-activity.js';
-import { slow } from './diagnostics/slow.js';
-import { moveLeaderFromAnywhere } from './diagnostics/move-leader.js';
-import { leases } from './diagnostics/leases.js';
-import { locks } from './diagnostics/locks.js';
+import { leases, locks } from './diagnostics/locks.js';
 import { KeepAliveCall } from './lease/keep-alive.js';
-import { compact, deleteRange, put, range, txn } from './kv/kv.js';
-import { leaseGrant, leaseLeases, leaseRevoke, leaseTimeToLive } from './lease/lease.js';
+import * as kv from './kv/kv.js';
+import * as lease from './lease/lease.js';
 import { lock, unlock } from './concurrency/lock.js';
-import { authenticate } from './auth/login.js';
-import { alarm, defragment, hash, hashKv, moveLeader, status } from './maintenance/maintenance.js';
-import { ObserveCall } from './concurrency/observe.js';
 import { quotaList, quotaRemove, quotaSet } from './quota/quota.js';
 import { RangeStream } from './kv/range-stream.js';
 import { sessionClose, sessionOpen } from './gateway/session.js';
 import { SnapshotCall } from './maintenance/snapshot-call.js';
 import type { StreamingCall } from './call/streaming-call.js';
 import { fetchTokens, renewTokens } from './auth/token-service.js';
-import { doV2 } from './v2/v2.js';
-import { v2Stats } from './v2/v2-stats.js';
-import { V2WaitCall } from './v2/v2-wait.js';
+import { V2WaitCall, doV2, v2Stats } from './v2/v2.js';
 import { WatchCall } from './watch/watch.js';
 
 export type StreamingCallClass = new (api: ApiContext, call: ServerCall) => StreamingCall;
@@ -106,62 +73,19 @@ function serve<Of extends Service>(
   });
 }
 
-/** The implementations by gRPC path. The client endpoints implement the health service. */
+/**
+ * The implementations by gRPC path. A module provides the methods after which its exports are named.
+ * The client endpoints implement the health service.
+ */
 export const METHOD_IMPLEMENTATIONS: ReadonlyMap<string, MethodImplementation> = new Map([
-  ...serve(KvService, {
-    range,
-    rangeStream: { stream: RangeStream },
-    put,
-    deleteRange,
-    txn,
-    compact,
-  }),
+  ...serve(KvService, { ...kv, rangeStream: { stream: RangeStream } }),
   ...serve(WatchService, { watch: { stream: WatchCall } }),
-  ...serve(LeaseService, {
-    leaseGrant,
-    leaseRevoke,
-    leaseKeepAlive: { stream: KeepAliveCall },
-    leaseTimeToLive,
-    leaseLeases,
-  }),
-  ...serve(ClusterService, { memberAdd, memberRemove, memberUpdate, memberList, memberPromote }),
-  ...serve(MaintenanceService, {
-    alarm,
-    status,
-    defragment,
-    hash,
-    hashKV: hashKv,
-    snapshot: { stream: SnapshotCall },
-    moveLeader,
-    downgrade,
-  }),
-  ...serve(AuthService, {
-    authEnable,
-    authDisable,
-    authStatus,
-    authenticate,
-    userAdd,
-    userGet,
-    userList,
-    userDelete,
-    userChangePassword,
-    userGrantRole,
-    userRevokeRole,
-    roleAdd,
-    roleGet,
-    roleList,
-    roleDelete,
-    roleGrantPermission,
-    roleRevokePermission,
-  }),
+  ...serve(LeaseService, { ...lease, leaseKeepAlive: { stream: KeepAliveCall } }),
+  ...serve(ClusterService, cluster),
+  ...serve(MaintenanceService, { ...maintenance, snapshot: { stream: SnapshotCall } }),
+  ...serve(AuthService, auth),
   ...serve(LockService, { lock, unlock }),
-  ...serve(ElectionService, {
-    campaign,
-    proclaim,
-    leader: electionLeader,
-    observe: { stream: ObserveCall },
-    resign,
-  }),
+  ...serve(ElectionService, { ...election, observe: { stream: election.ObserveCall } }),
   ...serve(ImportService, { step: importStep, state: importState }),
   ...serve(QuotaService, { set: quotaSet, remove: quotaRemove, list: quotaList }),
   ...serve(InsightService, {
@@ -169,16 +93,9 @@ export const METHOD_IMPLEMENTATIONS: ReadonlyMap<string, MethodImplementation> =
     authors,
     changes,
     moments,
-    report,
-    top,
-    slow,
-    events,
-    gateways,
-    backups,
-    takeBackup,
-    checkBackup,
-    readBackup,
-    moveLeader: moveLeaderFromAnywhere,
+    ...report,
+    ...backups,
+    moveLeader: maintenance.moveLeaderFromAnywhere,
     leases,
     locks,
   }),

@@ -1,11 +1,11 @@
 /**
- * The Auth service: users, roles, and enabling authentication. `login.ts` implements Authenticate.
+ * The Auth service: users, roles, and enabling authentication.
  *
  * Changes are authorized when their log entry is applied. Passwords never enter the log, because
  * the receiving member hashes them. Reads are linearizable.
  */
-import { ROOT, decodeBase64, encodeBase64 } from '@conclave/auth';
-import { encodeUtf8 } from '@conclave/base';
+import { ROOT, decodeBase64, encodeBase64, signJwt } from '@conclave/auth';
+import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
 import {
   AuthDisableRequest,
@@ -26,19 +26,23 @@ import {
   AuthUserGrantRoleRequest,
   AuthUserListResponse,
   AuthUserRevokeRoleRequest,
+  AuthenticateRequest,
+  AuthenticateResponse,
   type Codec,
+  InternalAuthenticateRequest,
   type MethodPermission,
   PermissionType,
   RequestField,
 } from '@conclave/wire';
-import type { AccessErrorCode } from './access.js';
-import type { ApiContext, UnaryMethod } from '../context.js';
-import { PASSWORD_ERRORS } from './login.js';
+import type { ProposalResult } from '@conclave/replica';
+import { type ApiContext, type UnaryMethod, bareProposal } from '../context.js';
 import type { UnaryCall } from '../call/unary-call.js';
+import { pollUntil } from '../forwarding/member-link.js';
+import { TOKEN_LETTERS } from './access.js';
+import type { AuthPorts } from '../options.js';
 
 /** A new cluster agrees on its feature number within about a second. */
-const CAPABLE_WAIT_MS = 3_000;
-const CAPABLE_POLL_MS = 50;
+const CAPABLE_WAIT = { intervalMs: 50, timeoutMs: 3_000 };
 
 /** Returns a method that validates a request by decoding it, and proposes its original bytes. */
 function change<T>(field: number, codec: Codec<T>): UnaryMethod {
@@ -121,7 +125,7 @@ export function roleList(api: ApiContext, call: UnaryCall): void {
 export function userGet(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { name } = AuthUserGetRequest.decode(body);
   const isSelf = (username: string): boolean => username === name;
-  readOwn(api, call, isSelf, () => {
+  read(api, call, isSelf, () => {
     const user = api.replica.machine.auth.user(name);
     if (user === null) return call.fail('user-not-found');
     const roles = [...user.roles];
@@ -137,7 +141,7 @@ export function roleGet(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
   const { role: name } = AuthRoleGetRequest.decode(body);
   const { auth } = api.replica.machine;
   const isHeld = (username: string): boolean => auth.user(username)?.roles.includes(name) ?? false;
-  readOwn(api, call, isHeld, () => {
+  read(api, call, isHeld, () => {
     const role = auth.role(name);
     if (role === null) return call.fail('role-not-found');
     const perm = name === ROOT ? [EVERYTHING] : [...role.permissions];
@@ -150,38 +154,6 @@ const EVERYTHING = Object.freeze({
   key: new Uint8Array(0),
   rangeEnd: new Uint8Array(1),
 });
-
-function read(
-  api: ApiContext,
-  call: UnaryCall,
-  permission: MethodPermission,
-  respond: () => void,
-): void {
-  readAuthorized(api, call, () => api.access.checkMethod(permission, call.headers), respond);
-}
-
-function readOwn(
-  api: ApiContext,
-  call: UnaryCall,
-  isOwn: (username: string) => boolean,
-  respond: () => void,
-): void {
-  readAuthorized(api, call, () => api.access.checkSelfOrAdmin(call.headers, isOwn), respond);
-}
-
-/** Performs a linearizable read, and checks permissions against the state that is read. */
-function readAuthorized(
-  api: ApiContext,
-  call: UnaryCall,
-  check: () => AccessErrorCode | null,
-  respond: () => void,
-): void {
-  api.linearizable(call, () => {
-    const error = check();
-    if (error !== null) call.fail(error);
-    else respond();
-  });
-}
 
 /** Hashes the password and encodes the hash in base64, as etcd does in its log. */
 function hashPassword(
@@ -205,13 +177,125 @@ function hashPassword(
 function whenCapable(api: ApiContext, call: UnaryCall, next: () => void): void {
   const { replica } = api;
   const isCapable = (): boolean => replica.machine.feature >= Feature.AUTH;
-  if (isCapable()) return next();
-  const deadlineMs = replica.nowMs + CAPABLE_WAIT_MS;
-  const poll = (): void => {
-    if (call.isFinished) return;
-    if (isCapable()) next();
-    else if (replica.nowMs >= deadlineMs) call.fail('not-capable');
-    else call.hold(() => replica.after(CAPABLE_POLL_MS, poll));
-  };
-  poll();
+  const done = (isOk: boolean): void => (isOk ? next() : call.fail('not-capable'));
+  call.hold(() => pollUntil(replica, CAPABLE_WAIT, isCapable, done));
+}
+
+/**
+ * Performs a linearizable read, and checks permissions against the state that is read. If `allowed`
+ * is a function, it admits the users for whom it returns true, and administrators.
+ */
+function read(
+  api: ApiContext,
+  call: UnaryCall,
+  allowed: MethodPermission | ((username: string) => boolean),
+  respond: () => void,
+): void {
+  api.linearizable(call, () => {
+    const error =
+      typeof allowed === 'string'
+        ? api.access.checkMethod(allowed, call.headers)
+        : api.access.checkSelfOrAdmin(call.headers, allowed);
+    if (error !== null) call.fail(error);
+    else respond();
+  });
+}
+
+/** Maps the reasons for not hashing or verifying a password to API errors. */
+const PASSWORD_ERRORS = {
+  busy: 'too-many-requests',
+  'too-long': 'too-long',
+  broken: 'no-passwords',
+} as const;
+
+/** How often a login is attempted while users keep changing, before it fails. */
+const ATTEMPTS_MAX = 4;
+/**
+ * A hash that matches no password. Verifying it makes an unknown user take as long as a known one.
+ */
+const DECOY = '$2a$10$AZQHeSBLyoscwVsxEqUG4Ow.Svmal.DqwuQ.j4T52vb.7VKfa8gE6';
+const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
+
+/**
+ * Auth/Authenticate: exchanges a username and password for a token.
+ *
+ * The password is verified asynchronously, after a linearizable read. A simple token is then
+ * replicated through the log, while a JWT needs no entry. If users change in the meantime, the
+ * login restarts, because the password may have changed.
+ */
+export function authenticate(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const request = AuthenticateRequest.decode(body);
+  api.linearizable(call, () => new Login(api, call, request).check());
+}
+
+class Login {
+  readonly #api: ApiContext;
+  readonly #call: UnaryCall;
+  readonly #request: AuthenticateRequest;
+  #attempts = 0;
+
+  constructor(api: ApiContext, call: UnaryCall, request: AuthenticateRequest) {
+    this.#api = api;
+    this.#call = call;
+    this.#request = request;
+  }
+
+  check(): void {
+    const { name, password } = this.#request;
+    const { auth } = this.#api.replica.machine;
+    const ports = this.#api.ports.auth;
+    if (!auth.enabled) return this.#call.fail('auth-not-enabled');
+    if (ports === undefined) return this.#call.fail('no-passwords');
+    if (++this.#attempts > ATTEMPTS_MAX) return this.#call.fail('old-auth-revision');
+    const user = auth.user(name);
+    if (user?.noPassword) return this.#call.fail('no-password-user');
+    const { revision } = auth;
+    const hash = user === null ? DECOY : decodeUtf8(user.password) || DECOY;
+    this.#call.hold(() =>
+      ports.passwords.verify(password, hash, (error, isMatch) => {
+        if (this.#call.isFinished) return;
+        if (error !== null) return this.#call.fail(PASSWORD_ERRORS[error]);
+        if (!isMatch || user === null) return this.#call.fail('login-failed');
+        if (auth.revision !== revision) this.check();
+        else if (ports.jwt === null) this.#issueSimpleToken(ports, revision);
+        else this.#issueJwt(ports, ports.jwt, revision);
+      }),
+    );
+  }
+
+  /** Issues a simple token. The log entry does not contain the password. */
+  #issueSimpleToken(ports: AuthPorts, revision: number): void {
+    const { name } = this.#request;
+    const simpleToken = randomLetters(ports);
+    const body = InternalAuthenticateRequest.encode({ name, password: '', simpleToken });
+    const caller = { username: '', revision };
+    const proposal = { ...bareProposal(RequestField.AUTHENTICATE, body), caller };
+    const done = (result: ProposalResult): void => {
+      if (this.#call.isFinished) return;
+      const isOld = result.ok && !result.result.ok && result.result.code === 'old-auth-revision';
+      if (isOld) this.check();
+      else this.#api.settle(this.#call, result, null);
+    };
+    const { replica, requestTimeoutMs } = this.#api;
+    this.#call.hold(() => replica.propose(proposal, requestTimeoutMs, done));
+  }
+
+  #issueJwt(ports: AuthPorts, jwt: NonNullable<AuthPorts['jwt']>, revision: number): void {
+    const exp = Math.floor((ports.wallMs() + jwt.ttlMs) / 1_000);
+    const token = signJwt(jwt.keys, { username: this.#request.name, revision, exp });
+    if (token === null) return this.#call.fail('verify-only');
+    this.#api.reply(this.#call, AuthenticateResponse.encode({ header: null, token }));
+  }
+}
+
+/** Uses rejection sampling, so that every letter is equally likely. */
+function randomLetters(ports: AuthPorts): string {
+  const fair = 256 - (256 % LETTERS.length);
+  let out = '';
+  while (out.length < TOKEN_LETTERS) {
+    for (const byte of ports.randomBytes(2 * TOKEN_LETTERS)) {
+      if (byte < fair && out.length < TOKEN_LETTERS) out += LETTERS.charAt(byte % LETTERS.length);
+    }
+  }
+  return out;
 }

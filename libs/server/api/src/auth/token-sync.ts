@@ -15,7 +15,7 @@
  * applies the log as far as the requester had, and the requester discards the response if it has
  * applied a revocation since.
  */
-import { EMPTY_METADATA, Status } from '@conclave/base';
+import { EMPTY_BYTES, EMPTY_METADATA, Status } from '@conclave/base';
 import type { Cancel, ReplicaView } from '@conclave/replica';
 import {
   TokenFetchRequest,
@@ -24,7 +24,7 @@ import {
   TokensService,
 } from '@conclave/wire';
 import { loginIndexOf } from './access.js';
-import { decodeResponse, whenLinked } from '../forwarding/member-link.js';
+import { callMember, tryDecode, whenLinked } from '../forwarding/member-link.js';
 
 /** Uses are batched for this long. */
 const REPORT_DELAY_MS = 50;
@@ -128,7 +128,7 @@ export class TokenSync {
     let isDone = false;
     const received = (bytes: Uint8Array | null): void => {
       if (--pending === 0) this.#fetchesInFlight--;
-      const response = bytes === null ? null : decodeResponse(TokenFetchResponse, bytes);
+      const response = bytes === null ? null : tryDecode(TokenFetchResponse, bytes);
       if (tokens.revocations !== revocations) result = 'stale';
       else if (response !== null) {
         result = 'done';
@@ -185,17 +185,10 @@ export class TokenSync {
     });
     cancelLink = whenLinked(replica, id, replica.electionMs, (channel) => {
       if (channel === null) return finish(null);
-      let response: Uint8Array = new Uint8Array(0);
-      const call = channel.open(method, EMPTY_METADATA, replica.electionMs, {
-        message: (bytes) => void (response = bytes),
-        ended: (code) => {
-          finish(code === Status.OK || code === Status.UNIMPLEMENTED ? response : null);
-        },
-        drained: () => undefined,
+      const headers = { method, metadata: EMPTY_METADATA, timeoutMs: replica.electionMs };
+      cancelCall = callMember(channel, headers, [request], ([response = EMPTY_BYTES], code) => {
+        finish(code === Status.OK || code === Status.UNIMPLEMENTED ? response : null);
       });
-      cancelCall = () => call.cancel();
-      call.send(request);
-      call.halfClose();
     });
   }
 }

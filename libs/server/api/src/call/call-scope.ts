@@ -1,11 +1,21 @@
-/** The values that all calls with the same request headers share. They are derived only once. */
-import { type RequestHeaders, type WriteSequence, decodeUtf8 } from '@conclave/base';
+/**
+ * The values that all calls with the same request headers share, including the session, write sequence
+ * and client address that a gateway adds. They are derived only once.
+ */
+import {
+  CallerMetadata,
+  type Metadata,
+  NUMBER_MAX,
+  type RequestHeaders,
+  SessionMetadata,
+  type WriteSequence,
+  decodeUtf8,
+} from '@conclave/base';
 import type { KeyGlob } from '@conclave/mvcc';
-import type { RequestOrigin, ReplicaView } from '@conclave/replica';
+import type { ReplicaView, RequestOrigin } from '@conclave/replica';
 import { MaintenanceService, type MethodRow } from '@conclave/wire';
 import type { ApiErrorCode } from '../error-table.js';
 import { globOf, hasGlob } from '../kv/key-glob.js';
-import { originOf, sessionIdOf, writeSequenceOf } from './session-metadata.js';
 
 export class CallScope {
   readonly row: MethodRow;
@@ -69,4 +79,35 @@ function isUtf8(text: string | undefined): boolean {
     bytes[i] = c;
   }
   return !decodeUtf8(bytes).includes('\ufffd');
+}
+
+/** Returns the session ID, 0n if there is no session, or null if the ID is malformed. */
+function sessionIdOf(metadata: Metadata): bigint | null {
+  const text = metadata.get(SessionMetadata.SESSION);
+  if (text === undefined) return 0n;
+  if (!/^[0-9a-f]{16}$/.test(text)) return null;
+  const id = BigInt(`0x${text}`);
+  return id === 0n ? null : id;
+}
+
+/** Returns null if the sequence is missing or malformed. */
+function writeSequenceOf(metadata: Metadata): WriteSequence | null {
+  const sequence = decimal(metadata.get(SessionMetadata.SEQUENCE));
+  const lowest = decimal(metadata.get(SessionMetadata.LOWEST));
+  if (sequence === null || lowest === null || lowest < 1 || lowest > sequence) return null;
+  return { sequence, lowest, address: metadata.get(CallerMetadata.ADDRESS) ?? '' };
+}
+
+/** Returns the address of the client, and of the gateway that forwarded its call, if any. */
+export function originOf({ metadata, peer }: RequestHeaders): RequestOrigin {
+  const client = metadata.get(CallerMetadata.ADDRESS);
+  if (client === undefined) return { client: peer.address, gateway: '' };
+  return { client, gateway: peer.address };
+}
+
+/** Parses a non-negative safe integer. Returns null if the text is not one. */
+function decimal(text: string | undefined): number | null {
+  if (text === undefined || !/^\d{1,16}$/.test(text)) return null;
+  const n = Number(text);
+  return n <= NUMBER_MAX ? n : null;
 }

@@ -3,7 +3,7 @@
  * header followed by the already encoded body.
  */
 import { EMPTY_BYTES, type Revision, type Term, assertEq } from '@conclave/base';
-import { ResponseHeader, allocate } from '@conclave/wire';
+import { ResponseHeader, allocate, putNumber, sizeOfNumber } from '@conclave/wire';
 
 const TAG_HEADER = 0x0a;
 const TAG_REVISION = 0x18;
@@ -59,18 +59,11 @@ export class HeaderEncoder {
 
 /** The encoded size of a non-negative number and its tag. proto3 omits 0. */
 function fieldSize(value: number): number {
-  if (value === 0) return 0;
-  let size = 2;
-  for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) size++;
-  return size;
+  return value === 0 ? 0 : 1 + sizeOfNumber(value);
 }
 
 function writeField(tag: number, value: number, out: Uint8Array, begin: number): number {
   if (value === 0) return begin;
-  let at = begin;
-  out[at++] = tag;
-  let rest = value;
-  for (; rest >= 128; rest = Math.floor(rest / 128)) out[at++] = (rest % 128) + 128;
-  out[at++] = rest;
-  return at;
+  out[begin] = tag;
+  return putNumber(value, out, begin + 1);
 }

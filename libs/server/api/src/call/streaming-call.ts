@@ -1,6 +1,7 @@
 /** The parts that all handlers of streaming calls share: decoding requests and ending the call. */
 import { type ServerCall, type ServerCallEvents, Status, type StatusCode } from '@conclave/base';
 import { type Codec, DecodeError } from '@conclave/wire';
+import type { Cancel } from '@conclave/replica';
 import type { ApiContext } from '../context.js';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
 
@@ -8,6 +9,7 @@ export abstract class StreamingCall implements ServerCallEvents {
   protected readonly api: ApiContext;
   protected readonly call: ServerCall;
   protected isEnded = false;
+  readonly #cleanups: Cancel[] = [];
 
   constructor(api: ApiContext, call: ServerCall) {
     this.api = api;
@@ -20,10 +22,14 @@ export abstract class StreamingCall implements ServerCallEvents {
   /** Stops the work in progress. Runs once, when either side ends the call. */
   protected abstract release(code: StatusCode): void;
 
+  /** Runs `cleanup` when either side ends the call, or at once if it has ended. */
+  onEnd(cleanup: Cancel): void {
+    if (this.isEnded) cleanup();
+    else this.#cleanups.push(cleanup);
+  }
+
   cancelled(): void {
-    if (this.isEnded) return;
-    this.isEnded = true;
-    this.release(Status.CANCELLED);
+    this.#finish(Status.CANCELLED);
   }
 
   fail(code: ApiErrorCode): void {
@@ -32,10 +38,16 @@ export abstract class StreamingCall implements ServerCallEvents {
   }
 
   protected end(code: StatusCode, message: string): void {
-    if (this.isEnded) return;
+    if (this.#finish(code)) this.call.end(code, message);
+  }
+
+  /** Returns false if the call had already ended. */
+  #finish(code: StatusCode): boolean {
+    if (this.isEnded) return false;
     this.isEnded = true;
     this.release(code);
-    this.call.end(code, message);
+    for (const cleanup of this.#cleanups) cleanup();
+    return true;
   }
 
   /** Returns null if the call has ended. A malformed request ends it with grpc-go's error text. */

@@ -5,8 +5,8 @@
  * when it is applied, identically on every member. Only the client's deadline limits a change.
  */
 import { parsePeerUrls } from '@conclave/base';
-import type { Cancel } from '@conclave/replica';
 import {
+  type Codec,
   type Member,
   MemberAddRequest,
   MemberAddResponse,
@@ -27,12 +27,15 @@ import { forwardUnary } from '../forwarding/to-leader.js';
 import {
   type MembershipChange,
   addition,
+  mayAdd,
+  mayPromote,
+  mayRemove,
   promotion,
   proposeChange,
   removal,
 } from './membership-change.js';
-import { mayAdd, mayPromote, mayRemove } from './reconfiguration.js';
 import type { UnaryCall } from '../call/unary-call.js';
+import { pollUntil } from '../forwarding/member-link.js';
 
 /** The timeout if the client sets none. It is longer than any client waits. */
 const TIMEOUT_MS = 3_600_000;
@@ -40,10 +43,7 @@ const TIMEOUT_MS = 3_600_000;
 const REMOVAL_POLL_MS = 10;
 
 export function memberList(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  const respond = (): void => {
-    const response = MemberListResponse.create({ members: membersOf(api) });
-    api.replyWithoutRevision(call, MemberListResponse.encode(response));
-  };
+  const respond = (): void => replyWithMembers(api, call, MemberListResponse);
   if (MemberListRequest.decode(body).linearizable) api.linearizable(call, respond);
   else respond();
 }
@@ -67,10 +67,7 @@ export function memberRemove(api: ApiContext, call: UnaryCall, body: Uint8Array)
   const rejection = mayRemove(api, ID);
   if (rejection !== null) return call.fail(rejection);
   const remove = (): void => {
-    const respond = (): void => {
-      const response = MemberRemoveResponse.create({ members: membersOf(api) });
-      api.replyWithoutRevision(call, MemberRemoveResponse.encode(response));
-    };
+    const respond = (): void => replyWithMembers(api, call, MemberRemoveResponse);
     const step = removal(api.replica.machine, ID);
     change(api, call, step, step.leaving ? () => whenRemoved(api, call, ID, respond) : respond);
   };
@@ -92,18 +89,9 @@ export function memberRemove(api: ApiContext, call: UnaryCall, body: Uint8Array)
  */
 function whenRemoved(api: ApiContext, call: UnaryCall, id: bigint, respond: () => void): void {
   const { replica } = api;
-  if (replica.machine.isRemoved(id)) return respond();
-  const deadlineMs = replica.nowMs + changeTimeoutMs(call);
-  call.hold(() => {
-    let cancel: Cancel = () => undefined;
-    const poll = (): void => {
-      if (replica.machine.isRemoved(id)) respond();
-      else if (replica.nowMs >= deadlineMs) call.fail('timeout');
-      else cancel = replica.after(REMOVAL_POLL_MS, poll);
-    };
-    cancel = replica.after(REMOVAL_POLL_MS, poll);
-    return () => cancel();
-  });
+  const timing = { intervalMs: REMOVAL_POLL_MS, timeoutMs: changeTimeoutMs(call) };
+  const done = (isRemoved: boolean): void => (isRemoved ? respond() : call.fail('timeout'));
+  call.hold(() => pollUntil(replica, timing, () => replica.machine.isRemoved(id), done));
 }
 
 /**
@@ -123,10 +111,7 @@ function requiredSuccessor(api: ApiContext, id: bigint): bigint | null {
 
 export function memberPromote(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { ID } = MemberPromoteRequest.decode(body);
-  const respond = (): void => {
-    const response = MemberPromoteResponse.create({ members: membersOf(api) });
-    api.replyWithoutRevision(call, MemberPromoteResponse.encode(response));
-  };
+  const respond = (): void => replyWithMembers(api, call, MemberPromoteResponse);
   if (!api.replica.isLeader) {
     const onResponse = (response: MemberPromoteResponse): void => {
       const own = MemberPromoteResponse.encode({ ...response, header: null });
@@ -158,10 +143,7 @@ export function memberUpdate(api: ApiContext, call: UnaryCall, body: Uint8Array)
   const request = { field: RequestField.MEMBER_UPDATE, body: update };
   call.hold(() =>
     api.proposeAsCaller(call.headers, request, changeTimeoutMs(call), (result) => {
-      api.settle(call, result, () => {
-        const response = MemberUpdateResponse.create({ members: membersOf(api) });
-        api.replyWithoutRevision(call, MemberUpdateResponse.encode(response));
-      });
+      api.settle(call, result, () => replyWithMembers(api, call, MemberUpdateResponse));
     }),
   );
 }
@@ -172,6 +154,14 @@ function change(api: ApiContext, call: UnaryCall, step: MembershipChange, done: 
   call.hold(() =>
     proposeChange(api, step, changeTimeoutMs(call), (result) => api.settle(call, result, done)),
   );
+}
+
+function replyWithMembers(
+  api: ApiContext,
+  call: UnaryCall,
+  codec: Codec<MemberListResponse>,
+): void {
+  api.replyWithoutRevision(call, codec.encode({ header: null, members: membersOf(api) }));
 }
 
 function changeTimeoutMs(call: UnaryCall): number {

@@ -3,14 +3,22 @@
  * not compacted, and the members' audit logs provide the users. Only the member that received a
  * request knows the client's address.
  */
-import { Status, toByteString } from '@conclave/base';
+import { NUMBER_MAX, Status, toByteString } from '@conclave/base';
 import { type Version, changesOf } from '@conclave/mvcc';
 import type { AuditRecord } from '@conclave/replica';
-import { type Author, AuthorsRequest, AuthorsResponse, RangeRequest } from '@conclave/wire';
+import {
+  type Author,
+  AuthorsRequest,
+  AuthorsResponse,
+  type Moment,
+  MomentsRequest,
+  MomentsResponse,
+  RangeRequest,
+} from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { wasForwarded } from '../forwarding/to-leader.js';
 import type { UnaryCall } from '../call/unary-call.js';
-import { queryOtherMembers } from '../forwarding/to-all-members.js';
+import { queryOtherMembers } from '../forwarding/to-member.js';
 
 const ROWS_MAX = 1_000;
 const ROWS_DEFAULT = 100;
@@ -120,4 +128,55 @@ function isBetter(row: Author, than: Author): boolean {
   if (row.timeMs === 0 || than.timeMs === 0) return row.timeMs > 0;
   if (isIncomplete(row) !== isIncomplete(than)) return isIncomplete(than);
   return row.timeMs < than.timeMs;
+}
+
+const MOMENTS_DEFAULT = 200;
+const MOMENTS_CODECS = { request: MomentsRequest, response: MomentsResponse };
+
+/** Insight.Moments: maps revisions to times, using the audit logs of all members. */
+export function moments(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const request = MomentsRequest.decode(body);
+  const limit = Math.min(request.limit || MOMENTS_DEFAULT, ROWS_MAX);
+  const { store } = api.replica.machine;
+  const own = api.ports.trail?.sample(
+    request.minRevision,
+    request.maxRevision || NUMBER_MAX,
+    limit,
+  );
+  const known: Moment[] = (own ?? []).map(({ revision, time }) => ({
+    revision,
+    timeMs: time * 1_000,
+  }));
+  queryOtherMembers(api, call, MOMENTS_CODECS, request, (responses) => {
+    for (const { moments: others } of responses) known.push(...others);
+    const response = MomentsResponse.create({
+      moments: [...spread(inOrder(known), limit)],
+      compactRevision: Math.max(0, store.compactRevision),
+    });
+    api.reply(call, MomentsResponse.encode(response));
+  });
+}
+
+/**
+ * Sorts by revision and removes duplicates. A member that was down applied its entries late, so
+ * each time is capped by the times of later revisions.
+ */
+function inOrder(known: readonly Moment[]): readonly Moment[] {
+  const newestFirst = [...known].sort((a, b) => b.revision - a.revision);
+  const out: Moment[] = [];
+  let earliestMs = Number.POSITIVE_INFINITY;
+  for (const { revision, timeMs } of newestFirst) {
+    earliestMs = Math.min(earliestMs, timeMs);
+    const last = out[out.length - 1];
+    if (last?.revision === revision) out.pop();
+    out.push({ revision, timeMs: earliestMs });
+  }
+  return out.reverse();
+}
+
+/** Selects `limit` evenly spaced rows, including the first and the last. */
+function spread(rows: readonly Moment[], limit: number): readonly Moment[] {
+  if (rows.length <= limit) return rows;
+  const step = (rows.length - 1) / Math.max(1, limit - 1);
+  return Array.from({ length: limit }, (_, i) => rows[Math.round(i * step)] as Moment);
 }

@@ -1,6 +1,6 @@
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import type { LeasesResponse, LocksResponse } from '@conclave/wire';
-import { firstUnder, putOp, rangeOp } from '../concurrency/recipe.js';
+import { firstUnder, putOp, rangeOp } from '../concurrency/lock.js';
 import type { Bench } from '../testing/bench.js';
 import { SecuredBench } from '../testing/secured-bench.js';
 

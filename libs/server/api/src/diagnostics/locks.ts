@@ -1,8 +1,4 @@
-/**
- * Insight.Locks: lists locks, semaphores and elections. etcd's clients implement all three with
- * keys named `name/<lease ID in hex>` that are attached to that lease, so scanning the leases finds
- * every queue without scanning the keys.
- */
+/** Insight.Leases and Insight.Locks, which both scan the leases on the leader. */
 import {
   type ByteString,
   fromByteString,
@@ -13,6 +9,9 @@ import {
 import { lockNameOf } from '@conclave/replica';
 import {
   type KeyValue,
+  LeaseRow,
+  LeasesRequest,
+  LeasesResponse,
   LockPlace,
   LockQueue,
   LocksRequest,
@@ -21,22 +20,107 @@ import {
   RangeResponse,
 } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
-import { firstUnder } from '../concurrency/recipe.js';
+import { firstUnder } from '../concurrency/lock.js';
 import { serveAtLessor } from '../lease/lease.js';
 import type { UnaryCall } from '../call/unary-call.js';
-import { type LeaseVisit, walkLeases } from './leases.js';
 
-const LIMIT_DEFAULT = 50;
-const LIMIT_MAX = 200;
+/** The number of leases and keys to scan per event-loop iteration, which takes about 0.5 ms. */
+const SLICE_ROWS = 500;
+const LIMIT_DEFAULT = 100;
+const LIMIT_MAX = 1_000;
+const KEYS_MAX = 20;
+
+/**
+ * Insight.Leases: searches the leases and their keys. The scan is spread over event-loop
+ * iterations, and only the matches are returned.
+ *
+ * The leader serves it, because only the leader knows the deadlines.
+ */
+export function leases(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const request = LeasesRequest.decode(body);
+  const find = toByteString(request.find);
+  const limit = Math.min(request.limit || LIMIT_DEFAULT, LIMIT_MAX);
+  serveAtLessor(api, call, body, LeasesResponse, () => {
+    const response = LeasesResponse.create({ leaseCount: api.replica.machine.leases.size });
+    const visit: LeaseVisit = (id, keys) => {
+      // Independent of the search text. Otherwise a caller could discover hidden keys letter by
+      // letter.
+      if (api.access.checkLease(call.headers, id, 'read') !== null) {
+        response.hidesSome = true;
+        return true;
+      }
+      const row = rowOf(api, id, keys, find);
+      if (row === null) return true;
+      if (response.leases.length < limit) response.leases.push(row);
+      else response.more = true;
+      return !response.more;
+    };
+    walkLeases(api, call, visit, () => api.reply(call, LeasesResponse.encode(response)));
+  });
+}
+
+/** Returns null if the lease does not match or has just been revoked. */
+function rowOf(
+  api: ApiContext,
+  id: bigint,
+  keys: readonly ByteString[],
+  find: ByteString,
+): LeaseRow | null {
+  const matchesId = id.toString(16).startsWith(find);
+  const found: ByteString[] = [];
+  for (const key of keys) {
+    if (found.length === KEYS_MAX) break;
+    if (matchesId || key.includes(find)) found.push(key);
+  }
+  if (!matchesId && found.length === 0) return null;
+  const view = api.replica.machine.leases.view(id, api.replica.nowMs);
+  if (view === null) return null;
+  return LeaseRow.create({
+    lease: id,
+    grantedTtl: view.ttl,
+    ttl: view.remaining,
+    keys: found.sort().map(fromByteString),
+    keyCount: keys.length,
+  });
+}
+
+/** Returns false to stop the scan. */
+export type LeaseVisit = (id: bigint, keys: readonly ByteString[]) => boolean;
+
+/** Visits each lease. Stops without calling `done` if the call finishes first. */
+function walkLeases(api: ApiContext, call: UnaryCall, visit: LeaseVisit, done: () => void): void {
+  const { leases: all } = api.replica.machine;
+  const ids = all.walk();
+  const slice = (): void => {
+    if (call.isFinished) return;
+    for (let left = SLICE_ROWS; left > 0; left--) {
+      const next = ids.next();
+      if (next.done === true) return done();
+      const keys = [...all.attached(next.value)];
+      if (!visit(next.value, keys)) return done();
+      left -= keys.length;
+    }
+    yieldToBackground(api.ports.scheduler, slice);
+  };
+  slice();
+}
+
+const LOCKS_DEFAULT = 50;
+const LOCKS_MAX = 200;
 const ENTRIES_MAX = 20;
 const VALUE_BYTES_MAX = 1_000;
 /** The number of distinct names to collect. Others can still be found by searching. */
 const NAMES_MAX = 100_000;
 
+/**
+ * Insight.Locks: lists locks, semaphores and elections. etcd's clients implement all three with
+ * keys named `name/<lease ID in hex>` that are attached to that lease, so scanning the leases finds
+ * every queue without scanning the keys.
+ */
 export function locks(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = LocksRequest.decode(body);
   const find = toByteString(request.find);
-  const limit = Math.min(request.limit || LIMIT_DEFAULT, LIMIT_MAX);
+  const limit = Math.min(request.limit || LOCKS_DEFAULT, LOCKS_MAX);
   serveAtLessor(api, call, body, LocksResponse, () => {
     const response = LocksResponse.create({ leaseCount: api.replica.machine.leases.size });
     const waiting = new Map<ByteString, number>();

@@ -1,14 +1,29 @@
-/** Insight.Report and Insight.Top: the status, metrics and traffic of one member. */
-import { ReportRequest, ReportResponse, TopRequest, TopResponse } from '@conclave/wire';
+/**
+ * The Insight methods that describe one member: its status and metrics (Report), traffic (Top),
+ * slowest calls (Slow), event history (Events) and gateways (Gateways).
+ */
+import {
+  EventsRequest,
+  EventsResponse,
+  GatewaysRequest,
+  GatewaysResponse,
+  ReportRequest,
+  ReportResponse,
+  SlowRequest,
+  SlowResponse,
+  TopRequest,
+  TopResponse,
+} from '@conclave/wire';
 import { CallerMetadata, Status } from '@conclave/base';
 import type { ApiContext } from '../context.js';
 import { statusOf } from '../maintenance/maintenance.js';
 import type { ProcessView } from '../options.js';
 import type { UnaryCall } from '../call/unary-call.js';
 import { serveAtMember } from '../forwarding/to-member.js';
+import { slowestFirst } from './slow-calls.js';
 
-/** Short, so that a stalled member is reported promptly. */
-const REPORT_MS = 2_000;
+/** Short, so that a stalled member is reported promptly and does not delay the others' results. */
+const PROMPT = { waitMs: 2_000 };
 /** Limited because every metric line is matched against every name. */
 const METRICS_MAX = 100;
 const DEPTH_DEFAULT = 2;
@@ -36,7 +51,7 @@ export function report(api: ApiContext, call: UnaryCall, body: Uint8Array): void
       api.reply(call, ReportResponse.encode(response));
     });
   };
-  serveAtMember(api, call, memberID, body, respond, { waitMs: REPORT_MS });
+  serveAtMember(api, call, memberID, body, respond, PROMPT);
 }
 
 function reportOf(api: ApiContext, { headers }: UnaryCall, process: ProcessView): ReportResponse {
@@ -87,4 +102,35 @@ export function top(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
 /** Used only if the member has no `ProcessView`, as in tests. */
 function failUnimplemented(call: UnaryCall): void {
   call.end(Status.UNIMPLEMENTED, `unknown method ${call.headers.method}`);
+}
+
+const SLOW_CALLS_DEFAULT = 200;
+
+/** Insight.Slow: lists the slowest recent calls of a member. */
+export function slow(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const request = SlowRequest.decode(body);
+  serveAtMember(api, call, request.memberID, body, () => {
+    const { minTimeMs, maxTimeMs, limit } = request;
+    const matching = api.slow
+      .all(api.replica.nowMs)
+      .filter(({ timeMs }) => timeMs >= minTimeMs && (maxTimeMs === 0 || timeMs <= maxTimeMs));
+    const calls = slowestFirst(matching).slice(0, limit || SLOW_CALLS_DEFAULT);
+    api.reply(call, SlowResponse.encode({ header: null, calls, sinceMs: api.slow.sinceMs }));
+  });
+}
+
+export function events(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const respond = (): void => {
+    const response = { header: null, events: [...(api.ports.events?.() ?? [])] };
+    api.reply(call, EventsResponse.encode(response));
+  };
+  serveAtMember(api, call, EventsRequest.decode(body).memberID, body, respond, PROMPT);
+}
+
+export function gateways(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const respond = (): void => {
+    const response = { header: null, gateways: api.ports.process?.gateways() ?? [] };
+    api.reply(call, GatewaysResponse.encode(response));
+  };
+  serveAtMember(api, call, GatewaysRequest.decode(body).memberID, body, respond, PROMPT);
 }

@@ -36,7 +36,7 @@ export function tree(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const read = (): void => {
     const part = visibleRanges(api, call, request, glob);
     if (typeof part === 'string') call.fail(part);
-    else new TreeRead(api, call, request, glob, part).start();
+    else readTree(api, call, request, glob, part);
   };
   const { revision } = api.replica.machine.store;
   // A past revision is immutable, so local data can serve it without a linearizable read.
@@ -65,75 +65,37 @@ function visibleRanges(
   return { parts: matching === null ? [] : parts, hidesSome };
 }
 
-class TreeRead {
-  readonly #api: ApiContext;
-  readonly #call: UnaryCall;
-  readonly #request: TreeRequest;
-  readonly #glob: KeyGlob | null;
-  readonly #part: VisibleRanges;
-  readonly #limit: number;
-
-  constructor(
-    api: ApiContext,
-    call: UnaryCall,
-    request: TreeRequest,
-    glob: KeyGlob | null,
-    part: VisibleRanges,
-  ) {
-    this.#api = api;
-    this.#call = call;
-    this.#request = request;
-    this.#glob = glob;
-    this.#part = part;
-    this.#limit = Math.min(request.limit === 0 ? LIMIT : request.limit, LIMIT_MAX);
-  }
-
-  start(): void {
-    const { prefix, delimiter } = this.#request;
-    const { parts } = this.#part;
-    const { store } = this.#api.replica.machine;
-    const revision = this.#request.revision > 0 ? this.#request.revision : store.revision;
-    const level = {
-      prefix: toByteString(prefix),
-      delimiter: toByteString(encodeUtf8(delimiter)),
-      glob: this.#glob,
-      parts,
-    };
-    const pattern = toByteString(this.#request.glob);
-    const name = JSON.stringify([revision, level.prefix, delimiter, pattern, parts]);
-    const cancel = this.#api.outlines.request(name, level, revision, {
-      grown: (outline) => this.#grown(outline),
-      done: (result) => {
-        if (result.ok) this.#reply(result.outline, false);
-        else this.#call.fail(result.code);
-      },
-    });
-    if (cancel === null) return this.#call.fail('too-many-requests');
-    this.#call.hold(() => cancel);
-  }
-
-  /** If the request has `early` set, responds as soon as its window is complete. */
-  #grown(outline: Outline): boolean {
-    const { early, from, offset } = this.#request;
-    if (!early || from.length > 0 || outline.rowCount < offset + this.#limit) return false;
-    this.#reply(outline, true);
-    return true;
-  }
-
-  #reply(outline: Outline, counting: boolean): void {
-    const { from, offset: requested } = this.#request;
-    const offset = from.length > 0 ? outline.numberOf(toByteString(from)) : requested;
-    const response = TreeResponse.create({
-      revision: outline.revision,
-      rows: outline.window(offset, this.#limit).map(wireRow),
-      offset,
-      rowCount: outline.rowCount,
-      keyCount: outline.keyCount,
-      hidesSome: this.#part.hidesSome,
-      counting,
-    });
-    this.#api.reply(this.#call, TreeResponse.encode(response));
-  }
+function readTree(
+  api: ApiContext,
+  call: UnaryCall,
+  request: TreeRequest,
+  glob: KeyGlob | null,
+  { parts, hidesSome }: VisibleRanges,
+): void {
+  const { delimiter, early, from } = request;
+  const limit = Math.min(request.limit || LIMIT, LIMIT_MAX);
+  const reply = (outline: Outline, counting: boolean): void => {
+    const offset = from.length > 0 ? outline.numberOf(toByteString(from)) : request.offset;
+    const { revision, rowCount, keyCount } = outline;
+    const rows = outline.window(offset, limit).map(wireRow);
+    const response = { revision, rows, offset, rowCount, keyCount, hidesSome, counting };
+    api.reply(call, TreeResponse.encode(TreeResponse.create(response)));
+  };
+  const revision = request.revision > 0 ? request.revision : api.replica.machine.store.revision;
+  const prefix = toByteString(request.prefix);
+  const level = { prefix, delimiter: toByteString(encodeUtf8(delimiter)), glob, parts };
+  const name = JSON.stringify([revision, prefix, delimiter, toByteString(request.glob), parts]);
+  const cancel = api.outlines.request(name, level, revision, {
+    // If the request has `early` set, respond as soon as its window is complete.
+    grown: (outline) => {
+      if (!early || from.length > 0 || outline.rowCount < request.offset + limit) return false;
+      reply(outline, true);
+      return true;
+    },
+    done: (result) => (result.ok ? reply(result.outline, false) : call.fail(result.code)),
+  });
+  if (cancel === null) return call.fail('too-many-requests');
+  call.hold(() => cancel);
 }
 
 function wireRow({ name, keys, main, create, version }: TreeRow): TreeResponse['rows'][number] {

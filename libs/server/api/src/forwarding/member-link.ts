@@ -2,7 +2,7 @@
  * A link to another member is dialled on first use, and again after it breaks. This is the polling
  * interval.
  */
-import type { Channel } from '@conclave/base';
+import type { Channel, EndOrigin, RequestHeaders, StatusCode } from '@conclave/base';
 import type { Cancel, ReplicaView } from '@conclave/replica';
 import { type Codec, DecodeError } from '@conclave/wire';
 
@@ -18,24 +18,56 @@ export function whenLinked(
   timeoutMs: number,
   then: (channel: Channel | null) => void,
 ): Cancel {
-  const deadlineMs = replica.nowMs + timeoutMs;
-  let cancel: Cancel = () => undefined;
-  const poll = (): void => {
-    const channel = replica.memberChannel(memberId);
-    const isHopeless = !replica.isConnected(memberId) || replica.nowMs >= deadlineMs;
-    if (channel !== null || isHopeless) return then(channel);
-    cancel = replica.after(POLL_MS, poll);
+  let channel: Channel | null = null;
+  const isDecided = (): boolean => {
+    channel = replica.memberChannel(memberId);
+    return channel !== null || !replica.isConnected(memberId);
   };
-  poll();
-  return () => cancel();
+  return pollUntil(replica, { intervalMs: POLL_MS, timeoutMs }, isDecided, () => then(channel));
 }
 
-/** Decodes a response from another member. Returns null if it is malformed. */
-export function decodeResponse<T>(codec: Codec<T>, bytes: Uint8Array): T | null {
+/** Sends all requests of a call to another member, and collects up to as many responses. */
+export function callMember(
+  channel: Channel,
+  { method, metadata, timeoutMs }: Pick<RequestHeaders, 'method' | 'metadata' | 'timeoutMs'>,
+  requests: readonly Uint8Array[],
+  done: (responses: Uint8Array[], code: StatusCode, message: string, origin?: EndOrigin) => void,
+): Cancel {
+  const responses: Uint8Array[] = [];
+  const call = channel.open(method, metadata, timeoutMs, {
+    message: (bytes) => void (responses.length < requests.length && responses.push(bytes)),
+    ended: (code, message, origin) => done(responses, code, message, origin),
+    drained: () => undefined,
+  });
+  for (const request of requests) call.send(request);
+  call.halfClose();
+  return () => call.cancel();
+}
+
+/** Returns null if the message is malformed. */
+export function tryDecode<T>(codec: Codec<T>, bytes: Uint8Array): T | null {
   try {
     return codec.decode(bytes);
   } catch (error) {
     if (error instanceof DecodeError) return null;
     throw error;
   }
+}
+
+/** Checks `isReady` now and then every `intervalMs`. Passes `done` false if the timeout passes first. */
+export function pollUntil(
+  replica: ReplicaView,
+  { intervalMs, timeoutMs }: { readonly intervalMs: number; readonly timeoutMs: number },
+  isReady: () => boolean,
+  done: (isReady: boolean) => void,
+): Cancel {
+  const deadlineMs = replica.nowMs + timeoutMs;
+  let cancel: Cancel | null = null;
+  const poll = (): void => {
+    if (isReady()) done(true);
+    else if (replica.nowMs >= deadlineMs) done(false);
+    else cancel = replica.after(intervalMs, poll);
+  };
+  poll();
+  return () => cancel?.();
 }

@@ -17,11 +17,10 @@ import type { Cancel } from '@conclave/replica';
 import type { Codec } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { type ApiErrorCode, failureOf } from '../error-table.js';
-import { decodeResponse } from './member-link.js';
+import { callMember, tryDecode } from './member-link.js';
 import type { UnaryCall } from '../call/unary-call.js';
 
 const FORWARDED = 'conclave-forwarded';
-const FORWARDED_METADATA: Metadata = new Map([[FORWARDED, '1']]);
 /** The delay between attempts, as in etcd. */
 const RETRY_MS = 50;
 
@@ -48,28 +47,19 @@ export function callLeader(
   if (channel === null) return null;
   const span = headers.trace?.child('ask leader');
   const metadata = forwardedMetadata(api, headers, span);
-  const messages: Uint8Array[] = [];
   let over = false;
-  const finish = (result: LeaderCallResult): void => {
+  const forwarded = { method: headers.method, metadata, timeoutMs };
+  const cancel = callMember(channel, forwarded, requests, (messages, code, message) => {
     if (over) return;
     over = true;
-    span?.end(result.ok ? '' : result.message);
-    done(result);
-  };
-  const call = channel.open(headers.method, metadata, timeoutMs, {
-    message: (bytes) => void (messages.length < requests.length && messages.push(bytes)),
-    ended: (code, message) => {
-      finish(code === Status.OK ? { ok: true, messages } : { ok: false, code, message });
-    },
-    drained: () => undefined,
+    span?.end(code === Status.OK ? '' : message);
+    done(code === Status.OK ? { ok: true, messages } : { ok: false, code, message });
   });
-  for (const request of requests) call.send(request);
-  call.halfClose();
   return () => {
     if (over) return;
     over = true;
     span?.end('cancelled');
-    call.cancel();
+    cancel();
   };
 }
 
@@ -77,9 +67,9 @@ export function callLeader(
 export function forwardedMetadata(
   api: ApiContext,
   headers: RequestHeaders,
-  span: TraceSpan | undefined,
+  span?: TraceSpan,
 ): Metadata {
-  const metadata = new Map([...FORWARDED_METADATA, ...api.access.credentials(headers)]);
+  const metadata = new Map([[FORWARDED, '1'], ...api.access.credentials(headers)]);
   return span === undefined ? metadata : metadata.set(TraceMetadata.PARENT, span.traceparent);
 }
 
@@ -169,7 +159,7 @@ export function forwardUnary<T>(
           }
           isRepeated = true;
           const message = result.ok ? result.messages[0] : undefined;
-          const response = message === undefined ? null : decodeResponse(codec, message);
+          const response = message === undefined ? null : tryDecode(codec, message);
           if (response === null) again();
           else onResponse(response);
         }),

@@ -8,10 +8,11 @@
  */
 import { type Channel, type Metadata, Status, hexId } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
+import type { Codec } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
-import { wasForwarded, forwardedMetadata } from './to-leader.js';
+import { forwardedMetadata, wasForwarded } from './to-leader.js';
 import type { UnaryCall } from '../call/unary-call.js';
-import { whenLinked } from './member-link.js';
+import { callMember, tryDecode, whenLinked } from './member-link.js';
 
 const LINK_MS = 3_000;
 
@@ -54,33 +55,27 @@ function forward(
   { waitMs = Number.POSITIVE_INFINITY, method = call.headers.method }: ForwardOptions,
 ): void {
   const { replica, requestTimeoutMs } = api;
-  const metadata: Metadata = forwardedMetadata(api, call.headers, undefined);
+  const metadata: Metadata = forwardedMetadata(api, call.headers);
   const timeoutMs = Math.min(call.headers.timeoutMs ?? requestTimeoutMs, requestTimeoutMs, waitMs);
-  let response: Uint8Array | null = null;
   let late: Cancel = () => undefined;
   call.hold(() => {
-    const peerCall = channel.open(method, metadata, timeoutMs, {
-      message: (bytes) => void (response = bytes),
-      ended: (code, message, origin) => {
-        late();
-        if (origin === 'lost' || origin === 'unsent') {
-          failUnreachable(api, call, memberId, 'disconnected during the request');
-        } else if (code !== Status.OK) call.end(code, message);
-        else if (response === null) call.end(Status.INTERNAL, 'the member sent no response');
-        else call.reply(response);
-      },
-      drained: () => undefined,
+    const headers = { method, metadata, timeoutMs };
+    const cancel = callMember(channel, headers, [body], ([response], code, message, origin) => {
+      late();
+      if (origin === 'lost' || origin === 'unsent') {
+        failUnreachable(api, call, memberId, 'disconnected during the request');
+      } else if (code !== Status.OK) call.end(code, message);
+      else if (response === undefined) call.end(Status.INTERNAL, 'the member sent no response');
+      else call.reply(response);
     });
-    peerCall.send(body);
-    peerCall.halfClose();
     // Links do not enforce deadlines.
     late = replica.after(timeoutMs, () => {
-      peerCall.cancel();
+      cancel();
       failUnreachable(api, call, memberId, `did not respond within ${Math.round(timeoutMs)} ms`);
     });
     return () => {
       late();
-      peerCall.cancel();
+      cancel();
     };
   });
 }
@@ -93,4 +88,64 @@ function failUnreachable(api: ApiContext, call: UnaryCall, memberId: bigint, wha
   };
   const text = `conclave: member ${nameOf(memberId)} ${what} (reported by ${nameOf(ownId)})`;
   call.end(Status.FAILED_PRECONDITION, text);
+}
+
+/** Short, because a user is waiting for the result. */
+const QUERY_MS = 1_000;
+
+/**
+ * Sends a request to all other members and collects their responses. Members that are down or run
+ * an older release contribute nothing.
+ *
+ * Passes `done` the responses that arrived in time, and whether any are missing. A request that was
+ * itself forwarded queries no other member.
+ */
+export function queryOtherMembers<Request, Response>(
+  api: ApiContext,
+  call: UnaryCall,
+  codecs: { readonly request: Codec<Request>; readonly response: Codec<Response> },
+  request: Request,
+  done: (responses: readonly Response[], isPartial: boolean) => void,
+): void {
+  const { replica } = api;
+  const others = wasForwarded(call.headers.metadata)
+    ? []
+    : replica.machine.members.filter(
+        ({ id }) => id !== replica.memberId && replica.isConnected(id),
+      );
+  const responses: Response[] = [];
+  const cancels: Cancel[] = [];
+  let left = others.length;
+  /** The members that have neither responded nor reported the method as unimplemented. */
+  let silent = others.length;
+  let isOver = false;
+  const end = (): void => {
+    if (isOver) return;
+    isOver = true;
+    for (const cancel of cancels) cancel();
+    done(responses, silent > 0);
+  };
+  if (left === 0) return end();
+  call.hold(() => {
+    const body = codecs.request.encode(request);
+    const metadata = forwardedMetadata(api, call.headers);
+    const headers = { method: call.headers.method, metadata, timeoutMs: QUERY_MS };
+    cancels.push(replica.after(QUERY_MS, end));
+    const isLast = (): boolean => --left === 0;
+    const query = (channel: Channel | null): void => {
+      if (channel === null) return void (isLast() && end());
+      const cancel = callMember(channel, headers, [body], ([bytes], code) => {
+        const response = bytes === undefined ? null : tryDecode(codecs.response, bytes);
+        if (response !== null) responses.push(response);
+        if (code === Status.OK || code === Status.UNIMPLEMENTED) silent--;
+        if (isLast()) end();
+      });
+      cancels.push(cancel);
+    };
+    for (const { id } of others) cancels.push(whenLinked(replica, id, QUERY_MS, query));
+    return () => {
+      isOver = true;
+      for (const cancel of cancels) cancel();
+    };
+  });
 }

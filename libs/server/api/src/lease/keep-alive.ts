@@ -23,7 +23,7 @@ import {
 } from '@conclave/wire';
 import { type StreamReader, bareProposal } from '../context.js';
 import { callLeader, isRetryable, retryAtLeader, wasForwarded } from '../forwarding/to-leader.js';
-import { decodeResponse } from '../forwarding/member-link.js';
+import { tryDecode } from '../forwarding/member-link.js';
 import { StreamingCall } from '../call/streaming-call.js';
 
 const REQUESTS_MAX = 1_024;
@@ -205,7 +205,7 @@ export class KeepAliveCall extends StreamingCall implements StreamReader {
   #relay(messages: readonly Uint8Array[]): boolean {
     for (const message of messages) {
       const pending = this.#round[0];
-      const response = decodeResponse(LeaseKeepAliveResponse, message);
+      const response = tryDecode(LeaseKeepAliveResponse, message);
       if (pending === undefined || response === null) break;
       this.#round.shift();
       this.#respond(pending.id, pending.revision, response.TTL);

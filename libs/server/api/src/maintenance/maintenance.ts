@@ -1,12 +1,16 @@
-/** The Maintenance service: Status, Alarm, Hash, HashKV, Defragment and MoveLeader. */
+/** The unary methods of the Maintenance service. */
 import { EMPTY_BYTES, type MetricName } from '@conclave/base';
 import {
   AlarmType,
   DefragmentRequest,
+  DowngradeAction,
+  DowngradeRequest,
+  DowngradeResponse,
   HashKVRequest,
   HashKVResponse,
   HashRequest,
   HashResponse,
+  MaintenanceService,
   MoveLeaderRequest,
   RequestField,
   StatusRequest,
@@ -16,6 +20,7 @@ import type { Alarm } from '@conclave/statemachine';
 import { type ApiContext, wireBytes } from '../context.js';
 import { failureOf } from '../error-table.js';
 import type { UnaryCall } from '../call/unary-call.js';
+import { serveAtMember } from '../forwarding/to-member.js';
 
 /** Served locally, without a quorum. */
 export function status(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
@@ -60,37 +65,29 @@ export function alarm(api: ApiContext, call: UnaryCall, body: Uint8Array): void 
   api.write(call, RequestField.ALARM, body, (response) => api.reply(call, response));
 }
 
-export function hashKv(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+export function hashKV(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { revision } = HashKVRequest.decode(body);
-  const startMs = api.replica.nowMs;
-  api.replica.machine.store.hashKv(revision, (result) => {
-    recordHashDuration(api, 'etcd_mvcc_hash_rev_duration_seconds', startMs);
-    if (call.isFinished) return;
-    if (!result.ok) return call.fail(result.code);
-    const { hash, hashRevision, compactRevision } = result;
-    const response = HashKVResponse.create({ hash, hashRevision, compactRevision });
-    call.reply(api.encodeResponse(result.revision, HashKVResponse.encode(response)));
-  });
-}
-
-function recordHashDuration(
-  api: ApiContext,
-  metric: MetricName<'histogram'>,
-  startMs: number,
-): void {
-  api.ports.probe.observe(metric, (api.replica.nowMs - startMs) / 1_000);
+  replyWithHash(api, call, revision, 'etcd_mvcc_hash_rev_duration_seconds', HashKVResponse);
 }
 
 /** etcd leaves the hashed content unspecified. Here it equals HashKV at the current revision. */
 export function hash(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   HashRequest.decode(body);
+  replyWithHash(api, call, 0, 'etcd_mvcc_hash_duration_seconds', HashResponse);
+}
+
+function replyWithHash(
+  api: ApiContext,
+  call: UnaryCall,
+  revision: number,
+  metric: MetricName<'histogram'>,
+  codec: { encode(response: HashKVResponse): Uint8Array },
+): void {
   const startMs = api.replica.nowMs;
-  api.replica.machine.store.hashKv(0, (result) => {
-    recordHashDuration(api, 'etcd_mvcc_hash_duration_seconds', startMs);
-    if (call.isFinished) return;
+  api.replica.machine.store.hashKv(revision, (result) => {
+    api.ports.probe.observe(metric, (api.replica.nowMs - startMs) / 1_000);
     if (!result.ok) return call.fail(result.code);
-    const response = HashResponse.create({ hash: result.hash });
-    call.reply(api.encodeResponse(result.revision, HashResponse.encode(response)));
+    call.reply(api.encodeResponse(result.revision, codec.encode({ ...result, header: null })));
   });
 }
 
@@ -101,9 +98,7 @@ export function hash(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
  */
 export function defragment(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   DefragmentRequest.decode(body);
-  const respond = (): void => {
-    if (!call.isFinished) call.reply(EMPTY_BYTES);
-  };
+  const respond = (): void => call.reply(EMPTY_BYTES);
   const timeoutMs = Math.min(call.headers.timeoutMs ?? api.requestTimeoutMs, api.requestTimeoutMs);
   call.hold(() => api.replica.after(timeoutMs / 2, respond));
   api.replica.freeSpace(respond);
@@ -119,5 +114,37 @@ export function moveLeader(api: ApiContext, call: UnaryCall, body: Uint8Array): 
   replica.transferLeader(targetID, timeoutMs, (error) => {
     if (error === null) call.reply(EMPTY_BYTES);
     else call.fail(error);
+  });
+}
+
+/** MoveLeader for clients that do not know the leader. etcd's method works only on the leader. */
+export function moveLeaderFromAnywhere(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const { leaderId } = api.replica;
+  if (leaderId === 0n) return call.fail('no-leader');
+  // Uses etcd's method, which leaders of older releases also implement.
+  const { path: method } = MaintenanceService.moveLeader;
+  serveAtMember(api, call, leaderId, body, () => moveLeader(api, call, body), { method });
+}
+
+/**
+ * Maintenance/Downgrade: validates requests as etcd 3.6 does, but never starts a downgrade.
+ *
+ * A target that etcd would accept is rejected too, because success would promise that an older
+ * version can read this data. Compatibility depends only on the feature number, which never
+ * decreases (docs/internals/adr/0007). As in etcd 3.6, cancelling succeeds when no downgrade is in
+ * progress.
+ */
+export function downgrade(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const { action, version } = DowngradeRequest.decode(body);
+  if (action === DowngradeAction.VALIDATE || action === DowngradeAction.ENABLE) {
+    if (!/^\d+\.\d+(\.\d+)?$/.test(version)) return call.fail('downgrade-format');
+  } else if (action !== DowngradeAction.CANCEL) return call.fail('unknown-method');
+  api.linearizable(call, () => {
+    const { clusterVersion } = api.replica.machine;
+    if (clusterVersion === '') return call.fail('cluster-version-not-found');
+    if (action !== DowngradeAction.CANCEL) return call.fail('downgrade-target');
+    const [major, minor] = clusterVersion.split('.');
+    const response = DowngradeResponse.create({ version: `${major}.${minor}` });
+    api.reply(call, DowngradeResponse.encode(response));
   });
 }

@@ -3,16 +3,21 @@
  * depend on this member's clock and disk, so they cannot be checked when the entry is applied.
  * Both apply only to puts, in either branch of a transaction.
  */
-import type { ByteString } from '@conclave/base';
+import { type ByteString, type Probe, Status, escapeBytes, toByteString } from '@conclave/base';
 import { type PrefixUsage, putKeys } from '@conclave/mvcc';
 import { type Priority, effectivePriority } from '@conclave/statemachine';
-import type { PutRequest, QuotaLimits, TxnRequest } from '@conclave/wire';
+import {
+  type PutRequest,
+  QuotaError,
+  type QuotaLimits,
+  QuotaViolation,
+  type TxnRequest,
+} from '@conclave/wire';
+import type { ReplicaView } from '@conclave/replica';
 import type { Access } from '../auth/access.js';
 import type { UnaryCall } from '../call/unary-call.js';
 import { putCost, txnCost } from '../kv/validation.js';
 import type { ApiPorts } from '../options.js';
-import { QuotaRejections } from './rejections.js';
-import { WriteRate } from './write-rate.js';
 
 /** kube-apiserver writes this key before each compaction, which is what frees the reserve. */
 const KUBERNETES_COMPACTION_KEY = 'compact_rev_key';
@@ -143,5 +148,116 @@ export class QuotaAdmission {
     if (this.#isFreeingSpace) return;
     this.#isFreeingSpace = true;
     this.#ports.replica.freeSpace(() => void (this.#isFreeingSpace = false));
+  }
+}
+
+const RECENT_MS = 60_000;
+
+type Reason = 'bytes' | 'keys' | 'rate';
+
+/** Ends the calls that quotas reject, and records the rejections for metrics and `List`. */
+class QuotaRejections {
+  readonly #replica: ReplicaView;
+  readonly #probe: Probe;
+  readonly #lastMs = new WeakMap<PrefixUsage, Map<Reason, number>>();
+
+  constructor(replica: ReplicaView, probe: Probe) {
+    this.#replica = replica;
+    this.#probe = probe;
+  }
+
+  /** Returns the limits of a prefix that rejected a request to this member in the last minute. */
+  recent(usage: PrefixUsage): Reason[] {
+    const sinceMs = this.#replica.nowMs - RECENT_MS;
+    const last = [...(this.#lastMs.get(usage) ?? [])];
+    return last.filter(([, atMs]) => atMs > sinceMs).map(([reason]) => reason);
+  }
+
+  /** `violation` is the encoded `QuotaViolation` of an apply result. */
+  full(call: UnaryCall, violation: Uint8Array): void {
+    const { prefix, countsKeys, limit, used, growth } = QuotaViolation.decode(violation);
+    const unit = countsKeys ? 'keys' : 'bytes';
+    const usage = this.#replica.machine.quotas.usage.get(toByteString(prefix));
+    if (usage !== null) this.#record(usage, unit);
+    const needed = countsKeys ? '' : `, and this write needs ${growth} more`;
+    // Some clients retry RESOURCE_EXHAUSTED and then stop using the member for all keys.
+    call.end(
+      Status.FAILED_PRECONDITION,
+      `${QuotaError.FULL} for prefix "${escapeBytes(prefix)}": ${used} of ${limit} ${unit} used${needed}; delete keys or raise the quota`,
+    );
+  }
+
+  rateLimited(call: UnaryCall, usage: PrefixUsage): void {
+    const { prefix, writesPerSecond } = usage.limits;
+    this.#record(usage, 'rate');
+    call.end(
+      Status.RESOURCE_EXHAUSTED,
+      `${QuotaError.RATE_LIMITED} for prefix "${escapeBytes(prefix)}": the limit is ${writesPerSecond} per second; retry later`,
+    );
+  }
+
+  reserved(call: UnaryCall, usedBytes: number, quotaBytes: number): void {
+    this.#probe.count('conclave_quota_rejected_total', 1, { prefix: '', reason: 'reserve' });
+    call.end(
+      Status.RESOURCE_EXHAUSTED,
+      `${QuotaError.RESERVED} for higher-priority prefixes: ${usedBytes} of ${quotaBytes} bytes used; compact the history or delete keys`,
+    );
+  }
+
+  #record(usage: PrefixUsage, reason: Reason): void {
+    const last = this.#lastMs.get(usage) ?? new Map<Reason, number>();
+    this.#lastMs.set(usage, last.set(reason, this.#replica.nowMs));
+    this.#probe.count('conclave_quota_rejected_total', 1, { prefix: usage.label, reason });
+  }
+}
+
+/**
+ * One member's token bucket for the write rate of a prefix.
+ *
+ * Every member applies every write, so each bucket is debited for the writes of the whole cluster
+ * and the members need no coordination. A member's own writes also hold a token while they are in
+ * flight. All members may spend a full bucket at the same time; the buckets then go into debt, and
+ * the average rate stays at the limit.
+ */
+export class WriteRate {
+  readonly #perSecond: number;
+  #tokens: number;
+  #inFlight = 0;
+  #appliedWrites: number;
+  #updatedMs: number;
+
+  constructor(perSecond: number, appliedWrites: number, nowMs: number) {
+    this.#perSecond = perSecond;
+    this.#tokens = perSecond;
+    this.#appliedWrites = appliedWrites;
+    this.#updatedMs = nowMs;
+  }
+
+  get hasToken(): boolean {
+    return this.#tokens - this.#inFlight >= 1;
+  }
+
+  /**
+   * Refills the bucket, which holds one second of writes, and debits the writes applied since the
+   * last call. The debt is limited to what `members` full buckets can cause, because a member that
+   * catches up applies old writes much faster than they were admitted.
+   */
+  update(appliedWrites: number, nowMs: number, members: number): void {
+    const perSecond = this.#perSecond;
+    const refill = (perSecond * (nowMs - this.#updatedMs)) / 1_000;
+    const tokens = this.#tokens + refill - (appliedWrites - this.#appliedWrites);
+    this.#tokens = Math.max(-perSecond * members, Math.min(perSecond, tokens));
+    this.#appliedWrites = appliedWrites;
+    this.#updatedMs = nowMs;
+  }
+
+  acquire(): void {
+    this.#inFlight++;
+  }
+
+  /** A cancelled write may still be applied, so its token is not returned. */
+  release(isCancelled: boolean): void {
+    this.#inFlight--;
+    if (isCancelled) this.#tokens--;
   }
 }

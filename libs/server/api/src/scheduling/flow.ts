@@ -12,7 +12,7 @@ import type { Priority } from '@conclave/statemachine';
 const BYTES_PER_UNIT = 4_096;
 
 /** The load up to which a flow is light. */
-export const ALLOWANCE: Readonly<Record<Priority, number>> = { high: 256, normal: 8, low: 0 };
+const ALLOWANCE: Readonly<Record<Priority, number>> = { high: 256, normal: 8, low: 0 };
 /** The limit on an allowance that is relative to other flows. */
 const RELATIVE_MAX = 256;
 const CREDIT_MAX = 1_024;
@@ -43,7 +43,7 @@ export interface QueuedWrite {
 }
 
 /** The flows from one network address, which may spread a flood over many connections. */
-export class Host {
+class Host {
   readonly name: string;
   flows = 0;
   /** The sum of the peak loads of its flows that are light by themselves, in one period. */
@@ -112,4 +112,140 @@ export class Flow {
 
 export function costOf(write: Pick<ScheduledWrite, 'requestBytes'>): number {
   return 1 + Math.floor(write.requestBytes / BYTES_PER_UNIT);
+}
+
+/** Further clients share one flow per priority. */
+const FLOWS_MAX = 65_536;
+const IDLE_MS = 5_000;
+/** A light client is protected for this long after its last write. */
+export const ACTIVE_MS = 1_000;
+/** A host is heavy if its light flows together exceed this load in `HOST_PERIODS` periods in a row. */
+const HOST_ALLOWANCE = 256;
+const HOST_PERIODS = 3;
+
+/** The flows of the clients that have written recently, and periodic statistics about them. */
+export class FlowTable {
+  /** The mean peak load of the flows that exceeded the normal allowance in the last period. */
+  floodLoad = 0;
+  /** The number of flows that were heavy in the last period. */
+  heavyFlows = 0;
+  readonly #flows: Readonly<Record<Priority, Map<string, Flow>>> = {
+    high: new Map(),
+    normal: new Map(),
+    low: new Map(),
+  };
+  readonly #hosts = new Map<string, Host>();
+  /** The active light flow with the most credit, which is the least likely to start a flood. */
+  #lightFlow: Flow | null = null;
+
+  /** `address` is the client's `host:port`. */
+  get(address: string, priority: Priority): Flow {
+    const flows = priority === 'normal' ? this.#flows.normal : this.#flows[priority];
+    const known = flows.get(address);
+    if (known !== undefined) return known;
+    if (flows.size >= FLOWS_MAX && address !== '') return this.get('', priority);
+    const name = address.slice(0, Math.max(0, address.lastIndexOf(':')));
+    const host = this.#hosts.get(name) ?? new Host(name);
+    this.#hosts.set(name, host);
+    host.flows++;
+    const flow = new Flow(host, priority);
+    flows.set(address, flow);
+    return flow;
+  }
+
+  hasLightClient(nowMs: number): boolean {
+    return this.#lightFlow !== null && !this.#lightFlow.isHeavy(nowMs);
+  }
+
+  /** Updates the statistics and removes idle flows. */
+  endPeriod(nowMs: number): void {
+    let sum = 0;
+    let count = 0;
+    let light: Flow | null = null;
+    this.heavyFlows = 0;
+    for (const flows of Object.values(this.#flows)) {
+      for (const [address, flow] of flows) {
+        const { peakLoad, host } = flow;
+        const idleMs = flow.load > 0 ? 0 : nowMs - flow.lastWriteMs;
+        flow.peakLoad = flow.load;
+        if (peakLoad > ALLOWANCE.normal) {
+          sum += peakLoad;
+          count++;
+        }
+        if (!flow.exceedsAllowance(nowMs)) host.lightLoad += peakLoad;
+        if (flow.isHeavy(nowMs)) this.heavyFlows++;
+        else if (idleMs < ACTIVE_MS && flow.credit >= (light?.credit ?? 0)) light = flow;
+        if (idleMs < IDLE_MS) continue;
+        flows.delete(address);
+        if (--host.flows === 0) this.#hosts.delete(host.name);
+      }
+    }
+    this.floodLoad = count === 0 ? 0 : sum / count;
+    this.#lightFlow = light;
+    for (const host of this.#hosts.values()) {
+      host.busyPeriods = host.lightLoad > HOST_ALLOWANCE ? host.busyPeriods + 1 : 0;
+      host.isHeavy = host.busyPeriods >= HOST_PERIODS;
+      host.lightLoad = 0;
+    }
+  }
+}
+
+/** The cost that a flow may start per round. */
+const QUANTUM: Readonly<Record<Priority, number>> = { high: 1_024, normal: 256, low: 16 };
+
+/**
+ * Queues the writes of heavy flows and serves the flows by deficit round robin (Shreedhar and
+ * Varghese, 1995), so that each gets an equal share by cost, weighted by priority.
+ *
+ * Invariants: a flow's writes leave in arrival order. A flow is in `#flows` exactly if it has queued
+ * writes.
+ */
+export class FairQueue {
+  length = 0;
+  cost = 0;
+  bytes = 0;
+  /** In round-robin order. */
+  readonly #flows = new Set<Flow>();
+
+  get flows(): ReadonlySet<Flow> {
+    return this.#flows;
+  }
+
+  push(flow: Flow, queued: QueuedWrite): void {
+    const cost = costOf(queued.write);
+    if (flow.queue.length === 0) {
+      flow.deficit = QUANTUM[flow.priority];
+      this.#flows.add(flow);
+    }
+    flow.queue.push(queued);
+    flow.queuedCost += cost;
+    this.cost += cost;
+    this.bytes += queued.write.requestBytes;
+    this.length++;
+  }
+
+  /** Returns the flow to serve next, or null if the queue is empty. */
+  nextFlow(): Flow | null {
+    // The iteration also visits the flows that it moves to the end. Each visit adds a quantum.
+    for (const flow of this.#flows) {
+      if (flow.deficit >= costOf((flow.queue.peek() as QueuedWrite).write)) return flow;
+      flow.deficit += QUANTUM[flow.priority];
+      this.#flows.delete(flow);
+      this.#flows.add(flow);
+    }
+    return null;
+  }
+
+  /** Removes the oldest write of a flow that has one. */
+  shift(flow: Flow): QueuedWrite {
+    const queued = flow.queue.shift() as QueuedWrite;
+    const cost = costOf(queued.write);
+    flow.deficit = Math.max(0, flow.deficit - cost);
+    flow.queuedCost -= cost;
+    this.cost -= cost;
+    this.bytes -= queued.write.requestBytes;
+    this.length--;
+    if (flow.queue.length === 0) this.#flows.delete(flow);
+    return queued;
+  }
 }

@@ -1,7 +1,13 @@
-/** Proposes the writes that arrive together as one group, and reports the result of each. */
+/** Batches the writes and the linearizable reads of calls that arrive together. */
 import type { Caller } from '@conclave/auth';
 import type { RequestHeaders } from '@conclave/base';
-import { PROPOSAL_GROUP_MAX, type ProposalResult, type ReplicaView } from '@conclave/replica';
+import {
+  PROPOSAL_GROUP_MAX,
+  type ProposalResult,
+  type ReadRound,
+  type ReplicaErrorCode,
+  type ReplicaView,
+} from '@conclave/replica';
 import { operationOf } from '@conclave/statemachine';
 import type { Access, AccessErrorCode } from '../auth/access.js';
 import type { Durations } from './durations.js';
@@ -18,6 +24,7 @@ export interface WriteBatcherHost {
   settle(call: UnaryCall, result: ProposalResult, written: WriteCallback | null): void;
 }
 
+/** Proposes the writes that arrive together as one group, and reports the result of each. */
 export class WriteBatcher {
   /** True while a request is being dispatched, in which case a `flush` will follow. */
   isCollecting = false;
@@ -85,5 +92,54 @@ export class WriteBatcher {
       this.#pending.push(call);
       this.flush();
     } else this.#host.settle(call, result, call.written);
+  }
+}
+
+/** The replica limits the number of batches, so this bounds the number of waiting readers. */
+const BATCH_READERS_MAX = 256;
+
+/**
+ * Receives a batch of readers. If `error` is null, the local state may be read. `round` holds the
+ * timing of the confirmation, for the slow-request log.
+ */
+export type ReadsConfirmed<Reader> = (
+  readers: readonly Reader[],
+  error: ReplicaErrorCode | null,
+  round: ReadRound | null,
+) => void;
+
+/**
+ * Combines the linearizable reads of one event-loop iteration, from all connections, into one
+ * request to the replica. A waiting read costs only an array element.
+ */
+export class SharedReads<Reader> {
+  readonly #replica: ReplicaView;
+  readonly #timeoutMs: number;
+  readonly #confirmed: ReadsConfirmed<Reader>;
+  /** The batch that can still be joined, if `#round` is current. */
+  #readers: Reader[] | null = null;
+  /** The value of `timeline.readRounds` when that batch began. It changes with each ReadIndex. */
+  #round = 0;
+
+  constructor(replica: ReplicaView, timeoutMs: number, confirmed: ReadsConfirmed<Reader>) {
+    this.#replica = replica;
+    this.#timeoutMs = timeoutMs;
+    this.#confirmed = confirmed;
+  }
+
+  add(reader: Reader): void {
+    const { timeline } = this.#replica;
+    const open = this.#round === timeline.readRounds ? this.#readers : null;
+    if (open !== null && open.length < BATCH_READERS_MAX) {
+      open.push(reader);
+      return;
+    }
+    const readers = [reader];
+    this.#readers = readers;
+    this.#round = timeline.readRounds;
+    this.#replica.linearizableRead(this.#timeoutMs, (error) => {
+      if (this.#readers === readers) this.#readers = null;
+      this.#confirmed(readers, error, timeline.readRound);
+    });
   }
 }

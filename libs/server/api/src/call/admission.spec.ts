@@ -1,5 +1,5 @@
 import type { ServerCall, ServerCallEvents } from '@conclave/base';
-import { HeldStream } from './held-stream.js';
+import { HeldStream } from './admission.js';
 
 test('delivers buffered messages before the input that resuming releases', () => {
   const events: string[] = [];

@@ -1,4 +1,4 @@
-import { WriteRate } from './write-rate.js';
+import { WriteRate } from './quota-admission.js';
 
 /** Returns the writes that saturated members admit in each second, with a commit latency of 10 ms. */
 function writesPerSecond(members: number, perSecond: number, seconds: number): number[] {
