@@ -28,7 +28,7 @@ export interface LinkWaiter {
 export interface LongStream {
   /** The client set `hasleader`. */
   readonly wantsLeader: boolean;
-  abort(code: StatusCode, message: string): void;
+  ended(code: StatusCode, message: string): void;
 }
 
 export interface CallRejection {

@@ -25,7 +25,7 @@ import {
 } from '@conclave/base';
 import { EtcdError, type MethodRule, MethodRules } from '@conclave/wire';
 import type { CallRejection, RouterContext } from './context.js';
-import { forwardedMetadata, wantsLeader } from './calls/metadata.js';
+import { MetadataInterner, forwardedMetadata, wantsLeader } from './calls/metadata.js';
 import { KeepAliveCall } from './calls/keepalive-call.js';
 import { ReadCache } from './cache/read-cache.js';
 import type { MemberLink } from './members/member-link.js';
@@ -36,15 +36,13 @@ import { ReadBalancer } from './members/read-balancer.js';
 import { RouterUnaryHandler } from './calls/unary-handler.js';
 import { RevisionFloor, leaderLostMs } from './members/revision-floor.js';
 import { type Session, SessionPool } from './calls/session.js';
-import { MetadataInterner } from './calls/metadata-interner.js';
 import { relayBudget } from './calls/response-relay.js';
 import type { CallRoute } from './calls/retrying-call.js';
 import { RoutedServerStream } from './calls/server-stream.js';
 import { RoutedUnaryCall } from './calls/unary-call.js';
 import { TimerWheel } from './timer-wheel.js';
-import { SharedStreamPool } from './watch/shared-stream.js';
-import { WatchCall } from './watch/watch-call.js';
 import { WatchSharing } from './watch/watch-sharing.js';
+import { WatchCall } from './watch/watch-call.js';
 
 export class Router implements CallHandler {
   readonly #options: RouterOptions;
@@ -54,7 +52,6 @@ export class Router implements CallHandler {
   /** The calls that open or close sessions. */
   readonly #sessionCalls = new Set<RoutedUnaryCall>();
   readonly #sharing: WatchSharing;
-  readonly #sharedStreams: SharedStreamPool;
   readonly #metadata = new MetadataInterner();
 
   constructor(options: RouterOptions, ports: RouterPorts) {
@@ -96,7 +93,6 @@ export class Router implements CallHandler {
       this.#openCalls++;
       return new WatchCall(this.#context, call, call.headers.metadata, false, null);
     });
-    this.#sharedStreams = new SharedStreamPool(this.#sharing);
   }
 
   /** The number of calls in progress, including the router's own. */
@@ -125,7 +121,7 @@ export class Router implements CallHandler {
     }
     const forwarded = forwardedMetadata(headers.metadata);
     return rule.shape === 'watch'
-      ? new WatchCall(this.#context, call, forwarded, requiresLeader, this.#sharedStreams)
+      ? new WatchCall(this.#context, call, forwarded, requiresLeader, this.#sharing)
       : new KeepAliveCall(this.#context, call, forwarded, requiresLeader);
   }
 
@@ -179,7 +175,7 @@ export class Router implements CallHandler {
    */
   #endStreamsAfterRestore(): void {
     for (const stream of [...this.#context.streams]) {
-      stream.abort(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
+      stream.ended(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
     }
   }
 
@@ -236,12 +232,12 @@ export class Router implements CallHandler {
     if (streams.size === 0) return;
     if (members.noLinkForMs(now) > this.#options.orphanMs) {
       for (const stream of [...streams])
-        stream.abort(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
+        stream.ended(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
       return;
     }
     if (members.noLeaderForMs(now) < leaderLostMs(this.#options)) return;
     for (const stream of [...streams]) {
-      if (stream.wantsLeader) stream.abort(Status.UNAVAILABLE, EtcdError.NO_LEADER);
+      if (stream.wantsLeader) stream.ended(Status.UNAVAILABLE, EtcdError.NO_LEADER);
     }
   }
 

@@ -17,16 +17,11 @@ export class TimerWheel {
   readonly #buckets = new Map<number, Set<Timer>>();
   /** All earlier buckets have fired. */
   #next: number;
-  #size = 0;
 
   constructor(tickMs: number, nowMs: number) {
     assert(tickMs > 0, 'tickMs must be positive');
     this.#tickMs = tickMs;
     this.#next = Math.floor(nowMs / tickMs) + 1;
-  }
-
-  get size(): number {
-    return this.#size;
   }
 
   /** Sets or resets `timer`. A time in the past fires with the next tick. */
@@ -40,13 +35,12 @@ export class TimerWheel {
     }
     waiting.add(timer);
     timer.bucket = bucket;
-    this.#size++;
   }
 
   clear(timer: Timer): void {
     if (timer.bucket < 0) return;
     const waiting = this.#buckets.get(timer.bucket);
-    if (waiting?.delete(timer)) this.#size--;
+    waiting?.delete(timer);
     if (waiting?.size === 0) this.#buckets.delete(timer.bucket);
     timer.bucket = -1;
   }
@@ -58,7 +52,7 @@ export class TimerWheel {
     // After a long gap, sorting the occupied buckets is cheaper than visiting every bucket.
     const due =
       last - this.#next < this.#buckets.size
-        ? span(this.#next, last)
+        ? Array.from({ length: last - this.#next + 1 }, (_, i) => this.#next + i)
         : [...this.#buckets.keys()].filter((b) => b <= last).sort((a, b) => a - b);
     this.#next = last + 1;
     for (const bucket of due) this.#fireBucket(bucket);
@@ -70,16 +64,9 @@ export class TimerWheel {
     // The bucket stays in the map while it fires, so that a timer can clear a later one.
     for (const timer of waiting) {
       waiting.delete(timer);
-      this.#size--;
       timer.bucket = -1;
       timer.fire();
     }
     this.#buckets.delete(bucket);
   }
-}
-
-function span(lo: number, hi: number): number[] {
-  const out: number[] = [];
-  for (let b = lo; b <= hi; b++) out.push(b);
-  return out;
 }

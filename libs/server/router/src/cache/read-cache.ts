@@ -19,23 +19,35 @@
  * therefore starts, with an empty cache, when the link to the leader changes, when the leader cannot list
  * all changes, and when it reports an import.
  */
-import { ResponseCache, type Revision, Status, type StatusCode } from '@conclave/base';
-import { allocate } from '@conclave/wire';
+import {
+  ChunkedMessage,
+  EMPTY_BYTES,
+  EMPTY_METADATA,
+  ResponseCache,
+  type Revision,
+  Status,
+  type StatusCode,
+  type UnaryClientCall,
+} from '@conclave/base';
+import {
+  ChangesService,
+  ChangesSinceRequest,
+  ChangesSinceResponse,
+  DecodeError,
+  allocate,
+} from '@conclave/wire';
 import type { LinkEntry } from '../members/member-link.js';
 import type { MemberTable } from '../members/member-table.js';
 import type { ReadBalancer } from '../members/read-balancer.js';
 import type { RevisionFloor } from '../members/revision-floor.js';
 import type { RouterOptions, RouterPorts } from '../options.js';
-import { headerRevision } from '../protobuf/response-revision.js';
-import { FieldScanner } from '../protobuf/scanner.js';
-import { BatchReaders, READERS_BYTES_MAX } from './batch-readers.js';
-import { PermissionStore } from './permissions.js';
+import { FieldScanner, headerRevision } from '../protobuf/scanner.js';
 import {
-  CacheValidation,
-  type PendingGet,
-  type ValidationOwner,
-  type ValidationResult,
-} from './validation.js';
+  BatchReaders,
+  type ClientCredentials,
+  PermissionStore,
+  READERS_BYTES_MAX,
+} from './permissions.js';
 
 /** An entry is its revision as a float64, followed by the response without its header. */
 const REVISION_BYTES = 8;
@@ -49,7 +61,7 @@ const SUSPEND_MS = 1_000;
 const BATCHING_THRESHOLD = 4;
 const NONE = -1;
 
-export class ReadCache implements ValidationOwner {
+export class ReadCache {
   readonly #options: RouterOptions;
   readonly #table: MemberTable;
   readonly #floor: RevisionFloor;
@@ -261,5 +273,101 @@ export class ReadCache implements ValidationOwner {
     if (this.#validAt !== NONE) this.#entries.clear();
     this.#permissions.clear();
     this.#validAt = NONE;
+  }
+}
+
+/** A get that is waiting for its cached response to be validated. */
+export interface PendingGet {
+  readonly isFinished: boolean;
+  readonly credentials: ClientCredentials;
+  hit(response: Uint8Array): void;
+  /** The get must be sent to a member. */
+  miss(): void;
+}
+
+export interface ValidationResult {
+  readonly response: ChangesSinceResponse;
+  readonly revision: Revision;
+  /** The encoded `header` field, with which each response served from the cache begins. */
+  readonly header: Uint8Array;
+}
+
+/** One `Changes/Since` request to the leader, and the batch of gets that waits for its response. */
+class CacheValidation implements UnaryClientCall {
+  readonly method = ChangesService.since.path;
+  readonly metadata = EMPTY_METADATA;
+  readonly writeSequence = null;
+  readonly timeoutMs = null;
+  request = EMPTY_BYTES;
+  callId = 0;
+  isSent = false;
+  readonly gets: PendingGet[] = [];
+  /** The key of each get. */
+  readonly keys: Uint8Array[] = [];
+  /** The revision floor when the last get arrived. */
+  floor = 0;
+  readonly leader: LinkEntry;
+  readonly generation: number;
+  readonly startMs: number;
+  /** Null if authentication was disabled according to the previous response. */
+  readonly readers: BatchReaders | null;
+  readonly #owner: ReadCache;
+
+  constructor(
+    owner: ReadCache,
+    leader: LinkEntry,
+    generation: number,
+    startMs: number,
+    readers: BatchReaders | null,
+  ) {
+    this.#owner = owner;
+    this.leader = leader;
+    this.generation = generation;
+    this.startMs = startMs;
+    this.readers = readers;
+  }
+
+  /** Adds a get to the batch. Returns false if it needs a later request. */
+  add(get: PendingGet, key: Uint8Array, floor: Revision): boolean {
+    if (this.isSent) return false;
+    if (this.readers !== null && !this.readers.add(get.credentials)) return false;
+    this.gets.push(get);
+    this.keys.push(key);
+    this.floor = floor;
+    return true;
+  }
+
+  /** Queues the request for the changes after `revision`. Returns false if the link rejects it. */
+  send(revision: Revision): boolean {
+    this.request = ChangesSinceRequest.encode({ revision, readers: this.readers?.seal() ?? [] });
+    return this.leader.channel.sendUnary?.(this) === true;
+  }
+
+  cancel(): void {
+    if (this.request !== EMPTY_BYTES) this.leader.channel.cancelUnary?.(this);
+  }
+
+  onResponse(message: Uint8Array | ChunkedMessage): void {
+    const result = parseResult(message instanceof ChunkedMessage ? message.join() : message);
+    if (result === null) this.#owner.failed(this, Status.INTERNAL);
+    else this.#owner.validated(this, result);
+  }
+
+  onError(code: StatusCode): void {
+    this.#owner.failed(this, code);
+  }
+}
+
+/** Returns null if the message is malformed. */
+function parseResult(message: Uint8Array): ValidationResult | null {
+  const first = new FieldScanner(message);
+  if (!first.next() || first.field !== 1) return null;
+  try {
+    const response = ChangesSinceResponse.decode(message);
+    const revision = response.header?.revision ?? 0;
+    return revision > 0 ? { response, revision, header: message.subarray(0, first.hi) } : null;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return null;
   }
 }

@@ -3,8 +3,9 @@
  * `wire` has a rule for each method. For some methods, `classify` finds a less strict rule by
  * inspecting the request.
  */
-import { METHOD_ROWS, type MethodRule, MethodRules } from '@conclave/wire';
-import { FieldScanner, pushVarintField, varintField, withFields } from '../protobuf/scanner.js';
+import { LeaseGrantRequest, METHOD_ROWS, type MethodRule, MethodRules } from '@conclave/wire';
+import { concatBytes } from '@conclave/base';
+import { FieldScanner, varintField, withVarints } from '../protobuf/scanner.js';
 
 const { READ, READ_KEYS, READ_ANY, READ_SEEN, MANY_SEEN } = MethodRules;
 
@@ -104,19 +105,13 @@ export function wantsLeaseId(request: Uint8Array): boolean {
  * lease.
  */
 export function withLeaseId(request: Uint8Array, id: bigint): Uint8Array {
-  const extra: number[] = [2 * 8];
-  let rest = id;
-  for (; rest > 127n; rest >>= 7n) extra.push(Number(rest & 127n) | 128);
-  extra.push(Number(rest));
-  return withFields(request, 0, request.length, extra);
+  return concatBytes([request, LeaseGrantRequest.encode({ ID: id, TTL: 0 })]);
 }
 
 /** Makes a RangeRequest read at `revision`, unless it has a revision already. */
 export function atRevision(request: Uint8Array, revision: number): Uint8Array {
-  if ((varintField(request, 0, request.length, 4) ?? 0) > 0) return request;
-  const extra: number[] = [];
-  pushVarintField(extra, 4, revision);
-  return withFields(request, 0, request.length, extra);
+  const hasRevision = (varintField(request, 0, request.length, 4) ?? 0) > 0;
+  return hasRevision ? request : withVarints(request, { 4: revision });
 }
 
 /** Returns the key of a RangeRequest that has no other fields, and otherwise null. */

@@ -27,7 +27,7 @@ import {
   hexId,
 } from '@conclave/base';
 import { EtcdError, type MethodRule } from '@conclave/wire';
-import { responseRevision } from '../protobuf/response-revision.js';
+import { responseRevision } from '../protobuf/scanner.js';
 import { Attempt, type AttemptOwner } from './attempt.js';
 import { type LinkWaiter, type RouterContext, shouldMove, retryDelayMs } from '../context.js';
 import type { LinkEntry, LinkUser } from '../members/member-link.js';

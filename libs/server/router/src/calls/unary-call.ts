@@ -12,7 +12,7 @@ import {
 } from '@conclave/base';
 import { KvService } from '@conclave/wire';
 import type { RouterContext } from '../context.js';
-import { responseRevision } from '../protobuf/response-revision.js';
+import { responseRevision } from '../protobuf/scanner.js';
 import type { Attempt } from './attempt.js';
 import { atRevision } from './methods.js';
 import { type RelayOwner, ResponseRelay } from './response-relay.js';

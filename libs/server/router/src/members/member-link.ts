@@ -26,7 +26,7 @@ export interface LinkEntry extends MemberLink {
   /** When the member lost its leader, or -1 if it has one. */
   leaderlessMs: number;
   diskLatencyMs: number;
-  /** Whether the member is avoided because of its disk. See `slow-members.ts`. */
+  /** Whether the member is avoided because of its disk. See `markSlowMembers`. */
   isSlow: boolean;
   /** When the reports last agreed with `isSlow`. */
   slowConfirmedMs: number;

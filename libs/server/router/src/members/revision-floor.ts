@@ -18,12 +18,12 @@ import {
   Status,
   type StatusCode,
 } from '@conclave/base';
-import { responseRevision } from '../protobuf/response-revision.js';
+import { RangeRequest } from '@conclave/wire';
+import { responseRevision } from '../protobuf/scanner.js';
 import type { LinkEntry } from './member-link.js';
 import type { MemberTable } from './member-table.js';
 import { ANONYMOUS_READ } from '../calls/methods.js';
 import type { RouterOptions } from '../options.js';
-import { pushVarintField } from '../protobuf/scanner.js';
 
 const RANGE = '/etcdserverpb.KV/Range';
 /** Count-only requests for the key `\0`, which are sent for the revision in their response. */
@@ -31,10 +31,8 @@ const LINEARIZABLE = rangeRequest(false);
 const SERIALIZABLE = rangeRequest(true);
 
 function rangeRequest(serializable: boolean): Uint8Array {
-  const fields = [0x0a, 1, 0];
-  if (serializable) pushVarintField(fields, 7, 1);
-  pushVarintField(fields, 9, 1);
-  return Uint8Array.from(fields);
+  const key = Uint8Array.of(0);
+  return RangeRequest.encode(RangeRequest.create({ key, serializable, countOnly: true }));
 }
 
 export interface RevisionWaiter {

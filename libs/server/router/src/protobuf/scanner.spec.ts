@@ -143,5 +143,6 @@ test('timers fire in order and never early, and may clear or set each other', ()
   timers.advance(1_000_000);
   expect(fired).toEqual(['b', 'again', 'again']);
   timers.clear(again);
-  expect(timers.size).toBe(0);
+  timers.advance(1_000_000);
+  expect(fired).toHaveLength(3);
 });

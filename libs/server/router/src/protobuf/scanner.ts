@@ -6,7 +6,7 @@
  * ends the iteration and sets `bad`. The caller then forwards the message unchanged, and the member
  * returns etcd's error. Groups, which etcd does not use, count as malformed.
  */
-import { NUMBER_MAX } from '@conclave/base';
+import { NUMBER_MAX, concatBytes } from '@conclave/base';
 
 const TWO_32 = 0x1_0000_0000;
 
@@ -54,7 +54,6 @@ export class FieldScanner {
       this.lo = this.at;
       this.hi = this.at + length;
       this.at = this.hi;
-      this.value = 0;
     } else if (type === 1) this.at += 8;
     else if (type === 5) this.at += 4;
     else return this.#fail();
@@ -114,7 +113,7 @@ export function pushVarintField(out: number[], field: number, value: number): vo
 }
 
 /** Appends `value`, a safe integer, as a 64-bit two's complement varint. */
-export function pushVarint(out: number[], value: number): void {
+function pushVarint(out: number[], value: number): void {
   let low = value % TWO_32;
   let high = Math.floor(value / TWO_32);
   if (low < 0) low += TWO_32;
@@ -127,20 +126,27 @@ export function pushVarint(out: number[], value: number): void {
   out.push(low);
 }
 
-/**
- * Returns `bytes[lo, hi)` followed by the encoded fields in `extra`. For a singular field, the last
- * value wins.
- */
-export function withFields(
+/** Returns `bytes` followed by varint fields, by number. For a singular field, the last value wins. */
+export function withVarints(bytes: Uint8Array, fields: Record<number, number>): Uint8Array {
+  const extra: number[] = [];
+  for (const [field, value] of Object.entries(fields)) pushVarintField(extra, Number(field), value);
+  return concatBytes([bytes, Uint8Array.from(extra)]);
+}
+
+/** Returns a copy of the fields for which `isWanted` returns true. */
+export function selectFields(
   bytes: Uint8Array,
-  lo: number,
-  hi: number,
-  extra: readonly number[],
+  isWanted: (scan: FieldScanner) => boolean,
 ): Uint8Array {
-  const out = new Uint8Array(hi - lo + extra.length);
-  out.set(bytes.subarray(lo, hi), 0);
-  out.set(extra, hi - lo);
-  return out;
+  const out = new Uint8Array(bytes.length);
+  const scan = new FieldScanner(bytes);
+  let at = 0;
+  while (scan.next()) {
+    if (!isWanted(scan)) continue;
+    out.set(bytes.subarray(scan.tagAt, scan.at), at);
+    at += scan.at - scan.tagAt;
+  }
+  return out.slice(0, at);
 }
 
 /** Returns a message whose only field is `field`, with the contents `body`. */
@@ -148,8 +154,30 @@ export function wrapField(field: number, body: Uint8Array): Uint8Array {
   const prefix: number[] = [];
   pushVarint(prefix, field * 8 + 2);
   pushVarint(prefix, body.length);
-  const out = new Uint8Array(prefix.length + body.length);
-  out.set(prefix, 0);
-  out.set(body, prefix.length);
-  return out;
+  return concatBytes([Uint8Array.from(prefix), body]);
+}
+
+const RANGE_STREAM = '/etcdserverpb.KV/RangeStream';
+const SNAPSHOT = '/etcdserverpb.Maintenance/Snapshot';
+
+/**
+ * Returns `header.revision`, or 0 if there is no header. The header is field 1 of every response. A
+ * RangeStream nests it one level deeper, and only in its last message.
+ */
+export function responseRevision(method: string, bytes: Uint8Array): number {
+  // The messages of a snapshot are large and have no header.
+  if (method === SNAPSHOT) return 0;
+  const outer = new FieldScanner(bytes);
+  if (!outer.next() || outer.field !== 1) return 0;
+  if (method !== RANGE_STREAM) return headerRevision(bytes, outer.lo, outer.hi);
+  const nested = new FieldScanner(bytes, outer.lo, outer.hi);
+  while (nested.next()) {
+    if (nested.field === 1) return headerRevision(bytes, nested.lo, nested.hi);
+  }
+  return 0;
+}
+
+/** Returns the revision in the ResponseHeader at `bytes[lo, hi)`, or 0 if it is malformed. */
+export function headerRevision(bytes: Uint8Array, lo: number, hi: number): number {
+  return varintField(bytes, lo, hi, 3) ?? 0;
 }

@@ -8,14 +8,15 @@
  */
 import type { ChunkedMessage } from '@conclave/base';
 import { BATCHED_EVENTS_BYTES_MAX, type WatchBatchSink, WatchCreateRequest } from '@conclave/wire';
-import { type SharedEvents, Omitted } from './shared-events.js';
-import type { SharedWatchStream } from './shared-stream.js';
 import {
-  Subscription,
+  Omitted,
+  type SharedEvents,
   type SharedWatch,
   type SharedWatchClient,
   type SharedWatcher,
+  Subscription,
 } from './shared-watch.js';
+import type { SharedWatchStream } from './watch-sharing.js';
 import { type WatchResponseSummary, progressResponse } from './watch-messages.js';
 
 /** Values of `WatchCreateRequest.filters`. */

@@ -27,10 +27,10 @@ import {
 } from '@conclave/base';
 import { EtcdError } from '@conclave/wire';
 import type { LongStream, RouterContext } from '../context.js';
-import { CreateQueue } from './create-queue.js';
-import { MemberStream, type MemberStreamOwner } from './member-stream.js';
+import { CreateQueue, Watcher, WatcherTable } from './watcher.js';
+import { MemberStream, type MemberStreamOwner } from '../calls/member-stream.js';
 import { SharedSubscriber, type SharedSubscriberOwner } from './shared-subscriber.js';
-import type { SharedStreamPool } from './shared-stream.js';
+import type { WatchSharing } from './watch-sharing.js';
 import {
   type WatchResponseSummary,
   toCancellation,
@@ -45,8 +45,6 @@ import {
   withRevision,
 } from './watch-messages.js';
 import { WatchProgress, type WatchProgressOwner } from './watch-progress.js';
-import { WatcherTable } from './watcher-table.js';
-import { Watcher } from './watcher.js';
 
 const METHOD = '/etcdserverpb.Watch/Watch';
 /** etcd's cancel reasons. */
@@ -62,6 +60,7 @@ export class WatchCall
     WatchProgressOwner
 {
   readonly wantsLeader: boolean;
+  readonly needsStream = true;
   readonly #context: RouterContext;
   readonly #client: ServerCall;
   readonly #watchers = new WatcherTable();
@@ -87,12 +86,12 @@ export class WatchCall
     client: ServerCall,
     metadata: Metadata,
     requiresLeader: boolean,
-    sharing: SharedStreamPool | null,
+    sharing: WatchSharing | null,
   ) {
     this.#context = context;
     this.#shared = sharing === null ? null : new SharedSubscriber(this, sharing.acquire(metadata));
     this.#client = client;
-    this.#member = new MemberStream(context, METHOD, metadata, this);
+    this.#member = new MemberStream(context, { method: METHOD, metadata, target: 'any' }, this);
     this.#creates = new CreateQueue(this.#member);
     this.wantsLeader = requiresLeader;
     this.#progress = new WatchProgress(context, this, {
@@ -113,21 +112,10 @@ export class WatchCall
     // failure.
     if (typeof bytes === 'string') return this.ended(Status.INTERNAL, bytes);
     const summary = readWatchRequest(bytes);
-    switch (summary.type) {
-      case 'create':
-        this.#create(bytes.slice(summary.lo, summary.hi));
-        return;
-      case 'cancel':
-        this.#cancel(summary.watchId);
-        return;
-      case 'progress':
-        this.#progress.requested();
-        return;
-      case 'unknown':
-        return;
-      case 'bad':
-        assert(false, 'validated watch request cannot be scanned');
-    }
+    assert(summary.type !== 'bad', 'validated watch request cannot be scanned');
+    if (summary.type === 'create') this.#create(bytes.slice(summary.lo, summary.hi));
+    else if (summary.type === 'cancel') this.#cancel(summary.watchId);
+    else if (summary.type === 'progress') this.#progress.requested();
   }
 
   /** As in etcd, the stream continues after the client's last request. */
@@ -139,7 +127,7 @@ export class WatchCall
 
   drained(): void {
     this.#isFull = false;
-    this.#member.resumeInput();
+    this.#member.call?.resumeInput();
     this.#shared?.resume();
   }
 
@@ -195,6 +183,10 @@ export class WatchCall
   }
 
   // ---- Creating watchers on the member
+
+  opened(): void {
+    this.writable();
+  }
 
   /** Sends create requests while the member has flow-control credit. */
   writable(): void {
@@ -254,7 +246,7 @@ export class WatchCall
 
   #pauseMember(): void {
     this.#isFull = true;
-    this.#member.pauseInput();
+    this.#member.call?.pauseInput();
   }
 
   #created(bytes: Uint8Array, summary: WatchResponseSummary): void {
@@ -383,10 +375,6 @@ export class WatchCall
   }
 
   // ---- Closing
-
-  abort(code: StatusCode, message: string): void {
-    this.ended(code, message);
-  }
 
   ended(code: StatusCode, message: string): void {
     if (this.#done) return;

@@ -5,13 +5,20 @@
  * A modification appends fields to the message, because the last value of a singular field wins.
  */
 import { DecodeError, WatchRequest } from '@conclave/wire';
+import { EMPTY_BYTES, concatBytes, fromByteString } from '@conclave/base';
 import {
   FieldScanner,
-  pushVarintField,
+  selectFields,
   varintField,
-  withFields,
+  withVarints,
   wrapField,
 } from '../protobuf/scanner.js';
+
+/** Field numbers in WatchCreateRequest, WatchResponse and ResponseHeader. */
+const Create = { START_REVISION: 3, WATCH_ID: 7 } as const;
+const [HEADER, WATCH_ID, CREATED, CANCELED, COMPACT_REVISION, CANCEL_REASON] = [1, 2, 3, 4, 5, 6];
+const [FRAGMENT, EVENTS] = [7, 11];
+const HEADER_REVISION = 3;
 
 export type WatchRequestSummary =
   | { readonly type: 'create'; readonly lo: number; readonly hi: number }
@@ -71,8 +78,8 @@ export function readWatchCreate(
   let startRevision = 0;
   let watchId = 0;
   while (scan.next()) {
-    if (scan.field === 3) startRevision = scan.value;
-    else if (scan.field === 7) watchId = scan.value;
+    if (scan.field === Create.START_REVISION) startRevision = scan.value;
+    else if (scan.field === Create.WATCH_ID) watchId = scan.value;
   }
   return scan.bad ? null : { startRevision, watchId };
 }
@@ -81,16 +88,12 @@ export function readWatchCreate(
  * Wraps the WatchCreateRequest `create` in a WatchRequest, with the given ID and start revision.
  */
 export function createRequest(create: Uint8Array, watchId: number, start: number): Uint8Array {
-  const extra: number[] = [];
-  pushVarintField(extra, 3, start);
-  pushVarintField(extra, 7, watchId);
-  return wrapField(1, withFields(create, 0, create.length, extra));
+  const fields = { [Create.START_REVISION]: start, [Create.WATCH_ID]: watchId };
+  return wrapField(1, withVarints(create, fields));
 }
 
 export function cancelRequest(watchId: number): Uint8Array {
-  const body: number[] = [];
-  pushVarintField(body, 1, watchId);
-  return wrapField(2, Uint8Array.from(body));
+  return wrapField(2, withVarints(EMPTY_BYTES, { 1: watchId }));
 }
 
 /** Returns a WatchRequest with an empty `progress_request`, which is field 3. */
@@ -131,36 +134,22 @@ export function readWatchResponse(bytes: Uint8Array): WatchResponseSummary | nul
   let lastLo = 0;
   let lastHi = 0;
   while (scan.next()) {
-    switch (scan.field) {
-      case 1:
-        summary.headerLo = scan.lo;
-        summary.headerHi = scan.hi;
-        break;
-      case 2:
-        summary.watchId = scan.value;
-        break;
-      case 3:
-        summary.created = scan.value !== 0;
-        break;
-      case 4:
-        summary.canceled = scan.value !== 0;
-        break;
-      case 5:
-        summary.compactRevision = scan.value;
-        break;
-      case 7:
-        summary.fragment = scan.value !== 0;
-        break;
-      case 11:
-        summary.events++;
-        lastLo = scan.lo;
-        lastHi = scan.hi;
-        break;
-      default:
-    }
+    const { field, value } = scan;
+    if (field === EVENTS) {
+      summary.events++;
+      lastLo = scan.lo;
+      lastHi = scan.hi;
+    } else if (field === HEADER) {
+      summary.headerLo = scan.lo;
+      summary.headerHi = scan.hi;
+    } else if (field === WATCH_ID) summary.watchId = value;
+    else if (field === CREATED) summary.created = value !== 0;
+    else if (field === CANCELED) summary.canceled = value !== 0;
+    else if (field === COMPACT_REVISION) summary.compactRevision = value;
+    else if (field === FRAGMENT) summary.fragment = value !== 0;
   }
   if (scan.bad) return null;
-  const revision = varintField(bytes, summary.headerLo, summary.headerHi, 3);
+  const revision = varintField(bytes, summary.headerLo, summary.headerHi, HEADER_REVISION);
   const last = summary.events === 0 ? 0 : eventRevision(bytes, lastLo, lastHi);
   if (revision === null || last === null) return null;
   summary.revision = revision;
@@ -184,7 +173,8 @@ export function cancelReason(bytes: Uint8Array): string {
   const scan = new FieldScanner(bytes);
   let reason = '';
   while (scan.next()) {
-    if (scan.field === 6) reason = String.fromCharCode(...bytes.subarray(scan.lo, scan.hi));
+    if (scan.field === CANCEL_REASON)
+      reason = String.fromCharCode(...bytes.subarray(scan.lo, scan.hi));
   }
   return reason;
 }
@@ -194,7 +184,7 @@ export function countEventsAt(bytes: Uint8Array, revision: number): number {
   const scan = new FieldScanner(bytes);
   let count = 0;
   while (scan.next()) {
-    if (scan.field === 11 && eventRevision(bytes, scan.lo, scan.hi) === revision) count++;
+    if (scan.field === EVENTS && eventRevision(bytes, scan.lo, scan.hi) === revision) count++;
   }
   return count;
 }
@@ -206,19 +196,13 @@ export function dropEvents(
   bytes: Uint8Array,
   isDropped: (revision: number | null) => boolean,
 ): { readonly message: Uint8Array; readonly dropped: number } {
-  const out = new Uint8Array(bytes.length);
-  const scan = new FieldScanner(bytes);
-  let at = 0;
   let dropped = 0;
-  while (scan.next()) {
-    if (scan.field === 11 && isDropped(eventRevision(bytes, scan.lo, scan.hi))) {
-      dropped++;
-      continue;
-    }
-    out.set(bytes.subarray(scan.tagAt, scan.at), at);
-    at += scan.at - scan.tagAt;
-  }
-  return { message: out.subarray(0, at), dropped };
+  const message = selectFields(bytes, ({ field, lo, hi }) => {
+    const isKept = field !== EVENTS || !isDropped(eventRevision(bytes, lo, hi));
+    if (!isKept) dropped++;
+    return isKept;
+  });
+  return { message, dropped };
 }
 
 /** Returns the response with a different revision in its header. */
@@ -227,25 +211,21 @@ export function withRevision(
   { headerLo, headerHi }: WatchResponseSummary,
   revision: number,
 ): Uint8Array {
-  const extra: number[] = [];
-  pushVarintField(extra, 3, revision);
-  const header = wrapField(1, withFields(bytes, headerLo, headerHi, extra));
-  const scan = new FieldScanner(bytes);
-  const rest: number[] = [];
+  const header = headerAt(bytes.subarray(headerLo, headerHi), revision);
   // Some clients use only the last header instead of merging them, so the old one is removed.
-  while (scan.next()) if (scan.field !== 1) rest.push(...bytes.subarray(scan.tagAt, scan.at));
-  return withFields(header, 0, header.length, rest);
+  return concatBytes([header, selectFields(bytes, ({ field }) => field !== HEADER)]);
+}
+
+/** Returns the `header` field for an encoded ResponseHeader, with another revision. */
+function headerAt(header: Uint8Array, revision: number): Uint8Array {
+  return wrapField(HEADER, withVarints(header, { [HEADER_REVISION]: revision }));
 }
 
 /**
  * Converts a response, such as a rejection of a resumed watcher, to a cancellation of `watchId`.
  */
 export function toCancellation(bytes: Uint8Array, watchId: number): Uint8Array {
-  const extra: number[] = [];
-  pushVarintField(extra, 2, watchId);
-  pushVarintField(extra, 3, 0);
-  pushVarintField(extra, 4, 1);
-  return withFields(bytes, 0, bytes.length, extra);
+  return withVarints(bytes, { [WATCH_ID]: watchId, [CREATED]: 0, [CANCELED]: 1 });
 }
 
 /** Returns a progress notification for `watchId` with the header of `bytes`. */
@@ -254,10 +234,8 @@ export function progressResponse(
   { headerLo, headerHi }: WatchResponseSummary,
   watchId: number,
 ): Uint8Array {
-  const own: number[] = [];
-  if (watchId !== 0) pushVarintField(own, 2, watchId);
-  const header = wrapField(1, bytes.subarray(headerLo, headerHi));
-  return withFields(header, 0, header.length, own);
+  const header = wrapField(HEADER, bytes.subarray(headerLo, headerHi));
+  return watchId === 0 ? header : withVarints(header, { [WATCH_ID]: watchId });
 }
 
 /**
@@ -265,29 +243,14 @@ export function progressResponse(
  * ResponseHeader.
  */
 export function cancelResponse(header: Uint8Array, revision: number, watchId: number): Uint8Array {
-  const withRevision: number[] = [];
-  pushVarintField(withRevision, 3, revision);
-  const message = wrapField(1, withFields(header, 0, header.length, withRevision));
-  return toCancellation(message, watchId);
+  return toCancellation(headerAt(header, revision), watchId);
 }
 
 /**
  * Returns the router's own rejection of a create request: `created` and `canceled`, with the ID -1.
  */
 export function rejectedCreate(header: Uint8Array, reason: string): Uint8Array {
-  const fields: number[] = [];
-  pushVarintField(fields, 2, -1);
-  pushVarintField(fields, 3, 1);
-  pushVarintField(fields, 4, 1);
-  const summary = wrapField(1, header);
-  const text = wrapField(
-    6,
-    Uint8Array.from(reason, (c) => c.charCodeAt(0)),
-  );
-  return withFields(
-    withFields(summary, 0, summary.length, fields),
-    0,
-    summary.length + fields.length,
-    [...text],
-  );
+  const fields = { [WATCH_ID]: -1, [CREATED]: 1, [CANCELED]: 1 };
+  const text = wrapField(CANCEL_REASON, fromByteString(reason));
+  return concatBytes([withVarints(wrapField(HEADER, header), fields), text]);
 }

@@ -7,12 +7,10 @@
  */
 import type { RouterContext } from '../context.js';
 import type { Timer } from '../timer-wheel.js';
-import type { CreateQueue } from './create-queue.js';
-import type { MemberStream } from './member-stream.js';
+import type { CreateQueue, Watcher, WatcherTable } from './watcher.js';
+import type { MemberStream } from '../calls/member-stream.js';
 import type { SharedSubscriber } from './shared-subscriber.js';
 import { type WatchResponseSummary, progressRequest } from './watch-messages.js';
-import type { WatcherTable } from './watcher-table.js';
-import type { Watcher } from './watcher.js';
 
 /** The limit on outstanding progress requests. Further requests get no response of their own. */
 const OWED_MAX = 1024;

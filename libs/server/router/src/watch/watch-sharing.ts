@@ -9,26 +9,39 @@
  * watch.
  */
 import {
+  ExtensionMetadata,
   Fifo,
+  type Metadata,
   type Probe,
+  type RequestHeaders,
   type Scheduler,
   type ServerCall,
   type ServerCallEvents,
+  assert,
+  peerAt,
+  toByteString,
 } from '@conclave/base';
-import { WatchResponseBatch } from '@conclave/wire';
+import { WatchCreateRequest, WatchResponseBatch } from '@conclave/wire';
 import type { RouterOptions, RouterPorts } from '../options.js';
-import type { SharedEvents } from './shared-events.js';
-import type { SharedWatch, SharedWatchClient } from './shared-watch.js';
+import {
+  SharedEvents,
+  SharedWatch,
+  type SharedWatchClient,
+  type SharedWatcher,
+} from './shared-watch.js';
+import { CREDENTIAL_NAMES, selectMetadata } from '../calls/metadata.js';
+import {
+  type WatchResponseSummary,
+  cancelRequest,
+  createRequest,
+  progressRequest,
+  readWatchResponse,
+} from './watch-messages.js';
 
 /** The number of watchers that are served in one event-loop iteration. */
 const WATCHERS_PER_ITERATION = 10_000;
 /** The estimated memory of a `SharedEvents`, excluding its events. */
 const OVERHEAD_BYTES = 512;
-
-/** A stream to a member that can be paused while deliveries are pending. */
-interface PausableStream {
-  resume(): void;
-}
 
 export class WatchSharing {
   readonly options: RouterOptions;
@@ -37,9 +50,11 @@ export class WatchSharing {
   /** Assembles the responses for one client stream at a time. */
   readonly batch = new WatchResponseBatch();
   readonly #scheduler: Scheduler;
+  /** The shared streams, by credentials. */
+  readonly #streams = new Map<string, { readonly stream: SharedWatchStream; users: number }>();
   readonly #probe: Probe;
   /** The streams whose input is paused. */
-  readonly #paused = new Set<PausableStream>();
+  readonly #paused = new Set<SharedWatchStream>();
   /** Oldest first. */
   readonly #retained = new Fifo<{ readonly watch: SharedWatch; readonly events: SharedEvents }>();
   #retainedBytes = 0;
@@ -62,10 +77,26 @@ export class WatchSharing {
     this.open = open;
   }
 
+  /** Returns the stream for a client's metadata. The caller must `release` it. */
+  acquire(metadata: Metadata): SharedWatchStream {
+    const credentials = selectMetadata(metadata, VISIBILITY_NAMES);
+    const name = JSON.stringify([...credentials]);
+    const release = (): void => {
+      if (--entry.users === 0) this.#streams.delete(name);
+    };
+    const entry = this.#streams.get(name) ?? {
+      stream: new SharedWatchStream(this, credentials, release),
+      users: 0,
+    };
+    this.#streams.set(name, entry);
+    entry.users++;
+    return entry.stream;
+  }
+
   /**
    * Returns true if deliveries are pending. `stream` must then pause until its `resume` is called.
    */
-  mustPause(stream: PausableStream): boolean {
+  mustPause(stream: SharedWatchStream): boolean {
     if (this.#queue.length === 0) return false;
     this.#paused.add(stream);
     return true;
@@ -135,4 +166,191 @@ export class WatchSharing {
       this.work();
     });
   }
+}
+
+/** The maximum size of the `watch_id` and `fragment` fields of a response. */
+const OWN_BYTES_MAX = 13;
+
+/** The metadata that determines which keys a member lets a client see. */
+const VISIBILITY_NAMES: readonly string[] = [
+  ...CREDENTIAL_NAMES,
+  ExtensionMetadata.KEY_GLOB,
+  ExtensionMetadata.KEY_GLOB_BIN,
+];
+
+/**
+ * One watch stream to a member for all clients with the same credentials. Credentials are not
+ * mixed, because the member checks permissions per user. The stream is a `WatchCall` like that of
+ * any client, which handles failover, compaction and progress.
+ *
+ * The stream is open while it has a shared watch.
+ */
+export class SharedWatchStream implements ServerCall {
+  readonly headers: RequestHeaders;
+  readonly sharing: WatchSharing;
+  /** Each client stream calls this once, when it ends. */
+  readonly release: () => void;
+  /** The shared watches that have interested watchers, by range and options. */
+  readonly #byName = new Map<string, SharedWatch>();
+  readonly #running = new Map<number, SharedWatch>();
+  /** The subscribers that are waiting for a progress response. */
+  readonly #awaitingProgress = new Set<SharedWatchClient>();
+  #call: ServerCallEvents | null = null;
+  #nextId = 1;
+  /** The IDs of the create requests that have no response yet. */
+  readonly #creating = new Set<number>();
+
+  constructor(sharing: WatchSharing, metadata: Metadata, release: () => void) {
+    this.sharing = sharing;
+    this.release = release;
+    const method = '/etcdserverpb.Watch/Watch';
+    this.headers = { method, metadata, timeoutMs: null, peer: peerAt('router') };
+  }
+
+  get fragmentBytesMax(): number {
+    return this.sharing.options.fragmentBytesMax - OWN_BYTES_MAX;
+  }
+
+  // ---- Called by client streams
+
+  /**
+   * Returns the shared watch for a create request. A watch with previous values can serve any
+   * watcher.
+   */
+  watchFor(create: WatchCreateRequest): SharedWatch {
+    const name = watchName(create);
+    const full = this.#byName.get(`full ${name}`);
+    if (full !== undefined) return full;
+    const plain = this.#byName.get(name);
+    if (plain !== undefined && !create.prevKv) return plain;
+    const watch = new SharedWatch(create.prevKv ? `full ${name}` : name, create.prevKv);
+    this.#byName.set(watch.name, watch);
+    if (plain !== undefined) plain.withPrevious = watch;
+    return watch;
+  }
+
+  /** Creates the watch on a member, starting at the position of `first`. */
+  begin(watch: SharedWatch, first: SharedWatcher): void {
+    const id = this.#nextId++;
+    // Members report no progress below the start revision, so the watch must start at an existing
+    // revision.
+    const start = Math.max(1, first.next - 1);
+    watch.begin(id, start);
+    this.#running.set(id, watch);
+    const { key, rangeEnd, progressNotify, filters } = WatchCreateRequest.decode(first.create);
+    const create = WatchCreateRequest.create({
+      key,
+      rangeEnd,
+      progressNotify,
+      filters: progressNotify ? filters : [],
+      prevKv: watch.hasPrevious,
+    });
+    this.#call ??= this.sharing.open(this);
+    this.#creating.add(id);
+    this.#call.message(createRequest(WatchCreateRequest.encode(create), id, start));
+  }
+
+  /** Cancels a watch that no watcher needs any more. */
+  leave(watch: SharedWatch): void {
+    if (this.#byName.get(watch.name) === watch) this.#byName.delete(watch.name);
+    if (this.#running.delete(watch.id)) this.#call?.message(cancelRequest(watch.id));
+    if (this.#running.size > 0) return;
+    const call = this.#call;
+    this.#call = null;
+    this.#creating.clear();
+    call?.cancelled();
+  }
+
+  requestProgress(client: SharedWatchClient): void {
+    this.#awaitingProgress.add(client);
+    this.#call?.message(progressRequest());
+  }
+
+  cancelProgress(client: SharedWatchClient): void {
+    this.#awaitingProgress.delete(client);
+  }
+
+  /** Resumes input from the member after the pending events were delivered. */
+  resume(): void {
+    this.#call?.drained();
+  }
+
+  // ---- Called by the stream to the member
+
+  send(bytes: Uint8Array): boolean {
+    const summary = readWatchResponse(bytes);
+    assert(summary !== null, 'validated watch response cannot be scanned');
+    if (summary.created && summary.canceled) this.#abandonUnconfirmed();
+    else if (summary.created) {
+      this.#creating.delete(summary.watchId);
+      const watch = this.#running.get(summary.watchId);
+      if (watch !== undefined) watch.isCreated = true;
+    } else if (summary.canceled) {
+      // A compaction only affects the watchers that are that far behind, so its response is not
+      // forwarded.
+      this.#endWatch(summary.watchId, summary.compactRevision > 0 ? null : bytes);
+    } else if (summary.events > 0) this.#events(bytes, summary);
+    else this.#progress(bytes, summary);
+    return !this.sharing.mustPause(this);
+  }
+
+  /** A rejection does not identify its watch, so every unconfirmed watch is abandoned. */
+  #abandonUnconfirmed(): void {
+    const ids = [...this.#creating];
+    this.#creating.clear();
+    for (const id of ids) {
+      this.#call?.message(cancelRequest(id));
+      const watch = this.#running.get(id);
+      if (watch !== undefined) watch.isRejected = true;
+      this.#endWatch(id);
+    }
+  }
+
+  #events(bytes: Uint8Array, summary: WatchResponseSummary): void {
+    const watch = this.#running.get(summary.watchId);
+    if (watch !== undefined) this.sharing.add(watch, new SharedEvents(bytes, summary));
+  }
+
+  #progress(bytes: Uint8Array, summary: WatchResponseSummary): void {
+    const watch = this.#running.get(summary.watchId);
+    if (watch !== undefined) {
+      for (const { client } of watch.subscriptions) client.notify(watch, bytes, summary);
+      return;
+    }
+    const waiting = [...this.#awaitingProgress];
+    this.#awaitingProgress.clear();
+    for (const client of waiting) client.progress(bytes, summary);
+  }
+
+  #endWatch(id: number, cancelResponse: Uint8Array | null = null): void {
+    const watch = this.#running.get(id);
+    if (watch === undefined) return;
+    this.#running.delete(id);
+    watch.hasEnded = true;
+    watch.cancelResponse = cancelResponse;
+    if (this.#byName.get(watch.name) === watch) this.#byName.delete(watch.name);
+    for (const { client } of watch.subscriptions) this.sharing.queue(client);
+    this.sharing.work();
+  }
+
+  /**
+   * No member is reachable, or the store was replaced. The client streams detect that themselves.
+   */
+  end(): void {
+    this.#call = null;
+    this.#creating.clear();
+    for (const id of [...this.#running.keys()]) this.#endWatch(id);
+  }
+
+  /** This stream applies no backpressure to create requests. */
+  pauseInput(): void {}
+
+  resumeInput(): void {}
+}
+
+/** Returns the same name for all requests that one watch on a member can serve. */
+function watchName({ key, rangeEnd, filters, progressNotify }: WatchCreateRequest): string {
+  const range = `${key.length}:${toByteString(key)}${toByteString(rangeEnd)}`;
+  // Whether a watcher is idle, and thus gets progress notifications, depends on its filters.
+  return progressNotify ? `${[...filters].sort().join()}!${range}` : range;
 }

@@ -6,9 +6,16 @@
  * resumes at the revision of its last event, and the first `partialEvents` events of that revision
  * are dropped. This works because all members order the events of a revision identically.
  */
+import { Fifo } from '@conclave/base';
 import type { Subscription, SharedWatch, SharedWatcher } from './shared-watch.js';
-import type { WatchResponseSummary } from './watch-messages.js';
-import { countEventsAt, dropEvents } from './watch-messages.js';
+import {
+  type WatchResponseSummary,
+  cancelRequest,
+  countEventsAt,
+  createRequest,
+  dropEvents,
+} from './watch-messages.js';
+import type { MemberStream } from '../calls/member-stream.js';
 
 export class Watcher implements SharedWatcher {
   readonly id: number;
@@ -151,5 +158,142 @@ export class Watcher implements SharedWatcher {
   /** Records that the client has all events up to `revision`. */
   delivered(revision: number): void {
     if (revision + 1 > this.next) this.next = revision + 1;
+  }
+}
+
+/** The live watchers of one client stream, by ID. */
+export class WatcherTable {
+  readonly #watchers = new Map<number, Watcher>();
+  #nextId = 0;
+  #createBytes = 0;
+
+  get size(): number {
+    return this.#watchers.size;
+  }
+
+  /** The size of the create requests that are retained in order to resume the watchers. */
+  get createBytes(): number {
+    return this.#createBytes;
+  }
+
+  get(id: number): Watcher | undefined {
+    return this.#watchers.get(id);
+  }
+
+  values(): Iterable<Watcher> {
+    return this.#watchers.values();
+  }
+
+  /** Returns the next ID by etcd's rule: a counter from 0 that skips the IDs in use. */
+  takeId(): number {
+    while (this.#watchers.has(this.#nextId)) this.#nextId++;
+    return this.#nextId++;
+  }
+
+  /** Makes `id` available again if it was the last one taken. In etcd, a rejected watcher uses none. */
+  returnId(id: number): void {
+    if (this.#nextId === id + 1) this.#nextId = id;
+  }
+
+  /** If the ID is in use, the existing watcher retains it. The member then rejects the new one. */
+  add(watcher: Watcher): void {
+    if (!this.#watchers.has(watcher.id)) this.#watchers.set(watcher.id, watcher);
+    this.#createBytes += watcher.create.length;
+  }
+
+  /** Gives a watcher that was added earlier its ID, after the previous owner has been removed. */
+  assignId(watcher: Watcher): void {
+    this.#watchers.set(watcher.id, watcher);
+  }
+
+  remove(watcher: Watcher): void {
+    if (this.#watchers.get(watcher.id) === watcher) this.#watchers.delete(watcher.id);
+    this.#createBytes -= watcher.create.length;
+  }
+
+  /** Reports whether a confirmed watcher has since been removed. */
+  isRemoved(watcher: Watcher): boolean {
+    return watcher.acknowledged && this.#watchers.get(watcher.id) !== watcher;
+  }
+
+  clear(): void {
+    this.#watchers.clear();
+  }
+}
+
+/**
+ * The watchers of one client stream that the current member has not confirmed yet. A member responds to
+ * create requests in order, and a rejection has no watch ID, so responses are matched by position.
+ */
+export class CreateQueue {
+  readonly #member: MemberStream;
+  readonly #unsent = new Fifo<Watcher>();
+  /** Sent to the member, and waiting for a `created` response. */
+  readonly #sent = new Fifo<Watcher>();
+  /** The number of watchers that must be resumed before progress can be requested. */
+  #resuming = 0;
+
+  constructor(member: MemberStream) {
+    this.#member = member;
+  }
+
+  get length(): number {
+    return this.#unsent.length + this.#sent.length;
+  }
+
+  get hasUnsent(): boolean {
+    return this.#unsent.length > 0;
+  }
+
+  get isResuming(): boolean {
+    return this.#resuming > 0;
+  }
+
+  push(watcher: Watcher): void {
+    this.#unsent.push(watcher);
+  }
+
+  /** Queues a watcher whose member was lost. */
+  pushResumed(watcher: Watcher): void {
+    watcher.sent = false;
+    watcher.isResuming = true;
+    this.#resuming++;
+    this.#unsent.push(watcher);
+  }
+
+  /** Records that a watcher no longer delays progress requests. */
+  finishResume(watcher: Watcher): void {
+    if (!watcher.isResuming) return;
+    watcher.isResuming = false;
+    this.#resuming--;
+  }
+
+  shiftUnsent(): Watcher | undefined {
+    return this.#unsent.shift();
+  }
+
+  /** Returns the watcher to which the next `created` response belongs. */
+  shiftSent(): Watcher | undefined {
+    return this.#sent.shift();
+  }
+
+  send(watcher: Watcher): void {
+    const request = createRequest(watcher.create, watcher.id, watcher.start);
+    watcher.resumed();
+    this.#sent.push(watcher);
+    this.#member.send(request);
+    if (watcher.cancelled) this.#member.send(cancelRequest(watcher.id));
+  }
+
+  /** Empties the queue. Returns the watchers that no member has ever confirmed, in order. */
+  reset(): Watcher[] {
+    const unconfirmed: Watcher[] = [];
+    for (const queue of [this.#sent, this.#unsent]) {
+      for (let watcher = queue.shift(); watcher !== undefined; watcher = queue.shift()) {
+        if (!watcher.acknowledged) unconfirmed.push(watcher);
+      }
+    }
+    this.#resuming = 0;
+    return unconfirmed;
   }
 }

@@ -1,4 +1,4 @@
-import { MetadataInterner } from './metadata-interner.js';
+import { MetadataInterner } from './metadata.js';
 
 test('returns one object for equal metadata, and correct contents after eviction', () => {
   const shared = new MetadataInterner();
