@@ -12,21 +12,20 @@ import type { RawNode } from '@conclave/raft';
 import type { StateMachine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
 import type { ConfChange, RaftMessage } from '@conclave/wire';
-import { AppliedWaiters } from './apply/applied-waiters.js';
+import { AppliedWaiters, Timers } from './time/timers.js';
 import { ApplyEffects } from './apply/apply-effects.js';
 import { ApplyLoop } from './apply/apply-loop.js';
-import { MembershipSync } from './membership/configuration.js';
+import { MemberPublisher, MembershipSync } from './membership/configuration.js';
 import { EntryTraces } from './telemetry/entry-traces.js';
 import { DiskMeter } from './leadership/disk-meter.js';
 import { LeaderRole } from './leadership/leader-role.js';
-import { Leadership } from './leadership/leadership.js';
-import { createLogRetention, type LogRetention } from './snapshots/log-retention.js';
+import { Leadership, timeoutReason } from './leadership/leadership.js';
+import { LogRetention } from './snapshots/log-retention.js';
 import { requestTimeoutMs } from './proposals/member-proposal.js';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
 import { saveWatermarks } from './raft/watermarks.js';
 import { PhysicalCompaction } from './maintenance/physical-compaction.js';
 import { Proposer } from './proposals/proposer.js';
-import { MemberPublisher } from './membership/publisher.js';
 import { RaftDriver } from './raft/raft-driver.js';
 import { ReadQueue } from './reads/read-queue.js';
 import { campaignIfAlone, newRaft } from './raft/recovery.js';
@@ -35,8 +34,6 @@ import { SlotTable } from './raft/slot-table.js';
 import { StateWriter } from './apply/state-writer.js';
 import { PollScheduler } from './time/poll-scheduler.js';
 import { LatencyTimeline } from './telemetry/timeline.js';
-import { timeoutReason } from './proposals/timeout-reason.js';
-import { Timers } from './time/timers.js';
 import type {
   Cancel,
   GroupCancel,
@@ -131,8 +128,13 @@ export class Replica implements ReplicaView {
       applied: () => (this.machine.store.hasMovedLeaseKeys ? -1 : this.machine.appliedIndex),
     });
     const traces = ports.tracer ? new EntryTraces(ports.tracer) : null;
-    const stateBytes = (): number => this.engine.sizeBytes().inUse;
-    const retention = createLogRetention(options, ports, this.#raft, this.slots, stateBytes);
+    const retention = new LogRetention({
+      ...ports,
+      stateBytes: () => this.engine.sizeBytes().inUse,
+      progress: () => this.#raft.status().progress,
+      slot: this.slots.slotOf(options.memberId),
+      isConnected: (slot) => ports.transport.connectedSinceMs(this.slots.idOf(slot)) !== null,
+    });
     this.#retention = retention;
     const fatal = (message: string): void => this.#fatal(message);
     this.#writer = new StateWriter(options, { ...ports, fatal }, this.machine.appliedIndex, {
@@ -164,9 +166,8 @@ export class Replica implements ReplicaView {
       reads: this.#reads,
       waiters: this.#waiters,
       compaction,
-      primacy: this.#role.primacy,
-      auditLog: ports.auditLog,
-      archiver: ports.archiver,
+      role: this.#role,
+      ports,
     });
     this.#apply = new ApplyLoop(options, { ...ports, traces }, effects);
     this.#driver = new RaftDriver(
@@ -411,23 +412,23 @@ export class Replica implements ReplicaView {
   stop(done: () => void): void {
     if (this.#failed) return done();
     assert(!this.#stopped, 'stop: once');
-    this.#stopped = true;
-    this.#driver.stop();
-    this.#proposer.failAll('stopped');
-    this.#reads.failAll('stopped');
-    this.#apply.pause();
+    this.#halt();
     this.#writer.drain(() => this.#ports.log.close(() => done()));
   }
 
   /** Closes the log without flushing the state. Unlike `stop`, it also works after a rollback. */
   abandon(done: () => void): void {
     this.#failed = true;
+    this.#halt();
+    this.#writer.pause(() => this.#ports.log.close(() => done()));
+  }
+
+  #halt(): void {
     this.#stopped = true;
     this.#driver.stop();
     this.#proposer.failAll('stopped');
     this.#reads.failAll('stopped');
     this.#apply.pause();
-    this.#writer.pause(() => this.#ports.log.close(() => done()));
   }
 
   #fatal(message: string, cause?: 'rolled-back'): void {

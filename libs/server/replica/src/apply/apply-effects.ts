@@ -3,17 +3,16 @@ import type { RawNode } from '@conclave/raft';
 import type { Applied } from '@conclave/statemachine';
 import { publishEntry } from '@conclave/watch';
 import { type Entry, EntryType } from '@conclave/wire';
-import { AppliedWaiters } from './applied-waiters.js';
+import { AppliedWaiters } from '../time/timers.js';
 import type { ApplyEvents } from './apply-loop.js';
 import { MembershipSync } from '../membership/configuration.js';
-import { LeasePrimacy } from '../leases/lease-primacy.js';
 import { PhysicalCompaction } from '../maintenance/physical-compaction.js';
 import { Proposer } from '../proposals/proposer.js';
 import { ReadQueue } from '../reads/read-queue.js';
 import { campaignIfAlone } from '../raft/recovery.js';
-import type { AuditLog } from '../audit/audit-log.js';
-import type { LogArchiver } from '../options.js';
 import type { ReplicaView } from '../types.js';
+import type { ReplicaPorts } from '../options.js';
+import { LeaderRole } from '../leadership/leader-role.js';
 
 export interface ApplyEffectsParts {
   readonly replica: ReplicaView;
@@ -23,9 +22,8 @@ export interface ApplyEffectsParts {
   readonly reads: ReadQueue;
   readonly waiters: AppliedWaiters;
   readonly compaction: PhysicalCompaction;
-  readonly primacy: LeasePrimacy;
-  readonly auditLog: AuditLog | undefined;
-  readonly archiver: LogArchiver | undefined;
+  readonly role: LeaderRole;
+  readonly ports: Pick<ReplicaPorts, 'auditLog' | 'archiver'>;
   /** Schedules a drain of Raft's output. */
   wake(): void;
 }
@@ -39,10 +37,9 @@ export class ApplyEffects implements ApplyEvents {
   }
 
   applied(entry: Entry, applied: Applied): void {
-    const { replica, primacy, configuration, compaction, proposer, auditLog } = this.#parts;
+    const { replica, role, configuration, compaction, proposer, ports } = this.#parts;
     const { watches } = replica;
-    if (replica.isLeader && entry.term === replica.term)
-      primacy.appliedOwn(entry.term, replica.clock);
+    if (replica.isLeader && entry.term === replica.term) role.appliedOwn(entry.term);
     if (entry.type === EntryType.CONF_CHANGE) configuration.applied(applied);
     if (applied.restored) watches.restored();
     if (applied.large === null) publishEntry(watches, applied.events);
@@ -52,9 +49,9 @@ export class ApplyEffects implements ApplyEvents {
       compaction.start();
     }
     // Before the response, so that a write's recorded time precedes its acknowledgement.
-    this.#parts.archiver?.applied(applied);
+    ports.archiver?.applied(applied);
     const origin = proposer.applied(entry, applied, replica.term);
-    auditLog?.applied(applied, origin);
+    ports.auditLog?.applied(applied, origin);
   }
 
   sliceDone(index: Index): void {

@@ -1,9 +1,16 @@
-import { EMPTY_BYTES, Fifo, assert, assertEq } from '@conclave/base';
-import type { Index } from '@conclave/base';
+import {
+  EMPTY_BYTES,
+  Fifo,
+  type Index,
+  type Probe,
+  type ProbeSeries,
+  assert,
+  assertEq,
+  seriesOf,
+} from '@conclave/base';
 import { type Applied, describeEntry, entryFailure } from '@conclave/statemachine';
 import { type Entry, InternalRaftRequest, describeRequest } from '@conclave/wire';
 import type { EntryTraces } from '../telemetry/entry-traces.js';
-import { ApplyDurations } from './apply-durations.js';
 import type { ReplicaOptions, ReplicaPorts } from '../options.js';
 
 /** Limits on the entries and time of one slice, after which the loop yields to the event loop. */
@@ -193,5 +200,47 @@ export class ApplyLoop {
     this.#ports.scheduler.yieldTo(() => {
       if (this.#state === 'scheduled') this.run();
     });
+  }
+}
+
+const MS_PER_S = 1_000;
+
+/** The series of one operation, created on first use. */
+interface OperationSeries {
+  succeeded: ProbeSeries | null;
+  failed: ProbeSeries | null;
+}
+
+/** Records `etcd_server_apply_duration_seconds` by operation and success, and caches the series. */
+class ApplyDurations {
+  readonly #probe: Probe;
+  /** Bounded, because the state machine has a fixed set of operation names. */
+  readonly #operations = new Map<string, OperationSeries>();
+  /** The previous entry's operation, which the next entry usually repeats. */
+  #lastName = '';
+  #last: OperationSeries = { succeeded: null, failed: null };
+
+  constructor(probe: Probe) {
+    this.#probe = probe;
+  }
+
+  /** Records that an entry took `ms` to apply. Skips empty entries and configuration changes. */
+  observe({ operation, result }: Applied, ms: number): void {
+    if (operation === '') return;
+    if (operation !== this.#lastName) {
+      this.#lastName = operation;
+      this.#last = this.#operations.get(operation) ?? { succeeded: null, failed: null };
+      this.#operations.set(operation, this.#last);
+    }
+    const cached = this.#last;
+    const series = result.ok
+      ? (cached.succeeded ??= this.#series(operation, 'true'))
+      : (cached.failed ??= this.#series(operation, 'false'));
+    series.observe(ms / MS_PER_S);
+  }
+
+  #series(op: string, success: string): ProbeSeries {
+    const labels = Object.freeze({ version: 'v3', op, success });
+    return seriesOf(this.#probe, 'etcd_server_apply_duration_seconds', labels);
   }
 }

@@ -10,11 +10,23 @@
  *
  * Invariant: all revisions in the older segment precede those in the newer one.
  */
-import type { Clock, Index, Probe, Revision, RollingFile } from '@conclave/base';
+import {
+  type Clock,
+  type DiskDone,
+  type Index,
+  type Probe,
+  type Revision,
+  type RollingFile,
+  concatBytes,
+} from '@conclave/base';
 import type { Applied } from '@conclave/statemachine';
 import { LockCapacities } from './lock-capacities.js';
-import { AuditFile } from './audit-file.js';
-import { type SavedCounts, decodeSegment, encodeUnsaved } from './audit-format.js';
+import {
+  AUDIT_FILE_HEADER,
+  type SavedCounts,
+  decodeSegment,
+  encodeUnsaved,
+} from './audit-format.js';
 import { type AuditRecord, AuditSegment } from './audit-segment.js';
 import type { RequestOrigin } from '../types.js';
 
@@ -147,7 +159,7 @@ export class AuditLog {
 
   #roll(): void {
     this.#save();
-    this.#file?.roll();
+    this.#file?.add('roll');
     this.#older = this.#newer;
     this.#newer = new AuditSegment();
     this.#saved = { authors: 0, count: 0 };
@@ -155,10 +167,83 @@ export class AuditLog {
 
   #save(): void {
     const encoded = this.#file === null ? null : encodeUnsaved(this.#newer, this.#saved);
-    if (encoded !== null) this.#file?.append(encoded);
+    if (encoded !== null) this.#file?.add(encoded);
   }
 }
 
 function revisionTimeAt(segment: AuditSegment, position: number): RevisionTime {
   return { revision: segment.revisionAt(position), time: segment.timeAt(position) };
+}
+
+/**
+ * Serializes the writes to the audit log's file. After a failure it logs a warning and stops
+ * writing, because data after a torn block could not be read.
+ */
+class AuditFile {
+  readonly #file: RollingFile;
+  readonly #probe: Probe;
+  #queue: (Uint8Array | 'roll')[] = [];
+  #isWriting = false;
+  #hasHeader = false;
+  #failed = false;
+  #waiting: (() => void)[] = [];
+
+  constructor(file: RollingFile, probe: Probe) {
+    this.#file = file;
+    this.#probe = probe;
+  }
+
+  get isIdle(): boolean {
+    return !this.#isWriting && !this.#failed;
+  }
+
+  /** Returns null if the file cannot be read. */
+  read(): { readonly older: Uint8Array; readonly newer: Uint8Array } | null {
+    try {
+      const saved = this.#file.readSync();
+      this.#hasHeader = saved.newer.length > 0;
+      return saved;
+    } catch (error) {
+      this.#fail((error as Error).message);
+      return null;
+    }
+  }
+
+  /** Calls `done` once no write is in flight, which may be immediately. */
+  whenIdle(done: () => void): void {
+    if (this.#isWriting) this.#waiting.push(done);
+    else done();
+  }
+
+  /** Queues bytes to append, or the start of a new file. */
+  add(what: Uint8Array | 'roll'): void {
+    if (this.#failed) return;
+    this.#queue.push(what);
+    if (!this.#isWriting) this.#next();
+  }
+
+  #next(): void {
+    const next = this.#queue.shift();
+    if (next === undefined) {
+      this.#isWriting = false;
+      for (const done of this.#waiting.splice(0)) done();
+      return;
+    }
+    const done: DiskDone = (failure) => {
+      if (failure !== null) this.#fail(failure.message);
+      this.#next();
+    };
+    const hadHeader = this.#hasHeader;
+    this.#hasHeader = next !== 'roll';
+    this.#isWriting = true;
+    if (next === 'roll') this.#file.roll(done);
+    else this.#file.append(hadHeader ? next : concatBytes([AUDIT_FILE_HEADER, next]), done);
+  }
+
+  #fail(error: string): void {
+    this.#failed = true;
+    this.#queue = [];
+    const text = 'cannot write the audit log; it is kept in memory only until the member restarts';
+    this.#probe.log('warn', text, { error });
+  }
 }

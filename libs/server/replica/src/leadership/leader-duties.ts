@@ -38,14 +38,7 @@ export class LeaderDuties {
   constructor(ports: LeaderDutiesPorts, options: { clusterVersion: string; leaseRetryMs: number }) {
     this.#ports = ports;
     this.#clusterVersion = options.clusterVersion;
-    this.#leases = new LeaseExpiry(
-      {
-        machine: ports.replica.machine,
-        propose: ports.propose,
-        after: (delayMs, task) => ports.replica.after(delayMs, task),
-      },
-      options.leaseRetryMs,
-    );
+    this.#leases = new LeaseExpiry(ports, options.leaseRetryMs);
   }
 
   /** Call this periodically once the leader has applied the first entry of its term. */

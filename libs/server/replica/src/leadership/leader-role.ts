@@ -1,9 +1,9 @@
 import type { RawNode, SoftState } from '@conclave/raft';
+import type { Term } from '@conclave/base';
 import { removalChange } from '../membership/configuration.js';
 import { LeaderDuties } from './leader-duties.js';
 import { Leadership } from './leadership.js';
 import { LeaseGrace } from '../leases/lease-grace.js';
-import { LeasePrimacy } from '../leases/lease-primacy.js';
 import { requestTimeoutMs } from '../proposals/member-proposal.js';
 import type { ReplicaOptions, ReplicaPorts } from '../options.js';
 import { saveWatermarks } from '../raft/watermarks.js';
@@ -12,8 +12,7 @@ import { ReadQueue } from '../reads/read-queue.js';
 import { SlotTable } from '../raft/slot-table.js';
 import type { DiskMeter } from './disk-meter.js';
 import { LeaderPlacement } from './placement.js';
-import { ProposalRelay } from './proposal-relay.js';
-import { LeadershipTransfer } from './transfer.js';
+import { LeadershipTransfer, ProposalRelay } from './transfer.js';
 import type { ReplicaView } from '../types.js';
 
 export interface LeaderRoleParts {
@@ -31,24 +30,22 @@ export interface LeaderRoleParts {
 
 /** Reacts to changes of leadership, and runs the work that only the leader does. */
 export class LeaderRole {
-  readonly primacy: LeasePrimacy;
   readonly placement: LeaderPlacement;
   readonly relay: ProposalRelay;
   readonly #ports: ReplicaPorts;
   readonly #parts: LeaderRoleParts;
   readonly #grace: LeaseGrace;
   readonly #duties: LeaderDuties;
+  /** 0 disables lease checkpoints. */
+  readonly #checkpointMs: number;
+  #refreshedTerm: Term = 0;
 
   constructor(options: ReplicaOptions, ports: ReplicaPorts, parts: LeaderRoleParts) {
     this.#ports = ports;
     this.#parts = parts;
     const { replica, proposer } = parts;
     const timeoutMs = requestTimeoutMs(replica.electionMs);
-    this.primacy = new LeasePrimacy(
-      ports.machine.leases,
-      replica.electionMs,
-      options.leaseCheckpointMs,
-    );
+    this.#checkpointMs = options.leaseCheckpointMs ?? 0;
     this.relay = new ProposalRelay(parts.raft);
     const transfer = new LeadershipTransfer(options.memberId, {
       ...parts,
@@ -79,9 +76,9 @@ export class LeaderRole {
     const isLeader = state.role === 'leader';
     const leaderId = slots.idOf(state.leader);
     const changed = leadership.update(leaderId, isLeader, raft.term, nowMs);
-    if (isLeader && !wasLeader) this.primacy.lead(nowMs);
+    if (isLeader && !wasLeader) this.#promoteLessor(nowMs);
     if (!isLeader && wasLeader) {
-      this.primacy.follow();
+      this.#ports.machine.leases.demote();
       this.#duties.stop();
       this.placement.stepDown();
       // These reads wait for entries that this member cannot apply.
@@ -97,6 +94,25 @@ export class LeaderRole {
       proposer.proposeWaiting();
       reads.leaderKnown(nowMs);
     }
+  }
+
+  /**
+   * Call this after applying an entry of the term that this member leads.
+   *
+   * A new leader may still have to apply entries of earlier terms, such as renewals that clear a
+   * checkpoint. It therefore recomputes all lease deadlines when it applies the first entry of its own
+   * term. No lease can be renewed before that, because a renewal waits for a linearizable read, which
+   * waits for the same entry. No lease expires or is checkpointed before that either.
+   */
+  appliedOwn(term: Term): void {
+    if (term === this.#refreshedTerm) return;
+    this.#refreshedTerm = term;
+    this.#promoteLessor(this.#parts.replica.nowMs);
+  }
+
+  /** Makes this member's lessor the primary. Deadlines are extended to allow for the election. */
+  #promoteLessor(nowMs: number): void {
+    this.#ports.machine.leases.promote(nowMs, this.#parts.replica.electionMs, this.#checkpointMs);
   }
 
   /** Call this on every poll, in any role. See `LeaseGrace`. */

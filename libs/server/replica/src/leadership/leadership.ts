@@ -1,15 +1,15 @@
-import type { Probe } from '@conclave/base';
-import { hexId } from '@conclave/base';
-import type { Cancel } from '../types.js';
+import { type Probe, hexId } from '@conclave/base';
+import type { Cancel, ReplicaErrorCode, ReplicaView } from '../types.js';
 
 /** Tracks the current leader and notifies listeners of changes. */
 export class Leadership {
   readonly #memberId: bigint;
   readonly #probe: Probe;
   readonly #listeners = new Set<() => void>();
-  #leaderId = 0n;
-  #isLeader = false;
-  #sinceMs = 0;
+  leaderId = 0n;
+  isLeader = false;
+  /** When the current leader, or the last one if there is none, became known. */
+  sinceMs = 0;
   #isDiskStalled = false;
 
   constructor(memberId: bigint, probe: Probe) {
@@ -17,16 +17,8 @@ export class Leadership {
     this.#probe = probe;
   }
 
-  get leaderId(): bigint {
-    return this.#leaderId;
-  }
-
-  get isLeader(): boolean {
-    return this.#isLeader;
-  }
-
   get hasUsableLeader(): boolean {
-    return this.#isLeader || (this.#leaderId !== 0n && !this.#isDiskStalled);
+    return this.isLeader || (this.leaderId !== 0n && !this.#isDiskStalled);
   }
 
   /** Logs a change and notifies the listeners, because it affects `hasUsableLeader`. */
@@ -39,21 +31,16 @@ export class Leadership {
     this.notifyListeners();
   }
 
-  /** When the current leader, or the last one if there is none, became known. */
-  get sinceMs(): number {
-    return this.#sinceMs;
-  }
-
   /** Returns whether the leader changed, which includes losing it. */
   update(leaderId: bigint, isLeader: boolean, term: number, nowMs: number): boolean {
-    const changed = leaderId !== this.#leaderId;
-    const before = this.#leaderId;
-    this.#leaderId = leaderId;
-    this.#isLeader = isLeader;
+    const changed = leaderId !== this.leaderId;
+    const before = this.leaderId;
+    this.leaderId = leaderId;
+    this.isLeader = isLeader;
     if (!changed) return false;
     this.#logChange(before, leaderId, term);
     if (leaderId === 0n) return true;
-    this.#sinceMs = nowMs;
+    this.sinceMs = nowMs;
     this.#probe.count('etcd_server_leader_changes_seen_total');
     return true;
   }
@@ -75,12 +62,28 @@ export class Leadership {
 
   onChange(listener: () => void): Cancel {
     this.#listeners.add(listener);
-    return () => {
-      this.#listeners.delete(listener);
-    };
+    return () => void this.#listeners.delete(listener);
   }
 
   notifyListeners(): void {
     for (const listener of [...this.#listeners]) listener();
   }
+}
+
+type ClusterView = Pick<ReplicaView, 'electionMs' | 'isConnected' | 'machine'>;
+
+/** Returns the most likely reason why a proposal made at `startMs` timed out. */
+export function timeoutReason(
+  replica: ClusterView,
+  leadership: Leadership,
+  startMs: number,
+): ReplicaErrorCode {
+  const { leaderId, isLeader, sinceMs } = leadership;
+  const lostMs = sinceMs - 2 * replica.electionMs;
+  if (startMs > lostMs && startMs < sinceMs) return 'timeout-leader-failed';
+  if (leaderId === 0n) return 'timeout-connection-lost';
+  if (!isLeader) return replica.isConnected(leaderId) ? 'timeout' : 'timeout-connection-lost';
+  const voters = replica.machine.members.filter((member) => !member.isLearner);
+  const connected = voters.filter(({ id }) => replica.isConnected(id)).length;
+  return connected > voters.length >> 1 ? 'timeout' : 'timeout-connection-lost';
 }

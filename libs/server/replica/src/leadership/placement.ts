@@ -4,13 +4,12 @@
  * `PlacementPolicy` decides on. A member of an older release sends no reports, so it receives
  * leadership only on request or at a shutdown.
  */
-import { hexId, type Index, type Probe, type Term } from '@conclave/base';
+import { type Index, type Probe, type Term, hexId } from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
-import type { RaftMessage } from '@conclave/wire';
+import { MessageType, type RaftMessage } from '@conclave/wire';
 import type { ReplicaOptions } from '../options.js';
 import type { ReplicaDone, ReplicaView } from '../types.js';
 import type { DiskMeter } from './disk-meter.js';
-import { canCarryReport, type FollowerReport, reportOf, withReport } from './follower-report.js';
 import { best, type Candidate, comparableToFastest, PlacementPolicy } from './placement-policy.js';
 import type { LeadershipTransfer } from './transfer.js';
 
@@ -186,4 +185,57 @@ export class LeaderPlacement {
     const { replica } = this.#parts;
     return replica.machine.confState.voters.filter((id) => replica.isConnected(id)).length;
   }
+}
+
+/**
+ * What a follower reports to the leader for leader placement.
+ *
+ * The report is carried in the fields that a heartbeat response does not otherwise use. Older
+ * releases ignore those fields and send zeros, so reports need no protocol version.
+ */
+export interface FollowerReport {
+  readonly priority: number;
+  readonly diskLatencyMs: number;
+  readonly appliedIndex: Index;
+  /** The number of voters that the member is connected to, including itself. */
+  readonly connectedVoters: number;
+  /** False if the member is starting or stopping, or its disk has stalled. */
+  readonly canLead: boolean;
+  /** True if the member recently chose the current leader on an operator's request. */
+  readonly holdsLeader: boolean;
+}
+
+/** `logTerm` holds these flags, plus `connectedVoters` multiplied by `FLAGS_END`. */
+const IS_REPORT = 1;
+const CAN_LEAD = 2;
+const HOLDS_LEADER = 4;
+const FLAGS_END = 256;
+
+/** A heartbeat response with term 0 belongs to Raft's rollback check, which uses all fields. */
+function canCarryReport(message: RaftMessage): boolean {
+  return message.type === MessageType.HEARTBEAT_RESPONSE && message.term !== 0;
+}
+
+function withReport(response: RaftMessage, report: FollowerReport): RaftMessage {
+  const flags =
+    IS_REPORT | (report.canLead ? CAN_LEAD : 0) | (report.holdsLeader ? HOLDS_LEADER : 0);
+  return {
+    ...response,
+    logTerm: report.connectedVoters * FLAGS_END + flags,
+    index: report.appliedIndex,
+    commit: report.priority,
+    rejectHint: report.diskLatencyMs,
+  };
+}
+
+function reportOf(message: RaftMessage): FollowerReport | null {
+  if (!canCarryReport(message) || (message.logTerm & IS_REPORT) === 0) return null;
+  return {
+    priority: message.commit,
+    diskLatencyMs: message.rejectHint,
+    appliedIndex: message.index,
+    connectedVoters: Math.floor(message.logTerm / FLAGS_END),
+    canLead: (message.logTerm & CAN_LEAD) !== 0,
+    holdsLeader: (message.logTerm & HOLDS_LEADER) !== 0,
+  };
 }

@@ -1,8 +1,10 @@
 import { hexId, type Probe } from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
+import { type Entry, EntryType, MessageType, type RaftMessage } from '@conclave/wire';
 import type { Leadership } from './leadership.js';
 import type { SlotTable } from '../raft/slot-table.js';
 import type { Cancel, ReplicaDone } from '../types.js';
+import { PROPOSAL_GROUP_MAX } from '../proposals/proposer.js';
 
 export type TransferReason = 'requested' | 'shutdown' | 'slow-disk' | 'priority';
 
@@ -74,5 +76,62 @@ export class LeadershipTransfer {
       .sort((a, b) => b.match - a.match)
       .map(({ slot }) => slots.idOf(slot))
       .filter((id) => id !== this.#memberId);
+  }
+}
+
+/** Limits for one transfer. Further proposals are left to Raft. */
+const BYTES_MAX = 16 * 1024 * 1024;
+const MESSAGES_MAX = 16_384;
+
+/**
+ * Passes on the proposals that followers forward during a leadership transfer.
+ *
+ * Raft drops them, and a follower cannot repeat a proposal without a session, so its client would
+ * wait for a timeout. This member has not appended them, so proposing them once a leader accepts
+ * proposals again is equivalent to a delay in the network.
+ */
+export class ProposalRelay {
+  readonly #raft: RawNode;
+  #held: (readonly Entry[])[] = [];
+  #bytes = 0;
+  /** Null unless a transfer started recently. */
+  #endMs: number | null = null;
+
+  constructor(raft: RawNode) {
+    this.#raft = raft;
+  }
+
+  /** Call this when a transfer starts. Proposals that are still held at `endMs` are dropped. */
+  open(endMs: number): void {
+    this.#endMs = endMs;
+  }
+
+  /** Returns true if the relay took the message, which must then not be passed to Raft. */
+  take({ type, term, entries }: RaftMessage): boolean {
+    if (this.#endMs === null || type !== MessageType.PROPOSE || term > this.#raft.term)
+      return false;
+    if (entries.length === 0 || entries.length > PROPOSAL_GROUP_MAX) return false;
+    if (entries.some((entry) => entry.type !== EntryType.NORMAL)) return false;
+    const bytes = entries.reduce((sum, entry) => sum + entry.data.length, this.#bytes);
+    if (bytes > BYTES_MAX || this.#held.length === MESSAGES_MAX) return false;
+    this.#held.push(entries);
+    this.#bytes = bytes;
+    this.#propose();
+    return true;
+  }
+
+  poll(nowMs: number): void {
+    if (this.#endMs === null) return;
+    this.#propose();
+    if (nowMs < this.#endMs) return;
+    this.#endMs = null;
+    this.#held = [];
+    this.#bytes = 0;
+  }
+
+  #propose(): void {
+    const refused = this.#held.findIndex((entries) => !this.#raft.propose(entries).ok);
+    this.#held.splice(0, refused < 0 ? this.#held.length : refused);
+    if (refused < 0) this.#bytes = 0;
   }
 }

@@ -1,5 +1,5 @@
 import type { Term } from '@conclave/base';
-import { Feature, type Machine } from '@conclave/statemachine';
+import { Feature } from '@conclave/statemachine';
 import { LeaseCheckpointRequest, LeaseExpire, RequestField } from '@conclave/wire';
 import { proposal } from '../proposals/member-proposal.js';
 import type { Proposal, ReplicaView } from '../types.js';
@@ -16,8 +16,7 @@ const CHECKPOINTS_PER_ENTRY = 1_000;
 const CHECKPOINT_ENTRIES_IN_FLIGHT_MAX = 4;
 
 export interface LeaseExpiryPorts {
-  readonly machine: Machine;
-  readonly after: ReplicaView['after'];
+  readonly replica: Pick<ReplicaView, 'machine' | 'after'>;
   propose(proposal: Proposal, done: () => void): void;
 }
 
@@ -52,7 +51,7 @@ export class LeaseExpiry {
   proposeExpiries(nowMs: number): void {
     if (!this.#isBatchDue || this.#batchesInFlight === BATCHES_IN_FLIGHT_MAX) return;
     this.#isBatchDue = false;
-    const { leases } = this.#ports.machine;
+    const { leases } = this.#ports.replica.machine;
     const ids = leases.expired(nowMs, BATCH_COST_MAX, this.#retryMs);
     let inFlight = ids.length;
     if (inFlight > 0) this.#batchesInFlight++;
@@ -64,12 +63,12 @@ export class LeaseExpiry {
       this.#ports.propose(proposal(RequestField.LEASE_EXPIRE, body), done);
     }
     // The timer also keeps an otherwise idle member polling at its full rate.
-    if (leases.hasExpiryBacklog(nowMs)) this.#ports.after(0, () => this.startPass());
+    if (leases.hasExpiryBacklog(nowMs)) this.#ports.replica.after(0, () => this.startPass());
   }
 
   /** Checkpoints are written only if the whole cluster supports them. */
   proposeCheckpoints(nowMs: number): void {
-    const { machine } = this.#ports;
+    const { machine } = this.#ports.replica;
     if (machine.feature < Feature.LEASE_CHECKPOINT) return;
     while (this.#checkpointsInFlight < CHECKPOINT_ENTRIES_IN_FLIGHT_MAX) {
       const due = machine.leases.dueCheckpoints(nowMs, CHECKPOINTS_PER_ENTRY);

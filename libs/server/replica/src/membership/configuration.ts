@@ -1,14 +1,23 @@
-import { assert, type Scheduler } from '@conclave/base';
+import { type Index, type Probe, type Scheduler, type Term, assert, hexId } from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
 import type { Applied, MemberRecord, StateMachine } from '@conclave/statemachine';
 import {
+  ClusterMemberAttrSetRequest,
   type ConfChange,
   ConfChangeTransition,
   ConfChangeType,
+  type Entry,
+  EntryType,
+  type HardState,
   MemberChange,
+  MembershipMember,
+  RequestField,
+  encodeConfChange,
 } from '@conclave/wire';
-import type { PeerTransport } from '../options.js';
+import type { PeerTransport, ReplicaOptions } from '../options.js';
 import type { SlotTable } from '../raft/slot-table.js';
+import { proposal } from '../proposals/member-proposal.js';
+import type { Proposal, ProposalResult } from '../types.js';
 
 export interface MembershipSyncPorts {
   readonly memberId: bigint;
@@ -113,4 +122,124 @@ export function removalChange(id: bigint, requestID: bigint): ConfChange {
     changes: [{ type: ConfChangeType.REMOVE, id }],
     context: MemberChange.encode(MemberChange.create({ requestID })),
   };
+}
+
+/** A member of the initial cluster. */
+export interface InitialMember {
+  readonly id: bigint;
+  readonly peerURLs: readonly string[];
+}
+
+/**
+ * The initial log of a new cluster, which is identical on every member: one committed configuration
+ * entry per member, in term 1, sorted by ID. The first leader therefore has term 2.
+ */
+export function bootstrapLog(members: readonly InitialMember[]): {
+  readonly hardState: HardState;
+  readonly entries: readonly Entry[];
+} {
+  const sorted = [...members].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const entries = sorted.map((member, i) => ({
+    term: 1,
+    index: i + 1,
+    type: EntryType.CONF_CHANGE,
+    data: encodeConfChange({
+      transition: ConfChangeTransition.AUTO,
+      changes: [{ type: ConfChangeType.ADD_VOTER, id: member.id }],
+      context: MemberChange.encode(MemberChange.create({ members: [memberRecord(member)] })),
+    }),
+  }));
+  return { hardState: { term: 1, vote: 0n, commit: entries.length }, entries };
+}
+
+/** The entry that --force-new-cluster appends to make this member the only voter. */
+export function soleVoterEntry(id: bigint, term: Term, index: Index): Entry {
+  const data = encodeConfChange({
+    transition: ConfChangeTransition.SOLE,
+    changes: [{ type: ConfChangeType.ADD_VOTER, id }],
+    context: MemberChange.encode(MemberChange.create()),
+  });
+  return { term, index, type: EntryType.CONF_CHANGE, data };
+}
+
+function memberRecord(member: InitialMember): MembershipMember {
+  return MembershipMember.create({
+    ID: member.id,
+    raftAttributes: { peerUrls: [...member.peerURLs], isLearner: false },
+  });
+}
+
+const RETRY_MS = 1_000;
+
+export interface MemberPublisherPorts {
+  readonly probe: Probe;
+  /** The highest feature number that this build supports. */
+  readonly feature: number;
+  propose(proposal: Proposal, done: (result: ProposalResult) => void): void;
+  published(): void;
+  /** Called if the cluster has this member ID under another incarnation. */
+  refused(message: string): void;
+}
+
+/**
+ * Publishes this member's name and client URLs through the log, once per start. When that entry is
+ * applied, the member is ready to serve: it has a leader and a quorum, and has applied everything
+ * that was committed before.
+ */
+export class MemberPublisher {
+  readonly #options: ReplicaOptions;
+  readonly #ports: MemberPublisherPorts;
+  #proposedMs = Number.NEGATIVE_INFINITY;
+  #done = false;
+
+  constructor(options: ReplicaOptions, ports: MemberPublisherPorts) {
+    this.#options = options;
+    this.#ports = ports;
+  }
+
+  get done(): boolean {
+    return this.#done;
+  }
+
+  /** Called while a leader is known and this member is in the configuration. */
+  poll(nowMs: number): void {
+    if (this.#done || nowMs - this.#proposedMs < RETRY_MS) return;
+    this.#proposedMs = nowMs;
+    const { memberId, clusterId, name, clientURLs, incarnation } = this.#options;
+    const body = ClusterMemberAttrSetRequest.encode(
+      ClusterMemberAttrSetRequest.create({
+        memberID: memberId,
+        memberAttributes: { name, clientUrls: [...clientURLs] },
+        incarnation,
+        feature: this.#ports.feature,
+      }),
+    );
+    this.#ports.propose(proposal(RequestField.CLUSTER_MEMBER_ATTR_SET, body), (result) => {
+      if (this.#done) return;
+      const local = {
+        'local-member-id': hexId(memberId),
+        'local-member-attributes': `{Name:${name} ClientURLs:[${clientURLs.join(' ')}]}`,
+      };
+      if (!result.ok) {
+        const text = 'failed to publish local member to cluster through raft';
+        if (result.code !== 'stopped')
+          this.#ports.probe.log('warn', text, { ...local, error: result.code });
+        return;
+      }
+      if (!result.result.ok) {
+        const wiped = result.result.code === 'member-exists';
+        if (wiped)
+          this.#ports.refused(
+            'this member has a wiped data directory; remove the member and add it again',
+          );
+        return;
+      }
+      this.#done = true;
+      this.#ports.probe.log('info', 'published local member to cluster through raft', {
+        ...local,
+        'cluster-id': hexId(clusterId),
+      });
+      this.#ports.published();
+    });
+  }
 }

@@ -5,7 +5,6 @@ import type { ApplyLoop } from '../apply/apply-loop.js';
 import type { EntryTraces } from '../telemetry/entry-traces.js';
 import type { LogRetention } from '../snapshots/log-retention.js';
 import type { ReplicaPorts } from '../options.js';
-import { Outbox } from './outbox.js';
 import type { ReadQueue } from '../reads/read-queue.js';
 import { reportSlowSync } from '../telemetry/reports.js';
 import type { SlotTable } from './slot-table.js';
@@ -52,7 +51,8 @@ export class RaftDriver {
   readonly #ports: ReplicaPorts;
   readonly #parts: RaftDriverParts;
   readonly #events: RaftDriverEvents;
-  readonly #outbox: Outbox;
+  /** Outgoing messages by slot, so that each peer receives one frame per drain, in order. */
+  readonly #outbox = new Map<number, RaftMessage[]>();
   readonly #installer: SnapshotInstaller;
   #drainScheduled = false;
   #draining = false;
@@ -67,7 +67,6 @@ export class RaftDriver {
     this.#ports = ports;
     this.#parts = parts;
     this.#events = events;
-    this.#outbox = new Outbox(parts.slots, ports.transport, (m) => events.outgoing(m));
     this.#installer = new SnapshotInstaller(ports, parts.apply, parts.writer);
   }
 
@@ -114,15 +113,32 @@ export class RaftDriver {
     this.#draining = false;
     // A fatal error may have stopped the member during the drain. If so, send nothing.
     if (this.#stopped) return;
-    this.#outbox.flush();
+    this.#flushOutbox();
     writer.maybeWriteBatch();
+  }
+
+  #queue(messages: readonly RaftMessage[]): void {
+    for (const original of messages) {
+      const message = this.#events.outgoing(original);
+      const queue = this.#outbox.get(message.to);
+      if (queue) queue.push(message);
+      else this.#outbox.set(message.to, [message]);
+    }
+  }
+
+  #flushOutbox(): void {
+    if (this.#outbox.size === 0) return;
+    for (const [slot, messages] of this.#outbox) {
+      this.#ports.transport.send(this.#parts.slots.idOf(slot), messages);
+    }
+    this.#outbox.clear();
   }
 
   #handle(ready: Ready): void {
     const { reads, apply, traces, timeline } = this.#parts;
     const nowMs = this.#ports.clock.monotonicMs();
     if (ready.softState) this.#events.softState(ready.softState);
-    this.#outbox.add(ready.messages);
+    this.#queue(ready.messages);
     if (ready.append) this.#append(ready.append);
     if (ready.readsDropped.length > 0) reads.dropped(ready.readsDropped);
     for (const state of ready.readStates) reads.confirmed(state.context, state.index, nowMs);
@@ -195,7 +211,7 @@ export class RaftDriver {
   }
 
   #appended({ messages, sequence }: RaftAppend): void {
-    this.#outbox.add(messages);
+    this.#queue(messages);
     this.#parts.raft.appendDone(sequence);
   }
 

@@ -1,11 +1,16 @@
-import { assert, assertLe } from '@conclave/base';
+import { type Probe, assert, assertLe, hexId } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
-import { type RaftConfig, type RaftInitialState, RawNode } from '@conclave/raft';
+import {
+  type RaftConfig,
+  type RaftEvent,
+  type RaftInitialState,
+  type RaftProbe,
+  RawNode,
+} from '@conclave/raft';
 import type { Machine } from '@conclave/statemachine';
 import type { ConfState, Entry } from '@conclave/wire';
 import type { ReplicaOptions, ReplicaPorts } from '../options.js';
-import { loadWatermarks } from './watermarks.js';
-import { raftEvents } from './raft-events.js';
+import { loadWatermarks, rollbackMessage } from './watermarks.js';
 import type { SlotTable } from './slot-table.js';
 
 const MIB = 1024 * 1024;
@@ -105,4 +110,38 @@ export function campaignIfAlone(raft: RawNode, confState: ConfState, memberId: b
   const isAlone = voters.length === 1 && voters[0] === memberId && votersOutgoing.length === 0;
   // A candidate is already writing its vote; another campaign would only raise the term.
   if (isAlone && raft.role === 'follower') raft.campaign();
+}
+
+/**
+ * Reports Raft events to operators: role changes and their reasons as etcd's log lines, and
+ * failures as metrics. Per-message events are omitted, because they would flood the log during
+ * network problems.
+ */
+function raftEvents(
+  memberId: bigint,
+  slots: SlotTable,
+  probe: Probe,
+  rolledBack: (message: string) => void,
+): RaftProbe {
+  const self = hexId(memberId);
+  return {
+    event: (event) => {
+      if (event.kind !== 'went-back') return report(event, self, slots, probe);
+      rolledBack(rollbackMessage(slots.idOf(event.from), event.held, event.last));
+    },
+  };
+}
+
+function report(event: RaftEvent, self: string, slots: SlotTable, probe: Probe): void {
+  if (event.kind === 'role') {
+    probe.log('info', `${self} became ${event.role} at term ${event.term}`, {});
+  } else if (event.kind === 'quorum-lost' || event.kind === 'disk-stalled') {
+    const why =
+      event.kind === 'quorum-lost' ? 'quorum is not active' : 'a write to its disk has stalled';
+    probe.log('warn', `${self} stepped down to follower since ${why}`, { term: event.term });
+  } else if (event.kind === 'transfer') {
+    const fields = { 'local-member-id': self, 'transferee-member-id': hexId(slots.idOf(event.to)) };
+    if (event.step === 'begun') probe.log('info', 'leadership transfer starting', fields);
+    else if (event.step === 'aborted') probe.log('warn', 'leadership transfer failed', fields);
+  } else if (event.kind === 'proposal-dropped') probe.count('etcd_server_proposals_failed_total');
 }

@@ -1,8 +1,7 @@
 import type { Clock, Index, Probe } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
-import type { PeerProgress, RawNode } from '@conclave/raft';
-import type { LogArchiver, ReplicaOptions, ReplicaPorts, SnapshotTransfer } from '../options.js';
-import type { SlotTable } from '../raft/slot-table.js';
+import type { PeerProgress } from '@conclave/raft';
+import type { LogArchiver, SnapshotTransfer } from '../options.js';
 
 /**
  * The budget for the retained log is a multiple of the state size. A longer log costs more to
@@ -125,25 +124,4 @@ export class LogRetention {
   #isReachable({ slot, recentActive }: PeerProgress): boolean {
     return recentActive || this.#ports.isConnected(slot);
   }
-}
-
-/** Creates the retention policy of a replica. */
-export function createLogRetention(
-  { memberId }: ReplicaOptions,
-  { clock, probe, log, snapshots, transport, archiver }: ReplicaPorts,
-  raft: RawNode,
-  slots: SlotTable,
-  stateBytes: () => number,
-): LogRetention {
-  return new LogRetention({
-    clock,
-    probe,
-    log,
-    snapshots,
-    archiver,
-    stateBytes,
-    progress: () => raft.status().progress,
-    slot: slots.slotOf(memberId),
-    isConnected: (slot) => transport.connectedSinceMs(slots.idOf(slot)) !== null,
-  });
 }

@@ -1,8 +1,7 @@
 import { Random } from '@conclave/base';
-import { AppliedWaiters } from '../apply/applied-waiters.js';
-import { RequestIds } from '../proposals/request-ids.js';
+import { AppliedWaiters, Timers } from './timers.js';
+import { RequestIds } from '../proposals/proposer.js';
 import { SlotTable } from '../raft/slot-table.js';
-import { Timers } from './timers.js';
 
 describe('Timers', () => {
   test('runs tasks in order of time, then of creation', () => {
