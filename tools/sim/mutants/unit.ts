@@ -2,7 +2,6 @@
 import type { Mutant } from './mutant.js';
 
 const HASH = { file: 'libs/core/mvcc/src/read/hash-read.ts', tests: 'mvcc/src/read/hash-read' };
-const CHECKSUMS = { ...HASH, file: 'libs/core/mvcc/src/read/checksum-table.ts' };
 const SCHEDULER = {
   file: 'libs/server/api/src/scheduling/write-scheduler.ts',
   tests: 'api/src/scheduling/',
@@ -40,7 +39,7 @@ export const UNIT: Mutant[] = [
   {
     id: '204',
     what: 'the changes of a transaction are hashed in key order',
-    ...CHECKSUMS,
+    ...HASH,
     find: 'if (sub > this.#subMax) this.#subMax = sub;',
     replace: '',
   },

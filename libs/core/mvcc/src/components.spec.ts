@@ -1,18 +1,18 @@
 import { Random, encodeUtf8, prefixEnd, sortSliced, toByteString } from '@conclave/base';
-import { testSeed, TaskQueue } from '@conclave/testkit';
+import { TaskQueue, testSeed } from '@conclave/testkit';
 import { KeyValue } from '@conclave/wire';
-import { RangeSet, inRange, keyRangeOf } from './ranges/key-range.js';
+import { IndexRowReader, VersionPacker } from './encoding/packed-version.js';
 import {
+  Slab,
   encodeDeleted,
   encodeRecord,
   encodeTombstone,
   recordKey,
   recordValue,
 } from './encoding/record.js';
-import { RecordCache } from './records/record-cache.js';
-import { IndexRowReader, VersionPacker } from './encoding/packed-version.js';
 import { rowMain, rowSub, versionRow } from './encoding/rows.js';
-import { Slab } from './encoding/slab.js';
+import { RangeSet, inRange, keyRangeOf } from './ranges/key-range.js';
+import { RecordCache } from './records/caches.js';
 import type { KeyRange, StoredVersion } from './types.js';
 
 const bytes = encodeUtf8;

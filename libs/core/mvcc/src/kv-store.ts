@@ -19,27 +19,25 @@ import {
   assertDefined,
 } from '@conclave/base';
 import type { ImportVersion, RangeRequest, TxnRequest } from '@conclave/wire';
-import { copiedBytes, readAhead } from './write/read-ahead.js';
-import { WriteTxn } from './write/write-txn.js';
-import { type CompactionHash, Compactor } from './compaction/compactor.js';
-import { StoreCopy, type CopyPosition, encodeCopyPosition } from './migration/store-copy.js';
-import { HashQueue } from './read/hash-read.js';
-import { type ScrubSlice, scrubSlice } from './read/scrub.js';
-import { IndexCheckpoint } from './key-index/index-checkpoint.js';
-import { FIRST_VERSION, type VersionPosition } from './key-index/key-index.js';
-import { HistoryRead } from './read/history-read.js';
-import type { KeyGlob } from './ranges/key-glob.js';
-import { type LoadedIndex, IndexLoader } from './key-index/index-loader.js';
-import { PrefixSurvey, type PrefixSizes } from './browse/prefix-survey.js';
-import { OutlineBuild, type OutlineEvents } from './browse/outline-build.js';
-import type { TreeLevel } from './browse/outline.js';
-import { Overlay } from './records/overlay.js';
-import { WriteResponseRead } from './read/write-response.js';
-import { startRange, startRead } from './read/start-read.js';
-import { RecordRead } from './read/record-read.js';
-import { ReadTxn } from './read/read-txn.js';
-import { type ReplayResult, replay } from './migration/replay.js';
+import { OutlineBuild, type OutlineEvents, type TreeLevel } from './browse/outline.js';
+import { type PrefixSizes, PrefixSurvey } from './browse/prefix-survey.js';
+import { type CompactionHash, Compactor } from './compactor.js';
 import { FORMAT, allRows, initialMeta, metaRow, putMeta } from './encoding/rows.js';
+import { FIRST_VERSION, type VersionPosition } from './key-index/key-index.js';
+import { IndexCheckpoint, IndexLoader, type LoadedIndex } from './key-index/stored-index.js';
+import {
+  type CopyPosition,
+  type ReplayResult,
+  StoreCopy,
+  encodeCopyPosition,
+  replay,
+} from './migration/live-import.js';
+import type { KeyGlob } from './ranges/key-glob.js';
+import { HashQueue, type ScrubSlice, scrubSlice } from './read/hash-read.js';
+import { HistoryRead, RecordRead } from './read/history-read.js';
+import { startRange, startRead, startResponse } from './read/range-read.js';
+import { ReadTxn, WriteResponseRead } from './read/write-response.js';
+import { Overlay } from './records/overlay.js';
 import {
   type KvOptions,
   type KvPorts,
@@ -48,7 +46,6 @@ import {
   historyFloor,
 } from './state.js';
 import type { MvccStore } from './store.js';
-import type { UsageTracker } from './usage/usage-tracker.js';
 import type {
   AttachedKeys,
   CheckedWriteResult,
@@ -63,6 +60,8 @@ import type {
   WriteOutcome,
   WriteRequest,
 } from './types.js';
+import type { UsageTracker } from './usage/usage-tracker.js';
+import { WriteTxn, copiedBytes, readAhead } from './write/write-txn.js';
 
 const EMPTY_INDEX = { checkpoint: 0, changes: 0 };
 
@@ -265,10 +264,12 @@ export class KvStore implements MvccStore {
     done: (result: ResponseResult) => void,
     acceptsStream = false,
   ): PendingRead {
-    const read = new ReadTxn(this.#state, request, done);
-    read.acceptsStream = acceptsStream;
-    startRead(this.#state, this.#loaded, read);
-    return read;
+    return startResponse(
+      this.#state,
+      this.#loaded,
+      new ReadTxn(this.#state, request, done),
+      acceptsStream,
+    );
   }
 
   readResponse(
@@ -277,9 +278,7 @@ export class KvStore implements MvccStore {
     acceptsStream = false,
   ): PendingRead {
     const read = new WriteResponseRead(this.#state, outcome, done);
-    read.acceptsStream = acceptsStream;
-    startRead(this.#state, this.#loaded, read);
-    return read;
+    return startResponse(this.#state, this.#loaded, read, acceptsStream);
   }
 
   /** Evicts slow readers. Call it several times per second. */

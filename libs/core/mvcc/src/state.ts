@@ -1,21 +1,19 @@
 /** The store's options, and the state that its components share. */
 import {
   type EngineReader,
-  ResponseBudget,
-  ResponseCache,
   NO_PROBE,
   type Probe,
+  ResponseBudget,
+  ResponseCache,
   type Revision,
   type Scheduler,
   assert,
 } from '@conclave/base';
+import { Slab } from './encoding/record.js';
 import { ChangedKeys } from './key-index/changed-keys.js';
 import { KeyIndex } from './key-index/key-index.js';
-import { OpCounts } from './op-counts.js';
-import { ActiveReads } from './read/active-reads.js';
-import { FetchSlots } from './read/fetch-slots.js';
+import { ActiveReads, FetchSlots } from './read/active-reads.js';
 import { RecordStore } from './records/record-store.js';
-import { Slab } from './encoding/slab.js';
 import { UsageTracker } from './usage/usage-tracker.js';
 
 export interface KvOptions {
@@ -140,4 +138,40 @@ export function createState(options: Partial<KvOptions>, ports: KvPorts): StoreS
     compactRevision: -1,
     etcd37Responses: false,
   };
+}
+
+/**
+ * Operation counters since the last `flush`, reported with each batch under etcd's metric names.
+ * Every put, delete and range counts, including those in transactions. A write with more than one
+ * operation also counts as a transaction.
+ */
+class OpCounts {
+  puts = 0;
+  deletes = 0;
+  ranges = 0;
+  txns = 0;
+  /** Versions that compaction removed. */
+  compacted = 0;
+  /** Total bytes put. `flush` does not reset it. */
+  putBytes = 0;
+  #reportedBytes = 0;
+
+  flush(probe: Probe): void {
+    if (this.puts > 0) probe.count('etcd_mvcc_put_total', this.puts);
+    if (this.deletes > 0) probe.count('etcd_mvcc_delete_total', this.deletes);
+    if (this.ranges > 0) probe.count('etcd_mvcc_range_total', this.ranges);
+    if (this.txns > 0) probe.count('etcd_mvcc_txn_total', this.txns);
+    if (this.compacted > 0) {
+      probe.count('etcd_debugging_mvcc_db_compaction_keys_total', this.compacted);
+    }
+    if (this.putBytes !== this.#reportedBytes) {
+      this.#reportedBytes = this.putBytes;
+      probe.gauge('etcd_debugging_mvcc_total_put_size_in_bytes', this.putBytes);
+    }
+    this.puts = 0;
+    this.deletes = 0;
+    this.ranges = 0;
+    this.txns = 0;
+    this.compacted = 0;
+  }
 }

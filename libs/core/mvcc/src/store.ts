@@ -1,13 +1,12 @@
 /** The store's interface, for `statemachine` (writes), `api` (reads) and `watch` (history). */
 import type { ByteString, EngineOp, Revision } from '@conclave/base';
 import type { RangeRequest, TxnRequest } from '@conclave/wire';
-import type { CompactionHash } from './compaction/compactor.js';
-import type { KeyGlob } from './ranges/key-glob.js';
+import type { OutlineEvents, TreeLevel } from './browse/outline.js';
+import type { CompactionHash } from './compactor.js';
 import type { KeyHistory } from './key-index/key-history.js';
 import type { VersionPosition } from './key-index/key-index.js';
-import type { ScrubSlice } from './read/scrub.js';
-import type { OutlineEvents } from './browse/outline-build.js';
-import type { TreeLevel } from './browse/outline.js';
+import type { KeyGlob } from './ranges/key-glob.js';
+import type { ScrubSlice } from './read/hash-read.js';
 import type {
   AttachedKeys,
   CheckedWriteResult,

@@ -43,7 +43,7 @@ export function eventText(
   return `{"action":"${action}","node":${nodeText(node, nowNs)}${before}}`;
 }
 
-export function nodeText(node: NodeFields, nowNs: bigint): string {
+function nodeText(node: NodeFields, nowNs: bigint): string {
   return nodeHead(node, nowNs) + nodeTail(node);
 }
 

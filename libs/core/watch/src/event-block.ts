@@ -3,13 +3,22 @@
  * revision in one response, whose size must be known first, and it may not fit into memory. Blocks
  * therefore share a bounded cache. An evicted block retains its size, and is read again to be sent.
  */
-import { ChunkedMessage, Fifo, type Revision } from '@conclave/base';
-import type { MvccEvent, MvccStore } from '@conclave/mvcc';
+import {
+  ChunkedMessage,
+  Fifo,
+  type MessageSource,
+  type Revision,
+  type Scheduler,
+  Status,
+  type StatusCode,
+  StreamedMessage,
+} from '@conclave/base';
+import type { KeyRange, MvccEvent, MvccStore } from '@conclave/mvcc';
 import { EncodedEvent } from './encoded-event.js';
-import { type WatchRange, toKeyRange } from './watch-range.js';
 
 /** The properties of a watcher that determine its blocks. */
-export interface BlockFilter extends WatchRange {
+export interface BlockFilter {
+  readonly range: KeyRange;
   readonly prevKv: boolean;
   accepts(event: MvccEvent): boolean;
 }
@@ -46,7 +55,7 @@ export class EventBlock {
     const events: EncodedEvent[] = [];
     const read = (sub: number): void => {
       const rowsMax = this.#lastSub + 1 - sub;
-      const query = { lo: this.revision, sub, ranges: [toKeyRange(filter)], limit: 1, rowsMax };
+      const query = { lo: this.revision, sub, ranges: [filter.range], limit: 1, rowsMax };
       this.#cache.store.history({ ...query, prevKv }, (result) => {
         if (!result.ok) return done(null);
         for (const event of result.events) {
@@ -157,4 +166,80 @@ export function countEvents(events: readonly QueuedEvent[]): number {
   let count = 0;
   for (const event of events) count += event instanceof EventBlock ? event.count : 1;
   return count;
+}
+
+// Produces a response that contains blocks, at most `windowBytes` ahead of its reader.
+
+const HISTORY_LOST =
+  'conclave: a large revision was compacted while it was being sent; resume the watch';
+
+export interface BlockResponseEvents {
+  /** The window is full, or the message is complete. */
+  produced(): void;
+  /** The message cannot be completed. */
+  failed(code: StatusCode, text: string): void;
+}
+
+export class BlockResponse implements MessageSource {
+  readonly message: StreamedMessage;
+  /** True while it waits for the store instead of its reader. */
+  isLoading = false;
+  readonly #parts: readonly (Uint8Array | EventBlock)[];
+  readonly #windowBytes: number;
+  readonly #scheduler: Scheduler;
+  readonly #events: BlockResponseEvents;
+  #next = 0;
+  #isScheduled = false;
+  #isStopped = false;
+
+  constructor(
+    parts: readonly (Uint8Array | EventBlock)[],
+    windowBytes: number,
+    scheduler: Scheduler,
+    events: BlockResponseEvents,
+  ) {
+    const length = parts.reduce((bytes, part) => bytes + part.length, 0);
+    this.message = new StreamedMessage(length, this);
+    this.#parts = parts;
+    this.#windowBytes = windowBytes;
+    this.#scheduler = scheduler;
+    this.#events = events;
+  }
+
+  produce(): void {
+    const { message } = this;
+    if (this.#isStopped || this.isLoading) return;
+    while (message.missing > 0 && message.available <= this.#windowBytes) {
+      const part = this.#parts[this.#next++] as Uint8Array | EventBlock;
+      const bytes = part instanceof EventBlock ? part.bytes : part;
+      if (bytes === null) return this.#reload(part as EventBlock);
+      message.push(bytes);
+    }
+    this.#isStopped = message.missing === 0;
+    this.#events.produced();
+  }
+
+  consumed(): void {
+    if (this.#isStopped || this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#scheduler.yieldTo(() => {
+      this.#isScheduled = false;
+      this.produce();
+    });
+  }
+
+  cancel(): void {
+    this.#isStopped = true;
+  }
+
+  #reload(block: EventBlock): void {
+    this.isLoading = true;
+    block.reload((bytes) => {
+      if (this.#isStopped) return;
+      this.isLoading = false;
+      if (bytes === null) return this.#events.failed(Status.UNAVAILABLE, HISTORY_LOST);
+      this.message.push(bytes);
+      this.consumed();
+    });
+  }
 }

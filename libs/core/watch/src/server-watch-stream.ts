@@ -1,24 +1,25 @@
 import { EMPTY_BYTES, type Revision, toByteString } from '@conclave/base';
 import type { KeyGlob } from '@conclave/mvcc';
 import {
-  EtcdError,
   BATCHED_EVENTS_BYTES_MAX,
+  EtcdError,
   type WatchCreateRequest,
   type WatchRequest,
 } from '@conclave/wire';
 import type { EncodedEvent } from './encoded-event.js';
 import { type QueuedEvent, countEvents } from './event-block.js';
-import { Outbox, type OutboxHost, type OutboxOptions } from './outbox.js';
 import {
   type ControlFields,
   EventsResponse,
   NO_WATCHER,
+  Outbox,
+  type OutboxHost,
+  type OutboxOptions,
   controlResponse,
   headerField,
-} from './response.js';
+} from './outbox.js';
 import type { WatchPermissions, WatchSink, WatchStream } from './types.js';
-import { toKeyRange, watchRange } from './watch-range.js';
-import { Watcher } from './watcher.js';
+import { Watcher, toKeyRange, watchRange } from './watcher.js';
 
 /**
  * Implements etcd's Watch protocol for one client stream. It handles requests and queues responses

@@ -6,13 +6,12 @@ import {
   assertLe,
   yieldToBackground,
 } from '@conclave/base';
-import { type HistoryResult, type MvccEvent, RangeSet, type MvccStore } from '@conclave/mvcc';
+import { type HistoryResult, type MvccEvent, type MvccStore, RangeSet } from '@conclave/mvcc';
 import { EncodedEvent } from './encoded-event.js';
 import { type BlockCache, BlockEncoder, type QueuedEvent } from './event-block.js';
 import type { HistoryRetention } from './history-retention.js';
-import { toKeyRange } from './watch-range.js';
 import { WatcherIndex } from './watcher-index.js';
-import type { Watcher, WatcherState } from './watcher.js';
+import { type Watcher, type WatcherState, toKeyRange } from './watcher.js';
 
 /**
  * Replays history to unsynced watchers until they are synced.

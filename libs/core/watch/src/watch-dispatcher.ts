@@ -9,24 +9,23 @@ import {
 } from '@conclave/base';
 import {
   type KeyGlob,
+  type KeyRange,
   type LargeRevision,
   type MvccEvent,
   type MvccStore,
   RangeSet,
 } from '@conclave/mvcc';
 import { WatchResponseBatch } from '@conclave/wire';
-import { UnsyncedWatchers, type UnsyncedWatchersHost } from './unsynced-watchers.js';
 import { EncodedEvent, PreviousRecords } from './encoded-event.js';
-import { HistoryRetention } from './history-retention.js';
 import { BlockCache, EventBlock, type QueuedEvent, countEvents } from './event-block.js';
-import { NarrowEvents } from './narrow-events.js';
+import { HistoryRetention } from './history-retention.js';
 import { WATCHERS_MAX } from './outbox.js';
 import { ServerWatchStream, type StreamHost, type StreamOptions } from './server-watch-stream.js';
 import type { WatchHub, WatchOptions, WatchPermissions, WatchSink, WatchStream } from './types.js';
-import { toKeyRange } from './watch-range.js';
+import { UnsyncedWatchers, type UnsyncedWatchersHost } from './unsynced-watchers.js';
 import { type WatchersByRange, surveyWatchers } from './watch-survey.js';
 import { WatcherIndex } from './watcher-index.js';
-import type { Watcher } from './watcher.js';
+import { type Watcher, toKeyRange } from './watcher.js';
 
 /**
  * Delivers events to all watchers on a member. Applied revisions are published here in order.
@@ -405,5 +404,61 @@ export class WatchDispatcher implements WatchHub, StreamHost, UnsyncedWatchersHo
   #firstProgress(nowMs: number): number {
     const jitter = this.#ports.random.fraction() * PROGRESS_JITTER;
     return nowMs + Math.ceil(this.#options.progressIntervalMs * (1 + jitter));
+  }
+}
+
+// Finds the events of a large revision for watchers of few keys. They come from the key index, so
+// such a watcher does not wait until the whole revision has been read from history.
+
+/** A range with more keys in the index is not narrow. */
+const RANGE_KEYS_MAX = 64;
+/** The limit on the keys that are looked up: for single keys, and again for ranges. */
+const LOOKUPS_MAX = 8_192;
+
+class NarrowEvents {
+  readonly #large: LargeRevision;
+  readonly #isNarrow = new Map<string, boolean>();
+  readonly #bySub = new Map<number, MvccEvent>();
+  #keyLookups = 0;
+  #rangeLookups = 0;
+
+  constructor(large: LargeRevision) {
+    this.#large = large;
+  }
+
+  /** Adds the events of a range. Returns false if that would take too long. */
+  add(range: KeyRange): boolean {
+    const name = `${range.key.length}:${range.key}${range.end ?? ''}`;
+    const known = this.#isNarrow.get(name);
+    if (known !== undefined) return known;
+    const isOneKey = range.end === `${range.key}\0`;
+    const lookups = isOneKey ? ++this.#keyLookups : (this.#rangeLookups += RANGE_KEYS_MAX);
+    if (lookups > LOOKUPS_MAX) return false;
+    const events = this.#large.events(range, RANGE_KEYS_MAX);
+    for (const event of events ?? []) this.#bySub.set(event.sub, event);
+    this.#isNarrow.set(name, events !== null);
+    return events !== null;
+  }
+
+  /** Returns the events of all added ranges, in order. */
+  events(): MvccEvent[] {
+    return [...this.#bySub.values()].sort((a, b) => a.sub - b.sub);
+  }
+}
+
+/**
+ * Publishes the events of one log entry, one revision at a time. Only an import entry contains more
+ * than one revision.
+ */
+export function publishEntry(watches: WatchHub, events: readonly MvccEvent[]): void {
+  const last = events.at(-1);
+  if (last === undefined) return;
+  if (events[0]?.main === last.main) return watches.publish(last.main, events);
+  for (let from = 0; from < events.length;) {
+    const { main } = events[from] as MvccEvent;
+    let to = from + 1;
+    while (events[to]?.main === main) to++;
+    watches.publish(main, events.slice(from, to));
+    from = to;
   }
 }

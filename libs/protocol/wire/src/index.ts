@@ -17,6 +17,7 @@ export { describeRequest } from './describe-request.js';
 export type { EnumShape, FieldKind, FieldShape, MessageShape } from './protobuf/shape.js';
 export { DecodeError } from './protobuf/decode-error.js';
 export { MESSAGE_DEPTH_MAX } from './protobuf/reader.js';
+export { sizeBigint, writeBigint } from './protobuf/writer.js';
 export { ByteReader } from './format/byte-reader.js';
 export { ByteWriter, putNumber, putU32, putU64, sizeOfNumber } from './format/byte-writer.js';
 export {
@@ -49,7 +50,6 @@ export {
   type HeadersFrame,
   type Hello,
   type HelloResponse,
-  LINK_BATCH_BYTES_MAX,
   LINK_BATCH_FRAMES_MAX,
   LINK_FRAGMENT_BYTES_MAX,
   LINK_FRAME_BYTES_MAX,
@@ -79,8 +79,6 @@ export {
   ENTRY_BYTES_MIN,
   ENTRY_DATA_BYTES_MAX,
   LARGE_ENTRY_BYTES,
-  decodeEntry,
-  encodeEntry,
   readEntry,
   sizeOfEntry,
   sizeOfEntryHeader,
@@ -107,17 +105,11 @@ export {
   CONF_IDS_MAX,
   decodeConfChange,
   decodeConfState,
-  decodeHardState,
-  decodeSnapshotMeta,
   encodeConfChange,
   encodeConfState,
-  encodeHardState,
-  encodeSnapshotMeta,
   putConfState,
-  putHardState,
   putSnapshotMeta,
   readConfState,
-  readHardState,
   readSnapshotMeta,
 } from './raft/state.js';
 export {

@@ -18,8 +18,8 @@ import {
 } from '@conclave/base';
 import { DecodeError, KeyValue } from '@conclave/wire';
 import type { StoredVersion, Version } from '../types.js';
+import { VarintReader, varintSize, writeVarint } from './record.js';
 import { FORMAT, LEGACY_FORMAT, rowIsTombstone, rowMain, rowSub } from './rows.js';
-import { VarintReader, varintSize, writeVarint } from './varint.js';
 
 const HAS_TOMBSTONE = 1;
 const HAS_LEASE = 2;
@@ -82,9 +82,8 @@ export function packVersion(
     at = writeVarint(out, at, version.version);
   }
   if (lease !== 0n) {
-    let rest = BigInt.asUintN(64, lease);
-    for (let i = LEASE_BYTES - 1; i >= 0; i--, rest >>= 8n) out[at + i] = Number(rest & 255n);
-    at += LEASE_BYTES;
+    leaseBytes.setBigInt64(0, lease);
+    for (let i = 0; i < LEASE_BYTES; i++) out[at++] = leaseBytes.getUint8(i);
   }
   return packRecordFields(out, at, version);
 }

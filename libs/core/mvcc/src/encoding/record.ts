@@ -4,8 +4,7 @@
  * only the key. Reads copy records into responses without re-encoding them.
  */
 import { type ByteString, EMPTY_BYTES, assert } from '@conclave/base';
-import type { Slab } from './slab.js';
-import { idSize, varintSize, writeId, writeVarint } from './varint.js';
+import { sizeBigint, writeBigint } from '@conclave/wire';
 
 const KEY = 0x0a;
 const CREATE = 0x10;
@@ -33,7 +32,7 @@ export function recordSize(
   let size = 4 + varintSize(keyLength) + keyLength;
   size += varintSize(create) + varintSize(mod) + varintSize(version);
   if (valueLength > 0) size += 1 + varintSize(valueLength) + valueLength;
-  return lease === 0n ? size : size + 1 + idSize(lease);
+  return lease === 0n ? size : size + 1 + sizeBigint(lease);
 }
 
 /** Encodes the record of a put, allocated from `slab`. `create`, `mod` and `version` are >= 1. */
@@ -64,7 +63,7 @@ export function encodeRecord(
   }
   if (lease !== 0n) {
     out[at] = LEASE;
-    at = writeId(out, at + 1, lease);
+    at = writeBigint(lease, out, at + 1);
   }
   assert(at === size, 'encodeRecord: the record has the computed size');
   return out;
@@ -127,4 +126,120 @@ export function recordValue(record: Uint8Array): Uint8Array {
     while ((record[at++] as number) >= 128);
   }
   return EMPTY_BYTES;
+}
+
+// Protobuf varints for non-negative safe integers.
+
+/** Returns the encoded size of `n`, an integer in [0, 2^53). */
+export function varintSize(n: number): number {
+  let size = 1;
+  while (n >= 128) {
+    n = n < 0x80000000 ? n >>> 7 : Math.floor(n / 128);
+    size++;
+  }
+  return size;
+}
+
+/** Writes `n`, an integer in [0, 2^53), at `at` and returns the end offset. */
+export function writeVarint(out: Uint8Array, at: number, n: number): number {
+  while (n >= 0x80000000) {
+    out[at++] = (n % 128) | 128;
+    n = Math.floor(n / 128);
+  }
+  while (n >= 128) {
+    out[at++] = (n & 127) | 128;
+    n >>>= 7;
+  }
+  out[at++] = n;
+  return at;
+}
+
+/** Returns the size of a length-delimited field with a one-byte tag. */
+export function bytesFieldSize(length: number): number {
+  return 1 + varintSize(length) + length;
+}
+
+/** Writes a length-delimited field at `at` and returns the end offset. */
+export function writeBytesField(
+  out: Uint8Array,
+  at: number,
+  tag: number,
+  bytes: Uint8Array,
+): number {
+  out[at] = tag;
+  const start = writeVarint(out, at + 1, bytes.length);
+  out.set(bytes, start);
+  return start + bytes.length;
+}
+
+/** Reads consecutive varints from a row. */
+export class VarintReader {
+  bytes: Uint8Array;
+  at: number;
+
+  constructor(bytes: Uint8Array, at = 0) {
+    this.bytes = bytes;
+    this.at = at;
+  }
+
+  get done(): boolean {
+    return this.at >= this.bytes.length;
+  }
+
+  /** Returns an integer in [0, 2^53), or NaN if the varint is truncated or too large. */
+  next(): number {
+    let n = 0;
+    let unit = 1;
+    for (let i = 0; i < 8; i++) {
+      const b = this.bytes[this.at++];
+      if (b === undefined) return Number.NaN;
+      n += (b & 127) * unit;
+      if (b < 128) return n <= Number.MAX_SAFE_INTEGER ? n : Number.NaN;
+      unit *= 128;
+    }
+    return Number.NaN;
+  }
+}
+
+/**
+ * A bump allocator for records and responses.
+ *
+ * An array above 64 bytes is allocated outside the V8 heap, which costs several times more than
+ * filling it. A view keeps its whole slab alive, so long-lived data is copied (caches.ts).
+ */
+const SLAB_BYTES = 64 * 1024;
+const VIEW_BYTES_MAX = 16 * 1024;
+/** V8 allocates arrays up to this size on its heap, which is cheaper than a view. */
+const ON_HEAP_BYTES_MAX = 64;
+
+export class Slab {
+  #buffer = new ArrayBuffer(SLAB_BYTES);
+  #used = 0;
+
+  /** Returns `size` zeroed bytes that the caller owns. */
+  allocate(size: number): Uint8Array {
+    const isCut = size > ON_HEAP_BYTES_MAX && size <= VIEW_BYTES_MAX;
+    return isCut ? this.cut(size) : new Uint8Array(size);
+  }
+
+  /**
+   * Like `allocate`, but returns a view of the slab if it fits. Used for row keys: the engine's
+   * binding needs a stable address, and V8 would move each on-heap array individually.
+   */
+  cut(size: number): Uint8Array {
+    if (size > SLAB_BYTES) return new Uint8Array(size);
+    if (this.#used + size > SLAB_BYTES) {
+      this.#buffer = new ArrayBuffer(SLAB_BYTES);
+      this.#used = 0;
+    }
+    const out = new Uint8Array(this.#buffer, this.#used, size);
+    this.#used += size;
+    return out;
+  }
+
+  copy(bytes: Uint8Array): Uint8Array {
+    const out = this.allocate(bytes.length);
+    out.set(bytes);
+    return out;
+  }
 }

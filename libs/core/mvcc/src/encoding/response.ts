@@ -5,8 +5,7 @@
  * transaction, each response has a header that contains only a revision.
  */
 import { type Revision, assert } from '@conclave/base';
-import type { Slab } from './slab.js';
-import { bytesFieldSize, writeBytesField } from './varint.js';
+import { type Slab, bytesFieldSize, writeBytesField } from './record.js';
 
 const HEADER = 0x0a;
 const HEADER_REVISION = 0x18;

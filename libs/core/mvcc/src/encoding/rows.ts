@@ -14,8 +14,16 @@
  * Format 1 has the same version rows, but index rows without checksums, and no `checkpoint` row.
  * Without that row, the index is rebuilt from the version rows.
  */
-import { type EngineOp, type Revision, assert, encodeUtf8 } from '@conclave/base';
-import type { Slab } from './slab.js';
+import {
+  type EngineOp,
+  type EngineReader,
+  type EngineRow,
+  type Revision,
+  assert,
+  assertLt,
+  encodeUtf8,
+} from '@conclave/base';
+import type { Slab } from './record.js';
 
 export const FORMAT = 2;
 /** The format of releases e6a71f5 and 8a0dfd4. */
@@ -27,7 +35,7 @@ export type EnginePut = Extract<EngineOp, { type: 'put' }>;
 export const VERSION_KIND = 0x76;
 export const INDEX_KIND = 0x69;
 export const CHECKPOINT_KIND = 0x6b;
-export const META_KIND = 0x63;
+const META_KIND = 0x63;
 
 /** The namespace bytes that this package uses. */
 export const STORE_KINDS: readonly number[] = [
@@ -107,7 +115,7 @@ export function rowAfter(row: Uint8Array): Uint8Array {
   return out;
 }
 
-export function rowIsVersion(row: Uint8Array): boolean {
+function rowIsVersion(row: Uint8Array): boolean {
   return row[0] === VERSION_KIND && row.length >= 18;
 }
 
@@ -181,4 +189,63 @@ export function encodeNumber(n: number): Uint8Array {
 export function decodeNumber(bytes: Uint8Array): number {
   const n = bytes.length === 8 ? readU64(bytes, 0) : Number.NaN;
   return n <= Number.MAX_SAFE_INTEGER ? n : Number.NaN;
+}
+
+/**
+ * Returns the compaction step that an engine operation performs, or null if it is unrelated to
+ * compaction. Crash tests use it to stop a member at each step.
+ */
+export function compactionMark(op: EngineOp): 'scheduled' | 'dropped' | 'finished' | null {
+  if (op.type === 'delete-range' || op.type === 'insert') return null;
+  if (op.type === 'delete') return rowIsVersion(op.key) ? 'dropped' : null;
+  for (const name of ['scheduled', 'finished'] as const) {
+    const row = metaRow(name);
+    if (op.key.length === row.length && row.every((byte, i) => byte === op.key[i])) return name;
+  }
+  return null;
+}
+
+/**
+ * Returns the row that makes a restored store start at `revision` with all earlier revisions
+ * compacted. A client that watched or cached a later state then gets a compaction error and never
+ * sees a revision twice. The member that starts on the restored data runs the compaction.
+ */
+export function bumpedRevisionRow(revision: Revision): EngineRow {
+  assertLt(0, revision, 'a bumped revision');
+  return putMeta('scheduled', revision);
+}
+
+/**
+ * Reads the revisions of the last scheduled and the last finished compaction. Each is -1 if there
+ * is none, and NaN if its row is invalid.
+ */
+export function readCompactions(
+  reader: EngineReader,
+  done: (failure: string | null, scheduled: Revision, finished: Revision) => void,
+): void {
+  reader.get([metaRow('scheduled'), metaRow('finished')], (failure, values) => {
+    const [scheduled, finished] = values.map((value) =>
+      value === null ? -1 : decodeNumber(value),
+    );
+    if (failure !== null) done(`${failure.code}: ${failure.message}`, -1, -1);
+    else done(null, scheduled ?? -1, finished ?? -1);
+  });
+}
+
+/** The row limit of a scan's first page, when the size of the rows is still unknown. */
+export const FIRST_PAGE_ROWS = 8;
+
+/**
+ * Returns the row limit for the page after `rows`, so that it has about `targetBytes`. The engine
+ * limits scans by rows only, and a row holds from a few bytes to megabytes.
+ */
+export function nextPageRows(
+  rows: readonly EngineRow[],
+  targetBytes: number,
+  rowsMax: number,
+): number {
+  let bytes = 1;
+  for (const row of rows) bytes += row.key.length + row.value.length;
+  const fitting = Math.ceil((targetBytes / bytes) * rows.length);
+  return Math.max(1, Math.min(fitting, 4 * rows.length, rowsMax));
 }

@@ -13,9 +13,7 @@ import { type ByteString, type Revision, assert, assertLe } from '@conclave/base
 import type { PackedVersion } from '../encoding/packed-version.js';
 import type { StoredVersion } from '../types.js';
 import { KeyHistory } from './key-history.js';
-import { KeyMap } from './key-map.js';
-import { Leaf, isPackable } from './leaf.js';
-import { RangeCount } from './range-count.js';
+import { Leaf, RangeCount, isPackable } from './leaf.js';
 import { Branch, type TreeNode } from './tree-node.js';
 
 /** A position among all versions, which are ordered by key and then by revision. */
@@ -379,4 +377,56 @@ function positionOf(history: KeyHistory, n: number): VersionPosition {
   return n === 0
     ? { key, main: 0, sub: 0 }
     : { key, main: history.mainAt(n), sub: history.subAt(n) };
+}
+
+// A sharded hash map from keys to their histories.
+//
+// A JavaScript Map rehashes all entries when it grows, which blocked for 150 ms at half a million
+// keys, and it throws above 2^24 entries. Shards grow independently. A key's shard depends on its
+// length and last characters, where keys differ most. Keys with a common suffix are only slower.
+
+/** Must be a power of two. */
+const SHARDS = 256;
+const SUFFIX_LENGTH = 4;
+
+class KeyMap {
+  readonly #shards = Array.from({ length: SHARDS }, () => new Map<ByteString, KeyHistory>());
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  get(key: ByteString): KeyHistory | undefined {
+    return this.#shard(key).get(key);
+  }
+
+  /** Adds a key that is absent. */
+  set(key: ByteString, history: KeyHistory): void {
+    this.#shard(key).set(key, history);
+    this.#size++;
+  }
+
+  delete(key: ByteString): void {
+    if (this.#shard(key).delete(key)) this.#size--;
+  }
+
+  /** Iterates over the histories. The map may change meanwhile. */
+  *values(): Generator<KeyHistory, void, void> {
+    for (const shard of this.#shards) yield* shard.values();
+  }
+
+  clear(): void {
+    for (const shard of this.#shards) shard.clear();
+    this.#size = 0;
+  }
+
+  #shard(key: ByteString): Map<ByteString, KeyHistory> {
+    const { length } = key;
+    let hash = length;
+    for (let i = length > SUFFIX_LENGTH ? length - SUFFIX_LENGTH : 0; i < length; i++) {
+      hash = Math.imul(hash, 31) + key.charCodeAt(i);
+    }
+    return this.#shards[hash & (SHARDS - 1)] as Map<ByteString, KeyHistory>;
+  }
 }

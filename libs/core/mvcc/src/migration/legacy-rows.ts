@@ -16,6 +16,7 @@ import {
 import { decodeVersionRow, legacyIndexRow } from '../encoding/packed-version.js';
 import {
   CHECKPOINT_KIND,
+  FIRST_PAGE_ROWS,
   INDEX_KIND,
   LEGACY_FORMAT,
   VERSION_KIND,
@@ -23,10 +24,10 @@ import {
   decodeNumber,
   encodeNumber,
   metaRow,
+  nextPageRows,
   rowAfter,
   versionRow,
 } from '../encoding/rows.js';
-import { FIRST_PAGE_ROWS, nextPageRows } from '../read/page-size.js';
 
 const PAGE_BYTES = 1024 * 1024;
 const PAGE_ROWS_MAX = 256;

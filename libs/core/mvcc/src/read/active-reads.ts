@@ -5,7 +5,7 @@
  * compact revision are rejected, and the response budget evicts a slow reader, so the wait is
  * bounded. When a snapshot replaces the state, every read restarts on the new state.
  */
-import type { Revision } from '@conclave/base';
+import { Fifo, type Revision } from '@conclave/base';
 
 export interface ActiveRead {
   /** The oldest revision that must remain readable. */
@@ -85,5 +85,35 @@ export class ActiveReads {
     if (resume === null || this.#delaying.size > 0) return;
     this.#resume = null;
     resume();
+  }
+}
+
+// Limits the engine reads that all large responses have in flight, so that a small read or a
+// write's prefetch never queues behind them.
+
+/** One less than the engine calls that the record store allows. */
+const SLOTS = 3;
+
+export class FetchSlots {
+  #used = 0;
+  readonly #waiting = new Fifo<() => void>();
+
+  /** Runs `task` when a slot is free. The task must lead to exactly one `release`. */
+  acquire(task: () => void): void {
+    if (this.#used === SLOTS) return this.#waiting.push(task);
+    this.#used++;
+    task();
+  }
+
+  release(): void {
+    const next = this.#waiting.shift();
+    if (next === undefined) this.#used--;
+    else next();
+  }
+
+  /** Forgets all tasks, because their reads never complete after the store is reset. */
+  clear(): void {
+    this.#used = 0;
+    this.#waiting.clear();
   }
 }

@@ -1,18 +1,26 @@
-/**
- * Reads past events in a set of key ranges for unsynced watchers. The result contains complete
- * revisions in order, or a part of one large revision.
- *
- * Records are copied, because an event may wait for a slow client while a view would retain a whole
- * read buffer or cache segment.
- */
+/** The reads that serve watchers: past events, and the previous values of events. */
 import { type ByteString, type EngineRow, type Revision, toByteString } from '@conclave/base';
-import { RangeSet } from '../ranges/key-range.js';
-import type { ActiveRead } from './active-reads.js';
 import { encodeDeleted, recordKey } from '../encoding/record.js';
-import { RevisionScan } from './revision-scan.js';
-import { rowIsTombstone, rowMain, rowSub } from '../encoding/rows.js';
+import {
+  FIRST_PAGE_ROWS,
+  nextPageRows,
+  rowIsTombstone,
+  rowMain,
+  rowSub,
+  versionRow,
+  versionRowsFrom,
+} from '../encoding/rows.js';
+import { RangeSet } from '../ranges/key-range.js';
+import { failureText } from '../records/record-store.js';
 import { type StoreState, historyFloor } from '../state.js';
 import type { HistoryEvent, HistoryQuery, HistoryResult, Version } from '../types.js';
+import type { ActiveRead } from './active-reads.js';
+
+// Reads past events in a set of key ranges for unsynced watchers. The result contains complete
+// revisions in order, or a part of one large revision.
+//
+// Records are copied, because an event may wait for a slow client while a view would retain a whole
+// read buffer or cache segment.
 
 /** Above this size, a read ends at the last complete revision, even if `limit` allows more. */
 const BYTES_MAX = 4 * 1024 * 1024;
@@ -142,5 +150,176 @@ export class HistoryRead implements ActiveRead {
       if (this.#query.isUrgent === true) this.#previous(to, next);
       else records.yieldTo(epoch, () => this.#previous(to, next));
     });
+  }
+}
+
+// Scans stored versions in revision order, one page per event-loop iteration. It reads from the
+// engine up to `engineMain`, and from the overlay after that.
+//
+// The caller must be registered in `reads`, so that compaction does not remove the rows. A batch
+// that finishes during the scan moves the boundary, so each page checks it again.
+
+/** Target page size. A single value may be larger. */
+const PAGE_BYTES = 1024 * 1024;
+/** Larger pages were measured to be no faster, and overshoot when large rows follow small ones. */
+const PAGE_ROWS_MAX = 128;
+/** Each page waits for several event-loop iterations, which are long on an overloaded member. */
+const URGENT_PAGE_FACTOR = 4;
+
+class RevisionScan {
+  readonly #state: StoreState;
+  readonly #hi: Revision;
+  readonly #page: (rows: readonly EngineRow[]) => void;
+  readonly #end: () => void;
+  readonly #epoch: number;
+  /** The main and sub revision at which the next page starts. */
+  #next: Revision;
+  #sub: number;
+  #rowsMax: number;
+  #stopped = false;
+  #isUrgent = false;
+
+  /** Scans from (lo, sub) to the start of `hi`. Calls `page` for each page and then `end` once. */
+  constructor(
+    state: StoreState,
+    lo: Revision,
+    sub: number,
+    hi: Revision,
+    page: (rows: readonly EngineRow[]) => void,
+    end: () => void,
+  ) {
+    this.#state = state;
+    this.#next = Math.max(lo, 0);
+    this.#sub = sub;
+    this.#hi = hi;
+    this.#page = page;
+    this.#end = end;
+    this.#epoch = state.records.epoch;
+    this.#rowsMax = Math.min(FIRST_PAGE_ROWS, state.options.rangeSliceRows);
+  }
+
+  /** See `HistoryQuery.isUrgent`. Call it before the first `step`. */
+  makeUrgent(): void {
+    const { records, options } = this.#state;
+    this.#isUrgent = true;
+    this.#rowsMax = Math.min(records.sliceRows, PAGE_ROWS_MAX, options.rangeSliceRows);
+  }
+
+  /** Call from `page` to stop the scan. `end` is not called. */
+  stop(): void {
+    this.#stopped = true;
+  }
+
+  step(): void {
+    if (this.#next >= this.#hi) this.#end();
+    else if (this.#next <= this.#state.records.overlay.engineMain) this.#scan();
+    else this.#copy();
+  }
+
+  #scan(): void {
+    const { records, failed } = this.#state;
+    const hi = Math.min(this.#hi, records.overlay.engineMain + 1);
+    const limit = this.#rowsMax;
+    const from = versionRow(this.#next, this.#sub, false);
+    records.engine.scan(from, versionRowsFrom(hi), limit, (failure, rows) => {
+      if (this.#epoch !== records.epoch) return;
+      if (failure !== null) {
+        failed(failureText('scan', failure));
+        return;
+      }
+      const last = rows[rows.length - 1];
+      if (rows.length < limit || last === undefined) {
+        this.#next = hi;
+        this.#sub = 0;
+      } else {
+        this.#next = rowMain(last.key);
+        this.#sub = rowSub(last.key) + 1;
+        const factor = this.#isUrgent ? URGENT_PAGE_FACTOR : 1;
+        const rowsMax = Math.min(factor * PAGE_ROWS_MAX, this.#state.options.rangeSliceRows);
+        this.#rowsMax = nextPageRows(rows, factor * PAGE_BYTES, rowsMax);
+      }
+      this.#page(rows);
+      if (this.#isUrgent && !this.#stopped) this.step();
+      else this.#later();
+    });
+  }
+
+  /** Reads a page from the overlay. */
+  #copy(): void {
+    const { overlay } = this.#state.records;
+    const rows: EngineRow[] = [];
+    const rowsMax = this.#state.options.rangeSliceRows;
+    while (this.#next < this.#hi && rows.length < rowsMax) {
+      const found = overlay.rows(this.#next, this.#sub, rowsMax - rows.length);
+      for (const row of found) rows.push(row);
+      if (rows.length === rowsMax) this.#sub += found.length;
+      else {
+        this.#next++;
+        this.#sub = 0;
+      }
+    }
+    this.#page(rows);
+    if (this.#stopped) return;
+    if (this.#next >= this.#hi) this.#end();
+    else this.#later();
+  }
+
+  #later(): void {
+    if (!this.#stopped) this.#state.records.yieldTo(this.#epoch, () => this.step());
+  }
+}
+
+/**
+ * Reads the record of one version, for the `prev_kv` of a delayed event.
+ *
+ * A version is visible from its own revision until just before the key's next change. If all of
+ * those revisions are compacted, the result is null, even if the row still exists.
+ */
+export class RecordRead implements ActiveRead {
+  readonly floor: Revision;
+  readonly #state: StoreState;
+  readonly #version: Version;
+  readonly #key: ByteString;
+  readonly #done: (kv: Uint8Array | null) => void;
+
+  constructor(
+    state: StoreState,
+    version: Version,
+    key: ByteString,
+    done: (kv: Uint8Array | null) => void,
+  ) {
+    this.#state = state;
+    this.#version = version;
+    this.#key = key;
+    this.#done = done;
+    this.floor = version.main;
+  }
+
+  restart(): void {
+    const { main, sub } = this.#version;
+    if (!this.#readable()) {
+      this.#done(null);
+      return;
+    }
+    const now = this.#state.records.peek(main, sub);
+    if (now !== null) {
+      this.#done(now);
+      return;
+    }
+    this.#state.reads.add(this);
+    this.#state.records.fetch([this.#version], (records) => {
+      this.#state.reads.remove(this);
+      // The event may be queued for long, and a view would retain the engine's read buffer.
+      this.#done(new Uint8Array(records[0] as Uint8Array));
+    });
+  }
+
+  #readable(): boolean {
+    const history = this.#state.index.get(this.#key);
+    if (history === undefined) return false;
+    const at = history.exact(this.#version.main, this.#version.sub);
+    if (at < 0 || history.tombstoneAt(at)) return false;
+    const last = at + 1 < history.length ? history.mainAt(at + 1) - 1 : this.#state.revision;
+    return last >= historyFloor(this.#state);
   }
 }

@@ -8,9 +8,8 @@
  */
 import { type ByteString, type Revision, assert, sortSliced } from '@conclave/base';
 import { SortTarget } from '@conclave/wire';
-import { recordValue } from '../encoding/record.js';
+import { bytesFieldSize, recordValue } from '../encoding/record.js';
 import { RowsField } from '../encoding/response.js';
-import { bytesFieldSize } from '../encoding/varint.js';
 import { type StoreState, sliceLeaves } from '../state.js';
 import {
   type KeyOnlyFormat,

@@ -14,11 +14,19 @@ import {
   Status,
   type StatusCode,
   type StreamedMessage,
+  assert,
 } from '@conclave/base';
-import { type DeleteRangeRequest, RangeRequest, type RequestOp } from '@conclave/wire';
+import {
+  type DeleteRangeRequest,
+  RangeRequest,
+  type RequestOp,
+  type TxnRequest,
+} from '@conclave/wire';
 import { type OpResponse, RowsField, layoutResponse } from '../encoding/response.js';
 import type { StoreState } from '../state.js';
 import type { ReadErrorCode, ResponseResult, WriteOutcome, WriteRequest } from '../types.js';
+import { SliceBudget, SlicedTask } from '../write/slices.js';
+import { type TxnPath, type TxnStart, checkPath, choosePath } from '../write/txn-path.js';
 import type { BodyPart } from './body-producer.js';
 import { type RangePlan, planRange } from './range-plan.js';
 import { RangeRows } from './range-rows.js';
@@ -114,7 +122,7 @@ export function encodeWithoutRows(outcome: WriteOutcome): Uint8Array {
 }
 
 /** Reads the ranges and previous values of an outcome. */
-export abstract class OutcomeRead extends ResponseRead {
+abstract class OutcomeRead extends ResponseRead {
   readonly #done: (result: ResponseResult) => void;
   #root: OpResponse<RangeRows> | null = null;
   #revision: Revision = 0;
@@ -180,5 +188,52 @@ export class WriteResponseRead extends OutcomeRead {
   /** The errors of a read invite a retry, which would apply the write again. */
   protected override abort(_code: StatusCode, _text: string): void {
     super.abort(Status.DATA_LOSS, RESPONSE_NOT_SENT);
+  }
+}
+
+// Serves a read-only transaction at a single revision, in slices like a Range.
+
+const NO_LEASES = { exists: () => false };
+
+export class ReadTxn extends OutcomeRead {
+  readonly #request: TxnRequest;
+
+  constructor(state: StoreState, request: TxnRequest, done: (result: ResponseResult) => void) {
+    super(state, done);
+    this.#request = request;
+  }
+
+  restart(): void {
+    const { state } = this;
+    const { index, revision, compactRevision, etcd37Responses } = state;
+    const start = { index, revision, compactRevision, etcd37Responses };
+    this.floor = Math.max(this.#oldestRead(revision), compactRevision);
+    state.reads.add(this);
+    const budget = new SliceBudget(state, true);
+    const task = new SlicedTask(choosePath(state, budget, this.#request, revision));
+    const advance: () => void = this.guarded(() => {
+      if (task.advance(advance)) this.#take(start, task.result);
+    });
+    advance();
+  }
+
+  /** Returns the oldest revision that any of the ranges may read. */
+  #oldestRead(current: Revision): Revision {
+    let oldest = current;
+    for (const { request } of [...this.#request.success, ...this.#request.failure]) {
+      assert(request?.$case === 'requestRange', 'readTxn: every op is a range');
+      const { revision } = request.requestRange;
+      if (revision > 0 && revision < oldest) oldest = revision;
+    }
+    return oldest;
+  }
+
+  #take(start: TxnStart, path: TxnPath): void {
+    const code = checkPath(start, path, NO_LEASES);
+    if (code !== null) return this.fail(code);
+    this.state.counts.ranges += path.length - 1;
+    const choices = [path[0]?.$case === 'branch' && path[0].succeeded ? 1 : 0];
+    const request = { type: 'txn', request: this.#request } as const;
+    this.readOutcome({ request, revision: start.revision, choices }, start.compactRevision);
   }
 }

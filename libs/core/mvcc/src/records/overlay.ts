@@ -18,11 +18,11 @@ import {
   assertEq,
 } from '@conclave/base';
 import { VersionPacker } from '../encoding/packed-version.js';
+import { Slab } from '../encoding/record.js';
 import { type EnginePut, indexRow, rowIsTombstone, versionRow } from '../encoding/rows.js';
 import type { StoredVersion } from '../types.js';
-import { Slab } from '../encoding/slab.js';
+import type { WriteCache } from './caches.js';
 import type { RevisionChanges } from './revision-changes.js';
-import type { WriteCache } from './write-cache.js';
 
 /** Estimated memory per row in addition to its bytes. */
 const ROW_OVERHEAD_BYTES = 200;

@@ -12,11 +12,9 @@ import {
   type Scheduler,
   yieldToBackground,
 } from '@conclave/base';
-import { Overlay } from './overlay.js';
-import { RangeCache } from './range-cache.js';
-import { RecordCache } from './record-cache.js';
 import { versionRow } from '../encoding/rows.js';
-import { WriteCache } from './write-cache.js';
+import { RangeCache, RecordCache, WriteCache } from './caches.js';
+import { Overlay } from './overlay.js';
 
 const GET_KEYS_MAX = 1_000;
 const GETS_MAX = 4;

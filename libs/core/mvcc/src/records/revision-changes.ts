@@ -16,10 +16,8 @@ import {
   crc32c,
 } from '@conclave/base';
 import { IndexRowReader, type PackedVersion, VersionPacker } from '../encoding/packed-version.js';
-import { encodeDeleted, encodeTombstone } from '../encoding/record.js';
+import { Slab, bytesFieldSize, encodeDeleted, encodeTombstone } from '../encoding/record.js';
 import { copiedIndexRow, versionRow } from '../encoding/rows.js';
-import { Slab } from '../encoding/slab.js';
-import { bytesFieldSize } from '../encoding/varint.js';
 import type { KeyIndex } from '../key-index/key-index.js';
 import type { KeyRange, LargeRevision, MvccEvent, StoredVersion } from '../types.js';
 

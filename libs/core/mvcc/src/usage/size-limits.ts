@@ -6,36 +6,37 @@
  * that is already over its limit therefore accepts any write that does not grow it.
  */
 import { type ByteString, toByteString } from '@conclave/base';
-import type { QuotaViolation, RequestOp, TxnRequest } from '@conclave/wire';
+import { PutRequest, type QuotaViolation, type TxnRequest } from '@conclave/wire';
 import type { KeyHistory } from '../key-index/key-history.js';
-import { KeyCoverage } from '../ranges/key-coverage.js';
-import { RangeSet, keyRangeOf } from '../ranges/key-range.js';
+import { KeyCoverage, RangeSet, keyRangeOf } from '../ranges/key-range.js';
 import type { StoreState } from '../state.js';
 import type { KeyRange, WriteRequest } from '../types.js';
 import type { SliceBudget, Steps } from '../write/slices.js';
 import type { TxnPath } from '../write/txn-path.js';
-import { currentBytes } from './live-bytes.js';
-import type { PrefixUsage } from './prefix-usage.js';
+import { type PrefixUsage, currentBytes } from './usage-tracker.js';
 
 interface Growth {
   bytes: number;
   keys: number;
 }
 
-/** Returns the keys that a request may put, in either branch of a transaction. */
-export function putKeys(request: WriteRequest): ByteString[] {
-  if (request.type === 'put') return [toByteString(request.request.key)];
-  return request.type === 'txn' ? addPutKeys(request.request, []) : [];
+/** Returns the puts of a request, in all branches of a transaction. */
+export function putsOf(write: WriteRequest): PutRequest[] {
+  if (write.type === 'put') return [write.request];
+  const puts: PutRequest[] = [];
+  const visit = ({ success, failure }: TxnRequest): void => {
+    for (const { request } of success.concat(failure)) {
+      if (request?.$case === 'requestPut') puts.push(request.requestPut);
+      else if (request?.$case === 'requestTxn') visit(request.requestTxn);
+    }
+  };
+  if (write.type === 'txn') visit(write.request);
+  return puts;
 }
 
-function addPutKeys(txn: TxnRequest, keys: ByteString[]): ByteString[] {
-  const add = ({ request }: RequestOp): void => {
-    if (request?.$case === 'requestPut') keys.push(toByteString(request.requestPut.key));
-    else if (request?.$case === 'requestTxn') addPutKeys(request.requestTxn, keys);
-  };
-  txn.success.forEach(add);
-  txn.failure.forEach(add);
-  return keys;
+/** Returns the keys that a request may put. */
+export function putKeys(write: WriteRequest): ByteString[] {
+  return putsOf(write).map(({ key }) => toByteString(key));
 }
 
 /** Returns the first limit that the write exceeds. Inner prefixes are checked first. */

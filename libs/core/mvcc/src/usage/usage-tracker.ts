@@ -8,14 +8,20 @@
  *
  * Without quotas, the index has no observer and writes do no additional work.
  */
-import type { ByteString, Scheduler } from '@conclave/base';
+import {
+  type ByteString,
+  type Scheduler,
+  escapeBytes,
+  prefixEnd,
+  toByteString,
+  truncateText,
+} from '@conclave/base';
 import type { QuotaLimits } from '@conclave/wire';
+import { bytesFieldSize, recordSize } from '../encoding/record.js';
 import type { KeyHistory } from '../key-index/key-history.js';
 import type { IndexObserver, KeyIndex } from '../key-index/key-index.js';
 import { lastAtOrBefore } from '../ranges/key-range.js';
-import type { StoredVersion } from '../types.js';
-import { currentBytes, liveBytes } from './live-bytes.js';
-import { PrefixUsage } from './prefix-usage.js';
+import type { KeyRange, StoredVersion } from '../types.js';
 
 export class UsageTracker implements IndexObserver {
   readonly #index: KeyIndex;
@@ -182,4 +188,70 @@ function oldestRecordBytes(history: KeyHistory, n: number): number {
   let bytes = 0;
   for (let i = 0; i < n; i++) bytes += history.sizeAt(i);
   return bytes;
+}
+
+const LABEL_CHARS_MAX = 256;
+
+/** A prefix that has a quota, and its usage, which includes the keys of nested prefixes. */
+export class PrefixUsage {
+  readonly prefix: ByteString;
+  /** The escaped prefix, as a metric label. */
+  readonly label: string;
+  readonly range: KeyRange;
+  limits: QuotaLimits;
+  /** The longest other prefix with a quota that contains this one. */
+  parent: PrefixUsage | null = null;
+  /** `bytes`, `keys` and `historyBytes` cover the keys below this one, or all keys if it is null. */
+  countedTo: ByteString | null;
+  /** See `liveBytes`. */
+  bytes = 0;
+  keys = 0;
+  /** The record sizes of all other versions. Members differ while they compact. */
+  historyBytes = 0;
+  /** The revisions that put a key, and the bytes put, since this object was created. */
+  writes = 0;
+  writtenBytes = 0;
+  lastWriteRevision = 0;
+
+  constructor(limits: QuotaLimits) {
+    this.limits = limits;
+    this.prefix = toByteString(limits.prefix);
+    this.label = truncateText(escapeBytes(limits.prefix), LABEL_CHARS_MAX);
+    this.range = { key: this.prefix, end: prefixEnd(this.prefix) };
+    this.countedTo = this.prefix;
+  }
+
+  get hasSizeLimit(): boolean {
+    return this.limits.maxBytes > 0 || this.limits.maxKeys > 0;
+  }
+
+  hasCounted(key: ByteString): boolean {
+    return this.countedTo === null || key < this.countedTo;
+  }
+
+  resetCount(): void {
+    this.countedTo = this.prefix;
+    this.bytes = 0;
+    this.keys = 0;
+    this.historyBytes = 0;
+  }
+}
+
+// The size that a key counts towards a quota: the length of the key plus that of its value. It
+// excludes the revisions and the lease, so that rewriting a value of the same length never grows a
+// prefix. It is derived from the record size in the index, so counting reads no values.
+
+/** `version` must not be a tombstone. This inverts the size computation of `encodeRecord`. */
+function liveBytes(key: ByteString, version: StoredVersion): number {
+  const { size, create, main, lease } = version;
+  const valueField = size - recordSize(key.length, create, main, version.version, 0, lease);
+  let length = Math.max(0, valueField - 2);
+  while (length > 0 && bytesFieldSize(length) > valueField) length--;
+  return key.length + length;
+}
+
+/** Returns the size of the key's newest version, or 0 if the key does not exist. */
+export function currentBytes(history: KeyHistory | undefined): number {
+  if (history === undefined || !history.alive) return 0;
+  return liveBytes(history.key, history.stored(history.length - 1));
 }

@@ -15,13 +15,13 @@
  * changes nothing. The result does not depend on the slice size.
  */
 import { type ByteString, assert, assertDefined, sortSliced, toByteString } from '@conclave/base';
-import type { PutRequest } from '@conclave/wire';
+import { CompareTarget, type PutRequest } from '@conclave/wire';
 import { recordValue } from '../encoding/record.js';
 import { keyRangeOf } from '../ranges/key-range.js';
 import { encodeWithoutRows } from '../read/write-response.js';
 import type { StoreState } from '../state.js';
-import type { AttachedKeys, CheckedWriteResult, WriteRequest } from '../types.js';
-import { checkLimits } from '../usage/size-limits.js';
+import type { AttachedKeys, CheckedWriteResult, Version, WriteRequest } from '../types.js';
+import { checkLimits, putsOf } from '../usage/size-limits.js';
 import { PendingRevision } from './pending-revision.js';
 import { SliceBudget, SlicedTask, type Steps, fetchRecords, resultOf } from './slices.js';
 import { type TxnPath, checkPath, choosePath } from './txn-path.js';
@@ -154,4 +154,52 @@ export class WriteTxn {
     }
     return null;
   }
+}
+
+// Estimates, before a write runs, which current values it reads.
+
+/** A write that needs more gains little from sharing an engine read with others. */
+const RECORDS_MAX = 16;
+const BYTES_MAX = 64 * 1024;
+
+/** See `MvccStore.readAhead`. */
+export function readAhead(state: StoreState, write: WriteRequest): boolean {
+  const keys = copiedKeys(write);
+  for (const { key, rangeEnd, target } of write.type === 'txn' ? write.request.compare : []) {
+    if (target === CompareTarget.VALUE && rangeEnd.length === 0) keys.push(key);
+  }
+  if (keys.length > RECORDS_MAX) return false;
+  const versions = currentVersions(state, keys);
+  if (totalSize(versions) > BYTES_MAX) return false;
+  // Entries before the write may replace these versions and compact them.
+  const read = { floor: state.compactRevision, restart: () => undefined };
+  state.reads.add(read);
+  state.records.fetch(versions, () => state.reads.remove(read));
+  return true;
+}
+
+/** See `MvccStore.copiedBytes`. */
+export function copiedBytes(state: StoreState, write: WriteRequest): number {
+  return totalSize(currentVersions(state, copiedKeys(write)));
+}
+
+/** Returns the keys of the puts with `ignore_value`, in all branches. */
+function copiedKeys(write: WriteRequest): Uint8Array[] {
+  return putsOf(write)
+    .filter((put) => put.ignoreValue)
+    .map((put) => put.key);
+}
+
+function currentVersions(state: StoreState, keys: readonly Uint8Array[]): Version[] {
+  const versions: Version[] = [];
+  for (const key of keys) {
+    const history = state.index.get(toByteString(key));
+    const at = history?.aliveAt(state.revision) ?? -1;
+    if (history !== undefined && at >= 0) versions.push(history.version(at));
+  }
+  return versions;
+}
+
+function totalSize(versions: readonly Version[]): number {
+  return versions.reduce((bytes, { size }) => bytes + size, 0);
 }

@@ -113,7 +113,7 @@ export function appendAsLeader(r: Raft, type: EntryType, data: Uint8Array): Entr
 }
 
 /** Returns why this node cannot campaign now, or null if it can. */
-export function campaignRefusal(r: Raft): CampaignRefusal | null {
+function campaignRefusal(r: Raft): CampaignRefusal | null {
   if (r.role === Role.LEADER) return 'leader';
   if (!isPromotable(r)) return 'not-promotable';
   if (r.log.hasUnappliedConfChange) return 'unapplied-conf-change';

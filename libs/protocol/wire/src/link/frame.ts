@@ -16,8 +16,7 @@ export const LINK_FRAGMENT_BYTES_MAX = LINK_FRAME_BYTES_MAX - 16;
 export const LINK_UNARY_BYTES_MAX = LINK_FRAME_BYTES_MAX - 512;
 /** The number of header sets that a connection can store at a time. */
 export const HEADER_TABLE_ENTRIES_MAX = 16;
-/** The size limit of a WebSocket message. */
-export const LINK_BATCH_BYTES_MAX = 4 * 1024 * 1024;
+
 export const LINK_BATCH_FRAMES_MAX = 65_536;
 /** The payload limit of a `snapshot-chunk`. */
 export const SNAPSHOT_CHUNK_BYTES_MAX = 1024 * 1024;

@@ -43,24 +43,10 @@ export function writeEntry(entry: Entry, out: Uint8Array, at: number): number {
   return at + entry.data.length;
 }
 
-export function encodeEntry(entry: Entry): Uint8Array {
-  const out = new Uint8Array(sizeOfEntry(entry));
-  writeEntry(entry, out, 0);
-  return out;
-}
-
 /** The entry's data is a view of the input. */
 export function readEntry(r: ByteReader): Entry {
   const type = r.u8Below(EntryType.CONF_CHANGE + 1, 'entry type') as EntryType;
   const term = r.number();
   const index = r.number();
   return { term, index, type, data: r.view(ENTRY_DATA_BYTES_MAX) };
-}
-
-/** Decodes exactly `bytes[lo, hi)`. The data is a view of the input. Throws `DecodeError`. */
-export function decodeEntry(bytes: Uint8Array, lo = 0, hi = bytes.length): Entry {
-  const r = new ByteReader(bytes, 'entry', lo, hi);
-  const entry = readEntry(r);
-  r.finish();
-  return entry;
 }

@@ -1,21 +1,20 @@
+import { ByteReader } from '../format/byte-reader.js';
+import { ByteWriter } from '../format/byte-writer.js';
 import {
   type ConfChange,
   type ConfState,
   DecodeError,
   decodeConfChange,
   decodeConfState,
-  decodeEntry,
-  decodeHardState,
-  decodeSnapshotMeta,
   encodeConfChange,
   encodeConfState,
-  encodeEntry,
-  encodeHardState,
-  encodeSnapshotMeta,
   sizeOfEntry,
   sizeOfEntryHeader,
   writeEntryHeader,
 } from '../index.js';
+import { readEntry, writeEntry } from './entry.js';
+import type { Entry } from './message.js';
+import { putSnapshotMeta, readSnapshotMeta } from './state.js';
 
 const MAX = Number.MAX_SAFE_INTEGER;
 const CONF: ConfState = {
@@ -25,6 +24,14 @@ const CONF: ConfState = {
   learnersNext: [2n],
   autoLeave: true,
 };
+
+function encodeEntry(entry: Entry): Uint8Array {
+  const out = new Uint8Array(sizeOfEntry(entry));
+  expect(writeEntry(entry, out, 0)).toBe(out.length);
+  return out;
+}
+
+const decodeEntry = (bytes: Uint8Array): Entry => readEntry(new ByteReader(bytes, 'entry'));
 
 test('round-trips an entry, including with a separately written header', () => {
   for (const term of [0, 127, 128, 2 ** 31, 2 ** 32 + 5, MAX]) {
@@ -38,20 +45,20 @@ test('round-trips an entry, including with a separately written header', () => {
   }
 });
 
-test('rejects an entry with an unknown type, trailing bytes or missing bytes', () => {
+test('rejects an entry with an unknown type or missing bytes', () => {
   const bytes = encodeEntry({ term: 1, index: 2, type: 0, data: Uint8Array.of(9) });
   expect(() => decodeEntry(bytes.subarray(0, 4))).toThrow('entry: unexpected end of input');
-  expect(() => decodeEntry(Uint8Array.of(...bytes, 0))).toThrow('entry: 1 trailing bytes');
+
   bytes[0] = 2;
   expect(() => decodeEntry(bytes)).toThrow('entry: unknown entry type 2');
 });
 
-test('round-trips a hard state, a configuration and snapshot metadata', () => {
-  const hard = { term: MAX, vote: 2n ** 64n - 1n, commit: MAX };
-  expect(decodeHardState(encodeHardState(hard))).toEqual(hard);
+test('round-trips a configuration and snapshot metadata', () => {
   expect(decodeConfState(encodeConfState(CONF))).toEqual(CONF);
   const meta = { index: 17, term: 3, confState: CONF };
-  expect(decodeSnapshotMeta(encodeSnapshotMeta(meta))).toEqual(meta);
+  const writer = new ByteWriter(80);
+  putSnapshotMeta(meta, writer);
+  expect(readSnapshotMeta(new ByteReader(writer.finish(), 'snapshot meta'))).toEqual(meta);
 });
 
 test('rejects an invalid configuration', () => {

@@ -1,17 +1,16 @@
 import { EMPTY_BYTES } from '@conclave/base';
 import { ByteReader } from '../format/byte-reader.js';
 import { ByteWriter } from '../format/byte-writer.js';
-import {
-  type ConfChange,
-  type ConfChangeTransition,
-  type ConfChangeType,
-  type ConfState,
-  type HardState,
-  type SnapshotMeta,
+import type {
+  ConfChange,
+  ConfChangeTransition,
+  ConfChangeType,
+  ConfState,
+  SnapshotMeta,
 } from './message.js';
 
 /**
- * Encodings of HardState, ConfState, SnapshotMeta and ConfChange. Only ConfChange has its own
+ * Encodings of ConfState, SnapshotMeta and ConfChange. Only ConfChange has its own
  * format version; the enclosing record or frame versions the others.
  *
  * The decoder rejects a ConfState with unsorted or duplicate IDs, or with a member that is both a
@@ -27,32 +26,6 @@ export const CONF_CONTEXT_BYTES_MAX = 1024 * 1024;
 const CONF_CHANGE_FORMAT = 1;
 const CONF_CHANGE_TRANSITIONS = 4;
 const CONF_CHANGE_TYPES = 3;
-
-export function putHardState(state: HardState, w: ByteWriter): void {
-  w.number(state.term);
-  w.u64(state.vote);
-  w.number(state.commit);
-}
-
-export function readHardState(r: ByteReader): HardState {
-  const term = r.number();
-  const vote = r.u64();
-  return { term, vote, commit: r.number() };
-}
-
-export function encodeHardState(state: HardState): Uint8Array {
-  const w = new ByteWriter(24);
-  putHardState(state, w);
-  return w.finish();
-}
-
-/** Decodes exactly `bytes[lo, hi)`. Throws `DecodeError`. */
-export function decodeHardState(bytes: Uint8Array, lo = 0, hi = bytes.length): HardState {
-  const r = new ByteReader(bytes, 'hard state', lo, hi);
-  const state = readHardState(r);
-  r.finish();
-  return state;
-}
 
 function putIds(ids: readonly bigint[], w: ByteWriter): void {
   w.number(ids.length);
@@ -113,20 +86,6 @@ export function readSnapshotMeta(r: ByteReader): SnapshotMeta {
   const index = r.number();
   const term = r.number();
   return { index, term, confState: readConfState(r) };
-}
-
-export function encodeSnapshotMeta(meta: SnapshotMeta): Uint8Array {
-  const w = new ByteWriter(80);
-  putSnapshotMeta(meta, w);
-  return w.finish();
-}
-
-/** Decodes exactly `bytes[lo, hi)`. Throws `DecodeError`. */
-export function decodeSnapshotMeta(bytes: Uint8Array, lo = 0, hi = bytes.length): SnapshotMeta {
-  const r = new ByteReader(bytes, 'snapshot meta', lo, hi);
-  const meta = readSnapshotMeta(r);
-  r.finish();
-  return meta;
 }
 
 /** Returns the data of a CONF_CHANGE entry, which is empty for a plain "leave joint" change. */

@@ -23,7 +23,7 @@ export function loadReflection(): protobuf.Root {
 }
 
 /** Converts a field name to a property name, independently of the generator. */
-export function propertyOf(field: string): string {
+function propertyOf(field: string): string {
   const parts = field.split('_');
   const first = parts[0] as string;
   const head = /[a-z]/.test(first) ? first.charAt(0).toLowerCase() + first.slice(1) : first;

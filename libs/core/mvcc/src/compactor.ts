@@ -12,11 +12,11 @@
  * compact revision, as etcd does since 3.5.5. Members compare these hashes to detect corruption.
  */
 import { type Revision, assert } from '@conclave/base';
-import { putMeta, versionRow } from '../encoding/rows.js';
-import type { IndexCheckpoint } from '../key-index/index-checkpoint.js';
-import type { KeyHistory } from '../key-index/key-history.js';
-import type { HashQueue } from '../read/hash-read.js';
-import type { StoreState } from '../state.js';
+import { putMeta, versionRow } from './encoding/rows.js';
+import type { KeyHistory } from './key-index/key-history.js';
+import type { IndexCheckpoint } from './key-index/stored-index.js';
+import type { HashQueue } from './read/hash-read.js';
+import type { StoreState } from './state.js';
 
 /** Maximum number of queued compactions. At the limit, the oldest waiting one is skipped. */
 const JOBS_MAX = 16;

@@ -1,6 +1,5 @@
 import { encodeUtf8 } from '@conclave/base';
-import { compactionMark } from './compaction-mark.js';
-import { encodeNumber, indexRow, metaRow, versionRow } from '../encoding/rows.js';
+import { compactionMark, encodeNumber, indexRow, metaRow, versionRow } from './rows.js';
 
 test('recognizes only the operations that belong to a compaction', () => {
   const put = (key: Uint8Array) => ({ type: 'put', key, value: encodeNumber(5) }) as const;

@@ -1,5 +1,5 @@
 import { Random } from '@conclave/base';
-import { IntervalTree } from './interval-tree.js';
+import { IntervalTree } from './watcher-index.js';
 
 test('finds exactly the ranges that contain a key after random inserts and deletes', () => {
   const random = new Random(Number(process.env['SEED'] ?? 20_260_811));
