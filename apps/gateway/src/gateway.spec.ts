@@ -4,6 +4,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { NO_PROBE, Random, type ServerCall, Status } from '@conclave/base';
 import { DEFAULT_LINK_OPTIONS, LinkHost, LinkServer } from '@conclave/peer-links';
 import { GATEWAY_CATALOGUE, Telemetry } from '@conclave/telemetry';
+import { until } from '@conclave/testkit/until';
 import {
   AlarmMember,
   AlarmResponse,
@@ -105,15 +106,6 @@ function fetchText(url: string): Promise<{ status: number; body: string }> {
   });
 }
 
-async function eventually(check: () => Promise<boolean>): Promise<void> {
-  // Only ends a hang, just before Jest's timeout.
-  const end = performance.now() + 50_000;
-  while (!(await check())) {
-    if (performance.now() > end) throw new Error(`never happened: ${check}`);
-    await new Promise((done) => setTimeout(done, 10));
-  }
-}
-
 test('serves the health and version of the cluster, and shuts down', async () => {
   const member = new Member();
   await member.listen();
@@ -144,15 +136,15 @@ test('serves the health and version of the cluster, and shuts down', async () =>
   );
   const gateway = await Gateway.start((loaded as { config: GatewayConfig }).config, telemetry);
   const [url] = gateway.clientUrls;
-  await eventually(async () => (await fetchText(`${url}/health`)).status === 200);
+  await until(async () => (await fetchText(`${url}/health`)).status === 200);
   expect((await fetchText(`${url}/health`)).body).toBe('{"health":"true","reason":""}');
-  await eventually(async () => (await fetchText(`${url}/version`)).body.includes('3.6.77'));
+  await until(async () => (await fetchText(`${url}/version`)).body.includes('3.6.77'));
   // Listing alarms goes through the Raft log, so it must not happen while there are none.
   expect(member.methods).not.toContain('/etcdserverpb.Maintenance/Alarm');
   member.alarms = [AlarmType.NOSPACE];
-  await eventually(async () => (await fetchText(`${url}/health`)).body.includes('ALARM NOSPACE'));
+  await until(async () => (await fetchText(`${url}/health`)).body.includes('ALARM NOSPACE'));
   member.alarms = [];
-  await eventually(async () => (await fetchText(`${url}/health`)).status === 200);
+  await until(async () => (await fetchText(`${url}/health`)).status === 200);
   expect((await fetchText(`${url}/metrics`)).body).toMatch(/^conclave_router_links 1$/m);
   await gateway.stop();
   await expect(fetchText(`${url}/health`)).rejects.toThrow(/ECONNREFUSED/);

@@ -1,8 +1,8 @@
 import { Status } from '@conclave/base';
+import { until } from '@conclave/testkit/until';
 import { Client, json, prefix, put, when } from './index.js';
 import { MemoryMember } from './testing/memory-member.js';
 import { ScriptedEndpoints } from './testing/scripted-channel.js';
-import { until } from './testing/until.js';
 
 let member: MemoryMember;
 let client: Client;

@@ -375,9 +375,7 @@ test('a 10 MiB revision arrives in consecutive fragments, or in one response', a
 });
 
 test(`${STORM} creates and cancels on one stream`, async () => {
-  const tookMs: number[] = [];
   for (const target of targets.ours) {
-    const startMs = performance.now();
     let created = 0;
     let canceled = 0;
     const watch = target.client.watch({
@@ -393,10 +391,8 @@ test(`${STORM} creates and cancels on one stream`, async () => {
     }
     await until('all responses', () => canceled === STORM, 30_000);
     expect(created).toBe(STORM);
-    tookMs.push(Math.round(performance.now() - startMs));
     watch.close();
   }
-  console.log(`the storm took ${tookMs.join(' and ')} ms`);
 });
 
 test(`a flood of ${STORM} progress requests gets ordered responses, which may be merged`, async () => {

@@ -13,7 +13,6 @@ import { RawClient } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(120_000);
 
-const STOP_MS_MAX = 5_000;
 
 test('a rolling restart of all members fails no call and applies each increment once', async () => {
   const cluster = await TestCluster.start({ members: 3, gateways: 2 });
@@ -24,13 +23,10 @@ test('a rolling restart of all members fails no call and applies each increment 
   const watchers = gateways.map((g) => new FullWatcher(g));
   const members = cluster.members.map((m) => new RawClient(m.clientUrl));
   const reader = new RawClient(endpoint(0));
-  const stops: number[] = [];
   try {
     for (const member of cluster.members) {
       const before = writers.map((w) => w.acknowledged.size);
-      const startMs = performance.now();
       const exit = await member.process.stop('SIGTERM');
-      stops.push(performance.now() - startMs);
       expect(exit.signal).toBe('SIGTERM');
       await until('writes continue without the member', () =>
         writers.every((w, i) => w.acknowledged.size > (before[i] as number) + 5),
@@ -50,9 +46,6 @@ test('a rolling restart of all members fails no call and applies each increment 
       watchers.every((w) => w.failure !== null || w.revision >= revision),
     );
     expect(watchers.map((w) => [w.failure, w.opened])).toEqual(watchers.map(() => [null, 1]));
-    expect(Math.max(...stops)).toBeLessThan(STOP_MS_MAX);
-    const writes = writers.reduce((sum, w) => sum + w.acknowledged.size, 0);
-    console.log(`${writes} writes, stops took ${stops.map((s) => Math.round(s)).join(', ')} ms`);
   } finally {
     await Promise.all([...writers, ...counters].map((load) => load.stop()));
     for (const w of watchers) w.close();

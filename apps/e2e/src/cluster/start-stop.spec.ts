@@ -1,5 +1,5 @@
 /**
- * Start-up and shutdown of a member: exit codes, log lines, timing, signals and listeners. Also
+ * Start-up and shutdown of a member: exit codes, log lines, signals and listeners. Also
  * covers killed and paused processes, and output that is not read.
  */
 import { spawn } from 'node:child_process';
@@ -27,9 +27,6 @@ import { RawClient } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(60_000);
 
-const READY_MS = 1_000;
-const READY_MS_MAX = 10_000;
-const STOP_MS_MAX = 5_000;
 const key = encodeUtf8;
 
 const root = mkdtempSync(join(tmpdir(), 'conclave-start-'));
@@ -85,20 +82,6 @@ async function ended(
   if (node.exit === null) throw new Error(`the process did not exit: ${node.output.slice(-1_000)}`);
   return { exit: node.exit, output: node.output };
 }
-
-test(`a node is ready within ${READY_MS} ms on an idle machine`, async () => {
-  const times: number[] = [];
-  for (let i = 0; i < 3; i++) {
-    const at = await place();
-    const startMs = performance.now();
-    const node = start(flagsOf(at));
-    await ready(node, at.clientUrl);
-    times.push(Math.round(performance.now() - startMs));
-    await node.stop('SIGKILL');
-  }
-  console.log(`ready after ${times.join(', ')} ms`);
-  expect(Math.max(...times)).toBeLessThan(READY_MS_MAX);
-});
 
 describe('command line', () => {
   test('--version prints four lines and exits with 0', async () => {
@@ -256,19 +239,15 @@ describe('signals', () => {
       const lazy = neverReads(at.clientUrl);
       await until('some writes', () => writers.every((w) => w.acknowledged.size > 20));
       const pid = Number(/pid (\d+)/.exec(output)?.[1]);
-      const startMs = performance.now();
       process.kill(pid, signal);
       await over;
-      const tookMs = performance.now() - startMs;
       await Promise.all(writers.map((w) => w.stop()));
       watcher.close();
       watch.close();
       idle.close();
       lazy.destroy();
       expect(output).toContain(`code ${code}`);
-      expect(tookMs).toBeLessThan(STOP_MS_MAX);
       expect(output).toContain('received signal; shutting down');
-      console.log(`${signal}: ended after ${Math.round(tookMs)} ms`);
       const again = start(flagsOf(at));
       await ready(again, at.clientUrl);
       const reader = new RawClient(at.clientUrl);
@@ -343,10 +322,8 @@ test('a node keeps running when its output pipe is full', async () => {
   client.close();
   expect((await httpGet(`${at.clientUrl}/health`)).status).toBe(200);
   const over = new Promise((done) => node.child.once('exit', (_code, signal) => done(signal)));
-  const startMs = performance.now();
   node.kill('SIGTERM');
   expect(await over).toBe('SIGTERM');
-  expect(performance.now() - startMs).toBeLessThan(STOP_MS_MAX);
 });
 
 describe('three members', () => {

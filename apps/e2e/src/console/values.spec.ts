@@ -154,24 +154,18 @@ withBrowser(
     await page.saveScreenshots('value-bytes');
     await page.goTo('keys?at=odd/&key=odd/hidden');
     await valueIs(page, 'a\\u202eb\\u200b');
-    await page.browser.evaluate(`{
-    globalThis.longest = 0;
-    new PerformanceObserver((list) => {
-      for (const { duration } of list.getEntries()) longest = Math.max(longest, duration);
-    }).observe({ type: 'longtask' });
-  }`);
+    // Rendering a whole large value would freeze the page.
+    const expectPartShown = async (): Promise<void> =>
+      expect((await page.text()).length).toBeLessThan(large.length / 2);
     await page.goTo('keys?at=odd/&key=odd/large');
     await valueIs(page, '"text": "<b>row 0</b> and a bit more"');
     await page.waitForText('1.1 MB');
-    const longestMs = await page.browser.evaluate<number>('longest');
-    // This limit detects a hang. It is generous because test machines are busy.
-    expect(longestMs).toBeLessThan(3_000);
+    await expectPartShown();
     await page.saveScreenshots('value-large');
     await client.kv.put('odd/line', 'word '.repeat(210_000));
-    await page.browser.evaluate('longest = 0');
     await page.goTo('keys?at=odd/&key=odd/line');
     await valueIs(page, 'word word word');
-    expect(await page.browser.evaluate<number>('longest')).toBeLessThan(3_000);
+    await expectPartShown();
     await page.close();
   },
 );

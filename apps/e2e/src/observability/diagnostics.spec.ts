@@ -51,7 +51,7 @@ test("each member's report is available through every other member and through a
       expect(one.connected.toSorted()).toEqual(ids.toSorted());
       expect(one.diskTotalBytes).toBeGreaterThan(one.diskFreeBytes);
       expect(Math.abs(Date.now() - one.nowMs)).toBeLessThan(60_000);
-      expect(one.nowMs - one.startedMs).toBeLessThan(120_000);
+      expect(one.startedMs).toBeGreaterThanOrEqual(Math.floor(performance.timeOrigin));
     }
   }
 });

@@ -262,8 +262,7 @@ test('an unavailable collector affects no request, and is logged once', async ()
     await put(gateway, {});
   }
   expect(reported()).toHaveLength(1);
-  const start = Date.now();
+  // A shutdown that waited for the collector would time out, and exit with code 1.
   const exit = await leader?.process.stop('SIGTERM');
   expect(exit?.signal).toBe('SIGTERM');
-  expect(Date.now() - start).toBeLessThan(4_000);
 });

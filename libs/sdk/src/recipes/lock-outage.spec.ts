@@ -6,10 +6,10 @@ import {
   type Metadata,
   Status,
 } from '@conclave/base';
+import { until } from '@conclave/testkit/until';
 import { Client, prefix } from '../index.js';
 import { GatedChannel } from '../testing/gated-channel.js';
 import { MemoryMember } from '../testing/memory-member.js';
-import { until } from '../testing/until.js';
 
 let member: MemoryMember;
 let other: Client;

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
+import { until } from '@conclave/testkit/until';
 import { Client, ClientError, prefix, put, when } from '../index.js';
 import { MemoryMember } from '../testing/memory-member.js';
-import { until } from '../testing/until.js';
 
 let member: MemoryMember;
 /** Two clients that represent separate processes. */

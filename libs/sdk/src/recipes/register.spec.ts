@@ -1,8 +1,8 @@
 import type { Channel } from '@conclave/base';
+import { until } from '@conclave/testkit/until';
 import { Client, json, prefix } from '../index.js';
 import { GatedChannel } from '../testing/gated-channel.js';
 import { MemoryMember } from '../testing/memory-member.js';
-import { until } from '../testing/until.js';
 
 let member: MemoryMember;
 /** `client` registers the service, and `other` looks it up. */

@@ -1,7 +1,7 @@
 /** Tests the client endpoints on a real port, with a fake member. */
-import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
-
+import { type IncomingHttpHeaders, request as httpRequest } from 'node:http';
 import { NO_PROBE, type Probe, Status } from '@conclave/base';
+import { until } from '@conclave/testkit/until';
 import {
   HealthCheckRequest,
   HealthCheckResponse,
@@ -11,8 +11,7 @@ import {
   RangeResponse,
   WatchService,
 } from '@conclave/wire';
-import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
-
+import { Client, Metadata, type ServiceError, credentials, status } from '@grpc/grpc-js';
 import { ClientEndpoints, type ClientEndpointsOptions } from './client-endpoints.js';
 import { StubMember } from './testing/stub-member.js';
 
@@ -79,18 +78,6 @@ function unary(path: string, bytes: Uint8Array, metadata = new Metadata()): Prom
       error === null ? resolve(value ?? Buffer.alloc(0)) : reject(error),
     );
   });
-}
-
-/** Below Jest's timeout, so that a hung test stops polling. */
-const HANG_MS = 50_000;
-
-/** Polls in every event-loop iteration. */
-async function until(test: () => boolean): Promise<void> {
-  const end = performance.now() + HANG_MS;
-  while (!test()) {
-    if (performance.now() > end) throw new Error('timed out waiting for the condition');
-    await new Promise((next) => setImmediate(next));
-  }
 }
 
 async function failureOf(call: Promise<unknown>): Promise<[number, string]> {

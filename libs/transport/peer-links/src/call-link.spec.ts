@@ -9,16 +9,17 @@ import {
   type ServerCallEvents,
   Status,
 } from '@conclave/base';
-import type { DialHandle } from '@conclave/router';
-import { validateHello } from '@conclave/member';
-import type { MembersFrame } from '@conclave/wire';
 import type { MuxClient } from '@conclave/call-mux';
+import { validateHello } from '@conclave/member';
+import type { DialHandle } from '@conclave/router';
+import { until } from '@conclave/testkit/until';
+import type { MembersFrame } from '@conclave/wire';
 import { gatewayDial } from './gateway-dial.js';
 import { LinkHost } from './link-host.js';
 import { LinkServer } from './link-server.js';
 import { MemberLinks } from './member-links.js';
 import type { LinkOptions } from './options.js';
-import { Loopback, TEST_OPTIONS, identity, testPorts, until } from './testing/loopback.js';
+import { Loopback, TEST_OPTIONS, identity, testPorts } from './testing/loopback.js';
 
 type Handler = (call: ServerCall) => ServerCallEvents;
 

@@ -2,13 +2,14 @@
 import { connect } from 'node:net';
 import { NO_PROBE, type ServerCallEvents, Status } from '@conclave/base';
 import { validateHello } from '@conclave/member';
-import { type Hello, type LinkFrame, LINK_FORMAT, encodeLinkFrames } from '@conclave/wire';
+import { until } from '@conclave/testkit/until';
+import { type Hello, LINK_FORMAT, type LinkFrame, encodeLinkFrames } from '@conclave/wire';
 import { WebSocket } from 'ws';
 import type { FrameSocketEvents } from './frame-socket.js';
 import { LinkHost } from './link-host.js';
 import { LinkServer } from './link-server.js';
 import { PeerLinks } from './peer-links.js';
-import { Loopback, TEST_OPTIONS, identity, testPorts, until } from './testing/loopback.js';
+import { Loopback, TEST_OPTIONS, identity, testPorts } from './testing/loopback.js';
 
 const SELF = identity(2n);
 const MASKED = 0x80;

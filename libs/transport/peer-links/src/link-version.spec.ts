@@ -1,5 +1,6 @@
 import type { AddressInfo } from 'node:net';
 import { Status, rejectCall } from '@conclave/base';
+import { until } from '@conclave/testkit/until';
 import {
   type Hello,
   type LinkFrame,
@@ -12,7 +13,7 @@ import { Dialer } from './dialer.js';
 import { LinkHost } from './link-host.js';
 import { LinkServer } from './link-server.js';
 import { LINK_VERSION_HEADER } from './link-version.js';
-import { Loopback, TEST_OPTIONS, identity, testPorts, until } from './testing/loopback.js';
+import { Loopback, TEST_OPTIONS, identity, testPorts } from './testing/loopback.js';
 
 const IGNORED = { message() {}, drained() {}, closed() {} };
 

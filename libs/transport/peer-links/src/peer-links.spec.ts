@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NO_PROBE, type Probe } from '@conclave/base';
-import { type KnownMember, validateHelloResponse, validateHello } from '@conclave/member';
+import { type KnownMember, validateHello, validateHelloResponse } from '@conclave/member';
+import { until } from '@conclave/testkit/until';
 import {
   type Hello,
   type HelloResponse,
@@ -20,7 +21,7 @@ import { LinkServer } from './link-server.js';
 import type { LinkOptions } from './options.js';
 import { PeerLinks } from './peer-links.js';
 import { SnapshotLinks, type SnapshotReceiverEvents } from './snapshot-links.js';
-import { Loopback, TEST_OPTIONS, identity, testPorts, until } from './testing/loopback.js';
+import { Loopback, TEST_OPTIONS, identity, testPorts } from './testing/loopback.js';
 import { append, heartbeat } from './testing/messages.js';
 
 class Member {

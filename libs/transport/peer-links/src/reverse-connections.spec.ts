@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { type AddressInfo, type Socket, createServer } from 'node:net';
 import type { Tls } from '@conclave/sockets';
+import { until } from '@conclave/testkit/until';
 import {
   type Member,
   cleanUp,
@@ -13,7 +14,6 @@ import {
   reaches,
   startMember,
 } from './testing/linked-member.js';
-import { until } from './testing/loopback.js';
 
 afterEach(cleanUp);
 

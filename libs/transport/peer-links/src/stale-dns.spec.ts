@@ -3,6 +3,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Worker } from 'node:worker_threads';
+import { until } from '@conclave/testkit/until';
 import { gatewayDial } from './gateway-dial.js';
 import {
   type Member,
@@ -18,7 +19,7 @@ import {
   records,
   startMember,
 } from './testing/linked-member.js';
-import { testPorts, until } from './testing/loopback.js';
+import { testPorts } from './testing/loopback.js';
 
 const ELSEWHERE = '127.0.0.2';
 

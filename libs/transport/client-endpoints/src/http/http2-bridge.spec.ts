@@ -1,10 +1,9 @@
 /** Non-gRPC requests must get the same response over HTTP/2 as over HTTP/1.1. */
 import { request as httpRequest } from 'node:http';
 import { type ClientHttp2Session, type IncomingHttpHeaders, connect } from 'node:http2';
-
 import { NO_PROBE, Random } from '@conclave/base';
 import { testSeed } from '@conclave/testkit';
-
+import { until } from '@conclave/testkit/until';
 import { ClientEndpoints } from '../client-endpoints.js';
 import { StubMember } from '../testing/stub-member.js';
 
@@ -163,11 +162,3 @@ test('a gRPC-only port rejects plain HTTP/2 requests', async () => {
   session = connect(`http://127.0.0.1:${only}`);
   expect(await overHttp2({ path: '/health' })).toMatchObject({ status: 405, body: '' });
 });
-
-async function until(test: () => boolean): Promise<void> {
-  const end = performance.now() + 50_000;
-  while (!test()) {
-    if (performance.now() > end) throw new Error('timed out waiting for the condition');
-    await new Promise((next) => setImmediate(next));
-  }
-}

@@ -1,5 +1,5 @@
 /** Tests the JSON gateway on a real port, with a fake handler and small limits. */
-import { type Server, type IncomingMessage, createServer, request } from 'node:http';
+import { type IncomingMessage, type Server, createServer, request } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import {
   type CallHandler,
@@ -8,10 +8,11 @@ import {
   Status,
   encodeUtf8,
 } from '@conclave/base';
+import { until } from '@conclave/testkit/until';
 import { METHODS, PutRequest, PutResponse, WatchResponse } from '@conclave/wire';
 import { JsonGateway } from './json-gateway.js';
-import { type JsonGatewayLimits, jsonGatewayLimits } from './json-limits.js';
 import { readJsonHeaders } from './json-headers.js';
+import { type JsonGatewayLimits, jsonGatewayLimits } from './json-limits.js';
 
 /** Records its events. The test decides when it responds. */
 class Handler implements CallHandler {
@@ -83,13 +84,6 @@ function post(path: string, body?: string, headers = {}): Promise<Reply> {
     if (body === undefined) outgoing.write('{"key":');
     else outgoing.end(body);
   });
-}
-
-async function until(what: string, isTrue: () => boolean): Promise<void> {
-  // Below Jest's timeout, so that a hung test stops polling.
-  for (const end = performance.now() + 50_000; !isTrue() && performance.now() < end;)
-    await new Promise((done) => setTimeout(done, 10));
-  expect({ what, isTrue: isTrue() }).toEqual({ what, isTrue: true });
 }
 
 const failed = (text: string, code: number): string =>

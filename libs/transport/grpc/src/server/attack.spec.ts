@@ -1,14 +1,13 @@
 /** Tests malformed and abusive clients over raw sockets, and that other clients are unaffected. */
-import { ListenError, PortListener } from '@conclave/sockets';
-import { connect as connectHttp2, constants, type ClientHttp2Session } from 'node:http2';
-import { request as httpRequest } from 'node:http';
-import { connect, Socket } from 'node:net';
 import { mkdtempSync, writeFileSync } from 'node:fs';
+import { request as httpRequest } from 'node:http';
+import { type ClientHttp2Session, connect as connectHttp2, constants } from 'node:http2';
+import { Socket, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-
 import { type LogFields, NO_PROBE, type Probe } from '@conclave/base';
-
+import { ListenError, PortListener } from '@conclave/sockets';
+import { until } from '@conclave/testkit/until';
 import { type Rig, type RigOptions, startRig } from '../testing/echo.js';
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1');
@@ -134,18 +133,6 @@ function sendRequest(
 async function stillServes(): Promise<void> {
   const reply = await sendRequest({}, message(Buffer.from('ok')));
   expect(reply.body).toBe(message(Buffer.from('ok')).toString('hex'));
-}
-
-/** Below Jest's timeout, so that a hanging poll does not outlive its test. */
-const HANG_MS = 50_000;
-
-/** Polls in every event-loop iteration. */
-async function until(test: () => boolean): Promise<void> {
-  const end = performance.now() + HANG_MS;
-  while (!test()) {
-    if (performance.now() > end) throw new Error('timed out waiting for the condition');
-    await new Promise((next) => setImmediate(next));
-  }
 }
 
 test('accepts a preface that arrives one byte at a time', async () => {

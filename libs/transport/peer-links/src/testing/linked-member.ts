@@ -8,13 +8,14 @@ import { createCa, createCertificate } from '@conclave/certs';
 import { validateHello, validateHelloResponse } from '@conclave/member';
 import { Http1Server, PortListener, Tls } from '@conclave/sockets';
 import { freePorts } from '@conclave/testkit/ports';
+import { until } from '@conclave/testkit/until';
 import type { HelloResponse, RefusalCode } from '@conclave/wire';
 import { LinkServer } from '../link-server.js';
 import { MemberLinks } from '../member-links.js';
 import { PeerAddresses } from '../peer-addresses.js';
 import { PeerLinks } from '../peer-links.js';
 import { SnapshotLinks } from '../snapshot-links.js';
-import { TEST_OPTIONS, identity, testPorts, until } from './loopback.js';
+import { TEST_OPTIONS, identity, testPorts } from './loopback.js';
 
 export const SOURCE = '127.0.0.1';
 /** No timeout expires during a test, so a test fails if a link waits for one. */

@@ -88,20 +88,7 @@ export class Loopback {
   }
 }
 
-const POLL_MS = 2;
-
 /**
  * Polls until `condition` holds. The limit counts polls instead of elapsed time, so that it
  * stretches on a busy machine.
  */
-export function until(condition: () => boolean, limitMs = 20_000): Promise<void> {
-  let polls = 0;
-  return new Promise((resolve, reject) => {
-    const poll = (): void => {
-      if (condition()) resolve();
-      else if (++polls * POLL_MS > limitMs) reject(new Error(`never happened: ${condition}`));
-      else setTimeout(poll, POLL_MS);
-    };
-    poll();
-  });
-}

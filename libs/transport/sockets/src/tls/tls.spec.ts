@@ -1,15 +1,14 @@
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect as connectHttp2 } from 'node:http2';
 import { get } from 'node:https';
-import { connect, type Socket } from 'node:net';
-import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
-
+import { type Socket, connect } from 'node:net';
+import { type ConnectionOptions, type TLSSocket, connect as connectTls } from 'node:tls';
 import { NO_TLS_FILES, type TlsFiles } from '@conclave/base';
-
-import { AddressRule } from './address-rule.js';
+import { until } from '@conclave/testkit/until';
 import { dialTls } from '../dial-socket.js';
 import { type Signed, TestAuthority } from '../testing/authority.js';
 import { TestPort } from '../testing/port.js';
+import { AddressRule } from './address-rule.js';
 import { Tls } from './tls.js';
 
 const authority = new TestAuthority();
@@ -73,15 +72,6 @@ function readAll(socket: Socket): Promise<string> {
 /** Classifies a failed handshake as the client sees it. */
 function ending({ message }: Error): string {
   return message.includes('certificate required') ? 'certificate required' : 'closed';
-}
-
-async function until(test: () => boolean): Promise<void> {
-  // Below Jest's timeout, so that a hung test stops polling.
-  const endMs = performance.now() + 50_000;
-  while (!test()) {
-    if (performance.now() > endMs) throw new Error('timed out waiting for the condition');
-    await new Promise((next) => setImmediate(next));
-  }
 }
 
 test('serves a client with a certificate and reports its names', async () => {
