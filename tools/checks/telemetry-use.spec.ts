@@ -10,7 +10,7 @@ import { KNOWN_MESSAGES } from '../../libs/platform/telemetry/src/logging/messag
 const ROOT = join(__dirname, '../..');
 
 /** Files that mention metrics and messages without using them. */
-const NO_USE = /\.(spec|bench)\.ts$|\/base\/src\/metrics\/|\/(catalogue|messages)\.ts$/;
+const NO_USE = /\.spec\.ts$|\/base\/src\/metrics\/|\/(catalogue|messages)\.ts$/;
 
 function* sources(directory: string): Generator<string> {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {

@@ -23,7 +23,7 @@ const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
 ];
 
 const TEXT_FILE = /\.(md|ya?ml|json|service|sh|[cm]?js|env)$/;
-const TEST_CODE = /\.(spec|bench)\.ts$|\/(testing|generated)\/|^(apps\/e2e|libs\/test-support)\//;
+const TEST_CODE = /\.spec\.ts$|\/(testing|generated)\/|^(apps\/e2e|libs\/test-support)\//;
 
 function filesIn(folder: string): string[] {
   const names = readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' });

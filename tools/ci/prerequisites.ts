@@ -34,6 +34,8 @@ const CONDA_PACKAGES = [
   'seaweedfs=4.18',
 ];
 const CONDA_PREFIX = path.join(os.tmpdir(), 'conclave-e2e-tools');
+/** The image runs this version. It has its own prefix, so that it is not on the PATH. */
+export const NODE_24_PREFIX = path.join(os.tmpdir(), 'conclave-node-24');
 const INSTALL_TIMEOUT_MS = 600_000;
 
 export function installDebianPackages(): boolean {
@@ -49,8 +51,9 @@ export function installDebianPackages(): boolean {
 /** Also appends the programs to the PATH of this process. */
 export function installCondaPackages(): boolean {
   process.env['PATH'] += path.delimiter + path.join(CONDA_PREFIX, 'bin');
-  const flags = ['-y', '-q', '-p', CONDA_PREFIX, '-c', 'conda-forge'];
-  return run('micromamba', ['create', ...flags, ...CONDA_PACKAGES]);
+  const create = (prefix: string, packages: string[]): boolean =>
+    run('micromamba', ['create', '-y', '-q', '-p', prefix, '-c', 'conda-forge', ...packages]);
+  return create(CONDA_PREFIX, CONDA_PACKAGES) && create(NODE_24_PREFIX, ['nodejs=24']);
 }
 
 function isOnPath(program: string): boolean {

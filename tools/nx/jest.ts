@@ -51,6 +51,8 @@ function spawnJest(
     env['CONCLAVE_E2E'] = '1';
     // A test that times out leaves handles open.
     args.push('--forceExit');
+  } else if (env['SLOW'] === undefined) {
+    args.push('--testPathIgnorePatterns=/node_modules/|\\.slow\\.spec\\.', '--');
   }
   args.push(...tasks.flatMap(({ paths }) => paths.map((folder) => `./${folder}/`)));
   fs.mkdirSync(path.join(root, '.nx'), { recursive: true });

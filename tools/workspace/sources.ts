@@ -9,7 +9,7 @@ export function listSources(root: string, folder: string): string[] {
 }
 
 export function isTestFile(file: string): boolean {
-  return /\.(spec|bench)\.[cm]?[jt]s$|\/(testing|testdata)\//.test(file);
+  return /\.spec\.[cm]?[jt]s$|\/(testing|testdata)\//.test(file);
 }
 
 /** Removes the comments that start a line. A comment marker elsewhere may be part of a string. */

@@ -1,0 +1,34 @@
+# Checks that take too long for every change. See docs/internals/testing.md.
+name: Nightly
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  simulate:
+    name: ${{ matrix.command }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        command:
+          - npm run sim:mutants
+          - npm run sim -- --fresh --seeds 50000
+          - npm run sim -- --fresh --seeds 2000 --level 2
+          - npm run sim -- --fresh --seeds 1000 --auto-join
+          - ALL=1 npx jest sim/src/cluster/crash-points
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: node tools/ensure-deps.mjs
+      - run: ${{ matrix.command }}
