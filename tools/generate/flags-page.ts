@@ -56,29 +56,26 @@ function nodePart(): string[] {
     'Set gates with `--feature-gates Name=true,Name=false`. `AllAlpha` sets every gate that is off by default, and `AllBeta` sets the others.',
     '',
     ...table(['Gate', 'Default', 'Reason, if the gate has no effect'], gates),
-    ...['### Ignored flags', ''],
-    ...[
-      'These etcd flags are accepted but have no effect. A value other than the default logs a warning.',
-      '',
-    ],
+    '### Ignored flags',
+    '',
+    'These etcd flags are accepted but have no effect. A value other than the default logs a warning.',
+    '',
     ...table(
       ['Flag', 'Default', 'Reason'],
       ignored.map(({ name, fallback, help }) => [code(`--${name}`), code(fallback), cell(help)]),
     ),
-    ...['### Unsupported flags', ''],
-    ...[
-      `These flags accept only their default value: ${flagList(unsupported.map(({ name }) => name))}.`,
-      '',
-    ],
-    ...['### Deprecated flag names', ''],
+    '### Unsupported flags',
+    '',
+    `These flags accept only their default value: ${flagList(unsupported.map(({ name }) => name))}.`,
+    '',
+    '### Deprecated flag names',
+    '',
     ...table(
       ['Deprecated name', 'Current name'],
       [...ALIASES].map(([old, now]) => [code(`--${old}`), code(`--${now}`)]),
     ),
-    ...[
-      `These flags were removed from etcd, and are accepted with a warning: ${flagList([...OBSOLETE.keys()])}.`,
-      '',
-    ],
+    `These flags were removed from etcd, and are accepted with a warning: ${flagList([...OBSOLETE.keys()])}.`,
+    '',
   ];
 }
 
@@ -87,15 +84,15 @@ const flagList = (names: string[]): string => names.map((name) => code(`--${name
 function cliPart(): string[] {
   const commands = COMMANDS.filter(({ flags = [], hidden }) => flags.length > 0 && !hidden);
   return [
-    ...[
-      '## conclavectl',
-      '',
-      '`conclavectl help` lists all commands. This section covers the commands that have their own flags.',
-      '',
-    ],
-    ...['### Connection flags', ''],
+    '## conclavectl',
+    '',
+    '`conclavectl help` lists all commands. This section covers the commands that have their own flags.',
+    '',
+    '### Connection flags',
+    '',
     'These flags apply to every command that connects to a cluster. Each can also be set with a `CONCLAVECTL_` or `ETCDCTL_` variable, such as `ETCDCTL_ENDPOINTS`.',
-    ...['', ...cliTable(CONNECTION)],
+    '',
+    ...cliTable(CONNECTION),
     ...commands.flatMap(({ path: name, flags = [] }) => [`### ${name}`, '', ...cliTable(flags)]),
   ];
 }

@@ -15,8 +15,11 @@ const TTL_S = 20;
 const CHANGES = 4;
 const CHANGE_EVERY_MS = 4_000;
 const FLAGS = [
-  ...['--heartbeat-interval', '50', '--election-timeout', '500'],
-  ...['--experimental-enable-lease-checkpoint=true', '--lease-checkpoint-interval', '1s'],
+  '--heartbeat-interval=50',
+  '--election-timeout=500',
+  '--experimental-enable-lease-checkpoint=true',
+  '--lease-checkpoint-interval',
+  '1s',
 ];
 
 let cluster: TestCluster;

@@ -234,7 +234,9 @@ test('a member and a gateway return the expected results', async () => {
     const dataDir = join(cluster.directory, `etcd-${i}`);
     const etcd = new TestProcess(file, [
       ...memberAddressFlags({ name: 'etcd', dataDir, clientUrl, peerUrl }),
-      ...['--initial-cluster', `etcd=${peerUrl}`, ...cluster.flagsOf('m1')],
+      '--initial-cluster',
+      `etcd=${peerUrl}`,
+      ...cluster.flagsOf('m1'),
     ]);
     cluster.started.push(etcd);
     await until('etcd is ready', () => isReady(etcd), 60_000);

@@ -51,8 +51,15 @@ async function startConclave(snapshot?: string): Promise<TestCluster> {
     if (snapshot === undefined) return;
     const { name, dataDir, peerUrl } = assertDefined(members[0], 'there is a member');
     const args = [
-      ...['snapshot', 'restore', snapshot, '--data-dir', dataDir, '--name', name],
-      ...['--initial-cluster', `${name}=${peerUrl}`, '--initial-advertise-peer-urls', peerUrl],
+      'snapshot',
+      'restore',
+      snapshot,
+      '--data-dir',
+      dataDir,
+      '--name',
+      name,
+      `--initial-cluster=${name}=${peerUrl}`,
+      `--initial-advertise-peer-urls=${peerUrl}`,
     ];
     await ok(runApp('cli', args));
   };

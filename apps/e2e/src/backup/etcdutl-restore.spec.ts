@@ -40,9 +40,18 @@ describe.each(etcdReleases())(`a restore by etcd $name (SEED=${seed})`, (release
         for (const member of cluster.members) {
           if (member.name === 'm3') member.flags = ['--wal-dir', `${member.dataDir}-wal`];
           await etcd.snapshotCommand(
-            ...['restore', file, '--data-dir', member.dataDir, '--name', member.name, ...flags],
-            ...['--initial-cluster', initial, '--initial-advertise-peer-urls', member.peerUrl],
-            ...['--initial-cluster-token', 'not-given-to-the-members', ...member.flags],
+            'restore',
+            file,
+            '--data-dir',
+            member.dataDir,
+            '--name',
+            member.name,
+            ...flags,
+            `--initial-cluster=${initial}`,
+            `--initial-advertise-peer-urls=${member.peerUrl}`,
+            '--initial-cluster-token',
+            'not-given-to-the-members',
+            ...member.flags,
           );
         }
       },

@@ -95,18 +95,17 @@ describe(`conclavectl backup (SEED=${SEED})`, () => {
     const restore = async ({ members }: TestCluster): Promise<void> => {
       const { name, dataDir, peerUrl } = members[0] as MemberSlot;
       const args = [
-        ...[
-          'restore',
-          '--to-time',
-          before.time,
-          '--data-dir',
-          dataDir,
-          '--name',
-          name,
-          '-w',
-          'json',
-        ],
-        ...['--initial-cluster', `${name}=${peerUrl}`, '--initial-advertise-peer-urls', peerUrl],
+        'restore',
+        '--to-time',
+        before.time,
+        '--data-dir',
+        dataDir,
+        '--name',
+        name,
+        '-w',
+        'json',
+        `--initial-cluster=${name}=${peerUrl}`,
+        `--initial-advertise-peer-urls=${peerUrl}`,
       ];
       expect(await json(backup(args))).toMatchObject({ timeline: 1, revision: before.revision });
     };

@@ -35,8 +35,18 @@ async function restoreAll(cluster: TestCluster, file: string, more: string[] = [
   const initial = cluster.members.map((m) => `${m.name}=${m.peerUrl}`).join(',');
   for (const member of cluster.members) {
     const restored = await conclavectl(
-      ...['snapshot', 'restore', file, '--data-dir', member.dataDir, '--name', member.name],
-      ...['--initial-cluster', initial, '--initial-advertise-peer-urls', member.peerUrl, ...more],
+      'snapshot',
+      'restore',
+      file,
+      '--data-dir',
+      member.dataDir,
+      '--name',
+      member.name,
+      '--initial-cluster',
+      initial,
+      '--initial-advertise-peer-urls',
+      member.peerUrl,
+      ...more,
     );
     expect(restored).toMatchObject({ code: 0, stderr: '' });
   }
@@ -162,8 +172,13 @@ test('a restore preserves users, roles and authentication', async () => {
   const file = at('users');
   const secured = await TestCluster.start({ members: 1 });
   const steps = [
-    ...['user add root:r', 'user add ann:a', 'role add a', 'user grant-role ann a'],
-    ...['role grant-permission a readwrite a b', 'user grant-role root root', 'auth enable'],
+    'user add root:r',
+    'user add ann:a',
+    'role add a',
+    'user grant-role ann a',
+    'role grant-permission a readwrite a b',
+    'user grant-role root root',
+    'auth enable',
   ];
   try {
     for (const step of steps) {
@@ -215,7 +230,11 @@ test('the restored cluster rejects a member of the old cluster', async () => {
       return second.process.exit !== null || reported.includes('cluster ID mismatch');
     });
     const put = await etcdctl((restored.members[0] as { clientUrl: string }).clientUrl, [
-      ...['put', 'a', 'b', '--command-timeout', '2s'],
+      'put',
+      'a',
+      'b',
+      '--command-timeout',
+      '2s',
     ]);
     expect(put.code).not.toBe(0);
     await second.process.stop('SIGKILL');
@@ -360,7 +379,7 @@ test('after a restore with a bumped revision, old watches are canceled as compac
     expect(old.stderr).toContain('required revision has been compacted');
     const watch = await run(
       'etcdctl',
-      [...['--endpoints', restored.endpoints, 'watch', 'last', '--rev', String(revision)]],
+      ['--endpoints', restored.endpoints, 'watch', 'last', '--rev', String(revision)],
       { env: { ETCDCTL_API: '3' }, timeoutMs: 5_000 },
     );
     expect(watch.stdout + watch.stderr).toContain('compacted');
@@ -378,10 +397,12 @@ test('no member starts on an interrupted restore, and the restore can be repeate
   fs.mkdirSync(join(dataDir, 'restoring', 'member'), { recursive: true });
   const [client, peer] = await freePorts(2);
   const node = await run(process.execPath, [
-    ...[bundle('node'), '--data-dir', dataDir],
-    ...['--listen-client-urls', `http://127.0.0.1:${client}`],
-    ...['--advertise-client-urls', `http://127.0.0.1:${client}`],
-    ...['--listen-peer-urls', `http://127.0.0.1:${peer}`],
+    bundle('node'),
+    '--data-dir',
+    dataDir,
+    `--listen-client-urls=http://127.0.0.1:${client}`,
+    `--advertise-client-urls=http://127.0.0.1:${client}`,
+    `--listen-peer-urls=http://127.0.0.1:${peer}`,
   ]);
   expect(node.code).not.toBe(0);
   expect(node.stdout + node.stderr).toContain('did not finish; run the restore again');

@@ -202,8 +202,15 @@ test('a restore, a forced new cluster and an older disk each start a new timelin
 
   fs.rmSync(dataDir, { recursive: true });
   await expectCli([
-    ...['snapshot', 'restore', snapshot, '--data-dir', dataDir, '--name', name],
-    ...['--initial-cluster', `${name}=${peerUrl}`, '--initial-advertise-peer-urls', peerUrl],
+    'snapshot',
+    'restore',
+    snapshot,
+    '--data-dir',
+    dataDir,
+    '--name',
+    name,
+    `--initial-cluster=${name}=${peerUrl}`,
+    `--initial-advertise-peer-urls=${peerUrl}`,
   ]);
   await restart(cluster);
   await writeAndStop();
@@ -226,7 +233,8 @@ test('a restore, a forced new cluster and an older disk each start a new timelin
   const all = await catalogs(fileUrl);
   expect(all[0]).toEqual(original);
   expect(all.map(({ timeline }) => timeline.parentId)).toEqual([
-    ...[null, ...all.slice(0, 3).map(({ timeline }) => timeline.id)],
+    null,
+    ...all.slice(0, 3).map(({ timeline }) => timeline.id),
   ]);
   await expectCli(['backup', 'verify', '--from', fileUrl]);
 });

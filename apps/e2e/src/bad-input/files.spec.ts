@@ -73,7 +73,9 @@ interface StartOptions {
 function start(dataDir: string, at = 0, how: StartOptions = {}): TestProcess {
   const args = [
     ...memberAddressFlags({ name: 'm', dataDir, clientUrl: clientUrl(at), peerUrl: peerUrl(at) }),
-    ...['--initial-cluster', `m=${peerUrl(at)}`, ...(how.flags ?? [])],
+    '--initial-cluster',
+    `m=${peerUrl(at)}`,
+    ...(how.flags ?? []),
   ];
   const member = startApp('node', args, {}, how.uid);
   running.push(member);

@@ -18,10 +18,10 @@ const HIT_MS = 40_000;
 const PANIC_EXIT_CODE = 2;
 /** Small segments and early log truncation, so that a member that was down needs a snapshot. */
 const FLAGS = [
-  ...['--log-segment-bytes', '65536'],
-  ...['--snapshot-count', '100'],
-  ...['--snapshot-catchup-entries', '50'],
-  ...['--experimental-compaction-batch-limit', '10'],
+  '--log-segment-bytes=65536',
+  '--snapshot-count=100',
+  '--snapshot-catchup-entries=50',
+  '--experimental-compaction-batch-limit=10',
 ];
 
 /** The failpoints that a member reaches while it receives a snapshot. */
@@ -114,8 +114,14 @@ async function provoke(name: string): Promise<void> {
 async function addLearner(): Promise<void> {
   const front = chaos.cluster.gateways[0]?.clientUrl as string;
   const added = await etcdctl(front.replace('http://', ''), [
-    ...['member', 'add', 'late', '--learner', '--peer-urls', 'http://127.0.0.1:1'],
-    ...['-w', 'fields'],
+    'member',
+    'add',
+    'late',
+    '--learner',
+    '--peer-urls',
+    'http://127.0.0.1:1',
+    '-w',
+    'fields',
   ]);
   const id = /"ID" : (\d+)/.exec(added.stdout)?.[1];
   if (id !== undefined) learnerId = BigInt(id).toString(16);

@@ -179,12 +179,32 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
     // etcdctl 3.4 does not support single quotes.
     if (isNewest) await same('txn', "\nput 'q q' 'x\"y'\nget 'q q'\n\n\n");
     const wrong = [
-      ...['', 'x\n', 'x(\n', 'mod("a" > "0"\n', 'mod(a) > "0"\n', 'foo("a") > "0"\n'],
-      ...['mod("a") > "x"\n', 'mod("a") > 0\n', 'mod("a")> "0"\n', 'mod("a") >"0"\n', 'mod("a\n'],
-      ...['\nput\n', '\nput a\n', '\nfoo a b\n', '\nget a --bogus\n', '\nget a -w json\n'],
-      ...['\nget a b --prefix\n', '\nput a b --lease x\n', '\nput a b\n\nput a c', '\nget a\n'],
-      ...['\nput a b\nput a c\n\n\n', '\nput "\\q" b\n\n\n', '\nget --prefix ""\n'],
-      ...['\nget a --order up\n\n\n', '\nput a b --ignore-value\n\n\n', '\n\n'],
+      '',
+      'x\n',
+      'x(\n',
+      'mod("a" > "0"\n',
+      'mod(a) > "0"\n',
+      'foo("a") > "0"\n',
+      'mod("a") > "x"\n',
+      'mod("a") > 0\n',
+      'mod("a")> "0"\n',
+      'mod("a") >"0"\n',
+      'mod("a\n',
+      '\nput\n',
+      '\nput a\n',
+      '\nfoo a b\n',
+      '\nget a --bogus\n',
+      '\nget a -w json\n',
+      '\nget a b --prefix\n',
+      '\nput a b --lease x\n',
+      '\nput a b\n\nput a c',
+      '\nget a\n',
+      '\nput a b\nput a c\n\n\n',
+      '\nput "\\q" b\n\n\n',
+      '\nget --prefix ""\n',
+      '\nget a --order up\n\n\n',
+      '\nput a b --ignore-value\n\n\n',
+      '\n\n',
     ];
     for (const input of wrong) await same('txn', input);
   });

@@ -88,9 +88,17 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
     expect(own.stdout.split('\n')[0]).toBe(theirs.stdout.split('\n')[0]);
     for (const line of [
       'lease list -w table',
-      ...['lease grant', 'lease grant x', 'lease grant 10000000000', 'lease grant 1 2'],
-      ...['lease revoke', 'lease revoke zz', 'lease timetolive', 'lease timetolive 0x1'],
-      ...['lease keep-alive', 'lease keep-alive 99999999999999999', 'put a b --lease 77'],
+      'lease grant',
+      'lease grant x',
+      'lease grant 10000000000',
+      'lease grant 1 2',
+      'lease revoke',
+      'lease revoke zz',
+      'lease timetolive',
+      'lease timetolive 0x1',
+      'lease keep-alive',
+      'lease keep-alive 99999999999999999',
+      'put a b --lease 77',
     ]) {
       await same(line);
     }
@@ -142,7 +150,10 @@ describe.each<StoreKind>(['etcd', 'member'])('against two servers of kind %s', (
     await same('put typed/a 1');
     await same('put typed/b 2');
     const lines = [
-      ...['nonsense', 'watch', 'watch a b --prefix', 'watch typed/a --rev 1'],
+      'nonsense',
+      'watch',
+      'watch a b --prefix',
+      'watch typed/a --rev 1',
       'watch "typed/b" --rev 1 -- echo b',
     ];
     const outputs = ['', ''];

@@ -15,7 +15,14 @@ const conclavectl = (...args: string[]): Promise<CommandResult> =>
 
 async function hashAt(endpoint: string, revision = 0): Promise<string> {
   const { stdout } = await conclavectl(
-    ...['endpoint', 'hashkv', '--rev', String(revision), '-w', 'json', '--endpoints', endpoint],
+    'endpoint',
+    'hashkv',
+    '--rev',
+    String(revision),
+    '-w',
+    'json',
+    '--endpoints',
+    endpoint,
   );
   return /"hash":(\d+)/.exec(stdout)?.[1] ?? `no hash: ${stdout}`;
 }
@@ -45,7 +52,9 @@ describe('etcd files', () => {
       expect(found).toEqual({ code: 0, stdout: reported, stderr: '' });
     }
     expect(await conclavectl('hashkv', file, '--rev', '8')).toMatchObject({
-      ...{ code: 1, stdout: '', stderr: 'Error: mvcc: required revision has been compacted\n' },
+      code: 1,
+      stdout: '',
+      stderr: 'Error: mvcc: required revision has been compacted\n',
     });
   });
 
@@ -60,7 +69,8 @@ describe('etcd files', () => {
     const file = join(dataDir, 'member/snap/db');
     const size = fs.statSync(file).size;
     expect(await conclavectl('defrag', '--data-dir', dataDir)).toMatchObject({
-      ...{ code: 0, stdout: '' },
+      code: 0,
+      stdout: '',
     });
     expect(fs.statSync(file).size).toBeLessThan(size);
     await etcd.start();
@@ -89,8 +99,12 @@ describe('a Conclave cluster', () => {
         const flags = ['--data-dir', dataDir, '--name', name, '--wal-dir', walDir];
         const urls = ['--initial-cluster', `${name}=${peerUrl}`];
         const made = await conclavectl(
-          ...['snapshot', 'restore', file, ...flags, ...urls],
-          ...['--initial-advertise-peer-urls', peerUrl],
+          'snapshot',
+          'restore',
+          file,
+          ...flags,
+          ...urls,
+          `--initial-advertise-peer-urls=${peerUrl}`,
         );
         expect(made).toMatchObject({ code: 0, stderr: '' });
         expect(fs.readdirSync(walDir).some((log) => log.endsWith('.log'))).toBe(true);

@@ -315,7 +315,11 @@ describe.each([
       expect(last.stdout).toBe('1 key written, 1 unchanged, 1 deleted\n');
       const rows = (await client.range({ key: encodeUtf8('a'), rangeEnd: encodeUtf8('z') })).kvs;
       expect(rows.map((kv) => decodeUtf8(kv.key))).toEqual([
-        ...['app/a', 'app/b', 'apple', 'copy/a', 'copy/b'],
+        'app/a',
+        'app/b',
+        'apple',
+        'copy/a',
+        'copy/b',
       ]);
     });
 

@@ -133,8 +133,15 @@ test('a restored backup has the quotas and enforces them', async () => {
     before: async ({ members }) => {
       const [{ name, dataDir, peerUrl }] = members as [MemberSlot];
       const result = await runApp('cli', [
-        ...['snapshot', 'restore', file, '--data-dir', dataDir, '--name', name],
-        ...['--initial-cluster', `${name}=${peerUrl}`, '--initial-advertise-peer-urls', peerUrl],
+        'snapshot',
+        'restore',
+        file,
+        '--data-dir',
+        dataDir,
+        '--name',
+        name,
+        `--initial-cluster=${name}=${peerUrl}`,
+        `--initial-advertise-peer-urls=${peerUrl}`,
       ]);
       expect(result).toMatchObject({ code: 0 });
     },

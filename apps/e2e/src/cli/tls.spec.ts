@@ -20,7 +20,9 @@ describe.each([
 
   beforeAll(async () => {
     pair = await SecurePair.start(start, ({ authority }) => [
-      ...['--client-cert-auth', '--trusted-ca-file', authority.cert],
+      '--client-cert-auth',
+      '--trusted-ca-file',
+      authority.cert,
     ]);
     ann = await pair.authority.sign('ann');
     root = await pair.authority.sign('root');

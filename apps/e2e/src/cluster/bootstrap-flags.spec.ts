@@ -47,8 +47,8 @@ test('a host name and its IP address count as the same peer URL', async () => {
   const member = await cluster.newMember('m3');
   const { peerUrl } = member;
   cluster.startMember(member, [
-    ...['--initial-cluster', `m3=${peerUrl.replace('127.0.0.1', 'LocalHost')}`],
-    ...['--initial-advertise-peer-urls', peerUrl],
+    `--initial-cluster=m3=${peerUrl.replace('127.0.0.1', 'LocalHost')}`,
+    `--initial-advertise-peer-urls=${peerUrl}`,
   ]);
   await healthy(member);
   cluster.forget(member);

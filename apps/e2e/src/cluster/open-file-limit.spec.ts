@@ -66,7 +66,7 @@ test('a member with more clients than file descriptors keeps serving and accepts
   const peerUrl = `http://127.0.0.1:${peer}`;
   startWithFewFiles('node', [
     ...memberAddressFlags({ name: 'a', dataDir: join(root, 'a'), clientUrl, peerUrl }),
-    ...['--initial-cluster', `a=${peerUrl}`],
+    `--initial-cluster=a=${peerUrl}`,
   ]);
   await healthy({ name: 'the member', clientUrl, process: app });
   const known = new RawClient(`127.0.0.1:${client}`);

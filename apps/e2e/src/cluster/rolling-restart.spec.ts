@@ -13,7 +13,6 @@ import { RawClient } from '../testing/clients/raw-client.js';
 
 jest.setTimeout(120_000);
 
-
 test('a rolling restart of all members fails no call and applies each increment once', async () => {
   const cluster = await TestCluster.start({ members: 3, gateways: 2 });
   const gateways = cluster.gateways.map((g) => g.clientUrl);

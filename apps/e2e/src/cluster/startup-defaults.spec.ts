@@ -49,7 +49,12 @@ test('each program serves http and https on one port, and logs "ready" after bin
   const [cert, key] = [join(folder, 'cert.pem'), join(folder, 'key.pem')];
   await run('openssl', [
     ...'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test'.split(' '),
-    ...['-addext', 'subjectAltName=IP:127.0.0.1', '-out', cert, '-keyout', key],
+    '-addext',
+    'subjectAltName=IP:127.0.0.1',
+    '-out',
+    cert,
+    '-keyout',
+    key,
   ]);
   const programs = [
     ['node', memberUrl, memberFlags(memberUrl, peerUrl)],

@@ -95,10 +95,14 @@ async function restore(source: JoiningMember, flags: readonly string[]): Promise
   await source.process.stop('SIGTERM');
   const restored = await reserve('restored');
   const result = await runApp('cli', [
-    ...['snapshot', 'restore', file, '--name', restored.name],
-    ...['--data-dir', join(environment.directory, restored.name)],
-    ...['--initial-cluster', `${restored.name}=${restored.peerUrl}`],
-    ...['--initial-advertise-peer-urls', restored.peerUrl],
+    'snapshot',
+    'restore',
+    file,
+    '--name',
+    restored.name,
+    `--data-dir=${join(environment.directory, restored.name)}`,
+    `--initial-cluster=${restored.name}=${restored.peerUrl}`,
+    `--initial-advertise-peer-urls=${restored.peerUrl}`,
   ]);
   expect(result).toMatchObject({ code: 0 });
   environment.restartMember('conclave', restored, flags);

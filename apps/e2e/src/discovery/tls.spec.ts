@@ -28,9 +28,12 @@ beforeAll(async () => {
   const dataDir = join(environment.directory, 'secure');
   etcd = new TestProcess('etcd', [
     ...memberAddressFlags({ name: 'secure', dataDir, clientUrl: backend, peerUrl: peer }),
-    ...['--initial-cluster', `secure=${peer}`],
-    ...['--cert-file', server.cert, '--key-file', server.key],
-    ...['--client-cert-auth', '--trusted-ca-file', authority.cert],
+    `--initial-cluster=secure=${peer}`,
+    `--cert-file=${server.cert}`,
+    `--key-file=${server.key}`,
+    '--client-cert-auth',
+    '--trusted-ca-file',
+    authority.cert,
   ]);
   await until('etcd serves', () => etcd.output.includes('ready to serve client requests'));
 });

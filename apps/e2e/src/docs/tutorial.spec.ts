@@ -56,7 +56,7 @@ test('the commands of the tutorial print the documented output', async () => {
       clientUrl,
       peerUrl,
     }),
-    ...['--initial-cluster', `default=${peerUrl}`],
+    `--initial-cluster=default=${peerUrl}`,
   ];
   // npm starts the member through a shell, so the test must signal the whole process group.
   const member = new TestProcess('setsid', ['npm', '--prefix', REPO_ROOT, 'start', '--', ...flags]);

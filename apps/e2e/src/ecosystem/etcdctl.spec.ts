@@ -197,7 +197,12 @@ test('watch prints live events, history, previous values and progress', async ()
   const at = JSON.parse((await ours.etcdctl(['get', 'w1', '-w', 'json'])).stdout).kvs[0];
   await ours.etcdctl(['put', 'w1', '2']);
   const history = follow(ours.endpoints, [
-    ...['watch', 'w', '--prefix', '--prev-kv', '--rev', String(at.mod_revision)],
+    'watch',
+    'w',
+    '--prefix',
+    '--prev-kv',
+    '--rev',
+    String(at.mod_revision),
   ]);
   const interactive = follow(ours.endpoints, ['watch', '-i'], 'watch w2\nwatch w3\nprogress\n');
   await until('the history', () => history.output.includes('PUT\nw1\n1\nw1\n2\n'));

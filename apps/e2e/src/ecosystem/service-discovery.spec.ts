@@ -76,7 +76,8 @@ testWithPrograms('traefik')(
     const flags = [
       `--entrypoints.web.address=127.0.0.1:${port}`,
       `--providers.etcd.endpoints=${cluster.endpoints}`,
-      ...['--global.checknewversion=false', '--global.sendanonymoususage=false'],
+      '--global.checknewversion=false',
+      '--global.sendanonymoususage=false',
     ];
     started.push(new TestProcess('traefik', flags));
     const answers = (name: string) => async (): Promise<boolean> =>

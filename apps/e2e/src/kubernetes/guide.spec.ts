@@ -84,7 +84,10 @@ async function startMember(extraFlags: readonly string[]): Promise<void> {
       clientUrl,
       peerUrl,
     }),
-    ...['--initial-cluster', `m=${peerUrl}`, ...(tlsFlags ?? []), ...extraFlags],
+    '--initial-cluster',
+    `m=${peerUrl}`,
+    ...(tlsFlags ?? []),
+    ...extraFlags,
   ]);
   workspace.started.push(member);
   await until('the member is ready', () => isReady(member), 60_000);

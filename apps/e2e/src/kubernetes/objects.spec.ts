@@ -97,16 +97,21 @@ withKubernetes('get --decode shows custom resources as kubectl does', async () =
     openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
   };
   const definition = writeJson('definition', {
-    ...{ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' },
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
     metadata: { name: 'widgets.example.org' },
     spec: {
-      ...{ group: 'example.org', scope: 'Cluster', names: { kind: 'Widget', plural: 'widgets' } },
+      group: 'example.org',
+      scope: 'Cluster',
+      names: { kind: 'Widget', plural: 'widgets' },
       versions: [{ name: 'v1', served: true, storage: true, schema }],
     },
   });
   await server.reported('create', '-f', definition);
   const widget = writeJson('widget', {
-    ...{ apiVersion: 'example.org/v1', kind: 'Widget', metadata: { name: 'one' } },
+    apiVersion: 'example.org/v1',
+    kind: 'Widget',
+    metadata: { name: 'one' },
     spec: { sizes: [1, 2.5], note: 'a: b\nc' },
   });
   const path = '/apis/example.org/v1/widgets';
@@ -145,7 +150,9 @@ withKubernetes('history and diff compare objects by line, and hide secret values
 
 withKubernetes('get --decode labels an encrypted object', async () => {
   const template = writeJson('template', {
-    ...{ apiVersion: 'v1', kind: 'PodTemplate', metadata: { name: 'web' } },
+    apiVersion: 'v1',
+    kind: 'PodTemplate',
+    metadata: { name: 'web' },
     template: { spec: { containers: [{ name: 'web', image: 'web:1' }] } },
   });
   await server.reported('create', '-f', template);

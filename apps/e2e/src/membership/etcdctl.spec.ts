@@ -130,7 +130,9 @@ test('conclavectl prints what etcdctl prints', async () => {
     const theirs = await etcdctl(ours.endpoints, args.slice(0, 4));
     const own = await conclavectl(ours.endpoints, args);
     expect({ format, out: own.stdout, code: own.code }).toEqual({
-      ...{ format, out: theirs.stdout, code: theirs.code },
+      format,
+      out: theirs.stdout,
+      code: theirs.code,
     });
   }
   for (const args of [

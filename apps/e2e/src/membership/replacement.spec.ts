@@ -47,7 +47,14 @@ test('one command replaces a failed member, and resumes after an interruption', 
   const id = ids.get(dead.name) as string;
   const replace = (slot: MemberSlot, more: readonly string[] = [], which = id) =>
     conclavectl(address(first), [
-      ...['member', 'replace', which, '--name', slot.name, '--peer-urls', slot.peerUrl, ...more],
+      'member',
+      'replace',
+      which,
+      '--name',
+      slot.name,
+      '--peer-urls',
+      slot.peerUrl,
+      ...more,
     ]);
   const slot = await cluster.newMember('m4');
   const refused = await replace(slot);

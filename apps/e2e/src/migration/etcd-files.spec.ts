@@ -51,8 +51,10 @@ function sumOf(directory: string): string {
 function memberFlags(cluster: TestCluster, member: TestCluster['members'][number]): string[] {
   const initial = cluster.members.map((m) => `${m.name}=${m.peerUrl}`).join();
   return [
-    ...['--data-dir', member.dataDir, '--name', member.name],
-    ...['--initial-cluster', initial, '--initial-advertise-peer-urls', member.peerUrl],
+    `--data-dir=${member.dataDir}`,
+    `--name=${member.name}`,
+    `--initial-cluster=${initial}`,
+    `--initial-advertise-peer-urls=${member.peerUrl}`,
   ];
 }
 

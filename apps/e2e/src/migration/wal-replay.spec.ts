@@ -101,9 +101,15 @@ test.each(etcdReleases())(
         before: async ({ members: [member] }) => {
           const { name, peerUrl, dataDir: target } = member as EtcdSlot;
           const { code, stderr } = await runApp('cli', [
-            ...['migrate', '--from-data-dir', dataDir, '--etcd-version', version],
-            ...['--data-dir', target, '--name', name, '--initial-cluster', `${name}=${peerUrl}`],
-            ...['--initial-advertise-peer-urls', peerUrl],
+            'migrate',
+            '--from-data-dir',
+            dataDir,
+            '--etcd-version',
+            version,
+            `--data-dir=${target}`,
+            `--name=${name}`,
+            `--initial-cluster=${name}=${peerUrl}`,
+            `--initial-advertise-peer-urls=${peerUrl}`,
           ]);
           expect({ code, stderr }).toEqual({
             code: 0,

@@ -127,16 +127,22 @@ test('requests are counted', async () => {
     return Number(line?.slice(name.length));
   };
   for (const name of [
-    ...['etcd_mvcc_put_total', 'etcd_mvcc_range_total', 'etcd_debugging_lease_granted_total'],
-    ...['etcd_disk_wal_fsync_duration_seconds_count', 'etcd_disk_wal_write_bytes_total'],
-    ...['etcd_debugging_mvcc_db_compaction_keys_total', 'etcd_debugging_mvcc_db_compaction_last'],
-    ...['etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count'],
-    ...['process_network_receive_bytes_total', 'process_network_transmit_bytes_total'],
+    'etcd_mvcc_put_total',
+    'etcd_mvcc_range_total',
+    'etcd_debugging_lease_granted_total',
+    'etcd_disk_wal_fsync_duration_seconds_count',
+    'etcd_disk_wal_write_bytes_total',
+    'etcd_debugging_mvcc_db_compaction_keys_total',
+    'etcd_debugging_mvcc_db_compaction_last',
+    'etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count',
+    'process_network_receive_bytes_total',
+    'process_network_transmit_bytes_total',
     ...['watch_stream', 'control_stream'].map((loop) => {
       return `etcd_debugging_server_watch_send_loop_${loop}_duration_seconds_count`;
     }),
     'etcd_server_request_duration_seconds_count{success="true",type="Put"}',
-    ...['etcd_debugging_mvcc_total_put_size_in_bytes', 'etcd_mvcc_hash_rev_duration_seconds_count'],
+    'etcd_debugging_mvcc_total_put_size_in_bytes',
+    'etcd_mvcc_hash_rev_duration_seconds_count',
   ]) {
     expect([name, value(name) > 0]).toEqual([name, true]);
   }

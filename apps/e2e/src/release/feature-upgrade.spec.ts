@@ -161,11 +161,14 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
       const dataDir = join(cluster.directory, 'm5');
       const start = (build: MemberBuild): MemberSlot['process'] =>
         startApp(build, [
-          ...['--name', 'm5', '--data-dir', dataDir, '--initial-cluster-state', 'existing'],
-          ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
-          ...['--listen-client-urls', `http://127.0.0.1:${clientPort}`],
-          ...['--advertise-client-urls', `http://127.0.0.1:${clientPort}`],
-          ...['--initial-cluster', initial.map((m) => `${m.name}=${m.peerUrl}`).join(',')],
+          '--name=m5',
+          `--data-dir=${dataDir}`,
+          '--initial-cluster-state=existing',
+          `--listen-peer-urls=${peerUrl}`,
+          `--initial-advertise-peer-urls=${peerUrl}`,
+          `--listen-client-urls=http://127.0.0.1:${clientPort}`,
+          `--advertise-client-urls=http://127.0.0.1:${clientPort}`,
+          `--initial-cluster=${initial.map((m) => `${m.name}=${m.peerUrl}`).join(',')}`,
         ]);
       const refusing = start(older);
       expect(await refusalOf({ process: refusing })).toMatch(refused);

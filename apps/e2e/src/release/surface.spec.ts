@@ -92,19 +92,25 @@ beforeAll(async () => {
   ];
   Object.assign(endpoints, { node: client, gateway, discovery });
   const member = allFlags('node', {
-    ...{ name: 'm', 'data-dir': join(directory, 'm'), 'initial-cluster': `m=http://${peer}` },
-    ...{ 'listen-client-urls': `http://${client}`, 'advertise-client-urls': `http://${client}` },
-    ...{ 'listen-peer-urls': `http://${peer}`, 'initial-advertise-peer-urls': `http://${peer}` },
+    name: 'm',
+    'data-dir': join(directory, 'm'),
+    'initial-cluster': `m=http://${peer}`,
+    'listen-client-urls': `http://${client}`,
+    'advertise-client-urls': `http://${client}`,
+    'listen-peer-urls': `http://${peer}`,
+    'initial-advertise-peer-urls': `http://${peer}`,
   });
   const front = allFlags('gateway', {
-    ...{ endpoints: `http://${peer}`, 'listen-client-urls': `http://${gateway}` },
+    endpoints: `http://${peer}`,
+    'listen-client-urls': `http://${gateway}`,
   });
   const variables = Object.entries(front).map(([name, value]) => [
     `CONCLAVE_GATEWAY_${name.toUpperCase().replaceAll('-', '_')}`,
     value,
   ]);
   const registry = allFlags('discovery', {
-    ...{ 'listen-client-urls': `http://${discovery}`, 'data-dir': join(directory, 'd') },
+    'listen-client-urls': `http://${discovery}`,
+    'data-dir': join(directory, 'd'),
   });
   processes = {
     node: startApp('node', asArguments(member)),
@@ -167,7 +173,9 @@ test.each(SERVICES)('each metric of %s has its type and labels', async (service)
   }
   expectUnchanged(seen.metrics[service], PROMISED.metrics?.[service] ?? {});
   const catalogue = {
-    ...{ node: NODE_CATALOGUE, gateway: GATEWAY_CATALOGUE, discovery: DISCOVERY_METRICS },
+    node: NODE_CATALOGUE,
+    gateway: GATEWAY_CATALOGUE,
+    discovery: DISCOVERY_METRICS,
   }[service];
   const now = catalogue.map((metric) => [metric.name, [metric.type, ...metric.labels]]);
   expectUnchanged(Object.fromEntries(now), RELEASE.metrics[service]);
@@ -181,14 +189,16 @@ test('each flag is accepted, and means the same as its variable and its config f
   const own = allFlags('node', { name: 'm', 'initial-cluster': 'm=http://localhost:2380' });
   const older = Object.entries(RELEASE.olderNames).map(([name, now]) => [name, own[now]]);
   const ignored = Object.entries(RELEASE.ignoredNames).map(([name, type]) => [
-    ...[name, type === 'bool' ? 'true' : 'x'],
+    name,
+    type === 'bool' ? 'true' : 'x',
   ]);
   const names: Table<string> = { ...own, ...Object.fromEntries([...older, ...ignored]) };
   const expected = configOf(asArguments(names));
   expect(expected).toMatchObject({ name: 'm' });
   for (const prefix of ['ETCD_', 'CONCLAVE_']) {
     const variables = Object.entries(names).map(([name, value]) => [
-      ...[prefix + name.toUpperCase().replaceAll('-', '_'), value],
+      prefix + name.toUpperCase().replaceAll('-', '_'),
+      value,
     ]);
     expect(configOf([], Object.fromEntries(variables))).toEqual(expected);
   }

@@ -23,7 +23,9 @@ export const TTL_SECONDS = 20;
 const SETTINGS = {
   // The primary demotes itself if the store is unavailable for `retry_timeout`, so that must outlast
   // an election. Patroni requires that loop_wait + 2 * retry_timeout is at most the TTL.
-  ...{ ttl: TTL_SECONDS, loop_wait: 1, retry_timeout: 9 },
+  ttl: TTL_SECONDS,
+  loop_wait: 1,
+  retry_timeout: 9,
   postgresql: { use_pg_rewind: true },
 };
 const AUTHENTICATION = {
@@ -50,7 +52,9 @@ export class PatroniServer {
     };
     const postgresql = {
       ...at(port),
-      ...{ data_dir: join(home, 'data'), pgpass: join(home, 'pgpass'), bin_dir: programs() },
+      data_dir: join(home, 'data'),
+      pgpass: join(home, 'pgpass'),
+      bin_dir: programs(),
       authentication: AUTHENTICATION,
       pg_hba: ['host all all 127.0.0.1/32 trust', 'host replication all 127.0.0.1/32 trust'],
       parameters: { unix_socket_directories: home },

@@ -41,15 +41,18 @@ export class S3Server {
       AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
     };
     const args = [
-      ...['server', `-dir=${this.#directory}`, '-ip=127.0.0.1', '-ip.bind=127.0.0.1'],
-      ...['-master.telemetry=false', '-master.peers=none', '-master.volumeSizeLimitMB=64'],
-      ...[
-        '-volume.max=200',
-        '-volume.minFreeSpace=0',
-        '-s3',
-        '-s3.port.iceberg=0',
-        '-s3.iam=false',
-      ],
+      'server',
+      `-dir=${this.#directory}`,
+      '-ip=127.0.0.1',
+      '-ip.bind=127.0.0.1',
+      '-master.telemetry=false',
+      '-master.peers=none',
+      '-master.volumeSizeLimitMB=64',
+      '-volume.max=200',
+      '-volume.minFreeSpace=0',
+      '-s3',
+      '-s3.port.iceberg=0',
+      '-s3.iam=false',
       ...SERVICES.flatMap((service, i) => [
         `-${service}.port=${ports[2 * i]}`,
         `-${service}.port.grpc=${ports[2 * i + 1]}`,
@@ -107,9 +110,22 @@ export class S3Server {
   /** Returns the HTTP status. */
   async #put(path: string): Promise<string> {
     const { stdout } = await run('curl', [
-      ...['-s', '--noproxy', '*', '-o', '/dev/null', '-w', '%{http_code}', '-X', 'PUT'],
-      ...['--aws-sigv4', 'aws:amz:us-east-1:s3', '--user', `${ACCESS_KEY}:${SECRET_KEY}`],
-      ...['-H', 'x-amz-content-sha256: UNSIGNED-PAYLOAD', ...(path === '' ? [] : ['-d', 'ready'])],
+      '-s',
+      '--noproxy',
+      '*',
+      '-o',
+      '/dev/null',
+      '-w',
+      '%{http_code}',
+      '-X',
+      'PUT',
+      '--aws-sigv4',
+      'aws:amz:us-east-1:s3',
+      '--user',
+      `${ACCESS_KEY}:${SECRET_KEY}`,
+      '-H',
+      'x-amz-content-sha256: UNSIGNED-PAYLOAD',
+      ...(path === '' ? [] : ['-d', 'ready']),
       `http://127.0.0.1:${this.#s3Port}/${BUCKET}${path}`,
     ]);
     return stdout;

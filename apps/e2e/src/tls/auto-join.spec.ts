@@ -39,7 +39,10 @@ test('the peer certificate authorizes a replacement, and only for its own host',
   };
   const process = startApp('node', [
     ...memberAddressFlags({ name: 'm4', dataDir: `${victim.dataDir}-4`, ...urls }),
-    ...['--initial-cluster', `m1=${first.peerUrl}`, ...cluster.flagsOf('g1'), ...AUTO_JOIN],
+    '--initial-cluster',
+    `m1=${first.peerUrl}`,
+    ...cluster.flagsOf('g1'),
+    ...AUTO_JOIN,
   ]);
   cluster.started.push(process);
   await logged({ process }, `the peer certificate is not valid for ${urls.peerUrl}`);

@@ -85,11 +85,14 @@ async function servedBy(start: (args: string[]) => TestProcess): Promise<boolean
   const dataDir = mkdtempSync(join(directory, 'data'));
   const server = start([
     ...memberAddressFlags({ name: 'm', dataDir, clientUrl, peerUrl }),
-    ...['--initial-cluster', `m=${peerUrl}`],
-    ...['--cert-file', file('own.crt', own.cert), '--key-file', file('own.key', own.key)],
-    ...['--trusted-ca-file', file('ca.crt', clients.map(({ trusted }) => trusted).join(''))],
-    ...['--client-crl-file', file('revoked.crl', revocationList([REVOKED_SERIAL]))],
-    ...['--client-cert-auth', '--client-cert-allowed-hostname', HOST],
+    `--initial-cluster=m=${peerUrl}`,
+    `--cert-file=${file('own.crt', own.cert)}`,
+    `--key-file=${file('own.key', own.key)}`,
+    `--trusted-ca-file=${file('ca.crt', clients.map(({ trusted }) => trusted).join(''))}`,
+    `--client-crl-file=${file('revoked.crl', revocationList([REVOKED_SERIAL]))}`,
+    '--client-cert-auth',
+    '--client-cert-allowed-hostname',
+    HOST,
   ]);
   started.push(server);
   const isUp = (): Promise<boolean> => {

@@ -48,9 +48,14 @@ async function start(kind: 'etcd' | 'node', flags: readonly string[]): Promise<r
   const dataDir = mkdtempSync(join(directory, kind));
   const args = [
     ...memberAddressFlags({ name: 'm', dataDir, clientUrl, peerUrl }),
-    ...['--initial-cluster', `m=${peerUrl}`],
-    ...['--cert-file', server.cert, '--key-file', server.key],
-    ...['--peer-cert-file', server.cert, '--peer-key-file', server.key, ...flags],
+    `--initial-cluster=m=${peerUrl}`,
+    `--cert-file=${server.cert}`,
+    `--key-file=${server.key}`,
+    '--peer-cert-file',
+    server.cert,
+    '--peer-key-file',
+    server.key,
+    ...flags,
   ];
   const process = kind === 'etcd' ? new TestProcess('etcd', args) : startApp('node', args);
   started.push(process);

@@ -32,7 +32,8 @@ test('members with --auto-tls and --peer-auto-tls form a cluster, and keep their
     return (await etcdctl(client, ['put', 'a', '1', any, '--insecure-transport=false'])).code === 0;
   });
   const files = ['--cert-file', '--key-file'].flatMap((flag, i) => [
-    ...[flag, join(directory, 'a/fixtures/client', ['cert.pem', 'key.pem'][i] as string)],
+    flag,
+    join(directory, 'a/fixtures/client', ['cert.pem', 'key.pem'][i] as string),
   ]);
   const gateway = ['--listen-client-urls', front, '--endpoints', peer, any, ...files];
   started.push(startApp('gateway', gateway));
@@ -57,7 +58,9 @@ test.each(['node', 'gateway', 'discovery'] as const)(
     writeFileSync(file, 'no certificate\n');
     const url = `https://127.0.0.1:${port}`;
     const args = [
-      ...['--listen-client-urls', url, '--cert-file', file, '--key-file', file],
+      `--listen-client-urls=${url}`,
+      `--cert-file=${file}`,
+      `--key-file=${file}`,
       ...(app === 'node' ? ['--advertise-client-urls', url] : []),
       ...(app === 'gateway' ? [] : ['--data-dir', join(directory, app)]),
     ];

@@ -33,8 +33,12 @@ test('members, a gateway, the CLI and the SDK connect to each other', async () =
   const ca = older.trusted + trusted;
   const [certFile, keyFile, caFile] = [file('crt', cert), file('key', key), file('ca', ca)];
   const tlsFlags = ['', 'peer-'].flatMap((prefix) => [
-    ...[`--${prefix}cert-file`, certFile, `--${prefix}key-file`, keyFile],
-    ...[`--${prefix}trusted-ca-file`, caFile],
+    `--${prefix}cert-file`,
+    certFile,
+    `--${prefix}key-file`,
+    keyFile,
+    `--${prefix}trusted-ca-file`,
+    caFile,
   ]);
   const [gatewayUrl = '', ...urls] = (await freePorts(5)).map(
     (port) => `https://127.0.0.1:${port}`,

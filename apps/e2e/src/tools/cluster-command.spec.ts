@@ -27,7 +27,10 @@ async function startCluster(data: string, ...flags: string[]): Promise<TestProce
   const base = await freeBasePort();
   const process_ = new TestProcess(process.execPath, [
     join(REPO_ROOT, 'tools/cluster/main.mjs'),
-    ...['--members', '3', '--gateways', '2', '--data', data, '--base-port', String(base)],
+    '--members=3',
+    '--gateways=2',
+    `--data=${data}`,
+    `--base-port=${base}`,
     ...flags,
   ]);
   await until(

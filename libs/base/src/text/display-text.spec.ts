@@ -32,5 +32,5 @@ test('truncates at character boundaries', () => {
     truncateText('abcd', 3),
     truncateText('😀😀😀', 2),
     truncateText('a', 0),
-  ]).toEqual([...['abc', 'ab…', '😀…', '']]);
+  ]).toEqual(['abc', 'ab…', '😀…', '']);
 });

@@ -337,7 +337,10 @@ describe('membership', () => {
     member.write();
     member.load();
     expect([1n, 2n, 3n, 4n].map((id) => member.machine.isRemoved(id))).toEqual([
-      ...[true, true, true, false],
+      true,
+      true,
+      true,
+      false,
     ]);
   });
 

@@ -376,7 +376,9 @@ describe('an event for many watchers of one stream', () => {
     expect(client.take()).toEqual(['#2 rev 2 a=1@2', '#1 rev 2 a=1@2', '#0 rev 2 a=1@2']);
     client.read(null);
     expect(client.take()).toEqual([
-      ...['#2 rev 3 a=2@3', '#1 rev 3 a=2@3', '#0 rev 3 a=2@3'],
+      '#2 rev 3 a=2@3',
+      '#1 rev 3 a=2@3',
+      '#0 rev 3 a=2@3',
       '#3 rev 3 created',
     ]);
   });

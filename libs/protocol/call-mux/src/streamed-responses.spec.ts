@@ -38,8 +38,13 @@ function setUp(sendsLengths: boolean) {
   if (sendsLengths) server.allowLengths();
   const seen = { length: 0, bytes: 0, result: '', flow: null as FragmentFlow | null };
   const call: UnaryClientCall = {
-    ...{ method: '/m', metadata: EMPTY_METADATA, writeSequence: null, timeoutMs: null },
-    ...{ request: EMPTY_BYTES, callId: 0, isSent: false },
+    method: '/m',
+    metadata: EMPTY_METADATA,
+    writeSequence: null,
+    timeoutMs: null,
+    request: EMPTY_BYTES,
+    callId: 0,
+    isSent: false,
     onResponse: (whole) =>
       void (seen.result = `${whole instanceof ChunkedMessage} ${whole.length}`),
     onError: (code, text) => void (seen.result = `${code} ${text}`),

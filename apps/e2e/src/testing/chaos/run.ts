@@ -47,7 +47,13 @@ const SMALL_FS_BYTES = '256m';
 
 export const FAULT_NAMES: readonly string[] = [
   ...Object.keys(PLAIN_FAULTS),
-  ...['disk-eio', 'disk-enospc', 'short-write', 'power-loss', 'slow-disk', 'disk-stall', 'clock'],
+  'disk-eio',
+  'disk-enospc',
+  'short-write',
+  'power-loss',
+  'slow-disk',
+  'disk-stall',
+  'clock',
   SMALL_FS,
   MEMBERSHIP,
   'mixed',

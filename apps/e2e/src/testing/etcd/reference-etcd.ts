@@ -72,10 +72,14 @@ export class ReferenceEtcd {
         clientUrl: client,
         peerUrl: peer,
       }),
-      ...['--initial-cluster', `reference=${peer}`],
-      ...['--max-txn-ops', '100000', '--max-request-bytes', String(REQUEST_BYTES_MAX)],
-      ...['--quota-backend-bytes', String(QUOTA_BYTES), '--log-level', 'error'],
-      ...['--snapshot-count', '1000000', ...flags],
+      `--initial-cluster=reference=${peer}`,
+      '--max-txn-ops=100000',
+      `--max-request-bytes=${REQUEST_BYTES_MAX}`,
+      `--quota-backend-bytes=${QUOTA_BYTES}`,
+      '--log-level=error',
+      '--snapshot-count',
+      '1000000',
+      ...flags,
     ]);
     const reference = new ReferenceEtcd(`127.0.0.1:${clientPort}`, etcd, parent);
     try {

@@ -91,8 +91,15 @@ export class StockEtcd {
     for (const { name, dataDir, peerUrl } of this.members) {
       rmSync(dataDir, { recursive: true });
       await this.snapshotCommand(
-        ...['restore', file, '--data-dir', dataDir, '--name', name, ...flags],
-        ...['--initial-cluster', this.#initialCluster, '--initial-advertise-peer-urls', peerUrl],
+        'restore',
+        file,
+        '--data-dir',
+        dataDir,
+        '--name',
+        name,
+        ...flags,
+        `--initial-cluster=${this.#initialCluster}`,
+        `--initial-advertise-peer-urls=${peerUrl}`,
       );
     }
     await this.start();
@@ -104,7 +111,11 @@ export class StockEtcd {
       (member) =>
         new TestProcess(this.#release.etcd, [
           ...memberAddressFlags(member),
-          ...['--initial-cluster', this.#initialCluster, '--log-level', 'error', ...flags],
+          '--initial-cluster',
+          this.#initialCluster,
+          '--log-level',
+          'error',
+          ...flags,
         ]),
     );
     const served = this.members.map((m, i) => ({ ...m, process: this.#running[i] as TestProcess }));

@@ -23,7 +23,9 @@ export class ApiServer {
     const server = `https://127.0.0.1:${port}`;
     const one = 'one';
     const config = {
-      ...{ apiVersion: 'v1', kind: 'Config', 'current-context': one },
+      apiVersion: 'v1',
+      kind: 'Config',
+      'current-context': one,
       clusters: [{ name: one, cluster: { server, 'insecure-skip-tls-verify': true } }],
       users: [{ name: one, user: { token: TOKEN } }],
       contexts: [{ name: one, context: { cluster: one, user: one } }],
@@ -39,8 +41,10 @@ export class ApiServer {
   ): Promise<ApiServer> {
     const { certFile, keyFile } = cluster.files(name);
     return ApiServer.startWith(cluster, name, [
-      ...[`--etcd-servers=${endpoints.join(',')}`, `--etcd-cafile=${cluster.caFile}`],
-      ...[`--etcd-certfile=${certFile}`, `--etcd-keyfile=${keyFile}`],
+      `--etcd-servers=${endpoints.join(',')}`,
+      `--etcd-cafile=${cluster.caFile}`,
+      `--etcd-certfile=${certFile}`,
+      `--etcd-keyfile=${keyFile}`,
     ]);
   }
 
@@ -57,12 +61,16 @@ export class ApiServer {
     const { privateFile, publicFile } = accountKeys(cluster);
     const flags = [
       ...etcdFlags,
-      ...['--bind-address=127.0.0.1', '--advertise-address=127.0.0.1', `--secure-port=${port}`],
-      ...[`--cert-dir=${join(folder, 'served')}`, '--endpoint-reconciler-type=none'],
-      ...['--authorization-mode=RBAC', `--token-auth-file=${tokens}`],
-      ...['--service-account-issuer=https://kubernetes.default.svc'],
-      ...[`--service-account-key-file=${publicFile}`],
-      ...[`--service-account-signing-key-file=${privateFile}`],
+      '--bind-address=127.0.0.1',
+      '--advertise-address=127.0.0.1',
+      `--secure-port=${port}`,
+      `--cert-dir=${join(folder, 'served')}`,
+      '--endpoint-reconciler-type=none',
+      '--authorization-mode=RBAC',
+      `--token-auth-file=${tokens}`,
+      '--service-account-issuer=https://kubernetes.default.svc',
+      `--service-account-key-file=${publicFile}`,
+      `--service-account-signing-key-file=${privateFile}`,
       '--service-cluster-ip-range=10.0.0.0/24',
     ];
     const server = new ApiServer(
@@ -81,9 +89,11 @@ export class ApiServer {
   /** Starts a controller manager that connects to this API server. */
   startControllers(cluster: SecureCluster): TestProcess {
     return started(cluster, 'kube-controller-manager', [
-      ...[`--kubeconfig=${this.#configFile}`, '--use-service-account-credentials'],
+      `--kubeconfig=${this.#configFile}`,
+      '--use-service-account-credentials',
       `--service-account-private-key-file=${accountKeys(cluster).privateFile}`,
-      ...['--bind-address=127.0.0.1', '--secure-port=0'],
+      '--bind-address=127.0.0.1',
+      '--secure-port=0',
     ]);
   }
 

@@ -31,8 +31,17 @@ export class TestCa {
   static async make(directory: string, name: string): Promise<TestCa> {
     const made = new TestCa(directory, name);
     await openssl([
-      ...['req', '-x509', ...KEY, '-days', '2', '-subj', `/CN=${name}`],
-      ...['-keyout', made.#key, '-out', made.cert],
+      'req',
+      '-x509',
+      ...KEY,
+      '-days',
+      '2',
+      '-subj',
+      `/CN=${name}`,
+      '-keyout',
+      made.#key,
+      '-out',
+      made.cert,
     ]);
     return made;
   }
@@ -51,8 +60,21 @@ export class TestCa {
     const key = file('key');
     await openssl(['req', ...KEY, '-subj', `/CN=${name}`, '-keyout', key, '-out', file('csr')]);
     await openssl([
-      ...['x509', '-req', '-in', file('csr'), '-days', '2', '-CAcreateserial'],
-      ...['-CA', this.cert, '-CAkey', this.#key, '-extfile', file('ext'), '-out', file('crt')],
+      'x509',
+      '-req',
+      '-in',
+      file('csr'),
+      '-days',
+      '2',
+      '-CAcreateserial',
+      '-CA',
+      this.cert,
+      '-CAkey',
+      this.#key,
+      '-extfile',
+      file('ext'),
+      '-out',
+      file('crt'),
     ]);
     return { cert: file('crt'), key };
   }

@@ -90,8 +90,12 @@ export class SecureCluster {
   flagsOf(name: string): string[] {
     const { certFile, keyFile } = this.files(name);
     const files = ['', 'peer-'].flatMap((kind) => [
-      ...[`--${kind}cert-file`, certFile, `--${kind}key-file`, keyFile],
-      ...[`--${kind}trusted-ca-file`, this.caFile],
+      `--${kind}cert-file`,
+      certFile,
+      `--${kind}key-file`,
+      keyFile,
+      `--${kind}trusted-ca-file`,
+      this.caFile,
     ]);
     return [...files, ...this.#flags];
   }

@@ -35,7 +35,11 @@ async function started(
   const peerUrl = `http://127.0.0.1:${peerPort}`;
   const server = run([
     ...memberAddressFlags({ name: 'secure', dataDir, clientUrl: `https://${endpoint}`, peerUrl }),
-    ...['--initial-cluster', `secure=${peerUrl}`, '--bcrypt-cost', '4', ...flags],
+    '--initial-cluster',
+    `secure=${peerUrl}`,
+    '--bcrypt-cost',
+    '4',
+    ...flags,
   ]);
   await until('it serves', () => {
     if (server.exit !== null) throw new Error(`it ended: ${server.output.slice(-2_000)}`);

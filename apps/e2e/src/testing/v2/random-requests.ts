@@ -13,18 +13,20 @@ const NAMES = ['a', 'b', 'c', 'd', '_h', 'é', '<x>', 'y z'] as const;
 const VALUES = ['', '1', '2', 'a b', '<&>', '"\\', 'ü\u2028', 'line\nend'] as const;
 const BOOLEANS = ['true', 'false', '1', '0', 'T', 'f'] as const;
 const FIELDS = [
-  ...[
-    'value',
-    'ttl',
-    'dir',
-    'prevExist',
-    'prevValue',
-    'prevIndex',
-    'recursive',
-    'sorted',
-    'quorum',
-  ],
-  ...['wait', 'waitIndex', 'stream', 'refresh', 'noValueOnSuccess'],
+  'value',
+  'ttl',
+  'dir',
+  'prevExist',
+  'prevValue',
+  'prevIndex',
+  'recursive',
+  'sorted',
+  'quorum',
+  'wait',
+  'waitIndex',
+  'stream',
+  'refresh',
+  'noValueOnSuccess',
 ] as const;
 const ODD = [
   '',

@@ -100,7 +100,9 @@ describe('a restarted member', () => {
   test('detects a rollback even after a new leader has restored the entries', () => {
     const l = new IsolatedNode({ ...testInitial([1, 2, 3], [1], 1), restarted: true });
     const entries = [2, 3].map((index) => ({
-      ...{ term: 1, index, type: 0 as const },
+      term: 1,
+      index,
+      type: 0 as const,
       data: new Uint8Array(),
     }));
     l.receive(APPEND, 2, { index: 1, logTerm: 1, commit: 3, entries }, 3);
@@ -126,7 +128,7 @@ describe('a peer of a restarted member', () => {
     l.receive(APPEND_RESPONSE, 2, { index: 3 });
     const expected = { reject: true, context: 2 };
     expect(query(l, 2)).toEqual(
-      testMessage(HEARTBEAT_RESPONSE, 1, 2, 0, { ...expected, ...{ commit: 3, logTerm: 2 } }),
+      testMessage(HEARTBEAT_RESPONSE, 1, 2, 0, { ...expected, commit: 3, logTerm: 2 }),
     );
     l.receive(APPEND, 3, { index: 3, logTerm: 2 }, 4);
     l.drain();

@@ -101,11 +101,15 @@ function changeMembers(scripted: ScriptedCluster): void {
 
 const SCRIPTS: Readonly<Record<string, CrashScript>> = {
   'bootstrap of a single member': {
-    ...{ members: 1, before: null, act: (scripted) => scripted.put('k/first') },
+    members: 1,
+    before: null,
+    act: (scripted) => scripted.put('k/first'),
     victim: ({ cluster }) => cluster.members[0],
   },
   'bootstrap of one of three members': {
-    ...{ members: 3, before: null, act: (scripted) => scripted.put('k/first') },
+    members: 3,
+    before: null,
+    act: (scripted) => scripted.put('k/first'),
     victim: ({ cluster }) => cluster.members[1],
   },
   'voting after a leader crash': {
@@ -120,19 +124,24 @@ const SCRIPTS: Readonly<Record<string, CrashScript>> = {
     act: (scripted) => scripted.put('k/elected'),
   },
   'appends on a leader': {
-    ...{ members: 3, before: loadKeys, victim: (scripted) => scripted.leader },
+    members: 3,
+    before: loadKeys,
+    victim: (scripted) => scripted.leader,
     act: (scripted) => {
       for (let i = 0; i < 6; i++) scripted.put(`k/${i % 3}`);
     },
   },
   'appends on a follower': {
-    ...{ members: 3, before: loadKeys, victim: (scripted) => scripted.follower },
+    members: 3,
+    before: loadKeys,
+    victim: (scripted) => scripted.follower,
     act: (scripted) => {
       for (let i = 0; i < 6; i++) scripted.put(`k/${i % 3}`);
     },
   },
   'snapshot installation': {
-    ...{ members: 3, before: leaveFollowerBehind },
+    members: 3,
+    before: leaveFollowerBehind,
     victim: ({ cluster }) => cluster.members.find((m) => !m.host.isUp),
     act: (scripted) => {
       const away = scripted.cluster.members.find((m) => !m.host.isUp) as SimMember;
@@ -144,7 +153,9 @@ const SCRIPTS: Readonly<Record<string, CrashScript>> = {
     },
   },
   'a compaction': {
-    ...{ members: 3, before: loadKeys, victim: (scripted) => scripted.leader },
+    members: 3,
+    before: loadKeys,
+    victim: (scripted) => scripted.leader,
     act: (scripted) => {
       for (let i = 0; i < 3; i++) scripted.put('k/1');
       scripted.compact(5);
@@ -152,10 +163,15 @@ const SCRIPTS: Readonly<Record<string, CrashScript>> = {
     },
   },
   'membership changes, on the leader': {
-    ...{ members: 3, before: loadKeys, victim: (scripted) => scripted.leader, act: changeMembers },
+    members: 3,
+    before: loadKeys,
+    victim: (scripted) => scripted.leader,
+    act: changeMembers,
   },
   'membership changes, on the new member': {
-    ...{ members: 3, before: loadKeys, act: changeMembers },
+    members: 3,
+    before: loadKeys,
+    act: changeMembers,
     victim: ({ cluster }) => cluster.member(4n),
   },
 };

@@ -141,7 +141,9 @@ const LAGGING: Partial<DrawnMemberSettings> = {
 
 /** Larger chunks and segments for a state of several megabytes. */
 const BULKY: Partial<DrawnMemberSettings> = {
-  ...{ chunkBytes: 128 * 1024, segmentBytes: 1024 * 1024, quotaBytes: 0 },
+  chunkBytes: 128 * 1024,
+  segmentBytes: 1024 * 1024,
+  quotaBytes: 0,
 };
 
 export const HEALTHY_NETWORK: NetworkSettings = {
@@ -266,13 +268,11 @@ function drawMember(random: Random, late: Random): DrawnMemberSettings {
 function withoutScheduledFaults(scenario: Scenario): Scenario {
   return {
     ...scenario,
-    ...{
-      changesMembers: false,
-      movesLeader: false,
-      movesMembers: false,
-      driftPpm: 0,
-      bulkBytes: 0,
-    },
+    changesMembers: false,
+    movesLeader: false,
+    movesMembers: false,
+    driftPpm: 0,
+    bulkBytes: 0,
     // Long enough for a fault or two.
     durationMs: Math.max(
       scenario.durationMs,

@@ -10,14 +10,22 @@ function failing({ faults, workers, member }: Scenario): Outcome {
   return {
     exitCode: fails ? ExitCode.SAFETY : ExitCode.OK,
     rule: fails ? 'I14' : '',
-    ...{ message: '', events: 1, virtualUs: 5_000_000, hash: '' },
-    ...{ coverage: new Coverage(), commits: 0, reads: 0, elections: 0 },
+    message: '',
+    events: 1,
+    virtualUs: 5_000_000,
+    hash: '',
+    coverage: new Coverage(),
+    commits: 0,
+    reads: 0,
+    elections: 0,
   };
 }
 
 test('removes everything that the failure does not depend on', () => {
   const faults: Scenario['faults'] = Array.from({ length: 20 }, (_, i) => ({
-    ...{ atMs: i * 100, salt: i, kind: i === 7 ? 'kill' : 'pause' },
+    atMs: i * 100,
+    salt: i,
+    kind: i === 7 ? 'kill' : 'pause',
   }));
   const drawn = { ...drawScenario(3), faults };
   const first = { ...drawn, member: { ...drawn.member, snapshotCount: 5 } };

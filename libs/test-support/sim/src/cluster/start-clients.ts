@@ -42,7 +42,9 @@ export function startClients(cluster: WorkloadContext): void {
   const sharesWatches = (scenario.crowdBytes ?? 0) > 0;
   const watch = {
     prefixes: sharesWatches ? ['r/'] : ['r/', 'n/', 'u/', 'l/', 'lock/'],
-    ...{ watchersMax: 3, stallChance: scenario.readerStallChance, stallMs: 6_000 },
+    watchersMax: 3,
+    stallChance: scenario.readerStallChance,
+    stallMs: 6_000,
     fragmentBytesMax: scenario.member.fragmentBytesMax,
   };
   for (let i = 1; i <= scenario.watchers + (sharesWatches ? SHARED_WATCH_CLIENTS : 0); i++) {

@@ -7,9 +7,15 @@ import type { DrawnArchiveSettings } from './archive-settings.js';
 
 const SEED = Number(process.env['SEED'] ?? 28);
 const SETTINGS: DrawnArchiveSettings = {
-  ...{ fullBackupIntervalMs: 3_600_000, maxAgeMs: 0, uploadIntervalMs: 500 },
-  ...{ followIntervalMs: 1_000, objectBytes: 1_000, pageSize: 3 },
-  ...{ latencyMs: 5, failureChance: 0, outageEveryMs: 0 },
+  fullBackupIntervalMs: 3_600_000,
+  maxAgeMs: 0,
+  uploadIntervalMs: 500,
+  followIntervalMs: 1_000,
+  objectBytes: 1_000,
+  pageSize: 3,
+  latencyMs: 5,
+  failureChance: 0,
+  outageEveryMs: 0,
 };
 
 function start(members: number, settings: Partial<DrawnArchiveSettings> = {}) {

@@ -11,8 +11,16 @@ function run(kind: Scenario['faults'][number]['kind'], losesQuorum: boolean): un
   const drawn = drawJoinScenario(SEED, {
     member: { tickMs: 100, electionTicks: 5 },
     override: {
-      ...{ members: 3, gateways: 0, workers: 1, watchers: 0, leases: 0, v2Clients: 0 },
-      ...{ access: 'members', changesRights: false, network: HEALTHY_NETWORK, durationMs: 6_500 },
+      members: 3,
+      gateways: 0,
+      workers: 1,
+      watchers: 0,
+      leases: 0,
+      v2Clients: 0,
+      access: 'members',
+      changesRights: false,
+      network: HEALTHY_NETWORK,
+      durationMs: 6_500,
       autoJoin: { losesQuorum, misdirectChance: 0 },
     },
   });

@@ -28,11 +28,19 @@ export interface JoinerProcess {
 export function newJoiner(context: JoinContext, process: JoinerProcess): Joiner {
   const { host, flags, probe, store, unusable } = process;
   const options = {
-    ...{ name: flags.name, peerURLs: flags.advertisePeerURLs, token: TOKEN, unusable },
-    ...{ feature: FEATURE_SUPPORTED, mayBootstrap: true, restores: false },
+    name: flags.name,
+    peerURLs: flags.advertisePeerURLs,
+    token: TOKEN,
+    unusable,
+    feature: FEATURE_SUPPORTED,
+    mayBootstrap: true,
+    restores: false,
   };
   return new Joiner(options, {
-    ...{ clock: host.clock, probe, store, transport: joinTransport(context, host) },
+    clock: host.clock,
+    probe,
+    store,
+    transport: joinTransport(context, host),
     later: (task, ms) => host.after(ms, task),
     newIncarnation: () => context.newIncarnation(),
     resolve: (done) =>

@@ -66,8 +66,11 @@ export class JoinFaultDriver {
         return this.#cluster.addMachine();
       case 'join-crash':
         return this.#cluster.addCrashTrigger({
-          ...{ member: null, message: this.#random.pick(CRASH_POINTS), power: true },
-          ...{ delayMs: this.#random.fraction() * 3, downMs: 1 + this.#random.below(3_000) },
+          member: null,
+          message: this.#random.pick(CRASH_POINTS),
+          power: true,
+          delayMs: this.#random.fraction() * 3,
+          downMs: 1 + this.#random.below(3_000),
         });
     }
   }

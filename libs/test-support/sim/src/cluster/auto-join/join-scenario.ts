@@ -42,10 +42,18 @@ export function drawJoinScenario(seed: number, options: DrawOptions = {}): Scena
   });
   return {
     ...base,
-    ...{ changesMembers: false, movesLeader: false, movesMembers: false, durationMs },
+    changesMembers: false,
+    movesLeader: false,
+    movesMembers: false,
+    durationMs,
     members: random.pick([1, 3, 3, 3, 3, 3, 4, 5, 5]),
     // A light workload, because these runs are long.
-    ...{ workers: 2, watchers: 1, lockers: 0, bulkBytes: 0, crowdBytes: 0, prefixQuotas: false },
+    workers: 2,
+    watchers: 1,
+    lockers: 0,
+    bulkBytes: 0,
+    crowdBytes: 0,
+    prefixQuotas: false,
     work: { ...base.work, thinkMs: 100 },
     faults: faults.sort((a, b) => a.atMs - b.atMs),
     autoJoin: { losesQuorum, misdirectChance: random.pick([0, 0, 0.1]) },

@@ -94,7 +94,11 @@ export class JoinStartup {
   #join(unusable: UnusableData | null): void {
     const { host, flags, probe, disk, coverage } = this.#machine;
     const joiner = newJoiner(this.#context, {
-      ...{ host, flags, probe, unusable, store: this.ports.store },
+      host,
+      flags,
+      probe,
+      unusable,
+      store: this.ports.store,
       moveAside: (done) => {
         coverage.count('data moved aside');
         disk.wipe();

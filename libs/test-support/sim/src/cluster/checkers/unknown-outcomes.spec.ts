@@ -5,7 +5,12 @@ import type { Commit, Operation } from './history.js';
 import { EffectLog, checkUnknownOutcomes } from './unknown-outcomes.js';
 
 const timedOut = (method: string, request: Uint8Array, reportedAt?: number): Operation => ({
-  ...{ id: 1, client: 'c1', serverProcess: 'm1 1', method, request, call: 1 },
+  id: 1,
+  client: 'c1',
+  serverProcess: 'm1 1',
+  method,
+  request,
+  call: 1,
   ret: Number.POSITIVE_INFINITY,
   outcome: { type: 'unknown', code: 14, message: 'etcdserver: request timed out' },
   ...(reportedAt === undefined ? {} : { reportedAt }),

@@ -68,10 +68,14 @@ export class SimGateway implements Endpoint {
     const sharedBytesMax = context.sharedBytesMax || usual.sharedBytesMax;
     const { fragmentBytesMax, readsAtLeader = usual.readsAtLeader } = context;
     const options = {
-      ...{ ...usual, idleProgressMs: 3_000 },
-      ...{ sharedBytesMax, readsAtLeader, fragmentBytesMax },
+      ...usual,
+      idleProgressMs: 3_000,
+      sharedBytesMax,
+      readsAtLeader,
+      fragmentBytesMax,
       // Simulated clients rarely send requests in the same event-loop iteration.
-      ...{ readsBeforeCache: 0, cacheBytesMax: 64 * 1024 },
+      readsBeforeCache: 0,
+      cacheBytesMax: 64 * 1024,
     };
     const core = new GatewayCore(
       options,

@@ -292,7 +292,11 @@ export class SimMember {
     const { coverage, links } = this.#context;
     this.flags = { ...this.flags, initialCluster: this.#initialMembers ?? [] };
     return new JoinStartup(joins, {
-      ...{ host, disk, coverage, flags: this.flags, probe: this.#probe() },
+      host,
+      disk,
+      coverage,
+      flags: this.flags,
+      probe: this.#probe(),
       open: (plan) => this.#open(plan, plan?.known ?? []),
       // The member's code is still on the stack, so kill the process in a separate event.
       restart: () =>
