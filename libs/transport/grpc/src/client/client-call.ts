@@ -12,12 +12,13 @@ import {
   Status,
   type StatusCode,
 } from '@conclave/base';
-import type { DeadlineWheel, Expiring } from '../deadlines.js';
-import { FRAME_BYTES_MAX, Flag } from '../http2/frames.js';
-import type { OutBuffer } from '../http2/out-buffer.js';
-import { type StreamWriter, WRITE_QUANTUM_BYTES } from '../http2/write-queue.js';
+
 import { CallOutput } from '../messages/call-output.js';
+import type { DeadlineWheel, Expiring } from '../deadlines.js';
+import { Flag, FRAME_BYTES_MAX } from '../http2/frames.js';
 import { MessageReader } from '../messages/framing.js';
+import type { OutBuffer } from '../http2/out-buffer.js';
+import { WRITE_QUANTUM_BYTES, type StreamWriter, WriteResult } from '../http2/write-queue.js';
 import type { OutgoingHeaders } from './request-encoder.js';
 import type { ResponseStatus } from './response-status.js';
 

@@ -16,23 +16,24 @@ import {
   type UnaryResponder,
   type UnaryServerCall,
 } from '@conclave/base';
+
+import { CallOutput } from '../messages/call-output.js';
 import type { DeadlineWheel, Expiring } from '../deadlines.js';
-import { type ResponseEncoder, messageField } from '../hpack/hpack-encoder.js';
 import {
-  FRAME_BYTES_MAX,
-  FRAME_HEADER_BYTES,
   Flag,
   Frame,
+  FRAME_BYTES_MAX,
+  FRAME_HEADER_BYTES,
   RST_BYTES,
   writeFrameHeader,
   writeReset,
 } from '../http2/frames.js';
-import type { OutBuffer } from '../http2/out-buffer.js';
-import { type StreamWriter, WRITE_QUANTUM_BYTES } from '../http2/write-queue.js';
-import type { GrpcLimits } from '../limits.js';
-import { CallOutput } from '../messages/call-output.js';
 import { MESSAGE_PREFIX_BYTES, writeMessagePrefix } from '../messages/framing.js';
+import { messageField, type ResponseEncoder } from '../hpack/hpack-encoder.js';
+import type { GrpcLimits } from '../limits.js';
 import { CONTENT_TYPE } from '../messages/metadata.js';
+import type { OutBuffer } from '../http2/out-buffer.js';
+import { WRITE_QUANTUM_BYTES, type StreamWriter, WriteResult } from '../http2/write-queue.js';
 
 /** The connection that owns a stream. */
 export interface ServerCallHost {
